@@ -40,8 +40,8 @@ class Client:
     """A connection to a broker that is opened again whenever it is lost, until it is closed. It is made by `connect`.
 
     Calls that are made while there is no session wait for the next one, at most for the request timeout. What belongs
-    to a session ends with it: leases are lost, subscriptions end. A client belongs to the event loop and to the process
-    that it was made in.
+    to a session ends with it: leases are lost, subscriptions end. A client and everything that it returns belong to the
+    event loop and to the process that it was made in: no other thread may use them, not even to read a state.
     """
 
     def __init__(self, engine: Engine) -> None:

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime
-from typing import Any, Final, TypeAlias
+from typing import Any, Final, TypeAlias, TypeVar
+
+T = TypeVar("T")
 
 Seconds: TypeAlias = float
 
@@ -78,6 +80,17 @@ async def sleep(clock: Clock, delay: Seconds) -> None:
     await first(clock, delay)
 
 
+async def foreign(work: Awaitable[T]) -> T:
+    """Awaits work of the program, which may be cancelled although nobody cancels this task: that is a failure of it."""
+    task = asyncio.current_task()
+    try:
+        return await work
+    except asyncio.CancelledError as error:
+        if task is None or task.cancelling() > 0:
+            raise
+        raise RuntimeError("it was cancelled") from error
+
+
 class Bell:
     """Something that happens again and again."""
 
@@ -98,45 +111,41 @@ class Scope:
     """Runs a block that can be ended from outside.
 
     As `asyncio.timeout` does, it cancels the task of the block, and raises an error of its own in place of the
-    CancelledError.
+    CancelledError. Any other error of the block wins.
     """
 
-    __slots__ = ("_before", "_task", "reason")
+    __slots__ = ("_before", "_cancelled", "_task", "reason")
 
     def __init__(self) -> None:
         self.reason: Exception | None = None
         self._task: asyncio.Task[Any] | None = None
         self._before = 0
+        self._cancelled = False
 
     def end(self, reason: Exception) -> None:
         """Ends the block with an error. Only the first one counts."""
-        if self.reason is not None:
-            return
-        self.reason = reason
+        if self.reason is None:
+            self.reason = reason
+            # A task that cancelled itself could leave the block before the cancellation arrives.
+            asyncio.get_running_loop().call_soon(self._cancel)
+
+    def _cancel(self) -> None:
         if self._task is not None:
-            self._task.cancel()
+            self._cancelled = self._task.cancel()
 
     async def __aenter__(self) -> Scope:
+        if self.reason is not None:
+            raise self.reason
         task = asyncio.current_task()
         assert task is not None
         self._before = task.cancelling()
         self._task = task
-        if self.reason is not None:
-            task.cancel()
         return self
 
     async def __aexit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: object) -> None:
         task, self._task = self._task, None
-        if self.reason is None or task is None:
+        if not self._cancelled or task is None or self.reason is None:
             return
-        cancelled = kind is not None and issubclass(kind, asyncio.CancelledError)
-        if not cancelled:
-            try:
-                await asyncio.sleep(0)  # the cancellation has not arrived yet
-            except asyncio.CancelledError:
-                pass
-        if task.uncancel() > self._before:  # somebody else has cancelled the task too
-            if not cancelled:
-                raise asyncio.CancelledError from error
-        elif cancelled:
+        others = task.uncancel() > self._before  # somebody else has cancelled the task too
+        if isinstance(error, asyncio.CancelledError) and not others:
             raise self.reason from None

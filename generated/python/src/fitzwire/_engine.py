@@ -11,7 +11,7 @@ from typing import Any, Final, TypeVar, cast
 from weakref import WeakSet
 
 from ._address import Address, parse_address
-from ._clock import Bell, Clock, Scope, Seconds, first, sleep
+from ._clock import Bell, Clock, Scope, Seconds, first, foreign, sleep
 from ._error import FitzError, changed
 from ._failures import code_of, failure, hide, is_unsent, named
 from ._gen.bounds import SDK_LIST_PARALLEL_MAX
@@ -38,6 +38,9 @@ Q = TypeVar("Q")
 A = TypeVar("A")
 
 log: Final = logging.getLogger("fitzwire")
+
+AHEAD: Final = 5
+"""Turns of the event loop in which blocks and their tasks hear that a lease is lost, before a logger does (L-96)."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -211,13 +214,13 @@ class Engine:
     async def _attempt(self) -> Session:
         if not self._again:
             try:
-                self._token = await self.options.ask_token()
+                self._token = await foreign(self.options.ask_token())
             except Exception as error:
                 # Not the cause of the error that is raised: it may show the token.
                 raise failure("conn.refused", f"token source: {hide(error, self._token)}") from None
         session = Session(self, self._token)
         try:
-            transport = await self.options.dial(self.address, session, self.options)
+            transport = await foreign(self.options.dial(self.address, session, self.options))
         except FitzError:
             raise
         except Exception as error:
@@ -313,28 +316,33 @@ class Engine:
         """Calls the hook around an operation, and names the operation in its error."""
         name = cast(OperationName, op.name)
         hooks, done = self.options.hooks, None
+        if hooks is not None:
+            info = OperationInfo(name=name, domain=op.domain, route=route, server=self.address.server)
+            done = call_hook(hooks.begin, info)
         try:
-            if hooks is not None:
-                info = OperationInfo(name=name, domain=op.domain, route=route, server=self.address.server)
-                done = hooks.begin(info)
             result = await run
         except BaseException as error:
-            run.close()  # the hook has failed
             if isinstance(error, FitzError):
                 error = named(name, route, error)
             if done is not None:
-                done(error)
+                call_hook(done, error)
             raise error from error.__cause__
         if done is not None:
-            done(None)
+            call_hook(done, None)
         return result
 
-    def event(self, event: FitzEvent) -> None:
-        """Logs what has happened and calls the hook for it, when what caused it is done."""
-        level = logging.WARNING if event.error else logging.DEBUG
-        log.log(level, "%s %r: %s", event.name, event.route, event.error, extra={"event": event})
+    def event(self, event: FitzEvent, turns: int = AHEAD) -> None:
+        """Logs what has happened and calls the hook for it, so many turns of the event loop after what caused it.
+
+        An exception of either goes to the exception handler of the loop.
+        """
+        loop = asyncio.get_running_loop()
+        if turns > 0:
+            loop.call_soon(self.event, event, turns - 1)
+            return
+        loop.call_soon(log_event, event)
         if self.options.hooks is not None:
-            asyncio.get_running_loop().call_soon(self.options.hooks.event, event)
+            loop.call_soon(self.options.hooks.event, event)
 
     def spawn(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
         """Does something in the background, at most until the client is closed. Nobody needs to look at its error."""
@@ -419,6 +427,21 @@ class Engine:
         if self._tasks:
             await asyncio.wait(list(self._tasks))
         self._set_status("closed", reason=closed)
+
+
+def call_hook(hook: Callable[[A], T], argument: A) -> T | None:
+    """Calls a hook. An exception of it changes no result: it goes to the exception handler of the event loop."""
+    try:
+        return hook(argument)
+    except Exception as error:
+        loop = asyncio.get_running_loop()
+        loop.call_soon(loop.call_exception_handler, {"message": "a hook has failed", "exception": error})
+        return None
+
+
+def log_event(event: FitzEvent) -> None:
+    level = logging.WARNING if event.error else logging.DEBUG
+    log.log(level, "%s %r: %s", event.name, event.route, event.error, extra={"event": event})
 
 
 def follow(

@@ -77,7 +77,9 @@ async def release(session: Session, key: LeaseKey, token: int) -> None:
     try:
         await session.exchange(LEASE_RELEASE, request, min(RELEASE_TIMEOUT, engine.options.request_timeout))
     except FitzError as error:
-        if lost_by(error) is None and not is_unsent(error):
+        if is_unsent(error):
+            return  # the lease has ended with the session
+        if lost_by(error) is None:
             engine.event(FitzEvent(name="fitz.lease.release_failed", route=key.route, error=error))
         raise
 
@@ -360,6 +362,8 @@ class Lease:
                 self._scope.end(self._held.ending())
 
         self._held.look()
+        if self._held.state != "held":
+            raise self._held.ending()
         if self._on_lost == "cancel":
             self._held.over.add_done_callback(end)
         await self._scope.__aenter__()

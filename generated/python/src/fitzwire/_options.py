@@ -29,7 +29,7 @@ TokenSource: TypeAlias = Callable[[], "str | Awaitable[str]"]
 """Returns the token of the next session. It is cancelled when the connect timeout is over."""
 
 
-@dataclass(kw_only=True)
+@dataclass(kw_only=True, eq=False)
 class Options:
     """How a client is made."""
 

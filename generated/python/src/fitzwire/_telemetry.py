@@ -32,7 +32,10 @@ class FitzEvent:
 
 
 class Hooks:
-    """Methods that are called for what a client does. Override those that you need."""
+    """Methods that are called for what a client does. Override those that you need.
+
+    What they raise changes no result, and goes to the exception handler of the event loop.
+    """
 
     def begin(self, operation: OperationInfo) -> Callable[[BaseException | None], None] | None:
         """Called when an operation begins. What it returns is called when the operation ends, with its error."""

@@ -207,7 +207,8 @@ class WebSocket(Connection):
             if isinstance(event, Frame) and not self._transport.is_closing():
                 self._frame(event)
             elif isinstance(event, Response) and self._protocol.state is State.OPEN:
-                self.open.set_result(None)
+                if not self.open.done():  # it was given up
+                    self.open.set_result(None)
         self._answer()
         mistake = self._protocol.handshake_exc or self._protocol.parser_exc
         if mistake is not None:
