@@ -153,6 +153,11 @@ type Field struct {
 	Smallest, Largest int // bytes, with all that belongs to the field
 }
 
+// Optional reports whether a value may be without the field.
+func (f *Field) Optional() bool {
+	return f.Presence.Kind != model.Always && f.Presence.Kind != model.Rest
+}
+
 // Limit is a number: a literal, or the default of a bound.
 type Limit struct {
 	Value uint64

@@ -76,3 +76,32 @@ func (f *Field) Facts() []string {
 	}
 	return facts
 }
+
+// Comment returns the description of a field with its facts.
+func (f *Field) Comment() string {
+	text := Sentence(f.Doc)
+	if facts := f.Facts(); len(facts) > 0 {
+		text = strings.TrimSuffix(text, ".") + "; " + strings.Join(facts, ", ") + "."
+	}
+	return text
+}
+
+// Rules returns a sentence that names clauses, or nothing.
+func Rules(clauses []string) string {
+	if len(clauses) == 0 {
+		return ""
+	}
+	return "Rules: " + strings.Join(clauses, ", ") + "."
+}
+
+// Refusals returns a sentence that names the codes of an operation, or nothing.
+func (op *Operation) Refusals() string {
+	var codes []string
+	for _, e := range op.Errors {
+		codes = append(codes, Dotted(e.Name))
+	}
+	if len(codes) == 0 {
+		return ""
+	}
+	return "The broker may refuse it with " + strings.Join(codes, ", ") + "."
+}

@@ -33,7 +33,7 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 		files = append(files, printed(name+".cs", f.String()))
 	}
 	for _, d := range p.Domains {
-		add(pascal(d.Name), wire, func(f *file) error { return f.domain(d) })
+		add(source.Pascal(d.Name), wire, func(f *file) error { return f.domain(d) })
 	}
 	add("Bounds", wire, (*file).bounds)
 	add("Defaults", wire, (*file).defaults)
@@ -111,19 +111,10 @@ func quoted(text string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`).Replace(text) + `"`
 }
 
-// pascal is the name of a type, a property or a constant: owner_id becomes OwnerId.
-func pascal(name string) string {
-	var b strings.Builder
-	for word := range strings.FieldsFuncSeq(name, func(r rune) bool { return r == '_' || r == '.' || r == '-' }) {
-		b.WriteString(descriptor.Capital(word))
-	}
-	return b.String()
-}
-
 // local is the name of a variable: owner_id becomes ownerId. Any keyword is a name behind @, and the parameters of printed functions have one
 // letter.
 func local(name string) string {
-	name = pascal(name)
+	name = source.Pascal(name)
 	name = strings.ToLower(name[:1]) + name[1:]
 	if keywords[name] || len(name) == 1 {
 		return "@" + name

@@ -7,6 +7,7 @@ import (
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/model"
+	"github.com/fitzwire/fitz/codegen/source"
 )
 
 // domain writes the enumerations, records, operations and messages of a domain.
@@ -46,9 +47,9 @@ func (f *file) domain(d *descriptor.Domain) error {
 	return nil
 }
 
-func typeName(r *descriptor.Record) string { return pascal(r.Full()) }
+func typeName(r *descriptor.Record) string { return source.Pascal(r.Full()) }
 
-func enumName(e *descriptor.Enum) string { return pascal(e.Domain.Full(e.Name)) }
+func enumName(e *descriptor.Enum) string { return source.Pascal(e.Domain.Full(e.Name)) }
 
 // numberType is the type of a number of so many bits.
 func numberType(bits int) string {
@@ -64,7 +65,7 @@ func (f *file) enum(e *descriptor.Enum) {
 	for i, v := range e.Values {
 		f.blank(i)
 		f.summary("    ", descriptor.Sentence(v.Doc))
-		f.P("    %s = %d,", pascal(v.Name), v.Value)
+		f.P("    %s = %d,", source.Pascal(v.Name), v.Value)
 	}
 	f.P("}")
 }
@@ -83,18 +84,18 @@ func (f *file) record(r *descriptor.Record) error {
 		base = " : " + typeName(u)
 	}
 	f.P("")
-	f.summary("", descriptor.Sentence(r.Doc), ruleList(r.Clauses))
+	f.summary("", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
 	f.P("internal sealed record %s%s", typeName(r), base)
 	f.P("{")
 	for _, field := range r.Values() {
-		if pascal(field.Name) == typeName(r) {
+		if source.Pascal(field.Name) == typeName(r) {
 			return descriptor.Errorf(field.Pos, "a property of C# cannot have the name of its type %s", typeName(r))
 		}
-		f.summary("    ", fieldDoc(field))
-		if optional(field) {
-			f.P("    public %s? %s { get; init; }", typeOf(field), pascal(field.Name))
+		f.summary("    ", field.Comment())
+		if field.Optional() {
+			f.P("    public %s? %s { get; init; }", typeOf(field), source.Pascal(field.Name))
 		} else {
-			f.P("    public required %s %s { get; init; }", typeOf(field), pascal(field.Name))
+			f.P("    public required %s %s { get; init; }", typeOf(field), source.Pascal(field.Name))
 		}
 		f.P("")
 	}
@@ -115,26 +116,6 @@ func unionOf(r *descriptor.Record) *descriptor.Record {
 		}
 	}
 	return nil
-}
-
-func optional(field *descriptor.Field) bool {
-	return field.Presence.Kind != model.Always && field.Presence.Kind != model.Rest
-}
-
-func ruleList(clauses []string) string {
-	if len(clauses) == 0 {
-		return ""
-	}
-	return "Rules: " + strings.Join(clauses, ", ") + "."
-}
-
-// fieldDoc is the comment of a property.
-func fieldDoc(f *descriptor.Field) string {
-	text := descriptor.Sentence(f.Doc)
-	if facts := f.Facts(); len(facts) > 0 {
-		text = strings.TrimSuffix(text, ".") + "; " + strings.Join(facts, ", ") + "."
-	}
-	return text
 }
 
 // typeOf is the type of a field.
@@ -165,7 +146,7 @@ func isValue(field *descriptor.Field) bool {
 func (f *file) union(r *descriptor.Record) {
 	name := typeName(r)
 	f.P("")
-	f.summary("", descriptor.Sentence(r.Doc), ruleList(r.Clauses))
+	f.summary("", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
 	f.P("internal abstract record %s", name)
 	f.P("{")
 	f.P("    public static void Write(Writer w, %s v)", name)
@@ -199,7 +180,7 @@ func (f *file) write(r *descriptor.Record) {
 		f.P("        w.U8(%d);", r.Status.Status)
 	}
 	for i, field := range r.Fields {
-		property := "v." + pascal(field.Name)
+		property := "v." + source.Pascal(field.Name)
 		switch field.Presence.Kind {
 		case model.Flagged:
 			f.P("        w.Flag(%s is not null);", property)
@@ -219,7 +200,7 @@ func (f *file) write(r *descriptor.Record) {
 
 // writeOptional writes the statements for a field that may have no value.
 func (f *file) writeOptional(field *descriptor.Field) {
-	f.P("        if (v.%s is { } %s)", pascal(field.Name), local(field.Name))
+	f.P("        if (v.%s is { } %s)", source.Pascal(field.Name), local(field.Name))
 	f.P("        {")
 	f.writeValue("            ", field, local(field.Name))
 	f.P("        }")
@@ -228,10 +209,10 @@ func (f *file) writeOptional(field *descriptor.Field) {
 // writeTail writes an optional field at the end, which must also be there when a later one is.
 func (f *file) writeTail(r *descriptor.Record, i int) {
 	field := r.Fields[i]
-	there := "v." + pascal(field.Name) + " is not null"
+	there := "v." + source.Pascal(field.Name) + " is not null"
 	var later []string
 	for _, other := range r.Fields[i+1:] {
-		later = append(later, "v."+pascal(other.Name)+" is not null")
+		later = append(later, "v."+source.Pascal(other.Name)+" is not null")
 	}
 	if field.Presence.Kind == model.TailFlagged {
 		f.P("        if (%s) w.Flag(%s);", strings.Join(append([]string{there}, later...), " || "), there)
@@ -243,13 +224,13 @@ func (f *file) writeTail(r *descriptor.Record, i int) {
 
 // when is the condition of a field that an earlier one decides about. The earlier field is a property of a value, or a variable.
 func (f *file) when(field *descriptor.Field, prefix string) string {
-	name := prefix + pascal(field.When.Name)
+	name := prefix + source.Pascal(field.When.Name)
 	if prefix == "" {
 		name = local(field.When.Name)
 	}
 	switch {
 	case field.Bit != nil:
-		return fmt.Sprintf("(%s & (uint)Capability.%s) != 0", name, pascal(field.Bit.Name))
+		return fmt.Sprintf("(%s & (uint)Capability.%s) != 0", name, source.Pascal(field.Bit.Name))
 	case field.When.Kind == descriptor.Boolean:
 		return name
 	}
@@ -349,7 +330,7 @@ func (f *file) read(r *descriptor.Record) {
 	}
 	var properties []string
 	for _, field := range r.Values() {
-		properties = append(properties, pascal(field.Name)+" = "+local(field.Name))
+		properties = append(properties, source.Pascal(field.Name)+" = "+local(field.Name))
 	}
 	f.P("        return new() { %s };", strings.Join(properties, ", "))
 	f.P("    }")
@@ -440,7 +421,7 @@ func (f *file) bound(b *model.Bound) string {
 	if b == nil {
 		b = f.Bound(f.Wire.Framing.LengthMax)
 	}
-	return "Bounds." + pascal(b.Name)
+	return "Bounds." + source.Pascal(b.Name)
 }
 
 // max is the bound of a field without the fields that share its room.
@@ -451,7 +432,7 @@ func (f *file) max(field *descriptor.Field, prefix string) string {
 	}
 	max := f.bound(field.Bound)
 	for _, other := range field.Minus {
-		name := prefix + pascal(other.Name)
+		name := prefix + source.Pascal(other.Name)
 		if prefix == "" {
 			name = local(other.Name)
 		}
@@ -473,14 +454,14 @@ func (f *file) operation(i int, op *descriptor.Operation) {
 	subject, check := "_ => \"\"", "_ => { }"
 	for _, field := range op.Request.Fields {
 		if field.Kind == descriptor.Route {
-			subject = "request => request." + pascal(field.Name)
-			check = fmt.Sprintf("text => Routes.%s.Parse%s(text)", pascal(op.Domain.Scheme), pascal(field.Type))
+			subject = "request => request." + source.Pascal(field.Name)
+			check = fmt.Sprintf("text => Routes.%s.Parse%s(text)", source.Pascal(op.Domain.Scheme), source.Pascal(field.Type))
 			break
 		}
 	}
 	f.blank(i)
-	f.summary("    ", descriptor.Sentence(op.Doc), refusalList(op.Errors), ruleList(op.Clauses))
-	f.P("    public static readonly Operation<%s> %s = new()", types, pascal(op.Domain.Full(op.Name)))
+	f.summary("    ", descriptor.Sentence(op.Doc), op.Refusals(), descriptor.Rules(op.Clauses))
+	f.P("    public static readonly Operation<%s> %s = new()", types, source.Pascal(op.Domain.Full(op.Name)))
 	f.P("    {")
 	f.P("        Name = %s,", quoted(op.Domain.Name+"."+op.SDKName))
 	f.P("        Domain = %s,", quoted(op.Domain.Name))
@@ -509,17 +490,6 @@ func (f *file) message(first bool, r *descriptor.Record) {
 	if !first {
 		f.P("")
 	}
-	f.summary("    ", descriptor.Sentence(r.Doc), ruleList(r.Clauses))
+	f.summary("    ", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
 	f.P("    public static readonly Message<%s> %s = new(%d, %s);", typeName(r), typeName(r), r.Message.Number, codec(r))
-}
-
-func refusalList(errors []*model.ErrorCode) string {
-	var codes []string
-	for _, e := range errors {
-		codes = append(codes, descriptor.Dotted(e.Name))
-	}
-	if len(codes) == 0 {
-		return ""
-	}
-	return "The broker may refuse it with " + strings.Join(codes, ", ") + "."
 }

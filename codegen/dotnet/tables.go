@@ -11,6 +11,7 @@ import (
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/model"
+	"github.com/fitzwire/fitz/codegen/source"
 )
 
 // bounds writes every bound with its default.
@@ -25,7 +26,7 @@ func (f *file) bounds() error {
 		}
 		f.blank(i)
 		f.summary("    ", descriptor.Sentence(b.Unit+", per "+b.Scope))
-		f.P("    public const %s %s = %d;", typ, pascal(b.Name), b.Default)
+		f.P("    public const %s %s = %d;", typ, source.Pascal(b.Name), b.Default)
 	}
 	f.P("}")
 	return nil
@@ -87,7 +88,7 @@ func (f *file) defaults() error {
 
 // setting writes one default.
 func (f *file) setting(d *descriptor.Default) {
-	name, remark := pascal(d.Name), d.Clause
+	name, remark := source.Pascal(d.Name), d.Clause
 	if d.Bound != nil {
 		remark = d.Bound.Name
 	}
@@ -115,12 +116,12 @@ func (f *file) setting(d *descriptor.Default) {
 
 // routes writes the grammars.
 func (f *file) routes() error {
-	bound := func(name string) string { return "Bounds." + pascal(name) }
+	bound := func(name string) string { return "Bounds." + source.Pascal(name) }
 	f.P("")
 	f.P("internal static class Routes")
 	f.P("{")
 	for _, s := range f.Routes.Schemes {
-		f.P("    public static readonly Grammar %s = new()", pascal(s.Name))
+		f.P("    public static readonly Grammar %s = new()", source.Pascal(s.Name))
 		f.P("    {")
 		f.P("        Scheme = %s,", quoted(s.Name))
 		f.P("        Depth = %d,", s.Depth)
@@ -144,7 +145,7 @@ func (f *file) routes() error {
 	f.P("    public static readonly Grammar[] All =")
 	f.P("    [")
 	for _, s := range f.Routes.Schemes {
-		f.P("        %s,", pascal(s.Name))
+		f.P("        %s,", source.Pascal(s.Name))
 	}
 	f.P("    ];")
 	f.P("}")
@@ -171,7 +172,7 @@ func (f *file) entry() error {
 	f.P("    private LeaseEntry(Wire.LeaseItem item)")
 	f.P("    {")
 	for _, field := range fields {
-		f.P("        %s = item.%s;", pascal(field.Name), pascal(field.Name))
+		f.P("        %s = item.%s;", source.Pascal(field.Name), source.Pascal(field.Name))
 	}
 	f.P("    }")
 	for _, field := range fields {
@@ -180,7 +181,7 @@ func (f *file) entry() error {
 		}
 		typ, value := typeOf(field), ""
 		switch {
-		case optional(field):
+		case field.Optional():
 			typ += "?"
 		case typ == "string":
 			value = ` = "";`
@@ -188,8 +189,8 @@ func (f *file) entry() error {
 			value = " = [];"
 		}
 		f.P("")
-		f.summary("    ", fieldDoc(field))
-		f.P("    public %s %s { get; init; }%s", typ, pascal(field.Name), value)
+		f.summary("    ", field.Comment())
+		f.P("    public %s %s { get; init; }%s", typ, source.Pascal(field.Name), value)
 	}
 	f.P("}")
 	return nil
@@ -213,7 +214,7 @@ func (f *file) capabilities() {
 	for i, c := range f.Wire.Capabilities {
 		f.blank(i)
 		f.summary("    ", descriptor.Sentence(c.Doc))
-		f.P("    %s = 0x%x,", pascal(c.Name), uint32(1)<<c.Bit)
+		f.P("    %s = 0x%x,", source.Pascal(c.Name), uint32(1)<<c.Bit)
 	}
 	f.P("}")
 }
@@ -250,7 +251,7 @@ func (f *file) registry() error {
 	f.P("{")
 	f.P("    Unknown,")
 	for _, name := range slices.Compact(names) {
-		f.P("    %s,", pascal(name))
+		f.P("    %s,", source.Pascal(name))
 	}
 	f.P("}")
 	f.P("")
@@ -260,7 +261,7 @@ func (f *file) registry() error {
 	f.P("    public static RecordClass ClassOf(ushort type) => type switch")
 	f.P("    {")
 	for _, n := range slices.Sorted(maps.Keys(classes)) {
-		f.P("        %d => RecordClass.%s,", n, pascal(classes[n]))
+		f.P("        %d => RecordClass.%s,", n, source.Pascal(classes[n]))
 	}
 	f.P("        _ => RecordClass.Unknown,")
 	f.P("    };")
@@ -271,7 +272,7 @@ func (f *file) registry() error {
 	f.P("{")
 	for _, d := range f.Domains {
 		if d.Number != 0 {
-			f.P("    public const byte %s = %d;", pascal(d.Name), d.Number)
+			f.P("    public const byte %s = %d;", source.Pascal(d.Name), d.Number)
 		}
 	}
 	f.P("}")
@@ -290,7 +291,7 @@ func (f *file) records() error {
 	}
 	for _, d := range f.Domains {
 		for _, op := range d.Operations {
-			name := "Operations." + pascal(d.Full(op.Name))
+			name := "Operations." + source.Pascal(d.Full(op.Name))
 			row(op.Request, op.Number, false, false, name+".Request")
 			if op.Reply != nil {
 				row(op.Reply, op.Number, true, true, name+".Reply")
@@ -346,7 +347,7 @@ func (f *file) words(name, doc string, words []string) {
 	for i, word := range words {
 		f.blank(i)
 		f.P("    /// <summary><c>%s</c></summary>", escaped(word))
-		f.P("    %s,", pascal(word))
+		f.P("    %s,", source.Pascal(word))
 	}
 	f.P("}")
 }
@@ -374,7 +375,7 @@ func (f *file) telemetry() error {
 			}
 			f.P("")
 			f.summary("    ", text)
-			f.P("    public const string %s%s = %s;", pascal(name.Name), l.suffix, quoted(name.Text))
+			f.P("    public const string %s%s = %s;", source.Pascal(name.Name), l.suffix, quoted(name.Text))
 		}
 	}
 	f.P("}")
@@ -403,7 +404,7 @@ func (f *file) errors() error {
 	code := func(i int, name, doc, retry, outcome string) {
 		f.blank(i)
 		f.summary("    ", descriptor.Sentence(doc))
-		f.P("    public const string %s = %s;", pascal(name), quoted(name))
+		f.P("    public const string %s = %s;", source.Pascal(name), quoted(name))
 		retries[retry] = true
 		outcomes[outcomeName(outcome)] = true
 	}
@@ -420,8 +421,8 @@ func (f *file) errors() error {
 		return err
 	}
 	row := func(number, name, class, retry, outcome string) {
-		f.P("        new(%s, %s, Retry.%s, Outcome.%s, info => new %s(info)),", number, quoted(name), pascal(retry),
-			pascal(outcomeName(outcome)), className(class))
+		f.P("        new(%s, %s, Retry.%s, Outcome.%s, info => new %s(info)),", number, quoted(name), source.Pascal(retry),
+			source.Pascal(outcomeName(outcome)), className(class))
 	}
 	f.P("")
 	f.P("internal static class Errors")
@@ -441,7 +442,7 @@ func (f *file) errors() error {
 	f.P("    public static FitzException OfDomain(string domain, ErrorInfo info) => domain switch")
 	f.P("    {")
 	for _, d := range f.CodeRanges {
-		if class := pascal(d.Name) + "Error"; f.Class(class) != nil {
+		if class := source.Pascal(d.Name) + "Error"; f.Class(class) != nil {
 			f.P("        %s => new %s(info),", quoted(d.Name), className(class))
 		}
 	}

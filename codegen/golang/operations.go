@@ -1,8 +1,6 @@
 package golang
 
 import (
-	"strings"
-
 	"github.com/dave/jennifer/jen"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
@@ -32,15 +30,7 @@ func operationFiles(p *descriptor.Protocol) ([]output.File, error) {
 
 // operationDoc says what an operation does and how it can be refused.
 func (g sdkGen) operationDoc(op *descriptor.Operation) string {
-	text := g.operationName(op) + ": " + descriptor.Lower(op.Doc) + "."
-	if len(op.Errors) > 0 {
-		var codes []string
-		for _, e := range op.Errors {
-			codes = append(codes, descriptor.Dotted(e.Name))
-		}
-		text += " The broker may refuse it with " + strings.Join(codes, ", ") + "."
-	}
-	return text + " " + clauses(op.Clauses...)
+	return g.operationName(op) + ": " + descriptor.Lower(op.Doc) + ". " + op.Refusals() + " " + clauses(op.Clauses...)
 }
 
 // operation writes what is known of a request, and its function. checks are the functions for routes that the file has.

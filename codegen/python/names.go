@@ -5,6 +5,7 @@ import (
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/model"
+	"github.com/fitzwire/fitz/codegen/source"
 )
 
 // names writes the types of the texts that programs see.
@@ -164,7 +165,7 @@ func (f *file) errors() error {
 	f.P("")
 	f.P("DOMAIN_ERRORS: Final[Mapping[str, type[FitzError]]] = {")
 	for _, d := range f.CodeRanges {
-		if class := pascal(d.Name) + "Error"; f.Class(class) != nil {
+		if class := source.Pascal(d.Name) + "Error"; f.Class(class) != nil {
 			f.P("    %s: %s,", quoted(d.Name), class)
 		}
 	}

@@ -2,10 +2,8 @@ package python
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
-	"github.com/fitzwire/fitz/codegen/model"
 )
 
 // operation writes what is known of a request.
@@ -36,7 +34,7 @@ func (f *file) operation(op *descriptor.Operation) {
 		f.P("    reply=%s,", f.codec(op.Reply))
 	}
 	f.P(")")
-	f.docstring("", descriptor.Sentence(op.Doc), refusalList(op.Errors), ruleList(op.Clauses))
+	f.docstring("", descriptor.Sentence(op.Doc), op.Refusals(), descriptor.Rules(op.Clauses))
 }
 
 // codec makes a codec of the functions of a record.
@@ -58,7 +56,7 @@ func (f *file) message(r *descriptor.Record) {
 	f.P("")
 	f.P("%s: %s[%s[%s]] = Message(type=%d, %s)", constant(r.Full()), f.use("typing", "Final"), f.use(".._operation", "Message"), typeName(r),
 		r.Message.Number, functions(r))
-	f.docstring("", descriptor.Sentence(r.Doc), ruleList(r.Clauses))
+	f.docstring("", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
 }
 
 func boolean(value bool) string {
@@ -66,15 +64,4 @@ func boolean(value bool) string {
 		return "True"
 	}
 	return "False"
-}
-
-func refusalList(errors []*model.ErrorCode) string {
-	var codes []string
-	for _, e := range errors {
-		codes = append(codes, descriptor.Dotted(e.Name))
-	}
-	if len(codes) == 0 {
-		return ""
-	}
-	return "The broker may refuse it with " + strings.Join(codes, ", ") + "."
 }

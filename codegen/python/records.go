@@ -43,9 +43,9 @@ func module(d *descriptor.Domain) string { return d.Name }
 // of imports a name from the module of a domain.
 func (f *file) of(d *descriptor.Domain, name string) string { return f.use("."+module(d), name) }
 
-func typeName(r *descriptor.Record) string { return pascal(r.Full()) }
+func typeName(r *descriptor.Record) string { return source.Pascal(r.Full()) }
 
-func enumName(e *descriptor.Enum) string { return pascal(e.Domain.Full(e.Name)) }
+func enumName(e *descriptor.Enum) string { return source.Pascal(e.Domain.Full(e.Name)) }
 
 // section begins a declaration at the top level.
 func (f *file) section() {
@@ -70,40 +70,20 @@ func (f *file) record(r *descriptor.Record) {
 	f.section()
 	f.P("@%s(frozen=True, slots=True, kw_only=True)", f.use("dataclasses", "dataclass"))
 	f.P("class %s:", typeName(r))
-	f.docstring("    ", descriptor.Sentence(r.Doc), ruleList(r.Clauses))
+	f.docstring("    ", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
 	if len(r.Values()) > 0 {
 		f.P("")
 	}
 	for _, field := range r.Values() {
 		optional := ""
-		if isOptional(field) {
+		if field.Optional() {
 			optional = " | None = None"
 		}
 		f.P("    %s: %s%s", local(field.Name), f.typeOf(field), optional)
-		f.docstring("    ", fieldDoc(field))
+		f.docstring("    ", field.Comment())
 	}
 	f.write(r)
 	f.read(r)
-}
-
-func isOptional(field *descriptor.Field) bool {
-	return field.Presence.Kind != model.Always && field.Presence.Kind != model.Rest
-}
-
-func ruleList(clauses []string) string {
-	if len(clauses) == 0 {
-		return ""
-	}
-	return "Rules: " + strings.Join(clauses, ", ") + "."
-}
-
-// fieldDoc is the text of an attribute.
-func fieldDoc(f *descriptor.Field) string {
-	text := descriptor.Sentence(f.Doc)
-	if facts := f.Facts(); len(facts) > 0 {
-		text = strings.TrimSuffix(text, ".") + "; " + strings.Join(facts, ", ") + "."
-	}
-	return text
 }
 
 // typeOf is the type of a field. Unknown numbers of open enumerations are kept (D-6).
@@ -141,7 +121,7 @@ func (f *file) union(r *descriptor.Record) {
 	}
 	f.section()
 	f.P("%s: %s = %s", name, f.use("typing", "TypeAlias"), quoted(strings.Join(forms, " | ")))
-	f.docstring("", descriptor.Sentence(r.Doc), ruleList(r.Clauses))
+	f.docstring("", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
 	f.section()
 	f.P("def %s(w: %s, v: %s) -> None:", writer(r), f.use(".._codec", "Writer"), name)
 	for i, form := range r.Forms {

@@ -13,7 +13,7 @@ func (f *file) operation(op *descriptor.Operation) {
 	for _, field := range op.Request.Fields {
 		if field.Kind == descriptor.Route {
 			subject, parse = "&self."+local(field.Name), f.use("pattern", "parse_"+field.Type)
-			if isOptional(field) {
+			if field.Optional() {
 				subject = "self." + local(field.Name) + `.as_deref().unwrap_or("")`
 			}
 			grammar = f.use("generated", "routes") + "::" + constant(op.Domain.Scheme)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/model"
+	"github.com/fitzwire/fitz/codegen/source"
 )
 
 // domain writes the enumerations, records, messages and operations of a domain.
@@ -44,9 +45,9 @@ func (f *file) domain(d *descriptor.Domain) error {
 // of imports a name from the module of a domain.
 func (f *file) of(d *descriptor.Domain, name string) string { return f.use("generated::"+d.Name, name) }
 
-func typeName(r *descriptor.Record) string { return pascal(r.Full()) }
+func typeName(r *descriptor.Record) string { return source.Pascal(r.Full()) }
 
-func enumName(e *descriptor.Enum) string { return pascal(e.Domain.Full(e.Name)) }
+func enumName(e *descriptor.Enum) string { return source.Pascal(e.Domain.Full(e.Name)) }
 
 // enum writes an enumeration.
 func (f *file) enum(e *descriptor.Enum) {
@@ -58,7 +59,7 @@ func (f *file) enum(e *descriptor.Enum) {
 	f.P("pub enum %s {", name)
 	for _, v := range e.Values {
 		f.comment("    ", descriptor.Sentence(v.Doc))
-		f.P("    %s = %d,", pascal(v.Name), v.Value)
+		f.P("    %s = %d,", source.Pascal(v.Name), v.Value)
 	}
 	f.P("}")
 	f.P("")
@@ -68,7 +69,7 @@ func (f *file) enum(e *descriptor.Enum) {
 	f.P("    fn known(number: u%d) -> Option<Self> {", e.Bits)
 	f.P("        match number {")
 	for _, v := range e.Values {
-		f.P("            %d => Some(Self::%s),", v.Value, pascal(v.Name))
+		f.P("            %d => Some(Self::%s),", v.Value, source.Pascal(v.Name))
 	}
 	f.P("            _ => None,")
 	f.P("        }")
@@ -83,15 +84,15 @@ func (f *file) enum(e *descriptor.Enum) {
 // record writes the type of a record with what writes and reads its fields.
 func (f *file) record(r *descriptor.Record) {
 	f.P("")
-	f.comment("", descriptor.Sentence(r.Doc), ruleList(r.Clauses))
+	f.comment("", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
 	f.P("#[derive(Clone, Debug, PartialEq, Eq)]")
 	f.P("pub struct %s {", typeName(r))
 	for _, field := range r.Values() {
 		kind := f.typeOf(field)
-		if isOptional(field) {
+		if field.Optional() {
 			kind = "Option<" + kind + ">"
 		}
-		f.comment("    ", fieldDoc(field))
+		f.comment("    ", field.Comment())
 		f.P("    pub %s: %s,", local(field.Name), kind)
 	}
 	f.P("}")
@@ -105,25 +106,6 @@ func (f *file) record(r *descriptor.Record) {
 	f.P("")
 	f.read(r)
 	f.P("}")
-}
-
-func isOptional(field *descriptor.Field) bool {
-	return field.Presence.Kind != model.Always && field.Presence.Kind != model.Rest
-}
-
-func ruleList(clauses []string) string {
-	if len(clauses) == 0 {
-		return ""
-	}
-	return "Rules: " + strings.Join(clauses, ", ") + "."
-}
-
-func fieldDoc(f *descriptor.Field) string {
-	text := descriptor.Sentence(f.Doc)
-	if facts := f.Facts(); len(facts) > 0 {
-		text = strings.TrimSuffix(text, ".") + "; " + strings.Join(facts, ", ") + "."
-	}
-	return text
 }
 
 // typeOf is the type of a field. Unknown numbers of open enumerations are kept (D-6).
@@ -153,12 +135,12 @@ func (f *file) typeOf(field *descriptor.Field) string {
 // union writes a union as an enumeration of its forms.
 func (f *file) union(r *descriptor.Record) {
 	f.P("")
-	f.comment("", descriptor.Sentence(r.Doc), ruleList(r.Clauses))
+	f.comment("", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
 	f.P("#[derive(Clone, Debug, PartialEq, Eq)]")
 	f.P("pub enum %s {", typeName(r))
 	for _, form := range r.Forms {
 		f.comment("    ", descriptor.Sentence(form.Doc))
-		f.P("    %s(%s),", pascal(form.Name), typeName(form.Record))
+		f.P("    %s(%s),", source.Pascal(form.Name), typeName(form.Record))
 	}
 	f.P("}")
 	f.P("")
@@ -166,7 +148,7 @@ func (f *file) union(r *descriptor.Record) {
 	f.P("    fn write(&self, w: &mut Writer) {")
 	f.P("        match self {")
 	for _, form := range r.Forms {
-		f.P("            Self::%s(v) => {", pascal(form.Name))
+		f.P("            Self::%s(v) => {", source.Pascal(form.Name))
 		f.P("                w.u%d(%d);", r.Tag, form.Value)
 		f.P("                v.write(w);")
 		f.P("            }")
@@ -177,7 +159,7 @@ func (f *file) union(r *descriptor.Record) {
 	f.P("    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {")
 	f.P("        match r.u%d()? {", r.Tag)
 	for _, form := range r.Forms {
-		f.P("            %d => Ok(Self::%s(%s::read(r)?)),", form.Value, pascal(form.Name), typeName(form.Record))
+		f.P("            %d => Ok(Self::%s(%s::read(r)?)),", form.Value, source.Pascal(form.Name), typeName(form.Record))
 	}
 	f.P("            _ => r.unknown(),")
 	f.P("        }")

@@ -102,15 +102,6 @@ func quoted(text string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`).Replace(text) + `"`
 }
 
-// pascal is a name of a type or variant: owner_id becomes OwnerId.
-func pascal(name string) string {
-	var b strings.Builder
-	for word := range strings.FieldsFuncSeq(name, func(r rune) bool { return r == '_' || r == '.' || r == '-' }) {
-		b.WriteString(descriptor.Capital(word))
-	}
-	return b.String()
-}
-
 // constant is a name of a constant.
 func constant(name string) string { return strings.ToUpper(strings.ReplaceAll(name, ".", "_")) }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/model"
+	"github.com/fitzwire/fitz/codegen/source"
 )
 
 // bounds writes every bound with its default.
@@ -183,7 +184,7 @@ func (f *file) words(name, doc string, texts []string) {
 	f.P("    /// %s", doc)
 	f.P("    %s {", name)
 	for _, text := range texts {
-		f.P("        %s = %s,", pascal(text), quoted(text))
+		f.P("        %s = %s,", source.Pascal(text), quoted(text))
 	}
 	f.P("    }")
 	f.P("}")
@@ -229,10 +230,10 @@ func (f *file) errors() error {
 	f.P("/// Every code and condition. Conditions have the number 0.")
 	f.P("pub static MEANINGS: &[%s] = &[", f.use("error", "Meaning"))
 	row := func(number uint32, code, class, retry, outcome string) {
-		if outcome = "Some(Outcome::" + pascal(outcome) + ")"; strings.HasSuffix(outcome, "::)") {
+		if outcome = "Some(Outcome::" + source.Pascal(outcome) + ")"; strings.HasSuffix(outcome, "::)") {
 			outcome = "None"
 		}
-		f.P("    Meaning { number: %d, code: Code::%s, class: Class::%s, retry: Retry::%s, outcome: %s },", number, pascal(code), class, pascal(retry), outcome)
+		f.P("    Meaning { number: %d, code: Code::%s, class: Class::%s, retry: Retry::%s, outcome: %s },", number, source.Pascal(code), class, source.Pascal(retry), outcome)
 	}
 	for _, e := range f.Errors {
 		row(uint32(e.Code), descriptor.Dotted(e.Name), e.Class, e.Retry, e.Outcome)
@@ -246,7 +247,7 @@ func (f *file) errors() error {
 	f.P("pub fn domain_class(domain: &str) -> Class {")
 	f.P("    match domain {")
 	for _, d := range f.CodeRanges {
-		if class := pascal(d.Name) + "Error"; f.Class(class) != nil {
+		if class := source.Pascal(d.Name) + "Error"; f.Class(class) != nil {
 			f.P("        %s => Class::%s,", quoted(d.Name), class)
 		}
 	}
@@ -272,7 +273,7 @@ func (f *file) registry() error {
 	f.P("pub static RECORDS: &[%s] = &[", f.use("operation", "RecordCodec"))
 	row := func(r *descriptor.Record, number int, up bool, form string) {
 		f.P("    RecordCodec { name: %s, kind: %d, to_broker: %t, form: %s::%s, copy: %s::<%s> },", quoted(r.Domain.Name+"."+r.Name), number, up,
-			f.use("operation", "Form"), pascal(form), f.use("operation", "copy"), f.of(r.Domain, typeName(r)))
+			f.use("operation", "Form"), source.Pascal(form), f.use("operation", "copy"), f.of(r.Domain, typeName(r)))
 	}
 	for r := range f.All() {
 		switch {

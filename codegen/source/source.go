@@ -5,6 +5,8 @@ package source
 import (
 	"fmt"
 	"strings"
+
+	"github.com/fitzwire/fitz/codegen/descriptor"
 )
 
 // Width is the most columns of a line that can be wrapped.
@@ -47,4 +49,13 @@ func Wrap(beside int, paragraphs ...string) []string {
 		}
 	}
 	return lines
+}
+
+// Pascal joins the words of a name, each with a capital: owner_id becomes OwnerId.
+func Pascal(name string) string {
+	var b strings.Builder
+	for word := range strings.FieldsFuncSeq(name, func(r rune) bool { return r == '_' || r == '.' || r == '-' }) {
+		b.WriteString(descriptor.Capital(word))
+	}
+	return b.String()
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/model"
+	"github.com/fitzwire/fitz/codegen/source"
 )
 
 // names writes the types of the texts that programs see.
@@ -149,7 +150,7 @@ func (f *file) errors() error {
 	f.P("/** Classes of refusals without a code, by domain (E-05). */")
 	f.P("export const domainErrors: Readonly<Record<string, typeof FitzError>> = {")
 	for _, d := range f.CodeRanges {
-		if class := pascal(d.Name) + "Error"; f.Class(class) != nil {
+		if class := source.Pascal(d.Name) + "Error"; f.Class(class) != nil {
 			f.P("  %s: %s,", d.Name, className(class))
 		}
 	}

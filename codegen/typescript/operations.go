@@ -2,10 +2,8 @@ package typescript
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
-	"github.com/fitzwire/fitz/codegen/model"
 )
 
 // pure marks a call that a bundler leaves out when nobody needs its result.
@@ -32,7 +30,7 @@ func (f *file) operation(op *descriptor.Operation) {
 		}
 	}
 	f.P("")
-	f.doc("", descriptor.Sentence(op.Doc), refusalList(op.Errors), ruleList(op.Clauses))
+	f.doc("", descriptor.Sentence(op.Doc), op.Refusals(), descriptor.Rules(op.Clauses))
 	f.P("export const %s: %s = {", name, typ)
 	f.P("  name: %s,", quoted(op.Domain.Name+"."+op.SDKName))
 	f.P("  domain: %s,", quoted(op.Domain.Name))
@@ -62,18 +60,7 @@ func openArg(r *descriptor.Record) string {
 // message writes a message that is no request.
 func (f *file) message(r *descriptor.Record) {
 	f.P("")
-	f.doc("", descriptor.Sentence(r.Doc), ruleList(r.Clauses))
+	f.doc("", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
 	f.P("export const %s: %s<%s> = %s %s(%d, write%s, read%s%s);", local(r.Full()), f.useType("../operation.js", "Message"), typeName(r),
 		pure, f.use("../operation.js", "message"), r.Message.Number, typeName(r), typeName(r), openArg(r))
-}
-
-func refusalList(errors []*model.ErrorCode) string {
-	var codes []string
-	for _, e := range errors {
-		codes = append(codes, descriptor.Dotted(e.Name))
-	}
-	if len(codes) == 0 {
-		return ""
-	}
-	return "The broker may refuse it with " + strings.Join(codes, ", ") + "."
 }

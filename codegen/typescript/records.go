@@ -7,6 +7,7 @@ import (
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/model"
+	"github.com/fitzwire/fitz/codegen/source"
 )
 
 // domain writes the enumerations, records, messages and operations of a domain.
@@ -37,9 +38,9 @@ func (f *file) domain(d *descriptor.Domain) error {
 // module is the file of a domain.
 func module(d *descriptor.Domain) string { return "./" + d.Name + ".js" }
 
-func typeName(r *descriptor.Record) string { return pascal(r.Full()) }
+func typeName(r *descriptor.Record) string { return source.Pascal(r.Full()) }
 
-func enumName(e *descriptor.Enum) string { return pascal(e.Domain.Full(e.Name)) }
+func enumName(e *descriptor.Enum) string { return source.Pascal(e.Domain.Full(e.Name)) }
 
 // enum writes the numbers of an enumeration by name, and their type.
 func (f *file) enum(e *descriptor.Enum) {
@@ -67,7 +68,7 @@ func (f *file) record(r *descriptor.Record) error {
 	}
 	name, kind := typeName(r), formOf(r)
 	f.P("")
-	f.doc("", descriptor.Sentence(r.Doc), ruleList(r.Clauses))
+	f.doc("", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
 	f.P("export interface %s {", name)
 	if kind != "" {
 		f.P("  readonly kind: %s;", quoted(kind))
@@ -76,7 +77,7 @@ func (f *file) record(r *descriptor.Record) error {
 		if kind != "" && field.Name == "kind" {
 			return descriptor.Errorf(field.Pos, "the field kind of %s has the name of what tells the forms of a union apart", r.Path)
 		}
-		f.doc("  ", fieldDoc(field))
+		f.doc("  ", field.Comment())
 		optional, orNone := "", ""
 		if field.Presence.Kind != model.Always && field.Presence.Kind != model.Rest {
 			optional, orNone = "?", " | undefined"
@@ -99,22 +100,6 @@ func formOf(r *descriptor.Record) string {
 		}
 	}
 	return ""
-}
-
-func ruleList(clauses []string) string {
-	if len(clauses) == 0 {
-		return ""
-	}
-	return "Rules: " + strings.Join(clauses, ", ") + "."
-}
-
-// fieldDoc is the comment of a property.
-func fieldDoc(f *descriptor.Field) string {
-	text := descriptor.Sentence(f.Doc)
-	if facts := f.Facts(); len(facts) > 0 {
-		text = strings.TrimSuffix(text, ".") + "; " + strings.Join(facts, ", ") + "."
-	}
-	return text
 }
 
 // typeOf is the type of a field.
@@ -147,7 +132,7 @@ func (f *file) union(r *descriptor.Record) {
 		forms = append(forms, typeName(form.Record))
 	}
 	f.P("")
-	f.doc("", descriptor.Sentence(r.Doc), ruleList(r.Clauses))
+	f.doc("", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
 	f.P("export type %s = %s;", name, strings.Join(forms, " | "))
 	f.P("")
 	f.P("export function write%s(w: %s, v: %s): void {", name, f.codecType("Writer"), name)

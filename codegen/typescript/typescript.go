@@ -121,18 +121,9 @@ func quoted(text string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, "'", `\'`, "\n", `\n`, "\r", `\r`).Replace(text) + "'"
 }
 
-// pascal is a name of a type: owner_id becomes OwnerId.
-func pascal(name string) string {
-	var b strings.Builder
-	for word := range strings.FieldsFuncSeq(name, func(r rune) bool { return r == '_' || r == '.' || r == '-' }) {
-		b.WriteString(descriptor.Capital(word))
-	}
-	return b.String()
-}
-
 // camel is a name of a property: owner_id becomes ownerId.
 func camel(name string) string {
-	name = pascal(name)
+	name = source.Pascal(name)
 	return strings.ToLower(name[:1]) + name[1:]
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/fitzwire/fitz/codegen/load"
 	"github.com/fitzwire/fitz/codegen/model"
 	"github.com/fitzwire/fitz/codegen/overlay"
+	"github.com/fitzwire/fitz/codegen/source"
 )
 
 // allDomains is the specification with a sketch of every other domain.
@@ -51,9 +52,9 @@ func TestEveryRequestHasAnOperation(t *testing.T) {
 	for _, d := range spec.Domains {
 		for _, op := range d.Operations {
 			name := d.Name + "_" + op.Name
-			want := "export const " + camel(name) + ": Operation<" + pascal(name) + "Request, " + pascal(name) + "Reply> = {\n"
+			want := "export const " + camel(name) + ": Operation<" + source.Pascal(name) + "Request, " + source.Pascal(name) + "Reply> = {\n"
 			if op.NoReply {
-				want = "export const " + camel(name) + ": OneWay<" + pascal(name) + "Request> = {\n"
+				want = "export const " + camel(name) + ": OneWay<" + source.Pascal(name) + "Request> = {\n"
 			}
 			if strings.Count(text, want) != 1 {
 				t.Errorf("there is no operation %s", want)
@@ -64,7 +65,7 @@ func TestEveryRequestHasAnOperation(t *testing.T) {
 
 func TestNames(t *testing.T) {
 	for got, want := range map[string]string{
-		pascal("owner_id"): "OwnerId", camel("owner_id"): "ownerId", local("delete"): "delete_", camel("delete"): "delete", className("LeaseHeld"): "LeaseHeldError",
+		source.Pascal("owner_id"): "OwnerId", camel("owner_id"): "ownerId", local("delete"): "delete_", camel("delete"): "delete", className("LeaseHeld"): "LeaseHeldError",
 		className("AuthError"): "AuthError", quoted(`it's \`): `'it\'s \\'`,
 	} {
 		if got != want {
