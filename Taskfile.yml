@@ -202,6 +202,15 @@ tasks:
       - task: conformance:build
       - GOGC=400 {{.CONFORMANCE}} {{.REPORTS}} {{.CLI_ARGS}}
 
+  sdk:one-edit:
+    desc: An operation that is added to a copy of the specification is a documented method of every SDK and passes the conformance suite
+    env: {FITZ_LANGUAGES: all}
+    cmds:
+      - go run ./tools/cmd/sdktest --build all
+      - go build -o .task/conformance/ ./codegen/cmd/fitzgen ./conformance/cmd/fitz-conformance
+      - go build -tags testclock -o .task/conformance/ ./broker/cmd/fitzd-test
+      - sh codegen/testdata/one-edit/run.sh
+
   conformance:browser:
     desc: Leases and observers of the TypeScript SDK in headless Chromium, which must be on PATH
     vars:

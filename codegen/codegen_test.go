@@ -354,3 +354,22 @@ func parses(files []output.File) bool {
 	}
 	return true
 }
+
+// What a printed method cannot have is refused with its place.
+func TestMethodsThatCannotBePrinted(t *testing.T) {
+	for want, change := range map[string]func(*model.Domain){
+		"ends with its reply":   func(d *model.Domain) { d.Operation("acquire").Method = &model.Method{Result: "grant"} },
+		"begins with its route": func(d *model.Domain) { d.Operation("query").Request[0].Type = "string" },
+		"names its result":      func(d *model.Domain) { d.Operation("query").Method.Result = "" },
+		"plain numbers":         func(d *model.Domain) { d.Operation("query").Reply[3].Type = "lease_cursor" },
+		"always present":        func(d *model.Domain) { d.Operation("query").Reply[3].Presence.Kind = model.Flagged },
+	} {
+		spec := loadSpec(t)
+		change(spec.Domain("lease"))
+		_, err := Generate(spec, os.DirFS(filepath.Join(root, "sdk-templates")))
+		var found *findings.Finding
+		if !errors.As(err, &found) || found.Pos.Line == 0 || !strings.Contains(found.Problem, want) {
+			t.Errorf("want a finding with %q, got %v", want, err)
+		}
+	}
+}

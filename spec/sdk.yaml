@@ -55,7 +55,7 @@ states:
 
 telemetry:                          # what traces, metrics and events are called; the messaging conventions of OpenTelemetry are still marked Development
   system: fitz                      # value of the attribute system, and the first part of the name of every span
-  operations:                       # what an error and a span belong to; the name of a span is the system, a dot and this
+  operations:                       # what an error and a span belong to, beside the printed methods; the name of a span is the system, a dot and this
     connect: {name: connect, doc: Open the first session of a client.}
     close: {name: close, doc: "Close a client, the release of its leases included."}
     selector: {name: selector, doc: Read the text of a selector.}
@@ -63,7 +63,6 @@ telemetry:                          # what traces, metrics and events are called
     lease_acquire: {name: lease.acquire, doc: "Take a lease, the time in line included."}
     lease_extend: {name: lease.extend, doc: Replace the ttl of a lease.}
     lease_release: {name: lease.release, doc: Give a lease back.}
-    lease_query: {name: lease.query, doc: Ask for the state of one route.}
     lease_list: {name: lease.list, doc: Ask for one page of a listing.}
     lease_subscribe: {name: lease.subscribe, doc: Register for changes.}
     lease_observe: {name: lease.observe, doc: Keep an inventory of leases.}

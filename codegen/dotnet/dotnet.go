@@ -39,6 +39,8 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 	add("Defaults", wire, (*file).defaults)
 	add("Entry", public, (*file).entry)
 	add("Errors", public, (*file).errors)
+	add("Methods", public, (*file).methods)
+	add("Calls", public+".Testing", (*file).calls)
 	add("Names", public, (*file).names)
 	add("Records", wire, (*file).records)
 	add("Registry", wire, (*file).registry)
@@ -114,8 +116,7 @@ func quoted(text string) string {
 // local is the name of a variable: owner_id becomes ownerId. Any keyword is a name behind @, and the parameters of printed functions have one
 // letter.
 func local(name string) string {
-	name = source.Pascal(name)
-	name = strings.ToLower(name[:1]) + name[1:]
+	name = source.Camel(name)
 	if keywords[name] || len(name) == 1 {
 		return "@" + name
 	}

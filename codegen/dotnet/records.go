@@ -463,7 +463,7 @@ func (f *file) operation(i int, op *descriptor.Operation) {
 	f.summary("    ", descriptor.Sentence(op.Doc), op.Refusals(), descriptor.Rules(op.Clauses))
 	f.P("    public static readonly Operation<%s> %s = new()", types, source.Pascal(op.Domain.Full(op.Name)))
 	f.P("    {")
-	f.P("        Name = %s,", quoted(op.Domain.Name+"."+op.SDKName))
+	f.P("        Name = %s,", quoted(op.Text()))
 	f.P("        Domain = %s,", quoted(op.Domain.Name))
 	f.P("        Type = %d,", op.Number)
 	f.P("        ReadOnly = %t,", op.ReadOnly)

@@ -367,7 +367,7 @@ func (f *file) telemetry() error {
 	for _, l := range []struct {
 		suffix string
 		names  []*model.TelemetryName
-	}{{"Operation", t.Operations}, {"Attribute", t.Attributes}, {"Metric", t.Metrics}, {"Event", t.Events}} {
+	}{{"Operation", f.OperationNames()}, {"Attribute", t.Attributes}, {"Metric", t.Metrics}, {"Event", t.Events}} {
 		for _, name := range l.names {
 			text := descriptor.Sentence(name.Doc)
 			if name.Kind != "" {

@@ -23,7 +23,8 @@ var printers = []struct {
 	name  string
 	print func(*descriptor.Protocol) ([]output.File, error)
 }{
-	{"admin", adminFiles}, {"bounds", boundsFiles}, {"dispatch", dispatchFiles}, {"go sdk", sdkFiles}, {"go sdk layout", sdkLayout}, {"metrics", metricsFiles}, {"operations", operationFiles}, {"route", routeFiles}, {"settings", settingsFiles},
+	{"admin", adminFiles}, {"bounds", boundsFiles}, {"dispatch", dispatchFiles}, {"go sdk", sdkFiles}, {"go sdk layout", sdkLayout}, {"methods", methodFiles},
+	{"metrics", metricsFiles}, {"operations", operationFiles}, {"route", routeFiles}, {"settings", settingsFiles},
 	{"wire fields", wireFields}, {"wire fuzz targets", wireFuzz}, {"wire layouts", wireLayouts}, {"wire messages", wireMessages},
 	{"wire registry", wireRegistry},
 }

@@ -14,7 +14,7 @@ func operationFiles(p *descriptor.Protocol) ([]output.File, error) {
 		g := sdkGen{newPrinter(p, sdkNamesPath, "operations_"+d.Name+".go")}
 		checks := map[string]bool{}
 		for _, op := range d.Operations {
-			g.operation(op.Request, op.Reply, op.Domain.Name+"."+op.SDKName, op.ReadOnly, g.operationDoc(op), checks)
+			g.operation(op.Request, op.Reply, op.Text(), op.ReadOnly, g.operationDoc(op), checks)
 		}
 		for _, r := range d.Records {
 			if m := r.Message; m != nil && m.Class == "reply" && m.Direction != "to_client" {

@@ -103,6 +103,9 @@ func operation(k, v node, domain model.Mistakes) *model.Operation {
 		Needs:      v.get("needs").str(),
 		Clauses:    v.get("clauses").strings(),
 	}
+	if m := v.get("method"); m.exists() {
+		op.Method = &model.Method{Result: m.get("result").str()}
+	}
 	if a := v.get("access"); a.exists() {
 		op.Access = &model.Access{Pos: a.pos(), Level: a.get("level").str(), On: a.get("on").str(), As: a.get("as").str()}
 	}

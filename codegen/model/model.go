@@ -292,6 +292,7 @@ type Operation struct {
 	Named
 	Number     int
 	SDKName    string
+	Method     *Method // nil when people write the method
 	Access     *Access
 	Mistakes   Mistakes // merged with those of the domain
 	Request    []*Field
@@ -307,6 +308,11 @@ type Operation struct {
 	Envelope   string
 	Needs      string
 	Clauses    []string
+}
+
+// Method means that the method of an operation is printed in every SDK.
+type Method struct {
+	Result string // name of the type that it returns, "" for none
 }
 
 // Access is what a caller must be allowed to do.

@@ -32,7 +32,7 @@ func (f *file) names() error {
 		}
 		f.literal(l.name, l.doc, condition.Reasons)
 	}
-	f.literal("OperationName", "What an error or a span belongs to.", telemetryTexts(f.SDK.Telemetry.Operations))
+	f.literal("OperationName", "What an error or a span belongs to.", telemetryTexts(f.OperationNames()))
 	f.literal("EventName", "What happened without being the result of a call.", telemetryTexts(f.SDK.Telemetry.Events))
 
 	var codes, conditions, retries, outcomes []string

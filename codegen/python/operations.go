@@ -23,7 +23,7 @@ func (f *file) operation(op *descriptor.Operation) {
 	}
 	f.P("")
 	f.P("%s: %s[%s[%s]] = %s(", constant(op.Domain.Full(op.Name)), f.use("typing", "Final"), f.use(".._operation", class), types, class)
-	f.P("    name=%s,", quoted(op.Domain.Name+"."+op.SDKName))
+	f.P("    name=%s,", quoted(op.Text()))
 	f.P("    domain=%s,", quoted(op.Domain.Name))
 	f.P("    type=%d,", op.Number)
 	f.P("    read_only=%s,", boolean(op.ReadOnly))

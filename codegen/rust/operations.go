@@ -23,7 +23,7 @@ func (f *file) operation(op *descriptor.Operation) {
 	f.P("")
 	f.P("impl %s for %s {", f.use("operation", "Request"), typeName(op.Request))
 	f.P("    const TYPE: u16 = %d;", op.Number)
-	f.P("    const NAME: &str = %s;", quoted(op.Domain.Name+"."+op.SDKName))
+	f.P("    const NAME: &str = %s;", quoted(op.Text()))
 	f.P("    const DOMAIN: &str = %s;", quoted(op.Domain.Name))
 	f.P("    const READ_ONLY: bool = %t;", op.ReadOnly)
 	f.P("")

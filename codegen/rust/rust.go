@@ -43,6 +43,8 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 	add("bounds", "The bounds, in the units of their names.", (*file).bounds)
 	add("defaults", "The defaults of clients, and where they find a broker.", (*file).defaults)
 	add("errors", "What codes and conditions mean.", (*file).errors)
+	add("methods", "The methods that are one request and its reply.", (*file).methods)
+	add("calls", "The same by name, for the driver.", (*file).calls)
 	add("names", "The texts that programs see.", (*file).names)
 	add("registry", "What a client knows of a record before it reads it.", (*file).registry)
 	add("routes", "The grammars of routes.", (*file).routes)

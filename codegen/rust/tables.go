@@ -161,7 +161,7 @@ func (f *file) names() error {
 		module, doc string
 		names       []*model.TelemetryName
 	}{
-		{"operation", "What an error and a span belong to.", t.Operations},
+		{"operation", "What an error and a span belong to.", f.OperationNames()},
 		{"event", "What happened without being the result of a call.", t.Events},
 		{"attribute", "Names of attributes of spans and metrics. Routes are for spans and logs only, tokens for nothing.", t.Attributes},
 	} {

@@ -12,6 +12,10 @@ import (
 // Width is the most columns of a line that can be wrapped.
 const Width = 120
 
+// CallComment describes the function of a test kit by which the driver calls the printed methods.
+const CallComment = "Calls a method that is printed from the specification by its name, for the conformance driver. " +
+	"Arguments and results are texts, as the driver protocol has them."
+
 // Text is a file in the making.
 type Text struct{ strings.Builder }
 
@@ -58,4 +62,10 @@ func Pascal(name string) string {
 		b.WriteString(descriptor.Capital(word))
 	}
 	return b.String()
+}
+
+// Camel is Pascal with a small first letter: owner_id becomes ownerId.
+func Camel(name string) string {
+	name = Pascal(name)
+	return strings.ToLower(name[:1]) + name[1:]
 }

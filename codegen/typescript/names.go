@@ -34,7 +34,7 @@ func (f *file) names() error {
 		}
 		f.textType(l.name, l.doc, condition.Reasons)
 	}
-	f.textType("OperationName", "What an error or a span belongs to.", telemetryTexts(f.SDK.Telemetry.Operations))
+	f.textType("OperationName", "What an error or a span belongs to.", telemetryTexts(f.OperationNames()))
 	f.textType("EventName", "What happened without being the result of a call.", telemetryTexts(f.SDK.Telemetry.Events))
 	return nil
 }
@@ -82,7 +82,7 @@ func (f *file) telemetry() error {
 				text = descriptor.Sentence(name.Kind + ", unit " + name.Unit + ": " + descriptor.Lower(name.Doc))
 			}
 			f.doc("  ", text)
-			f.P("  %s: %s,", camel(name.Name), quoted(name.Text))
+			f.P("  %s: %s,", source.Camel(name.Name), quoted(name.Text))
 		}
 		f.P("} as const;")
 	}

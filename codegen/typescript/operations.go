@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
+	"github.com/fitzwire/fitz/codegen/source"
 )
 
 // pure marks a call that a bundler leaves out when nobody needs its result.
@@ -24,15 +25,15 @@ func (f *file) operation(op *descriptor.Operation) {
 	for _, field := range op.Request.Fields {
 		if field.Kind == descriptor.Route {
 			parse := f.use("../pattern.js", "parse"+descriptor.Capital(field.Type))
-			subject = fmt.Sprintf("(request) => request.%s", camel(field.Name))
-			check = fmt.Sprintf("(text) => void %s(%s, text)", parse, f.use("./routes.js", camel(op.Domain.Scheme)+"Routes"))
+			subject = fmt.Sprintf("(request) => request.%s", source.Camel(field.Name))
+			check = fmt.Sprintf("(text) => void %s(%s, text)", parse, f.use("./routes.js", source.Camel(op.Domain.Scheme)+"Routes"))
 			break
 		}
 	}
 	f.P("")
 	f.doc("", descriptor.Sentence(op.Doc), op.Refusals(), descriptor.Rules(op.Clauses))
 	f.P("export const %s: %s = {", name, typ)
-	f.P("  name: %s,", quoted(op.Domain.Name+"."+op.SDKName))
+	f.P("  name: %s,", quoted(op.Text()))
 	f.P("  domain: %s,", quoted(op.Domain.Name))
 	f.P("  type: %d,", op.Number)
 	f.P("  readOnly: %t,", op.ReadOnly)

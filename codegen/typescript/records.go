@@ -50,7 +50,7 @@ func (f *file) enum(e *descriptor.Enum) {
 	f.P("export const %s = {", name)
 	for _, v := range e.Values {
 		f.doc("  ", descriptor.Sentence(v.Doc))
-		f.P("  %s: %d,", camel(v.Name), v.Value)
+		f.P("  %s: %d,", source.Camel(v.Name), v.Value)
 	}
 	f.P("} as const;")
 	open := ""
@@ -82,7 +82,7 @@ func (f *file) record(r *descriptor.Record) error {
 		if field.Presence.Kind != model.Always && field.Presence.Kind != model.Rest {
 			optional, orNone = "?", " | undefined"
 		}
-		f.P("  readonly %s%s: %s%s;", camel(field.Name), optional, f.typeOf(field), orNone)
+		f.P("  readonly %s%s: %s%s;", source.Camel(field.Name), optional, f.typeOf(field), orNone)
 	}
 	f.P("}")
 	f.write(r)
@@ -95,7 +95,7 @@ func formOf(r *descriptor.Record) string {
 	for _, other := range r.Domain.Records {
 		for _, form := range other.Forms {
 			if form.Record == r {
-				return camel(form.Name)
+				return source.Camel(form.Name)
 			}
 		}
 	}
@@ -138,7 +138,7 @@ func (f *file) union(r *descriptor.Record) {
 	f.P("export function write%s(w: %s, v: %s): void {", name, f.codecType("Writer"), name)
 	f.P("  switch (v.kind) {")
 	for _, form := range r.Forms {
-		f.P("    case %s:", quoted(camel(form.Name)))
+		f.P("    case %s:", quoted(source.Camel(form.Name)))
 		f.P("      w.u%d(%d);", r.Tag, form.Value)
 		f.P("      return write%s(w, v);", typeName(form.Record))
 	}
@@ -178,7 +178,7 @@ func (f *file) write(r *descriptor.Record) {
 		f.P("  w.u8(%d);", r.Status.Status)
 	}
 	for i, field := range r.Fields {
-		property := "v." + camel(field.Name)
+		property := "v." + source.Camel(field.Name)
 		condition := ""
 		switch field.Presence.Kind {
 		case model.Flagged:
@@ -202,10 +202,10 @@ func (f *file) write(r *descriptor.Record) {
 
 // writeTail writes an optional field at the end, which must also be there when a later one is.
 func (f *file) writeTail(r *descriptor.Record, i int) {
-	field, property := r.Fields[i], "v."+camel(r.Fields[i].Name)
+	field, property := r.Fields[i], "v."+source.Camel(r.Fields[i].Name)
 	var any []string
 	for _, later := range r.Fields[i:] {
-		any = append(any, "v."+camel(later.Name)+" !== undefined")
+		any = append(any, "v."+source.Camel(later.Name)+" !== undefined")
 	}
 	f.P("  if (%s) {", strings.Join(any, " || "))
 	switch {
@@ -225,13 +225,13 @@ func (f *file) writeTail(r *descriptor.Record, i int) {
 
 // when is the condition of a field that an earlier one decides about. The earlier field is a property of a value, or a variable.
 func (f *file) when(field *descriptor.Field, prefix string) string {
-	name := prefix + camel(field.When.Name)
+	name := prefix + source.Camel(field.When.Name)
 	if prefix == "" {
 		name = local(field.When.Name)
 	}
 	switch {
 	case field.Bit != nil:
-		return fmt.Sprintf("(%s & %s.%s) !== 0", name, f.use("./session.js", "Capability"), camel(field.Bit.Name))
+		return fmt.Sprintf("(%s & %s.%s) !== 0", name, f.use("./session.js", "Capability"), source.Camel(field.Bit.Name))
 	case field.When.Kind == descriptor.Boolean:
 		return name
 	case field.When.Bits == 64:
@@ -328,7 +328,7 @@ func (f *file) read(r *descriptor.Record, kind string) {
 		case model.PresentWhen:
 			value = f.when(field, "") + " ? " + value + " : undefined"
 		}
-		name, variable := camel(field.Name), local(field.Name)
+		name, variable := source.Camel(field.Name), local(field.Name)
 		f.P("  const %s = %s;", variable, value)
 		if name != variable {
 			variable = name + ": " + variable
@@ -436,7 +436,7 @@ func (f *file) bound(b *model.Bound) string {
 	if b == nil {
 		b = f.Bound(f.Wire.Framing.LengthMax)
 	}
-	return f.use("./bounds.js", camel(b.Name))
+	return f.use("./bounds.js", source.Camel(b.Name))
 }
 
 // max is the bound of a field without the fields that share its room.
@@ -447,7 +447,7 @@ func (f *file) max(field *descriptor.Field, prefix string) string {
 	}
 	max := f.bound(field.Bound)
 	for _, other := range field.Minus {
-		name := prefix + camel(other.Name)
+		name := prefix + source.Camel(other.Name)
 		if prefix == "" {
 			name = local(other.Name)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/model"
+	"github.com/fitzwire/fitz/codegen/source"
 )
 
 // bounds writes every bound with its default.
@@ -17,7 +18,7 @@ func (f *file) bounds() error {
 	for _, b := range f.Bounds {
 		f.P("")
 		f.doc("", descriptor.Sentence(b.Unit+", per "+b.Scope))
-		f.P("export const %s = %d;", camel(b.Name), b.Default)
+		f.P("export const %s = %d;", source.Camel(b.Name), b.Default)
 	}
 	return nil
 }
@@ -77,28 +78,28 @@ func (f *file) setting(d *descriptor.Default) {
 	factor := milliseconds(d.Unit)
 	switch {
 	case d.First != 0:
-		f.P("export const %s: %s = { firstMs: %s, capMs: %s, factor: %s };%s", camel(d.Name), f.useType("../operation.js", "Backoff"),
+		f.P("export const %s: %s = { firstMs: %s, capMs: %s, factor: %s };%s", source.Camel(d.Name), f.useType("../operation.js", "Backoff"),
 			number(d.First*factor), number(d.Cap*factor), number(d.Factor), remark)
 	case factor != 0:
-		f.P("export const %sMs = %s;%s", camel(d.Name), number(d.Value*factor), remark)
+		f.P("export const %sMs = %s;%s", source.Camel(d.Name), number(d.Value*factor), remark)
 	default:
-		f.P("export const %s = %s;%s", camel(d.Name), number(d.Value), remark)
+		f.P("export const %s = %s;%s", source.Camel(d.Name), number(d.Value), remark)
 	}
 	if d.ResetAfterMs != 0 {
-		f.P("export const %sResetMs = %d;", camel(d.Name), d.ResetAfterMs)
+		f.P("export const %sResetMs = %d;", source.Camel(d.Name), d.ResetAfterMs)
 	}
 	if d.Attempts != 0 {
-		f.P("export const %sAttempts = %d;", camel(strings.TrimSuffix(d.Name, "_backoff")), d.Attempts)
+		f.P("export const %sAttempts = %d;", source.Camel(strings.TrimSuffix(d.Name, "_backoff")), d.Attempts)
 	}
 }
 
 // routes writes the grammars.
 func (f *file) routes() error {
-	bound := func(name string) string { return f.use("./bounds.js", camel(name)) }
+	bound := func(name string) string { return f.use("./bounds.js", source.Camel(name)) }
 	f.useType("../pattern.js", "Grammar")
 	for _, s := range f.Routes.Schemes {
 		f.P("")
-		f.P("export const %sRoutes: Grammar = {", camel(s.Name))
+		f.P("export const %sRoutes: Grammar = {", source.Camel(s.Name))
 		f.P("  scheme: %s,", quoted(s.Name))
 		f.P("  depth: %d,", s.Depth)
 		f.P("  maxBytes: %s,", bound(f.Routes.Bytes))
@@ -121,7 +122,7 @@ func (f *file) routes() error {
 	f.P("/** The grammars by the scheme of their routes. */")
 	f.P("export const grammars: Readonly<Record<string, Grammar>> = {")
 	for _, s := range f.Routes.Schemes {
-		f.P("  %s: %sRoutes,", camel(s.Name), camel(s.Name))
+		f.P("  %s: %sRoutes,", source.Camel(s.Name), source.Camel(s.Name))
 	}
 	f.P("};")
 	return nil
@@ -142,7 +143,7 @@ func (f *file) capabilities() {
 	f.P("export const Capability = {")
 	for _, c := range f.Wire.Capabilities {
 		f.doc("  ", descriptor.Sentence(c.Doc))
-		f.P("  %s: %d,", camel(c.Name), uint32(1)<<c.Bit)
+		f.P("  %s: %d,", source.Camel(c.Name), uint32(1)<<c.Bit)
 	}
 	f.P("};")
 }
@@ -192,7 +193,7 @@ func (f *file) registry() error {
 	f.P("export const domainNumbers = {")
 	for _, d := range f.Domains {
 		if d.Number != 0 {
-			f.P("  %s: %d,", camel(d.Name), d.Number)
+			f.P("  %s: %d,", source.Camel(d.Name), d.Number)
 		}
 	}
 	f.P("} as const;")

@@ -31,6 +31,8 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 	add("defaults.ts", (*file).defaults)
 	add("errors.ts", (*file).errors)
 	add("messages.ts", (*file).messages)
+	add("methods.ts", (*file).methods)
+	add("calls.ts", (*file).calls)
 	add("names.ts", (*file).names)
 	add("registry.ts", (*file).registry)
 	add("routes.ts", (*file).routes)
@@ -121,15 +123,9 @@ func quoted(text string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, "'", `\'`, "\n", `\n`, "\r", `\r`).Replace(text) + "'"
 }
 
-// camel is a name of a property: owner_id becomes ownerId.
-func camel(name string) string {
-	name = source.Pascal(name)
-	return strings.ToLower(name[:1]) + name[1:]
-}
-
 // local is a name of a variable or constant. Reserved words take a trailing underscore.
 func local(name string) string {
-	name = camel(name)
+	name = source.Camel(name)
 	if reserved[name] {
 		name += "_"
 	}

@@ -52,9 +52,9 @@ func TestEveryRequestHasAnOperation(t *testing.T) {
 	for _, d := range spec.Domains {
 		for _, op := range d.Operations {
 			name := d.Name + "_" + op.Name
-			want := "export const " + camel(name) + ": Operation<" + source.Pascal(name) + "Request, " + source.Pascal(name) + "Reply> = {\n"
+			want := "export const " + source.Camel(name) + ": Operation<" + source.Pascal(name) + "Request, " + source.Pascal(name) + "Reply> = {\n"
 			if op.NoReply {
-				want = "export const " + camel(name) + ": OneWay<" + source.Pascal(name) + "Request> = {\n"
+				want = "export const " + source.Camel(name) + ": OneWay<" + source.Pascal(name) + "Request> = {\n"
 			}
 			if strings.Count(text, want) != 1 {
 				t.Errorf("there is no operation %s", want)
@@ -65,7 +65,7 @@ func TestEveryRequestHasAnOperation(t *testing.T) {
 
 func TestNames(t *testing.T) {
 	for got, want := range map[string]string{
-		source.Pascal("owner_id"): "OwnerId", camel("owner_id"): "ownerId", local("delete"): "delete_", camel("delete"): "delete", className("LeaseHeld"): "LeaseHeldError",
+		source.Pascal("owner_id"): "OwnerId", source.Camel("owner_id"): "ownerId", local("delete"): "delete_", source.Camel("delete"): "delete", className("LeaseHeld"): "LeaseHeldError",
 		className("AuthError"): "AuthError", quoted(`it's \`): `'it\'s \\'`,
 	} {
 		if got != want {

@@ -370,6 +370,9 @@ func (x *exec) lookup(name string) (any, bool) {
 		}
 		return x.spec.Bound(rest), true
 	}
+	if name == scenario.VarMethods {
+		return x.spec.Methods(), true
+	}
 	if head == scenario.VarCA || head == scenario.VarOtherCA {
 		return x.file(head)
 	}
@@ -615,7 +618,14 @@ func (x *exec) mark(name string) {
 
 // filter makes the filter of a trace of a mapping of the scenario.
 func (x *exec) filter(m map[string]any, at string, since uint64) (trace.Filter, error) {
-	message, _ := m["message"].(string)
+	named, err := x.expand(m["message"])
+	if err != nil {
+		return trace.Filter{}, err
+	}
+	message, _ := named.(string)
+	if _, known := x.engine.catalog.Messages[message]; named != nil && !known {
+		return trace.Filter{}, mistaken("there is no message %v", named)
+	}
 	form, _ := m["form"].(string)
 	dir, _ := m["dir"].(string)
 	f := trace.Filter{Message: message, Form: oracle.Form(form), Dir: oracle.Direction(dir), At: trace.Moment(at), Since: since}

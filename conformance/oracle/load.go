@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -334,7 +335,11 @@ func (l *loader) operation(d *domain, name string, op, wire node) {
 		clauses: op.get("clauses").texts(), refuses: !carried}
 	l.add(request)
 	if op.get("reply").str() != "none" {
-		l.add(&message{domain: d, name: full, number: typ, form: Reply, down: true, reply: true, layout: l.layout(full, op.get("reply"), d), clauses: op.get("clauses").texts()})
+		reply := &message{domain: d, name: full, number: typ, form: Reply, down: true, reply: true, layout: l.layout(full, op.get("reply"), d), clauses: op.get("clauses").texts()}
+		l.add(reply)
+		if op.get("method").has() {
+			l.spec.methods = append(l.spec.methods, method{d.name + "." + cmp.Or(op.get("sdk_name").str(), name), request, reply, op.get("errors").texts()})
+		}
 	}
 }
 
@@ -375,7 +380,7 @@ func (l *loader) field(n node, d *domain, before *layout) *field {
 		nonzero: n.get("nonzero").yes(), code: n.get("code").str(), format: n.get("format").str(), length: widths[n.get("length").str()],
 		open: n.get("later_bytes").str() == "ignored", secret: n.get("role").str() == "secret", clamps: n.get("above").str() == "clamp", cuts: n.get("above").str() == "cut",
 	}
-	f.text = n.get("text").str()
+	f.text, f.unit = n.get("text").str(), n.get("unit").str()
 	l.typed(f, f.typ, n, d)
 	f.form = map[string]listForm{"flagged": flaggedList, "until_end": untilEnd}[n.get("form").str()]
 	if f.counter = widths[n.get("count").str()]; f.counter == 0 {

@@ -62,6 +62,7 @@ type Spec struct {
 
 	domains  []*domain
 	messages []*message
+	methods  []method
 	byName   map[string]*message // the message that a name means; requests of operations
 	bounds   map[string]*bound
 	errors   []ErrorRow
@@ -195,6 +196,7 @@ type field struct {
 	whenBits    uint64
 	code        string
 	format      string
+	unit        string
 	secret      bool
 	text        string // prescribed text of a refusal of a value that is too large
 	fallback    uint64 // that an absent field represents, when hasFallback

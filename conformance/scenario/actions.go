@@ -7,6 +7,7 @@ const (
 	aName     kind = "name"       // identifier of something in the scenario
 	aText     kind = "text"       // any text
 	aCommand  kind = "command"    // lease.acquire
+	aMessage  kind = "message"    // the same, or a variable
 	aNumber   kind = "number"     // whole number, 0 or more, or a variable
 	aPositive kind = "positive"   // whole number, 1 or more, or a variable
 	aSigned   kind = "signed"     // whole number, or a variable
@@ -73,7 +74,7 @@ func may(name string, k kind, doc string) param  { return param{name, k, false, 
 func where(more ...param) []param {
 	return append([]param{
 		may("dir", aDir, "up: to the broker; down: to the client"),
-		may("message", aCommand, "message by its name in spec/domains"),
+		may("message", aMessage, "message by its name in spec/domains"),
 		may("form", aForm, "request, reply, refusal, push or control"),
 		may("where", aMap, "matcher over the fields of the frame"),
 		may("label", aNumber, "label of the frame; 0: it has none"),

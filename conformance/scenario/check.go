@@ -19,10 +19,11 @@ const (
 	VarAuth      = "AUTH"      // anonymous, token
 	VarCA        = "CA"        // file with the certificate that signs those of links with TLS
 	VarOtherCA   = "OTHER_CA"  // file with a certificate that signs none of them
+	VarMethods   = "methods"   // examples for every printed method
 	VarBound     = "bound"
 )
 
-var builtin = []string{VarRealm, VarTransport, VarLabels, VarSeed, VarAuth, VarCA, VarOtherCA, VarBound}
+var builtin = []string{VarRealm, VarTransport, VarLabels, VarSeed, VarAuth, VarCA, VarOtherCA, VarMethods, VarBound}
 
 // What a name represents.
 const (
@@ -213,7 +214,7 @@ func (c *checker) message(pos Pos, key string, v any) {
 	}
 	switch v := v.(type) {
 	case string:
-		if _, ok := c.catalog.Messages[v]; key == "message" && !ok {
+		if _, ok := c.catalog.Messages[v]; key == "message" && !ok && !strings.HasPrefix(v, "$") {
 			c.add(pos, "UNKNOWN_MESSAGE", fmt.Sprintf("there is no message %q", v), "write domain.operation as in spec/domains")
 		}
 	case []any:

@@ -102,6 +102,7 @@ operations:
 
   query:
     message: 403
+    method: {result: lease_info}
     doc: Who holds one route, and how many wait for it.
     access: {level: read, on: route, as: exact}
     request:

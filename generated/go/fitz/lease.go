@@ -36,14 +36,6 @@ type AcquireOptions struct {
 	ManualRenew bool // do not renew: the lease ends with its ttl unless Extend is called
 }
 
-// LeaseInfo is what the broker knows of one route.
-type LeaseInfo struct {
-	Held           bool
-	OwnerID        string        // logical owner; empty when the lease is free
-	TTLRemaining   time.Duration // whole seconds, rounded down
-	PendingWaiters uint32        // how many wait in line
-}
-
 // Acquire takes the lease of a concrete route, and waits in line while another owner holds it. The ttl is the life of
 // the lease when it is not renewed, in whole seconds. When ctx ends its error is returned at once, and no lease is left
 // behind.
@@ -92,15 +84,6 @@ func (l *LeaseClient) Run(
 		return over
 	}
 	return err
-}
-
-// Query returns who holds one route, and how many wait for it.
-func (l *LeaseClient) Query(ctx context.Context, route string) (LeaseInfo, error) {
-	ctx, done := l.client.begin(ctx, &sdk.LeaseQueryOperation, route)
-	reply, err := sdk.LeaseQuery(ctx, anySession{l.client}, &wire.LeaseQueryRequest{Route: route})
-	done(err)
-	return LeaseInfo{reply.Held, reply.OwnerID, time.Duration(reply.TTLRemaining) * time.Second,
-		reply.PendingWaiters}, err
 }
 
 func checkTTL(ttl time.Duration) error {

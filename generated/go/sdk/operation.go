@@ -4,6 +4,8 @@ package sdk
 
 import (
 	"context"
+	"fmt"
+	"math"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -39,4 +41,24 @@ type Caller interface {
 type Backoff struct {
 	First, Cap time.Duration
 	Factor     float64
+}
+
+// Number is a number on the wire.
+type Number interface {
+	uint8 | uint16 | uint32 | uint64
+}
+
+// Units returns a time of a printed method in the unit of its field. It is never rounded (L-102).
+func Units[T Number](name string, d time.Duration, unitMs int) (T, error) {
+	unit := time.Duration(unitMs) * time.Millisecond
+	if units := T(d / unit); d >= 0 && time.Duration(units)*unit == d {
+		return units, nil
+	}
+	return 0, fmt.Errorf("%s must be a multiple of %v that fits its field, not %v", name, unit, d)
+}
+
+// Time returns the time of a field, or the longest that there is.
+func Time[T Number](units T, unitMs int) time.Duration {
+	unit := time.Duration(unitMs) * time.Millisecond
+	return time.Duration(min(uint64(units), uint64(math.MaxInt64/unit))) * unit
 }

@@ -274,6 +274,19 @@ pub(crate) fn check_seconds(name: &str, time: Duration, min: u64, max: u64) -> R
     Err(invalid(format!("{name} must be whole seconds from {min} s to {max} s, not {time:?}")))
 }
 
+/// Returns a time of a printed method in the unit of its field. It is never rounded (L-102).
+#[allow(dead_code, reason = "the specification decides whether a method takes a time")]
+pub(crate) fn units<T: TryFrom<u128>>(name: &str, time: Duration, unit_ms: u64) -> Result<T, Error> {
+    let (nanos, unit) = (time.as_nanos(), Duration::from_millis(unit_ms).as_nanos());
+    let units = T::try_from(nanos / unit).ok().filter(|_| nanos.is_multiple_of(unit));
+    units.ok_or_else(|| invalid(format!("{name} must be a multiple of {unit_ms} ms that fits its field, not {time:?}")))
+}
+
+/// Returns the time of a field, or the longest that there is in milliseconds.
+pub(crate) fn time(units: impl Into<u64>, unit_ms: u64) -> Duration {
+    Duration::from_millis(units.into().saturating_mul(unit_ms))
+}
+
 /// Checks that an option is in its range.
 pub(crate) fn check_range<T: PartialOrd + std::fmt::Debug>(name: &str, value: T, min: T, max: T) -> Result<T, Error> {
     if value >= min && value <= max {

@@ -13,6 +13,7 @@ use std::time::{Duration, SystemTime};
 
 pub use self::broker::{Garble, TestBroker};
 pub use crate::codec::{CodecError, Refusal, push_record, split_records};
+pub use crate::generated::calls::call_method;
 pub use crate::generated::defaults::SPEC_VERSION;
 pub use crate::generated::registry::RECORDS;
 pub use crate::generated::session::decode_refusal;

@@ -7,6 +7,7 @@ export type { CallOptions, Client, ClientStats, ConnStatus } from './client.js';
 export type { Clock } from './clock.js';
 export { FitzError, LeaseLostError, SubscriptionLostError } from './error.js';
 export * from './gen/errors.js';
+export type * from './gen/methods.js';
 export type {
   ChangeKind,
   ConnState,
@@ -21,7 +22,7 @@ export type {
 export { Attribute, Metric, telemetrySystem } from './gen/telemetry.js';
 export type { Lease } from './handle.js';
 export type { Inventory } from './inventory.js';
-export type { AcquireOptions, LeaseClient, LeaseInfo, SubscribeOptions, TryAcquireOptions } from './lease.js';
+export type { AcquireOptions, LeaseClient, SubscribeOptions, TryAcquireOptions } from './lease.js';
 export type { Cursor, LeaseChange, LeaseEntry, ListOptions, Page, Pager } from './list.js';
 export type { InventoryChange, InventoryObserver, ObserveOptions, ObserverStatus } from './observer.js';
 export type { ConnectOptions, TokenSource } from './options.js';

@@ -5,7 +5,8 @@ import type { CallOptions, Client } from './client.js';
 import { Deferred, onAbort, underBoth } from './clock.js';
 import { checkSubject, codeOf, failure, invalid, isUnsent } from './failures.js';
 import { acquireWaitMs, renewFraction, subscriptionBuffer } from './gen/defaults.js';
-import { leaseAcquire, leaseQuery, leaseSubscribe } from './gen/lease.js';
+import { leaseAcquire, leaseSubscribe } from './gen/lease.js';
+import { LeaseMethods } from './gen/methods.js';
 import type { Lease } from './handle.js';
 import { type LeaseChange, type LeaseEntry, type ListOptions, leasePages, Pager } from './list.js';
 import { InventoryObserver, type ObserveOptions } from './observer.js';
@@ -30,17 +31,6 @@ export interface AcquireOptions extends TryAcquireOptions {
   readonly waitMs?: number;
 }
 
-/** What the broker knows of one route. */
-export interface LeaseInfo {
-  readonly held: boolean;
-  /** Logical owner, when it is held. */
-  readonly ownerId: string | undefined;
-  /** Whole seconds, rounded down, when it is held. */
-  readonly ttlRemainingMs: number | undefined;
-  /** How many wait in line. */
-  readonly pendingWaiters: number;
-}
-
 /** How to subscribe. */
 export interface SubscribeOptions extends CallOptions {
   /** Changes that are kept for the reader; one more ends the subscription. */
@@ -51,7 +41,7 @@ export interface SubscribeOptions extends CallOptions {
 const bufferMax = 1 << 16;
 
 /** The operations on leases of one client. */
-export class LeaseClient {
+export class LeaseClient extends LeaseMethods {
   /** Acquires that are under way or wait in a line. @internal */
   acquiring = 0;
 
@@ -61,6 +51,7 @@ export class LeaseClient {
 
   /** @internal */
   constructor(client: Client) {
+    super(client);
     this.#client = client;
   }
 
@@ -108,19 +99,6 @@ export class LeaseClient {
       } finally {
         await lease.release().catch(() => {}); // a failure is an event
       }
-    });
-  }
-
-  /** Returns who holds one route, and how many wait for it. */
-  query(route: string, { signal }: CallOptions = {}): Promise<LeaseInfo> {
-    return this.#client.operation(leaseQuery, route, async () => {
-      const { held, ownerId, ttlRemaining, pendingWaiters } = await this.#client.exchange(
-        leaseQuery,
-        { route },
-        signal,
-      );
-      const ttlRemainingMs = ttlRemaining === undefined ? undefined : Number(ttlRemaining) * 1000;
-      return { held, ownerId, ttlRemainingMs, pendingWaiters };
     });
   }
 

@@ -29,6 +29,8 @@ internal sealed record Arguments
     public string? ClientKey { get; init; }
     public string? OwnerId { get; init; }
     public string? Token { get; init; }
+    public string Method { get; init; } = "";
+    public string[] Values { get; init; } = [];
     public JsonNode[]? Tokens { get; init; }
     public bool WaitForBroker { get; init; }
     public bool ManualRenew { get; init; }

@@ -96,6 +96,12 @@ internal static class Commands
                 ["pending_waiters"] = info.PendingWaiters,
             };
         },
+        ["method.call"] = async call =>
+        {
+            string?[] values = await Methods.CallAsync(
+                call.Handle<FitzClient>(), call.Args.Method, call.Args.Values, call.CancellationToken);
+            return new() { ["values"] = new JsonArray([.. values.Select(value => (JsonNode?)value)]) };
+        },
         ["lease.run"] = Done(RunAsync),
         ["lease.finish"] = Done(call =>
         {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/fitz/cmd/fitz-driver/methods"
 )
 
 // commands are what the driver can do.
@@ -47,6 +48,11 @@ func init() {
 		"lease.extend": on(func(ctx context.Context, c *call, l *fitz.Lease) (result, error) {
 			err := l.Extend(ctx, c.Args.TTLMs.duration())
 			return lease(l), err
+		}),
+
+		"method.call": on(func(ctx context.Context, c *call, x *fitz.Client) (result, error) {
+			values, err := methods.Call(ctx, x, c.Args.Method, c.Args.Values)
+			return result{"values": values}, err
 		}),
 
 		"list.open":      on(openList),

@@ -25,6 +25,7 @@ from fitzwire import (
     Stale,
     connect,
 )
+from fitzwire.testing import call_method
 
 Command: TypeAlias = Callable[[Call], Coroutine[Any, Any, Result | None]]
 
@@ -36,7 +37,7 @@ ARGUMENTS = set(
     owner_id token tokens seed wait_for_broker manual_renew heed paused include_renewals id n in_flight queue
     status_events page_size buffer change_buffer max_items queue_bytes max_frame reconcile_jitter
     connect_timeout_ms request_timeout_ms close_timeout_ms ttl_ms wait_ms expected_ttl_ms reconcile_min_ms
-    reconcile_max_ms wall_shift_ms to_ms
+    reconcile_max_ms wall_shift_ms to_ms method values
     """.split()
 )
 """The arguments of all commands."""
@@ -253,6 +254,11 @@ async def lease_query(call: Call) -> Result:
         "ttl_remaining_ms": None if info.ttl_remaining is None else info.ttl_remaining * 1000,
         "pending_waiters": info.pending_waiters,
     }
+
+
+@command("method.call")
+async def method_call(call: Call) -> Result:
+    return {"values": await call_method(call.client, call.args["method"], call.args["values"])}
 
 
 @command("lease.run")

@@ -18,12 +18,14 @@ from fitzwire.testing import SPEC_VERSION
 
 Result: TypeAlias = dict[str, Any]
 
+FEATURES = "virtual real labels tcp ws lease scoped method list sub obs vectors stats rng wall token tokens tls"
+
 HELLO: Result = {
     "protocol": 1,
     "name": "fitz-python",
     "version": SPEC_VERSION,
     "language": "python",
-    "features": "virtual real labels tcp ws lease scoped list sub obs vectors stats rng wall token tokens tls".split(),
+    "features": FEATURES.split(),
 }
 
 

@@ -4,10 +4,9 @@ use std::time::Duration;
 use crate::acquire::{Key, Terms, Turn, grant};
 use crate::client::{Open, event};
 use crate::error::{Error, invalid, subscription_lost};
-use crate::generated::bounds::LEASE_TTL_SECS_MAX;
 use crate::generated::defaults::{ACQUIRE_WAIT, SUBSCRIPTION_BUFFER};
 use crate::generated::errors::Code;
-use crate::generated::lease::{LeaseAcquireRequest, LeaseQueryRequest, LeaseSubscribeRequest};
+use crate::generated::lease::{LeaseAcquireRequest, LeaseSubscribeRequest};
 use crate::generated::names::{SubscriptionLostReason, event as name, operation};
 use crate::handle::Lease;
 use crate::list::{LeaseChange, ListOptions, Listing, Pager};
@@ -50,20 +49,6 @@ options!(AcquireOptions {
     /// Of [`run`](LeaseClient::run): lets the work end by itself when the lease is lost, instead of dropping it.
     finish_work: bool,
 });
-
-/// What the broker knows of one route.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct LeaseInfo {
-    /// Whether somebody holds it.
-    pub held: bool,
-    /// Logical owner, when it is held.
-    pub owner_id: Option<String>,
-    /// Whole seconds, rounded down, when it is held.
-    pub remaining: Option<Duration>,
-    /// How many wait in line.
-    pub pending_waiters: u32,
-}
 
 /// Largest buffer of a subscription.
 const BUFFER_MAX: usize = 1 << 16;
@@ -140,25 +125,6 @@ impl LeaseClient {
         };
         let _ = lease.release().await; // a failure is an event
         result
-    }
-
-    /// Returns who holds one route, and how many wait for it.
-    ///
-    /// # Errors
-    ///
-    /// What the request has failed with.
-    pub async fn query(&self, route: impl AsRef<str>) -> Result<LeaseInfo, Error> {
-        let (route, core) = (route.as_ref(), self.0.core());
-        core.operation(operation::LEASE_QUERY, route, async {
-            let reply = core.exchange(&LeaseQueryRequest { route: route.to_owned() }).await?;
-            Ok(LeaseInfo {
-                held: reply.held,
-                owner_id: reply.owner_id,
-                remaining: reply.ttl_remaining.map(|left| Duration::from_secs(left.min(LEASE_TTL_SECS_MAX))),
-                pending_waiters: reply.pending_waiters,
-            })
-        })
-        .await
     }
 
     /// Lists the leases that match a selector. Nothing is sent before the first item is read.

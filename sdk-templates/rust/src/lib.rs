@@ -30,12 +30,13 @@ mod transport;
 pub use client::{Client, ClientStats, ConnStatus};
 pub use error::Error;
 pub use generated::errors::{Class, Code, Outcome, Retry};
+pub use generated::methods::*;
 pub use generated::names::{
     ConnState, LeaseLostReason, LeaseState, ObserverState, StaleReason, SubscriptionLostReason,
 };
 pub use handle::Lease;
 pub use inventory::Inventory;
-pub use lease::{AcquireOptions, LeaseClient, LeaseInfo};
+pub use lease::{AcquireOptions, LeaseClient};
 pub use list::{Cursor, Incarnation, LeaseChange, LeaseEntry, ListOptions, Page, Pager};
 pub use observer::{InventoryChange, InventoryObserver, ObserveOptions, ObserverStatus};
 pub use options::ConnectOptions;

@@ -49,6 +49,8 @@ const known = {
   reconcileMaxMs: number,
   wallShiftMs: number,
   toMs: number,
+  method: text,
+  values: [] as string[],
   tokens: [] as (string | { error: string })[],
 };
 

@@ -11,6 +11,7 @@ import {
   type NodeConnectOptions,
   type TlsOptions,
 } from '@fitzwire/client';
+import { callMethod } from '@fitzwire/client/testing';
 import { type Call, describe, Failure, type Result } from './driver.js';
 import { Ahead } from './streams.js';
 import { readVector } from './vector.js';
@@ -71,6 +72,10 @@ export const commands: Readonly<Record<string, (call: Call) => Promise<Result | 
     driver.bodies.delete(handleName);
     finish(args.fail === undefined ? undefined : new Error(args.fail));
   },
+
+  'method.call': async (call) => ({
+    values: await callMethod(call.handle('client'), call.args.method ?? '', call.args.values ?? [], call.signal),
+  }),
 
   'list.open': (call) => {
     const { selector = '', pageSize, cursorOf } = call.args;

@@ -19,6 +19,7 @@ const driver = new Driver(
       'ws',
       'lease',
       'scoped',
+      'method',
       'list',
       'sub',
       'obs',

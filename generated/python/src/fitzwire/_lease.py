@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final, Unpack, get_args
+from typing import Final, Unpack, get_args
 
 from ._acquire import Terms, grant
 from ._clock import Seconds
 from ._error import FitzError
 from ._failures import invalid, is_unsent, named
 from ._gen.defaults import ACQUIRE_WAIT, SUBSCRIPTION_BUFFER
-from ._gen.lease import LEASE_ACQUIRE, LEASE_QUERY, LEASE_SUBSCRIBE, LeaseQueryRequest
+from ._gen.lease import LEASE_ACQUIRE, LEASE_SUBSCRIBE
+from ._gen.methods import LeaseMethods
 from ._handle import Held, Lease, OnLost, Opening
 from ._keys import LeaseKey
 from ._list import Cursor, LeasePages, Pager
@@ -19,31 +19,12 @@ from ._options import check_number, check_owner, check_seconds, check_ttl
 from ._session import check
 from ._subscription import Subscription, feed
 
-if TYPE_CHECKING:
-    from ._engine import Engine
-
 BUFFER_MAX: Final = 1 << 16
 """Largest buffer of a subscription."""
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class LeaseInfo:
-    """What the broker knows of one route."""
-
-    held: bool
-    owner_id: str | None
-    """Logical owner, when it is held."""
-    ttl_remaining: int | None
-    """Whole seconds, rounded down, when it is held."""
-    pending_waiters: int
-    """How many wait in line."""
-
-
-class LeaseClient:
+class LeaseClient(LeaseMethods):
     """The operations on leases of one client."""
-
-    def __init__(self, engine: Engine) -> None:
-        self._engine = engine
 
     def acquire(
         self,
@@ -83,17 +64,6 @@ class LeaseClient:
             if error.code == "lease.held":
                 return None
             raise
-
-    async def query(self, route: str) -> LeaseInfo:
-        """Returns who holds one route, and how many wait for it."""
-        asking = self._engine.exchange(LEASE_QUERY, LeaseQueryRequest(route=route))
-        reply = await self._engine.operation(LEASE_QUERY, route, asking)
-        return LeaseInfo(
-            held=reply.held,
-            owner_id=reply.owner_id,
-            ttl_remaining=reply.ttl_remaining,
-            pending_waiters=reply.pending_waiters,
-        )
 
     def list(self, selector: str, *, page_size: int | None = None, cursor: Cursor | None = None) -> Pager:
         """Lists the leases that match a selector, from a cursor on or from the beginning. Nothing is sent before a

@@ -7,6 +7,7 @@
  * @module
  */
 export { CodecError, encodeRecord, splitRecords, type WireRecord } from '../codec.js';
+export { callMethod } from '../gen/calls.js';
 export { specVersion } from '../gen/defaults.js';
 export { messages } from '../gen/messages.js';
 export { decodeRefusal, type Refusal } from '../gen/session.js';

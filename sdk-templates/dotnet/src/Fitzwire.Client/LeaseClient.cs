@@ -16,22 +16,6 @@ public sealed record AcquireOptions
     public bool AutoRenew { get; init; } = true;
 }
 
-/// <summary>What the broker knows of one route.</summary>
-public sealed record LeaseInfo
-{
-    /// <summary>Whether somebody holds it.</summary>
-    public required bool Held { get; init; }
-
-    /// <summary>Logical owner, when it is held.</summary>
-    public string? OwnerId { get; init; }
-
-    /// <summary>Whole seconds, rounded down, when it is held.</summary>
-    public TimeSpan? TtlRemaining { get; init; }
-
-    /// <summary>How many wait in line.</summary>
-    public long PendingWaiters { get; init; }
-}
-
 /// <summary>How to subscribe.</summary>
 public sealed record SubscribeOptions
 {
@@ -40,7 +24,7 @@ public sealed record SubscribeOptions
 }
 
 /// <summary>The operations on leases of one client.</summary>
-public class LeaseClient
+public partial class LeaseClient
 {
     /// <summary>Largest buffer of a subscription.</summary>
     private const int BufferMax = 1 << 16;
@@ -161,21 +145,6 @@ public class LeaseClient
             },
             options,
             cancellationToken);
-
-    /// <summary>Returns who holds one route, and how many wait for it.</summary>
-    public virtual Task<LeaseInfo> QueryAsync(string route, CancellationToken cancellationToken = default) =>
-        Engine.OperationAsync(Operations.LeaseQuery, route, async () =>
-        {
-            LeaseQueryReply reply =
-                await Engine.ExchangeAsync(Operations.LeaseQuery, new() { Route = route }, cancellationToken);
-            return new LeaseInfo
-            {
-                Held = reply.Held,
-                OwnerId = reply.OwnerId,
-                TtlRemaining = reply.TtlRemaining is { } left ? LeaseEntry.Left(left) : null,
-                PendingWaiters = reply.PendingWaiters,
-            };
-        });
 
     /// <summary>Lists the leases that match a selector. Nothing is sent before the first loop.</summary>
     public virtual Pageable<LeaseEntry> List(string selector, ListOptions? options = null) =>

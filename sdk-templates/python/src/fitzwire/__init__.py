@@ -8,7 +8,9 @@ from ._clock import Clock, Seconds
 from ._engine import ConnStatus
 from ._error import FitzError, LeaseLost, SubscriptionLost
 from ._gen import errors as _errors
+from ._gen import methods as _methods
 from ._gen.errors import *  # noqa: F403
+from ._gen.methods import *  # noqa: F403
 from ._gen.names import (
     ConnState,
     ErrorCode,
@@ -25,7 +27,7 @@ from ._gen.names import (
 from ._gen.telemetry import Attribute, Metric
 from ._handle import Lease, Opening
 from ._inventory import Inventory
-from ._lease import LeaseClient, LeaseInfo
+from ._lease import LeaseClient
 from ._list import Cursor, LeaseChange, LeaseEntry, Page, Pager
 from ._observer import (
     Added,
@@ -71,7 +73,6 @@ __all__ = [
     "LeaseChange",
     "LeaseClient",
     "LeaseEntry",
-    "LeaseInfo",
     "LeaseLost",
     "LeaseLostReason",
     "LeaseState",
@@ -102,5 +103,6 @@ __all__ = [
     "connect",
 ]
 __all__ += _errors.__all__
+__all__ += _methods.__all__
 
 logging.getLogger(__name__).addHandler(logging.NullHandler())

@@ -159,3 +159,12 @@ def check_seconds(name: str, value: Seconds, least: int, most: int | None) -> in
         return int(value)
     limit = f"from {least} s to {most} s" if most is not None else f"of at least {least} s"
     raise invalid(f"{name} must be whole seconds {limit}, not {value} s")
+
+
+def whole_units(name: str, value: object, unit_ms: int) -> int:
+    """Returns a time of a printed method in the unit of its field. It is never rounded (L-102)."""
+    if isinstance(value, int | float) and 0 <= value < 1 << 64:
+        units, rest = divmod(round(value * 1_000_000), unit_ms * 1000)  # microseconds: 0.1 + 0.2 is 300 ms
+        if rest == 0:
+            return units
+    raise invalid(f"{name} must be a multiple of {unit_ms} ms from 0 on, not {value!r} s")

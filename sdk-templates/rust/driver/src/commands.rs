@@ -44,6 +44,12 @@ pub async fn run(command: &str, call: &Call) -> Outcome {
             driver.time.seed(call.number("seed")?.unwrap_or_default());
             Ok(Value::Null)
         }
+        "method.call" => {
+            let given = call.args.get("values").and_then(Value::as_array);
+            let values: Vec<&str> = given.into_iter().flatten().filter_map(Value::as_str).collect();
+            let values = fitzwire::testing::call_method(&client(call)?, &call.word("method"), &values).await?;
+            Ok(json!({ "values": values }))
+        }
         "vector.read" => read_vector(&call.word("bytes"), &call.word("dir")),
         _ => match command.split_once('.') {
             Some(("client", act)) => client_command(act, call).await,
@@ -209,7 +215,7 @@ async fn lease_command(act: &str, call: &Call) -> Outcome {
                 "held": info.held,
                 "pending_waiters": info.pending_waiters,
                 "owner_id": info.owner_id,
-                "ttl_remaining_ms": info.remaining.map(whole_ms),
+                "ttl_remaining_ms": info.ttl_remaining.map(whole_ms),
             }))
         }
         "extend" => {

@@ -84,7 +84,7 @@ const KNOWN: &str = " url mode route selector cursor_of dir bytes fail token_fil
     client_key owner_id token tokens seed wait_for_broker manual_renew heed paused include_renewals id n in_flight \
     queue status_events page_size buffer change_buffer max_items queue_bytes max_frame reconcile_jitter connect_timeout_ms \
     request_timeout_ms close_timeout_ms ttl_ms wait_ms expected_ttl_ms reconcile_min_ms reconcile_max_ms wall_shift_ms \
-    to_ms ";
+    to_ms method values ";
 
 impl Call {
     /// Returns a text, None when it is missing.
@@ -272,7 +272,7 @@ pub fn hello() -> Value {
         "language": "rust",
         "features": [
             "virtual", "real", "labels", "tcp", "ws", "lease", "scoped", "list", "sub", "obs", "vectors", "stats",
-            "rng", "wall", "token", "tokens", "tls",
+            "rng", "wall", "token", "tokens", "tls", "method",
         ],
     })
 }

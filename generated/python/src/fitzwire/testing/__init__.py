@@ -3,6 +3,7 @@
 """What tests use: a clock that moves by hand, a broker in memory, and the records of the protocol."""
 
 from .._codec import Codec, CodecError, Record, Refusal, encode_record, split_records
+from .._gen.calls import call_method
 from .._gen.defaults import SPEC_VERSION
 from .._gen.messages import MESSAGES
 from .._gen.session import decode_refusal
@@ -20,6 +21,7 @@ __all__ = [
     "RecordCodec",
     "Refusal",
     "TestBroker",
+    "call_method",
     "decode_refusal",
     "encode_record",
     "settle",

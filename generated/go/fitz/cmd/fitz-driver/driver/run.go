@@ -37,7 +37,7 @@ var hello = result{
 	"protocol": 1, "name": "fitz-go", "version": wire.SpecVersion, "language": "go",
 	"features": []string{
 		"virtual", "real", "labels", "tcp", "ws", "lease", "scoped", "list", "sub", "obs", "vectors", "stats", "rng",
-		"wall", "token", "tokens", "tls",
+		"wall", "token", "tokens", "tls", "method",
 	},
 }
 
@@ -273,6 +273,8 @@ type args struct {
 	URL, Mode, Route, Selector, CursorOf, Dir, Bytes, Fail    string
 	TokenFile, CAFile, ServerName, ClientCert, ClientKey      string
 	OwnerID, Token                                            *string // nil: not given
+	Method                                                    string
+	Values                                                    []string
 	Tokens                                                    []any
 	WaitForBroker, ManualRenew, Heed, Paused, IncludeRenewals bool
 	ID                                                        uint64
