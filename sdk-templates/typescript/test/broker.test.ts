@@ -200,6 +200,7 @@ async function play(side: Side, chance: Chance): Promise<string[][]> {
   for (let i = 0; i < 150; i++) {
     const actor = peers[chance.below(peers.length)] as Peer;
     await actor.act(chance);
+    await actor.catchUp(); // the control port is another connection, which could overtake the request
     await side.pass(chance.below(3) * 1000 + tickMs);
     for (const peer of peers) await peer.catchUp();
     if (!chance.one(50)) continue;

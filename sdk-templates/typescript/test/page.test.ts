@@ -25,12 +25,16 @@ test('a page refuses leases that it could lose in the background, and looks at t
   await assert.rejects(client.lease.acquire(route, { ttlMs: 179_000 }), ConfigError);
   const lease = await client.lease.acquire(route, { ttlMs: 30_000, allowThrottledRenewal: true });
   const { signal } = lease;
+  let heard: unknown; // reading signal.aborted would itself look at the clock
+  signal.addEventListener('abort', () => {
+    heard = signal.reason;
+  });
 
   clock.throttled = true;
   clock.advance(60_000);
-  assert.equal(signal.aborted, false);
+  assert.equal(heard === undefined, true);
   page.dispatchEvent(new Event('visibilitychange'));
-  assert(signal.reason instanceof LeaseLostError);
+  assert(heard instanceof LeaseLostError);
   clock.throttled = false;
   await client.close();
 });
