@@ -206,6 +206,7 @@ export class Client implements AsyncDisposable {
       } catch {
         return; // the client was closed
       }
+      if (this.#closed !== undefined) return session.leave(this.#closed); // close knows only the session before
       this.#open(session);
     }
   }
@@ -377,6 +378,7 @@ export class Client implements AsyncDisposable {
    * Returns the session for new calls, or waits for one, at most for the request timeout behind that wait. @internal
    */
   async ready(signal?: AbortSignal, bytes: () => number = () => 0, waitMs = 0): Promise<Session> {
+    signal?.throwIfAborted();
     if (this.#closed === undefined && this.usable !== undefined) return this.usable;
     const leave = this.enqueue(bytes());
     const late = new AbortController();
@@ -431,6 +433,7 @@ export class Client implements AsyncDisposable {
         const session = await this.ready(signal, () => encode(op, request).length);
         return await session.exchange(op, request, signal);
       } catch (error) {
+        signal?.throwIfAborted(); // its reason may look like a failure that passes
         if (isUnsent(error)) continue;
         const again = error instanceof FitzError && (error.retry === 'backoff' || error.retry === 'reconnect');
         if (!again || !op.readOnly || attempt >= retryAttempts) throw error;

@@ -89,7 +89,7 @@ export class Held {
         this.unseen = false;
         client.event({ name: 'fitz.lease.leaked', route: this.key.route });
       }
-      this.renew(this.#ttlMs, this.life.signal).catch(() => {}); // it is tried again
+      this.renew(undefined, this.life.signal).catch(() => {}); // it is tried again
     });
   }
 
@@ -110,15 +110,15 @@ export class Held {
 
   /**
    * Sends one RENEW and acts on its result. A failure does not lose the lease, the deadline does, unless the broker
-   * answers that it is gone (L-97).
+   * answers that it is gone (L-97). Without a ttl it uses that of the RENEW before it, which may still be under way.
    */
-  async renew(ttlMs: number, signal: AbortSignal): Promise<void> {
+  async renew(ttlMs: number | undefined, signal: AbortSignal): Promise<void> {
     const before = this.#turn;
     const turn = new Deferred<void>();
     this.#turn = turn.promise;
     try {
       await orAbort(before, signal);
-      await this.#renew(ttlMs, signal);
+      await this.#renew(ttlMs ?? this.#ttlMs, signal);
     } finally {
       before.then(() => turn.resolve());
     }
