@@ -61,7 +61,7 @@ const clock = platformClock(() => {
   if (!countsSleep && awakeMs - lookedAt >= 1) {
     // a look at the uptime takes longer than all else
     lookedAt = awakeMs;
-    const ahead = uptime() * 1000 - offsetMs - awakeMs;
+    const ahead = uptime() * 1000 - offsetMs - performance.now(); // in this order a pause is not taken for sleep
     if (ahead - asleepMs > 2 * stepMs) asleepMs = ahead;
   }
   return awakeMs + asleepMs;

@@ -46,6 +46,7 @@ function secureOptions(address: Address, security: TlsOptions | undefined): tls.
   const { caFile, serverName, certFile, keyFile, options } = security ?? {};
   const secure = { ...options };
   if (serverName !== undefined) secure.servername = serverName;
+  else if (net.isIP(address.host) === 0) secure.servername ??= address.host; // tls.connect sends no name by itself
   try {
     if (caFile !== undefined) secure.ca = readFileSync(caFile);
     if (certFile !== undefined) secure.cert = readFileSync(certFile);
