@@ -122,7 +122,7 @@ export class InventoryObserver implements AsyncDisposable {
   readonly #readers: Set<Stream<ObserverStatus>> = new Set();
   readonly #loops: Set<Stream<InventoryChange>> = new Set();
   #wanted = new Deferred<void>(); // resolved when a listing is wanted
-  #moved = new Deferred<void>(); // resolved when a listing has become the view
+  readonly #waiting: Set<Deferred<void>> = new Set(); // for a listing to become the view, or for the end
   #now: ObserverStatus = {
     state: 'starting',
     synced: false,
@@ -326,8 +326,7 @@ export class InventoryObserver implements AsyncDisposable {
     this.#move(undefined);
     if (first || changes.length > changeBuffer) this.#put({ kind: 'reset', inventory: this.#inventory() });
     else this.#put(...changes, ...(stale ? [{ kind: 'fresh' } as const] : []));
-    this.#moved.resolve();
-    this.#moved = new Deferred();
+    for (const waiting of this.#waiting) waiting.resolve();
   }
 
   /** Applies a change when it is read. */
@@ -396,6 +395,7 @@ export class InventoryObserver implements AsyncDisposable {
     this.#move(closed ? 'closed' : 'failed');
     for (const reader of this.#readers) reader.end();
     for (const loop of this.#loops) loop.end(closed ? undefined : reason);
+    for (const waiting of this.#waiting) waiting.resolve();
     this.#client.observers.delete(this);
   }
 
@@ -495,9 +495,9 @@ export class InventoryObserver implements AsyncDisposable {
   async #await(number: number, signal: AbortSignal | undefined): Promise<void> {
     const life = this.#life.signal;
     while (!life.aborted && this.#listed < number) {
-      const ended = new Deferred<void>();
-      const stop = onAbort(life, () => ended.resolve());
-      await orAbort(Promise.race([this.#moved.promise, ended.promise]), signal).finally(stop);
+      const moved = new Deferred<void>();
+      this.#waiting.add(moved);
+      await orAbort(moved.promise, signal).finally(() => this.#waiting.delete(moved));
     }
     if (life.aborted) throw named('lease.observe', this.selector.text, life.reason);
   }

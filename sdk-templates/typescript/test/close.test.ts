@@ -168,6 +168,23 @@ test('leases that have ended leave no memory behind, although a signal outlives 
   await client.close();
 });
 
+test('waits for an observer that were given up leave no memory behind', async () => {
+  const world = new World();
+  const client = await world.connect();
+  world.broker.blackHole(true);
+  const observer = client.lease.observe('lease://**');
+  const use = async (times: number): Promise<number> => {
+    for (let i = 0; i < times; i++) await observer.ready({ signal: AbortSignal.abort(i) }).catch(() => {});
+    await new Promise(setImmediate);
+    collectGarbage();
+    return process.memoryUsage().heapUsed;
+  };
+  const before = await use(1000);
+  const after = await use(5000);
+  assert((after - before) / 5000 < 200, `${(after - before) / 5000} bytes for each wait`);
+  await world.clock.until(client.close());
+});
+
 test('loops that end by themselves leave no listener behind', async () => {
   const world = new World();
   const client = await world.connect();
