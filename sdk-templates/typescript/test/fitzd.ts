@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 
 /** The root of the repository, seen from a compiled test. */
-const root = new URL('../../../../', import.meta.url);
+export const root: URL = new URL('../../../../', import.meta.url);
 
 /** Where the programs stay, so that only the first test builds them. */
 const programs = fileURLToPath(new URL('../bin/', import.meta.url));

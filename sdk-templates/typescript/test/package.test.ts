@@ -1,11 +1,17 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, test } from 'node:test';
+import { createInterface } from 'node:readline';
+import { after, type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { startBroker } from './fitzd.js';
+import { gzipSync } from 'node:zlib';
+import { connect } from '@fitzwire/client';
+import { buildSync } from 'esbuild';
+import { root, startBroker } from './fitzd.js';
 
 const here = fileURLToPath(new URL('../../', import.meta.url));
 const generated = fileURLToPath(new URL('../../../../generated/typescript/', import.meta.url));
@@ -16,6 +22,44 @@ after(() => rmSync(folder, { recursive: true }));
 
 function run(cwd: string, command: string, args: string[], env: NodeJS.ProcessEnv = {}): string {
   return execFileSync(command, args, { cwd, env: { ...process.env, ...env }, encoding: 'utf8' });
+}
+
+/** Starts a program of the project, which ends with the test at the latest. */
+function start(t: TestContext, args: string[], env: NodeJS.ProcessEnv = {}) {
+  const child = spawn(process.execPath, args, {
+    cwd: project,
+    env: { ...process.env, ...env },
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  t.after(() => child.kill('SIGKILL'));
+  const ended = once(child, 'exit');
+  const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
+  return {
+    line: async (): Promise<string> => (await lines.next()).value ?? 'the program has ended',
+    async interrupt(): Promise<void> {
+      child.kill('SIGINT');
+      assert.deepEqual(await ended, [0, null]);
+    },
+  };
+}
+
+/** Runs the block of the README that needs a token and TLS. */
+async function secured(t: TestContext, file: string): Promise<void> {
+  const secret = join(project, 'secret');
+  writeFileSync(secret, randomBytes(48).toString('hex'));
+  const mint = 'run ./tools/cmd/fitz token mint --family acme --permission lease://**#read --secret-file';
+  writeFileSync(join(project, 'token'), run(fileURLToPath(root), 'go', [...mint.split(' '), secret]));
+  const make = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=localhost';
+  run(project, 'openssl', `${make} -addext subjectAltName=DNS:localhost -keyout key.pem -out ca.pem`.split(' '));
+  const auth = ['--auth=token', '--family=acme=1', `--hmac-secret-file=${secret}`];
+  const tls = [`--tls-cert=${join(project, 'ca.pem')}`, `--tls-key=${join(project, 'key.pem')}`];
+  await using broker = await startBroker('fitzd', ...auth, ...tls);
+  const program = readFileSync(join(project, file), 'utf8')
+    .replace('broker.example.org', broker.addresses.tcp.replace('127.0.0.1', 'localhost'))
+    .replace('/run/secrets/fitz-token', 'token')
+    .replace('/etc/fitz/ca.pem', 'ca.pem');
+  writeFileSync(join(project, file), program);
+  assert.equal(await start(t, [file]).line(), 'ready undefined');
 }
 
 /** The blocks of TypeScript of a page, and whether they are to be run. */
@@ -36,7 +80,7 @@ const options = {
   typeRoots: [join(here, 'node_modules', '@types')],
 };
 
-test('the package, installed into an empty folder, does what its README and its examples say', async () => {
+test('the package, installed into an empty folder, does what its README and its examples say', async (t) => {
   const tarball = run(here, process.execPath, ['pack.js', folder]).trim();
   run(folder, join(tools, 'publint'), ['--strict', tarball]);
   run(folder, join(tools, 'attw'), ['--profile', 'node16', tarball]); // node10 is the resolution of older versions of Node
@@ -57,4 +101,43 @@ test('the package, installed into an empty folder, does what its README and its 
   );
   assert(outputs.length >= 3);
   assert.match(outputs[0] ?? '', /^holding lease:\/\/acme\/renderers\/1 as .+\nlease:\/\/acme\/renderers\/1 /);
+  for (const [i, { runs }] of readme.entries()) {
+    if (!runs) await t.test('the block about a secured broker runs', (t) => secured(t, `readme-${i}.js`));
+  }
+
+  await t.test('the browser bundle imports nothing of Node and has at most 25 KiB compressed', (t) => {
+    const stdin = { contents: "export * from '@fitzwire/client';", resolveDir: project };
+    const built = buildSync({ stdin, bundle: true, minify: true, platform: 'browser', format: 'esm', write: false });
+    const bytes = gzipSync(built.outputFiles.map(({ text }) => text).join('')).length;
+    t.diagnostic(`${bytes} bytes with gzip`);
+    assert(bytes <= 25 * 1024);
+  });
+
+  await t.test('the example of telemetry runs', () => {
+    assert.match(run(project, process.execPath, ['telemetry.js'], env), /^holding /);
+  });
+
+  await t.test('another leader goes on', async (t) => {
+    await using client = await connect(env.FITZ_URL);
+    const first = start(t, ['leader.js'], env);
+    assert.match(await first.line(), /^leading /);
+    const second = start(t, ['leader.js'], env);
+    while ((await client.lease.query('lease://demo/leaders/report')).pendingWaiters === 0);
+    await first.interrupt();
+    assert.match(await second.line(), /^leading /);
+    await second.interrupt();
+  });
+
+  await t.test('a fleet shares evenly', async (t) => {
+    await using client = await connect(env.FITZ_URL);
+    const observer = client.lease.observe('lease://demo/fleet/*');
+    const names = ['one', 'two'];
+    const workers = names.map((name) => start(t, ['balance.js', name], env));
+    for (const worker of workers) assert.match(await worker.line(), /has joined/);
+    for await (const _ of observer.changes()) {
+      const owners = [...(observer.snapshot() ?? [])].map(({ ownerId }) => ownerId);
+      if (owners.length === 60 && names.every((name) => owners.filter((owner) => owner === name).length >= 27)) break;
+    }
+    for (const worker of workers) await worker.interrupt();
+  });
 });
