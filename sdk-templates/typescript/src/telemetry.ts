@@ -19,10 +19,13 @@ export interface FitzEvent {
   readonly error?: unknown;
 }
 
-/** Functions that are called for what a client does. */
+/**
+ * Functions that are called for what a client does. An exception of a hook changes no result and is reported as
+ * uncaught, like that of an event listener: by default it ends a Node process.
+ */
 export interface Hooks {
   /** Called when an operation begins. The function that it returns is called when the operation ends, with its error. */
   begin?(operation: OperationInfo): ((error?: unknown) => void) | undefined;
-  /** Called for what happens in the background, after the client has acted on it: a hook that throws harms no lease. */
+  /** Called for what happens in the background, after the client has acted on it. */
   event?(event: FitzEvent): void;
 }
