@@ -279,3 +279,16 @@ async def test_a_scope_that_ended_before_it_begins() -> None:
     with pytest.raises(KeyError, match="first"):
         async with scope:
             await forever()
+
+
+@pytest.mark.asyncio
+async def test_a_renewal_that_becomes_due_during_extend_keeps_the_new_ttl() -> None:
+    world = await open_world()
+    async with world.client, world.client.lease.acquire(ROUTE, ttl=9) as lease:
+        world.broker.black_hole(True)
+        extending = asyncio.ensure_future(lease.extend(600))
+        await world.clock.pass_time(4)
+        world.broker.black_hole(False)
+        await extending
+        await world.clock.pass_time(1)
+        assert lease.remaining > 500

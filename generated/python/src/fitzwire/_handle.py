@@ -149,7 +149,7 @@ class Held:
         if self.unseen:  # it is renewed without end
             self.unseen = False
             self.session.engine.event(FitzEvent(name="fitz.lease.leaked", route=self.key.route))
-        self.session.engine.spawn(self.renew(self._ttl))  # a failure is tried again
+        self.session.engine.spawn(self.renew())  # a failure is tried again
 
     def _at(self, instant: Seconds, fn: Callable[[], None]) -> Callable[[], None]:
         clock = self.session.engine.clock
@@ -169,10 +169,11 @@ class Held:
         """Returns what a call fails with because the lease has ended."""
         return changed(self.lost) if self.lost is not None else failure("handle.stale", "the lease was released")
 
-    async def renew(self, ttl: int) -> None:
+    async def renew(self, ttl: int | None = None) -> None:
         """Sends one RENEW and acts on its result.
 
         A failure does not lose the lease, the deadline does, unless the broker answers that it is gone (L-97).
+        Without a ttl it uses that of the RENEW before it, which may still be under way.
         """
         scope = Scope()
 
@@ -182,7 +183,7 @@ class Held:
         self.over.add_done_callback(end)
         try:
             async with scope, self._turn:
-                await self._renew(ttl)
+                await self._renew(ttl or self._ttl)
         finally:
             self.over.remove_done_callback(end)
 
