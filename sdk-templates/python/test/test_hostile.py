@@ -1,6 +1,7 @@
 from __future__ import annotations
 
 import asyncio
+import tracemalloc
 from collections.abc import Awaitable, Callable
 from typing import Any
 
@@ -10,6 +11,7 @@ from websockets.utils import accept_key
 
 from fitzwire import Address, Client, FitzError, ProtocolError, Receiver, Transport, connect
 from fitzwire._clock import sleep
+from fitzwire._gen.bounds import SDK_QUEUE_BYTES_MAX
 from fitzwire._transport import Tcp, WebSocket
 from fitzwire.testing import ManualClock, TestBroker
 
@@ -108,12 +110,16 @@ def test_whatever_bytes_a_broker_sends_a_client_fails_with_errors_of_the_sdk_and
 
 
 class Wire(asyncio.Transport):
-    """A network that takes everything."""
+    """A network that delivers nothing."""
 
     closing = False
+    written = 0
 
     def write(self, data: Any) -> None:
-        pass
+        self.written += len(data)
+
+    def get_write_buffer_size(self) -> int:
+        return self.written
 
     def is_closing(self) -> bool:
         return self.closing
@@ -140,6 +146,19 @@ class Log:
 MOST = 1000
 
 
+def upgrade(connection: WebSocket) -> None:
+    key = connection._protocol.key  # pyright: ignore[reportPrivateUsage]
+    head = f"HTTP/1.1 101 \r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: {accept_key(key)}"
+    connection.data_received(f"{head}\r\n\r\n".encode())
+
+
+def open_websocket(wire: Wire) -> WebSocket:
+    connection = WebSocket(Address(websocket=True, tls=False, host="localhost", port=1, path="/"), Log(), MOST)
+    connection.connection_made(wire)
+    upgrade(connection)
+    return connection
+
+
 @pytest.mark.asyncio
 @pytest.mark.parametrize("kind", [Tcp, WebSocket])
 async def test_random_bytes_end_a_connection_and_nothing_else(kind: type[Tcp] | type[WebSocket]) -> None:
@@ -151,11 +170,7 @@ async def test_random_bytes_end_a_connection_and_nothing_else(kind: type[Tcp] | 
         if isinstance(connection, WebSocket) and seed % 10:
             if seed % 3 == 0:
                 connection.open.cancel()  # it is given up as the answer arrives
-            key = connection._protocol.key  # pyright: ignore[reportPrivateUsage]
-            head = (
-                f"HTTP/1.1 101 \r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: {accept_key(key)}"
-            )
-            connection.data_received(f"{head}\r\n\r\n".encode())
+            upgrade(connection)
             assert connection.open.done()
         for _ in range(20):
             data = chance.randbytes(1 + chance.below(50))
@@ -176,3 +191,26 @@ async def test_a_message_that_is_too_large_ends_the_connection_before_it_has_arr
         assert wire.closing
         connection.connection_lost(None)
         assert isinstance(log.cause, ProtocolError) and log.messages == []
+
+
+@pytest.mark.asyncio
+async def test_a_websocket_that_pings_and_never_reads_is_closed() -> None:
+    wire = Wire()
+    connection = open_websocket(wire)
+    connection.data_received(b"\x89\x00")
+    assert not wire.is_closing()
+    wire.written = SDK_QUEUE_BYTES_MAX + 1
+    connection.data_received(b"\x89\x00")
+    assert wire.is_closing()
+
+
+@pytest.mark.asyncio
+async def test_empty_fragments_take_no_memory() -> None:
+    connection = open_websocket(Wire())
+    connection.data_received(b"\x02\x00")
+    tracemalloc.start()
+    for _ in range(2000):
+        connection.data_received(b"\x00\x00" * 10)
+    grown, _ = tracemalloc.get_traced_memory()
+    tracemalloc.stop()
+    assert grown < 50_000

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import os
 import pickle
-import sys
 from collections.abc import Awaitable, Callable
 from datetime import timedelta
 from math import inf, nan
@@ -51,43 +50,6 @@ def test_a_program_works(broker: dict[str, str], transport: str, run: Callable[[
     run(use(f"{'ws' if transport == 'http' else 'tcp'}://{broker[transport]}"))
 
 
-def test_in_a_process_that_was_forked_a_client_raises_at_once(broker: dict[str, str]) -> None:
-    async def main() -> None:
-        async with fitzwire.connect(f"tcp://{broker['tcp']}") as client:
-            lease = await client.lease.acquire("lease://a/program/fork", ttl=10)
-            child = os.fork()
-            if child == 0:
-                os._exit(forked(client, lease))
-            _, status = await asyncio.to_thread(os.waitpid, child, 0)
-            assert os.waitstatus_to_exitcode(status) == 0
-            assert lease.state == "held"
-            assert (await client.lease.query("lease://a/program/fork")).held
-
-    def forked(client: fitzwire.Client, lease: fitzwire.Lease) -> int:
-        """Returns in how many ways the client can be used in the child."""
-        ways: list[Callable[[], Any]] = [
-            lambda: lease.state,
-            lambda: lease.fencing_token,
-            lambda: client.lease.query("lease://a/b/c").send(None),
-            lambda: client.lease.acquire("lease://a/b/c", ttl=10).send(None),
-            lambda: client.lease.observe("lease://a/b/c"),
-            lambda: client.aclose().send(None),
-        ]
-        worked = 0
-        for way in ways:
-            try:
-                way()
-            except fitzwire.ConnectionClosed:
-                continue
-            except BaseException as error:
-                print(repr(error), file=sys.stderr)
-            worked += 1
-        sys.stderr.flush()
-        return worked
-
-    asyncio.run(main())
-
-
 def test_errors_are_those_of_python_too_and_can_be_pickled() -> None:
     async def fail(url: str) -> fitzwire.FitzError:
         with pytest.raises(fitzwire.FitzError) as failed:
@@ -130,3 +92,10 @@ async def test_a_loop_that_is_left_early_leaves_nothing(broker: dict[str, str]) 
         del subscription
         assert len([lease async for lease in client.lease.list("lease://a/early/*")]) == len(held)
         assert client.stats().registrations == 0
+
+
+@pytest.mark.asyncio
+async def test_an_observer_can_be_awaited(broker: dict[str, str]) -> None:
+    async with fitzwire.connect(f"tcp://{broker['tcp']}") as client:
+        observer = await client.lease.observe("lease://a/program/*")
+        await observer.ready()

@@ -52,6 +52,7 @@ class Client:
     @property
     def status(self) -> ConnStatus:
         """The current state."""
+        self._engine.check_process()
         return self._engine.status
 
     def status_changes(self) -> AsyncIterator[ConnStatus]:
@@ -60,8 +61,7 @@ class Client:
         A reader that falls behind misses the oldest changes and sees how many.
         """
         engine = self._engine
-        most = engine.options.status_events
-        return follow(engine.readers, most, lambda: engine.status, lambda: engine.status.state == "closed")
+        return follow(engine, engine.readers, lambda: engine.status, lambda: engine.status.state == "closed")
 
     def stats(self) -> ClientStats:
         """Returns what the client is at work on."""

@@ -445,8 +445,8 @@ def log_event(event: FitzEvent) -> None:
 
 
 def follow(
+    engine: Engine,
     readers: WeakSet[Stream[T]],
-    most: int,
     current: Callable[[], T],
     over: Callable[[], bool],
 ) -> Stream[T]:
@@ -464,4 +464,4 @@ def follow(
         if over():
             stream.end()
 
-    return Stream(most, overflow, readers.discard, start)
+    return Stream(engine.check_process, engine.options.status_events, overflow, readers.discard, start)

@@ -16,16 +16,19 @@ class Stream(AsyncIterator[T], Generic[T]):
     """Items for a reader, who gets them in order and waits for those to come. It ends behind its last item.
 
     `overflow` returns what there is for the reader when there is no room for further items. `closed` is called when the
-    reader wants no more, `start` before the first item is read.
+    reader wants no more, `start` before the first item is read. `check` raises where it must not be used.
     """
 
     def __init__(
         self,
+        check: Callable[[], None],
         most: int,
         overflow: Callable[[list[T], list[T]], Iterable[T]],
         closed: Callable[[Stream[T]], object],
         start: Callable[[Stream[T]], None] | None = None,
     ) -> None:
+        check()
+        self._check = check
         self._most = most
         self._overflow = overflow
         self._closed = closed
@@ -58,6 +61,7 @@ class Stream(AsyncIterator[T], Generic[T]):
         self._arrived.ring()
 
     async def __anext__(self) -> T:
+        self._check()
         start, self._start = self._start, None
         if start is not None:
             start(self)
@@ -79,4 +83,5 @@ class Stream(AsyncIterator[T], Generic[T]):
 
     async def aclose(self) -> None:
         """Ends the stream at once. A stream that nobody refers to any more needs nothing."""
+        self._check()
         self.close()

@@ -5,9 +5,11 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import ssl
 from collections.abc import Awaitable, Callable
 from typing import Any, Final, Protocol, TypeAlias, cast
+from weakref import WeakKeyDictionary
 
 from websockets.client import ClientProtocol
 from websockets.frames import CloseCode, Frame, Opcode
@@ -17,6 +19,7 @@ from websockets.uri import parse_uri
 
 from ._address import Address
 from ._failures import invalid, violation
+from ._gen.bounds import SDK_QUEUE_BYTES_MAX
 
 
 class Transport(Protocol):
@@ -98,6 +101,23 @@ def secure(address: Address, options: Dialling) -> ssl.SSLContext | None:
         raise invalid(error) from None
 
 
+SOCKETS: Final[WeakKeyDictionary[Connection, Any]] = WeakKeyDictionary()
+"""The sockets of the open connections of this process."""
+
+
+def drop_sockets() -> None:
+    """Drops the copies that a forked process has, which would keep the leases of a parent that has died."""
+    while SOCKETS:
+        _, socket = SOCKETS.popitem()
+        if socket is not None and socket.fileno() >= 0:
+            with open(os.devnull, "rb") as nothing:  # the number stays in use, because its owner may close it
+                os.dup2(nothing.fileno(), socket.fileno(), inheritable=False)
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=drop_sockets)
+
+
 class Connection(asyncio.Protocol):
     """What TCP connections and WebSockets have in common."""
 
@@ -127,8 +147,10 @@ class Connection(asyncio.Protocol):
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.Transport, transport)
+        SOCKETS[self] = transport.get_extra_info("socket")
 
     def connection_lost(self, exc: Exception | None) -> None:
+        SOCKETS.pop(self, None)
         cause = self._cause or exc
         if self.open.done():
             if not self.open.cancelled() and self.open.exception() is None:
@@ -194,7 +216,7 @@ class WebSocket(Connection):
         super().__init__(address, receiver, max_frame)
         url = f"{'wss' if address.tls else 'ws'}://{address.server}{address.path}"
         self._protocol = ClientProtocol(parse_uri(url), max_size=max_frame)
-        self._fragments: list[bytes] = []
+        self._fragments = bytearray()
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         super().connection_made(transport)
@@ -218,14 +240,16 @@ class WebSocket(Connection):
     def _frame(self, frame: Frame) -> None:
         if frame.opcode is Opcode.TEXT:
             self.fail(violation("a text message"))
+        elif frame.opcode is Opcode.PING and self.unsent > SDK_QUEUE_BYTES_MAX:
+            self.fail(violation("pings whose answers are not read"))
         elif frame.opcode is Opcode.CLOSE:
             self._answer()
             self._cause = ConnectionResetError(f"the WebSocket was closed: {self._protocol.close_rcvd}")
             super().leave()
         elif frame.opcode in (Opcode.BINARY, Opcode.CONT):
-            self._fragments.append(bytes(frame.data))
+            self._fragments += frame.data
             if frame.fin:
-                message, self._fragments = b"".join(self._fragments), []
+                message, self._fragments = bytes(self._fragments), bytearray()
                 self._receiver.received(message)
 
     def _answer(self) -> None:

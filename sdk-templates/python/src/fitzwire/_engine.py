@@ -443,8 +443,8 @@ def log_event(event: FitzEvent) -> None:
 
 
 def follow(
+    engine: Engine,
     readers: WeakSet[Stream[T]],
-    most: int,
     current: Callable[[], T],
     over: Callable[[], bool],
 ) -> Stream[T]:
@@ -462,4 +462,4 @@ def follow(
         if over():
             stream.end()
 
-    return Stream(most, overflow, readers.discard, start)
+    return Stream(engine.check_process, engine.options.status_events, overflow, readers.discard, start)

@@ -104,7 +104,8 @@ class LeaseClient:
 
         The subscription ends with SubscriptionLost when a change may have been missed: on a disconnect, when the broker
         ends it, when the reader is too slow and more changes than the buffer holds are unread. It is not restored;
-        subscribe and list again, or use an observer, which does both.
+        subscribe and list again, or use an observer, which does both. Changes that arrive together are buffered before
+        the reader runs, so the buffer must hold the largest burst, such as all leases of a worker that dies.
         """
         subscribing = self._subscribe(str(selector), buffer)
         return Opening(self._engine.operation(LEASE_SUBSCRIBE, str(selector), subscribing))
@@ -127,6 +128,7 @@ class LeaseClient:
 
     async def _take(self, route: str, ttl: Seconds, wait: Seconds, owner_id: str | None, auto_renew: bool) -> Held:
         engine = self._engine
+        engine.check_process()
         check(LEASE_ACQUIRE, route)
         whole_ttl, whole_wait = check_ttl(ttl), check_seconds("wait", wait, 0, None)
         key = LeaseKey(route, engine.owner if owner_id is None else check_owner(owner_id))

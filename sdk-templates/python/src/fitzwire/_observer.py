@@ -1,7 +1,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Generator
 from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Final, Literal, TypeAlias, TypedDict, cast
@@ -479,7 +479,7 @@ class InventoryObserver:
             if self._over is not None:
                 stream.end(None if self._now.state == "closed" else self._over)
 
-        return Stream(self._settings.change_buffer, overflow, self._loops.discard, start)
+        return Stream(self._engine.check_process, self._settings.change_buffer, overflow, self._loops.discard, start)
 
     # The view.
 
@@ -513,8 +513,7 @@ class InventoryObserver:
 
     def status_changes(self) -> AsyncIterator[ObserverStatus]:
         """Yields the current status and then every change of state and reason, until the observer has ended."""
-        most = self._engine.options.status_events
-        return follow(self._readers, most, lambda: self._now, lambda: self._over is not None)
+        return follow(self._engine, self._readers, lambda: self._now, lambda: self._over is not None)
 
     async def ready(self) -> None:
         """Waits for the first complete inventory. Raises what the observer has ended with."""
@@ -536,11 +535,16 @@ class InventoryObserver:
             raise named("lease.observe", self.selector.text, self._over)
 
     def _close(self) -> None:
+        self._engine.check_process()
         self._end(failure("conn.closed", "the observer was closed"))
 
     async def aclose(self) -> None:
         """Ends the observer at once. The last inventory can still be read."""
         self._close()
+
+    def __await__(self) -> Generator[Any, Any, InventoryObserver]:
+        """Returns the observer at once, as `async with` does; `ready` waits for the first inventory."""
+        return self.__aenter__().__await__()
 
     async def __aenter__(self) -> InventoryObserver:
         return self

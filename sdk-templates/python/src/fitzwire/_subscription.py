@@ -34,7 +34,7 @@ class Subscription(AsyncIterator[LeaseChange]):
 
     async def aclose(self) -> None:
         """Ends the subscription at once."""
-        self._changes.close()
+        await self._changes.aclose()
 
     async def __aenter__(self) -> Subscription:
         return self
@@ -64,6 +64,6 @@ def feed(
         engine.event(FitzEvent(name="fitz.subscription.lost", route=selector, count=lost.dropped, error=lost))
         changes.end(lost)
 
-    changes: Stream[LeaseChange] = Stream(buffer, overflow, leave)
+    changes: Stream[LeaseChange] = Stream(engine.check_process, buffer, overflow, leave)
     watcher = Watcher(changes.put, ended, lambda: changes.unread)
     return watcher, changes
