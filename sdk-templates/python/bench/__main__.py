@@ -181,6 +181,14 @@ async def view() -> None:
             least = "copy of a list"
             what = f"snapshot of {ITEMS} leases, then a change"
             await compare(what, 20, repeat(20, snapshot), least, repeat(20, references.copy))
+            subscription = await client.lease.subscribe("lease://a/b/*")  # it keeps the registration
+
+        async def receive() -> None:
+            hand(sample)
+            for _ in sample:
+                await anext(subscription)
+
+        await compare("receive a change", count, receive, "codec by hand", read)
 
 
 async def main() -> None:
