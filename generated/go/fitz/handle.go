@@ -3,6 +3,7 @@
 package fitz
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"maps"
@@ -127,10 +128,7 @@ func (h *held) keep() {
 			if h.unseen.Swap(false) { // it is renewed without end
 				h.client.event(Event{Name: sdk.EventLeaseLeaked, Route: h.key.route})
 			}
-			h.mu.Lock()
-			ttl := h.ttl
-			h.mu.Unlock()
-			_ = h.renew(h.life, ttl) // is tried again
+			_ = h.renew(h.life, 0) // is tried again
 		case <-h.life.Done():
 			return
 		}
@@ -138,7 +136,7 @@ func (h *held) keep() {
 }
 
 // renew sends one RENEW and acts on its result. A failure does not lose the lease, the deadline does, unless the broker
-// answers that it is gone (L-97).
+// answers that it is gone (L-97). A ttl of 0 is that of the RENEW before it, which may still be under way.
 func (h *held) renew(ctx context.Context, ttl time.Duration) error {
 	select {
 	case h.turn <- struct{}{}:
@@ -153,6 +151,7 @@ func (h *held) renew(ctx context.Context, ttl time.Duration) error {
 		h.mu.Unlock()
 		return context.Cause(h.life)
 	}
+	ttl = cmp.Or(ttl, h.ttl)
 	sent, token, before := c.clock.Now(), h.token, h.deadline
 	h.expireAt(min(before, expiry(sent, ttl))) // a shorter ttl counts as soon as it is sent
 	h.mu.Unlock()
