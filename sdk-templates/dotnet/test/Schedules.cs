@@ -22,6 +22,9 @@ internal sealed class Chance(int seed) : Random(seed)
 
 internal static class Schedules
 {
+    /// <summary>Real time after which a test that hangs fails.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
     public static int Setting(string name, int otherwise) =>
         int.Parse(Environment.GetEnvironmentVariable(name) ?? $"{otherwise}", CultureInfo.InvariantCulture);
 
@@ -53,6 +56,13 @@ internal static class Schedules
         await time.UntilAsync(time.Loop.Do(() => run(time, chance)));
         Assert.Equal(0, time.Pending);
     });
+
+    /// <summary>Runs a test without chance in one order, with its own clock.</summary>
+    public static Task OnceAsync(Func<ManualTime, Task> run)
+    {
+        var time = new ManualTime();
+        return time.UntilAsync(time.Loop.Do(() => run(time)));
+    }
 
     public static Task Delay(this ManualTime time, TimeSpan delay) => new Clock(time.Loop, time).Delay(delay);
 }

@@ -10,7 +10,10 @@ internal sealed class Clock(Loop loop, TimeProvider provider)
     /// <summary>
     /// How long a timer of the machine is relied on: it may stand still while the machine sleeps (L-104).
     /// </summary>
-    private static readonly TimeSpan Awake = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan Awake = TimeSpan.FromSeconds(5);
+
+    /// <summary>The longest time that every timer and every wait of the platform accepts.</summary>
+    public static readonly TimeSpan Longest = TimeSpan.FromMilliseconds(int.MaxValue);
 
     private readonly long _start = provider.GetTimestamp();
 
@@ -23,7 +26,9 @@ internal sealed class Clock(Loop loop, TimeProvider provider)
     public DateTimeOffset Wall => provider.GetUtcNow();
 
     /// <summary>Calls an action once when a time has passed: maybe late, never early.</summary>
-    public IDisposable After(TimeSpan time, Action action)
+    public IDisposable After(TimeSpan time, Action action) => Start(time, action);
+
+    private Once Start(TimeSpan time, Action action)
     {
         TimeSpan due = Now + time;
         var once = new Once(Loop, action);
@@ -52,9 +57,18 @@ internal sealed class Clock(Loop loop, TimeProvider provider)
         void Set(TimeSpan left)
         {
             if (provider is MachineTime && left > Awake) left = Awake;
+            if (left > Longest) left = Longest;
             var whole = TimeSpan.FromMilliseconds(Math.Ceiling(Math.Max(left.TotalMilliseconds, 0)));
             timer!.Change(whole, Timeout.InfiniteTimeSpan);
         }
+    }
+
+    /// <summary>Is <see cref="After"/> for what ends leases: it does not wait for the thread pool (L-96).</summary>
+    public IDisposable Deadline(TimeSpan time, Action action)
+    {
+        Once once = Start(time, action);
+        if (provider is MachineTime) once.Stop += Watchdog.Add(time, once.Call);
+        return once;
     }
 
     /// <summary>Waits until a time has passed.</summary>

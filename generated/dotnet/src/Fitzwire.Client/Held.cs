@@ -86,7 +86,7 @@ internal sealed class Held
     {
         Deadline = deadline;
         _expiry?.Dispose();
-        _expiry = _engine.Clock.After(deadline - _engine.Clock.Now, Look);
+        _expiry = _engine.Clock.Deadline(deadline - _engine.Clock.Now, Look);
     }
 
     private void RenewAt(TimeSpan instant)
@@ -97,7 +97,7 @@ internal sealed class Held
         {
             if (Unseen) _engine.Event(new(FitzTelemetry.LeaseLeakedEvent, Key.Route)); // it is renewed without end
             Unseen = false;
-            _ = RenewAsync(_ttl, Life).Quietly(); // it is tried again
+            _ = RenewAsync(null, Life).Quietly(); // it is tried again
         });
     }
 
@@ -113,9 +113,9 @@ internal sealed class Held
 
     /// <summary>
     /// Sends one RENEW and acts on its result. A failure does not lose the lease, the deadline does, unless the broker
-    /// answers that it is gone (L-97).
+    /// answers that it is gone (L-97). Without a ttl it sends the one that the RENEW before it has left.
     /// </summary>
-    public async Task RenewAsync(TimeSpan ttl, CancellationToken cancellationToken)
+    public async Task RenewAsync(TimeSpan? ttl, CancellationToken cancellationToken)
     {
         Task before = _turn;
         var turn = new Deferred();
@@ -123,7 +123,7 @@ internal sealed class Held
         try
         {
             await _engine.Clock.OrCancelled(before, cancellationToken);
-            await RenewNowAsync(ttl, cancellationToken);
+            await RenewNowAsync(ttl ?? _ttl, cancellationToken);
         }
         finally
         {
@@ -139,6 +139,7 @@ internal sealed class Held
 
     private async Task RenewNowAsync(TimeSpan ttl, CancellationToken cancellationToken)
     {
+        Look(); // the end of the lease cancels the token, so that a late timer sends nothing (L-104)
         cancellationToken.ThrowIfCancellationRequested();
         Clock clock = _engine.Clock;
         TimeSpan sent = clock.Now;

@@ -63,6 +63,13 @@ public class Lease : IAsyncDisposable
     /// </summary>
     public virtual CancellationToken LostToken => Look(held => held.LostToken);
 
+    /// <summary>
+    /// Cancels a source at the instant at which the lease ends. One that is linked to <see cref="LostToken"/> would
+    /// wait for the thread pool and for the other callbacks.
+    /// </summary>
+    internal void CancelAtEnd(CancellationTokenSource source) =>
+        (_held?.Life ?? LostToken).UnsafeRegister(state => _ = source.CancelAsync(), null);
+
     /// <summary>How the lease was lost, null when it was not.</summary>
     public virtual LeaseLostException? Lost => Look(held => held.Lost);
 
@@ -80,7 +87,9 @@ public class Lease : IAsyncDisposable
             using IDisposable cancelled = cancellationToken.OnCancelled(Engine.Loop, working.Cancel);
             Task renewed = Held.RenewAsync(ttl, working.Token);
             await renewed.Quietly();
+            Held.Look();
             if (Held.Lost is { } lost) throw lost;
+            if (Held.State == LeaseState.Released) throw Failures.Of(ErrorCodes.HandleStale, "the lease was released");
             if (renewed.IsCanceled) cancellationToken.ThrowIfCancellationRequested();
             await renewed;
         });

@@ -492,7 +492,7 @@ internal sealed class Session
     /// </summary>
     public void Look()
     {
-        if (_heartbeat > TimeSpan.Zero && _clock.Now >= SilentAt)
+        if (Over is null && _heartbeat > TimeSpan.Zero && _clock.Now >= SilentAt)
         {
             End(Failures.Of(ErrorCodes.ConnLost, "the broker does not answer"));
         }
@@ -515,7 +515,7 @@ internal sealed class Session
             due = now + _heartbeat;
             Write(Messages.Ping.Record(new() { Nonce = ++_nonce }));
         }
-        _keeper = _clock.After((due < SilentAt ? due : SilentAt) - now, Keep);
+        _keeper = _clock.Deadline((due < SilentAt ? due : SilentAt) - now, Keep);
     }
 
     /// <summary>Ends the session and everything that belongs to it at once.</summary>

@@ -413,6 +413,13 @@ internal sealed class Engine
         if (state == ConnectionState.Closed) Status.End();
     }
 
+    /// <summary>Reads something after ending a session that is over although no timer has come yet (L-104).</summary>
+    public T Look<T>(Func<T> read) => Loop.Do(() =>
+    {
+        _latest?.Look();
+        return read();
+    });
+
     /// <summary>What the client is at work on.</summary>
     public ClientStats Stats()
     {

@@ -158,10 +158,10 @@ public class InventoryObserver : IDisposable
     public virtual Selector Selector => Observer.Selector;
 
     /// <summary>The current inventory, null when there is none yet.</summary>
-    public virtual Inventory? Snapshot => Loop.Do(Observer.Snapshot);
+    public virtual Inventory? Snapshot => Observer.Engine.Look(Observer.Snapshot);
 
     /// <summary>The current status.</summary>
-    public virtual ObserverStatus Status => Observer.Now;
+    public virtual ObserverStatus Status => Observer.Engine.Look(() => Observer.Now);
 
     /// <summary>
     /// Returns the current status and then every change of state and reason, until the observer has ended.

@@ -131,7 +131,10 @@ public class LeaseClient
     {
         Lease lease = await AcquireAsync(route, ttl, options, cancellationToken).ConfigureAwait(Loop.IsCurrent);
         await using ConfiguredAsyncDisposable release = lease.ConfigureAwait(Loop.IsCurrent);
-        using var working = CancellationTokenSource.CreateLinkedTokenSource(lease.LostToken, cancellationToken);
+        var working = new CancellationTokenSource(); // not disposed: the body may have passed its token on
+        using CancellationTokenRegistration cancelled = cancellationToken.Register(working.Cancel);
+        lease.CancelAtEnd(working);
+        if (lease.Lost is { } early) throw early;
         T result;
         try
         {

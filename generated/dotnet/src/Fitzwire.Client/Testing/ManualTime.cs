@@ -105,7 +105,7 @@ public sealed class ManualTime : TimeProvider
         public bool Change(TimeSpan dueTime, TimeSpan period) => time.Loop.Do(() =>
         {
             time._timers.Remove(this);
-            _period = period;
+            _period = period == TimeSpan.Zero ? Timeout.InfiniteTimeSpan : period;
             if (dueTime == Timeout.InfiniteTimeSpan) return true;
             Due = time.Now + dueTime;
             _number = ++time._changes;
