@@ -136,4 +136,30 @@ public class CloseTests
         Assert.Equal(0, time.Pending);
         await Assert.ThrowsAsync<ConnectionRefusedException>(() => FitzClient.ConnectAsync(broker.Serve()));
     }
+
+    [Fact]
+    public Task AClientClosesAtEveryStepOfConnecting() => Schedules.OnceAsync(async time =>
+    {
+        for (int steps = 0; steps < 30; steps++)
+        {
+            var client = new FitzClient(new TestBroker(time).Serve());
+            for (int i = 0; i < steps; i++) await Task.Yield();
+            Task closed = client.DisposeAsync().AsTask();
+            await time.Delay(Ttl);
+            Assert.True(closed.IsCompleted, $"after {steps} steps");
+            Assert.Equal(0, time.Pending);
+        }
+    });
+
+    [Fact]
+    public async Task DisposeIsBoundedWhileNoTimerRuns()
+    {
+        var broker = new TestBroker(new ManualTime());
+        FitzClient client =
+            await FitzClient.ConnectAsync(broker.Serve(new() { CloseTimeout = TimeSpan.FromMilliseconds(10) }));
+        Lease lease = await client.Lease.AcquireAsync("lease://a/b/1", Ttl);
+        broker.BlackHole(true);
+        await Task.Run(client.Dispose).WaitAsync(Schedules.Patience);
+        Assert.Equal(LeaseState.Lost, lease.State);
+    }
 }

@@ -262,6 +262,7 @@ internal sealed class Engine
         try
         {
             await session.GreetAsync(cancellationToken);
+            cancellationToken.ThrowIfCancellationRequested(); // the client may have been closed since the hello
             return session;
         }
         catch (Exception error)

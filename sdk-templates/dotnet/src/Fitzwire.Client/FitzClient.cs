@@ -148,7 +148,9 @@ public class FitzClient : IAsyncDisposable, IDisposable
     /// <summary>Is <see cref="DisposeAsync"/> for callers that cannot await. It blocks the thread meanwhile.</summary>
     public virtual void Dispose()
     {
-        _engine?.Loop.Do(_engine.CloseAsync).Wait();
+        // The timers of the client need the thread pool, which callers of this method may have used up.
+        _engine?.Loop.Do(_engine.CloseAsync).Wait(
+            _engine.Options.CloseTimeout < Clock.Longest ? _engine.Options.CloseTimeout : Clock.Longest);
         GC.SuppressFinalize(this);
     }
 }
