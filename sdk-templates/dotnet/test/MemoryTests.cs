@@ -88,4 +88,21 @@ public sealed class MemoryTests
             await observer.ReadyAsync();
         });
     }
+
+    [Fact]
+    public async Task CallsThatGiveUpWithoutABrokerLeaveNothing()
+    {
+        var time = new ManualTime();
+        var broker = new TestBroker(time);
+        broker.Refuse(true);
+        await using var client = new FitzClient(broker.Serve());
+        using InventoryObserver observer = client.Lease.Observe(Route);
+        await KeepsItsSizeAsync(time, 2_000, async () =>
+        {
+            using var giveUp = new CancellationTokenSource();
+            Task calls = Task.WhenAll(client.Lease.QueryAsync(Route, giveUp.Token), observer.ReadyAsync(giveUp.Token));
+            giveUp.Cancel();
+            await calls.Quietly();
+        });
+    }
 }

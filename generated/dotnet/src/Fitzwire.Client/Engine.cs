@@ -12,7 +12,7 @@ internal sealed class Engine
     private readonly Address _address;
     private readonly Dial _dial;
     private readonly Telemetry _telemetry;
-    private Deferred _changed = new(); // completed when there may be another session
+    private readonly Bell _listed; // rings when there may be room for another listing
     private Session? _current; // for new calls
     private Session? _latest; // also while it takes no new calls
     private FitzException? _closed; // why no new call begins any more
@@ -20,7 +20,6 @@ internal sealed class Engine
     private Task _running = Task.CompletedTask;
     private int _queuedBytes;
     private int _listings;
-    private Deferred _listed = new(); // completed when there may be room for another one
     private Task _asking = Task.CompletedTask; // the last question to the source of tokens
     private string _token = ""; // the last one
     private bool _again; // it is sent once more
@@ -36,6 +35,8 @@ internal sealed class Engine
         Loop = Options.Loop!;
         Clock = new(Loop, Options.TimeProvider == TimeProvider.System ? new MachineTime() : Options.TimeProvider);
         Keys = new(this);
+        Changed = new(Loop);
+        _listed = new(Loop);
         Status = new(Options.StatusEvents, new() { State = ConnectionState.Connecting });
     }
 
@@ -176,14 +177,7 @@ internal sealed class Engine
         long sessions = Status.Latest.Sessions + 1;
         Status.Put(new() { State = ConnectionState.Ready, Sessions = sessions, BrokerLifetime = session.Lifetime });
         Event(new(FitzTelemetry.ConnectedEvent, Count: sessions));
-        Wake();
-    }
-
-    /// <summary>Lets calls that wait for a session look again.</summary>
-    private void Wake()
-    {
-        _changed.SetResult();
-        _changed = new();
+        Changed.Ring();
     }
 
     /// <summary>Opens a session after a failure, however many attempts it takes.</summary>
@@ -303,8 +297,8 @@ internal sealed class Engine
     /// <summary>The session for new calls.</summary>
     public Session? Current => _current?.Over is null ? _current : null;
 
-    /// <summary>Is completed when there may be another session for new calls.</summary>
-    public Task Changed => _changed.Task;
+    /// <summary>Rings when there may be another session for new calls.</summary>
+    public Bell Changed { get; }
 
     /// <summary>
     /// Returns the session for new calls, or waits for one, at most for the request timeout behind that wait.
@@ -313,14 +307,15 @@ internal sealed class Engine
     {
         if (_closed is null && Current is { } now) return now;
         using IDisposable place = Enqueue(bytes);
-        var late = new Deferred();
-        using IDisposable timer = Clock.After(wait + Options.RequestTimeout, () => late.SetException(
-            Failures.Of(ErrorCodes.RequestTimeout, "no session").Rejected()));
+        TimeSpan late = Clock.Now + wait + Options.RequestTimeout;
         for (; ; )
         {
             if (_closed is not null) throw _closed;
             if (Current is { } session) return session;
-            await Clock.OrCancelled(Clock.First(Changed, late.Task), cancellationToken);
+            if (Clock.Now >= late) throw Failures.Of(ErrorCodes.RequestTimeout, "no session").Rejected();
+            var waiter = new Deferred();
+            using IDisposable timer = Clock.After(late - Clock.Now, () => waiter.TrySetResult());
+            await Changed.WaitAsync(waiter, cancellationToken);
         }
     }
 
@@ -344,13 +339,12 @@ internal sealed class Engine
     /// <summary>Waits until another observer may list (OB-29).</summary>
     public Task<IDisposable> EnterListingAsync(CancellationToken cancellationToken) => Loop.Do(async () =>
     {
-        while (_listings >= Bounds.SdkListParallelMax) await Clock.OrCancelled(_listed.Task, cancellationToken);
+        while (_listings >= Bounds.SdkListParallelMax) await _listed.WaitAsync(cancellationToken);
         _listings++;
         return (IDisposable)new Place(Loop, () =>
         {
             _listings--;
-            _listed.SetResult();
-            _listed = new();
+            _listed.Ring();
         });
     });
 
@@ -446,7 +440,7 @@ internal sealed class Engine
     private FitzException Refuse()
     {
         _closed ??= Failures.Of(ErrorCodes.ConnClosed, "the client was closed");
-        Wake();
+        Changed.Ring();
         foreach (Observer observer in Observers.ToArray()) observer.Close();
         return _closed;
     }

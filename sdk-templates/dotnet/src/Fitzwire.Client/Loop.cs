@@ -93,6 +93,29 @@ internal sealed class Deferred<T>() : TaskCompletionSource<T>(TaskCreationOption
 /// <inheritdoc cref="Deferred{T}"/>
 internal sealed class Deferred() : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
+/// <summary>Something that happens again and again, on a loop. A caller that stops waiting leaves nothing.</summary>
+internal sealed class Bell(Loop loop)
+{
+    private readonly LinkedList<Deferred> _waiting = [];
+
+    public void Ring()
+    {
+        foreach (Deferred waiter in _waiting) waiter.TrySetResult();
+    }
+
+    /// <summary>Waits for the next ring.</summary>
+    public Task WaitAsync(CancellationToken cancellationToken) => WaitAsync(new(), cancellationToken);
+
+    /// <summary>Waits for the next ring, or until the caller completes the waiter.</summary>
+    public async Task WaitAsync(Deferred waiter, CancellationToken cancellationToken)
+    {
+        LinkedListNode<Deferred> node = _waiting.AddLast(waiter);
+        using var place = new Place(loop, () => _waiting.Remove(node));
+        using IDisposable stop = cancellationToken.OnCancelled(loop, () => waiter.TrySetCanceled(cancellationToken));
+        await waiter.Task;
+    }
+}
+
 /// <summary>Calls an action on a loop, once, and not after it was disposed.</summary>
 internal sealed class Once(Loop loop, Action action) : IDisposable
 {

@@ -11,8 +11,8 @@ internal sealed class Observer
     private readonly ObserveOptions _options;
     private readonly Life _life = new(); // its reason is why the observer has ended
     private readonly List<Channel<InventoryChange>> _loops = [];
+    private readonly Bell _moved; // rings when a listing has become the view, or none will
     private Deferred _wanted = new(); // completed when a listing is wanted
-    private Deferred _moved = new(); // completed when a listing has become the view, or none will
 
     private List<Item> _view = [];
     private bool _shared; // an inventory has the memory of the view
@@ -37,6 +37,7 @@ internal sealed class Observer
         Status = new(engine.Options.StatusEvents, Now);
         _clock = engine.Clock;
         _options = options;
+        _moved = new(engine.Loop);
         try
         {
             options.Checked();
@@ -89,7 +90,7 @@ internal sealed class Observer
         {
             for (int attempt = 0; ; attempt++)
             {
-                while (Engine.Current is null) await _clock.OrCancelled(Engine.Changed, _life.Token);
+                while (Engine.Current is null) await Engine.Changed.WaitAsync(_life.Token);
                 TimeSpan began = _clock.Now;
                 await FollowAsync(Engine.Current);
                 if (_clock.Now - began >= Defaults.GapBackoffReset) attempt = 0;
@@ -233,8 +234,7 @@ internal sealed class Observer
         if (first || changes.Count > _options.ChangeBuffer) changes = [new InventoryChange.Reset(View())];
         else if (stale) changes.Add(new InventoryChange.Fresh());
         Put([.. changes]);
-        _moved.SetResult();
-        _moved = new();
+        _moved.Ring();
     }
 
     /// <summary>Applies a change when it is read.</summary>
@@ -307,7 +307,7 @@ internal sealed class Observer
         Status.End();
         foreach (Channel<InventoryChange> loop in _loops) loop.Writer.TryComplete(closed ? null : reason);
         Engine.Observers.Remove(this);
-        _moved.SetResult();
+        _moved.Ring();
     }
 
     public void Close() => Finish(Failures.Of(ErrorCodes.ConnClosed, "the observer was closed"));
@@ -392,7 +392,7 @@ internal sealed class Observer
     /// <summary>Waits until a listing of that number or a later one is the view.</summary>
     public async Task ListedAsync(int number, CancellationToken cancellationToken)
     {
-        while (!_life.IsOver && _listed < number) await _clock.OrCancelled(_moved.Task, cancellationToken);
+        while (!_life.IsOver && _listed < number) await _moved.WaitAsync(cancellationToken);
         if (_life.Reason is { } reason) throw Failures.Named(FitzTelemetry.LeaseObserveOperation, Selector, reason);
     }
 }
