@@ -233,6 +233,7 @@ internal sealed class Observer
             DriftFound = driftFound,
         };
         Move(null);
+        Engine.Pass();
         if (first || changes.Count > _options.ChangeBuffer) changes = [new InventoryChange.Reset(View())];
         else if (stale) changes.Add(new InventoryChange.Fresh());
         Put([.. changes]);

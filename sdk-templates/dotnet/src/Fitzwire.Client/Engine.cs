@@ -386,6 +386,9 @@ internal sealed class Engine
 
     public void Event(FitzEvent happened) => _telemetry.Event(happened);
 
+    /// <inheritdoc cref="Telemetry.Pass"/>
+    public void Pass() => _telemetry.Pass();
+
     /// <summary>Calls an action after a delay, unless the client has been closed.</summary>
     public void Later(TimeSpan time, Action action)
     {

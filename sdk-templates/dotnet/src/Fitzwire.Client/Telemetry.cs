@@ -20,15 +20,13 @@ internal sealed partial class Telemetry
     private static readonly Histogram<double> Duration =
         Meter.CreateHistogram<double>(FitzTelemetry.OperationDurationMetric, "s");
 
-    private static readonly Dictionary<string, Counter<long>> Counters = new()
-    {
-        [FitzTelemetry.ConnectionLostEvent] = Meter.CreateCounter<long>(FitzTelemetry.ReconnectsMetric),
-        [FitzTelemetry.SubscriptionLostEvent] = Meter.CreateCounter<long>(FitzTelemetry.SubscriptionDroppedMetric),
-        [FitzTelemetry.LeaseRenewedEvent] = Meter.CreateCounter<long>(FitzTelemetry.LeaseRenewalsMetric),
-        [FitzTelemetry.LeaseLostEvent] = Meter.CreateCounter<long>(FitzTelemetry.LeaseLostMetric),
-    };
+    private static readonly Counter<long> Reconnects = Meter.CreateCounter<long>(FitzTelemetry.ReconnectsMetric);
+    private static readonly Counter<long> Dropped = Meter.CreateCounter<long>(FitzTelemetry.SubscriptionDroppedMetric);
+    private static readonly Counter<long> Renewals = Meter.CreateCounter<long>(FitzTelemetry.LeaseRenewalsMetric);
+    private static readonly Counter<long> Lost = Meter.CreateCounter<long>(FitzTelemetry.LeaseLostMetric);
+    private static readonly Counter<long> Passes = Meter.CreateCounter<long>(FitzTelemetry.ObserverPassesMetric);
 
-    private readonly Channel<FitzEvent> _events = Channel.CreateBounded<FitzEvent>(
+    private readonly Channel<Action> _reports = Channel.CreateBounded<Action>(
         new BoundedChannelOptions(Bounds.SdkEventsMax) { FullMode = BoundedChannelFullMode.DropWrite });
 
     private readonly ILogger? _logger;
@@ -42,26 +40,41 @@ internal sealed partial class Telemetry
     }
 
     /// <summary>Takes note of an event, and never waits.</summary>
-    public void Event(FitzEvent happened) => _events.Writer.TryWrite(happened);
+    public void Event(FitzEvent happened) => _reports.Writer.TryWrite(() =>
+    {
+        if (happened is { Name: FitzTelemetry.ConnectedEvent, Count: > 1 }) Reconnects.Add(1);
+        if (happened.Name == FitzTelemetry.SubscriptionLostEvent) Dropped.Add(happened.Count);
+        if (happened.Name == FitzTelemetry.LeaseRenewedEvent) Renewals.Add(1);
+        if (happened.Name == FitzTelemetry.LeaseLostEvent) Lost.Add(1);
+        LogLevel level = happened.Name == FitzTelemetry.LeaseLeakedEvent ? LogLevel.Warning : LogLevel.Debug;
+        if (_logger is not null) Log(_logger, level, happened.Error, happened.Name, happened.Route, happened.Count);
+    });
+
+    /// <summary>Counts a complete listing of an observer, and never waits.</summary>
+    public void Pass() => _reports.Writer.TryWrite(() => Passes.Add(1));
 
     /// <summary>Ends the reports behind the last event.</summary>
-    public void Close() => _events.Writer.TryComplete();
+    public void Close() => _reports.Writer.TryComplete();
 
     private async Task ReportAsync()
     {
-        await foreach (FitzEvent happened in _events.Reader.ReadAllAsync())
+        await foreach (Action report in _reports.Reader.ReadAllAsync())
         {
-            try
-            {
-                Counters.GetValueOrDefault(happened.Name)?.Add(Math.Max(happened.Count, 1));
-                LogLevel level = happened.Name == FitzTelemetry.LeaseLeakedEvent ? LogLevel.Warning : LogLevel.Debug;
-                if (_logger is null) continue;
-                Log(_logger, level, happened.Error, happened.Name, happened.Route, happened.Count);
-            }
-            catch (Exception error)
-            {
-                _ = Task.FromException(error); // of the program, which sees it as that of a task that nobody awaits
-            }
+            Activity.Current = null; // the background is no part of the activity in which the client was made
+            Guard(report);
+        }
+    }
+
+    /// <summary>Calls listeners or the logger. What they throw changes no result.</summary>
+    private static void Guard(Action report)
+    {
+        try
+        {
+            report();
+        }
+        catch (Exception error)
+        {
+            _ = Task.FromException(error); // the program sees it as an unobserved exception of a task
         }
     }
 
@@ -69,7 +82,10 @@ internal sealed partial class Telemetry
     private static partial void Log(
         ILogger logger, LogLevel level, Exception? error, string name, string? route, long count);
 
-    /// <summary>Runs an operation within an activity, and names the operation in its exception.</summary>
+    /// <summary>
+    /// Runs an operation within an activity, and names the operation in its exception. One that begins on the loop, as
+    /// those of observers do, is reported when it has ended, like an event.
+    /// </summary>
     public async Task<T> OperationAsync<T>(string name, string route, Func<Task<T>> run)
     {
         var tags = new TagList
@@ -79,25 +95,43 @@ internal sealed partial class Telemetry
             { FitzTelemetry.ServerAddressAttribute, _server.Host },
             { FitzTelemetry.ServerPortAttribute, _server.Port },
         };
-        using Activity? activity = Source.StartActivity(
-            $"{FitzTelemetry.SystemName}.{name}", ActivityKind.Client, default(ActivityContext), tags);
+        Activity? activity = null;
+        string? failure = null;
+        DateTime start = DateTime.UtcNow;
         long began = Stopwatch.GetTimestamp();
+        TimeSpan took = default;
+        bool onLoop = Loop.IsCurrent;
+        if (!onLoop) Begin();
         try
         {
-            return await run().ConfigureAwait(Loop.IsCurrent);
+            return await run().ConfigureAwait(onLoop);
         }
         catch (Exception problem)
         {
             Exception error = Failures.Named(name, route, problem);
-            string type = (error as FitzException)?.Code ?? error.GetType().Name;
-            tags.Add(FitzTelemetry.ErrorTypeAttribute, type);
-            activity?.SetTag(FitzTelemetry.ErrorTypeAttribute, type).SetStatus(ActivityStatusCode.Error);
+            failure = (error as FitzException)?.Code ?? error.GetType().Name;
             if (error == problem) throw;
             throw error;
         }
         finally
         {
-            Duration.Record(Stopwatch.GetElapsedTime(began).TotalSeconds, tags);
+            took = Stopwatch.GetElapsedTime(began);
+            if (onLoop) _reports.Writer.TryWrite(End);
+            else Guard(End);
+        }
+
+        void Begin() => Guard(() => activity = Source.StartActivity(
+            ActivityKind.Client, tags: tags, startTime: start, name: $"{FitzTelemetry.SystemName}.{name}"));
+
+        void End()
+        {
+            if (onLoop) Begin();
+            if (failure is not null)
+            {
+                tags.Add(FitzTelemetry.ErrorTypeAttribute, failure);
+                activity?.SetTag(FitzTelemetry.ErrorTypeAttribute, failure).SetStatus(ActivityStatusCode.Error);
+            }
+            using (activity?.SetEndTime(start + took)) Duration.Record(took.TotalSeconds, tags);
         }
     }
 }
