@@ -49,7 +49,7 @@ internal sealed class Feed<T>(int max, T first)
         {
             while (await reader.Reader.WaitToReadAsync(cancellationToken).ConfigureAwait(Loop.IsCurrent))
             {
-                while (reader.Reader.TryRead(out (T Status, long Number) change))
+                if (reader.Reader.TryRead(out (T Status, long Number) change))
                 {
                     yield return see(change.Status, change.Number - next);
                     next = change.Number + 1;

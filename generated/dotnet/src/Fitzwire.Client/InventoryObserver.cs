@@ -141,7 +141,7 @@ public abstract record InventoryChange
 /// then on. After every gap (a lost connection, a restart of the broker, a registration that the broker has ended) the
 /// inventory is stale until a new listing is complete; nothing is replayed (OB-71 to OB-74).
 /// </summary>
-public class InventoryObserver : IDisposable
+public class InventoryObserver : IAsyncDisposable, IDisposable
 {
     private readonly Observer? _observer;
 
@@ -184,16 +184,24 @@ public class InventoryObserver : IDisposable
     /// cancels, the observer goes on.
     /// </summary>
     public virtual Task ReadyAsync(CancellationToken cancellationToken = default) =>
-        Loop.Do(() => Observer.ListedAsync(1, cancellationToken));
+        Loop.CallAsync(() => Observer.ListedAsync(1, cancellationToken));
 
     /// <summary>Asks for a complete listing, and waits until it has become the inventory.</summary>
     public virtual Task RefreshAsync(CancellationToken cancellationToken = default) =>
-        Loop.Do(() => Observer.RefreshAsync(cancellationToken));
+        Loop.CallAsync(() => Observer.RefreshAsync(cancellationToken));
 
     /// <summary>Ends the observer at once. The last inventory can still be read.</summary>
     public virtual void Dispose()
     {
         _observer?.Engine.Loop.Do(_observer.Close);
         GC.SuppressFinalize(this);
+    }
+
+    /// <inheritdoc cref="Dispose"/>
+    public virtual ValueTask DisposeAsync()
+    {
+        Dispose();
+        GC.SuppressFinalize(this);
+        return default;
     }
 }

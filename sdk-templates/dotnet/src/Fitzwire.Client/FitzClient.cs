@@ -133,7 +133,7 @@ public class FitzClient : IAsyncDisposable, IDisposable
     /// is running is waited for, but no acquire in line. When the caller cancels, what is still running is given up.
     /// </summary>
     public virtual Task DrainAsync(CancellationToken cancellationToken = default) =>
-        Engine.Loop.Do(() => Engine.DrainAsync(cancellationToken));
+        Engine.Loop.CallAsync(() => Engine.DrainAsync(cancellationToken));
 
     /// <summary>
     /// Releases every lease of the client, ends its subscriptions and its session, and waits for that, all within the

@@ -42,6 +42,9 @@ internal sealed class Loop : SynchronizationContext, IThreadPoolWorkItem
         return true;
     });
 
+    /// <summary>Starts a task for the program, whose continuations must not run on the loop.</summary>
+    public async Task CallAsync(Func<Task> piece) => await Do(piece).ConfigureAwait(IsCurrent);
+
     /// <summary>Runs a piece behind those that wait.</summary>
     public override void Post(SendOrPostCallback d, object? state)
     {

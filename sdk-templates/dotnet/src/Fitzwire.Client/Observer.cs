@@ -359,7 +359,9 @@ internal sealed class Observer
         {
             while (await loop.Reader.WaitToReadAsync(cancellationToken).ConfigureAwait(Loop.IsCurrent))
             {
-                while (loop.Reader.TryRead(out InventoryChange? change)) yield return change;
+                // Not while an overflow drops what is unread: the reader would skip changes before it gets the reset.
+                InventoryChange? change = Engine.Loop.Do(() => loop.Reader.TryRead(out var next) ? next : null);
+                if (change is not null) yield return change;
             }
         }
         finally

@@ -7,7 +7,7 @@ namespace Fitzwire;
 /// something may have been missed. It is not restored (L-75). A loop that is left or cancelled consumes nothing more:
 /// the next one goes on there.
 /// </summary>
-public class Subscription<T> : IAsyncEnumerable<T>, IDisposable
+public class Subscription<T> : IAsyncEnumerable<T>, IAsyncDisposable, IDisposable
 {
     private readonly ChannelReader<T> _changes;
     private readonly Action _close;
@@ -28,7 +28,7 @@ public class Subscription<T> : IAsyncEnumerable<T>, IDisposable
     {
         while (await _changes.WaitToReadAsync(cancellationToken).ConfigureAwait(Loop.IsCurrent))
         {
-            while (_changes.TryRead(out T? change)) yield return change;
+            if (_changes.TryRead(out T? change)) yield return change;
         }
     }
 
@@ -40,6 +40,14 @@ public class Subscription<T> : IAsyncEnumerable<T>, IDisposable
         {
         }
         GC.SuppressFinalize(this);
+    }
+
+    /// <inheritdoc cref="Dispose"/>
+    public ValueTask DisposeAsync()
+    {
+        Dispose();
+        GC.SuppressFinalize(this);
+        return default;
     }
 }
 
