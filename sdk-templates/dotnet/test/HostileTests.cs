@@ -1,12 +1,18 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Text;
 using Fitzwire.Testing;
 using Fitzwire.Wire;
 
 namespace Fitzwire.Tests;
 
-public class HostileTests
+public sealed class HostileTests : IDisposable
 {
+    private readonly List<Socket> _servers = []; // the garbage collector would close them at any time
+
+    public void Dispose() => _servers.ForEach(server => server.Dispose());
+
     /// <summary>Does everything that a client can do, and lets nothing fail but with an exception of the SDK.</summary>
     private static async Task UseAsync(FitzClient client, ManualTime time, Chance chance, Func<bool> isOver)
     {
@@ -83,7 +89,7 @@ public class HostileTests
     public Task WhateverABrokerSendsAClientRecovers() => Schedules.RunAsync(50, AttackAsync);
 
     /// <summary>Connects to a server that sends these bytes, and waits for the first message.</summary>
-    private static async Task<(Transport Transport, ReadOnlyMemory<byte> Message)> ReceiveAsync(string hex)
+    private async Task<(Transport Transport, ReadOnlyMemory<byte> Message)> ReceiveAsync(string hex)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -91,6 +97,7 @@ public class HostileTests
         Task<Transport> dialled =
             Network.Dial(null)(new(false, false, "127.0.0.1", port, ""), Bounds.SdkFrameRecvMax, default);
         Socket server = await listener.AcceptSocketAsync();
+        _servers.Add(server);
         await server.SendAsync(Convert.FromHexString(hex));
         Transport transport = await dialled;
         return (transport, await transport.ReceiveAsync());
@@ -137,4 +144,64 @@ public class HostileTests
     [InlineData("00000000")]
     public async Task AMessageThatIsTooLargeEndsTheConnectionBeforeItHasArrived(string length) =>
         await Assert.ThrowsAsync<ProtocolException>(() => ReceiveAsync(length));
+
+    // W-23.
+    [Fact]
+    public async Task ABadFrameOfAWebSocketIsAViolation()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var address = Address.Parse($"ws://{listener.LocalEndpoint}");
+        Task<Transport> dialled = Network.Dial(null)(address, Bounds.SdkFrameRecvMax, default);
+        using TcpClient server = await listener.AcceptTcpClientAsync();
+        using var request = new StreamReader(server.GetStream());
+        string key = "";
+        while (await request.ReadLineAsync() is { Length: > 0 } line)
+        {
+            if (line.Split(": ") is ["Sec-WebSocket-Key", var value]) key = value;
+        }
+        byte[] accept = CryptographicOperations.HashData(
+            HashAlgorithmName.SHA1, Encoding.ASCII.GetBytes(key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"));
+        string head = "HTTP/1.1 101 OK\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+            + $"Sec-WebSocket-Accept: {Convert.ToBase64String(accept)}\r\n\r\n";
+        server.Client.Send([.. Encoding.ASCII.GetBytes(head), 0xb2, 1, 0]); // with reserved bits
+        Transport transport = await dialled;
+        await Assert.ThrowsAsync<ProtocolException>(async () => await transport.ReceiveAsync());
+        transport.Close();
+    }
+
+    /// <summary>A connection that has so many messages ready at once.</summary>
+    private sealed class Flooded(Transport inner) : Transport
+    {
+        public int Left { get; set; }
+
+        /// <summary>How many were left when the client sent something for the last time.</summary>
+        public int LeftAtSend { get; private set; }
+
+        public override ValueTask<ReadOnlyMemory<byte>> ReceiveAsync() =>
+            Left-- > 0 ? new(Messages.Pong.Record(new() { Nonce = 9 })) : inner.ReceiveAsync();
+
+        public override ValueTask SendAsync(IReadOnlyList<byte[]> messages)
+        {
+            LeftAtSend = Left;
+            return inner.SendAsync(messages);
+        }
+
+        public override ValueTask LeaveAsync() => inner.LeaveAsync();
+
+        public override void Close() => inner.Close();
+    }
+
+    [Fact]
+    public Task AFloodOfMessagesLeavesTimeForOtherWork() => Schedules.OnceAsync(async time =>
+    {
+        FitzClientOptions options = new TestBroker(time).Serve();
+        var flooded = new Flooded(await options.Dial!(Address.Parse(Defaults.Url), options.MaxFrame, default));
+        options.Dial = (_, _, _) => Task.FromResult<Transport>(flooded);
+        await using FitzClient client = await FitzClient.ConnectAsync(options);
+        flooded.Left = 100_000; // behind the next reply
+        Lease lease = await client.Lease.AcquireAsync("lease://a/b/1", TimeSpan.FromSeconds(5));
+        await lease.ExtendAsync(TimeSpan.FromSeconds(5));
+        Assert.True(flooded.LeftAtSend > 0);
+    });
 }

@@ -68,6 +68,9 @@ internal sealed class Session
     /// </summary>
     private const int BacklogMax = 4096;
 
+    /// <summary>How much is read before deadlines, renewals and callers have their turn on the loop.</summary>
+    private const int TurnBytes = 16 << 10;
+
     private readonly Transport _transport;
     private readonly string _token;
     private readonly Clock _clock;
@@ -333,7 +336,16 @@ internal sealed class Session
     {
         try
         {
-            for (; ; ) Received(await _transport.ReceiveAsync());
+            for (; ; )
+            {
+                for (int bytes = 0; bytes < TurnBytes;)
+                {
+                    ReadOnlyMemory<byte> message = await _transport.ReceiveAsync();
+                    bytes += message.Length;
+                    Received(message);
+                }
+                await Task.Yield();
+            }
         }
 #pragma warning disable CA1031 // whatever ends the connection ends the session
         catch (Exception error)

@@ -189,7 +189,15 @@ internal sealed class WebSocketTransport(ClientWebSocket socket, HttpMessageInvo
         for (int size = 0; ;)
         {
             if (size == _buffer.Length) Array.Resize(ref _buffer, size * 2);
-            ValueWebSocketReceiveResult part = await socket.ReceiveAsync(_buffer.AsMemory(size), default);
+            ValueWebSocketReceiveResult part;
+            try
+            {
+                part = await socket.ReceiveAsync(_buffer.AsMemory(size), default);
+            }
+            catch (WebSocketException error) when (error.WebSocketErrorCode == WebSocketError.Faulted)
+            {
+                throw Failures.Violation("a frame of the WebSocket", error); // W-23
+            }
             if (part.MessageType == WebSocketMessageType.Close)
             {
                 string why = $"{(int?)socket.CloseStatus} {socket.CloseStatusDescription}";
