@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Fitzwire.Testing;
 using Fitzwire.Wire;
 
@@ -56,5 +58,57 @@ public sealed class OptionsTests : IDisposable
             () => FitzClient.ConnectAsync(broker.Serve(new() { TokenFile = _file })));
         await Assert.ThrowsAsync<ConfigException>(
             () => FitzClient.ConnectAsync(broker.Serve(new() { TokenFile = _file, Token = "two" })));
+    }
+
+    [Fact]
+    public Task ATokenThatIsTooLongIsAMistakeOfTheOptions() => Assert.ThrowsAsync<ConfigException>(
+        () => FitzClient.ConnectAsync(new TestBroker().Serve(new() { Token = new('x', Bounds.TokenBytesMax + 1) })));
+
+    [Fact]
+    public async Task ASourceThatReturnsNoTokenEndsNoClient()
+    {
+        int asked = 0;
+        var options = new FitzClientOptions { TokenProvider = _ => Task.FromResult(asked++ == 0 ? null! : "token") };
+        await using var client = new FitzClient(new TestBroker().Serve(options));
+        using var late = new CancellationTokenSource(Schedules.Patience);
+        await client.StatusChangesAsync(late.Token).FirstAsync(status => status.State == ConnectionState.Ready);
+    }
+
+    [Theory]
+    [InlineData("fitz://host:1234\n", 1234)]
+    [InlineData("fitz://host:01234", 1234)]
+    [InlineData("wss://host:443 ", 443)]
+    [InlineData("ws://[::80]/a:80", Defaults.WebSocketPort)]
+    [InlineData(@"ws:\\host", Defaults.WebSocketPort)]
+    public void APortThatIsGivenIsUsed(string url, int port) => Assert.Equal(port, Address.Parse(url).Port);
+
+    [Fact]
+    public void OptionsOfTlsAreCopied()
+    {
+        var options = new FitzClientOptions { Tls = new() { ServerName = "one" } };
+        FitzClientOptions copy = options.Checked();
+        options.Tls.ServerName = "two";
+        Assert.Equal("one", copy.Tls!.ServerName);
+    }
+
+    [Theory]
+    [InlineData("no authority")]
+    [InlineData("no certificate")]
+    [InlineData("another key")]
+    public async Task FilesOfTlsThatCannotWorkAreAMistakeOfTheOptions(string mistake)
+    {
+        using ECDsa key = ECDsa.Create(), another = ECDsa.Create();
+        using X509Certificate2 certificate = new CertificateRequest("CN=a", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UtcNow);
+        string pem = $"{certificate.ExportCertificatePem()}\n{another.ExportPkcs8PrivateKeyPem()}";
+        if (mistake == "another key") await File.WriteAllTextAsync(_file, pem);
+        FitzTlsOptions tls = mistake switch
+        {
+            "no authority" => new() { AuthorityFile = _file },
+            "no certificate" => new() { KeyFile = _file },
+            _ => new() { CertificateFile = _file },
+        };
+        await Assert.ThrowsAsync<ConfigException>(
+            () => FitzClient.ConnectAsync(new FitzClientOptions { Url = "fitzs://127.0.0.1:1", Tls = tls }));
     }
 }

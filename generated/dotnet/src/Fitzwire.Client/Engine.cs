@@ -283,7 +283,7 @@ internal sealed class Engine
         _asking = asking;
         try
         {
-            return await Clock.OrCancelled(asking, cancellationToken);
+            return Check.Token(await Clock.OrCancelled(asking, cancellationToken));
         }
         catch (Exception error)
         {

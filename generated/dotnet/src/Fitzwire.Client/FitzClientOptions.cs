@@ -97,6 +97,8 @@ public sealed class FitzClientOptions
         {
             throw Failures.Invalid("give one of Token, TokenFile and TokenProvider");
         }
+        if (Token is not null) Check.Token(Token);
+        copy.Tls = Tls?.Checked();
         copy.OwnerId = Check.Owner(OwnerId ?? $"{Environment.MachineName}-{Environment.ProcessId}-{Guid.NewGuid():N}");
         Check.Time(nameof(ConnectTimeout), ConnectTimeout);
         Check.Time(nameof(RequestTimeout), RequestTimeout);
@@ -131,6 +133,12 @@ public sealed class FitzTlsOptions
 
     /// <summary>File with the key of the certificate.</summary>
     public string? KeyFile { get; set; }
+
+    /// <summary>Returns a copy that was checked.</summary>
+    internal FitzTlsOptions Checked() =>
+        KeyFile is not null && CertificateFile is null
+            ? throw Failures.Invalid("TLS: KeyFile needs CertificateFile")
+            : (FitzTlsOptions)MemberwiseClone();
 }
 
 /// <summary>Checks of arguments. They throw <c>config.invalid</c>.</summary>
@@ -147,6 +155,12 @@ internal static class Check
         const string Form = "bytes of UTF-8 and not begin with";
         throw Failures.Invalid($"OwnerId must have 1 to {Bounds.LeaseOwnerBytesMax} {Form} \"{SessionPrefix}\"");
     }
+
+    /// <summary>Returns a text that can be sent as a token.</summary>
+    public static string Token(string? token) =>
+        token is not null && Texts.IsWhole(token) && Texts.Bytes(token) <= Bounds.TokenBytesMax
+            ? token
+            : throw Failures.Invalid($"a token must be a text of at most {Bounds.TokenBytesMax} bytes of UTF-8");
 
     public static int Number(string name, int value, int min, int max) =>
         value >= min && value <= max

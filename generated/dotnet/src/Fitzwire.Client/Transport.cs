@@ -75,7 +75,9 @@ internal static class Network
                     TrustMode = X509ChainTrustMode.CustomRootTrust,
                     RevocationMode = X509RevocationMode.NoCheck,
                 };
-                secure.CertificateChainPolicy.CustomTrustStore.ImportFromPemFile(authorities);
+                X509Certificate2Collection trusted = secure.CertificateChainPolicy.CustomTrustStore;
+                trusted.ImportFromPemFile(authorities);
+                if (trusted.Count == 0) throw Failures.Invalid($"TLS: {authorities} has no certificate in PEM");
             }
             if (options?.CertificateFile is { } file)
             {
@@ -86,7 +88,8 @@ internal static class Network
             }
             return secure;
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException)
+        catch (Exception error)
+            when (error is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
             throw Failures.Invalid($"TLS: {error.Message}", error);
         }

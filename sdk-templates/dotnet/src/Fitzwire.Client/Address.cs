@@ -31,7 +31,8 @@ internal sealed record Address(bool WebSocket, bool Tls, string Host, int Port, 
         if (url.Host == "") throw Failures.Invalid("address: no host");
         int port = url.Port;
         // A port that is left out is the default of the scheme: Uri does not tell it from one that is given.
-        bool given = url.OriginalString.Split('/')[2].EndsWith($":{port}", StringComparison.Ordinal);
+        string server = text.Trim().Split('/', '\\', '?', '#')[2];
+        bool given = server.LastIndexOf(':') > server.LastIndexOf(']') && !server.EndsWith(':');
         if (!given) port = webSocket ? Defaults.WebSocketPort : Defaults.TcpPort;
         if (port == 0) throw Failures.Invalid("address: the port must be 1 to 65535");
         return new(webSocket, tls, url.DnsSafeHost, port, plain ? Defaults.WebSocketPath : url.AbsolutePath);
