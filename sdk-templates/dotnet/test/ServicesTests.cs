@@ -53,6 +53,25 @@ public class ServicesTests
         Assert.False((await client.Lease.QueryAsync("lease://a/b/c")).Held); // it waits for the first session
     }
 
+    [Fact]
+    public async Task AddingTwiceAddsOneClient()
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddFitz().AddFitz(options => new TestBroker().Serve(options));
+        using IHost host = builder.Build();
+        await host.StartAsync();
+        Assert.Equal(HealthStatus.Healthy, await HealthAsync(host));
+        Assert.Single(host.Services.GetServices<FitzClient>());
+    }
+
+    [Fact]
+    public async Task ServicesWithoutLoggersHaveAClient()
+    {
+        await using ServiceProvider services =
+            new ServiceCollection().AddFitz(options => new TestBroker().Serve(options)).BuildServiceProvider();
+        Assert.False((await services.GetRequiredService<FitzClient>().Lease.QueryAsync("lease://a/b/c")).Held);
+    }
+
     /// <summary>A client as a program mocks it.</summary>
     private sealed class MockClient : FitzClient
     {

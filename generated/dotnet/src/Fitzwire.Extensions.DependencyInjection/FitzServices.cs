@@ -16,14 +16,16 @@ public static class FitzServices
     /// </summary>
     /// <remarks>
     /// The client logs to the loggers of the program. The first attempt to connect must succeed for a host to start;
-    /// with <see cref="FitzClientOptions.WaitForBroker"/> it starts at once.
+    /// with <see cref="FitzClientOptions.WaitForBroker"/> it starts at once. Further calls configure the same client.
     /// </remarks>
     public static IServiceCollection AddFitz(
         this IServiceCollection services, Action<FitzClientOptions>? configure = null)
     {
         OptionsBuilder<FitzClientOptions> options = services.AddOptions<FitzClientOptions>();
-        options.Configure<ILoggerFactory>((all, loggers) => all.Logger = loggers.CreateLogger<FitzClient>());
+        options.Configure<IServiceProvider>(
+            (all, provider) => all.Logger ??= provider.GetService<ILoggerFactory>()?.CreateLogger<FitzClient>());
         if (configure is not null) options.Configure(configure);
+        if (services.Any(one => !one.IsKeyedService && one.ImplementationType == typeof(Connecting))) return services;
         services.AddSingleton(
             provider => new FitzClient(provider.GetRequiredService<IOptions<FitzClientOptions>>().Value));
         services.AddHostedService<Connecting>();
