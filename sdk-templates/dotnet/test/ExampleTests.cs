@@ -33,10 +33,10 @@ public sealed class ExampleTests : IDisposable
         return process;
     }
 
-    /// <summary>Ends an example as a user does.</summary>
+    /// <summary>Ends an example in order. SIGINT would be ignored in a background job of a shell.</summary>
     private static async Task EndAsync(Process process)
     {
-        RealBroker.Run("sh", ".", "-c", $"kill -INT {process.Id}");
+        RealBroker.Run("sh", ".", "-c", $"kill -TERM {process.Id}");
         await process.WaitForExitAsync();
         Assert.Equal(0, process.ExitCode);
     }

@@ -1,13 +1,17 @@
 // Leader election: of all processes that run this program one works, and another one goes on when it ends.
+using System.Runtime.InteropServices;
 using Fitzwire;
 
 const string Election = "lease://demo/leaders/report";
 using var stop = new CancellationTokenSource();
-Console.CancelKeyPress += (_, interrupt) =>
+void Stop(PosixSignalContext signal)
 {
-    interrupt.Cancel = true;
+    signal.Cancel = true; // the program ends in order
     stop.Cancel();
-};
+}
+
+using var interrupted = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
+using var terminated = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
 
 // What only the leader does. It must end soon after the token is cancelled.
 static async Task LeadAsync(Lease lease, CancellationToken leading)
@@ -34,5 +38,6 @@ while (!stop.IsCancellationRequested)
     catch (FitzException error)
     {
         Console.WriteLine($"trying again: {error.Message}");
+        await Task.Delay(TimeSpan.FromSeconds(1)); // a refusal comes at once
     }
 }
