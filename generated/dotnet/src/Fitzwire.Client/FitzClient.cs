@@ -135,7 +135,7 @@ public class FitzClient : IAsyncDisposable, IDisposable
     /// is running is waited for, but no acquire in line. When the caller cancels, what is still running is given up.
     /// </summary>
     public virtual Task DrainAsync(CancellationToken cancellationToken = default) =>
-        Engine.Loop.Do(() => Engine.DrainAsync(cancellationToken));
+        Engine.Loop.CallAsync(() => Engine.DrainAsync(cancellationToken));
 
     /// <summary>
     /// Releases every lease of the client, ends its subscriptions and its session, and waits for that, all within the
@@ -150,7 +150,9 @@ public class FitzClient : IAsyncDisposable, IDisposable
     /// <summary>Is <see cref="DisposeAsync"/> for callers that cannot await. It blocks the thread meanwhile.</summary>
     public virtual void Dispose()
     {
-        _engine?.Loop.Do(_engine.CloseAsync).Wait();
+        // The timers of the client need the thread pool, which callers of this method may have used up.
+        _engine?.Loop.Do(_engine.CloseAsync).Wait(
+            _engine.Options.CloseTimeout < Clock.Longest ? _engine.Options.CloseTimeout : Clock.Longest);
         GC.SuppressFinalize(this);
     }
 }

@@ -75,7 +75,9 @@ internal static class Network
                     TrustMode = X509ChainTrustMode.CustomRootTrust,
                     RevocationMode = X509RevocationMode.NoCheck,
                 };
-                secure.CertificateChainPolicy.CustomTrustStore.ImportFromPemFile(authorities);
+                X509Certificate2Collection trusted = secure.CertificateChainPolicy.CustomTrustStore;
+                trusted.ImportFromPemFile(authorities);
+                if (trusted.Count == 0) throw Failures.Invalid($"TLS: {authorities} has no certificate in PEM");
             }
             if (options?.CertificateFile is { } file)
             {
@@ -86,7 +88,8 @@ internal static class Network
             }
             return secure;
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException)
+        catch (Exception error)
+            when (error is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
             throw Failures.Invalid($"TLS: {error.Message}", error);
         }
@@ -189,7 +192,15 @@ internal sealed class WebSocketTransport(ClientWebSocket socket, HttpMessageInvo
         for (int size = 0; ;)
         {
             if (size == _buffer.Length) Array.Resize(ref _buffer, size * 2);
-            ValueWebSocketReceiveResult part = await socket.ReceiveAsync(_buffer.AsMemory(size), default);
+            ValueWebSocketReceiveResult part;
+            try
+            {
+                part = await socket.ReceiveAsync(_buffer.AsMemory(size), default);
+            }
+            catch (WebSocketException error) when (error.WebSocketErrorCode == WebSocketError.Faulted)
+            {
+                throw Failures.Violation("a frame of the WebSocket", error); // W-23
+            }
             if (part.MessageType == WebSocketMessageType.Close)
             {
                 string why = $"{(int?)socket.CloseStatus} {socket.CloseStatusDescription}";

@@ -66,6 +66,9 @@ internal sealed class Session
     /// </summary>
     private const int BacklogMax = 4096;
 
+    /// <summary>How much is read before deadlines, renewals and callers have their turn on the loop.</summary>
+    private const int TurnBytes = 16 << 10;
+
     private readonly Transport _transport;
     private readonly string _token;
     private readonly Clock _clock;
@@ -331,7 +334,16 @@ internal sealed class Session
     {
         try
         {
-            for (; ; ) Received(await _transport.ReceiveAsync());
+            for (; ; )
+            {
+                for (int bytes = 0; bytes < TurnBytes;)
+                {
+                    ReadOnlyMemory<byte> message = await _transport.ReceiveAsync();
+                    bytes += message.Length;
+                    Received(message);
+                }
+                await Task.Yield();
+            }
         }
 #pragma warning disable CA1031 // whatever ends the connection ends the session
         catch (Exception error)
@@ -490,7 +502,7 @@ internal sealed class Session
     /// </summary>
     public void Look()
     {
-        if (_heartbeat > TimeSpan.Zero && _clock.Now >= SilentAt)
+        if (Over is null && _heartbeat > TimeSpan.Zero && _clock.Now >= SilentAt)
         {
             End(Failures.Of(ErrorCodes.ConnLost, "the broker does not answer"));
         }
@@ -513,7 +525,7 @@ internal sealed class Session
             due = now + _heartbeat;
             Write(Messages.Ping.Record(new() { Nonce = ++_nonce }));
         }
-        _keeper = _clock.After((due < SilentAt ? due : SilentAt) - now, Keep);
+        _keeper = _clock.Deadline((due < SilentAt ? due : SilentAt) - now, Keep);
     }
 
     /// <summary>Ends the session and everything that belongs to it at once.</summary>
