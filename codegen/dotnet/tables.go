@@ -313,7 +313,7 @@ func (f *file) records() error {
 // names writes the enumerations of what programs see.
 func (f *file) names() error {
 	for _, l := range []struct{ list, name, doc string }{
-		{"connection", "ConnectionState", "State of a client."},
+		{"connection", "ConnState", "State of a client."},
 		{"observer", "ObserverState", "State of an observer."},
 		{"observer_reason", "StaleReason", "Why an inventory is not current."},
 		{"lease", "LeaseState", "State of a lease."},

@@ -117,8 +117,8 @@ internal static class Commands
         {
             Pages pages = call.Handle<Pages>();
             if (pages.IsOver) return new() { ["items"] = new JsonArray(), ["ended"] = true };
-            Pageable<LeaseEntry> rest = pages.Leases.List(pages.Selector, pages.Options with { Cursor = pages.Next });
-            Page<LeaseEntry> page = await rest.AsPages(call.CancellationToken).FirstAsync();
+            Pager<LeaseEntry> rest = pages.Leases.List(pages.Selector, pages.Options with { Cursor = pages.Next });
+            Page<LeaseEntry> page = await rest.Pages(call.CancellationToken).FirstAsync();
             pages.Next = page.Cursor;
             pages.IsOver = page.Cursor is null;
             return new() { ["items"] = Array(page.Items), ["has_next"] = !pages.IsOver };
@@ -126,7 +126,7 @@ internal static class Commands
         ["list.collect"] = async call =>
         {
             Pages pages = call.Handle<Pages>();
-            Pageable<LeaseEntry> all = pages.Leases.List(pages.Selector, pages.Options);
+            Pager<LeaseEntry> all = pages.Leases.List(pages.Selector, pages.Options);
             return new() { ["items"] = Array(await all.ToListAsync(call.CancellationToken)) };
         },
 
@@ -251,7 +251,7 @@ internal static class Commands
             OwnerId = args.OwnerId,
             Token = args.Token,
             TokenFile = args.TokenFile,
-            TokenProvider = args.Tokens is { } tokens ? Source(tokens) : null,
+            TokenSource = args.Tokens is { } tokens ? Source(tokens) : null,
             WaitForBroker = args.WaitForBroker,
             Random = time.Random,
         };
@@ -259,9 +259,9 @@ internal static class Commands
         {
             options.Tls = new()
             {
-                AuthorityFile = args.CaFile,
+                CaFile = args.CaFile,
                 ServerName = args.ServerName,
-                CertificateFile = args.ClientCert,
+                CertFile = args.ClientCert,
                 KeyFile = args.ClientKey,
             };
         }
@@ -296,7 +296,7 @@ internal static class Commands
         await foreach (T item in items) write(item);
     }
 
-    private static JsonObject Status(ConnectionStatus status) => new()
+    private static JsonObject Status(ConnStatus status) => new()
     {
         ["state"] = Driver.Word(status.State),
         ["sessions"] = status.Sessions,

@@ -85,9 +85,9 @@ internal sealed class Fleet(string url, string tokenFile, int number, int client
     private async Task ReportAsync(int index, FitzClient client)
     {
         bool ready = false;
-        await foreach (ConnectionStatus status in client.StatusChangesAsync())
+        await foreach (ConnStatus status in client.StatusChangesAsync())
         {
-            bool isReady = status.State == ConnectionState.Ready;
+            bool isReady = status.State == ConnState.Ready;
             if (isReady) Write("ready", index, new() { ["at"] = Now });
             else if (ready) WriteLost(index, $"{status.State}: {status.Reason?.Message}");
             ready = isReady;

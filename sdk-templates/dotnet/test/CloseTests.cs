@@ -58,7 +58,7 @@ public class CloseTests
         Assert.True(time.Now - began <= TimeSpan.FromSeconds(5));
         Assert.Equal(0, time.Pending);
         foreach (Task task in waiting) await task.Quietly().WaitAsync(TimeSpan.FromMinutes(1));
-        Assert.Equal(ConnectionState.Closed, client.Status.State);
+        Assert.Equal(ConnState.Closed, client.Status.State);
         await Assert.ThrowsAsync<ConnectionClosedException>(() => client.Lease.QueryAsync("lease://a/b/mine"));
         client.Dispose(); // again, and for callers that cannot await
         await rival.DisposeAsync();

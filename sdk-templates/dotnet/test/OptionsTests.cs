@@ -41,9 +41,9 @@ public sealed class OptionsTests : IDisposable
         await using FitzClient client = await FitzClient.ConnectAsync(options);
         await File.WriteAllTextAsync(_file, "two");
         broker.Cut();
-        await foreach (ConnectionStatus status in client.StatusChangesAsync())
+        await foreach (ConnStatus status in client.StatusChangesAsync())
         {
-            if (status is { State: ConnectionState.Ready, Sessions: 2 }) break;
+            if (status is { State: ConnState.Ready, Sessions: 2 }) break;
         }
         Assert.Equal(["one", "two"], tokens);
     }

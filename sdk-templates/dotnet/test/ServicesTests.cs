@@ -28,14 +28,14 @@ public class ServicesTests
         Assert.Equal(HealthStatus.Healthy, await HealthAsync(host));
         broker.Refuse(true);
         broker.Cut();
-        await foreach (ConnectionStatus status in client.StatusChangesAsync())
+        await foreach (ConnStatus status in client.StatusChangesAsync())
         {
-            if (status.State == ConnectionState.Reconnecting) break;
+            if (status.State == ConnState.Reconnecting) break;
         }
         Assert.Equal(HealthStatus.Unhealthy, await HealthAsync(host));
         await host.StopAsync();
         host.Dispose();
-        Assert.Equal(ConnectionState.Closed, client.Status.State);
+        Assert.Equal(ConnState.Closed, client.Status.State);
     }
 
     [Fact]

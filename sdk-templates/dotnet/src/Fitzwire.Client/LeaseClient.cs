@@ -178,7 +178,7 @@ public class LeaseClient
         });
 
     /// <summary>Lists the leases that match a selector. Nothing is sent before the first loop.</summary>
-    public virtual Pageable<LeaseEntry> List(string selector, ListOptions? options = null) =>
+    public virtual Pager<LeaseEntry> List(string selector, ListOptions? options = null) =>
         new(cancellationToken => Listing.PagesAsync(Engine, null, selector, options ?? new(), cancellationToken));
 
     /// <summary>Returns every change of the leases that match a selector.</summary>
