@@ -115,8 +115,7 @@ async def client_connect(call: Call) -> Result:
     args = call.args
     options = call.given(
         *("owner_id", "token", "token_file", "wait_for_broker", "in_flight", "queue", "queue_bytes", "max_frame"),
-        *("status_events", "connect_timeout_ms", "request_timeout_ms", "close_timeout_ms"),
-        server_name="server_hostname",
+        *("status_events", "connect_timeout_ms", "request_timeout_ms", "close_timeout_ms", "server_name"),
     )
     if args.get("tokens") is not None:
         options["token"] = source_of(args["tokens"])
@@ -316,7 +315,7 @@ async def list_next_page(call: Call) -> Result:
     listing: Listing = call.handle("listing")
     if listing.over:
         return {"items": [], "ended": True}
-    pages = listing.leases.list(listing.selector, page_size=listing.page_size, cursor=listing.next).by_page()
+    pages = listing.leases.list(listing.selector, page_size=listing.page_size, cursor=listing.next).pages()
     page = await anext(pages)
     listing.next = page.cursor
     listing.over = page.cursor is None

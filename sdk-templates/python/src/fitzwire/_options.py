@@ -47,7 +47,7 @@ class Options:
     """How connections with TLS are secured; the default trusts what the machine trusts. A function is called for every
     connection, so that certificates can be replaced while the client runs.
     """
-    server_hostname: str | None = None
+    server_name: str | None = None
     """Name that the certificate of the broker must have, instead of the host of the address."""
     hooks: Hooks | None = None
 
