@@ -87,7 +87,7 @@ export const commands: Readonly<Record<string, (call: Call) => Promise<Result | 
       ...(next === undefined ? {} : { cursor: next }),
       signal: call.signal,
     });
-    for await (const { items, cursor } of pager.byPage()) {
+    for await (const { items, cursor } of pager.pages()) {
       listing.next = cursor;
       listing.over = cursor === undefined;
       return { items: items.map(entry), has_next: !listing.over };

@@ -66,7 +66,7 @@ async function everything(client: Client, broker: TestBroker): Promise<() => Pro
     states.next(),
     states.next(),
     client.lease.query('lease://a/b/mine'),
-    client.lease.list('lease://**').byPage().next(),
+    client.lease.list('lease://**').pages().next(),
   ]);
   return () => settled;
 }
