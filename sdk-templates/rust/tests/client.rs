@@ -95,7 +95,11 @@ fn close_leaves_nothing(prepare: impl AsyncFn(&TestBroker, &ManualClock)) {
         let mine: Lease = client.lease().acquire("lease://a/b/mine", terms()).await.expect("it is free");
         let observer = client.lease().observe("lease://**", ObserveOptions::default()).expect("it is a selector");
         observer.ready().await.expect("it can be listed");
-        let mut changes = client.lease().subscribe("lease://a/b/*", None).await.expect("it is a selector");
+        let mut changes = client
+            .lease()
+            .subscribe("lease://a/b/*", fitzwire::SubscribeOptions::default())
+            .await
+            .expect("it is a selector");
         let mut states = client.status_changes();
         let leases = client.lease();
         let waiting = async {

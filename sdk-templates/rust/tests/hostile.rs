@@ -44,7 +44,7 @@ async fn act(client: &Client, clock: &ManualClock, chance: &Chance) -> Result<()
             while listing.next().await?.is_some() && !chance.one(9) {}
         }
         _ => {
-            let mut changes = leases.subscribe("lease://a/b/*", None).await?;
+            let mut changes = leases.subscribe("lease://a/b/*", fitzwire::SubscribeOptions::default()).await?;
             let end = clock.sleep(chance.ms(5000));
             tokio::select! {
                 () = end => {}

@@ -37,7 +37,11 @@ impl History {
     /// Follows the broker until it is restarted.
     async fn watch(&self, client: &Client) {
         let lifetime = client.status().broker_lifetime;
-        let mut changes = client.lease().subscribe(SELECTOR, 1 << 16).await.expect("no fault reaches it");
+        let mut changes = client
+            .lease()
+            .subscribe(SELECTOR, fitzwire::SubscribeOptions::default().buffer(1 << 16))
+            .await
+            .expect("no fault reaches it");
         self.0.borrow_mut().insert(lifetime.clone(), vec![Holders::new()]);
         while let Some(Ok(change)) = changes.next().await {
             let mut all = self.0.borrow_mut();

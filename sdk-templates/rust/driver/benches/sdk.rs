@@ -143,7 +143,11 @@ fn read_by_hand(count: u64) {
 
 async fn changes() {
     let (broker, client) = world().await;
-    let changes = client.lease().subscribe(SELECTOR, Some(1000)).await.expect("it is a selector");
+    let changes = client
+        .lease()
+        .subscribe(SELECTOR, fitzwire::SubscribeOptions::default().buffer(1000))
+        .await
+        .expect("it is a selector");
     let changes = tokio::sync::Mutex::new(changes);
     let receive = async || {
         for i in 0..1000 {

@@ -3,6 +3,7 @@ use std::sync::{Arc, Mutex};
 
 use fitzwire::{
     AcquireOptions, Client, ConnectOptions, InventoryObserver, Lease, LeaseState, ListOptions, ObserveOptions,
+    SubscribeOptions,
 };
 use serde_json::{Value, json};
 
@@ -328,8 +329,11 @@ fn close(call: &Call) -> Outcome {
 async fn sub_command(act: &str, call: &Call) -> Outcome {
     match act {
         "open" => {
-            let buffer: Option<usize> = call.number("buffer")?;
-            let changes = client(call)?.lease().subscribe(call.word("selector"), buffer).await?;
+            let mut options = SubscribeOptions::default();
+            if let Some(buffer) = call.number("buffer")? {
+                options = options.buffer(buffer);
+            }
+            let changes = client(call)?.lease().subscribe(call.word("selector"), options).await?;
             let events = call.clone();
             let ended = move |error| events.emit("sub.ended", describe_error(&error));
             let started = !call.flag("paused");
