@@ -101,6 +101,7 @@ func nameLists(p *descriptor.Protocol) ([]nameList, error) {
 		{"observer", "The states of an observer.", "Observer", "ObserverState"},
 		{"observer_reason", "The reasons why an inventory is not current.", "Stale", "StaleReason"},
 		{"observer_change", "The kinds of changes.", "Inventory", "ChangeKind"},
+		{"lease", "The states of a lease.", "LeaseState", "LeaseState"},
 	} {
 		i := slices.IndexFunc(p.SDK.States, func(s *model.StateList) bool { return s.Name == l.list })
 		if i < 0 {

@@ -13,7 +13,7 @@ import (
 
 // What an error means for the exit code, and that it is one line, whatever text of others it holds (L-10).
 func TestReport(t *testing.T) {
-	refusal := func(code fitz.Code) error { return &fitz.Error{Code: code, Message: "say\nso\x1b[2J"} }
+	refusal := func(code fitz.Code) error { return &fitz.Error{Code: code, Text: "say\nso\x1b[2J"} }
 	for _, c := range []struct {
 		err  error
 		code int

@@ -38,7 +38,7 @@ func TestSelectorSaysWhatIsWrong(t *testing.T) {
 	} {
 		s, err := fitz.ParseSelector(text)
 		var e *fitz.Error
-		if !errors.As(err, &e) || e.Code != fitz.CodeConfigInvalid || !strings.HasPrefix(e.Message, reason) || s != (fitz.Selector{}) {
+		if !errors.As(err, &e) || e.Code != fitz.CodeConfigInvalid || !strings.HasPrefix(e.Text, reason) || s != (fitz.Selector{}) {
 			t.Errorf("%.40q: %v, want %s", text, err, reason)
 		}
 	}
