@@ -191,7 +191,7 @@ public class LeaseClient
         string selector, SubscribeOptions? options = null, CancellationToken cancellationToken = default) =>
         Engine.OperationAsync(Operations.LeaseSubscribe, selector, async () =>
         {
-            int buffer = Check.Number("Buffer", options?.Buffer ?? Defaults.SubscriptionBuffer, 1, BufferMax);
+            int buffer = Check.Number("Buffer", (options ?? new()).Buffer, 1, BufferMax);
             for (; ; )
             {
                 Session session = await Engine.ReadyAsync(cancellationToken);
