@@ -77,7 +77,7 @@ pub struct LeaseInfo {
     /// Logical owner, when it is held.
     pub owner_id: Option<String>,
     /// Whole seconds, rounded down, when it is held.
-    pub remaining: Option<Duration>,
+    pub ttl_remaining: Option<Duration>,
     /// How many wait in line.
     pub pending_waiters: u32,
 }
@@ -171,7 +171,7 @@ impl LeaseClient {
             Ok(LeaseInfo {
                 held: reply.held,
                 owner_id: reply.owner_id,
-                remaining: reply.ttl_remaining.map(|left| Duration::from_secs(left.min(LEASE_TTL_SECS_MAX))),
+                ttl_remaining: reply.ttl_remaining.map(|left| Duration::from_secs(left.min(LEASE_TTL_SECS_MAX))),
                 pending_waiters: reply.pending_waiters,
             })
         })

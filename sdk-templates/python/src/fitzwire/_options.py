@@ -75,7 +75,7 @@ class Options:
     random: Callable[[], float] = random.random
     """Source of jitter: numbers that are uniform from 0 to 1, without 1."""
 
-    def check(self) -> None:
+    def _check(self) -> None:
         """Raises `config.invalid` for a value that is out of its range."""
         for name in ("connect_timeout", "request_timeout", "close_timeout"):
             if not getattr(self, name) > 0:
@@ -89,7 +89,7 @@ class Options:
         if self.token is not None and not callable(self.token):
             check_token(self.token)
 
-    async def ask_token(self) -> str:
+    async def _ask_token(self) -> str:
         """Returns the token of the next session."""
         if self.token_file is not None:
             return read_token(self.token_file)

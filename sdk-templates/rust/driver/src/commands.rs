@@ -210,7 +210,7 @@ async fn lease_command(act: &str, call: &Call) -> Outcome {
                 "held": info.held,
                 "pending_waiters": info.pending_waiters,
                 "owner_id": info.owner_id,
-                "ttl_remaining_ms": info.remaining.map(whole_ms),
+                "ttl_remaining_ms": info.ttl_remaining.map(whole_ms),
             }))
         }
         "extend" => {
