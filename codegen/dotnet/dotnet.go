@@ -13,7 +13,7 @@ import (
 var Package = source.Package{
 	Language: "dotnet",
 	GenDir:   "dotnet/src/Fitzwire.Client/Gen",
-	Copied:   []string{".editorconfig", "Directory.Build.props", "LICENSE", "examples", "src"},
+	Copied:   []string{".editorconfig", "Directory.Build.props", "LICENSE", "NOTICE", "examples", "src"},
 	Comment:  "//",
 	Source:   ".cs",
 }

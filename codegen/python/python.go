@@ -17,7 +17,7 @@ import (
 var Package = source.Package{
 	Language: "python",
 	GenDir:   "python/src/fitzwire/_gen",
-	Copied:   []string{"LICENSE", "examples", "pyproject.toml", "src"},
+	Copied:   []string{"LICENSE", "NOTICE", "examples", "pyproject.toml", "src"},
 	Manifest: "pyproject.toml",
 	Comment:  "#",
 	Source:   ".py",

@@ -17,7 +17,7 @@ import (
 var Package = source.Package{
 	Language: "rust",
 	GenDir:   "rust/src/generated",
-	Copied:   []string{"LICENSE", "Cargo.toml", "examples", "src"},
+	Copied:   []string{"LICENSE", "NOTICE", "Cargo.toml", "examples", "src"},
 	Manifest: "Cargo.toml",
 	Comment:  "//",
 	Source:   ".rs",

@@ -6,7 +6,10 @@ import "github.com/fitzwire/fitz/codegen/source"
 var Package = source.Package{
 	Language: "typescript",
 	GenDir:   "typescript/src/gen",
-	Copied:   []string{"LICENSE", "examples", "package.json", "scripts", "src", "tsconfig.cjs.json", "tsconfig.esm.json", "tsconfig.json"},
+	Copied: []string{
+		"LICENSE", "NOTICE", "examples", "package.json", "scripts", "src",
+		"tsconfig.cjs.json", "tsconfig.esm.json", "tsconfig.json",
+	},
 	Manifest: "package.json",
 	Comment:  "//",
 	Source:   ".ts",
