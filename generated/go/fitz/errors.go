@@ -62,7 +62,7 @@ type Error struct {
 	Outcome Outcome
 	Op      string // operation, for example lease.acquire
 	Route   string // route or selector of the operation, if it has one
-	Message string // text for people
+	Text    string // text for people
 	Err     error  // cause, or nil
 
 	fromBroker bool
@@ -77,8 +77,8 @@ func (e *Error) Error() string {
 	if e.Op != "" {
 		text = e.Op + " " + strconv.Quote(e.Route) + ": " + text
 	}
-	if e.Message != "" {
-		text += ": " + e.Message
+	if e.Text != "" {
+		text += ": " + e.Text
 	}
 	return text
 }
@@ -172,7 +172,7 @@ func (e *SubscriptionLost) meaning() *Error { return local(sdk.CodeSubLost, "", 
 // local makes an error of a condition that the SDK finds by itself.
 func local(code Code, message string, cause error) *Error {
 	c := sdk.Conditions[string(code)]
-	return &Error{Code: code, Retry: Retry(c.Retry), Outcome: Outcome(c.Outcome), Message: message, Err: cause}
+	return &Error{Code: code, Retry: Retry(c.Retry), Outcome: Outcome(c.Outcome), Text: message, Err: cause}
 }
 
 // invalid is config.invalid because of err.
@@ -207,7 +207,7 @@ func in(op, route string, err error) error {
 // refused makes an error of an error reply. Its code is never guessed from its text.
 func refused(typ wire.MessageType, refusal wire.Refusal) *Error {
 	e := &Error{
-		Number: uint32(refusal.Code), Retry: sdk.RetryNever, Outcome: sdk.OutcomeRejected, Message: refusal.Message,
+		Number: uint32(refusal.Code), Retry: sdk.RetryNever, Outcome: sdk.OutcomeRejected, Text: refusal.Message,
 		fromBroker: true,
 	}
 	info, known := refusal.Code.Info()

@@ -308,6 +308,20 @@ func (x *Lease) Err() error {
 	return context.Cause(x.life)
 }
 
+// LeaseState is the state of a lease.
+type LeaseState string
+
+// State returns whether the lease is held, was released or was lost.
+func (x *Lease) State() LeaseState {
+	switch x.Err() {
+	case nil:
+		return sdk.LeaseStateHeld
+	case ErrReleased:
+		return sdk.LeaseStateReleased
+	}
+	return sdk.LeaseStateLost
+}
+
 // Context returns a context that ends with parent or with the lease. Its cause is then that of parent or Err.
 func (x *Lease) Context(parent context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(parent)

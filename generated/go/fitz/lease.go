@@ -3,6 +3,7 @@
 package fitz
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -52,11 +53,14 @@ type LeaseInfo struct {
 // released or lost (L-99). A wait above lease_wait_secs_max is served by asking again, and every new request joins the
 // tail of the line (L-101).
 func (l *LeaseClient) Acquire(ctx context.Context, route string, ttl time.Duration, o *AcquireOptions) (*Lease, error) {
-	wait := sdk.DefaultAcquireWait
-	if o != nil && o.Wait != 0 {
-		wait = o.Wait
-	}
-	return l.acquire(ctx, route, ttl, wait, o)
+	return l.acquire(ctx, route, ttl, o.complete().Wait, o)
+}
+
+// complete fills in the defaults.
+func (o *AcquireOptions) complete() AcquireOptions {
+	out := *cmp.Or(o, &AcquireOptions{})
+	out.Wait = cmp.Or(out.Wait, sdk.DefaultAcquireWait)
+	return out
 }
 
 // TryAcquire is Acquire without waiting. False: another owner holds the lease, or this client does.

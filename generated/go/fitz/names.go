@@ -210,6 +210,13 @@ const (
 	InventoryFresh   ChangeKind = "fresh"
 )
 
+// The states of a lease.
+const (
+	LeaseStateHeld     LeaseState = "held"
+	LeaseStateReleased LeaseState = "released"
+	LeaseStateLost     LeaseState = "lost"
+)
+
 // The reasons why a lease was lost.
 const (
 	LeaseLostExpired         LeaseLostReason = "expired"

@@ -122,7 +122,7 @@ func (s *session) greeted(typ wire.MessageType, value []byte) error {
 			return violation("goaway", err)
 		}
 		cause := refused(typ, wire.Refusal{Code: m.Code, HasCode: true, Message: hide(m.Reason, s.token)})
-		e := local(sdk.CodeAuthRejected, cause.Message, cause)
+		e := local(sdk.CodeAuthRejected, cause.Text, cause)
 		e.Retry = cause.Retry
 		return e
 	default:

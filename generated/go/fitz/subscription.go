@@ -3,6 +3,7 @@
 package fitz
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
@@ -15,6 +16,13 @@ import (
 // SubscribeOptions says how to subscribe. Nil and zero fields mean the defaults.
 type SubscribeOptions struct {
 	Buffer int // changes that are kept for the reader, at most 65,536; one more ends the subscription
+}
+
+// complete fills in the defaults.
+func (o *SubscribeOptions) complete() SubscribeOptions {
+	out := *cmp.Or(o, &SubscribeOptions{})
+	out.Buffer = cmp.Or(out.Buffer, sdk.DefaultSubscriptionBuffer)
+	return out
 }
 
 // Subscription is a raw subscription: it yields everything that happens, and ends with *SubscriptionLost when something
@@ -91,10 +99,7 @@ func (l *LeaseClient) Subscribe(
 	ctx context.Context, selector string, o *SubscribeOptions,
 ) (*Subscription[LeaseChange], error) {
 	c, op := l.client, &sdk.LeaseSubscribeOperation
-	buffer := sdk.DefaultSubscriptionBuffer
-	if o != nil && o.Buffer != 0 {
-		buffer = o.Buffer
-	}
+	buffer := o.complete().Buffer
 	if buffer < 0 || buffer > 1<<16 {
 		return nil, in(op.Name, selector, invalid(errors.New("buffer: out of its range")))
 	}

@@ -213,6 +213,13 @@ const (
 	InventoryFresh   = "fresh"
 )
 
+// The states of a lease.
+const (
+	LeaseStateHeld     = "held"
+	LeaseStateReleased = "released"
+	LeaseStateLost     = "lost"
+)
+
 // The reasons why a lease was lost.
 const (
 	LeaseLostExpired         = "expired"

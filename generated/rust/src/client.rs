@@ -69,6 +69,8 @@ pub struct ClientStats {
     pub registrations: usize,
     /// Changes that open subscriptions have and their readers have not.
     pub buffered: usize,
+    /// Sessions that were opened.
+    pub sessions: u64,
     /// Records that the client does not know and has ignored (W-05).
     pub unknown_records: u64,
     /// Replies of requests that were given up (W-58).
@@ -583,6 +585,7 @@ impl Client {
         let session = lock(&core.latest).clone();
         let (pending, given_up, registrations, buffered) = session.as_ref().map_or((0, 0, 0, 0), |one| one.work());
         let leases = session.map_or(0, |session| session.leases().iter().filter(|lease| !lease.is_over()).count());
+        let sessions = self.status().sessions;
         ClientStats {
             pending,
             given_up,
@@ -591,6 +594,7 @@ impl Client {
             acquiring: Arc::strong_count(&core.acquiring) - 1,
             registrations,
             buffered,
+            sessions,
             unknown_records: core.unknown_records.load(Ordering::Relaxed),
             late_replies: core.late_replies.load(Ordering::Relaxed),
         }

@@ -19,6 +19,23 @@ use crate::options::{check_owner, check_range, check_seconds, check_ttl, options
 use crate::registration::Watcher;
 use crate::stream::{Queue, Updates};
 
+/// How to subscribe.
+#[derive(Clone, Debug)]
+pub struct SubscribeOptions {
+    buffer: usize,
+}
+
+impl Default for SubscribeOptions {
+    fn default() -> Self {
+        Self { buffer: SUBSCRIPTION_BUFFER as usize }
+    }
+}
+
+options!(SubscribeOptions {
+    /// Changes that are kept for the reader; more end the subscription.
+    buffer: usize,
+});
+
 /// How to take a lease.
 #[derive(Clone, Debug)]
 pub struct AcquireOptions {
@@ -62,7 +79,7 @@ pub struct LeaseInfo {
     /// Logical owner, when it is held.
     pub owner_id: Option<String>,
     /// Whole seconds, rounded down, when it is held.
-    pub remaining: Option<Duration>,
+    pub ttl_remaining: Option<Duration>,
     /// How many wait in line.
     pub pending_waiters: u32,
 }
@@ -156,7 +173,7 @@ impl LeaseClient {
             Ok(LeaseInfo {
                 held: reply.held,
                 owner_id: reply.owner_id,
-                remaining: reply.ttl_remaining.map(|left| Duration::from_secs(left.min(LEASE_TTL_SECS_MAX))),
+                ttl_remaining: reply.ttl_remaining.map(|left| Duration::from_secs(left.min(LEASE_TTL_SECS_MAX))),
                 pending_waiters: reply.pending_waiters,
             })
         })
@@ -169,7 +186,7 @@ impl LeaseClient {
         Pager::new(Listing::new(self.0.core(), None, selector.as_ref(), options), self.0.clone())
     }
 
-    /// Returns every change of the leases that match a selector, of which so many are kept for the reader.
+    /// Returns every change of the leases that match a selector.
     ///
     /// The subscription ends with an error when a change may have been missed: on a disconnect, when the broker ends
     /// it, when the reader is too slow. It is not restored (L-75); subscribe and list again, or use an observer, which
@@ -181,12 +198,11 @@ impl LeaseClient {
     pub async fn subscribe(
         &self,
         selector: impl AsRef<str>,
-        buffer: impl Into<Option<usize>>,
+        options: SubscribeOptions,
     ) -> Result<Updates<Result<LeaseChange, Error>>, Error> {
         let (selector, core) = (selector.as_ref(), self.0.core());
         core.operation(operation::LEASE_SUBSCRIBE, selector, async {
-            let buffer = buffer.into().unwrap_or(SUBSCRIPTION_BUFFER as usize);
-            let changes = Queue::new(check_range("buffer", buffer, 1, BUFFER_MAX)?);
+            let changes = Queue::new(check_range("buffer", options.buffer, 1, BUFFER_MAX)?);
             LeaseSubscribeRequest::check(selector).map_err(invalid)?;
             loop {
                 let feed = Arc::new(Feed { selector: selector.to_owned(), changes: changes.clone() });

@@ -37,8 +37,8 @@ pub use generated::names::{
 };
 pub use handle::Lease;
 pub use inventory::Inventory;
-pub use lease::{AcquireOptions, LeaseClient, LeaseInfo};
-pub use list::{Cursor, Incarnation, LeaseChange, LeaseEntry, ListOptions, Page, Pager};
+pub use lease::{AcquireOptions, LeaseClient, LeaseInfo, SubscribeOptions};
+pub use list::{Cursor, HolderIncarnation, LeaseChange, LeaseEntry, ListOptions, Page, Pager};
 pub use observer::{InventoryChange, InventoryObserver, ObserveOptions, ObserverStatus};
 pub use options::ConnectOptions;
 pub use selector::Selector;

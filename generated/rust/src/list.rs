@@ -19,15 +19,15 @@ use crate::session::Session;
 /// Identity of a live session: equal for all its leases and different for every other one. It means nothing else
 /// (L-13).
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub struct Incarnation(u64);
+pub struct HolderIncarnation(u64);
 
-impl fmt::Display for Incarnation {
+impl fmt::Display for HolderIncarnation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:016x}", self.0)
     }
 }
 
-impl fmt::Debug for Incarnation {
+impl fmt::Debug for HolderIncarnation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{self}")
     }
@@ -43,7 +43,7 @@ pub struct LeaseEntry {
     /// Logical owner.
     pub owner_id: String,
     /// Session of the holder.
-    pub holder_incarnation: Incarnation,
+    pub holder_incarnation: HolderIncarnation,
     /// Wall clock of the broker at the grant.
     pub acquired_at: SystemTime,
     /// What was left of the ttl when the broker sent it, or when the inventory was taken.
@@ -58,7 +58,7 @@ impl LeaseEntry {
             acquired_at: parse_time(&item.acquired_at).ok_or_else(|| violation("acquired_at is no time"))?,
             route: item.route,
             owner_id: item.owner_id,
-            holder_incarnation: Incarnation(item.holder_incarnation),
+            holder_incarnation: HolderIncarnation(item.holder_incarnation),
             remaining: Duration::from_secs(item.expires_in.min(LEASE_TTL_SECS_MAX)),
             renewals: item.renewals,
         })

@@ -357,7 +357,7 @@ export class Client implements AsyncDisposable {
 
   // Calls.
 
-  /** Host and port of the broker. */
+  /** Host and port of the broker. @internal */
   get server(): string {
     const { host, port } = this.#address;
     return `${host.includes(':') ? `[${host}]` : host}:${port}`;

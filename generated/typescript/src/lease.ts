@@ -50,6 +50,9 @@ export interface SubscribeOptions extends CallOptions {
 /** Largest buffer of a subscription. */
 const bufferMax = 1 << 16;
 
+export const acquireDefaults = { waitMs: acquireWaitMs as number, autoRenew: true };
+export const subscribeDefaults = { buffer: subscriptionBuffer as number };
+
 /** The operations on leases of one client. */
 export class LeaseClient {
   /** Acquires that are under way or wait in a line. @internal */
@@ -73,7 +76,7 @@ export class LeaseClient {
    * (L-101).
    */
   acquire(route: string, options: AcquireOptions): Promise<Lease> {
-    return this.#acquire(route, options?.waitMs ?? acquireWaitMs, options);
+    return this.#acquire(route, options?.waitMs ?? acquireDefaults.waitMs, options);
   }
 
   /** Takes the lease unless it is held, by another owner or by this client. */
@@ -140,7 +143,7 @@ export class LeaseClient {
     const client = this.#client;
     const { signal } = options;
     return client.operation(leaseSubscribe, selector, async () => {
-      const buffer = checkNumber('buffer', options.buffer ?? subscriptionBuffer, 1, bufferMax);
+      const buffer = checkNumber('buffer', options.buffer ?? subscribeDefaults.buffer, 1, bufferMax);
       for (;;) {
         const session = await client.ready(signal);
         const { registrations } = session;
@@ -166,7 +169,8 @@ export class LeaseClient {
   async #acquire(route: string, waitMs: number, options: AcquireOptions): Promise<Lease> {
     const client = this.#client;
     return client.operation(leaseAcquire, route, async () => {
-      const { ttlMs, signal, ownerId, autoRenew = true } = options ?? {}; // JavaScript may leave them out
+      // JavaScript may leave them out.
+      const { ttlMs, signal, ownerId, autoRenew = acquireDefaults.autoRenew } = options ?? {};
       const key = { route, owner: ownerId === undefined ? client.owner : checkOwner(ownerId) };
       checkSubject(leaseAcquire, route);
       checkTtl(ttlMs);

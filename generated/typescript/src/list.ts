@@ -88,7 +88,7 @@ export class Pager<T> implements AsyncIterable<T> {
   }
 
   /** Yields page by page. */
-  byPage(): AsyncGenerator<Page<T>, undefined> {
+  pages(): AsyncGenerator<Page<T>, undefined> {
     return this.#pages();
   }
 

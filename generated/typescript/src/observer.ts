@@ -86,11 +86,22 @@ export type InventoryChange =
 
 const hourMs = 3_600_000;
 
+export const observeDefaults: Required<Omit<ObserveOptions, 'expectedTtlMs'>> = {
+  reconcileMinMs,
+  reconcileMaxMs,
+  reconcileJitter,
+  pageSize: observerPage,
+  changeBuffer: obsChangeBuffer,
+  includeRenewals: false,
+  maxItems: obsViewItemsMax,
+};
+
 /** Fills in the defaults and checks the ranges. */
 function complete(options: ObserveOptions) {
-  const minMs = checkNumber('reconcileMinMs', options.reconcileMinMs ?? reconcileMinMs, 1000, hourMs);
-  const maxMs = checkNumber('reconcileMaxMs', options.reconcileMaxMs ?? reconcileMaxMs, minMs, 24 * hourMs);
-  const jitter = options.reconcileJitter ?? reconcileJitter;
+  const get = <K extends keyof typeof observeDefaults>(name: K) => options[name] ?? observeDefaults[name];
+  const minMs = checkNumber('reconcileMinMs', get('reconcileMinMs'), 1000, hourMs);
+  const maxMs = checkNumber('reconcileMaxMs', get('reconcileMaxMs'), minMs, 24 * hourMs);
+  const jitter = get('reconcileJitter');
   if (!(jitter > 0 && jitter <= 0.5)) throw invalid(`reconcileJitter must be above 0 and at most 0.5, not ${jitter}`);
   const expected = options.expectedTtlMs;
   if (expected !== undefined) checkNumber('expectedTtlMs', expected, 1000, leaseTtlSecsMax * 1000);
@@ -98,10 +109,10 @@ function complete(options: ObserveOptions) {
     /** Time between two listings without its jitter (OB-40). */
     intervalMs: expected === undefined ? maxMs : Math.min(Math.max(expected / 2, minMs), maxMs),
     jitter,
-    pageSize: checkNumber('pageSize', options.pageSize ?? observerPage, 1, leaseListPageMax),
-    changeBuffer: checkNumber('changeBuffer', options.changeBuffer ?? obsChangeBuffer, 1, 1 << 16),
-    includeRenewals: options.includeRenewals ?? false,
-    maxItems: checkNumber('maxItems', options.maxItems ?? obsViewItemsMax, 1, 10_000_000),
+    pageSize: checkNumber('pageSize', get('pageSize'), 1, leaseListPageMax),
+    changeBuffer: checkNumber('changeBuffer', get('changeBuffer'), 1, 1 << 16),
+    includeRenewals: get('includeRenewals'),
+    maxItems: checkNumber('maxItems', get('maxItems'), 1, 10_000_000),
   };
 }
 

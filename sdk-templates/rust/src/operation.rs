@@ -34,7 +34,7 @@ pub(crate) trait Operation: Request {
 }
 
 /// Delays between attempts that grow up to a cap. Half of each is fixed, half is drawn.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub(crate) struct Backoff {
     pub first: Duration,
     pub cap: Duration,

@@ -36,7 +36,7 @@ internal sealed class Engine
         Loop = Options.Loop!;
         Clock = new(Loop, Options.TimeProvider == TimeProvider.System ? new MachineTime() : Options.TimeProvider);
         Keys = new(this);
-        Status = new(Options.StatusEvents, new() { State = ConnectionState.Connecting });
+        Status = new(Options.StatusEvents, new() { State = ConnState.Connecting });
     }
 
     public FitzClientOptions Options { get; }
@@ -47,7 +47,7 @@ internal sealed class Engine
 
     public Keys Keys { get; }
 
-    public Feed<ConnectionStatus> Status { get; }
+    public Feed<ConnStatus> Status { get; }
 
     public HashSet<Observer> Observers { get; } = [];
 
@@ -110,7 +110,7 @@ internal sealed class Engine
         }
         catch (FitzException error) when (goesOn(error))
         {
-            SetStatus(ConnectionState.Connecting, error);
+            SetStatus(ConnState.Connecting, error);
             session = await RedialAsync(error, 0);
         }
         Use(session);
@@ -126,7 +126,7 @@ internal sealed class Engine
             Exception reason = await StayAsync(session);
             if (_current == session) _current = null;
             if (Life.IsOver) return;
-            SetStatus(ConnectionState.Reconnecting, reason);
+            SetStatus(ConnState.Reconnecting, reason);
             await session.LeaveAsync(reason);
             Event(new(FitzTelemetry.ConnectionLostEvent, Error: reason));
             if (Clock.Now - opened >= Defaults.ReconnectBackoffReset) failures = 0;
@@ -157,7 +157,7 @@ internal sealed class Engine
     {
         string text = Failures.Hide(announced.Reason, _token);
         FitzException reason = Failures.Of(ErrorCodes.ConnGoaway, $"the broker is leaving: {text}");
-        SetStatus(ConnectionState.Draining, reason);
+        SetStatus(ConnState.Draining, reason);
         var use = TimeSpan.FromMilliseconds(Math.Floor(Options.Random() * announced.GraceMs / 2));
         await Clock.AtMost(use, session.Ended.Task);
         if (_current == session) _current = null;
@@ -174,7 +174,7 @@ internal sealed class Engine
     {
         _current = _latest = session;
         long sessions = Status.Latest.Sessions + 1;
-        Status.Put(new() { State = ConnectionState.Ready, Sessions = sessions, BrokerLifetime = session.Lifetime });
+        Status.Put(new() { State = ConnState.Ready, Sessions = sessions, BrokerLifetime = session.Lifetime });
         Event(new(FitzTelemetry.ConnectedEvent, Count: sessions));
         Wake();
     }
@@ -280,7 +280,7 @@ internal sealed class Engine
     /// </summary>
     private async Task<string> AskTokenAsync(CancellationToken cancellationToken)
     {
-        if (Options.TokenProvider is not { } provider) return Options.Token ?? "";
+        if (Options.TokenSource is not { } provider) return Options.Token ?? "";
         await Clock.OrCancelled(_asking.Quietly(), cancellationToken);
         var late = new CancellationTokenSource(); // its callbacks are code of the program
         using IDisposable cancelled = cancellationToken.OnCancelled(Loop, () => _ = late.CancelAsync());
@@ -408,11 +408,11 @@ internal sealed class Engine
 
     // State and end.
 
-    private void SetStatus(ConnectionState state, Exception? reason = null)
+    private void SetStatus(ConnState state, Exception? reason = null)
     {
-        if (Status.Latest.State == ConnectionState.Closed) return;
+        if (Status.Latest.State == ConnState.Closed) return;
         Status.Put(new() { State = state, Reason = reason, Sessions = Status.Latest.Sessions });
-        if (state == ConnectionState.Closed) Status.End();
+        if (state == ConnState.Closed) Status.End();
     }
 
     /// <summary>What the client is at work on.</summary>
@@ -447,7 +447,7 @@ internal sealed class Engine
     public async Task DrainAsync(CancellationToken cancellationToken)
     {
         Refuse();
-        SetStatus(ConnectionState.Draining);
+        SetStatus(ConnState.Draining);
         if (_latest is { Over: null } session)
         {
             Task quiet = Clock.First(session.QuietAsync(), session.Ended.Task);
@@ -469,7 +469,7 @@ internal sealed class Engine
             Life.End(closed);
             if (_latest is not null) await _latest.LeaveAsync(closed);
             await _running;
-            SetStatus(ConnectionState.Closed, closed);
+            SetStatus(ConnState.Closed, closed);
             _telemetry.Close();
         }
     }

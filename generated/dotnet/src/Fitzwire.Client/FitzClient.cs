@@ -3,10 +3,10 @@
 namespace Fitzwire;
 
 /// <summary>The state of a client at one moment.</summary>
-public sealed record ConnectionStatus
+public sealed record ConnStatus
 {
     /// <summary>What the connection is doing.</summary>
-    public required ConnectionState State { get; init; }
+    public required ConnState State { get; init; }
 
     /// <summary>Why there is no session, or why the last attempt to connect has failed.</summary>
     public Exception? Reason { get; init; }
@@ -116,13 +116,13 @@ public class FitzClient : IAsyncDisposable, IDisposable
     public virtual LeaseClient Lease => _lease ?? throw new NotSupportedException("a client without leases");
 
     /// <summary>The current state.</summary>
-    public virtual ConnectionStatus Status => Engine.Status.Latest;
+    public virtual ConnStatus Status => Engine.Status.Latest;
 
     /// <summary>
     /// Returns the current state and then every change, until the client is closed. A reader that falls behind misses
     /// the oldest changes and sees how many.
     /// </summary>
-    public virtual IAsyncEnumerable<ConnectionStatus> StatusChangesAsync(
+    public virtual IAsyncEnumerable<ConnStatus> StatusChangesAsync(
         CancellationToken cancellationToken = default) =>
         Engine.Status.FollowAsync(
             Engine.Loop, (status, missed) => status with { Missed = missed }, cancellationToken);

@@ -32,7 +32,7 @@ public sealed class FitzClientOptions
     /// Returns the token of the next session, in place of <see cref="Token"/>. It is asked before an attempt to
     /// connect, never twice at a time, and its token is cancelled after the connect timeout.
     /// </summary>
-    public Func<CancellationToken, Task<string>>? TokenProvider { get; set; }
+    public Func<CancellationToken, Task<string>>? TokenSource { get; set; }
 
     /// <summary>Logical owner of the leases, which everybody with read access can see.</summary>
     public string? OwnerId { get; set; }
@@ -92,10 +92,10 @@ public sealed class FitzClientOptions
     {
         var copy = (FitzClientOptions)MemberwiseClone();
         copy.Loop ??= (TimeProvider as ManualTime)?.Loop ?? new();
-        if (TokenFile is { } file) copy.TokenProvider = _ => ReadTokenAsync(file);
-        if ((Token is null ? 0 : 1) + (TokenFile is null ? 0 : 1) + (TokenProvider is null ? 0 : 1) > 1)
+        if (TokenFile is { } file) copy.TokenSource = _ => ReadTokenAsync(file);
+        if ((Token is null ? 0 : 1) + (TokenFile is null ? 0 : 1) + (TokenSource is null ? 0 : 1) > 1)
         {
-            throw Failures.Invalid("give one of Token, TokenFile and TokenProvider");
+            throw Failures.Invalid("give one of Token, TokenFile and TokenSource");
         }
         copy.OwnerId = Check.Owner(OwnerId ?? $"{Environment.MachineName}-{Environment.ProcessId}-{Guid.NewGuid():N}");
         Check.Time(nameof(ConnectTimeout), ConnectTimeout);
@@ -121,13 +121,13 @@ public sealed class FitzClientOptions
 public sealed class FitzTlsOptions
 {
     /// <summary>File with certificates in PEM that are trusted instead of those of the machine.</summary>
-    public string? AuthorityFile { get; set; }
+    public string? CaFile { get; set; }
 
     /// <summary>Name that the certificate of the broker must have, instead of the host of the address.</summary>
     public string? ServerName { get; set; }
 
     /// <summary>File with a certificate in PEM that is shown to a broker which asks for one.</summary>
-    public string? CertificateFile { get; set; }
+    public string? CertFile { get; set; }
 
     /// <summary>File with the key of the certificate.</summary>
     public string? KeyFile { get; set; }

@@ -123,7 +123,7 @@ public sealed class Inventory : IReadOnlyCollection<LeaseEntry>
     public int Count => _items.Count;
 
     /// <summary>Returns the lease of a route, null when it was not held.</summary>
-    public LeaseEntry? Find(string route)
+    public LeaseEntry? Get(string route)
     {
         int place = Items.Find(_items, route);
         return place < 0 ? null : _items[place].Aged(_now);

@@ -180,7 +180,7 @@ public class LeaseClient
         });
 
     /// <summary>Lists the leases that match a selector. Nothing is sent before the first loop.</summary>
-    public virtual Pageable<LeaseEntry> List(string selector, ListOptions? options = null) =>
+    public virtual Pager<LeaseEntry> List(string selector, ListOptions? options = null) =>
         new(cancellationToken => Listing.PagesAsync(Engine, null, selector, options ?? new(), cancellationToken));
 
     /// <summary>Returns every change of the leases that match a selector.</summary>
@@ -193,7 +193,7 @@ public class LeaseClient
         string selector, SubscribeOptions? options = null, CancellationToken cancellationToken = default) =>
         Engine.OperationAsync(Operations.LeaseSubscribe, selector, async () =>
         {
-            int buffer = Check.Number("Buffer", options?.Buffer ?? Defaults.SubscriptionBuffer, 1, BufferMax);
+            int buffer = Check.Number("Buffer", (options ?? new()).Buffer, 1, BufferMax);
             for (; ; )
             {
                 Session session = await Engine.ReadyAsync(cancellationToken);

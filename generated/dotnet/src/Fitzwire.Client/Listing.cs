@@ -99,15 +99,15 @@ public sealed record ListOptions
 /// A listing that has not begun: every loop over it, or over its pages, is a listing of its own, out of one snapshot. A
 /// listing that fails never starts again by itself (L-69).
 /// </summary>
-public class Pageable<T> : IAsyncEnumerable<T>
+public class Pager<T> : IAsyncEnumerable<T>
 {
     private readonly Func<CancellationToken, IAsyncEnumerable<Page<T>>> _pages;
 
     /// <summary>Makes a listing of pages, also in tests of programs.</summary>
-    public Pageable(Func<CancellationToken, IAsyncEnumerable<Page<T>>> pages) => _pages = pages;
+    public Pager(Func<CancellationToken, IAsyncEnumerable<Page<T>>> pages) => _pages = pages;
 
     /// <summary>Returns page by page.</summary>
-    public IAsyncEnumerable<Page<T>> AsPages(CancellationToken cancellationToken = default) =>
+    public IAsyncEnumerable<Page<T>> Pages(CancellationToken cancellationToken = default) =>
         _pages(cancellationToken);
 
     /// <inheritdoc/>

@@ -68,7 +68,7 @@ internal static class Network
         if (address.WebSocket) secure.ApplicationProtocols = [SslApplicationProtocol.Http11];
         try
         {
-            if (options?.AuthorityFile is { } authorities)
+            if (options?.CaFile is { } authorities)
             {
                 secure.CertificateChainPolicy = new()
                 {
@@ -77,7 +77,7 @@ internal static class Network
                 };
                 secure.CertificateChainPolicy.CustomTrustStore.ImportFromPemFile(authorities);
             }
-            if (options?.CertificateFile is { } file)
+            if (options?.CertFile is { } file)
             {
                 var chain = new X509Certificate2Collection();
                 chain.ImportFromPemFile(file);

@@ -36,9 +36,9 @@ public static class FitzServices
         public async Task StartAsync(CancellationToken cancellationToken)
         {
             if (options.Value.WaitForBroker) return;
-            await foreach (ConnectionStatus status in client.StatusChangesAsync(cancellationToken))
+            await foreach (ConnStatus status in client.StatusChangesAsync(cancellationToken))
             {
-                if (status.State == ConnectionState.Ready) return;
+                if (status.State == ConnState.Ready) return;
                 if (status.Reason is { } reason) throw reason;
             }
         }
@@ -52,8 +52,8 @@ public static class FitzServices
         public Task<HealthCheckResult> CheckHealthAsync(
             HealthCheckContext context, CancellationToken cancellationToken = default)
         {
-            ConnectionStatus status = client.Status;
-            HealthStatus health = status.State is ConnectionState.Ready or ConnectionState.Draining
+            ConnStatus status = client.Status;
+            HealthStatus health = status.State is ConnState.Ready or ConnState.Draining
                 ? HealthStatus.Healthy
                 : context.Registration.FailureStatus;
             return Task.FromResult(new HealthCheckResult(health, status.State.ToString(), status.Reason));

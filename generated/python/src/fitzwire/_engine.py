@@ -62,7 +62,7 @@ class Engine:
     """What a client consists of: it keeps a session open until it is closed, and carries out operations in it."""
 
     def __init__(self, options: Options) -> None:
-        options.check()
+        options._check()  # pyright: ignore[reportPrivateUsage]
         self.options = options
         self.address: Address = parse_address(options.url or os.environ.get(URL_ENV) or DEFAULT_URL)
         self.clock: Clock = options.clock
@@ -214,7 +214,7 @@ class Engine:
     async def _attempt(self) -> Session:
         if not self._again:
             try:
-                self._token = await foreign(self.options.ask_token())
+                self._token = await foreign(self.options._ask_token())  # pyright: ignore[reportPrivateUsage]
             except Exception as error:
                 # Not the cause of the error that is raised: it may show the token.
                 raise failure("conn.refused", f"token source: {hide(error, self._token)}") from None

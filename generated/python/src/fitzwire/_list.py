@@ -158,12 +158,12 @@ class Pager:
     def __init__(self, pages: Callable[[], LeasePages]) -> None:
         self._pages = pages
 
-    def by_page(self) -> AsyncIterator[Page[LeaseEntry]]:
+    def pages(self) -> AsyncIterator[Page[LeaseEntry]]:
         """Yields page by page."""
         return self._pages()
 
     def __aiter__(self) -> AsyncIterator[LeaseEntry]:
-        return Items(self.by_page())
+        return Items(self.pages())
 
 
 class Items(AsyncIterator[T], Generic[T]):

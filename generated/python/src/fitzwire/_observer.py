@@ -71,14 +71,15 @@ class Settings:
             raise TypeError(f"observe() got an unexpected keyword argument {min(unknown)!r}")
         least = self._time("reconcile_min", options.get("reconcile_min", RECONCILE_MIN), 1.0, HOUR)
         most = self._time("reconcile_max", options.get("reconcile_max", RECONCILE_MAX), least, 24 * HOUR)
+        self.reconcile_min, self.reconcile_max = least, most
         expected = options.get("expected_ttl")
         if expected is not None:
             self._time("expected_ttl", expected, 1.0, LEASE_TTL_SECS_MAX)
         self.interval: Seconds = most if expected is None else min(max(expected / 2, least), most)
         """Time between two listings without its jitter (OB-40)."""
-        self.jitter = options.get("reconcile_jitter", RECONCILE_JITTER)
-        if not 0 < self.jitter <= 0.5:
-            raise invalid(f"reconcile_jitter must be above 0 and at most 0.5, not {self.jitter}")
+        self.reconcile_jitter = options.get("reconcile_jitter", RECONCILE_JITTER)
+        if not 0 < self.reconcile_jitter <= 0.5:
+            raise invalid(f"reconcile_jitter must be above 0 and at most 0.5, not {self.reconcile_jitter}")
         self.page_size = check_number("page_size", options.get("page_size", OBSERVER_PAGE), 1, LEASE_LIST_PAGE_MAX)
         self.change_buffer = check_number("change_buffer", options.get("change_buffer", OBS_CHANGE_BUFFER), 1, 1 << 16)
         self.include_renewals = options.get("include_renewals", False)
@@ -261,7 +262,7 @@ class InventoryObserver:
                     self._wanted = asyncio.get_running_loop().create_future()
                     try:
                         await self._list(session)  # OB-41
-                        wait = engine.spread(self._settings.interval, self._settings.jitter)
+                        wait = engine.spread(self._settings.interval, self._settings.reconcile_jitter)
                         failures = 0
                     except FitzError as error:
                         if gap.reason is not None:

@@ -49,7 +49,7 @@ class Options:
     """How connections with TLS are secured; the default trusts what the machine trusts. A function is called for every
     connection, so that certificates can be replaced while the client runs.
     """
-    server_hostname: str | None = None
+    server_name: str | None = None
     """Name that the certificate of the broker must have, instead of the host of the address."""
     hooks: Hooks | None = None
 
@@ -77,7 +77,7 @@ class Options:
     random: Callable[[], float] = random.random
     """Source of jitter: numbers that are uniform from 0 to 1, without 1."""
 
-    def check(self) -> None:
+    def _check(self) -> None:
         """Raises `config.invalid` for a value that is out of its range."""
         for name in ("connect_timeout", "request_timeout", "close_timeout"):
             if not getattr(self, name) > 0:
@@ -91,7 +91,7 @@ class Options:
         if self.token is not None and not callable(self.token):
             check_token(self.token)
 
-    async def ask_token(self) -> str:
+    async def _ask_token(self) -> str:
         """Returns the token of the next session."""
         if self.token_file is not None:
             return read_token(self.token_file)

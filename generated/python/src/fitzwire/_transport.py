@@ -56,7 +56,7 @@ class Dialling(Protocol):
     """How a connection is opened; `Options` is one."""
 
     ssl: Any
-    server_hostname: str | None
+    server_name: str | None
     max_frame: int
 
 
@@ -69,7 +69,7 @@ long.
 async def dial(address: Address, receiver: Receiver, options: Dialling) -> Transport:
     """Opens TCP connections and WebSockets."""
     context = secure(address, options)
-    host = (options.server_hostname or address.host) if address.tls else None
+    host = (options.server_name or address.host) if address.tls else None
     make = WebSocket if address.websocket else Tcp
     _, connection = await asyncio.get_running_loop().create_connection(
         lambda: make(address, receiver, options.max_frame),
@@ -88,7 +88,7 @@ async def dial(address: Address, receiver: Receiver, options: Dialling) -> Trans
 
 def secure(address: Address, options: Dialling) -> ssl.SSLContext | None:
     if not address.tls:
-        if options.ssl is not None or options.server_hostname is not None:
+        if options.ssl is not None or options.server_name is not None:
             raise invalid("address: there are options of TLS, and the address is one without")
         return None
     try:

@@ -3,7 +3,7 @@
 namespace Fitzwire;
 
 /// <summary>State of a client.</summary>
-public enum ConnectionState
+public enum ConnState
 {
     /// <summary><c>connecting</c></summary>
     Connecting,

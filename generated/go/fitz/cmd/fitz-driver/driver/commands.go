@@ -236,13 +236,13 @@ func lease(l *fitz.Lease) result {
 
 func leaseStatus(_ context.Context, _ *call, l *fitz.Lease) (result, error) {
 	out := lease(l)
-	switch err := l.Err(); {
-	case err == nil:
-		out["state"], out["deadline_ms"] = "held", time.Until(l.Deadline()).Milliseconds()
-	case errors.Is(err, fitz.ErrReleased):
-		out["state"] = "released"
-	default:
-		out["state"], out["why"] = "lost", describe(err)
+	state := l.State()
+	out["state"] = state
+	switch state {
+	case fitz.LeaseStateHeld:
+		out["deadline_ms"] = time.Until(l.Deadline()).Milliseconds()
+	case fitz.LeaseStateLost:
+		out["why"] = describe(l.Err())
 	}
 	return out, nil
 }

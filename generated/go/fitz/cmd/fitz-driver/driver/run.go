@@ -259,7 +259,7 @@ func describe(err error) result {
 	case errors.As(err, &ended):
 		out["reason"], out["dropped"] = ended.Reason, ended.Dropped
 	case errors.As(err, &e):
-		out["wire"], out["operation"], out["text"] = e.FromBroker(), e.Op, e.Message
+		out["wire"], out["operation"], out["text"] = e.FromBroker(), e.Op, e.Text
 		if e.Number != 0 {
 			out["number"] = e.Number
 		}
