@@ -1,0 +1,150 @@
+// Command api prints the API of the generated package and of the test kit, in the form of tools/cmd/sdkparity. It runs
+// in the folder above its own.
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"go/constant"
+	"go/importer"
+	"go/token"
+	"go/types"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+)
+
+const folder = "../../generated/go/fitz"
+
+func main() {
+	if err := run(); err != nil {
+		fmt.Fprintln(os.Stderr, "api:", err)
+		os.Exit(1)
+	}
+}
+
+func run() error {
+	sdk, err := load(folder)
+	if err != nil {
+		return err
+	}
+	kit, err := load("../../fitztest")
+	if err != nil {
+		return err
+	}
+	declarations(sdk, func(kind, name, detail string) { fmt.Printf("%s\t%s\t%s\n", kind, name, detail) })
+	declarations(kit, func(_, name, detail string) { fmt.Printf("other\t%s.%s\t%s\n", kit.Name(), name, detail) })
+	return probe(sdk)
+}
+
+func goTool(args ...string) (string, error) {
+	cmd := exec.Command("go", args...)
+	cmd.Stderr = os.Stderr
+	out, err := cmd.Output()
+	return string(bytes.TrimSuffix(out, []byte("\n"))), err
+}
+
+// load compiles a package and reads its export data.
+func load(folder string) (*types.Package, error) {
+	line, err := goTool("list", "-export", "-f", "{{.ImportPath}} {{.Export}}", folder)
+	if err != nil {
+		return nil, err
+	}
+	path, file, _ := strings.Cut(line, " ")
+	open := func(string) (io.ReadCloser, error) { return os.Open(file) }
+	return importer.ForCompiler(token.NewFileSet(), "gc", open).Import(path)
+}
+
+// text returns a type, that of a function without the names of its parameters, which no caller depends on.
+func text(t types.Type) string {
+	unnamed := func(list *types.Tuple) *types.Tuple {
+		var all []*types.Var
+		for v := range list.Variables() {
+			all = append(all, types.NewParam(token.NoPos, nil, "", v.Type()))
+		}
+		return types.NewTuple(all...)
+	}
+	if f, ok := t.(*types.Signature); ok {
+		t = types.NewSignatureType(nil, nil, nil, unnamed(f.Params()), unnamed(f.Results()), f.Variadic())
+	}
+	return types.TypeString(t, (*types.Package).Name)
+}
+
+func declarations(p *types.Package, line func(kind, name, detail string)) {
+	for _, name := range p.Scope().Names() {
+		if !token.IsExported(name) {
+			continue
+		}
+		switch o := p.Scope().Lookup(name).(type) {
+		case *types.TypeName:
+			form := text(o.Type().Underlying())
+			if strings.HasPrefix(form, "struct{") {
+				form = "struct"
+			}
+			line("type", name, form)
+			for _, m := range members(o.Type()) {
+				if m.Exported() {
+					line("member", name+"."+m.Name(), text(m.Type()))
+				}
+			}
+		case *types.Func:
+			line("member", name, text(o.Type()))
+		case *types.Const:
+			if t, ok := o.Type().(*types.Named); ok && o.Val().Kind() == constant.String {
+				line("value", t.Obj().Name()+"."+constant.StringVal(o.Val()), name)
+			} else {
+				line("other", name, "const "+text(o.Type()))
+			}
+		default:
+			line("other", name, "var "+text(o.Type()))
+		}
+	}
+}
+
+// members returns methods and fields, those of embedded types included.
+func members(t types.Type) (all []types.Object) {
+	if p, ok := t.(*types.Pointer); ok {
+		t = p.Elem()
+	}
+	for m := range types.NewMethodSet(types.NewPointer(t)).Methods() {
+		all = append(all, m.Obj())
+	}
+	if s, ok := t.Underlying().(*types.Struct); ok {
+		for f := range s.Fields() {
+			if f.Embedded() {
+				all = append(all, members(f.Type())...)
+			} else {
+				all = append(all, f)
+			}
+		}
+	}
+	return all
+}
+
+// probe prints what only code inside of the package can see: it builds the package with one more file.
+func probe(p *types.Package) error {
+	work, err := os.MkdirTemp("", "fitz-api-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(work) }()
+	source := fmt.Appendf(nil, "package main\nimport p %q\nfunc main() { p.Probe(map[string]any{\n", p.Path())
+	for _, name := range p.Scope().Names() {
+		if strings.HasPrefix(name, "Default") {
+			source = fmt.Appendf(source, "%q: p.%[1]s,\n", name)
+		}
+	}
+	files, err := json.Marshal(map[string]map[string]string{"Replace": {folder + "/probe.go": "api/testdata/probe.go"}})
+	program, overlay := filepath.Join(work, "main.go"), filepath.Join(work, "overlay.json")
+	err = errors.Join(err, os.WriteFile(program, append(source, "})}"...), 0o600), os.WriteFile(overlay, files, 0o600))
+	if err != nil {
+		return err
+	}
+	lines, err := goTool("run", "-overlay", overlay, program)
+	fmt.Println(lines)
+	return err
+}

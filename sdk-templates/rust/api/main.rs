@@ -1,0 +1,108 @@
+//! Prints the API of a package in the form of tools/cmd/sdkparity: fitz-api-rust CRATE
+//!
+//! Declarations are read from the pages of rustdoc, whose JSON needs a nightly compiler.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+type Done = Result<(), Box<dyn std::error::Error>>;
+
+fn main() -> Done {
+    let archive = std::env::args().nth(1).ok_or("want the file of a crate")?;
+    let target = std::env::current_exe()?.ancestors().nth(2).ok_or("not built by cargo")?.to_owned();
+    let folder = target.join("api");
+    let pages = target.join("doc/fitzwire");
+    for old in [&folder, &pages].into_iter().filter(|old| old.exists()) {
+        fs::remove_dir_all(old)?;
+    }
+    fs::create_dir_all(&folder)?;
+    run(Command::new("tar").args(["-xmf", &archive, "--strip-components=1", "-C"]).arg(&folder))?;
+    let cargo = |arguments: &str| {
+        let mut command = Command::new("cargo");
+        command.current_dir(&folder).env("CARGO_TARGET_DIR", &target).args(arguments.split(' '));
+        // With these, cargo would build some packages of others anew.
+        for (name, _) in std::env::vars() {
+            if name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_") {
+                command.env_remove(name);
+            }
+        }
+        // Without a profile of its own, cargo would take this build for that of the plain source.
+        run(command.args(["--config", "profile.dev.package.fitzwire.debug=false"]))
+    };
+    cargo("doc --no-deps --all-features --lib")?;
+    for link in fs::read_to_string(pages.join("all.html"))?.split("<li><a href=\"").skip(1) {
+        let file = between(link, "", "\"");
+        if !file.starts_with('#') {
+            declarations(file, &fs::read_to_string(pages.join(file))?);
+        }
+    }
+    add_probe(&folder)?;
+    cargo("run --example probe")
+}
+
+fn run(command: &mut Command) -> Done {
+    if command.status()?.success() { Ok(()) } else { Err(format!("{command:?} failed").into()) }
+}
+
+/// Returns what is behind the first `from`, up to the next `to` or the end.
+fn between<'a>(text: &'a str, from: &str, to: &str) -> &'a str {
+    text.split_once(from).and_then(|(_, rest)| rest.split(to).next()).unwrap_or_default()
+}
+
+/// Returns HTML as one line of text.
+fn plain(html: &str) -> String {
+    let text: String = html.replace("<div", " <div").split(['<', '>']).step_by(2).collect();
+    let text = text.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&").replace('ⓘ', "");
+    text.split_whitespace().collect::<Vec<_>>().join(" ").replace("( ", "(").replace(", )", ")")
+}
+
+/// Prints what the page of one item declares.
+fn declarations(file: &str, page: &str) {
+    let name = between(file, ".", ".");
+    let line = |kind: &str, member: &str, detail: &str| match file.rsplit_once('/') {
+        Some((module, _)) => println!("other\t{module}.{name}{member}\t{detail}"),
+        None => println!("{kind}\t{name}{member}\t{detail}"),
+    };
+    let whole = plain(between(page, "item-decl\">", "</pre>"));
+    // Where programs can name all fields or variants, one more is a change of the type.
+    let open = whole.contains("non_exhaustive") || whole.contains("private field");
+    let head = if open { between(between(&whole, "", " {"), "", "(") } else { &whole };
+    line(if file.starts_with("fn.") { "member" } else { "type" }, "", head);
+    for section in between(page, "", "id=\"blanket-implementations\"").split(" id=\"") {
+        let id = between(section, "", "\"");
+        let member = format!(".{}", between(id, ".", "-"));
+        let header = plain(between(section, "code-header\">", "</h"));
+        match id.split(['.', '-']).next() {
+            Some("method" | "associatedconstant") if header.starts_with("pub ") => line("member", &member, &header),
+            Some("structfield") => line("member", &member, &plain(between(section, "<code>", "</code>"))),
+            Some("variant") if id.contains(".field") => {
+                line("other", &member, &plain(between(section, "<code>", "</code>")));
+            }
+            Some("variant") => line("value", &member, &header),
+            // Not the traits that a type lacks, nor those that come and go with the compiler.
+            Some("impl")
+                if id.contains("-for-")
+                    && !["!", "Freeze", "Unsafe", "Structural"].iter().any(|no| header.contains(no)) =>
+            {
+                line("other", "", &header);
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Adds an example to the crate that prints what only code inside of it can see.
+fn add_probe(folder: &Path) -> Done {
+    let append = |name: &str, text: &str| fs::write(folder.join(name), fs::read_to_string(folder.join(name))? + text);
+    let constants: String = fs::read_to_string(folder.join("src/generated/defaults.rs"))?
+        .split("\npub const ")
+        .skip(1)
+        .map(|rest| format!("(\"{0}\", &crate::generated::defaults::{0}),", between(rest, "", ":")))
+        .collect();
+    fs::write(folder.join("src/constants.rs"), format!("&[{constants}]"))?;
+    fs::write(folder.join("src/probe.rs"), include_str!("probe.rs"))?;
+    fs::write(folder.join("examples/probe.rs"), "//! Probe.\nfn main() { fitzwire::probe::print() }")?;
+    append("src/lib.rs", "pub mod probe;")?;
+    Ok(append("Cargo.toml", "\n[[example]]\nname = \"probe\"\n")?)
+}
