@@ -113,7 +113,11 @@ func (r *runner) part(ctx context.Context, name string) error {
 				r.line("FAILED", name, began, "")
 				return fmt.Errorf("%s: %w", name, err)
 			}
-			r.line("passed", name, began, "")
+			last := printed.last()
+			if !strings.HasPrefix(last, "left out: ") { // a skip is not a pass
+				last = ""
+			}
+			r.line("passed", name, began, last)
 			return nil
 		}
 	}

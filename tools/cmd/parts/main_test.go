@@ -27,6 +27,8 @@ func TestMain(m *testing.M) {
 	name := os.Args[1]
 	fmt.Println("output of", name)
 	switch name {
+	case "skips":
+		fmt.Println("left out: some")
 	case "fails":
 		fmt.Println("ok  \tpackage")
 		os.Exit(3)
@@ -53,7 +55,7 @@ func TestParts(t *testing.T) {
 	var out bytes.Buffer
 	alive, done := make(chan time.Time), make(chan error)
 	r := runner{out: &out, task: program, alive: alive, since: func(time.Time) time.Duration { return 1500 * time.Millisecond }}
-	go func() { done <- r.run(t.Context(), []string{"one", "waits", "fails", "never"}) }()
+	go func() { done <- r.run(t.Context(), []string{"one", "waits", "skips", "fails", "never"}) }()
 	c, err := l.Accept()
 	if err != nil {
 		t.Fatal(err)
@@ -66,6 +68,7 @@ func TestParts(t *testing.T) {
 	const want = `passed   one                             1.5 s
 running  waits                           1.5 s  output of waits
 passed   waits                           1.5 s
+passed   skips                           1.5 s  left out: some
 output of fails
 FAILED   fails                           1.5 s
 `
