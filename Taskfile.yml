@@ -39,9 +39,10 @@ tasks:
       - go run ./tools/cmd/fitz-release notices --write
 
   release:
-    desc: Archives, Debian packages and checksums for all platforms into dist/; arguments after -- go to fitz-release make
+    desc: Archives, packages for Debian and of the SDKs, and checksums into dist/; arguments after -- go to fitz-release make
     cmds:
       - go run ./tools/cmd/fitz-release make {{.CLI_ARGS}}
+      - go run ./tools/cmd/sdkparity --quiet
 
   check:
     desc: Format, lint, spec rules and drift
@@ -94,7 +95,7 @@ tasks:
   test:ci:
     desc: What CI runs behind it - lint, other platforms, race detector, selftests, tests of programs, seeded faults of the change, every fuzz target
     cmds:
-      - go run ./tools/cmd/parts -task {{.TASK_EXE}} check:lint check:platforms check:selftest test:programs test:race conformance:browser check:reference conformance:coverage conformance:mutants:changed test:fuzz
+      - go run ./tools/cmd/parts -task {{.TASK_EXE}} check:lint check:platforms check:selftest test:programs test:race conformance:browser check:reference sdk:parity conformance:coverage conformance:mutants:changed test:fuzz
 
   test:full:
     desc: The rest, which takes hours on two cores - all seeded faults, long random runs, real time, repeated suites, benchmarks
@@ -124,11 +125,15 @@ tasks:
     cmds:
       - go run ./tools/cmd/sdktest {{index .MATCH 0}}
 
-  pack:typescript:
-    desc: The npm package of the TypeScript SDK into bin/
+  sdk:parity:
+    desc: The packages of all SDKs have the same names and defaults, and keep the API of the last release
     cmds:
-      - go run ./tools/cmd/sdktest --build typescript
-      - node sdk-templates/typescript/pack.js bin
+      - go run ./tools/cmd/sdkparity {{.CLI_ARGS}}
+
+  pack:*:
+    desc: The packages of the SDK of one language into bin/ - pack:typescript
+    cmds:
+      - go run ./tools/cmd/sdktest --pack bin {{index .MATCH 0}}
 
   check:reference:
     desc: The reference pages of the TypeScript SDK are made without a warning

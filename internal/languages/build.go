@@ -25,15 +25,9 @@ func (l *Language) Prepare(ctx context.Context, root string, log io.Writer) erro
 		return nil
 	}
 	folder := filepath.Join(root, l.Folder())
-	stale, err := l.Install.stale(folder)
+	stale, err := l.install(ctx, folder, log)
 	if err != nil {
 		return err
-	}
-	if stale {
-		fmt.Fprintf(log, "%s: installing packages, which takes a minute the first time\n", l.Name)
-		if err := quietly(ctx, folder, l.Install.Command); err != nil {
-			return err
-		}
 	}
 	files, unknown := l.fingerprint(ctx, root) // without git it is built every time
 	mark := filepath.Join(root, ".task", "languages", l.Name)
@@ -54,6 +48,15 @@ func (l *Language) Prepare(ctx context.Context, root string, log io.Writer) erro
 		return err
 	}
 	return os.WriteFile(mark, []byte(files), 0o644)
+}
+
+// install installs the packages of others if that is needed, and reports whether it was.
+func (l *Language) install(ctx context.Context, folder string, log io.Writer) (bool, error) {
+	if stale, err := l.Install.stale(folder); !stale {
+		return false, err
+	}
+	fmt.Fprintf(log, "%s: installing packages, which takes a minute the first time\n", l.Name)
+	return true, quietly(ctx, folder, l.Install.Command)
 }
 
 // RunTests runs the unit tests of the SDK, which print to out.

@@ -28,6 +28,9 @@ type Language struct {
 	Driver []string // of the conformance suite; of Go the tools build their own
 	Fleet  []string // worker of tools/cmd/fleet; of Go that program itself
 	Up     []string // worker of tools/cmd/fitz-up; of Go the command line tool
+
+	Packing Packing  // Go has none: its package is the module
+	API     []string // in Folder, with the files of Pack as further arguments: prints what tools/cmd/sdkparity reads
 }
 
 // Tool is a program that must be there.
@@ -48,7 +51,11 @@ const Go = "go"
 
 // Table has all languages, Go first.
 var Table = []Language{
-	{Name: Go, Tools: []Tool{{Name: "go"}}, Test: []string{"go", "test", "-short", "./..."}},
+	{
+		Name: Go, Tools: []Tool{{Name: "go"}},
+		Test: []string{"go", "test", "-short", "./..."},
+		API:  []string{"go", "run", "./api"},
+	},
 	{
 		Name: "typescript", Tools: []Tool{{"node", "20"}, {"npm", ""}}, Printed: "src/gen",
 		Install: Install{[]string{"npm", "ci"}, "package-lock.json", "node_modules/.package-lock.json"},
@@ -57,6 +64,12 @@ var Table = []Language{
 		Driver:  []string{"node", "sdk-templates/typescript/dist/driver/main.js"},
 		Fleet:   []string{"node", "sdk-templates/typescript/dist/driver/fleet.js"},
 		Up:      []string{"node", "sdk-templates/typescript/dist/examples/balance.js"},
+		Packing: Packing{
+			Borrowed: "node_modules",
+			Commands: [][]string{{"npm", "pack"}},
+			Packages: []Package{{"*-$version.tgz", 1, "package.json"}},
+		},
+		API: []string{"node", "api/main.js"},
 	},
 	{
 		Name: "python", Tools: []Tool{{"python3", "3.11"}}, Printed: "src/fitzwire/_gen",
@@ -66,6 +79,12 @@ var Table = []Language{
 		Driver:  []string{".task/python/bin/python", "sdk-templates/python/driver"},
 		Fleet:   []string{".task/python/bin/python", "sdk-templates/python/driver/fleet.py"},
 		Up:      []string{".task/python/bin/python", "sdk-templates/python/examples/balance.py"},
+		Packing: Packing{
+			Commands: [][]string{{"$root/.task/python/bin/python", "-m", "build", "--no-isolation"}},
+			Output:   "dist",
+			Packages: []Package{{"*-$version-py3-none-any.whl", 1, "METADATA"}, {"*-$version.tar.gz", 1, "PKG-INFO"}},
+		},
+		API: []string{"../../.task/python/bin/python", "api"},
 	},
 	{
 		Name: "rust", Tools: []Tool{{"cargo", "1.88"}}, Printed: "src/generated",
@@ -76,6 +95,13 @@ var Table = []Language{
 		Driver: []string{".task/rust/debug/fitz-driver-rust"},
 		Fleet:  []string{".task/rust/debug/fitz-fleet-rust"},
 		Up:     []string{".task/rust/debug/examples/balance"},
+		Packing: Packing{
+			Borrowed: "Cargo.lock",
+			Commands: [][]string{{"cargo", "package", "--no-verify", "--allow-dirty", "--target-dir", "target"}},
+			Output:   "target/package",
+			Packages: []Package{{"*-$version.crate", 1, "Cargo.toml"}},
+		},
+		API: []string{"cargo", "run", "--locked", "--manifest-path", "driver/Cargo.toml", "--bin", "fitz-api-rust"},
 	},
 	{
 		Name: "dotnet", Tools: []Tool{{"dotnet", "10"}}, Printed: "src/Fitzwire.Client/Gen",
@@ -84,6 +110,19 @@ var Table = []Language{
 		Driver: []string{"dotnet", "sdk-templates/dotnet/artifacts/bin/Fitzwire.Driver/release/Fitzwire.Driver.dll"},
 		Fleet:  []string{"dotnet", "sdk-templates/dotnet/artifacts/bin/Fitzwire.Driver/release/Fitzwire.Driver.dll", "fleet"},
 		Up:     []string{"dotnet", "sdk-templates/dotnet/artifacts/bin/Balance/release/Balance.dll"},
+		Packing: Packing{
+			// The first command builds both projects. The analyzers have seen the same source in Folder.
+			Commands: [][]string{
+				{
+					"dotnet", "pack", "src/Fitzwire.Extensions.DependencyInjection",
+					"-p:RunAnalyzers=false", "-p:PathMap=$copy=/_",
+				},
+				{"dotnet", "pack", "src/Fitzwire.Client", "--no-build"},
+			},
+			Output:   "artifacts/package/release",
+			Packages: []Package{{"*.$version.nupkg", 2, "*.nuspec"}},
+		},
+		API: []string{"dotnet", "run", "-c", "Release", "--project", "api"},
 	},
 }
 

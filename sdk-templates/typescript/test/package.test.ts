@@ -37,7 +37,7 @@ const options = {
 };
 
 test('the package, installed into an empty folder, does what its README and its examples say', async () => {
-  const tarball = run(here, process.execPath, ['pack.js', folder]).trim();
+  const tarball = run(join(here, '../..'), 'go', ['run', './tools/cmd/sdktest', '--pack', folder, 'typescript']).trim();
   run(folder, join(tools, 'publint'), ['--strict', tarball]);
   run(folder, join(tools, 'attw'), ['--profile', 'node16', tarball]); // node10 is the resolution of older versions of Node
   mkdirSync(project);

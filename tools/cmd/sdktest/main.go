@@ -1,17 +1,21 @@
 // Command sdktest installs and builds the SDKs of languages and runs their unit tests, which --build leaves out. In place
-// of a name, all stands for every language whose toolchain is there.
+// of a name, all stands for every language whose toolchain is there. With --pack it only writes the packages into a
+// folder, and prints their paths.
 //
-//	sdktest [--build] typescript
+//	sdktest [--build | --pack FOLDER] typescript
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
+	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/languages"
 )
 
@@ -29,6 +33,10 @@ func run(ctx context.Context, args []string) error {
 	if buildOnly {
 		args = args[1:]
 	}
+	var out string
+	if len(args) > 1 && args[0] == "--pack" {
+		out, args = args[1], args[2:]
+	}
 	if len(args) == 0 {
 		return errors.New("want the name of a language, or all")
 	}
@@ -40,6 +48,14 @@ func run(ctx context.Context, args []string) error {
 		fmt.Fprintln(os.Stderr, "left out:", reason)
 	}
 	for _, l := range chosen {
+		if out != "" {
+			files, err := l.Pack(ctx, ".", wire.SpecVersion, out, os.Stderr)
+			if err != nil {
+				return err
+			}
+			fmt.Println(cmp.Or(strings.Join(files, "\n"), l.Name+": nothing to pack"))
+			continue
+		}
 		if err := l.Prepare(ctx, ".", os.Stderr); err != nil {
 			return err
 		}

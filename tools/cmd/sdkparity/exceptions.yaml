@@ -1,0 +1,92 @@
+# Where the SDKs differ on purpose. Names are those of the matrix. An entry that does not apply is a failure.
+#
+#   only      languages: the names that exactly these have. A type stands for its members too, which are compared among
+#             those languages unless it is written type.*
+#   spelled   language: its own name for a thing, and the name in the matrix
+
+- why: The end of a lease is signalled by the cancellation of the language; in Go a lease has the methods of a context.
+  only: {go: [lease.context]}
+  spelled:
+    go: {lease.done: lease.ended, lease.err: lease.lost, lease.deadline: lease.remaining}
+    typescript: {lease.signal: lease.ended}
+    python: {lease.wait_lost: lease.ended}
+    dotnet: {lease.lost_token: lease.ended}
+
+- why: Python holds a lease for a block with async with. Python and Rust can stop the work, so they have a choice.
+  only:
+    go typescript rust dotnet: [lease_client.run]
+    python: [opening.*, acquire_options.on_lost]
+    rust: [acquire_options.finish_work]
+    dotnet: [lease.close]
+
+- why: An option in one language is an argument, a part of a union or, for the zero value of Go, inverted in another.
+  only:
+    typescript rust: [acquire_options.ttl]
+    python dotnet: [connect_options.url]
+    go rust dotnet: [connect_options.token_source]
+  spelled:
+    go: {acquire_options.manual_renew: acquire_options.auto_renew}
+
+- why: Browsers slow down the timers of a page in the background.
+  only: {typescript: [acquire_options.allow_throttled_renewal]}
+
+- why: TLS is set up as on the platform; in Python an SSLContext loads all files.
+  only:
+    go typescript python: [connect_options.tls_config]
+    go typescript rust dotnet: [connect_options.ca_file]
+    go rust: [connect_options.client_certificate]
+    typescript dotnet: [connect_options.cert_file, connect_options.key_file]
+  spelled:
+    typescript: {connect_options.options: connect_options.tls_config}
+    python: {connect_options.ssl: connect_options.tls_config}
+
+- why: Telemetry and logs are those of the platform (tracing, ActivitySource, logging); where it has none, hooks.
+  only:
+    go typescript python: [connect_options.hooks, hooks, event, operation_info]
+    go dotnet: [connect_options.logger]
+    typescript python: [event_name.*, operation_name.*]
+    python: [attribute, metric]
+    dotnet: [telemetry.*]
+  spelled:
+    go: {operation: operation_info, event.err: event.error}
+
+- why: Clock and network are replaced with the types of the platform; in Rust and .NET the network by the test kit only.
+  only:
+    go typescript python: [connect_options.dial, clock.*]
+    go: [timer, wall_clock]
+    typescript python: [address.*, dial, dial_options.*, receiver.*, transport.*]
+    rust: [connect_options.broker]
+  spelled:
+    go: {connect_options.dialer: connect_options.dial}
+    python: {dialling: dial_options}
+    dotnet: {connect_options.time_provider: connect_options.clock}
+
+- why: Errors are classes, in Go three structs like net.OpError, in Rust one type with enumerations.
+  only:
+    go typescript rust dotnet: [error.class]
+    go: [lease_lost.owner_id, lease_lost.route, subscription_lost.selector]
+    rust: [class.parent, code.unknown]
+    dotnet: [error.of]
+  spelled:
+    go: {error.op: error.operation}
+    rust:
+      error.lease_lost: lease_lost.reason
+      error.subscription_lost: subscription_lost.reason
+      error.dropped: subscription_lost.dropped
+
+- why: Rust has one type of stream, which ends when it is dropped, and no asynchronous loops.
+  only: {go typescript python dotnet: [subscription.close, subscription.selector]}
+  spelled:
+    rust: {updates: subscription, pager.next_page: pager.pages}
+
+- why: Go has no unions; one struct has the fields of all changes.
+  only:
+    go: [inventory_change.kind, inventory_change.inventory, inventory_change.before, inventory_change.after,
+         inventory_change.reason]
+
+- why: A name for a type that other languages write out.
+  only:
+    go rust: [holder_incarnation]
+    typescript python: [token_source]
+    typescript: [condition_code.*, refusal_code.*, meaning.*]
+    python: [seconds]

@@ -1,0 +1,146 @@
+// Command sdkparity packs the SDKs, reads the API of each package, and prints one matrix of all of them. It fails when
+// they differ in more than the idioms of their languages and the entries of exceptions.yaml, or when one lacks a part
+// of the API of the last release. It runs in the root of the source tree.
+//
+//	sdkparity [--quiet] [--record]
+//
+// The program in sdk-templates/<language>/api prints an API as lines of kind, name and detail, with tabs between them
+// and with names as that language has them:
+//
+//	type      Type          its form
+//	member    Type.name     signature of a method, field or option, also an inherited one; a function has no type
+//	value     Type.name     anything; one value of an enumeration
+//	class     Type          its base; a type of errors below the root
+//	error     code          number or 0, class, retry and outcome
+//	default   Type.name     what an option resolves to when it is not given; times in seconds or with a unit
+//	constant  name          a default of the specification, in the same form
+//	other     name          signature of what is only compared with the last release, such as the test kit
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"os/signal"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+
+	"github.com/fitzwire/fitz/generated/go/wire"
+	"github.com/fitzwire/fitz/internal/languages"
+)
+
+func main() {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	c := command{out: os.Stdout, version: wire.SpecVersion, exceptions: exceptionsFile}
+	flag.BoolVar(&c.quiet, "quiet", false, "do not print the matrix")
+	flag.BoolVar(&c.record, "record", false, "keep the APIs as those of the last release")
+	flag.Parse()
+	if err := c.run(ctx); err != nil {
+		fmt.Fprintln(os.Stderr, "sdkparity:", err)
+		os.Exit(1)
+	}
+}
+
+type command struct {
+	out           io.Writer
+	version       string
+	exceptions    []byte
+	quiet, record bool
+}
+
+// line is one line of an API.
+type line struct{ kind, name, detail string }
+
+func (l line) String() string { return strings.TrimSpace(l.kind + "\t" + l.name + "\t" + l.detail) }
+
+// api is that of the packages of one language.
+type api struct {
+	*languages.Language
+	lines []line // sorted
+}
+
+func (c *command) run(ctx context.Context) error {
+	chosen, missing, err := languages.Choose(ctx, []string{languages.All})
+	if err != nil {
+		return err
+	}
+	if len(missing) > 0 {
+		if c.record {
+			return fmt.Errorf("a release needs every toolchain: %s", missing[0])
+		}
+		defer fmt.Fprintln(c.out, "left out:", strings.Join(missing, ", "))
+	}
+	apis, failures := make([]api, len(chosen)), make([]error, len(chosen))
+	var group sync.WaitGroup
+	for i, l := range chosen {
+		apis[i].Language = l
+		group.Go(func() { apis[i].lines, failures[i] = c.read(ctx, l) })
+	}
+	group.Wait()
+	if err := errors.Join(failures...); err != nil {
+		return err
+	}
+	m, err := compare(apis, c.exceptions, len(missing) == 0)
+	if err != nil {
+		return err
+	}
+	if !c.quiet {
+		m.print(c.out)
+	}
+	fmt.Fprintln(c.out, m.summary())
+	broken, err := c.guard(ctx, apis)
+	if err != nil {
+		return err
+	}
+	if findings := append(m.findings, broken...); len(findings) > 0 {
+		return fmt.Errorf("failed:\n  %s", strings.Join(findings, "\n  "))
+	}
+	if c.record {
+		return c.write(apis)
+	}
+	return nil
+}
+
+// read packs an SDK and returns the API of its packages.
+func (c *command) read(ctx context.Context, l *languages.Language) ([]line, error) {
+	work, err := os.MkdirTemp("", "fitz-parity-")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = os.RemoveAll(work) }()
+	files, err := l.Pack(ctx, ".", c.version, work, os.Stderr)
+	if err != nil {
+		return nil, err
+	}
+	var stderr bytes.Buffer
+	cmd := exec.CommandContext(ctx, l.API[0], slices.Concat(l.API[1:], files)...)
+	cmd.Dir, cmd.Stderr = l.Folder(), &stderr
+	text, err := cmd.Output()
+	if err != nil {
+		const tail = 2000 // bytes, in which some compilers have their errors
+		return nil, fmt.Errorf("%s: %v: %w\n%s%s", l.Name, cmd, err, text[max(len(text)-tail, 0):], &stderr)
+	}
+	return parse(l.Name, string(text))
+}
+
+// parse returns the lines of an API, sorted and each once.
+func parse(source, text string) ([]line, error) {
+	var lines []line
+	for _, one := range slices.Compact(slices.Sorted(strings.SplitSeq(strings.TrimSpace(text), "\n"))) {
+		kind, rest, _ := strings.Cut(strings.TrimSpace(one), "\t")
+		name, detail, _ := strings.Cut(rest, "\t")
+		if _, known := sectionOf[kind]; !known || name == "" {
+			return nil, fmt.Errorf("%s: %q is no line of an API", source, one)
+		}
+		lines = append(lines, line{kind, name, detail})
+	}
+	return lines, nil
+}
