@@ -90,10 +90,10 @@ func writeZip(w io.Writer, files []file, made time.Time) error {
 
 // unpacked reads an archive, or only lists what a name without a known format has.
 func unpacked(name string, content []byte) ([]file, error) {
-	switch {
-	case strings.HasSuffix(name, ".zip"):
+	switch path.Ext(name) {
+	case ".zip", ".whl", ".nupkg":
 		return readZip(content)
-	case strings.HasSuffix(name, ".tar.gz"):
+	case ".gz", ".tgz", ".crate":
 		return readTarGz(content)
 	}
 	return nil, fmt.Errorf("%s: no format goes by this name", name)

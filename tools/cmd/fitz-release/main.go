@@ -1,5 +1,6 @@
-// Command fitz-release makes what is handed out of a release: programs for every platform in archives, Debian packages, the conformance suite and
-// checksums. The same commit and the same version of Go give the same bytes, on every machine.
+// Command fitz-release makes what is handed out of a release: programs for every platform in archives, Debian packages, the conformance suite, the
+// packages of the SDKs and checksums. But for the packages of the SDKs, the same commit and the same version of Go give
+// the same bytes, on every machine.
 package main
 
 import (

@@ -51,6 +51,9 @@ func (c *makeCommand) Run(s *session) error {
 	}
 	defer func() { _ = os.RemoveAll(work) }()
 	r := &release{session: s, source: state, work: work, host: host}
+	if err := r.packSDKs(); err != nil {
+		return err
+	}
 	if err := r.make(chosen); err != nil {
 		return err
 	}

@@ -51,7 +51,7 @@ func verify(s *session, dir string, chosen []target, commit string) error {
 			return fmt.Errorf("%s: %w", t, err)
 		}
 	}
-	return nil
+	return verifySDKs(s, contents)
 }
 
 // checked reads all files that the checksums name, compares, and looks for others.
