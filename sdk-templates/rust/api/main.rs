@@ -68,6 +68,8 @@ fn declarations(file: &str, page: &str) {
     // Where programs can name all fields or variants, one more is a change of the type.
     let open = whole.contains("non_exhaustive") || whole.contains("private field");
     let head = if open { between(between(&whole, "", " {"), "", "(") } else { &whole };
+    // The value of a constant, such as the version, is no part of its signature.
+    let head = if file.contains("constant.") { between(head, "", " = ") } else { head };
     line(if file.starts_with("fn.") { "member" } else { "type" }, "", head);
     for section in between(page, "", "id=\"blanket-implementations\"").split(" id=\"") {
         let id = between(section, "", "\"");

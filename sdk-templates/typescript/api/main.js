@@ -26,7 +26,11 @@ function declarations({ program, checker }, file, line) {
     const { name } = exported;
     const symbol = exported.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported;
     if (!(symbol.flags & SymbolFlags.Type)) {
-      for (const text of declared(symbol)) line(symbol.flags & SymbolFlags.Function ? 'member' : 'other', name, text);
+      for (const text of declared(symbol)) {
+        if (symbol.flags & SymbolFlags.Function) line('member', name, text);
+        // Without the value of a constant, such as the version; an object may get more fields.
+        else for (const part of text.split(' = ')[0].split(/[{;] /)) line('other', name, part);
+      }
       continue;
     }
     const [text] = declared(symbol);
