@@ -42,6 +42,8 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 	add("defaults", "The defaults of clients, times in seconds, and where they find a broker.", (*file).defaults)
 	add("errors", "The classes of errors, and what codes and conditions mean.", (*file).errors)
 	add("messages", "The table of all records, for tests and the driver.", (*file).messages)
+	add("methods", "The methods that are one request and its reply.", (*file).methods)
+	add("calls", "The same by name, for the driver.", (*file).calls)
 	add("names", "The texts that programs see.", (*file).names)
 	add("registry", "What a client knows of a record before it reads it.", (*file).registry)
 	add("routes", "The grammars of routes.", (*file).routes)
@@ -128,15 +130,6 @@ func (f *file) docstring(indent string, paragraphs ...string) {
 // quoted is a text as a string.
 func quoted(text string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`).Replace(text) + `"`
-}
-
-// pascal is a name of a class: owner_id becomes OwnerId.
-func pascal(name string) string {
-	var b strings.Builder
-	for word := range strings.FieldsFuncSeq(name, func(r rune) bool { return r == '_' || r == '.' || r == '-' }) {
-		b.WriteString(descriptor.Capital(word))
-	}
-	return b.String()
 }
 
 // constant is a name of a constant.

@@ -13,7 +13,7 @@ func (f *file) operation(op *descriptor.Operation) {
 	for _, field := range op.Request.Fields {
 		if field.Kind == descriptor.Route {
 			subject, parse = "&self."+local(field.Name), f.use("pattern", "parse_"+field.Type)
-			if isOptional(field) {
+			if field.Optional() {
 				subject = "self." + local(field.Name) + `.as_deref().unwrap_or("")`
 			}
 			grammar = f.use("generated", "routes") + "::" + constant(op.Domain.Scheme)
@@ -23,7 +23,7 @@ func (f *file) operation(op *descriptor.Operation) {
 	f.P("")
 	f.P("impl %s for %s {", f.use("operation", "Request"), typeName(op.Request))
 	f.P("    const TYPE: u16 = %d;", op.Number)
-	f.P("    const NAME: &str = %s;", quoted(op.Domain.Name+"."+op.SDKName))
+	f.P("    const NAME: &str = %s;", quoted(op.Text()))
 	f.P("    const DOMAIN: &str = %s;", quoted(op.Domain.Name))
 	f.P("    const READ_ONLY: bool = %t;", op.ReadOnly)
 	f.P("")

@@ -5,10 +5,16 @@ package source
 import (
 	"fmt"
 	"strings"
+
+	"github.com/fitzwire/fitz/codegen/descriptor"
 )
 
 // Width is the most columns of a line that can be wrapped.
 const Width = 120
+
+// CallComment describes the function of a test kit by which the driver calls the printed methods.
+const CallComment = "Calls a method that is printed from the specification by its name, for the conformance driver. " +
+	"Arguments and results are texts, as the driver protocol has them."
 
 // Text is a file in the making.
 type Text struct{ strings.Builder }
@@ -47,4 +53,19 @@ func Wrap(beside int, paragraphs ...string) []string {
 		}
 	}
 	return lines
+}
+
+// Pascal joins the words of a name, each with a capital: owner_id becomes OwnerId.
+func Pascal(name string) string {
+	var b strings.Builder
+	for word := range strings.FieldsFuncSeq(name, func(r rune) bool { return r == '_' || r == '.' || r == '-' }) {
+		b.WriteString(descriptor.Capital(word))
+	}
+	return b.String()
+}
+
+// Camel is Pascal with a small first letter: owner_id becomes ownerId.
+func Camel(name string) string {
+	name = Pascal(name)
+	return strings.ToLower(name[:1]) + name[1:]
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/model"
+	"github.com/fitzwire/fitz/codegen/source"
 )
 
 // names writes the types of the texts that programs see.
@@ -33,7 +34,7 @@ func (f *file) names() error {
 		}
 		f.textType(l.name, l.doc, condition.Reasons)
 	}
-	f.textType("OperationName", "What an error or a span belongs to.", telemetryTexts(f.SDK.Telemetry.Operations))
+	f.textType("OperationName", "What an error or a span belongs to.", telemetryTexts(f.OperationNames()))
 	f.textType("EventName", "What happened without being the result of a call.", telemetryTexts(f.SDK.Telemetry.Events))
 	return nil
 }
@@ -81,7 +82,7 @@ func (f *file) telemetry() error {
 				text = descriptor.Sentence(name.Kind + ", unit " + name.Unit + ": " + descriptor.Lower(name.Doc))
 			}
 			f.doc("  ", text)
-			f.P("  %s: %s,", camel(name.Name), quoted(name.Text))
+			f.P("  %s: %s,", source.Camel(name.Name), quoted(name.Text))
 		}
 		f.P("} as const;")
 	}
@@ -149,7 +150,7 @@ func (f *file) errors() error {
 	f.P("/** Classes of refusals without a code, by domain (E-05). */")
 	f.P("export const domainErrors: Readonly<Record<string, typeof FitzError>> = {")
 	for _, d := range f.CodeRanges {
-		if class := pascal(d.Name) + "Error"; f.Class(class) != nil {
+		if class := source.Pascal(d.Name) + "Error"; f.Class(class) != nil {
 			f.P("  %s: %s,", d.Name, className(class))
 		}
 	}

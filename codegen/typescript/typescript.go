@@ -31,6 +31,8 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 	add("defaults.ts", (*file).defaults)
 	add("errors.ts", (*file).errors)
 	add("messages.ts", (*file).messages)
+	add("methods.ts", (*file).methods)
+	add("calls.ts", (*file).calls)
 	add("names.ts", (*file).names)
 	add("registry.ts", (*file).registry)
 	add("routes.ts", (*file).routes)
@@ -121,24 +123,9 @@ func quoted(text string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, "'", `\'`, "\n", `\n`, "\r", `\r`).Replace(text) + "'"
 }
 
-// pascal is a name of a type: owner_id becomes OwnerId.
-func pascal(name string) string {
-	var b strings.Builder
-	for word := range strings.FieldsFuncSeq(name, func(r rune) bool { return r == '_' || r == '.' || r == '-' }) {
-		b.WriteString(descriptor.Capital(word))
-	}
-	return b.String()
-}
-
-// camel is a name of a property: owner_id becomes ownerId.
-func camel(name string) string {
-	name = pascal(name)
-	return strings.ToLower(name[:1]) + name[1:]
-}
-
 // local is a name of a variable or constant. Reserved words take a trailing underscore.
 func local(name string) string {
-	name = camel(name)
+	name = source.Camel(name)
 	if reserved[name] {
 		name += "_"
 	}

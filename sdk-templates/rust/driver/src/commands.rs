@@ -45,6 +45,12 @@ pub async fn run(command: &str, call: &Call) -> Outcome {
             driver.time.seed(call.number("seed")?.unwrap_or_default());
             Ok(Value::Null)
         }
+        "method.call" => {
+            let given = call.args.get("values").and_then(Value::as_array);
+            let values: Vec<&str> = given.into_iter().flatten().filter_map(Value::as_str).collect();
+            let values = fitzwire::testing::call_method(&client(call)?, &call.word("method"), &values).await?;
+            Ok(json!({ "values": values }))
+        }
         "vector.read" => read_vector(&call.word("bytes"), &call.word("dir")),
         _ => match command.split_once('.') {
             Some(("client", act)) => client_command(act, call).await,
