@@ -43,9 +43,9 @@ public sealed class OptionsTests : IDisposable
         await using FitzClient client = await FitzClient.ConnectAsync(options);
         await File.WriteAllTextAsync(_file, "two");
         broker.Cut();
-        await foreach (ConnectionStatus status in client.StatusChangesAsync())
+        await foreach (ConnStatus status in client.StatusChangesAsync())
         {
-            if (status is { State: ConnectionState.Ready, Sessions: 2 }) break;
+            if (status is { State: ConnState.Ready, Sessions: 2 }) break;
         }
         Assert.Equal(["one", "two"], tokens);
     }
@@ -68,10 +68,10 @@ public sealed class OptionsTests : IDisposable
     public async Task ASourceThatReturnsNoTokenEndsNoClient()
     {
         int asked = 0;
-        var options = new FitzClientOptions { TokenProvider = _ => Task.FromResult(asked++ == 0 ? null! : "token") };
+        var options = new FitzClientOptions { TokenSource = _ => Task.FromResult(asked++ == 0 ? null! : "token") };
         await using var client = new FitzClient(new TestBroker().Serve(options));
         using var late = new CancellationTokenSource(Schedules.Patience);
-        await client.StatusChangesAsync(late.Token).FirstAsync(status => status.State == ConnectionState.Ready);
+        await client.StatusChangesAsync(late.Token).FirstAsync(status => status.State == ConnState.Ready);
     }
 
     [Theory]
@@ -104,9 +104,9 @@ public sealed class OptionsTests : IDisposable
         if (mistake == "another key") await File.WriteAllTextAsync(_file, pem);
         FitzTlsOptions tls = mistake switch
         {
-            "no authority" => new() { AuthorityFile = _file },
+            "no authority" => new() { CaFile = _file },
             "no certificate" => new() { KeyFile = _file },
-            _ => new() { CertificateFile = _file },
+            _ => new() { CertFile = _file },
         };
         await Assert.ThrowsAsync<ConfigException>(
             () => FitzClient.ConnectAsync(new FitzClientOptions { Url = "fitzs://127.0.0.1:1", Tls = tls }));

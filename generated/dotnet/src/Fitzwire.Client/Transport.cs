@@ -68,7 +68,7 @@ internal static class Network
         if (address.WebSocket) secure.ApplicationProtocols = [SslApplicationProtocol.Http11];
         try
         {
-            if (options?.AuthorityFile is { } authorities)
+            if (options?.CaFile is { } authorities)
             {
                 secure.CertificateChainPolicy = new()
                 {
@@ -79,7 +79,7 @@ internal static class Network
                 trusted.ImportFromPemFile(authorities);
                 if (trusted.Count == 0) throw Failures.Invalid($"TLS: {authorities} has no certificate in PEM");
             }
-            if (options?.CertificateFile is { } file)
+            if (options?.CertFile is { } file)
             {
                 var chain = new X509Certificate2Collection();
                 chain.ImportFromPemFile(file);
