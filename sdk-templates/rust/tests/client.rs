@@ -7,7 +7,7 @@ mod chance;
 use std::cell::Cell;
 use std::time::Duration;
 
-use chance::{Chance, options, schedules};
+use chance::{Chance, one_schedule, options};
 use fitzwire::testing::{ManualClock, TestBroker};
 use fitzwire::{AcquireOptions, Client, Code, ConnState, Error, Lease, LeaseState, ListOptions, ObserveOptions, Retry};
 use futures_util::future::join_all;
@@ -43,7 +43,7 @@ async fn call(client: &Client, chance: &Chance, free: String) -> Result<(), Erro
 #[test]
 fn no_caller_gets_the_answer_of_another_whoever_gives_up() {
     let requests = std::env::var("FITZ_REQUESTS").map_or(5000, |text| text.parse().expect("it is a number"));
-    schedules(1, async |clock, chance| {
+    one_schedule(async |clock, chance| {
         let latency = chance.clone();
         let broker = TestBroker::new(&clock, move || latency.ms(20));
         let owner = options(&broker, true, &clock, &chance).connect("").await.expect("there is a broker");
@@ -86,7 +86,7 @@ fn no_caller_gets_the_answer_of_another_whoever_gives_up() {
 /// Begins everything that a program can wait for, closes the client after something has been done to its network, and expects
 /// that nothing is left.
 fn close_leaves_nothing(prepare: impl AsyncFn(&TestBroker, &ManualClock)) {
-    schedules(1, async |clock, chance| {
+    one_schedule(async |clock, chance| {
         let broker = TestBroker::new(&clock, || Duration::ZERO);
         let rival = options(&broker, true, &clock, &chance).connect("").await.expect("there is a broker");
         let client = options(&broker, false, &clock, &chance).connect("").await.expect("there is a broker");
@@ -160,7 +160,7 @@ fn close_leaves_nothing_while_an_attempt_to_connect_hangs() {
 
 #[test]
 fn a_client_closes_behind_its_last_handle() {
-    schedules(1, async |clock, chance| {
+    one_schedule(async |clock, chance| {
         let broker = TestBroker::new(&clock, || Duration::ZERO);
         let client = options(&broker, false, &clock, &chance).connect("").await.expect("there is a broker");
         let mut states = client.status_changes();

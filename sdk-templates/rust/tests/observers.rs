@@ -157,6 +157,9 @@ fn after_any_faults_an_inventory_equals_a_listing_and_so_do_its_changes() {
                 }
             }
             over.set(true);
+            // The other leases end, and two empty inventories would be equal whatever was missed.
+            let _kept =
+                writer.lease().acquire("lease://a/b/kept", AcquireOptions::ttl(day / 24)).await.expect("it is free");
             broker.black_hole(false);
             clock.sleep(Duration::from_secs(60)).await;
             let inventory = observer.snapshot().expect("there is one");

@@ -59,8 +59,19 @@ pub fn options(broker: &TestBroker, direct: bool, clock: &ManualClock, chance: &
 /// Runs as many schedules as `FITZ_SCHEDULES` says, or the given number, each with its own seed and clock. `FITZ_SEED`
 /// runs one of them alone.
 pub fn schedules<F: Future<Output = ()>>(normal: u64, run: impl Fn(ManualClock, Chance) -> F) {
-    let number = |name: &str| std::env::var(name).ok().map(|text| text.parse::<u64>().expect("it is a number"));
-    let count = number("FITZ_SCHEDULES").unwrap_or(normal);
+    run_seeds(number("FITZ_SCHEDULES").unwrap_or(normal), run);
+}
+
+/// Runs one schedule, whatever `FITZ_SCHEDULES` is.
+pub fn one_schedule<F: Future<Output = ()>>(run: impl Fn(ManualClock, Chance) -> F) {
+    run_seeds(1, run);
+}
+
+fn number(name: &str) -> Option<u64> {
+    std::env::var(name).ok().map(|text| text.parse().expect("it is a number"))
+}
+
+fn run_seeds<F: Future<Output = ()>>(count: u64, run: impl Fn(ManualClock, Chance) -> F) {
     let seeds = number("FITZ_SEED").map_or(0..count, |seed| seed..seed + 1);
     for seed in seeds {
         let runtime = tokio::runtime::Builder::new_current_thread().build().expect("it needs nothing");
