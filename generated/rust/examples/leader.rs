@@ -23,7 +23,10 @@ async fn main() -> Result<(), Error> {
             let led = client.lease().run(ELECTION, options, async |lease| lead(lease.fencing_token()).await).await;
             match led {
                 Err(error) if error.is(Class::LeaseLost) => println!("not the leader any more: {error}"),
-                Err(error) => println!("trying again: {error}"),
+                Err(error) => {
+                    println!("trying again: {error}");
+                    tokio::time::sleep(Duration::from_secs(1)).await; // a refusal comes at once
+                }
                 Ok(()) => {}
             }
         }

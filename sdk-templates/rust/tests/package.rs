@@ -24,7 +24,7 @@ fn the_package_does_what_its_readme_says() {
     let folder = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("package");
     let _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(folder.join("quick/src")).expect("it is a folder");
-    let broker = Fitzd::start(&folder);
+    let broker = Fitzd::start(&folder, &[]);
     let generated = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../generated/rust");
     run(Command::new("cp").arg("-r").args([&generated, &folder.join("source")]));
     cargo(&folder.join("source"), &broker, "package --quiet --no-verify --allow-dirty");
@@ -49,8 +49,14 @@ fn the_package_does_what_its_readme_says() {
     assert!(lines[0].starts_with("holding lease://acme/renderers/1 as "), "{output}");
     assert!(lines[1].starts_with("lease://acme/renderers/1 "), "{output}");
 
+    let observe = readme.split("```").find(|block| block.contains(".observe(")).expect("it has a live inventory");
+    fs::write(folder.join("quick/src/main.rs"), observe.trim_start_matches("rust")).expect("it is a folder");
+    let output = cargo(&folder.join("quick"), &broker, "run --quiet");
+    assert!(output.starts_with("0 held, stale: false\n"), "{output}");
+    assert!(!readme.contains("```rust,"), "a program of the README is not run");
+
     // Every other program of the README, the examples, and the reference pages.
-    cargo(&package, &broker, "test --doc --quiet");
+    cargo(&package, &broker, "test --doc --all-features --quiet");
     let spans = cargo(&package, &broker, "run --quiet --example telemetry");
     for part in [
         "Name         : fitz.lease.acquire",

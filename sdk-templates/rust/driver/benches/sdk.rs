@@ -219,7 +219,7 @@ async fn echo() -> TcpStream {
 async fn loopback() {
     let folder = std::env::temp_dir().join(format!("fitz-bench-{}", std::process::id()));
     std::fs::create_dir_all(&folder).expect("it is a folder");
-    let broker = fitzd::Fitzd::start(&folder);
+    let broker = fitzd::Fitzd::start(&folder, &[]);
     let client = fitzwire::connect(&broker.url).await.expect("there is a broker");
     let stream = tokio::sync::Mutex::new(echo().await);
     let lease = async || {

@@ -19,8 +19,8 @@ pub fn run(command: &mut Command) -> String {
 }
 
 impl Fitzd {
-    /// Builds the broker from its source and starts it.
-    pub fn start(folder: &Path) -> Self {
+    /// Builds the broker from its source and starts it in a folder.
+    pub fn start(folder: &Path, arguments: &[&str]) -> Self {
         let mut above = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
         let root = above.find(|folder| folder.join("go.mod").exists()).expect("it is a part of the repository");
         let (program, addresses) = (folder.join("fitzd"), folder.join("addresses.json"));
@@ -28,6 +28,8 @@ impl Fitzd {
         let mut child = Command::new(program)
             .args(["--tcp=127.0.0.1:0", "--http=off", "--admin=off", "--log-format=json"])
             .arg(format!("--addresses-file={}", addresses.display()))
+            .args(arguments)
+            .current_dir(folder)
             .stderr(Stdio::piped())
             .spawn()
             .expect("it was built");
