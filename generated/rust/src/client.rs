@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::fmt;
 use std::future::Future;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::time::Duration;
@@ -13,7 +14,7 @@ use tracing::Instrument;
 
 use crate::acquire::Key;
 use crate::address::Address;
-use crate::clock::{Clock, Once, random};
+use crate::clock::{Clock, Finally, Once, random};
 use crate::error::{Error, failure, hide};
 use crate::generated::bounds::SDK_LIST_PARALLEL_MAX;
 use crate::generated::defaults::{
@@ -134,6 +135,15 @@ impl Core {
         &self.options.clock
     }
 
+    /// Starts a task. `finally` is called however it ends: by itself, by a panic, or with its runtime.
+    pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static, finally: impl FnMut() + Send + 'static) {
+        let (task, finally) = (Box::pin(task), Finally(finally)); // the block below would hold the task twice
+        self.runtime.spawn(async move {
+            let _finally = finally;
+            task.await;
+        });
+    }
+
     // Sessions.
 
     /// Keeps a session until the client is closed.
@@ -144,13 +154,23 @@ impl Core {
             () = self.keep(session) => {}
         }
         let closed = self.refuse();
-        let latest = lock(&self.latest).take();
+        let latest = lock(&self.latest).clone();
         if let Some(session) = &latest {
             self.release(session, &closed).await;
         }
         self.ended.set(closed.clone());
         if let Some(session) = &latest {
             session.leave(&closed).await;
+        }
+    }
+
+    /// Ends what is left when the task of the client has ended, in order or with its runtime.
+    fn finish(&self) {
+        let closed = self.refuse();
+        self.ended.set(closed.clone());
+        let latest = lock(&self.latest).take();
+        if let Some(session) = latest {
+            session.end(&closed);
         }
         self.current.send_replace(None);
         self.set_status(ConnState::Closed, Some(closed));
@@ -245,13 +265,14 @@ impl Core {
 
     /// Opens a session, within the connect timeout.
     async fn dial(self: &Arc<Self>) -> Result<Arc<Session>, Error> {
-        let attempt = self.clock().at_most(self.options.connect_timeout, self.attempt()).await;
-        let late = || {
-            Err(failure(
-                Code::ConnRefused,
-                "no session within the connect timeout: is this the port of a broker for this scheme?",
-            ))
+        let mut problem = "token source: no token within the connect timeout";
+        let attempt = async {
+            let token = self.token().await?;
+            problem = "no session within the connect timeout: is this the port of a broker for this scheme?";
+            self.attempt(&token).await
         };
+        let attempt = self.clock().at_most(self.options.connect_timeout, attempt).await;
+        let late = || Err(failure(Code::ConnRefused, problem));
         let result = attempt.unwrap_or_else(late).map_err(|error| match error.code() {
             Code::ConfigInvalid | Code::AuthRejected | Code::ConnUnsupported | Code::ConnRefused => error,
             _ => failure(Code::ConnRefused, &error).because(error),
@@ -265,7 +286,8 @@ impl Core {
         result
     }
 
-    async fn attempt(self: &Arc<Self>) -> Result<Arc<Session>, Error> {
+    /// Returns the token of the next attempt.
+    async fn token(&self) -> Result<String, Error> {
         let again = { Some(lock(&self.tokens)).filter(|tokens| tokens.again).map(|tokens| tokens.last.clone()) };
         let token = match again {
             Some(token) => token,
@@ -275,7 +297,11 @@ impl Core {
             })?,
         };
         token.clone_into(&mut lock(&self.tokens).last);
-        Session::open(self, &token).await.map_err(|error| {
+        Ok(token)
+    }
+
+    async fn attempt(self: &Arc<Self>, token: &str) -> Result<Arc<Session>, Error> {
+        Session::open(self, token).await.map_err(|error| {
             if error.code() != Code::ConnLost {
                 return error;
             }
@@ -288,6 +314,14 @@ impl Core {
     /// The session for new calls.
     fn session(&self) -> Option<Arc<Session>> {
         self.current.borrow().clone().filter(|session| !session.is_over())
+    }
+
+    /// Ends a session that has been silent for too long, although no timer has fired yet (L-104).
+    pub fn look(&self) {
+        let latest = lock(&self.latest).clone();
+        if let Some(session) = latest {
+            session.look();
+        }
     }
 
     /// Waits for a session for new calls.
@@ -321,7 +355,7 @@ impl Core {
             }
         };
         let late = || Err(failure(Code::RequestTimeout, "no session").but(Outcome::Rejected));
-        self.clock().at_most(wait + self.options.request_timeout, next).await.unwrap_or_else(late)
+        self.clock().at_most(wait.saturating_add(self.options.request_timeout), next).await.unwrap_or_else(late)
     }
 
     /// Takes a place among the requests that wait to be sent.
@@ -412,10 +446,13 @@ impl Core {
         readers.put(now, state == ConnState::Closed);
     }
 
-    pub fn add_observer(&self, observer: &Arc<Observed>) {
+    /// Adds an observer that ends with the client, unless that is closed.
+    pub fn add_observer(&self, observer: &Arc<Observed>) -> Result<(), Error> {
         let mut observers = lock(&self.observers);
+        self.refused()?; // with the lock, or a close in another thread could miss the observer
         observers.retain(|one| one.strong_count() > 0);
         observers.push(Arc::downgrade(observer));
+        Ok(())
     }
 
     /// Lets nothing new begin, and returns the reason.
@@ -458,11 +495,14 @@ impl Core {
 /// Reports something that has happened without being the result of a call.
 pub(crate) fn event(name: &'static str, route: &str, count: u64, error: Option<&Error>) {
     let error = error.map(tracing::field::display);
-    if error.is_some() {
-        tracing::warn!(event = name, route, count, error);
-    } else {
-        tracing::debug!(event = name, route, count);
-    }
+    // A subscriber that panics must not end a task of the client. The panic hook has reported it.
+    let _ = catch_unwind(AssertUnwindSafe(|| {
+        if error.is_some() {
+            tracing::warn!(event = name, route, count, error);
+        } else {
+            tracing::debug!(event = name, route, count);
+        }
+    }));
 }
 
 /// A connection to a broker that is opened again whenever it is lost, until the client is closed. A clone is the same
@@ -551,7 +591,8 @@ impl Client {
         });
         let session = first.await?;
         core.use_session(&session);
-        core.runtime.spawn(Arc::clone(&core).run(session));
+        let ending = Arc::clone(&core);
+        core.spawn(Arc::clone(&core).run(session), move || ending.finish());
         let open = Arc::new(Open(core));
         Ok(Self { lease: LeaseClient(Arc::clone(&open)), open })
     }
@@ -597,9 +638,10 @@ impl Client {
     }
 
     /// Closes the client in order: nothing new begins, which fails with `conn.closed`; what is running is waited for,
-    /// but no acquire in line.
+    /// but no acquire in line. When the call is given up, the client closes without waiting any longer.
     pub async fn drain(&self) {
         let core = self.core();
+        let _close = Finally(|| _ = core.closing.set(()));
         core.refuse();
         core.set_status(ConnState::Draining, None);
         let session = lock(&core.latest).clone();

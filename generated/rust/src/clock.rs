@@ -54,7 +54,7 @@ impl Clock {
     }
 
     pub async fn sleep(&self, time: Duration) {
-        self.sleep_until(self.now() + time).await;
+        self.sleep_until(self.now().saturating_add(time)).await;
     }
 
     /// Waits for a result, at most for so long.
@@ -83,6 +83,15 @@ fn platform_now() -> Duration {
 /// Returns a random number. The standard library seeds its hashes by the operating system.
 pub(crate) fn random() -> u64 {
     RandomState::new().hash_one(())
+}
+
+/// Calls a function when it is dropped. A task that owns one cleans up also when it panics or its runtime shuts down.
+pub(crate) struct Finally<F: FnMut()>(pub F);
+
+impl<F: FnMut()> Drop for Finally<F> {
+    fn drop(&mut self) {
+        self.0();
+    }
 }
 
 /// Something that happens once, and that many can wait for.

@@ -42,7 +42,7 @@ impl<T> Queue<T> {
         if queue.ended {
             return;
         }
-        if queue.unread.len() + items.len() <= queue.max + usize::from(queue.waiting) {
+        if queue.unread.len() + items.len() <= queue.max.saturating_add(queue.waiting.into()) {
             queue.unread.extend(items);
         } else {
             overflow(&mut queue.unread, items);
@@ -145,6 +145,7 @@ impl<T: Missable + Send + 'static> Readers<T> {
         if last {
             queue.end(None);
         } else {
+            self.0.retain(|queue| !queue.ended());
             self.0.push(queue.clone());
         }
         Updates::new(&queue, None)

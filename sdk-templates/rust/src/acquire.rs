@@ -51,7 +51,7 @@ impl Turn {
             let mut lines = core.lines.lock().expect("nobody panics with the lock");
             let line = Arc::clone(lines.entry(key.clone()).or_default());
             // Beside this one the table has one, and who holds the key.
-            if Arc::strong_count(&line) >= core.options.queue + 3 {
+            if Arc::strong_count(&line) >= core.options.queue.saturating_add(3) {
                 return Err(failure(Code::RequestOverload, "too many calls wait for the lease"));
             }
             line

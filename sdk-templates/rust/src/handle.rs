@@ -1,5 +1,7 @@
-use std::future::pending;
+use std::future::{pending, poll_fn};
+use std::pin::pin;
 use std::sync::{Arc, Mutex, MutexGuard};
+use std::task::Poll;
 use std::time::Duration;
 
 use tokio::sync::{Notify, mpsc, oneshot};
@@ -81,7 +83,8 @@ impl Held {
             held.lose(LeaseLostReason::Disconnected, reason);
         }
         let (extend, extensions) = mpsc::channel(1);
-        session.core.runtime.spawn(Arc::clone(&held).run(extensions, turn));
+        let ending = Arc::clone(&held); // without a runtime there is no session, and nothing to free
+        session.core.spawn(Arc::clone(&held).run(extensions, turn), move || _ = ending.freed.set(Ok(())));
         (held, Extend(extend))
     }
 
@@ -97,18 +100,20 @@ impl Held {
     fn renewed(&self, sent: Duration, ttl: Duration, token: u64) {
         let renewal = sent + self.session.core.spread(ttl / RENEW_FRACTION, RENEW_JITTER); // L-96
         *self.times() = Times { token, ttl, deadline: expiry(sent, ttl), renewal, failures: 0 };
-        self.moved.notify_one();
+        self.moved.notify_waiters();
     }
 
     /// Renews the lease until it ends, and then gives it back.
     async fn run(self: Arc<Self>, mut extensions: mpsc::Receiver<Extension>, turn: Turn) {
         let end = tokio::select! {
             biased;
-            end = self.end.wait() => end,
-            () = self.expire() => self.end.wait().await,
+            end = self.ended() => end,
             () = self.renew_on(&mut extensions) => self.end.wait().await,
         };
         drop(extensions); // who waits for one sees that the lease has ended
+        if end.lost.is_some() {
+            event(name::LEASE_LOST, &self.key.route, 0, end.lost.as_ref()); // here it delays no other loss (L-96)
+        }
         let core = &self.session.core;
         let result = match end.release {
             None => Ok(()),
@@ -126,20 +131,32 @@ impl Held {
         self.freed.set(result);
     }
 
-    /// Returns when the lease was lost because its deadline has passed.
-    async fn expire(&self) {
-        while !self.end.happened() {
-            let deadline = self.times().deadline;
-            tokio::select! {
-                () = self.session.core.clock().sleep_until(deadline) => self.look(),
-                () = self.moved.notified() => {}
+    /// Waits until the lease has ended. Each waiter has its own timer and reads the clock whenever it is polled, so
+    /// that it depends on no other task (L-96, L-104).
+    async fn ended(&self) -> End {
+        let mut timed = pin!(async {
+            loop {
+                let moved = self.moved.notified();
+                let deadline = self.deadline().min(self.session.deadline());
+                let has_timers = tokio::runtime::Handle::try_current().is_ok();
+                tokio::select! {
+                    biased;
+                    end = self.end.wait() => return end,
+                    () = self.session.core.clock().sleep_until(deadline), if has_timers => self.look(),
+                    () = moved => {}
+                }
             }
-        }
+        });
+        poll_fn(|context| {
+            self.look();
+            self.end.get().map_or_else(|| timed.as_mut().poll(context), Poll::Ready)
+        })
+        .await
     }
 
-    /// Sends one RENEW after the other: the deadline of the broker is that of the last one.
+    /// Sends one RENEW after the other until the lease has ended: the deadline of the broker is that of the last one.
     async fn renew_on(&self, extensions: &mut mpsc::Receiver<Extension>) {
-        loop {
+        while !self.end.happened() {
             let renewal = self.times().renewal;
             let due = async {
                 if self.auto_renew { self.session.core.clock().sleep_until(renewal).await } else { pending().await }
@@ -168,7 +185,7 @@ impl Held {
             times.deadline = before.min(expiry(sent, ttl)); // a shorter ttl counts as soon as it is sent
             (times.token, before)
         };
-        self.moved.notify_one();
+        self.moved.notify_waiters();
         let result = renew(&self.session, &self.key, token, ttl).await;
         self.look();
         if self.end.happened() {
@@ -193,7 +210,7 @@ impl Held {
                     times.renewal = self.now() + self.session.core.delay(RETRY_BACKOFF, times.failures);
                     times.failures += 1;
                 }
-                self.moved.notify_one();
+                self.moved.notify_waiters();
                 event(name::LEASE_RENEW_FAILED, &self.key.route, 0, Some(&error));
                 Err(error)
             }
@@ -219,20 +236,13 @@ impl Held {
         // deadline. The margin is the program's, to end its work before others begin.
         let expired = reason == LeaseLostReason::Expired && cause.is_none();
         let release = expired.then(|| margin(self.times().ttl));
-        self.finish(End { lost: Some(lease_lost(&self.key.route, reason, cause)), release });
+        self.end.set(End { lost: Some(lease_lost(&self.key.route, reason, cause)), release });
     }
 
     /// Releases the lease, because the client is closed when there is a reason.
     pub fn release(&self, closed: Option<Error>) {
         let lost = closed.map(|reason| lease_lost(&self.key.route, LeaseLostReason::ClientClosed, Some(reason)));
-        self.finish(End { lost, release: Some(Duration::ZERO) });
-    }
-
-    fn finish(&self, end: End) {
-        let lost = end.lost.clone();
-        if self.end.set(end) && lost.is_some() {
-            event(name::LEASE_LOST, &self.key.route, 0, lost.as_ref());
-        }
+        self.end.set(End { lost, release: Some(Duration::ZERO) });
     }
 
     /// Waits until the broker has answered the release, or will not.
@@ -338,8 +348,8 @@ impl Lease {
     /// session for too long, and never waits for the network (L-95, L-96). Any number can wait, also in tasks that do
     /// not have the handle.
     pub fn ended(&self) -> impl Future<Output = Option<Error>> + Send + use<> {
-        let end = self.0.held.end.wait();
-        async move { end.await.lost }
+        let held = Arc::clone(&self.0.held);
+        async move { held.ended().await.lost }
     }
 
     /// Replaces the ttl, from now on and for the renewals that follow. It may shorten the lease. A failure does not end

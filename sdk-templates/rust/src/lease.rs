@@ -102,7 +102,8 @@ impl LeaseClient {
         .await
     }
 
-    /// Takes the lease unless it is held, by another owner or by this client.
+    /// Takes the lease unless it is held, by another owner or by this client. A lease that was dropped counts as held
+    /// until the broker has answered its release; [`Lease::release`] waits for that.
     ///
     /// # Errors
     ///
@@ -131,8 +132,8 @@ impl LeaseClient {
         let lost = async { if finish_work { None } else { lease.ended().await } };
         let result = tokio::select! {
             biased;
-            result = work(lease.clone()) => result,
-            Some(lost) = lost => Err(lost.into()),
+            Some(lost) = lost => Err(lost.into()), // first, so that the work never resumes without the lease
+            result = async { work(lease.clone()).await } => result,
         };
         let result = match (result, lease.lost()) {
             (Ok(_), Some(lost)) => Err(lost.into()),

@@ -1,7 +1,11 @@
 use std::fmt;
+use std::future::poll_fn;
+use std::pin::Pin;
 use std::sync::Arc;
+use std::task::{Context, Poll, ready};
 use std::time::{Duration, SystemTime};
 
+use futures_core::Stream;
 use tokio::sync::OwnedSemaphorePermit;
 
 use crate::client::{Core, Open};
@@ -225,17 +229,25 @@ fn check_cursor(before: Option<&LeaseCursor>, next: &LeaseCursor) -> Result<(), 
     Ok(())
 }
 
-/// A listing out of one snapshot. Nothing is sent before it is read, item by item or page by page. It ends with its
-/// first error.
+/// The request for the next page of a listing.
+type Reading = Pin<Box<dyn Future<Output = (Result<Option<(Page, u64)>, Error>, Listing)> + Send>>;
+
+fn read(mut listing: Listing) -> Reading {
+    Box::pin(async move { (listing.next().await, listing) })
+}
+
+/// A listing out of one snapshot. Nothing is sent before it is read: item by item, also as a stream, or page by page.
+/// It ends with its first error. A read that is given up takes nothing.
 pub struct Pager {
-    listing: Listing,
-    items: std::vec::IntoIter<LeaseEntry>,
+    reading: Reading,
+    items: std::vec::IntoIter<LeaseEntry>, // the rest of the current page
+    cursor: Option<Cursor>,                // of that page
     _client: Arc<Open>,
 }
 
 impl Pager {
     pub(crate) fn new(listing: Listing, client: Arc<Open>) -> Self {
-        Self { listing, items: Vec::new().into_iter(), _client: client }
+        Self { reading: read(listing), items: Vec::new().into_iter(), cursor: None, _client: client }
     }
 
     /// Returns the next item, None behind the last one.
@@ -244,23 +256,36 @@ impl Pager {
     ///
     /// What a request has failed with.
     pub async fn next(&mut self) -> Result<Option<LeaseEntry>, Error> {
-        loop {
-            if let Some(item) = self.items.next() {
-                return Ok(Some(item));
-            }
-            match self.next_page().await? {
-                Some(page) => self.items = page.items.into_iter(),
-                None => return Ok(None),
-            }
-        }
+        poll_fn(|context| Pin::new(&mut *self).poll_next(context)).await.transpose()
     }
 
-    /// Returns the next page, None behind the last one.
+    /// Returns the rest of the current page or else the next page, None behind the last one.
     ///
     /// # Errors
     ///
     /// What a request has failed with.
     pub async fn next_page(&mut self) -> Result<Option<Page>, Error> {
-        Ok(self.listing.next().await?.map(|(page, _)| page))
+        if self.items.len() > 0 {
+            return Ok(Some(Page { items: self.items.by_ref().collect(), cursor: self.cursor.take() }));
+        }
+        poll_fn(|context| self.poll_page(context)).await
+    }
+
+    fn poll_page(&mut self, context: &mut Context<'_>) -> Poll<Result<Option<Page>, Error>> {
+        let (result, listing) = ready!(self.reading.as_mut().poll(context));
+        self.reading = read(listing);
+        Poll::Ready(Ok(result?.map(|(page, _)| page)))
+    }
+}
+
+impl Stream for Pager {
+    type Item = Result<LeaseEntry, Error>;
+
+    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
+        while self.items.len() == 0 {
+            let Some(page) = ready!(self.poll_page(context))? else { break };
+            (self.items, self.cursor) = (page.items.into_iter(), page.cursor);
+        }
+        Poll::Ready(self.items.next().map(Ok))
     }
 }

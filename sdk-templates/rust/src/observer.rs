@@ -217,10 +217,10 @@ impl InventoryObserver {
         let check = || {
             options.check()?;
             LeaseListRequest::check(selector).map_err(invalid)?; // of leases, and of no other domain
-            core.refused()?;
             selector.parse()
         };
-        let selector = check().map_err(|error: Error| error.named(operation::LEASE_OBSERVE, selector))?;
+        let named = |error: Error| error.named(operation::LEASE_OBSERVE, selector);
+        let selector = check().map_err(named)?;
         let now = ObserverStatus {
             state: ObserverState::Starting,
             reason: None,
@@ -259,8 +259,10 @@ impl InventoryObserver {
             listed: watch::Sender::new(0),
             over: Once::new(),
         });
-        core.add_observer(&observed);
-        core.runtime.spawn(Arc::clone(&observed).run());
+        core.add_observer(&observed).map_err(named)?;
+        let ending = Arc::clone(&observed);
+        let finally = move || ending.end(failure(Code::ConnLost, "the task of the observer has ended"));
+        core.spawn(Arc::clone(&observed).run(), finally);
         Ok(Self { observed, _client: Arc::clone(client) })
     }
 
@@ -273,6 +275,7 @@ impl InventoryObserver {
     /// The current inventory, None when there is none yet.
     #[must_use]
     pub fn snapshot(&self) -> Option<Inventory> {
+        self.observed.core.look();
         let view = self.observed.lock();
         (view.version > 0).then(|| self.observed.inventory(&view))
     }
@@ -280,6 +283,7 @@ impl InventoryObserver {
     /// The current status.
     #[must_use]
     pub fn status(&self) -> ObserverStatus {
+        self.observed.core.look();
         self.observed.lock().now.clone()
     }
 
@@ -296,6 +300,7 @@ impl InventoryObserver {
     #[must_use]
     pub fn changes(&self) -> Updates<Result<InventoryChange, Error>> {
         let mut view = self.observed.lock();
+        view.loops.retain(|queue| !queue.ended());
         let queue = Queue::new(self.observed.options.change_buffer);
         if view.version > 0 {
             queue.put(vec![Ok(InventoryChange::Reset(self.observed.inventory(&view)))], |_, _| {});

@@ -1,7 +1,9 @@
-use std::future::Future;
+use std::future::{Future, poll_fn};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
+use std::task::Poll;
 use std::time::Duration;
 
 use crate::client::Client;
@@ -47,7 +49,15 @@ impl Token {
                     _ => Err(format!("{}: not a token", name.display()).into()),
                 }
             }
-            Self::Source(ask) => ask().await,
+            Self::Source(ask) => {
+                let mut asked = pin!(async { ask().await });
+                let token = poll_fn(|context| {
+                    let polled = catch_unwind(AssertUnwindSafe(|| asked.as_mut().poll(context)));
+                    polled.unwrap_or_else(|_| Poll::Ready(Err("it panicked".into())))
+                })
+                .await?;
+                if token.len() as u64 <= bounds::TOKEN_BYTES_MAX { Ok(token) } else { Err("not a token".into()) }
+            }
         }
     }
 }
@@ -168,7 +178,7 @@ impl ConnectOptions {
     }
 
     /// Function that returns the token of the next session. It is asked before each attempt to connect, never twice at
-    /// a time, and dropped after the connect timeout.
+    /// a time, and dropped after the connect timeout. An error or a panic is a failed attempt.
     #[must_use]
     pub fn token_source<F, E>(mut self, source: impl Fn() -> F + Send + Sync + 'static) -> Self
     where

@@ -1,7 +1,7 @@
 use std::collections::{BTreeSet, HashMap};
 use std::future::pending;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tokio::sync::{Notify, oneshot};
@@ -140,12 +140,12 @@ impl Session {
             disconnected: Once::new(),
         });
         session.take(&records[1..])?;
-        core.runtime.spawn(Arc::clone(&session).serve(incoming, outgoing));
+        core.runtime.spawn(Connection { session: Arc::clone(&session), incoming, outgoing }.serve());
         Ok(session)
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("nobody panics with the lock")
+        self.state.lock().unwrap_or_else(PoisonError::into_inner) // a task that panics still ends the session
     }
 
     /// Whether the session has ended.
@@ -261,7 +261,7 @@ impl Session {
     }
 
     fn replied(self: &Arc<Self>, state: &mut State, label: u64, kind: u16, value: &[u8]) -> Result<Then, Error> {
-        let Some(call) = state.calls.get_mut(&label) else {
+        let Some(call) = state.calls.get_mut(&label).filter(|call| call.sent.is_some()) else {
             self.core.late_replies.fetch_add(1, Ordering::Relaxed); // W-58
             return Ok(Vec::new());
         };
@@ -342,7 +342,7 @@ impl Session {
     ) -> Result<R::Reply, Error> {
         let run = async {
             let mut pending = self.start(request, follow)?;
-            let patience = wait + self.core.options.request_timeout;
+            let patience = wait.saturating_add(self.core.options.request_timeout);
             let Some(answer) = self.core.clock().at_most(patience, &mut pending.answer).await else {
                 let late = failure(Code::RequestTimeout, "no answer in time");
                 return Err(if self.give_up(pending.label) { late } else { late.but(Outcome::Rejected) });
@@ -437,18 +437,6 @@ impl Session {
 
     // Reading and writing.
 
-    /// Reads and writes until the connection has ended.
-    async fn serve(self: Arc<Self>, mut incoming: Incoming, mut outgoing: Outgoing) {
-        tokio::select! {
-            reason = self.read(&mut incoming) => self.end(&reason),
-            reason = self.write(&mut outgoing) => self.end(&reason),
-            reason = self.keep() => self.end(&reason),
-            () = self.cut.wait() => {}
-        }
-        drop((incoming, outgoing));
-        self.disconnected.set(());
-    }
-
     async fn read(self: &Arc<Self>, incoming: &mut Incoming) -> Error {
         loop {
             let message = match incoming.next().await {
@@ -459,6 +447,8 @@ impl Session {
             if let Err(error) = split(&message).and_then(|records| self.take(&records)) {
                 return error;
             }
+            // Buffered messages never make the task wait, and a burst would overflow readers that had no turn.
+            tokio::task::coop::consume_budget().await;
         }
     }
 
@@ -575,10 +565,15 @@ impl Session {
         state.answered + self.heartbeat * u32::try_from(SDK_PEER_TIMEOUT_MS).unwrap_or(u32::MAX) / heartbeat_default()
     }
 
+    /// When the session ends unless something is answered.
+    pub fn deadline(&self) -> Duration {
+        let state = self.lock();
+        if self.heartbeat.is_zero() || state.over.is_some() { Duration::MAX } else { self.silent_at(&state) }
+    }
+
     /// Ends a session in which nothing was answered for too long.
     pub fn look(&self) {
-        let silent_at = self.silent_at(&self.lock());
-        if !self.heartbeat.is_zero() && self.core.clock().now() >= silent_at {
+        if self.core.clock().now() >= self.deadline() {
             self.end(&silent());
         }
     }
@@ -734,6 +729,33 @@ fn greeted((kind, value): (u16, &[u8]), token: &str) -> Result<crate::generated:
             let names: Vec<&str> = missing.map(|&(name, _)| name).collect();
             Err(failure(Code::ConnUnsupported, format!("the broker lacks {}, which this SDK needs", names.join(", "))))
         }
+    }
+}
+
+/// The connection of a session. Dropping it ends the session before the broker can see the close and free its leases.
+struct Connection {
+    session: Arc<Session>,
+    incoming: Incoming,
+    outgoing: Outgoing,
+}
+
+impl Connection {
+    /// Reads and writes until the connection has ended.
+    async fn serve(mut self) {
+        let session = Arc::clone(&self.session);
+        tokio::select! {
+            reason = session.read(&mut self.incoming) => session.end(&reason),
+            reason = session.write(&mut self.outgoing) => session.end(&reason),
+            reason = session.keep() => session.end(&reason),
+            () = session.cut.wait() => {}
+        }
+    }
+}
+
+impl Drop for Connection {
+    fn drop(&mut self) {
+        self.session.end(&failure(Code::ConnLost, "the task of the connection has ended"));
+        self.session.disconnected.set(());
     }
 }
 

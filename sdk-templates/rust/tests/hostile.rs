@@ -8,7 +8,7 @@ mod chance;
 use std::cell::Cell;
 use std::time::Duration;
 
-use chance::{Chance, options, schedules};
+use chance::{Chance, one_schedule, options, schedules};
 use fitzwire::testing::{ManualClock, TestBroker};
 use fitzwire::{AcquireOptions, Client, Error, ListOptions, ObserveOptions};
 
@@ -91,4 +91,22 @@ fn whatever_a_broker_sends_a_client_recovers() {
         other.close().await;
     });
     assert!(failed.get() > 0, "nothing was garbled");
+}
+
+#[test]
+fn a_renewal_whose_reply_ends_the_session_is_the_last() {
+    let (done, result) = std::sync::mpsc::channel();
+    // In a thread, because a task that never yields would also stop the timers of its runtime.
+    std::thread::spawn(move || {
+        one_schedule(async |clock, chance| {
+            let broker = TestBroker::new(&clock, || Duration::ZERO);
+            let client = options(&broker, false, &clock, &chance).connect("").await.expect("there is a broker");
+            let terms = AcquireOptions::ttl(Duration::from_secs(5));
+            let lease = client.lease().acquire("lease://a/b/c", terms).await.expect("it is free");
+            // The reply ends with its status and the token.
+            broker.garble(Some(Box::new(|message| message.iter_mut().rev().take(9).for_each(|byte| *byte = 7))));
+            done.send(lease.ended().await.and_then(|lost| lost.lease_lost())).expect("the test waits");
+        });
+    });
+    assert_eq!(result.recv_timeout(Duration::from_secs(60)), Ok(Some(fitzwire::LeaseLostReason::Disconnected)));
 }

@@ -1,32 +1,35 @@
 //! What a client asks of the memory. The tests are one, because others at the same time would count.
 #![cfg(all(feature = "test-util", target_os = "linux"))]
 
-use std::io::Write;
-use std::net::TcpListener;
 use std::time::Duration;
 
 use fitzwire::testing::{ManualClock, TestBroker};
-use fitzwire::{AcquireOptions, ConnectOptions};
+use fitzwire::{AcquireOptions, ConnectOptions, ObserveOptions};
 use futures_util::future::join_all;
+use tokio::io::AsyncWriteExt;
+use tokio::net::TcpListener;
 
 const MAX_FRAME: usize = 1 << 20;
+const SECOND: Duration = Duration::from_secs(1);
 
 /// Connects to a server that sends the same bytes to everybody and nothing else, and returns what the clients say.
-async fn receive(bytes: &'static [u8], clients: usize) -> Vec<String> {
-    let listener = TcpListener::bind("127.0.0.1:0").expect("there is a port");
+/// The server has no thread, whose memory would count.
+async fn receive(bytes: &[u8], clients: usize, timeout: Duration) -> Vec<String> {
+    let listener = TcpListener::bind("127.0.0.1:0").await.expect("there is a port");
     let url = format!("fitz://{}", listener.local_addr().expect("it has one"));
-    std::thread::spawn(move || {
+    let serve = async {
         let mut open = Vec::new();
-        for stream in listener.incoming().take(clients) {
-            let mut stream = stream.expect("it has connected");
-            stream.write_all(bytes).expect("it is there");
+        while let Ok((mut stream, _)) = listener.accept().await {
+            let _ = stream.write_all(bytes).await;
             open.push(stream);
         }
-        std::thread::sleep(Duration::from_secs(3));
-    });
-    let patience = ConnectOptions::new().connect_timeout(Duration::from_secs(1)).max_frame(MAX_FRAME);
+    };
+    let patience = ConnectOptions::new().connect_timeout(timeout).max_frame(MAX_FRAME);
     let connect = async |_| patience.clone().connect(&url).await.expect_err("it is no broker").to_string();
-    join_all((0..clients).map(connect)).await
+    tokio::select! {
+        problems = join_all((0..clients).map(connect)) => problems,
+        () = serve => panic!("the server has ended"),
+    }
 }
 
 /// Returns a number of bytes that Linux knows of the process.
@@ -38,9 +41,9 @@ fn memory(name: &str) -> usize {
 
 /// D-1.
 async fn a_length_alone_allocates_nothing() {
-    receive(b"\0\x10\0\0\x02", 1).await; // the first time takes memory that stays
+    receive(b"\0\x10\0\0\x02", 1, SECOND).await; // the first time takes memory that stays
     let before = memory("VmPeak:");
-    let problems = receive(b"\0\x10\0\0\x02", 100).await;
+    let problems = receive(b"\0\x10\0\0\x02", 100, SECOND).await;
     let grown = memory("VmPeak:") - before;
     assert!(problems.iter().all(|text| text.contains("within the connect timeout")), "{problems:?}");
     assert!(grown < 10 * MAX_FRAME, "{grown} bytes");
@@ -48,12 +51,12 @@ async fn a_length_alone_allocates_nothing() {
 
 async fn a_length_that_is_too_large_ends_the_connection() {
     for length in [b"\0\x10\0\x01", b"\xff\xff\xff\xff", b"\0\0\0\0"] {
-        let problems = receive(length, 1).await;
+        let problems = receive(length, 1, 60 * SECOND).await;
         assert!(problems[0].contains("too large"), "{problems:?}");
     }
 }
 
-async fn leases_that_are_over_leave_nothing(clock: ManualClock) {
+async fn leases_and_streams_that_are_over_leave_nothing(clock: ManualClock) {
     let broker = TestBroker::new(&clock, || Duration::ZERO);
     let client = ConnectOptions::new().broker(&broker, false).clock(&clock).connect("").await.expect("it is there");
     let mut before = 0;
@@ -67,6 +70,13 @@ async fn leases_that_are_over_leave_nothing(clock: ManualClock) {
     }
     let grown = memory("VmRSS:").saturating_sub(before);
     assert!(grown < 1 << 20, "{grown} bytes for 18,000 leases");
+    let observer = client.lease().observe("lease://**", ObserveOptions::default()).expect("it is a selector");
+    let before = memory("VmRSS:");
+    for _ in 0..50_000 {
+        drop((client.status_changes(), observer.status_changes(), observer.changes()));
+    }
+    let grown = memory("VmRSS:").saturating_sub(before);
+    assert!(grown < 1 << 20, "{grown} bytes for streams that were dropped");
     client.close().await;
 }
 
@@ -75,5 +85,5 @@ async fn memory_has_bounds() {
     a_length_alone_allocates_nothing().await;
     a_length_that_is_too_large_ends_the_connection().await;
     let clock = ManualClock::default();
-    clock.run(Box::pin(leases_that_are_over_leave_nothing(clock.clone()))).await;
+    clock.run(Box::pin(leases_and_streams_that_are_over_leave_nothing(clock.clone()))).await;
 }
