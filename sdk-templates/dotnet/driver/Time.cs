@@ -79,7 +79,7 @@ internal sealed class Time
         {
             // A byte behind all that has arrived at other sockets: when it is read, that has been given to the thread
             // pool.
-            using var read = new ManualResetEventSlim();
+            using var read = new ManualResetEventSlim(initialState: false, spinCount: 0);
             _far.ReceiveAsync(new byte[1]).ContinueWith(_ => read.Set(), TaskScheduler.Default);
             _near.Send(new byte[1]);
             read.Wait();
