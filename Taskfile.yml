@@ -95,7 +95,7 @@ tasks:
   test:ci:
     desc: What CI runs behind it - lint, other platforms, race detector, selftests, tests of programs, seeded faults of the change, every fuzz target
     cmds:
-      - go run ./tools/cmd/parts -task {{.TASK_EXE}} check:lint check:platforms check:selftest test:programs test:race conformance:browser check:reference sdk:parity conformance:coverage conformance:mutants:changed test:fuzz
+      - go run ./tools/cmd/parts -task {{.TASK_EXE}} check:lint check:platforms check:selftest test:programs test:race conformance:browser check:reference sdk:parity sdk:one-edit conformance:coverage conformance:mutants:changed test:fuzz
 
   test:full:
     desc: The rest, which takes hours on two cores - all seeded faults, long random runs, real time, repeated suites, benchmarks
@@ -185,6 +185,11 @@ tasks:
     cmds:
       - task: bench
         vars: {CLI_ARGS: -benchtime 1x}
+
+  bench:*:
+    desc: The benchmarks of the SDK of another language, each beside a floor - bench:typescript
+    cmds:
+      - go run ./tools/cmd/sdktest --bench {{index .MATCH 0}}
 
   fleet:
     desc: Real processes - a broker and 2,000 clients that restarts, proxies, new keys and dead links must not end; arguments after -- go to tools/cmd/fleet

@@ -59,9 +59,12 @@ func (l *Language) install(ctx context.Context, folder string, log io.Writer) (b
 	return true, quietly(ctx, folder, l.Install.Command)
 }
 
-// RunTests runs the unit tests of the SDK, which print to out.
-func (l *Language) RunTests(ctx context.Context, root string, out io.Writer) error {
-	cmd := exec.CommandContext(ctx, l.Test[0], l.Test[1:]...)
+// Run runs the tests or the benchmarks of the SDK, which print to out.
+func (l *Language) Run(ctx context.Context, root string, command []string, out io.Writer) error {
+	if len(command) == 0 {
+		return errors.New("the table of languages has no such command")
+	}
+	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = filepath.Join(root, l.Folder()), out, out
 	return cmd.Run()
 }

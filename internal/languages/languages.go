@@ -23,6 +23,7 @@ type Language struct {
 	Install Install
 	Build   [][]string // in Folder, after Install
 	Test    []string   // in Folder, after Build: unit tests
+	Bench   []string   // in Folder, after Build: benchmarks; those of Go are in its packages
 	Printed string     // folder of printed code, copied from the generated package into Folder before the build; may be empty
 
 	Driver []string // of the conformance suite; of Go the tools build their own
@@ -61,6 +62,7 @@ var Table = []Language{
 		Install: Install{[]string{"npm", "ci"}, "package-lock.json", "node_modules/.package-lock.json"},
 		Build:   [][]string{{"npm", "run", "build"}, {"npx", "tsc", "-p", "tsconfig.tools.json"}},
 		Test:    []string{"npm", "test"},
+		Bench:   []string{"node", "dist/bench/main.js"},
 		Driver:  []string{"node", "sdk-templates/typescript/dist/driver/main.js"},
 		Fleet:   []string{"node", "sdk-templates/typescript/dist/driver/fleet.js"},
 		Up:      []string{"node", "sdk-templates/typescript/dist/examples/balance.js"},
@@ -76,6 +78,7 @@ var Table = []Language{
 		Install: Install{[]string{"python3", "install.py"}, "requirements.txt", "../../.task/python/installed"},
 		Build:   [][]string{{"../../.task/python/bin/python", "-m", "compileall", "-q", "src", "driver"}},
 		Test:    []string{"../../.task/python/bin/python", "-m", "pytest"},
+		Bench:   []string{"../../.task/python/bin/python", "bench"},
 		Driver:  []string{".task/python/bin/python", "sdk-templates/python/driver"},
 		Fleet:   []string{".task/python/bin/python", "sdk-templates/python/driver/fleet.py"},
 		Up:      []string{".task/python/bin/python", "sdk-templates/python/examples/balance.py"},
@@ -92,6 +95,7 @@ var Table = []Language{
 			{"cargo", "build", "--locked", "--manifest-path", "driver/Cargo.toml"}, {"cargo", "build", "--locked", "--example", "balance"},
 		},
 		Test:   []string{"cargo", "test", "--locked", "--all-features", "--tests"},
+		Bench:  []string{"cargo", "bench", "--locked", "--manifest-path", "driver/Cargo.toml", "--bench", "sdk"},
 		Driver: []string{".task/rust/debug/fitz-driver-rust"},
 		Fleet:  []string{".task/rust/debug/fitz-fleet-rust"},
 		Up:     []string{".task/rust/debug/examples/balance"},
@@ -107,6 +111,7 @@ var Table = []Language{
 		Name: "dotnet", Tools: []Tool{{"dotnet", "10"}}, Printed: "src/Fitzwire.Client/Gen",
 		Build:  [][]string{{"dotnet", "build", "-c", "Release", "driver"}, {"dotnet", "build", "-c", "Release", "examples/Balance"}},
 		Test:   []string{"dotnet", "run", "-c", "Release", "--project", "test"},
+		Bench:  []string{"dotnet", "run", "-c", "Release", "--project", "bench"},
 		Driver: []string{"dotnet", "sdk-templates/dotnet/artifacts/bin/Fitzwire.Driver/release/Fitzwire.Driver.dll"},
 		Fleet:  []string{"dotnet", "sdk-templates/dotnet/artifacts/bin/Fitzwire.Driver/release/Fitzwire.Driver.dll", "fleet"},
 		Up:     []string{"dotnet", "sdk-templates/dotnet/artifacts/bin/Balance/release/Balance.dll"},

@@ -18,7 +18,8 @@ fn a_burst_of_changes_does_not_overflow_a_reader_that_waits() {
     let broker = Fitzd::start(&folder, &[]);
     let [reading, writing] = [(); 2].map(|()| Builder::new_current_thread().enable_all().build().unwrap());
     let reader = reading.block_on(fitzwire::connect(&broker.url)).unwrap();
-    let mut changes = reading.block_on(reader.lease().subscribe("lease://**", 256)).unwrap();
+    let options = fitzwire::SubscribeOptions::default().buffer(256);
+    let mut changes = reading.block_on(reader.lease().subscribe("lease://**", options)).unwrap();
     // The changes collect in the socket of the reader.
     writing.block_on(async {
         let writer = fitzwire::connect(&broker.url).await.unwrap();

@@ -1,8 +1,8 @@
 // Command sdktest installs and builds the SDKs of languages and runs their unit tests, which --build leaves out. In place
 // of a name, all stands for every language whose toolchain is there. With --pack it only writes the packages into a
-// folder, and prints their paths.
+// folder, and prints their paths. With --bench it runs the benchmarks in place of the tests.
 //
-//	sdktest [--build | --pack FOLDER] typescript
+//	sdktest [--build | --bench | --pack FOLDER] typescript
 package main
 
 import (
@@ -29,8 +29,8 @@ func main() {
 }
 
 func run(ctx context.Context, args []string) error {
-	buildOnly := len(args) > 0 && args[0] == "--build"
-	if buildOnly {
+	buildOnly, bench := len(args) > 0 && args[0] == "--build", len(args) > 0 && args[0] == "--bench"
+	if buildOnly || bench {
 		args = args[1:]
 	}
 	var out string
@@ -62,7 +62,11 @@ func run(ctx context.Context, args []string) error {
 		if buildOnly {
 			continue
 		}
-		if err := l.RunTests(ctx, ".", os.Stdout); err != nil {
+		command := l.Test
+		if bench {
+			command = l.Bench
+		}
+		if err := l.Run(ctx, ".", command, os.Stdout); err != nil {
 			return fmt.Errorf("%s: %w", l.Name, err)
 		}
 	}
