@@ -42,7 +42,7 @@ func Copies(templates fs.FS) ([]output.File, error) {
 		switch {
 		case err != nil:
 			return err
-		case entry.IsDir() && (entry.Name() == "testdata" || name == sourceDir+"/package"):
+		case entry.IsDir() && (entry.Name() == "testdata" || name == sourceDir+"/package" || name == sourceDir+"/api"):
 			return fs.SkipDir
 		case entry.IsDir(), path.Ext(name) != ".go", strings.HasSuffix(name, "_test.go"):
 			return nil
