@@ -1294,8 +1294,8 @@
   killed_by: [WIRE-IN-FLIGHT]
   edits:
   - file: generated/go/fitz/session.go
-    find: 'slots: make(chan struct{}, c.options.limits.InFlight)'
-    put: 'slots: make(chan struct{}, c.options.limits.InFlight+map[bool]int{true: 1 << 16}[fault("sdk.in-flight-unbounded")])'
+    find: 'slots:   make(chan struct{}, c.options.limits.InFlight)'
+    put: 'slots:   make(chan struct{}, c.options.limits.InFlight+map[bool]int{true: 1 << 16}[fault("sdk.in-flight-unbounded")])'
 
 - id: sdk.queue-unbounded
   side: sdk
@@ -1810,12 +1810,8 @@
   what: runs any number of listings at a time
   killed_by: [OB-29]
   edits:
-  - file: generated/go/fitz/list.go
-    find: func (c *Client) enterListing(ctx context.Context) (leave func(), err error) {
-    put: |-
-      func (c *Client) enterListing(ctx context.Context) (leave func(), err error) {
-      	if fault("pager.listings-unbounded") {
-      		return func() {}, nil
-      	}
+  - file: generated/go/fitz/client.go
+    find: bounds.SDKListParallelMax
+    put: 'bounds.SDKListParallelMax+map[bool]int{true: 1 << 16}[fault("pager.listings-unbounded")]'
 
 # Tokens, families and permissions.
