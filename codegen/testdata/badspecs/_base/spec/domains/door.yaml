@@ -93,6 +93,15 @@ operations:
     answered_by: echo
     errors: [DOOR_BAD, DOOR_DENIED, DOOR_FULL]
     envelope: carried
+  peek:
+    message: 219
+    method: {result: door_view}
+    doc: Look through.
+    access: {as: exact, on: route, level: read}
+    request: [{name: route, type: route, doc: Through which., bound: route_max}]
+    reply: [{name: lit, type: bool, doc: Whether there is light.}]
+    envelope: coded
+    errors: [DOOR_FULL, DOOR_DENIED, DOOR_BAD]
 messages:
   moved:
     message: 204
