@@ -361,6 +361,10 @@ func TestMethodsThatCannotBePrinted(t *testing.T) {
 		"ends with its reply":   func(d *model.Domain) { d.Operation("acquire").Method = &model.Method{Result: "grant"} },
 		"begins with its route": func(d *model.Domain) { d.Operation("query").Request[0].Type = "string" },
 		"names its result":      func(d *model.Domain) { d.Operation("query").Method.Result = "" },
+		"has no unit":           func(d *model.Domain) { d.Operation("query").Reply[2].Name = "left_secs" },
+		"needs that name":       func(d *model.Domain) { d.Operation("query").Request[0].Name = "signal" },
+		"a name of its own":     func(d *model.Domain) { d.Operation("query").Method.Result = "lease_entry" },
+		"lease.release already": func(d *model.Domain) { d.Operation("release").Method = &model.Method{} },
 		"plain numbers":         func(d *model.Domain) { d.Operation("query").Reply[3].Type = "lease_cursor" },
 		"always present":        func(d *model.Domain) { d.Operation("query").Reply[3].Presence.Kind = model.Flagged },
 	} {

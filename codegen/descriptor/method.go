@@ -1,7 +1,9 @@
 package descriptor
 
 import (
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/fitzwire/fitz/codegen/model"
@@ -49,12 +51,47 @@ func (f *Field) Milliseconds() int {
 func (f *Field) MethodComment() string {
 	text := Sentence(f.Doc)
 	if f.Milliseconds() > 0 && f.Owner.Part == RequestPart {
-		text += " A whole number of " + unitWords[f.Unit] + "."
+		text += " It must be a multiple of 1 " + f.Unit + "."
 	}
 	if f.When != nil {
 		text += " Only set when " + f.When.Name + " is true."
 	}
 	return text
+}
+
+// Names that the plain source of the SDKs has, and that printed methods use for themselves in some language.
+var (
+	takenMethods   = strings.Fields("lease.try_acquire lease.run")
+	takenResults   = strings.Fields("lease_client lease_methods lease_entry lease_change lease_state lease_lost lease_error")
+	takenArguments = strings.Fields("c cancellation_token ctx end_span err in invalid options sdk self signal wire")
+)
+
+// unitSuffix would be wrong in a name whose value has the type or unit of the language.
+var unitSuffix = regexp.MustCompile(`_(ms|millis|s|secs|seconds)$`)
+
+// checkMethods reports the first method that cannot be printed.
+func (p *Protocol) checkMethods() error {
+	methods, results := slices.Clone(takenMethods), slices.Clone(takenResults)
+	for _, name := range p.SDK.Telemetry.Operations {
+		methods = append(methods, name.Text)
+	}
+	for r := range p.All() {
+		results = append(results, r.Full())
+	}
+	for _, op := range p.Methods() {
+		if err := op.checkMethod(); err != nil {
+			return err
+		}
+		if slices.Contains(methods, op.Text()) {
+			return Errorf(op.Where("method"), "the SDKs have a method %s already", op.Text())
+		}
+		result := op.Method.Result
+		if result != "" && (!strings.HasPrefix(result, op.Domain.Name+"_") || slices.Contains(results, result)) {
+			return Errorf(op.Where("method"), "the result needs a name of its own that begins with %s_", op.Domain.Name)
+		}
+		results = append(results, result)
+	}
+	return nil
 }
 
 // checkMethod reports what needs a method that people write.
@@ -71,6 +108,12 @@ func (op *Operation) checkMethod() error {
 	for _, f := range slices.Concat(request, op.Reply.Values()) {
 		if !slices.Contains([]Kind{Number, Boolean, Text, Blob, Route}, f.Kind) || f.Format != "" {
 			return Errorf(f.Pos, "%s: a printed method has plain numbers, times, bools, texts, bytes and routes", f.Name)
+		}
+		if f.Milliseconds() > 0 && unitSuffix.MatchString(f.Name) {
+			return Errorf(f.Pos, "%s: a time of a printed method has no unit in its name, because languages have their own", f.Name)
+		}
+		if f.Name == op.Method.Result || f.Owner == op.Request && slices.Contains(takenArguments, f.Name) {
+			return Errorf(f.Pos, "%s: the printed method needs that name itself", f.Name)
 		}
 		if f.Optional() && (f.Owner == op.Request || f.When == nil || f.When.Kind != Boolean) {
 			return Errorf(f.Pos, "%s: a field of a printed method is always present, or in a reply when a bool is true", f.Name)

@@ -33,10 +33,8 @@ func New(spec *model.Spec) (*Protocol, error) {
 			return nil, err
 		}
 	}
-	for _, op := range p.Methods() {
-		if err := op.checkMethod(); err != nil {
-			return nil, err
-		}
+	if err := p.checkMethods(); err != nil {
+		return nil, err
 	}
 	for _, d := range spec.SDK.Defaults {
 		if err := p.setting(d); err != nil {

@@ -2,7 +2,6 @@ package typescript
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/source"
@@ -46,7 +45,7 @@ func optionsName(op *descriptor.Operation) string {
 // publicName is the name of a field of a method.
 func publicName(field *descriptor.Field) string {
 	if field.Milliseconds() > 0 {
-		return strings.TrimSuffix(source.Camel(field.Name), "Ms") + "Ms"
+		return source.Camel(field.Name) + "Ms"
 	}
 	return source.Camel(field.Name)
 }
