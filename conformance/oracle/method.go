@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -20,7 +21,12 @@ func (s *Spec) Methods() []any {
 	for _, m := range s.methods {
 		request, full := s.example(m.request), s.example(m.reply)
 		values := texts(m.request, request)
-		bare := maps.Clone(full)
+		unset, bare := maps.Clone(request), maps.Clone(full)
+		for name, value := range unset {
+			if _, is := value.(bool); is {
+				unset[name] = false
+			}
+		}
 		for _, f := range m.reply.layout.fields {
 			if f.presence == when {
 				bare[f.whenName] = false
@@ -33,15 +39,17 @@ func (s *Spec) Methods() []any {
 			refusals = append(refusals, map[string]any{"code": e.Text, "number": uint64(e.Number), "class": e.Class, "retry": e.Retry})
 		}
 		all = append(all, map[string]any{
-			"name": m.name, "message": m.request.name, "values": values, "request": request,
+			"name": m.name, "message": m.request.name, "values": values,
 			"refusals": refusals, "invalid": invalid(m.request, values),
-			"replies": []any{
-				map[string]any{"value": full, "values": texts(m.reply, full)},
-				map[string]any{"value": bare, "values": texts(m.reply, bare)},
-			},
+			"calls": []any{m.call(request, full), m.call(unset, bare)},
 		})
 	}
 	return all
+}
+
+// call returns a request and its reply, as they are on the wire and as a driver has them.
+func (m method) call(request, reply map[string]any) map[string]any {
+	return map[string]any{"request": request, "values": texts(m.request, request), "reply": reply, "result": texts(m.reply, reply)}
 }
 
 // arguments returns the fields of a message that a method has.
@@ -98,8 +106,14 @@ func invalid(m *message, good []any) (out []any) {
 		if unit > 0 && f.width < widths["u64"] {
 			add((1<<(8*f.width) + f.min) * unit) // a valid time if it is cut to the width of the field
 		}
-		if f.min > 0 {
-			add((f.min - 1) * max(unit, 1))
+		if f.ranged && f.max < 1<<(8*min(f.width, widths["u32"]))-1 { // one more fits the type of the argument
+			add((f.max + 1) * max(unit, 1))
+		}
+		if i > 0 && f.bound != nil && !f.cuts {
+			add(strings.Repeat("x", int(f.bound.value)+1))
+		}
+		if f.min > 0 || f.nonzero {
+			add((max(f.min, 1) - 1) * max(unit, 1))
 		}
 	}
 	return out

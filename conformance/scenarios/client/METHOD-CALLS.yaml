@@ -22,16 +22,17 @@ steps:
                 err: {code: config.invalid, wire: false, operation: $m.name}
         # The link answers, so that the broker need not know the operation yet.
         - each:
-            in: $m.replies
-            var: reply
+            in: $m.calls
+            var: one
             steps:
-              - answer: {link: c1, dir: up, message: $m.message, form: reply, value: $reply.value}
+              - answer: {link: c1, dir: up, message: $m.message, form: reply, value: $one.reply}
+              - mark: asking
               - do: method.call
                 on: c1
-                args: {method: $m.name, values: $m.values}
-                ok: {values: $reply.values}
-        - count: {link: c1, dir: up, message: $m.message, at: read, is: $m.replies.count}
-        - count: {link: c1, dir: up, message: $m.message, at: read, where: $m.request, is: $m.replies.count}
+                args: {method: $m.name, values: $one.values}
+                ok: {values: $one.result}
+              - count: {link: c1, dir: up, message: $m.message, at: read, since: asking, where: $one.request, is: 1}
+        - count: {link: c1, dir: up, message: $m.message, at: read, is: $m.calls.count}
         - each:
             in: $m.refusals
             var: e
