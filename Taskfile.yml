@@ -41,8 +41,8 @@ tasks:
   release:
     desc: Archives, packages for Debian and of the SDKs, and checksums into dist/; arguments after -- go to fitz-release make
     cmds:
-      - go run ./tools/cmd/fitz-release make {{.CLI_ARGS}}
       - go run ./tools/cmd/sdkparity --quiet
+      - go run ./tools/cmd/fitz-release make {{.CLI_ARGS}}
 
   check:
     desc: Format, lint, spec rules and drift

@@ -61,11 +61,12 @@ var idioms = []idiom{
 	{"", re(`^change_kind\b`), "inventory_change"},
 
 	// What other languages do with syntax or special methods: construct, print, count, iterate, cancel, match.
-	{"go", re(`^\w+\.(parse|string|error|log_value|len|zero|all|next|is|unwrap)$`), ""},
-	{"typescript", re(`^(\w+\.(parse|to_string|size|next|return)|\w+_options\.signal|call_options)$`), ""},
-	{"rust", re(`^\w+\.(new|as_str|len|empty|iter|next|is)$`), ""},
+	{"go", re(`^\w+\.(parse|string|error|log_value|zero|is|unwrap)$`), ""},
+	{"typescript", re(`^(\w+\.(parse|to_string|return)|\w+_options\.signal|call_options)$`), ""},
+	{"rust", re(`^\w+\.(new|as_str|is)$`), ""},
+	{"", re(`^(inventory|pager|subscription|updates)\.(len|size|count|empty|all|iter|next)$`), ""},
 	{"", re(`^selector\.text$`), ""},
-	{"dotnet", re(`^\w+\.(parse|count|(async_)?enumerator)$`), ""},
+	{"dotnet", re(`^\w+\.(parse|(async_)?enumerator)$`), ""},
 
 	// Constants that are printed beside the defaults.
 	{"", re(`^spec\.default_`), "spec."},
