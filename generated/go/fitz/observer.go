@@ -149,7 +149,7 @@ func (l *LeaseClient) Observe(selector string, o *ObserveOptions) (*InventoryObs
 	}
 	x := newObserver(l.client, Selector{parsed}, options)
 	l.client.observers.Store(x, true)
-	if !l.client.background(x.run) {
+	if _, _, closed := l.client.usable(); closed != nil || !l.client.background(x.run) {
 		l.client.observers.Delete(x)
 		return nil, in(sdk.OpLeaseObserve, selector, errClosed)
 	}
@@ -509,12 +509,20 @@ func (o *InventoryObserver) await(ctx context.Context, number uint64) error {
 
 // Snapshot returns the current inventory. False: there is none yet.
 func (o *InventoryObserver) Snapshot() (*Inventory, bool) {
+	o.look()
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.version == 0 {
 		return nil, false
 	}
 	return o.inventory(), true
+}
+
+// look notices a dead session although no timer has come yet (L-104).
+func (o *InventoryObserver) look() {
+	if s, _, _ := o.client.usable(); s != nil {
+		s.look()
+	}
 }
 
 // inventory returns the view. The lock is held.
@@ -529,6 +537,7 @@ func (o *InventoryObserver) inventory() *Inventory {
 
 // Status returns the current status.
 func (o *InventoryObserver) Status() ObserverStatus {
+	o.look()
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.now

@@ -14,6 +14,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fitzwire/fitz/fitztest"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -391,4 +393,47 @@ func TestObserverModel(t *testing.T) {
 		}
 	}
 	t.Logf("%d views compared, %d listings installed", compared, installed)
+}
+
+// L-104: after a stop of the process an inventory is stale before any timer has come.
+func TestObserverLooksAtTheClock(t *testing.T) {
+	for name, stale := range map[string]func(*InventoryObserver) bool{
+		"Status": func(o *InventoryObserver) bool { return o.Status().State == sdk.ObserverStale },
+		"Snapshot": func(o *InventoryObserver) bool {
+			view, _ := o.Snapshot()
+			return view.Stale
+		},
+	} {
+		inBubble(t, func(t *testing.T, _ *fitztest.Broker, c *Client) {
+			o, err := c.Lease().Observe("lease://a/b/*", nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := o.Ready(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			p := c.clock.(*process)
+			p.stop()
+			defer p.resume()
+			time.Sleep(bounds.SDKPeerTimeoutMs * time.Millisecond) // the broker still keeps the session
+			if !stale(o) {
+				t.Errorf("%s shows a current inventory", name)
+			}
+		})
+	}
+}
+
+func TestNoObserverBeginsDuringClose(t *testing.T) {
+	inBubble(t, func(t *testing.T, b *fitztest.Broker, c *Client) {
+		if _, err := c.Lease().Acquire(t.Context(), contested, time.Hour, nil); err != nil {
+			t.Fatal(err)
+		}
+		held := b.Network().Hold(fitztest.Filter{Direction: fitztest.ToClient, Type: wire.TypeLeaseRelease})
+		defer held.Remove()
+		go func() { _ = c.Close() }()
+		synctest.Wait()
+		if _, err := c.Lease().Observe("lease://a/b/*", nil); CodeOf(err) != sdk.CodeConnClosed {
+			t.Errorf("%v, want %s", err, sdk.CodeConnClosed)
+		}
+	})
 }
