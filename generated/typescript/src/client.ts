@@ -175,6 +175,10 @@ export class Client implements AsyncDisposable {
         if (!waitForBroker || codeOf(error) === 'config.invalid') throw error;
         session = await this.#redial(error, 0);
       }
+      if (this.life.aborted) {
+        session.end(this.life.reason); // given up since the hello
+        throw this.life.reason;
+      }
       this.#open(session);
       this.#running = this.#run(session);
       const stopLooking = this.platform.page?.onAwake(() => {
@@ -480,7 +484,7 @@ export class Client implements AsyncDisposable {
   #setStatus(now: Partial<ConnStatus> & Pick<ConnStatus, 'state'>): void {
     if (this.#status.state === 'closed') return;
     this.#status = { sessions: this.#status.sessions, ...now };
-    for (const reader of this.#readers) reader.put(this.#status);
+    for (const reader of this.#readers) reader.put([this.#status]);
     if (now.state === 'closed') for (const reader of this.#readers) reader.end();
   }
 
@@ -617,7 +621,7 @@ export function follow<T extends Missable>(
       return [{ ...next, missed: (oldest.missed ?? 0) + 1 }, ...rest];
     },
     (stream) => {
-      stream.put(current());
+      stream.put([current()]);
       if (over()) stream.end();
     },
     signal,

@@ -7,6 +7,8 @@ export type Overflow<T> = (unread: readonly T[], items: readonly T[]) => T[];
 
 /** Items for one reader, which gets them in order and waits for those to come. It ends behind its last item. */
 export class Stream<T> implements AsyncIterableIterator<T, undefined> {
+  /** When it has aborted, the reader gets its reason in place of the items that are left. */
+  signal: AbortSignal | undefined;
   readonly #max: number;
   readonly #overflow: Overflow<T>;
   readonly #closed: () => void;
@@ -29,12 +31,14 @@ export class Stream<T> implements AsyncIterableIterator<T, undefined> {
     return this.#items.length - this.#first;
   }
 
-  put(...items: T[]): void {
+  /** Takes items that were made together. They may be more than a call can have arguments. */
+  put(items: readonly T[]): void {
     if (this.#end !== undefined) return;
     while (items.length > 0 && this.#readers.length > 0) {
-      this.#readers.shift()?.resolve({ value: items.shift() as T, done: false });
+      this.#readers.shift()?.resolve({ value: items[0] as T, done: false });
+      items = items.slice(1);
     }
-    if (this.unread + items.length <= this.#max) this.#items.push(...items);
+    if (this.unread + items.length <= this.#max) for (const item of items) this.#items.push(item);
     else this.#replace(this.#overflow(this.#items.slice(this.#first), items));
   }
 
@@ -64,6 +68,10 @@ export class Stream<T> implements AsyncIterableIterator<T, undefined> {
     const start = this.#start;
     this.#start = undefined;
     start?.(this);
+    if (this.unread > 0 && this.signal?.aborted) {
+      void this.return();
+      this.#end = { error: this.signal.reason };
+    }
     if (this.unread > 0) {
       const value = this.#items[this.#first++] as T;
       if (this.#first * 2 > this.#items.length) this.#replace(this.#items.slice(this.#first));
@@ -106,5 +114,6 @@ export function listen<T>(
     stop = onAbort(signal, () => stream.end(signal?.reason));
     begin(stream);
   });
+  stream.signal = signal;
   return stream;
 }

@@ -69,7 +69,7 @@ export class Feed implements Watcher {
   }
 
   changed(change: LeaseChange): void {
-    this.changes.put(change);
+    this.changes.put([change]);
   }
 
   ended(lost: SubscriptionLostError): void {

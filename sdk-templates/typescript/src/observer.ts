@@ -335,8 +335,8 @@ export class InventoryObserver implements AsyncDisposable {
       driftFound,
     };
     this.#move(undefined);
-    if (first || changes.length > changeBuffer) this.#put({ kind: 'reset', inventory: this.#inventory() });
-    else this.#put(...changes, ...(stale ? [{ kind: 'fresh' } as const] : []));
+    if (first || changes.length > changeBuffer) this.#put([{ kind: 'reset', inventory: this.#inventory() }]);
+    else this.#put(stale ? [...changes, { kind: 'fresh' }] : changes);
     for (const waiting of this.#waiting) waiting.resolve();
   }
 
@@ -364,7 +364,7 @@ export class InventoryObserver implements AsyncDisposable {
     else if (before === undefined) this.#view.splice(~place, 0, item);
     else this.#view[place] = item;
     this.#version++;
-    this.#put(this.#change(before, item));
+    this.#put([this.#change(before, item)]);
   }
 
   /** Freezes the view: changes may have been missed (OB-30). */
@@ -390,8 +390,8 @@ export class InventoryObserver implements AsyncDisposable {
     const before = this.#now;
     this.#now = { ...before, state, reason, refreshing: listing };
     if (before.state === state && before.reason === reason) return;
-    if (before.reason === undefined && reason !== undefined && !this.#over) this.#put({ kind: 'stale', reason });
-    for (const reader of this.#readers) reader.put(this.#now);
+    if (before.reason === undefined && reason !== undefined && !this.#over) this.#put([{ kind: 'stale', reason }]);
+    for (const reader of this.#readers) reader.put([this.#now]);
     this.#client.event({ name: 'fitz.observer.state', route: this.selector.text, error: this.#now.lastError });
   }
 
@@ -425,8 +425,8 @@ export class InventoryObserver implements AsyncDisposable {
   }
 
   /** Hands changes that were made together to every loop. */
-  #put(...changes: InventoryChange[]): void {
-    for (const loop of this.#loops) loop.put(...changes);
+  #put(changes: readonly InventoryChange[]): void {
+    for (const loop of this.#loops) loop.put(changes);
   }
 
   /**
@@ -444,7 +444,7 @@ export class InventoryObserver implements AsyncDisposable {
         return [{ kind: 'reset', inventory: this.#inventory() }];
       },
       (loop) => {
-        if (this.#version > 0) loop.put({ kind: 'reset', inventory: this.#inventory() });
+        if (this.#version > 0) loop.put([{ kind: 'reset', inventory: this.#inventory() }]);
         if (this.#over) loop.end(this.#now.state === 'closed' ? undefined : this.#life.signal.reason);
       },
       signal,

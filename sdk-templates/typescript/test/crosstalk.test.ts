@@ -4,7 +4,7 @@ import { type Client, connect, type Dial, FitzError } from '@fitzwire/client';
 import { ManualClock, splitRecords, TestBroker } from '@fitzwire/client/testing';
 import { recordsPerFrameMax } from '../src/gen/bounds.js';
 import { correlated } from '../src/gen/session.js';
-import { type Chance, schedules, sleep } from './schedule.js';
+import { type Chance, runSeeds, sleep } from './schedule.js';
 
 const callers = 1000;
 const requests = Number(process.env.FITZ_REQUESTS ?? 5000);
@@ -83,7 +83,7 @@ async function run(clock: ManualClock, chance: Chance): Promise<void> {
 
 // W-44, W-57, W-58, L-73. FITZ_REQUESTS=100000 for more.
 test('no caller gets the answer of another, whatever the order of replies and whoever gives up', async () => {
-  await schedules(1, async (chance) => {
+  await runSeeds(1, async (chance) => {
     const clock = new ManualClock();
     await clock.until(run(clock, chance));
     assert.equal(clock.pending, 0);

@@ -10,8 +10,9 @@ import {
   type LeaseEntry,
 } from '@fitzwire/client';
 import { ManualClock, splitRecords, TestBroker } from '@fitzwire/client/testing';
+import { concat, encodeRecord } from '../src/codec.js';
 import { heartbeatMs } from '../src/gen/bounds.js';
-import { type LeaseItem, leaseChanged, leaseSubscribe } from '../src/gen/lease.js';
+import { type LeaseItem, leaseChanged, leaseList, leaseSubscribe } from '../src/gen/lease.js';
 import { RawSession } from './raw.js';
 import { type Chance, schedules, sleep } from './schedule.js';
 
@@ -216,6 +217,8 @@ async function observe(clock: ManualClock, chance: Chance): Promise<{ views: num
     if (chance.one(30)) client.lease.observe(selector).close(); // it shares the registration
   }
   over.abort();
+  const kept = 5; // more than a page; all other leases end
+  for (let i = 0; i < kept; i++) await writer.lease.acquire(`lease://a/b/kept${i}`, { ttlMs: 3_600_000 });
   broker.blackHole(false);
   await changing;
   await sleep(clock, 60_000);
@@ -223,6 +226,7 @@ async function observe(clock: ManualClock, chance: Chance): Promise<{ views: num
   const inventory = observer.snapshot() as Inventory;
   const listed: LeaseEntry[] = [];
   for await (const entry of writer.lease.list(selector)) listed.push(entry);
+  assert.equal(listed.length, kept);
   assert.equal(observer.status.state, 'ready');
   assert.deepEqual(holders(inventory), holders(listed.sort((a, b) => (a.route < b.route ? -1 : 1))));
   assert.deepEqual(new Map([...folder.holders].sort()), holders(inventory), 'the changes lead elsewhere');
@@ -243,4 +247,35 @@ test('after any faults an inventory equals a listing, and so do its changes', as
   });
   t.diagnostic(`${total.views} views compared, ${total.changes} changes applied`);
   assert(total.views > 0 && total.changes > 0);
+});
+
+test('a listing may fill the largest buffer of changes', async () => {
+  const [changeBuffer, pageSize] = [1 << 16, 256];
+  const clock = new ManualClock();
+  const broker = new TestBroker({ clock });
+  const lease = { ownerId: 'w', holderIncarnation: 1n, acquiredAt: '2030-01-01T00:00:00Z', expiresIn: 9n, renewals: 0 };
+  let left = 0; // leases to make up, which is faster than to acquire them
+  const fill = (message: Uint8Array): Uint8Array => {
+    const [label, reply] = splitRecords(message, 2);
+    if (left === 0 || label === undefined || reply?.type !== leaseList.type) return message;
+    const items = Array.from({ length: pageSize }, () => ({ ...lease, route: `lease://a/b/${left--}` }));
+    const more = left > 0 ? { next: { snapshotId: 1n, offset: changeBuffer - left } } : {};
+    const page = leaseList.reply.encode({ items, ...more });
+    return concat([encodeRecord(label.type, label.value), encodeRecord(reply.type, page)]);
+  };
+  const dial: Dial = (address, receiver, options) => {
+    const received = (message: Uint8Array): void => receiver.received(fill(message));
+    return broker.dial(address, { received, closed: (cause) => receiver.closed(cause) }, options);
+  };
+  const client = await connect(broker.url, { dial, clock });
+  const observer = client.lease.observe(selector, { changeBuffer, pageSize });
+  const changes = observer.changes();
+  await changes.next(); // the reset
+  left = changeBuffer;
+  await clock.until(observer.refresh());
+  assert.ifError(observer.status.lastError);
+  await client.close();
+  let added = 0;
+  for await (const { kind } of changes) if (kind === 'added') added++;
+  assert.equal(added, changeBuffer);
 });

@@ -64,3 +64,47 @@ test('close ends a session whose hello arrives at the same moment', async () => 
     assert.deepEqual([client.status.state, clock.pending], ['closed', 0], `after ${turns} turns`);
   }
 });
+
+test('a connect that is given up as the hello arrives leaves nothing, or a client that works', async () => {
+  for (let turns = 0; turns < 10; turns++) {
+    const clock = new ManualClock();
+    const broker = new TestBroker({ clock });
+    const giveUp = new AbortController();
+    const { signal } = giveUp;
+    const dial: Dial = (address, receiver, options) => {
+      const received = async (message: Uint8Array): Promise<void> => {
+        receiver.received(message);
+        for (let i = 0; i < turns; i++) await undefined;
+        giveUp.abort();
+      };
+      return broker.dial(address, { received, closed: (cause) => receiver.closed(cause) }, options);
+    };
+    const client = await connect(broker.url, { dial, clock, signal }).catch((e) => assert.equal(e, signal.reason));
+    if (client) {
+      broker.cut();
+      await clock.until(client.lease.query(route));
+      await client.close();
+    }
+    await clock.pass(1);
+    assert.equal(clock.pending, 0, `after ${turns} turns`);
+  }
+});
+
+test('a loop that is behind ends as soon as its signal aborts', async () => {
+  for (const closed of [false, true]) {
+    const clock = new ManualClock();
+    const broker = new TestBroker({ clock });
+    const client = await connect(broker.url, { dial: broker.dial, clock });
+    const observer = client.lease.observe(route);
+    const giveUp = new AbortController();
+    const { signal } = giveUp;
+    const loops = [observer.changes({ signal }), observer.statusChanges({ signal }), client.statusChanges({ signal })];
+    for (const loop of loops) await loop.next();
+    broker.cut();
+    await clock.pass(6000);
+    if (closed) await client.close();
+    giveUp.abort();
+    for (const loop of loops) await assert.rejects(loop.next(), (error) => error === signal.reason);
+    await client.close();
+  }
+});

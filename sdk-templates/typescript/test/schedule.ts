@@ -37,10 +37,15 @@ export class Chance {
  * Runs as many schedules as FITZ_SCHEDULES says, or the given number, each with its own seed. A failure names the seed,
  * which FITZ_SEED runs alone.
  */
-export async function schedules(normal: number, run: (chance: Chance) => Promise<void>): Promise<void> {
-  const { FITZ_SCHEDULES: count = normal, FITZ_SEED: only } = process.env;
+export function schedules(normal: number, run: (chance: Chance) => Promise<void>): Promise<void> {
+  return runSeeds(Number(process.env.FITZ_SCHEDULES ?? normal), run);
+}
+
+/** Runs so many schedules, whatever FITZ_SCHEDULES is. */
+export async function runSeeds(count: number, run: (chance: Chance) => Promise<void>): Promise<void> {
+  const only = process.env.FITZ_SEED;
   const first = Number(only ?? 0);
-  const end = only === undefined ? Number(count) : first + 1;
+  const end = only === undefined ? count : first + 1;
   for (let seed = first; seed < end; seed++) {
     try {
       await run(new Chance(seed));
