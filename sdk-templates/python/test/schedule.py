@@ -25,8 +25,13 @@ def schedules(normal: int, run: Callable[[Chance], Awaitable[None]]) -> None:
 
     A failure names the seed, which FITZ_SEED runs alone.
     """
+    run_seeds(int(os.environ.get("FITZ_SCHEDULES", normal)), run)
+
+
+def run_seeds(count: int, run: Callable[[Chance], Awaitable[None]]) -> None:
+    """Runs so many schedules, whatever FITZ_SCHEDULES is."""
     only = os.environ.get("FITZ_SEED")
-    seeds = range(int(os.environ.get("FITZ_SCHEDULES", normal))) if only is None else [int(only)]
+    seeds = range(count) if only is None else [int(only)]
 
     async def one(seed: int) -> None:
         await run(Chance(seed))

@@ -5,7 +5,7 @@ import os
 from typing import Any
 
 import pytest
-from schedule import Chance, schedules
+from schedule import Chance, run_seeds
 
 from fitzwire import Client, FitzError, Receiver, Transport, connect
 from fitzwire._clock import sleep
@@ -107,4 +107,4 @@ def test_no_caller_gets_the_answer_of_another(caplog: pytest.LogCaptureFixture) 
         await clock.until(run(clock, chance))
         assert clock.pending == 0
 
-    schedules(1, schedule)
+    run_seeds(1, schedule)

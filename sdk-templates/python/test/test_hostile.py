@@ -121,6 +121,12 @@ class Wire(asyncio.Transport):
     def get_write_buffer_size(self) -> int:
         return self.written
 
+    def pause_reading(self) -> None:
+        pass
+
+    def resume_reading(self) -> None:
+        pass
+
     def is_closing(self) -> bool:
         return self.closing
 
@@ -214,3 +220,13 @@ async def test_empty_fragments_take_no_memory() -> None:
     grown, _ = tracemalloc.get_traced_memory()
     tracemalloc.stop()
     assert grown < 50_000
+
+
+@pytest.mark.asyncio
+async def test_a_burst_before_the_end_of_a_connection_arrives_whole() -> None:
+    log = Log()
+    connection = Tcp(Address(websocket=False, tls=False, host="localhost", port=1, path=""), log, MOST)
+    connection.connection_made(Wire())
+    connection.data_received((MOST.to_bytes(4, "big") + bytes(MOST)) * 100)
+    connection.eof_received()
+    assert len(log.messages) == 100

@@ -240,6 +240,8 @@ async def observe(clock: ManualClock, chance: Chance) -> int:
         if chance.one(30):
             await client.lease.observe(SELECTOR).aclose()  # it shares the registration
     over = True
+    # More than a page; all other leases end.
+    kept = [await writer.lease.acquire(f"lease://a/b/kept{number}", ttl=3600) for number in range(5)]
     broker.black_hole(False)
     changing.cancel()
     await asyncio.wait([changing])
@@ -248,6 +250,7 @@ async def observe(clock: ManualClock, chance: Chance) -> int:
     inventory = observer.snapshot()
     assert inventory is not None and observer.status.state == "ready"
     listed = holders([lease async for lease in writer.lease.list(SELECTOR)])
+    assert len(listed) == len(kept)
     assert listed == holders(inventory) == folder.holders
     await observer.aclose()
     await folding

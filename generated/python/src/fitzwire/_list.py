@@ -122,8 +122,11 @@ class LeasePages(AsyncIterator[LeasePage]):
     async def __anext__(self) -> LeasePage:
         if self._over:
             raise StopAsyncIteration
-        self._over = True  # unless there is another page
-        page = await self._engine.operation(LEASE_LIST, self._selector, self._next())
+        try:
+            page = await self._engine.operation(LEASE_LIST, self._selector, self._next())
+        except Exception:  # not a cancellation, after which the end would look like that of a complete listing
+            self._over = True
+            raise
         self._over = page.cursor is None
         self._after = page.cursor
         return page
@@ -152,7 +155,8 @@ class Pager:
     """A listing that has not begun.
 
     Every loop over it, or over its pages, is a listing of its own, out of one snapshot. A listing that fails never
-    starts again by itself (L-69).
+    starts again by itself (L-69). After a cancelled read the next one asks for the same page, which fails when the
+    broker has used up its cursor.
     """
 
     def __init__(self, pages: Callable[[], LeasePages]) -> None:

@@ -118,6 +118,10 @@ if hasattr(os, "register_at_fork"):
     os.register_at_fork(after_in_child=drop_sockets)
 
 
+TURN_BYTES: Final = 8 << 10
+"""How much is parsed in one turn of the event loop, so that readers of subscriptions run during a burst of changes."""
+
+
 class Connection(asyncio.Protocol):
     """What TCP connections and WebSockets have in common."""
 
@@ -129,6 +133,36 @@ class Connection(asyncio.Protocol):
         self._cause: Exception | None = None
         self._transport: asyncio.Transport
         self._out: list[bytes] = []
+        self._in = bytearray()  # what waits for a later turn
+
+    def data_received(self, data: bytes) -> None:
+        if not self._in:
+            if len(data) <= TURN_BYTES:
+                return self._parse(data)
+            self._transport.pause_reading()
+            asyncio.get_running_loop().call_soon(self._catch_up)
+        self._in += data
+
+    def _catch_up(self, most: int = TURN_BYTES) -> None:
+        data = bytes(self._in[:most])
+        del self._in[:most]
+        if not data or self._transport.is_closing():
+            return
+        if self._in:
+            asyncio.get_running_loop().call_soon(self._catch_up)
+        else:
+            self._transport.resume_reading()
+        try:
+            self._parse(data)
+        except Exception as error:  # as the event loop treats one of data_received
+            self.fail(error)
+            raise
+
+    def eof_received(self) -> None:
+        self._catch_up(len(self._in))  # TLS reports the end although reading is paused
+
+    def _parse(self, data: bytes) -> None:
+        raise NotImplementedError
 
     @property
     def unsent(self) -> int:
@@ -151,6 +185,7 @@ class Connection(asyncio.Protocol):
 
     def connection_lost(self, exc: Exception | None) -> None:
         SOCKETS.pop(self, None)
+        self._in.clear()
         cause = self._cause or exc
         if self.open.done():
             if not self.open.cancelled() and self.open.exception() is None:
@@ -189,7 +224,7 @@ class Tcp(Connection):
         super().connection_made(transport)
         self.open.set_result(None)
 
-    def data_received(self, data: bytes) -> None:
+    def _parse(self, data: bytes) -> None:
         chunks = self._chunks
         chunks += data
         start = 0
@@ -223,7 +258,7 @@ class WebSocket(Connection):
         self._protocol.send_request(self._protocol.connect())
         self._answer()
 
-    def data_received(self, data: bytes) -> None:
+    def _parse(self, data: bytes) -> None:
         self._protocol.receive_data(data)
         for event in self._protocol.events_received():
             if isinstance(event, Frame) and not self._transport.is_closing():

@@ -74,8 +74,8 @@ class LeaseClient(LeaseMethods):
 
         The subscription ends with SubscriptionLost when a change may have been missed: on a disconnect, when the broker
         ends it, when the reader is too slow and more changes than the buffer holds are unread. It is not restored;
-        subscribe and list again, or use an observer, which does both. Changes that arrive together are buffered before
-        the reader runs, so the buffer must hold the largest burst, such as all leases of a worker that dies.
+        subscribe and list again, or use an observer, which does both. For a reader that awaits other things between
+        changes, the buffer must hold the largest burst, such as all leases of a worker that dies.
         """
         subscribing = self._subscribe(str(selector), buffer)
         return Opening(self._engine.operation(LEASE_SUBSCRIBE, str(selector), subscribing))
