@@ -251,10 +251,12 @@ public class ObserverTests
         over = true;
         broker.BlackHole(false);
         await changing;
+        await writer.Lease.AcquireAsync("lease://a/b/last", TimeSpan.FromHours(1));
         await time.Delay(TimeSpan.FromMinutes(1));
         judge.Look();
         var listed = new List<LeaseEntry>();
         await foreach (LeaseEntry entry in writer.Lease.List(Selector)) listed.Add(entry);
+        Assert.NotEmpty(listed);
         Assert.Equal(ObserverState.Ready, observer.Status.State);
         Assert.Equal(Holders.Of(listed).Order(), Holders.Of(observer.Snapshot!).Order());
         Assert.Equal(Holders.Of(listed).Order(), folder.Holders.Order());

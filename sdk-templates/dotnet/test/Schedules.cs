@@ -30,12 +30,12 @@ internal static class Schedules
 
     /// <summary>
     /// Runs as many schedules as FITZ_SCHEDULES says, or the given number, each with its own seed. A failure names the
-    /// seed, which FITZ_SEED runs alone.
+    /// seed, which FITZ_SEED runs alone. A test of one schedule grows by a setting of its own.
     /// </summary>
     public static async Task RunAsync(int normal, Func<Chance, Task> run)
     {
         int only = Setting("FITZ_SEED", -1);
-        int end = only >= 0 ? only + 1 : Setting("FITZ_SCHEDULES", normal);
+        int end = only >= 0 ? only + 1 : normal == 1 ? 1 : Setting("FITZ_SCHEDULES", normal);
         for (int seed = Math.Max(only, 0); seed < end; seed++)
         {
             try
