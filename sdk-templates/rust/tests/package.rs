@@ -16,6 +16,8 @@ use fitzd::{Fitzd, run};
 fn cargo(folder: &Path, broker: &Fitzd, arguments: &str) -> String {
     let built = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("..");
     let mut command = cargo::cargo(folder, arguments);
+    // Without a profile of its own, cargo would take the build of the plain source for that of the package.
+    command.args(["--config", "profile.dev.package.fitzwire.codegen-units=8"]);
     run(command.env("CARGO_TARGET_DIR", built).env("FITZ_URL", &broker.url).env("RUSTDOCFLAGS", "-D warnings"))
 }
 
@@ -27,11 +29,15 @@ fn the_package_does_what_its_readme_says() {
     let broker = Fitzd::start(&folder, &[]);
     let generated = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../generated/rust");
     run(Command::new("cp").arg("-r").args([&generated, &folder.join("source")]));
+    // The versions that are tested and built already, not whatever was published a moment ago.
+    for project in ["source", "quick"] {
+        fs::copy("Cargo.lock", folder.join(project).join("Cargo.lock")).expect("it is a folder");
+    }
     cargo(&folder.join("source"), &broker, "package --quiet --no-verify --allow-dirty");
     let packed = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("../package");
     let version = env!("CARGO_PKG_VERSION");
     let archive = packed.join(format!("fitzwire-{version}.crate"));
-    run(Command::new("tar").current_dir(&folder).arg("xf").arg(archive));
+    run(Command::new("tar").current_dir(&folder).arg("xmf").arg(archive));
     let package = folder.join(format!("fitzwire-{version}"));
 
     // The first program of the README, in an empty project.
