@@ -188,11 +188,11 @@ func (s *session) registrationEnded(value []byte) error {
 // registration anew.
 func (s *session) endRegistration(r *registration, lost *SubscriptionLost) {
 	s.mu.Lock()
-	watchers := r.watchers
+	watchers := slices.Clone(r.watchers)
 	s.mu.Unlock()
+	// All leave before the first learns of it: one that comes back at once would keep the old registration.
+	watchers = slices.DeleteFunc(watchers, func(w *watcher) bool { return !w.active || !s.unwatch(r.selector, w) })
 	for _, w := range watchers {
-		if w.active && s.unwatch(r.selector, w) {
-			w.ended(lost)
-		}
+		w.ended(lost)
 	}
 }
