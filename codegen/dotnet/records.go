@@ -137,11 +137,6 @@ func typeOf(field *descriptor.Field) string {
 	return "string"
 }
 
-// isValue reports whether the type of an optional field wraps its value.
-func isValue(field *descriptor.Field) bool {
-	return slices.Contains([]descriptor.Kind{descriptor.Number, descriptor.Boolean, descriptor.Enumeration}, field.Kind)
-}
-
 // union writes a union as the base of its forms.
 func (f *file) union(r *descriptor.Record) {
 	name := typeName(r)
