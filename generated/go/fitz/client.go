@@ -166,9 +166,6 @@ func (c *Client) until(s *session, happened <-chan struct{}, d time.Duration) er
 // open makes a session the current one.
 func (c *Client) open(s *session) {
 	c.use(s)
-	c.setStatus(func(now *ConnStatus) {
-		*now = ConnStatus{State: sdk.ConnReady, Sessions: now.Sessions + 1, BrokerLifetime: s.lifetime()}
-	})
 	c.event(Event{Name: sdk.EventConnected, Count: c.Status().Sessions})
 }
 
@@ -188,6 +185,10 @@ func (c *Client) lose(s *session, reason error) {
 func (c *Client) use(s *session) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	// Under the same lock, so that no call succeeds in a session that the status does not show yet.
+	if now, _ := c.status.latest(); s != nil && now.State != sdk.ConnClosed {
+		c.status.put(ConnStatus{State: sdk.ConnReady, Sessions: now.Sessions + 1, BrokerLifetime: s.lifetime()})
+	}
 	c.current = s
 	if s != nil {
 		c.latest = s
