@@ -95,12 +95,13 @@ tasks:
   test:ci:
     desc: What CI runs behind it - lint, other platforms, race detector, selftests, tests of programs, seeded faults of the change, every fuzz target
     cmds:
-      - go run ./tools/cmd/parts -task {{.TASK_EXE}} check:lint check:platforms check:selftest test:programs test:race conformance:browser check:reference sdk:parity sdk:one-edit conformance:coverage conformance:mutants:changed test:fuzz
+      - go run ./tools/cmd/parts -task {{.TASK_EXE}} check:lint check:platforms check:selftest test:programs test:race conformance:browser check:reference sdk:parity conformance:coverage conformance:mutants:changed test:fuzz
 
   test:full:
     desc: The rest, which takes hours on two cores - all seeded faults, long random runs, real time, repeated suites, benchmarks
     cmds:
       - task: conformance:mutants
+      - task: sdk:one-edit
       - task: test:long
       - task: fleet
       - task: conformance:repeat
