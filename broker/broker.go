@@ -21,13 +21,15 @@ import (
 	"github.com/fitzwire/fitz/broker/admin"
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/lease"
-	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/notice"
 	"github.com/fitzwire/fitz/broker/session"
 	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/dispatch"
+	"github.com/fitzwire/fitz/generated/go/metrics"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
@@ -71,7 +73,9 @@ type Broker struct {
 	observed *observed
 	scraper  *scrape
 	hub      *session.Hub
+	domains  domain.List
 	lease    *lease.Domain
+	notice   *notice.Domain
 	inbound  *transport.Inbound
 	slots    *transport.Slots
 	// adminSlots are those of the admin interface, which answers when clients have taken all others.
@@ -182,8 +186,10 @@ func (b *Broker) assemble() error {
 	options.Metrics = b.observed.session
 	options.Auth = b.observed.auth
 	b.lease = lease.New(lease.Options{
-		Limits: limits, Clock: b.clock, Lifetime: options.Lifetime, Metrics: b.observed.lease, Log: b.log})
-	options.Domains = domains{dispatch.New(limits, b.lease), b.lease}
+		Limits: limits, Clock: b.clock, Lifetime: options.Lifetime, Metrics: metrics.NewLease(b.observed.registry), Log: b.log})
+	b.notice = notice.New(limits, b.clock, metrics.NewNotice(b.observed.registry))
+	b.domains = domain.List{b.notice, b.lease}
+	options.Domains = domains{dispatch.New(limits, dispatch.Handlers{Notice: b.notice, Lease: b.lease}), b.domains}
 	b.slots = transport.NewSlots(b.connections)
 	b.adminSlots = transport.NewSlots(bounds.AdminConnectionsMax)
 	b.hub = session.NewHub(options)
@@ -196,28 +202,16 @@ func (b *Broker) assemble() error {
 // domains joins the generated dispatch and what ends with a session, in the order of W-36.
 type domains struct {
 	*dispatch.Table
-	lease *lease.Domain
+	domain.List
 }
-
-// CloseSession is part of session.Domains.
-func (d domains) CloseSession(s peer.Session) { d.lease.CloseSession(s) }
-
-// Disconnect is part of session.Domains.
-func (d domains) Disconnect(s peer.Session) bool { return d.lease.Disconnect(s) }
-
-// EndRegistrations is part of session.Domains.
-func (d domains) EndRegistrations(s peer.Session) { d.lease.EndRegistrations(s) }
 
 // serve starts the goroutines of the broker.
 func (b *Broker) serve() {
 	ctx, cancel := context.WithCancel(context.Background())
 	b.stopDomain = cancel
-	b.accepting.Go(func() {
-		if err := b.lease.Run(ctx); err != nil {
-			b.log.Error("lease domain failed", "error", err)
-			b.lease.Stop()
-		}
-	})
+	for _, d := range b.domains {
+		b.accepting.Go(func() { d.Run(ctx) })
+	}
 	if b.keys.authority != nil {
 		b.accepting.Go(func() {
 			if err := b.keys.authority.Run(ctx); err != nil {
@@ -240,7 +234,7 @@ func (b *Broker) serve() {
 		case config.TransportAdmin:
 			port := d.socket.Addr().(*net.TCPAddr).AddrPort().Port()
 			b.admins = append(b.admins, b.serveHTTP(listener, admin.Handler(admin.Options{
-				Ready: b.ready.Load, Metrics: b.scraper, Inventory: b.inventory, Port: port,
+				Ready: b.ready.Load, Metrics: b.scraper, Inventory: b.inventory, Subscriptions: b.notice.Subscriptions, Port: port,
 				Token: b.keys.adminToken, AnyHost: !d.config.Loopback(), Status: b.Status, Refused: b.adminRefused})))
 		}
 	}
@@ -393,24 +387,29 @@ func (b *Broker) inventory(ctx context.Context, family uint32, selector pattern.
 // Load is what a broker holds at one moment.
 type Load struct {
 	Session session.Load
-	Lease   lease.Load
+	// Registrations are those of all domains.
+	Leases, Waiters, Registrations, Snapshots int
 	// Preauth counts connections without a complete first record.
 	Preauth int
 }
 
 // Load looks at everything that the broker holds.
 func (b *Broker) Load() Load {
-	load, _, _ := b.look()
-	return load
+	sessions, _, _ := b.hub.Look()
+	s := b.Status()
+	return Load{
+		Session: sessions, Leases: int(s.Leases.Held), Waiters: int(s.Leases.Waiters), Snapshots: int(s.Leases.Snapshots),
+		Registrations: int(s.Leases.Subscriptions + s.Notices.Subscriptions), Preauth: b.preauth.Len(),
+	}
 }
 
-func (b *Broker) look() (load Load, mark uint64, quiet bool) {
-	var sessions, domain uint64
-	var idle bool
-	load.Session, sessions, quiet = b.hub.Look()
-	load.Lease, domain, idle = b.lease.Look()
-	load.Preauth = b.preauth.Len()
-	return load, sessions + domain, quiet && idle
+func (b *Broker) look() (mark uint64, quiet bool) {
+	_, mark, quiet = b.hub.Look()
+	for _, d := range b.domains {
+		done, idle := d.Idle()
+		mark, quiet = mark+done, quiet && idle
+	}
+	return mark, quiet
 }
 
 // settlePause is how long Settle waits between two looks.
@@ -422,7 +421,7 @@ const settlePause = 50 * time.Microsecond
 func (b *Broker) Settle(ctx context.Context) error {
 	last, settled := uint64(0), false
 	for {
-		_, mark, quiet := b.look()
+		mark, quiet := b.look()
 		if quiet && settled && mark == last {
 			return nil
 		}

@@ -86,7 +86,7 @@ func newFanout(b *testing.B) *fanout {
 	limits, system := bounds.Default(), clock.System()
 	limits.SessionIdleMs = int64(time.Hour / time.Millisecond) // the watchers send no PING
 	domain := lease.New(lease.Options{Limits: limits, Clock: system})
-	f := &fanout{B: b, table: dispatch.New(limits, domain)}
+	f := &fanout{B: b, table: dispatch.New(limits, dispatch.Handlers{Lease: domain})}
 	f.hub = session.NewHub(session.Options{Limits: limits, Clock: system, Domains: domains{f.table, domain}, Family: 1})
 	f.preauth = transport.NewPreauth(system, 1<<20, 1<<20, nil)
 	f.inbound = transport.NewInbound(limits.InboundTotalBytesMax, limits.FrameRecvMax, nil)

@@ -18,12 +18,11 @@ import (
 	"github.com/fitzwire/fitz/internal/version"
 )
 
-// observed are the metrics of a broker: every group of metrics.yaml, and what Go and the system report about the process.
+// observed are the metrics of a broker: the groups of metrics.yaml that belong to no domain, and what Go and the system report about the process.
 type observed struct {
 	registry *prometheus.Registry
 	broker   *metrics.Broker
 	session  *metrics.Session
-	lease    *metrics.Lease
 	auth     *metrics.Auth
 	reload   *metrics.Reload
 	tls      *metrics.Tls
@@ -33,7 +32,7 @@ func newObserved() *observed {
 	r := prometheus.NewRegistry()
 	r.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	o := &observed{
-		registry: r, broker: metrics.NewBroker(r), session: metrics.NewSession(r), lease: metrics.NewLease(r),
+		registry: r, broker: metrics.NewBroker(r), session: metrics.NewSession(r),
 		auth: metrics.NewAuth(r), reload: metrics.NewReload(r), tls: metrics.NewTls(r),
 	}
 	built := version.Of(programName, wire.SpecVersion, wire.SpecFingerprint)
@@ -94,7 +93,9 @@ func (b *Broker) sample() {
 	}
 	m.Connections.Set(float64(b.slots.Used()))
 	b.hub.Sample()
-	b.lease.Sample()
+	for _, d := range b.domains {
+		d.Sample()
+	}
 }
 
 // watchAdmission counts what the bounds of connections do.

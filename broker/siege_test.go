@@ -211,7 +211,7 @@ var assaults = []assault{
 			err = errors.Join(err, h.send(rawclient.Labelled(n+1, h.record(wire.TypeLeaseAcquire, request))))
 		}
 		return err
-	}, until: func(s *siege) bool { return s.Load().Lease.Waiters == int(defaults.LeaseWaitersPerKeyMax) }},
+	}, until: func(s *siege) bool { return s.Load().Waiters == int(defaults.LeaseWaitersPerKeyMax) }},
 	{name: "LIST", few: true, do: func(h *hostile) error {
 		list := h.record(wire.TypeLeaseList, &wire.LeaseListRequest{Selector: siegeSelector, Limit: 500})
 		return errors.Join(h.hello(), h.flood(bytes.Repeat(h.framed(list), 50)))

@@ -29,7 +29,6 @@ func (b *Broker) Status() adminapi.Status {
 		Sessions: adminapi.Sessions{
 			TCP: uint64(census.TCP), Websocket: uint64(census.WebSocket), Preauth: uint64(b.preauth.Len()), Paused: uint64(census.Paused)},
 		Listeners: make([]adminapi.Listener, 0, len(b.doors)),
-		Families:  []adminapi.Family{},
 		Bounds:    b.boundsInUse(census.OutboundBytes),
 	}
 	if b.ready.Load() {
@@ -39,15 +38,9 @@ func (b *Broker) Status() adminapi.Status {
 		s.Listeners = append(s.Listeners, adminapi.Listener{
 			Name: d.config.Name, Transport: d.config.Transport, Address: d.socket.Addr().String(), Auth: b.asks(d.config), Tls: d.config.TLS != nil})
 	}
-	for _, f := range b.lease.Families() {
-		s.Families = append(s.Families, adminapi.Family{
-			Family: f.Number, Sessions: uint64(f.Sessions), Held: uint64(f.Leases), Waiters: uint64(f.Waiters),
-			Subscriptions: uint64(f.Registrations), ChargedBytes: uint64(f.ChargedBytes)})
-		s.Leases.Held += uint64(f.Leases)
-		s.Leases.Waiters += uint64(f.Waiters)
-		s.Leases.Subscriptions += uint64(f.Registrations)
+	for _, d := range b.domains {
+		d.Status(&s)
 	}
-	s.Leases.Snapshots = uint64(b.lease.Snapshots())
 	return s
 }
 
@@ -70,6 +63,5 @@ func (b *Broker) boundsInUse(outbound int64) []adminapi.BoundUse {
 		use("preauth_sessions_max", int64(b.preauth.Len()), limits.PreauthSessionsMax),
 		use("inbound_total_bytes_max", b.inbound.Used(), limits.InboundTotalBytesMax),
 		use("outbound_total_bytes_max", outbound, limits.OutboundTotalBytesMax),
-		use("lease_snapshots_max", int64(b.lease.Snapshots()), limits.LeaseSnapshotsMax),
 	}
 }

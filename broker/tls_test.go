@@ -241,7 +241,7 @@ func TestTLS(t *testing.T) {
 					c.Expect(0, wire.TypePong)
 				}
 				_ = c.Conn.Close() // the lease is free for the next one
-				eventually(t, "the session stays", func() bool { load := s.Load(); return load.Session.Sessions == 0 && load.Lease.Leases == 0 })
+				eventually(t, "the session stays", func() bool { load := s.Load(); return load.Session.Sessions == 0 && load.Leases == 0 })
 			})
 		}
 	}

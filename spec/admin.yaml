@@ -5,7 +5,7 @@
 title: Fitz admin interface
 doc: >-
   Health, metrics, state and inventory of one broker process, for people and tools that run it. Nothing can be changed here. Answers hold no
-  token, no secret and no fencing token; routes and owners stand only in the inventory. Every refusal has a failure as its body, also that of a
+  token, no secret and no fencing token; routes, patterns and owners are only in the listings. Every refusal has a failure as its body, also that of a
   path which is not described here (404, path.unknown) and that of a method other than GET and HEAD (405, method.invalid).
 
 paths:
@@ -50,6 +50,7 @@ paths:
           leases: {held: 1200, waiters: 7, subscriptions: 40, snapshots: 1}
           families:
             - {family: 1, sessions: 14, held: 1200, waiters: 7, subscriptions: 40, charged_bytes: 260000}
+          notices: {subscriptions: 9, jobs: 0, families: [{family: 1, subscriptions: 9, jobs: 0, charged_bytes: 9500}]}
           bounds:
             - {name: connections_max, used: 16, limit: 10000}
             - {name: inbound_total_bytes_max, used: 4096, limit: 134217728}
@@ -70,6 +71,22 @@ paths:
           truncated: false
       - {status: 400, type: failure, doc: The family or the limit is no number from 1 on., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
       - {status: 503, type: failure, doc: The inventory is unavailable. It is never shown as empty instead., example: {error: {code: inventory.unavailable, message: inventory unavailable}}}
+  notice_subscriptions:
+    path: /v1/notice/subscriptions
+    doc: "Registrations for notices in a family, as JSON. One listing runs at a time; others wait for it."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
+      - {name: pattern, type: string, required: true, example: "notice://acme/**", doc: "What to list: the registrations whose pattern it contains. notice://** contains all."}
+      - {name: limit, type: u32, example: "100", doc: "Most items of the answer, from 1 on. All when not given: the answer is a stream."}
+    answers:
+      - status: 200
+        type: notice_subscriptions
+        doc: "The registrations, session by session, each session of one moment. A body that ends before its JSON does is not complete."
+        example:
+          subscriptions:
+            - {id: 7, pattern: "notice://acme/builds/**", session_incarnation: "00f1e2d3c4b5a697"}
+          truncated: false
+      - {status: 400, type: failure, doc: "The family or the limit is no number from 1 on, or the pattern is none.", example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
 
 refusals:                           # what every path may answer before it is looked at, one with token: true only a path that is not open
   - {status: 401, token: true, type: failure, doc: "An admin token is configured and the request has another one, or none.", example: {error: {code: token.invalid, message: the admin token is missing or wrong}}}
@@ -90,7 +107,8 @@ types:
       - {name: listeners, type: list<listener>, doc: Every open address.}
       - {name: sessions, type: sessions, doc: Connections of clients.}
       - {name: leases, type: counts, doc: What the families hold in all.}
-      - {name: families, type: list<family>, doc: "Families that have been used, by their number."}
+      - {name: families, type: list<family>, doc: "Families that have used leases, by their number."}
+      - {name: notices, type: notices, doc: What the notice domain holds.}
       - {name: bounds, type: list<bound_use>, doc: Bounds of the process and how much of them is in use.}
   listener:
     doc: One open address.
@@ -143,6 +161,30 @@ types:
       - {name: acquired_at, type: string, pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+Z$", doc: "Wall clock of the broker at the grant, RFC 3339."}
       - {name: expires_in_seconds, type: u64, doc: Whole seconds left.}
       - {name: renewals, type: u32, doc: Number of renewals.}
+  notices:
+    doc: What the notice domain holds.
+    fields:
+      - {name: subscriptions, type: u64, doc: Registrations in all families.}
+      - {name: jobs, type: u64, doc: Unfinished publishes in all families.}
+      - {name: families, type: list<notice_family>, doc: "Families that have used notices, by their number."}
+  notice_family:
+    doc: What one family holds in the notice domain.
+    fields:
+      - {name: family, type: u32, doc: Its number.}
+      - {name: subscriptions, type: u64, doc: Registrations.}
+      - {name: jobs, type: u64, doc: "Unfinished publishes, which count for notice_jobs_max."}
+      - {name: charged_bytes, type: u64, doc: Bytes that count for notice_family_bytes_max.}
+  notice_subscriptions:
+    doc: A listing of registrations.
+    fields:
+      - {name: subscriptions, type: list<notice_subscription>, doc: The registrations.}
+      - {name: truncated, type: bool, doc: Whether there are more than the limit.}
+  notice_subscription:
+    doc: One registration for notices.
+    fields:
+      - {name: id, type: u64, doc: Its id.}
+      - {name: pattern, type: string, doc: Its pattern as the client sent it.}
+      - {name: session_incarnation, type: string, pattern: "^[0-9a-f]{16}$", doc: "Equal for all registrations of one session, and to holder_incarnation of its leases."}
   failure:
     doc: Body of every refusal.
     fields:

@@ -278,6 +278,14 @@ bounds:
     {default: 1024, unit: "targets", scope: "one event", chosen_by: peer, operator_may_change: true, reaction: defer,
      beyond: "continue in the next slice",
      because: "other commands must get their turn in between"}
+  match_steps_max:
+    {default: 512, unit: "nodes entered and segments looked up in an index of flexible depth", scope: "slice of one event", chosen_by: peer, operator_may_change: true, reaction: defer,
+     beyond: "continue in the next slice",
+     because: "other commands must get their turn in between"}
+  match_patterns_max:
+    {default: 1024, unit: "different matching patterns of flexible depth that are kept at a time", scope: "one event", chosen_by: peer, reaction: defer,
+     beyond: "their registrations are served before the search goes on (R-35)",
+     because: "an unfinished event must need little memory"}
   sdk_in_flight_max:
     {default: 256, unit: "requests", scope: "SDK client", chosen_by: local, operator_may_change: true, reaction: defer,
      beyond: "wait in the SDK queue",
@@ -303,8 +311,20 @@ bounds:
      beyond: "the event is dropped",
      because: "a slow logger must not delay what the client does"}
   sdk_sub_buffer_max:
-    {default: 1024, unit: "notifications", scope: "SDK raw subscription", chosen_by: peer, operator_may_change: true, reaction: drop,
-     beyond: "sub.lost with dropped count",
+    {default: 1024, unit: "notifications", scope: "SDK subscription", chosen_by: peer, operator_may_change: true, reaction: drop,
+     beyond: "sub.lost with dropped count; notices: the oldest is dropped and counted (N-14)",
+     because: "the caller is told the count"}
+  sdk_publish_window_bytes:
+    {default: 524288, unit: "bytes of publishes behind the last answered barrier, each counted with sdk_publish_overhead", scope: "SDK session", chosen_by: local, reaction: defer,
+     beyond: "wait in the SDK queue (N-12)",
+     because: "renewals and heartbeats must not wait behind more"}
+  sdk_publish_overhead:
+    {default: 256, unit: "bytes", scope: "publish", chosen_by: local, reaction: none,
+     beyond: "—",
+     because: "it only measures or schedules"}
+  sdk_refusals_max:
+    {default: 256, unit: "pairs of route and code between two flushes", scope: "SDK client", chosen_by: peer, reaction: drop,
+     beyond: "counted in one more entry without a route (N-13)",
      because: "the caller is told the count"}
   lease_owner_bytes_max:
     {default: 512, unit: "bytes", scope: "owner_id field", chosen_by: peer, reaction: refuse, codes: [LEASE_BAD_REQUEST],
@@ -455,9 +475,21 @@ bounds:
      beyond: "next slice",
      because: "other commands must get their turn in between"}
   notice_jobs_max:
-    {default: 4096, unit: "queued publishes, their bytes count for domain_mailbox_bytes_max", scope: "family", chosen_by: peer, operator_may_change: true, reaction: drop,
-     beyond: "publish dropped and counted",
-     because: "a hint may be lost if the loss is told"}
+    {default: 4096, unit: "queued publishes, their bytes count for domain_mailbox_bytes_max", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse,
+     beyond: "refused per N-04",
+     because: "the asker has a reply to carry the refusal"}
+  notice_turn_slices_max:
+    {default: 128, unit: "slices", scope: "turn of a family, or one PUBLISH", chosen_by: local, operator_may_change: true, reaction: defer,
+     beyond: "next turn",
+     because: "writers and the next request of the publisher must get the processor"}
+  notice_family_bytes_max:
+    {default: 2147483648, unit: "bytes of registrations: twice the text + (segments + 2) × notice_segment_overhead each", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [NOTICE_BUSY],
+     beyond: "3006",
+     because: "the asker has a reply to carry the refusal"}
+  notice_segment_overhead:
+    {default: 256, unit: "bytes", scope: "segment of a registration", chosen_by: local, reaction: none,
+     beyond: "—",
+     because: "it only measures or schedules"}
   queue_body_max:
     {default: 65495, minus: [route], unit: "bytes", scope: "200", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
      beyond: "4006",

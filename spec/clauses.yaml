@@ -144,9 +144,9 @@ clauses:
   L-12: {proof: [{test: broker/lease TestLogicalOwnerOnly}, {scenario: lease/LEASE-LOGICAL-OWNER}]}
   L-13: {proof: [{test: broker/session TestIncarnation}, {test: broker/session TestHelloFields}, {test: broker TestSessionEndsWithEverything}, {scenario: lease/LEASE-INCARNATION}]}
   L-14: {proof: [{test: broker/lease TestWallClockSteps}, {test: broker/lease TestExpiry}, {test: broker/clock TestManualWallStepChangesNoTimer}, {scenario: lease/LEASE-WALL}]}
-  L-15: {proof: [{test: broker/lease TestExpiry}, {test: broker/lease TestWheelAgreesWithASortedList}, {scenario: lease/LEASE-EXPIRES}]}
+  L-15: {proof: [{test: broker/lease TestExpiry}, {test: broker/domain TestWheelAgreesWithASortedList}, {scenario: lease/LEASE-EXPIRES}]}
   L-16: {proof: [{test: broker/lease TestNothingTreatsAnExpiredLeaseAsHeld}, {scenario: lease/LEASE-EXPIRED-UNSWEPT}]}
-  L-17: {proof: [{test: broker/lease TestExpiry}, {test: broker/lease TestWheelFiresEveryDeadlineOnceInTime}, {test: broker/lease TestIdleFamilyNeverWakes}, {scenario: lease/LEASE-EXPIRES}]}
+  L-17: {proof: [{test: broker/lease TestExpiry}, {test: broker/domain TestWheelFiresEveryDeadlineOnceInTime}, {test: broker/lease TestIdleFamilyNeverWakes}, {scenario: lease/LEASE-EXPIRES}]}
   L-18: {proof: [{test: broker/lease TestExpirySlices}, {test: broker/lease TestWaiterTimeoutSlices}, {test: broker/lease TestExpirySliceCountsWaiters}, {scenario: lease/LEASE-MASS-EXPIRY}]}
   L-19: {proof: [{test: broker/lease TestAdvance}, {test: broker/lease TestFencedAndQueryTexts}, {scenario: lease/LEASE-EXPIRES}]}
   L-20: {proof: [{test: broker/lease TestAcquireTable}, {scenario: lease/LEASE-GRANT}]}
@@ -297,15 +297,21 @@ clauses:
   LI-07: {proof: [{test: broker/lease TestFold}, {test: broker/lease TestLaggingPushes}, {scenario: subscription/LIVE-OVERFLOW}]}
   LI-08: {proof: [{test: broker/lease TestFold}]}
   # notice.md
-  N-01: {later: the notice domain}
-  N-02: {later: the notice domain}
-  N-03: {later: the notice domain}
-  N-04: {later: the notice domain}
-  N-05: {later: the notice domain}
-  N-06: {later: the notice domain}
-  N-07: {later: the notice domain}
-  N-08: {later: the notice domain}
-  N-09: {later: the notice domain}
+  N-01: {proof: [{scenario: notice/NOTICE-CAPS}, {scenario: notice/NOTICE-DELIVERY}, {scenario: notice/NOTICE-MATCHES}, {scenario: notice/NOTICE-REFUSED}]}
+  N-02: {proof: [{scenario: notice/NOTICE-DELIVERY}, {scenario: notice/NOTICE-DENIED}, {scenario: notice/NOTICE-MATCHES}]}
+  N-03: {proof: [{scenario: notice/NOTICE-SLICES}]}
+  N-04: {proof: [{scenario: notice/NOTICE-DENIED}, {scenario: notice/NOTICE-FULL}, {scenario: notice/NOTICE-REFUSED}]}
+  N-05: {proof: [{scenario: notice/NOTICE-LARGEST}]}
+  N-06: {proof: [{scenario: notice/NOTICE-DELIVERY}, {scenario: notice/NOTICE-SLICES}]}
+  N-07: {proof: [{scenario: notice/NOTICE-FULL}, {scenario: notice/NOTICE-SLICES}]}
+  N-08: {proof: [{scenario: notice/NOTICE-NO-ROOM}]}
+  N-09: {proof: [{scenario: notice/NOTICE-UNSUBSCRIBE}]}
+  N-10: {proof: [{scenario: notice/NOTICE-FULL}, {scenario: notice/NOTICE-REFUSED}]}
+  N-11: {proof: [{scenario: notice/NOTICE-DENIED}, {scenario: notice/NOTICE-LARGEST}]}
+  N-12: {proof: [{scenario: notice/NOTICES-LEAVING}, {scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-UNCONFIRMED}, {scenario: notice/NOTICES-WINDOW}]}
+  N-13: {proof: [{scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-REFUSED}, {scenario: notice/NOTICES-UNCONFIRMED}]}
+  N-14: {proof: [{scenario: notice/NOTICES-OVERFLOW}, {scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-REFUSED}]}
+  N-15: {proof: [{scenario: notice/NOTICES-RESTORED}, {scenario: notice/NOTICES-SHARED}]}
   # observer.md
   OB-01: {proof: [{scenario: observer/OBS-002}, {scenario: observer/OBS-077}, {scenario: observer/OB-67}]}
   OB-02: {proof: [{test: fitztest TestInventoryIsData}, {scenario: observer/OBS-079}]}
@@ -747,7 +753,7 @@ clauses:
   W-50: {proof: [{test: broker/session TestClosingRules}, {test: broker/session TestFeaturesNeedTheHello}]}
   W-51: {proof: [{test: broker/session TestRefusalsBeforeTheDomainAreLabelled}, {test: broker/session TestLabelsInFlight}, {test: broker/lease TestDeferredRepliesPerLabel}]}
   W-52: {proof: [{test: broker/session TestLabelsOnControlRecordsAreDropped}, {test: broker/session TestLabelOnControlRecord}]}
-  W-53: {later: the notice domain}
+  W-53: {proof: [{scenario: notice/NOTICE-REFUSED}, {scenario: notice/NOTICES-PLAIN}]}
   W-54: {proof: [{test: broker/session TestLabelsInFlight}, {test: broker/session TestLabelsOnControlRecordsAreDropped}]}
   W-55: {proof: [{test: broker/session TestLabelsInFlight}]}
   W-56: {proof: [{test: broker/session TestTooManyLabels}, {test: broker/lease TestUndeliverableQueuedAndSubscribe}]}

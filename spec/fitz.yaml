@@ -20,3 +20,4 @@ files:
   domains:
     - domains/session.yaml
     - domains/lease.yaml
+    - domains/notice.yaml

@@ -44,6 +44,19 @@ metrics:
     - {name: fitz_lease_mailbox_commands, type: gauge, doc: Requests that wait for the turn of their family.}
     - {name: fitz_lease_mailbox_bytes, type: gauge, doc: Bytes charged for requests that wait for the turn of their family.}
     - {name: fitz_lease_fanout_jobs, type: gauge, doc: Changes whose notifications are not all enqueued yet.}
+  notice:
+    - {name: fitz_notice_requests_total, type: counter, labels: [operation], doc: "Requests of the notice domain, also those that are refused."}
+    - {name: fitz_notice_failures_total, type: counter, labels: [operation, code], doc: "Requests that were refused, by code, also publishes that get no error frame."}
+    - {name: fitz_notice_latency_seconds, type: histogram, labels: [operation], buckets: [0.000002, 0.000005, 0.00001, 0.00002, 0.00005, 0.0001, 0.0002, 0.0005, 0.001, 0.005, 0.02, 0.1], doc: Time from the start of a request in the domain to the end of its turn.}
+    - {name: fitz_notice_subscriptions, type: gauge, labels: [kind], doc: Registrations by kind exact or wildcard.}
+    - {name: fitz_notice_match_steps_total, type: counter, doc: Nodes entered and segments looked up in the index for publishes.}
+    - {name: fitz_notice_notify_sent_total, type: counter, doc: NOTIFY frames enqueued.}
+    - {name: fitz_notice_notify_dropped_total, type: counter, doc: NOTIFY frames that found no room or were taken out of a queue.}
+    - {name: fitz_notice_sub_ended_total, type: counter, doc: Registrations that the broker ended.}
+    - {name: fitz_notice_charged_bytes, type: gauge, doc: Bytes charged to families for registrations.}
+    - {name: fitz_notice_mailbox_commands, type: gauge, doc: Requests that wait for the turn of their family.}
+    - {name: fitz_notice_mailbox_bytes, type: gauge, doc: Bytes charged for requests that wait and for unfinished publishes.}
+    - {name: fitz_notice_fanout_jobs, type: gauge, doc: Publishes whose NOTIFY frames are not all enqueued yet.}
   session:
     - {name: fitz_sessions, type: gauge, labels: [transport], doc: Open sessions.}
     - {name: fitz_sessions_retained, type: gauge, doc: Sessions whose connection the broker has closed and that hold leases until their clients must have noticed.}

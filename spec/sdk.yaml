@@ -66,6 +66,9 @@ telemetry:                          # what traces, metrics and events are called
     lease_list: {name: lease.list, doc: Ask for one page of a listing.}
     lease_subscribe: {name: lease.subscribe, doc: Register for changes.}
     lease_observe: {name: lease.observe, doc: Keep an inventory of leases.}
+    notice_publish: {name: notice.publish, doc: Hand a notice to the session.}
+    notice_flush: {name: notice.flush, doc: Wait until the broker has taken or refused what was published.}
+    notice_subscribe: {name: notice.subscribe, doc: Register for notices.}
   attributes:                       # of spans and of metrics; concrete routes and tokens are never one
     system: {name: messaging.system, doc: The system above.}
     operation: {name: messaging.operation.name, doc: Name of the operation.}
@@ -93,5 +96,5 @@ telemetry:                          # what traces, metrics and events are called
     lease_release_failed: {name: fitz.lease.release_failed, doc: "A lease ended locally, and the broker may not know."}
     lease_late_grant: {name: fitz.lease.late_grant, doc: A grant came that nobody waits for any more; it is released.}
     lease_leaked: {name: fitz.lease.leaked, doc: A lease is held that the program has lost sight of.}
-    subscription_lost: {name: fitz.subscription.lost, doc: A subscription ended; the count is how many notifications were dropped.}
+    subscription_lost: {name: fitz.subscription.lost, doc: A subscription ended or has a gap; the count is how many notifications were dropped.}
     observer_state: {name: fitz.observer.state, doc: An observer is in another state; the error is why.}

@@ -1,4 +1,4 @@
-// Package admin serves health, metrics and the lease inventory over HTTP, for people and tools on the same machine.
+// Package admin serves health, metrics and listings over HTTP, for people and tools on the same machine.
 package admin
 
 import (
@@ -27,15 +27,16 @@ import (
 	"github.com/fitzwire/fitz/internal/plainjson"
 )
 
-// Inventory calls yield for every held lease of the family that the selector matches, of one moment, until yield returns false.
-type Inventory func(ctx context.Context, family uint32, selector pattern.Selector, yield func(adminapi.Lease) bool) error
+// Lister calls yield for every item of the family that the selector selects, until yield returns false.
+type Lister[T any] func(ctx context.Context, family uint32, selector pattern.Selector, yield func(T) bool) error
 
 // Options are what the handler needs.
 type Options struct {
 	// Ready reports whether new sessions are taken.
-	Ready     func() bool
-	Metrics   prometheus.Gatherer
-	Inventory Inventory
+	Ready         func() bool
+	Metrics       prometheus.Gatherer
+	Inventory     Lister[adminapi.Lease]
+	Subscriptions Lister[adminapi.NoticeSubscription]
 	// Status looks at the broker.
 	Status func() adminapi.Status
 	// Refused, when not nil, gets the reason when a request is refused before its path was looked at.
@@ -98,9 +99,10 @@ func (o Options) pages() map[string]http.Handler {
 			}
 			answer(w, http.StatusServiceUnavailable, "draining")
 		}),
-		settings.AdminPathMetrics: promhttp.HandlerFor(o.Metrics, promhttp.HandlerOpts{}),
-		settings.AdminPathStatus:  http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { answerJSON(w, http.StatusOK, o.Status()) }),
-		settings.AdminPathLeases:  http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { leases(w, r, o.Inventory) }),
+		settings.AdminPathMetrics:             promhttp.HandlerFor(o.Metrics, promhttp.HandlerOpts{}),
+		settings.AdminPathStatus:              http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { answerJSON(w, http.StatusOK, o.Status()) }),
+		settings.AdminPathLeases:              listPage[adminapi.Lease]{"leases", "selector", &route.Lease, o.Inventory},
+		settings.AdminPathNoticeSubscriptions: listPage[adminapi.NoticeSubscription]{"subscriptions", "pattern", &route.Notice, o.Subscriptions},
 	}
 }
 
@@ -142,22 +144,30 @@ func answerJSON(w http.ResponseWriter, status int, body any) {
 	_, _ = w.Write(append(plainjson.Escape(text), '\n')) // the client may be gone
 }
 
-// leases streams the inventory: memory is bounded by one item, and a client that reads slowly holds nothing but a kept snapshot.
-func leases(w http.ResponseWriter, r *http.Request, inventory Inventory) {
+// listPage serves the items that a selector selects in a family.
+type listPage[T any] struct {
+	key       string // of the items in the answer
+	parameter string // that has the selector
+	grammar   *pattern.Grammar
+	list      Lister[T]
+}
+
+// ServeHTTP streams the items: memory is bounded by one of them, and a client that reads slowly holds no lock.
+func (p listPage[T]) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	family, err := strconv.ParseUint(query.Get("family"), 10, 32)
 	if err != nil || family == 0 {
 		refuse(w, http.StatusBadRequest, "family.invalid", "", "family must be a number from 1 on")
 		return
 	}
-	selector, err := route.Lease.ParseSelector(query.Get("selector"))
+	selector, err := p.grammar.ParseSelector(query.Get(p.parameter))
 	if err != nil {
 		reason := ""
 		var mistake *pattern.Error
 		if errors.As(err, &mistake) {
 			reason = mistake.Reason.String()
 		}
-		refuse(w, http.StatusBadRequest, "selector.invalid", reason, err.Error())
+		refuse(w, http.StatusBadRequest, p.parameter+".invalid", reason, err.Error())
 		return
 	}
 	limit := uint64(math.MaxUint64)
@@ -167,8 +177,8 @@ func leases(w http.ResponseWriter, r *http.Request, inventory Inventory) {
 			return
 		}
 	}
-	stream := &listing{w: w, controller: http.NewResponseController(w), out: bufio.NewWriter(w), limit: limit}
-	if err := inventory(r.Context(), uint32(family), selector, stream.add); err != nil && !stream.begun {
+	stream := &listing{key: p.key, w: w, controller: http.NewResponseController(w), out: bufio.NewWriter(w), limit: limit}
+	if err := p.list(r.Context(), uint32(family), selector, func(item T) bool { return stream.add(item) }); err != nil && !stream.begun {
 		refuse(w, http.StatusServiceUnavailable, "inventory.unavailable", "", "inventory unavailable")
 		return
 	} else if err != nil {
@@ -180,8 +190,9 @@ func leases(w http.ResponseWriter, r *http.Request, inventory Inventory) {
 // writeWindow is how long a client may take for one part of a listing.
 const writeWindow = 10 * time.Second
 
-// listing writes {"leases":[...],"truncated":...} while the items come.
+// listing writes {key:[...],"truncated":...} while the items come.
 type listing struct {
+	key        string
 	w          http.ResponseWriter
 	controller *http.ResponseController
 	out        *bufio.Writer
@@ -197,16 +208,16 @@ func (l *listing) begin() {
 	}
 	l.begun = true
 	l.w.Header().Set("Content-Type", "application/json")
-	_, _ = l.out.WriteString(`{"leases":[`) // errors stay in the buffer and show in add
+	_, _ = fmt.Fprintf(l.out, "{%q:[", l.key) // errors stay in the buffer and show in add
 }
 
-func (l *listing) add(lease adminapi.Lease) bool {
+func (l *listing) add(value any) bool {
 	l.begin()
 	if l.written == l.limit {
 		l.truncated = true
 		return false
 	}
-	item, err := json.Marshal(lease)
+	item, err := json.Marshal(value)
 	if err != nil {
 		return false
 	}

@@ -3,6 +3,7 @@ package lease
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"strings"
 	"sync"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"go.uber.org/goleak"
 
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/dispatch"
@@ -138,7 +140,7 @@ func TestExpirySlices(t *testing.T) {
 		h.pass(time.Second - 1)
 		h.clock.Advance(tick)
 		turns := 0
-		for h.domain.serveTurn() {
+		for h.domain.ServeTurn() {
 			turns++
 			if left := len(h.family(1).leases); turns == 1 && left != n-4 {
 				t.Errorf("%d leases are left after one turn, want %d", left, n-4)
@@ -157,35 +159,35 @@ func TestIdleFamilyNeverWakes(t *testing.T) {
 	a.acquire(key, "w", 30, 0)
 	a.release(key, "w", 1)
 	h.pass(time.Hour)
-	box := h.domain.mailbox(1)
-	before := box.turns
+	box := h.domain.Mailbox(1)
+	before := h.turns
 	h.pass(1000 * time.Hour)
-	if box.turns != before {
-		t.Errorf("%d turns of an idle family", box.turns-before)
+	if h.turns != before {
+		t.Errorf("%d turns of an idle family", h.turns-before)
 	}
 	a.acquire(key, "w", bounds.LeaseTTLSecsMax, 0)
 	h.pass(seconds(bounds.LeaseTTLSecsMax) - time.Second)
-	if n := box.turns - before; n > wheelLevels {
+	if n := h.turns - before; n > domain.WheelLevels {
 		t.Errorf("%d turns for a lease of a year", n)
 	}
 	a.query(key)
 	h.drain()
 	h.pass(2 * time.Second)
-	if len(box.family.leases) != 0 {
+	if len(box.Family.leases) != 0 {
 		t.Error("the lease of a year did not expire")
 	}
 }
 
 // block takes the lock of a family, starts a command that has to wait for it, and returns when it waits.
 func (h *harness) block(box *mailbox, command func()) (unblock func()) {
-	box.mu.Lock()
-	before := box.waiting.Load()
+	box.Lock()
+	before := box.Waiting()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		command()
 	}()
-	for box.waiting.Load() == before {
+	for box.Waiting() == before {
 		select {
 		case <-done:
 			h.Fatal("the command did not wait")
@@ -193,7 +195,7 @@ func (h *harness) block(box *mailbox, command func()) (unblock func()) {
 		}
 	}
 	return func() {
-		box.mu.Unlock()
+		box.Unlock()
 		<-done
 	}
 }
@@ -207,11 +209,11 @@ func TestCommandDeadline(t *testing.T) {
 	} {
 		h := newHarness(t)
 		a := h.session("a")
-		unblock := h.block(h.domain.mailbox(1), func() { a.acquire(key, "w", 30, 0) })
+		unblock := h.block(h.domain.Mailbox(1), func() { a.acquire(key, "w", 30, 0) })
 		h.clock.Advance(wait)
 		unblock()
 		h.expect(want)
-		if n := h.domain.mailbox(1).waiting.Load(); n != 0 {
+		if n := h.domain.Mailbox(1).Waiting(); n != 0 {
 			t.Errorf("%d commands wait", n)
 		}
 	}
@@ -221,14 +223,14 @@ func TestCommandDeadline(t *testing.T) {
 // too (lease.md section 8.5).
 // AC-I09.
 func TestMailboxBounds(t *testing.T) {
-	size := int64(len("lease://r/a/k")) + commandOverhead
+	size := int64(len("lease://r/a/k")) + domain.CommandOverhead
 	for name, change := range map[string]func(*bounds.Limits){
 		"commands": func(l *bounds.Limits) { l.DomainMailboxMax = 1 },
 		"bytes":    func(l *bounds.Limits) { l.DomainMailboxBytesMax = 2*size - 1 },
 	} {
 		h := newHarness(t, change)
 		a, b := h.session("a"), h.session("b")
-		unblock := h.block(h.domain.mailbox(1), func() { a.query(key) })
+		unblock := h.block(h.domain.Mailbox(1), func() { a.query(key) })
 		b.query(key)
 		b.list("r/a/*", 0)
 		h.expect("b: 403 5007 the lease domain is busy", "b: 410 5007 the lease domain is busy")
@@ -256,11 +258,11 @@ func TestManyLeasesEndBeforeManyObservers(t *testing.T) {
 		h.drain()
 		f := h.family(1)
 		at, doomed := moment{h.clock.Now(), h.clock.Wall()}, f.closeSession(a.Number())
-		for turns := 0; len(doomed) > 0 || f.fanout.len() > 0; turns++ {
+		for turns := 0; len(doomed) > 0 || f.fanout.Len() > 0; turns++ {
 			before := f.pushes
 			doomed = f.bury(doomed, held, at)
-			if told := f.pushes - before; told >= 12+observers || f.paused() {
-				t.Fatalf("slices of %d: %d notifications in one turn, paused %v", slice, told, f.paused())
+			if told := f.pushes - before; told >= 12+observers || f.Paused() {
+				t.Fatalf("slices of %d: %d notifications in one turn, paused %v", slice, told, f.Paused())
 			}
 			f.serve()
 			if turns > held*observers {
@@ -288,12 +290,12 @@ func TestPausedFamily(t *testing.T) {
 	h.drain()
 	a.acquire("r/a/1", "w", 30, 0)
 	a.acquire("r/a/2", "w", 30, 0)
-	box := h.domain.mailbox(1)
-	if box.family.paused() {
+	box := h.domain.Mailbox(1)
+	if box.Family.Paused() {
 		t.Fatal("paused at the bound")
 	}
 	a.acquire("r/a/3", "w", 30, 0)
-	if !box.family.paused() {
+	if !box.Family.Paused() {
 		t.Fatal("not paused beyond the bound")
 	}
 	h.drain()
@@ -305,19 +307,19 @@ func TestPausedFamily(t *testing.T) {
 		b.query(key)
 	}()
 	for ok := false; !ok; {
-		box.mu.Lock()
-		ok = box.waiting.Load() == 1 && h.clock.Pending() > 1 // it set a timer: it waits on the condition
-		box.mu.Unlock()
+		box.Lock()
+		ok = box.Waiting() == 1 && h.clock.Pending() > 1 // it set a timer: it waits on the condition
+		box.Unlock()
 	}
 	if !b.cancel(9) {
 		t.Error("CANCEL is held up")
 	}
 	at := moment{h.clock.Now().Add(2 * time.Second), h.clock.Wall()}
 	budget := 10
-	box.mu.Lock()
-	box.family.expire(at, &budget)
-	left := len(box.family.leases)
-	box.mu.Unlock()
+	box.Lock()
+	box.Family.expire(at, &budget)
+	left := len(box.Family.leases)
+	box.Unlock()
 	if left != 6 || budget != 10 {
 		t.Errorf("expiry went on: %d leases left", left)
 	}
@@ -343,7 +345,7 @@ func TestPausedFamily(t *testing.T) {
 	if !strings.Contains(got, "b: 403 free, 0 waiting") || strings.Count(got, ": 409") != 3*3-1 {
 		t.Errorf("after the pause:\n%s", got)
 	}
-	box.family.verify(t)
+	box.Family.verify(t)
 }
 
 // E-12: a stopped domain answers LIST with 5006 and everything else with 5007; waiting requests are answered, registrations notified.
@@ -360,7 +362,7 @@ func TestStop(t *testing.T) {
 	a.fill(2)
 	first, _ := a.page("**", 1, nil)
 	h.drain()
-	unblock := h.block(h.domain.mailbox(1), func() { p.query(key) })
+	unblock := h.block(h.domain.Mailbox(1), func() { p.query(key) })
 	stopped := make(chan struct{})
 	go func() { h.domain.Stop(); close(stopped) }()
 	for !h.domain.stopped.Load() {
@@ -455,7 +457,7 @@ func TestUnusedFeaturesHaveNoState(t *testing.T) {
 		t.Errorf("capacities %+v", c)
 	}
 	f := h.family(1)
-	if f.index != nil || f.timeouts != nil || f.fanout.pending != nil || h.domain.snapshots.ended != nil || h.domain.snapshots.sweeper != nil {
+	if f.index != nil || f.timeouts != nil || !reflect.ValueOf(f.fanout).IsZero() || h.domain.snapshots.ended != nil || h.domain.snapshots.sweeper != nil {
 		t.Error("a table exists that nobody uses")
 	}
 	// And the counters see what is used.

@@ -109,11 +109,11 @@ func TestObservationChangesNothing(t *testing.T) {
 func TestOneCommandAtATime(t *testing.T) {
 	h := newHarness(t)
 	a, b, other := h.session("a"), h.session("b"), h.sessionIn("o", 2)
-	box := h.domain.mailbox(1)
+	box := h.domain.Mailbox(1)
 	a.observe = func(string) {
-		if box.mu.TryLock() {
+		if box.TryLock() {
 			t.Error("a frame was enqueued outside the turn of its command")
-			box.mu.Unlock()
+			box.Unlock()
 		}
 	}
 	a.subscribe("**")
@@ -132,7 +132,7 @@ func TestLogicalOwnerOnly(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	h := newHarness(t)
 	h.domain = New(Options{Limits: bounds.Default(), Clock: h.clock, Lifetime: lifetime, Metrics: metrics.NewLease(registry)})
-	h.table = dispatch.New(bounds.Default(), h.domain)
+	h.table = dispatch.New(bounds.Default(), dispatch.Handlers{Lease: h.domain})
 	h.serial = 7_777_777
 	a, b := h.session("a"), h.session("b")
 	const owner, path = "öwner\x00:\u202e 1", "realm-x/area-x/key-x"
@@ -263,7 +263,7 @@ func TestWaiterTimeoutSlices(t *testing.T) {
 		h.drain()
 		h.clock.Advance(tick)
 		label := 0
-		for turns := 0; h.domain.serveTurn(); turns++ {
+		for turns := 0; h.domain.ServeTurn(); turns++ {
 			frames := h.drain()
 			if len(frames) > slice || turns > n {
 				t.Fatalf("%d waiters of %d ended in turn %d", len(frames), n, turns)
@@ -299,7 +299,7 @@ func TestExpirySliceCountsWaiters(t *testing.T) {
 	f := h.family(1)
 	for left := 2; left >= 0; left-- {
 		before := len(f.leases)
-		for len(f.leases) == before && h.domain.serveTurn() {
+		for len(f.leases) == before && h.domain.ServeTurn() {
 		}
 		if len(f.leases) != left {
 			t.Errorf("%d leases are left after a turn, want %d", len(f.leases), left)
@@ -377,7 +377,7 @@ func TestListSliceOfTheDomain(t *testing.T) {
 		limits.LeaseListSliceMs = ms
 		slow := &slowClock{h.clock, 0}
 		h.domain = New(Options{Limits: limits, Clock: slow, Lifetime: lifetime, Metrics: h.metrics})
-		h.table = dispatch.New(limits, h.domain)
+		h.table = dispatch.New(limits, dispatch.Handlers{Lease: h.domain})
 		a := h.session("a")
 		for i := range 4 * sliceEvery {
 			a.acquire(fmt.Sprintf("r/a/%04d", i), "w", 3600, 0)
@@ -411,20 +411,20 @@ func TestPagesWhileTheFamilyChanges(t *testing.T) {
 		defer done.Done()
 		s := &silent{a}
 		f := h.family(1)
-		box := h.domain.mailbox(1)
+		box := h.domain.Mailbox(1)
 		for i := 0; ; i++ {
 			select {
 			case <-quit:
 				return
 			default:
 			}
-			box.mu.Lock()
+			box.Lock()
 			at := moment{h.clock.Now(), wallStart}
 			l := f.leases["lease://"+want[i%len(want)]]
 			f.renew(s, renewCall, mustRoute(t, l.text), []byte("w"), l.token, 3600, at)
 			f.release(s, peer.Call{Type: wire.TypeLeaseRelease}, mustRoute(t, l.text), []byte("w"), l.token, at)
 			f.acquire(s, peer.Call{Type: wire.TypeLeaseAcquire}, mustRoute(t, l.text), []byte("w"), 3600, 0, at)
-			box.mu.Unlock()
+			box.Unlock()
 			if i == 10 {
 				stop.Done()
 			}
@@ -468,9 +468,9 @@ func TestItemsThatEndedAfterTheCapture(t *testing.T) {
 	if rest, refused := b.page("r1/a1/*", 1, &released); refused != "" || len(rest.Items) != 1 || rest.Items[0].ExpiresIn != 0 || rest.Items[0].Renewals != 1 {
 		t.Errorf("released lease: %+v %s", rest.Items, refused)
 	}
-	box := h.domain.mailbox(1)
+	box := h.domain.Mailbox(1)
 	before, _ := b.page("**", 1, nil)
-	doomed := box.family.closeSession(a.number)
+	doomed := box.Family.closeSession(a.number)
 	if got := b.collect("**", 0); len(got) != 0 {
 		t.Errorf("a listing after the close shows %v", got)
 	}
@@ -494,9 +494,9 @@ func TestItemsThatEndedAfterTheCapture(t *testing.T) {
 		t.Errorf("the listing before the close shows %d more items", len(rest.Items))
 	}
 	for len(doomed) > 0 {
-		doomed = box.family.bury(doomed, 1, moment{h.clock.Now(), wallStart})
+		doomed = box.Family.bury(doomed, 1, moment{h.clock.Now(), wallStart})
 	}
-	box.family.verify(t)
+	box.Family.verify(t)
 }
 
 // AC-P01, AC-P02: LIST, SUBSCRIBE and UNSUBSCRIBE accept the same selectors and refuse the others with the same reason, each under its

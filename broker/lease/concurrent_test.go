@@ -85,7 +85,7 @@ func TestEverythingAtOnce(t *testing.T) {
 	limits.FanoutSliceMax, limits.LeaseFanoutJobsMax, limits.LeaseExpirySliceMax, limits.LeaseSnapshotsMax = 3, 8, 4, 5
 	h := &harness{TB: t, metrics: newHarnessMetrics()}
 	h.domain = New(Options{Limits: limits, Clock: clock.System(), Lifetime: lifetime, Metrics: h.metrics})
-	h.table = dispatch.New(limits, h.domain)
+	h.table = dispatch.New(limits, dispatch.Handlers{Lease: h.domain})
 	ctx, cancel := context.WithCancel(context.Background())
 	ran := make(chan error)
 	go func() { ran <- h.domain.Run(ctx) }()
@@ -118,12 +118,12 @@ func TestEverythingAtOnce(t *testing.T) {
 				case 3:
 					s.renew(path, "w", token.Load(), 1)
 				case 4, 5:
-					f := h.domain.mailbox(s.family)
-					f.mu.Lock()
-					if l := f.family.leases["lease://"+path]; l != nil {
+					f := h.domain.Mailbox(s.family)
+					f.Lock()
+					if l := f.Family.leases["lease://"+path]; l != nil {
 						token.Store(l.token)
 					}
-					f.mu.Unlock()
+					f.Unlock()
 					s.release(path, "w", token.Load())
 				case 6:
 					s.query(path)
@@ -147,14 +147,14 @@ func TestEverythingAtOnce(t *testing.T) {
 	}
 	wait.Wait()
 	for family := range uint32(2) {
-		box := h.domain.mailbox(family)
-		box.mu.Lock()
-		box.family.verify(t)
-		f := box.family
+		box := h.domain.Mailbox(family)
+		box.Lock()
+		box.Family.verify(t)
+		f := box.Family
 		if len(f.leases)+len(f.sessions)+f.waiting != 0 || f.bytes != 0 || f.index.Len() != 0 {
 			t.Errorf("left: %d leases, %d sessions, %d waiters, %d bytes, %d registrations", len(f.leases), len(f.sessions), f.waiting, f.bytes, f.index.Len())
 		}
-		box.mu.Unlock()
+		box.Unlock()
 	}
 	if n := len(h.domain.snapshots.kept); n != 0 {
 		t.Errorf("%d snapshots are left", n)

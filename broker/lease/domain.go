@@ -6,10 +6,10 @@ import (
 	"log/slog"
 	"runtime"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/dispatch"
@@ -18,18 +18,12 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-const (
-	wildcardsMax     = bounds.WildcardSubsPerSessionMax
-	registrationsMax = bounds.SubsPerSessionMax
-)
-
 // Texts for people that no contract fixes.
 const (
-	textNotAccepted       = "the lease domain is busy"
-	textRegistrationLimit = "registration limit of the family"
-	textStopped           = "the lease domain was stopped"
-	textTooManyJoined     = "too many requests joined this waiter"
-	textTooManyListings   = "too many unfinished listings: " // and the bound
+	textNotAccepted     = "the lease domain is busy"
+	textStopped         = "the lease domain was stopped"
+	textTooManyJoined   = "too many requests joined this waiter"
+	textTooManyListings = "too many unfinished listings: " // and the bound
 )
 
 // Options are what a Domain needs.
@@ -47,20 +41,16 @@ var ErrStopped = errors.New("the lease domain was stopped")
 // Domain is the lease domain of one broker lifetime: the universes of all families behind the handler that dispatch calls. It is
 // safe for concurrent use. It starts no goroutine: Run is the only one it needs.
 type Domain struct {
+	*domain.Families[*family]
 	shared
 	clock clock.Clock
 	log   *slog.Logger
 
-	stopped   atomic.Bool
-	mailboxes atomic.Pointer[map[uint32]*mailbox] // replaced under mu when a family appears
-	pages     sync.Pool                           // *[]byte, memory of LIST replies
-	inventory chan struct{}                       // held while an admin listing runs
-
-	mu    sync.Mutex
-	turns []*mailbox    // that ask to be served
-	given uint64        // turns that were ever asked for
-	wake  chan struct{} // something was added to turns
+	pages     sync.Pool     // *[]byte, memory of LIST replies
+	inventory chan struct{} // held while an admin listing runs
 }
+
+type mailbox = domain.Mailbox[*family]
 
 var _ dispatch.LeaseHandler = (*Domain)(nil)
 
@@ -75,174 +65,103 @@ func New(o Options) *Domain {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	d := &Domain{clock: o.Clock, log: o.Log, wake: make(chan struct{}, 1), inventory: make(chan struct{}, 1)}
+	d := &Domain{clock: o.Clock, log: o.Log, inventory: make(chan struct{}, 1)}
 	d.limits = o.Limits
 	d.metrics = newInstruments(o.Metrics)
 	d.snapshots = newSnapshots(&d.limits, o.Clock, d.metrics, o.Lifetime)
-	d.mailboxes.Store(&map[uint32]*mailbox{})
+	d.feed = &domain.Feed{
+		Domain: wire.TypeLeaseNotify.DomainNumber(), Cap: wire.CodeLeaseBadRequest, NotAccepted: wire.CodeLeaseQueueFull, Limits: &d.limits,
+		Requests: d.metrics.Requests, Kinds: domain.NewKinds(o.Metrics.Subscriptions), Dropped: o.Metrics.NotifyDroppedTotal, Ended: o.Metrics.SubEndedTotal,
+	}
+	d.Families = domain.NewFamilies(domain.Options[*family]{
+		Limits: &d.limits, Clock: o.Clock, Patience: time.Duration(o.Limits.CommandDeadlineControlMs) * time.Millisecond,
+		New:   func(number uint32) *family { return newFamily(&d.shared, number) },
+		Serve: d.serve,
+	})
 	d.pages.New = func() any { return new([]byte) }
 	return d
-}
-
-// mailbox returns the mailbox of a family. Families are those of the configuration, at most families_max.
-func (d *Domain) mailbox(number uint32) *mailbox {
-	if b := (*d.mailboxes.Load())[number]; b != nil {
-		return b
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	known := *d.mailboxes.Load()
-	if b := known[number]; b != nil {
-		return b
-	}
-	b := newMailbox(d, number)
-	if d.stopped.Load() {
-		b.family = nil
-	}
-	grown := make(map[uint32]*mailbox, len(known)+1)
-	for n, other := range known {
-		grown[n] = other
-	}
-	grown[number] = b
-	d.mailboxes.Store(&grown)
-	return b
 }
 
 // moment returns the time for a command that starts now.
 func (d *Domain) moment() moment { return moment{d.clock.Now(), d.clock.Wall()} }
 
-// giveTurn makes Run serve the mailbox.
-func (d *Domain) giveTurn(b *mailbox) {
-	d.mu.Lock()
-	if !b.inTurn {
-		b.inTurn = true
-		d.turns = append(d.turns, b)
-		d.given++
-	}
-	d.mu.Unlock()
-	select {
-	case d.wake <- struct{}{}:
-	default: // Run has been woken already and not looked yet
-	}
-}
-
-// serveTurn serves one mailbox that asked for it. False: none did.
-func (d *Domain) serveTurn() bool {
-	d.mu.Lock()
-	if len(d.turns) == 0 {
-		d.mu.Unlock()
-		return false
-	}
-	b := d.turns[0]
-	d.turns[0] = nil
-	if d.turns = d.turns[1:]; len(d.turns) == 0 {
-		d.turns = nil
-	}
-	b.inTurn = false
-	losers := b.losers
-	b.losers = nil
-	d.mu.Unlock()
-	b.serve(losers)
-	return true
-}
-
-// Run ends leases and waiters when they are due (L-17) and continues fan-outs (L-92), in slices with other commands and outbound
-// writers in between (L-18). It returns nil when ctx ends.
-func (d *Domain) Run(ctx context.Context) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-d.wake:
-		}
-		for ctx.Err() == nil && d.serveTurn() {
-			runtime.Gosched()
-		}
-	}
+// serve is one turn: a slice of the unfinished fan-outs, then a slice of the due deadlines (L-17, L-18, L-92).
+func (d *Domain) serve(b *mailbox) {
+	b.Family.serve()
+	budget := int(d.limits.LeaseExpirySliceMax)
+	b.Family.expire(d.moment(), &budget)
 }
 
 // Stop ends the domain (E-12): waiting requests and all later ones are refused, LIST never answers an empty page, registrations of
 // negotiated sessions get SUB_ENDED.
 func (d *Domain) Stop() {
-	if d.stopped.Swap(true) {
+	if d.Stopped() {
 		return
 	}
-	d.mu.Lock()
-	known := *d.mailboxes.Load()
-	d.mu.Unlock()
-	for _, b := range known {
-		b.stop()
-	}
+	families := 0
+	d.StopAll(func(f *family) {
+		f.stop()
+		families++
+	})
 	d.snapshots.stop()
-	d.log.Info("lease domain stopped", "families", len(known))
+	d.log.Info("lease domain stopped", "families", families)
 }
 
 // Disconnect ends what the session cannot use without its connection: its waiters, its registrations and its snapshots. It reports whether
 // the session holds leases, which stay until they expire or CloseSession is called. It is called after the session refuses to enqueue.
 func (d *Domain) Disconnect(s peer.Session) bool {
-	b := (*d.mailboxes.Load())[s.Family()]
+	b := d.Find(s.Family())
 	if b == nil {
 		return false
 	}
-	b.mu.Lock()
-	defer b.leave()
-	return b.family != nil && b.family.disconnect(s.Number())
-}
-
-// EndRegistrations makes Run end the registrations of which the session has lost notifications (W-82). It waits for no command.
-func (d *Domain) EndRegistrations(s peer.Session) {
-	b := (*d.mailboxes.Load())[s.Family()]
-	if b == nil {
-		return
-	}
-	d.mu.Lock()
-	b.losers = append(b.losers, s)
-	d.mu.Unlock()
-	d.giveTurn(b)
+	b.Lock()
+	defer b.Leave()
+	return b.Family != nil && b.Family.disconnect(s.Number())
 }
 
 // CloseSession ends everything that the session has here (L-80). It is called once, after the session refuses to enqueue. What it
 // held is free in one step; notifying and advancing the queues goes on in slices until it returns.
 func (d *Domain) CloseSession(s peer.Session) {
-	b := (*d.mailboxes.Load())[s.Family()]
+	b := d.Find(s.Family())
 	if b == nil {
 		return
 	}
 	slice := int(d.limits.LeaseExpirySliceMax)
-	b.mu.Lock()
-	if b.family == nil {
-		b.mu.Unlock()
+	b.Lock()
+	if b.Family == nil {
+		b.Unlock()
 		return
 	}
-	doomed := b.family.closeSession(s.Number())
+	doomed := b.Family.closeSession(s.Number())
 	if len(doomed) > slice {
-		b.leave()
+		b.Leave()
 		inSegmentOrder(doomed)
-		b.mu.Lock()
+		b.Lock()
 	} else {
 		inSegmentOrder(doomed)
 	}
-	for b.family != nil {
-		if doomed = b.family.bury(doomed, slice, d.moment()); len(doomed) == 0 {
+	for b.Family != nil {
+		if doomed = b.Family.bury(doomed, slice, d.moment()); len(doomed) == 0 {
 			break
 		}
-		b.leave()
+		b.Leave()
 		runtime.Gosched()
-		b.mu.Lock()
-		if b.family != nil && b.family.crowded() {
-			b.fanOut() // the end of a session does not depend on Run
+		b.Lock()
+		if b.Family != nil && b.Family.crowded() {
+			b.Family.serve() // the end of a session does not depend on Run
 		}
 	}
-	b.leave()
+	b.Leave()
 }
 
 // begin counts a request and waits for its turn. False: it was answered, because it was not accepted.
 func (d *Domain) begin(s peer.Session, call peer.Call, bytes int) (command, bool) {
-	c := command{domain: d, call: call, mailbox: d.mailbox(s.Family())}
-	d.metrics.requested(call.Type)
+	c := command{domain: d, call: call, mailbox: d.Mailbox(s.Family())}
+	d.metrics.Requested(call.Type)
 	var ok bool
-	if c.at, c.start, ok = c.mailbox.enter(bytes); ok {
-		c.family = c.mailbox.family
+	if c.start, c.at.now, ok = c.mailbox.Enter(bytes); ok {
+		c.at.wall = d.clock.Wall()
+		c.family = c.mailbox.Family
 		return c, true
 	}
 	d.refuseUnaccepted(s, call)
@@ -252,14 +171,13 @@ func (d *Domain) begin(s peer.Session, call peer.Call, bytes int) (command, bool
 // refuseUnaccepted answers a request that is not executed (E-10, E-12).
 func (d *Domain) refuseUnaccepted(s peer.Session, call peer.Call) {
 	code, text := wire.CodeLeaseQueueFull, textNotAccepted
-	if d.stopped.Load() {
+	if d.Stopped() {
 		text = textStopped
 		if call.Type == wire.TypeLeaseList {
 			code, text = wire.CodeLeaseTimeout, wire.TextInventoryUnavailable
 		}
 	}
-	d.metrics.failed(call.Type, code)
-	s.Refuse(call, code, text)
+	d.metrics.Refuse(s, call, code, text)
 }
 
 // command is a request while it executes.
@@ -273,8 +191,8 @@ type command struct {
 }
 
 func (c *command) end() {
-	c.mailbox.leave()
-	c.domain.metrics.answered(c.call.Type, c.domain.clock.Now().Sub(c.start))
+	c.mailbox.Leave()
+	c.domain.metrics.Answered(c.call.Type, c.domain.clock.Now().Sub(c.start))
 }
 
 // Acquire implements dispatch.LeaseHandler (L-20 to L-26).
@@ -325,22 +243,22 @@ func (d *Domain) Unsubscribe(s peer.Session, call peer.Call, sel pattern.Selecto
 	}
 }
 
-// Refused implements dispatch.LeaseHandler: such requests are in the metrics of the domain, too (lease.md section 13).
-func (d *Domain) Refused(call peer.Call, code wire.Code) {
-	d.metrics.requested(call.Type)
-	d.metrics.failed(call.Type, code)
+// Refuse implements dispatch.LeaseHandler: such requests are in the metrics of the domain, too (lease.md section 13).
+func (d *Domain) Refuse(s peer.Session, call peer.Call, _ string, code wire.Code, text string) {
+	d.metrics.Requested(call.Type)
+	d.metrics.Refuse(s, call, code, text)
 }
 
 // Cancel implements dispatch.LeaseHandler (W-70, W-71, W-76). It is never refused and changes nothing but the line, so it does not
 // wait for a paused family.
 func (d *Domain) Cancel(s peer.Session, call peer.Call) bool {
-	b := (*d.mailboxes.Load())[s.Family()]
+	b := d.Find(s.Family())
 	if b == nil || call.Label == 0 {
 		return false
 	}
-	b.mu.Lock()
-	defer b.leave()
-	return b.family != nil && b.family.cancel(s.Number(), call, d.moment())
+	b.Lock()
+	defer b.Leave()
+	return b.Family != nil && b.Family.cancel(s.Number(), call, d.moment())
 }
 
 // List implements dispatch.LeaseHandler: one page (lease.md section 8).
@@ -369,15 +287,15 @@ func (d *Domain) List(s peer.Session, call peer.Call, sel pattern.Selector, req 
 // nextPage builds a page from a kept snapshot, outside the lock of the family (L-93).
 func (d *Domain) nextPage(s peer.Session, call peer.Call, sel pattern.Selector, cursor wire.LeaseCursorView, p *page) {
 	p.builtAt = d.clock.Now()
-	d.metrics.requested(call.Type)
+	d.metrics.Requested(call.Type)
 	kept, position, misuse := d.takeSnapshot(s, sel, cursor, p.builtAt)
-	if d.stopped.Load() { // looked at behind the snapshot: Stop ends it, and what ended because of that was not evicted (E-12)
+	if d.Stopped() { // looked at behind the snapshot: Stop ends it, and what ended because of that was not evicted (E-12)
 		d.refuseUnaccepted(s, call)
 		return
 	}
 	if misuse != 0 {
 		d.metrics.m.ListCursorMismatchesTotal.WithLabelValues(misuse.String()).Inc()
-		d.metrics.failed(call.Type, wire.CodeLeaseInvalidListCursor)
+		d.metrics.Failed(call.Type, wire.CodeLeaseInvalidListCursor)
 		s.Refuse(call, wire.CodeLeaseInvalidListCursor, wire.TextInvalidListCursor(misuse.String()))
 		return
 	}
@@ -388,7 +306,7 @@ func (d *Domain) nextPage(s peer.Session, call peer.Call, sel pattern.Selector, 
 	if !s.Reply(call, p.finish(next, more, position.revision)) {
 		d.snapshots.drop(next.SnapshotID)
 	}
-	d.metrics.answered(call.Type, d.clock.Now().Sub(p.builtAt))
+	d.metrics.Answered(call.Type, d.clock.Now().Sub(p.builtAt))
 }
 
 // takeSnapshot checks the cursor in the order of lease.md section 8.4.
@@ -442,21 +360,21 @@ func (d *Domain) Inventory(ctx context.Context, number uint32, sel pattern.Selec
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	b := (*d.mailboxes.Load())[number]
+	b := d.Find(number)
 	switch {
-	case d.stopped.Load():
+	case d.Stopped():
 		return ErrStopped
 	case b == nil:
 		return nil
 	}
-	b.mu.Lock()
-	if b.family == nil {
-		b.mu.Unlock()
+	b.Lock()
+	if b.Family == nil {
+		b.Unlock()
 		return ErrStopped
 	}
-	g := listing{masks: sel.Masks(), captured: d.clock.Now(), sequence: b.family.sequence}
-	g.trees = b.family.tree.keep(g.masks)
-	b.mu.Unlock()
+	g := listing{masks: sel.Masks(), captured: d.clock.Now(), sequence: b.Family.sequence}
+	g.trees = b.Family.tree.keep(g.masks)
+	b.Unlock()
 	return g.each(ctx, d.clock, yield)
 }
 
@@ -471,10 +389,10 @@ type Capacities struct {
 // Capacities returns the sizes that concern one session.
 func (d *Domain) Capacities(number uint32, session uint64) Capacities {
 	var c Capacities
-	if b := (*d.mailboxes.Load())[number]; b != nil {
-		b.mu.Lock()
-		c = b.family.capacities(session)
-		b.mu.Unlock()
+	if b := d.Find(number); b != nil {
+		b.Lock()
+		c = b.Family.capacities(session)
+		b.Unlock()
 	}
 	d.snapshots.mu.Lock()
 	defer d.snapshots.mu.Unlock()

@@ -1,12 +1,14 @@
 package lease
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/subscription"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -23,7 +25,7 @@ type moment struct {
 type shared struct {
 	limits    bounds.Limits
 	tokens    atomic.Uint64 // last fencing token handed out (L-49)
-	ids       atomic.Uint64 // last registration id handed out (W-92)
+	feed      *domain.Feed
 	metrics   *instruments
 	snapshots *snapshots
 }
@@ -57,13 +59,14 @@ type family struct {
 	waiting  int
 	churn    churn
 
-	expiries wheel[*lease]
-	timeouts *wheel[*waiter] // nil until a request waits
-	index    *subscription.Index[*session]
-	fanout   jobs
-	pushes   int64  // notifications so far
-	scratch  []byte // for values that are copied when they are enqueued
-	replies  replies
+	expiries      domain.Wheel[*lease]
+	timeouts      *domain.Wheel[*waiter] // nil until a request waits
+	registrations domain.Registrations
+	index         *subscription.Index[peer.Session] // nil until a session registers
+	fanout        domain.Fanout[job]
+	pushes        int64  // notifications so far
+	scratch       []byte // for values that are copied when they are enqueued
+	replies       replies
 }
 
 // replies is memory of the replies that carry something: encoding one on the way to a session then allocates nothing.
@@ -76,6 +79,7 @@ type replies struct {
 
 func newFamily(sh *shared, number uint32) *family {
 	f := &family{shared: sh, number: number, leases: map[string]*lease{}, sessions: map[uint64]*session{}}
+	f.registrations = domain.NewRegistrations(sh.feed, f)
 	f.tree = newInventory()
 	f.churn.alarm.Store(noAlarm)
 	f.churn.rang = sh.snapshots.changed
@@ -94,9 +98,6 @@ type session struct {
 	waiters *waiter // list
 	waiting int
 	labels  map[uint64]*waiter // of waiting labelled requests, nil until one waits
-
-	subscriptions map[string]*subscription.Registration[*session] // by original text (W-91), nil until one exists
-	wildcards     int
 }
 
 // open returns the state of the session and creates it if it has none. The caller either fills it or calls forget.
@@ -114,7 +115,7 @@ func (f *family) open(p peer.Session) *session {
 // forget drops the state of a session that holds nothing. A command that comes after the session was closed must not leave
 // anything behind (L-80).
 func (f *family) forget(s *session) {
-	if s.held == 0 && s.waiting == 0 && len(s.subscriptions) == 0 && f.sessions[s.number] == s {
+	if s.bytes == 0 && f.sessions[s.number] == s {
 		delete(f.sessions, s.number)
 	}
 }
@@ -140,9 +141,7 @@ func (f *family) disconnect(number uint64) bool {
 	for s.waiters != nil {
 		f.dropWaiter(s.waiters)
 	}
-	for _, r := range s.subscriptions {
-		f.unregister(r)
-	}
+	f.registrations.RemoveAll(number)
 	return s.held > 0
 }
 
@@ -201,10 +200,8 @@ func (f *family) stop() {
 			f.dropWaiter(w)
 			f.refuseWaiter(w, wire.CodeLeaseQueueFull, textStopped)
 		}
-		for _, r := range registrationsInOrder(s) {
-			f.unregister(r)
-			s.peer.EndRegistration(wire.TypeLeaseNotify.DomainNumber(), r.ID, wire.CodeSubBrokerError, 0, textStopped)
-			f.metrics.m.SubEndedTotal.Inc()
+		for _, r := range f.registrations.Of(s.number) {
+			f.registrations.End(r, wire.CodeSubBrokerError, 0, textStopped)
 		}
 	}
 	f.metrics.m.Held.Sub(float64(f.held))
@@ -216,27 +213,8 @@ func (f *family) sessionsInOrder() []*session {
 	for _, s := range f.sessions {
 		all = append(all, s)
 	}
-	slices.SortFunc(all, func(a, b *session) int { return compareNumbers(a.number, b.number) })
+	slices.SortFunc(all, func(a, b *session) int { return cmp.Compare(a.number, b.number) })
 	return all
-}
-
-func registrationsInOrder(s *session) []*subscription.Registration[*session] {
-	all := make([]*subscription.Registration[*session], 0, len(s.subscriptions))
-	for _, r := range s.subscriptions {
-		all = append(all, r)
-	}
-	slices.SortFunc(all, func(a, b *subscription.Registration[*session]) int { return compareNumbers(a.ID, b.ID) })
-	return all
-}
-
-func compareNumbers(a, b uint64) int {
-	switch {
-	case a < b:
-		return -1
-	case a > b:
-		return 1
-	}
-	return 0
 }
 
 func wholeSeconds(d time.Duration) uint64 { return uint64(max(0, d) / time.Second) }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/dispatch"
@@ -25,7 +26,7 @@ var (
 )
 
 // tick is how late a deadline may be served by the harness.
-const tick = wheelTick
+const tick = domain.WheelTick
 
 // harness is a domain behind the generated dispatch with a manual clock and sessions that record what is enqueued.
 type harness struct {
@@ -37,6 +38,7 @@ type harness struct {
 	mu      sync.Mutex
 	log     []frame // of all sessions, in the order of enqueueing
 	serial  uint64
+	turns   int // that serve has given
 }
 
 type frame struct {
@@ -55,7 +57,7 @@ func newHarness(t testing.TB, change ...func(*bounds.Limits)) *harness {
 	}
 	h := &harness{TB: t, clock: clock.NewManual(wallStart), metrics: metrics.NewLease(nil)}
 	h.domain = New(Options{Limits: limits, Clock: h.clock, Lifetime: lifetime, Metrics: h.metrics})
-	h.table = dispatch.New(limits, h.domain)
+	h.table = dispatch.New(limits, dispatch.Handlers{Lease: h.domain})
 	return h
 }
 
@@ -76,11 +78,12 @@ func (h *harness) pass(d time.Duration) {
 }
 
 func (h *harness) serve() {
-	for h.domain.serveTurn() {
+	for h.domain.ServeTurn() {
+		h.turns++
 	}
 }
 
-func (h *harness) family(number uint32) *family { return h.domain.mailbox(number).family }
+func (h *harness) family(number uint32) *family { return h.domain.Mailbox(number).Family }
 
 // drain returns and forgets everything that was enqueued, as "session: frame", in order.
 func (h *harness) drain() []string {
@@ -449,11 +452,11 @@ func (f *family) verify(t testing.TB) {
 	held, waiting := 0, 0
 	for number, s := range f.sessions {
 		var sessionBytes int64
-		leases, waiters, labels, wildcards := 0, 0, 0, 0
+		leases, waiters, labels := 0, 0, 0
 		for l := s.leases; l != nil; l = l.nextOfSession {
 			leases++
 			sessionBytes += l.charge()
-			if l.holder != s.holder || f.leases[l.text] != l || l.ended.Load() != 0 || l.slot == 0 {
+			if l.holder != s.holder || f.leases[l.text] != l || l.ended.Load() != 0 || !l.Filed() {
 				t.Fatalf("lease %s of session %d is not in order", l.text, number)
 			}
 		}
@@ -461,25 +464,22 @@ func (f *family) verify(t testing.TB) {
 			waiters++
 			labels += len(w.labels)
 			sessionBytes += w.charge()
-			if w.session != s || w.queue == nil || w.queue.lease == nil || w.queue.lease.queue != w.queue || w.slot == 0 {
+			if w.session != s || w.queue == nil || w.queue.lease == nil || w.queue.lease.queue != w.queue || !w.Filed() {
 				t.Fatalf("waiter %q of session %d is not in order", w.owner, number)
 			}
 			if w.queue.earliest > w.deadline {
 				t.Fatalf("queue thinks its first deadline is %d, a waiter has %d", w.queue.earliest, w.deadline)
 			}
 		}
-		for text, r := range s.subscriptions {
+		for _, r := range f.registrations.Of(number) {
 			sessionBytes += registrationCharge(r.Selector)
-			if r.Selector.Wildcard() {
-				wildcards++
-			}
-			if r.Selector.Text() != text || r.Value != s {
+			if text := r.Selector.Text(); f.registrations.ByText(number, text) != r || r.Value.Number() != number {
 				t.Fatalf("registration %s of session %d is not in order", text, number)
 			}
 		}
-		if leases != s.held || waiters != s.waiting || labels != len(s.labels) || wildcards != s.wildcards || sessionBytes != s.bytes {
-			t.Fatalf("session %d counts %d leases, %d waiters, %d labels, %d wildcards, %d bytes; has %d, %d, %d, %d, %d",
-				number, s.held, s.waiting, len(s.labels), s.wildcards, s.bytes, leases, waiters, labels, wildcards, sessionBytes)
+		if leases != s.held || waiters != s.waiting || labels != len(s.labels) || sessionBytes != s.bytes {
+			t.Fatalf("session %d counts %d leases, %d waiters, %d labels, %d bytes; has %d, %d, %d, %d",
+				number, s.held, s.waiting, len(s.labels), s.bytes, leases, waiters, labels, sessionBytes)
 		}
 		held += leases
 		waiting += waiters
@@ -497,17 +497,17 @@ func (f *family) verify(t testing.TB) {
 			t.Fatalf("queue of %s is not in order", text)
 		}
 	}
-	if held != f.held || len(f.leases) != f.held+doomed || waiting != f.waiting || bytes != f.bytes || f.expiries.count != len(f.leases) {
+	if held != f.held || len(f.leases) != f.held+doomed || waiting != f.waiting || bytes != f.bytes || f.expiries.Len() != len(f.leases) {
 		t.Fatalf("family counts %d leases, %d waiters, %d bytes, %d deadlines; has %d (+%d doomed), %d, %d, %d",
-			f.held, f.waiting, f.bytes, f.expiries.count, held, doomed, waiting, bytes, len(f.leases))
+			f.held, f.waiting, f.bytes, f.expiries.Len(), held, doomed, waiting, bytes, len(f.leases))
 	}
 	for i, tree := range f.tree {
 		if tree.Len() != len(f.leases) {
 			t.Fatalf("map %d has %d leases, want %d", i, tree.Len(), len(f.leases))
 		}
 	}
-	if f.timeouts != nil && f.timeouts.count != f.waiting {
-		t.Fatalf("%d waiter deadlines, %d waiters", f.timeouts.count, f.waiting)
+	if f.timeouts != nil && f.timeouts.Len() != f.waiting {
+		t.Fatalf("%d waiter deadlines, %d waiters", f.timeouts.Len(), f.waiting)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/route"
@@ -39,7 +40,7 @@ type lease struct {
 	ended    atomic.Uint64 // revision of its removal, 0 while it is held
 	renewals atomic.Uint32
 
-	wheelLinks[*lease]
+	domain.WheelLinks[*lease]
 	nextOfSession, prevOfSession *lease
 	queue                        *queue // nil without waiters
 }
@@ -125,11 +126,9 @@ func (l *lease) charge() int64 { return int64(cap(l.early)) + itemOverhead }
 
 func (l *lease) expiry() clock.Instant { return clock.Instant(l.deadline.Load()) }
 
-var _ filed[*lease] = (*lease)(nil)
-
-// due and links serve the wheel.
-func (l *lease) due() clock.Instant         { return l.expiry() }
-func (l *lease) links() *wheelLinks[*lease] { return &l.wheelLinks }
+// Due and Links serve the wheel.
+func (l *lease) Due() clock.Instant                { return l.expiry() }
+func (l *lease) Links() *domain.WheelLinks[*lease] { return &l.WheelLinks }
 
 // closed reports whether the session of the lease is gone, which ended the lease (L-80).
 func (l *lease) closed() bool { return l.holder.ended.Load() != 0 }

@@ -412,7 +412,7 @@ func newLinearWorld(t *testing.T) *linearWorld {
 	limits := bounds.Default()
 	limits.CommandDeadlineControlMs = int64(time.Hour / time.Millisecond) // the clock jumps while commands wait (E-10)
 	w.h.domain = New(Options{Limits: limits, Clock: w.jump, Lifetime: lifetime, Metrics: linearMetrics})
-	w.h.table = dispatch.New(limits, w.h.domain)
+	w.h.table = dispatch.New(limits, dispatch.Handlers{Lease: w.h.domain})
 	index := map[string]int{}
 	for i, path := range linearPaths {
 		index[path] = i
@@ -442,7 +442,7 @@ func (w *linearWorld) tick(id int, rng *rand.Rand) {
 	runtime.Gosched()
 	if rng.IntN(2) == 0 {
 		call = w.r.stamp.Add(1)
-		w.h.domain.mailbox(w.watcher.family).serve(nil)
+		w.h.domain.Mailbox(w.watcher.family).Serve()
 		w.r.note(id, opInput{kind: opSweep, route: -1}, call, opOutput{}, w.r.stamp.Add(1))
 	}
 }
@@ -540,11 +540,11 @@ func (c *linearClient) act() {
 	default:
 		// The session starts closing between two commands: within one, the checker could not tell which of its frames were lost.
 		in.kind, in.route = opClosing, -1
-		box := c.h.domain.mailbox(c.s.family)
+		box := c.h.domain.Mailbox(c.s.family)
 		call := c.r.stamp.Add(1)
-		box.mu.Lock()
+		box.Lock()
 		c.s.closed.Store(true)
-		box.mu.Unlock()
+		box.Unlock()
 		c.r.note(c.id, in, call, opOutput{}, c.r.stamp.Add(1))
 		runtime.Gosched()
 		in.kind = opClose

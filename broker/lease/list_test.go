@@ -395,10 +395,10 @@ func TestLaterPagesDoNotTakeTheLock(t *testing.T) {
 	a := h.session("a")
 	a.fill(3)
 	first, _ := a.page("**", 5, nil)
-	box := h.domain.mailbox(1)
-	box.mu.Lock()
+	box := h.domain.Mailbox(1)
+	box.Lock()
 	second, refused := a.page("**", 5, &first)
-	box.mu.Unlock()
+	box.Unlock()
 	if refused != "" || len(second.Items) != 5 {
 		t.Errorf("page %v %s", second, refused)
 	}

@@ -240,18 +240,18 @@ func (b *brokerLifetime) leftOut() map[string]bool {
 
 // bury is one step of the end of a session.
 func (b *brokerLifetime) bury() {
-	box := b.domain.mailbox(1)
-	box.mu.Lock()
-	b.doomed = box.family.bury(b.doomed, 1, b.domain.moment())
-	box.leave()
+	box := b.domain.Mailbox(1)
+	box.Lock()
+	b.doomed = box.Family.bury(b.doomed, 1, b.domain.moment())
+	box.Leave()
 }
 
 // closeHolder ends a session and leaves its leases to bury.
 func (b *brokerLifetime) closeHolder(i int) {
-	box := b.domain.mailbox(1)
-	box.mu.Lock()
-	doomed := box.family.closeSession(b.holders[i].number)
-	box.leave()
+	box := b.domain.Mailbox(1)
+	box.Lock()
+	doomed := box.Family.closeSession(b.holders[i].number)
+	box.Leave()
 	inSegmentOrder(doomed)
 	b.doomed = append(b.doomed, doomed...)
 	b.holders[i] = b.session("again")
@@ -398,7 +398,7 @@ func TestFold(t *testing.T) {
 			case n < 42:
 				broker.bury()
 			case n < 55:
-				broker.domain.serveTurn()
+				broker.domain.ServeTurn()
 			case n < 56:
 				f.full = !f.full
 			case n < 58:
@@ -419,7 +419,7 @@ func TestFold(t *testing.T) {
 				f.listing, f.changed, f.without = held{}, map[string]*wire.LeaseChanged{}, broker.leftOut()
 				f.list(nil)
 			}
-			if f.on == broker && broker.family(1).fanout.len() == 0 {
+			if f.on == broker && broker.family(1).fanout.Len() == 0 {
 				broker.replay(r)
 				last := len(broker.history) - 1
 				if got, want := broker.history[last], broker.current(r); !reflect.DeepEqual(got, want) {

@@ -89,7 +89,7 @@ func TestSample(t *testing.T) {
 	m := h.domain.metrics.m
 	a, b := h.session("a"), h.session("b")
 	a.acquire(key, "w", 30, 0)
-	box := h.domain.mailbox(1)
+	box := h.domain.Mailbox(1)
 	unblock := h.block(box, func() { b.query(key) })
 	charged := h.family(1).bytes
 	done := make(chan struct{})

@@ -81,9 +81,9 @@ func TestMillionLeasesAreListedUnderRenewals(t *testing.T) {
 		owner := []byte(populationOwner)
 		for i := 0; !stop.Load(); i = (i + 7919) % n {
 			at := clock.Instant(0)
-			p.h.domain.mailbox(1).mu.Lock()
+			p.h.domain.Mailbox(1).Lock()
 			p.f.renew(p.holders[i], renewCall, mustRoute(t, p.routes[i]), owner, uint64(i+1), 3600, moment{at, wallStart})
-			p.h.domain.mailbox(1).mu.Unlock()
+			p.h.domain.Mailbox(1).Unlock()
 			renewals.Add(1)
 		}
 	}()

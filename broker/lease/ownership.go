@@ -119,7 +119,7 @@ func (f *family) grant(s *session, early []byte, token uint64, expiry clock.Inst
 	l := newLease(early, s.holder, token, expiry)
 	f.leases[l.text] = l
 	f.tree.add(l)
-	f.expiries.add(l)
+	f.expiries.Add(l)
 	if l.nextOfSession = s.leases; s.leases != nil {
 		s.leases.prevOfSession = l
 	}
@@ -136,7 +136,7 @@ func (f *family) grant(s *session, early []byte, token uint64, expiry clock.Inst
 func (f *family) remove(l *lease) {
 	delete(f.leases, l.text)
 	f.tree.remove(l)
-	f.expiries.remove(l)
+	f.expiries.Remove(l)
 	f.changed(l)
 	l.ended.Store(f.revision)
 	s := l.holder.session
@@ -195,7 +195,7 @@ func (f *family) renew(p peer.Session, call peer.Call, r pattern.Route, owner []
 		f.refuse(p, call, wire.CodeLeaseInvalidFence, wire.TextFenced) // L-43
 	default:
 		l.deadline.Store(int64(at.now.Add(seconds(ttl)))) // L-44
-		f.expiries.moved(l)
+		f.expiries.Moved(l)
 		if n := l.renewals.Load(); n != ^uint32(0) {
 			l.renewals.Store(n + 1)
 		}
@@ -248,7 +248,7 @@ func (f *family) query(p peer.Session, call peer.Call, r pattern.Route, at momen
 func (f *family) expire(at moment, budget *int) {
 	last := f.pushes + f.limits.LeaseSlicePushesMax
 	for f.pushes < last && !f.crowded() {
-		l, ok := f.expiries.pop(at.now, budget)
+		l, ok := f.expiries.Pop(at.now, budget)
 		if !ok {
 			break
 		}
@@ -257,23 +257,23 @@ func (f *family) expire(at moment, budget *int) {
 		*budget = max(0, *budget-(before-f.waiting))
 	}
 	for f.timeouts != nil && !f.crowded() {
-		w, ok := f.timeouts.pop(at.now, budget)
+		w, ok := f.timeouts.Pop(at.now, budget)
 		if !ok {
 			break
 		}
 		*budget++ // w is counted when it ends, which may be after others of its line
 		f.timeOut(w.queue, at.now, budget)
 		if w.queue != nil {
-			f.timeouts.add(w) // its turn comes with the next slice
+			f.timeouts.Add(w) // its turn comes with the next slice
 		}
 	}
 }
 
 // nextDeadline returns when expire should be called again, clock.Never when nothing has a deadline.
 func (f *family) nextDeadline() clock.Instant {
-	next := f.expiries.next()
+	next := f.expiries.Next()
 	if f.timeouts != nil {
-		next = min(next, f.timeouts.next())
+		next = min(next, f.timeouts.Next())
 	}
 	return next
 }
@@ -301,8 +301,7 @@ func (f *family) encode(v value) []byte {
 
 // refuse enqueues an error reply and counts it.
 func (f *family) refuse(p peer.Session, call peer.Call, code wire.Code, message string) bool {
-	f.metrics.failed(call.Type, code)
-	return p.Refuse(call, code, message)
+	return f.metrics.Refuse(p, call, code, message)
 }
 
 // turnAway refuses what needed the state of s, which open may have made for it, and leaves none behind.

@@ -591,15 +591,15 @@ func TestCloseSessionInSlices(t *testing.T) {
 	b.acquire("r/a/8", "x", 30, 5)
 	h.drain()
 	first, _ := b.page("**", 2, nil)
-	box := h.domain.mailbox(1)
-	doomed := box.family.closeSession(a.number)
+	box := h.domain.Mailbox(1)
+	doomed := box.Family.closeSession(a.number)
 	inSegmentOrder(doomed)
-	if box.family.held != 0 || len(doomed) != 10 {
-		t.Fatalf("%d held, %d doomed", box.family.held, len(doomed))
+	if box.Family.held != 0 || len(doomed) != 10 {
+		t.Fatalf("%d held, %d doomed", box.Family.held, len(doomed))
 	}
 	// Between two slices every command sees the leases gone (L-16), and their waiters come first (L-31).
 	at := moment{h.clock.Now(), h.clock.Wall()}
-	doomed = box.family.bury(doomed, 4, at)
+	doomed = box.Family.bury(doomed, 4, at)
 	if got := s.collect("**", 0); len(got) != 0 {
 		t.Errorf("LIST shows %v", got)
 	}
@@ -611,9 +611,9 @@ func TestCloseSessionInSlices(t *testing.T) {
 	h.expect("s: 403 free, 0 waiting", "s: 401 5004 NotHeld", "s: 402 ok",
 		"b: 400* kind 0 token 11", "s: 400 5001 HeldByOther: x", "s: 400 kind 0 token 12")
 	for len(doomed) > 0 {
-		doomed = box.family.bury(doomed, 4, at)
+		doomed = box.Family.bury(doomed, 4, at)
 	}
-	box.family.verify(t)
+	box.Family.verify(t)
 	// L-53: a listing that began before the close still shows all of them, with nothing left.
 	rest, refused := b.page("**", 0, &first)
 	if refused != "" || len(rest.Items) != 8 || rest.Items[0].ExpiresIn != 0 {
@@ -631,7 +631,7 @@ func TestCloseSessionInSlices(t *testing.T) {
 	if got := h.drain(); len(got) != 10 || got[0] != "s: 409 1 c/a/0" || got[9] != "s: 409 1 c/a/9" {
 		t.Errorf("told %v", got)
 	}
-	box.family.verify(t)
+	box.Family.verify(t)
 }
 
 // L-81: an immediate grant whose reply cannot be enqueued is removed at once: two changes, two NOTIFY.

@@ -243,9 +243,9 @@ func TestSlicedFanout(t *testing.T) {
 	late.subscribe("**")
 	a.acquire("r/a/2", "w", 30, 0) // lines up behind the first
 	h.expect("s5: 408 ok", "late: 407 id 11", "a: 400 kind 0 token 2")
-	h.domain.serveTurn()
+	h.domain.ServeTurn()
 	h.expect("s4: 409 5 r/a/k", "s6: 409 7 r/a/k", "s7: 409 8 r/a/k", "s8: 409 9 r/a/k")
-	h.domain.serveTurn() // one slice over two changes
+	h.domain.ServeTurn() // one slice over two changes
 	h.expect("s9: 409 10 r/a/k", "s0: 409 1 r/a/2", "s1: 409 2 r/a/2", "s2: 409 3 r/a/2")
 	targets[9].close()
 	h.serve()
@@ -272,7 +272,7 @@ func TestFanoutSliceBound(t *testing.T) {
 		if got, want := len(h.drain()), 1+min(n, bounds.FanoutSliceMax); got != want {
 			t.Errorf("%d targets: %d frames at once, want %d", n, got, want)
 		}
-		if got := h.family(1).fanout.len(); got != n-bounds.FanoutSliceMax {
+		if got := h.family(1).fanout.Len(); got != n-bounds.FanoutSliceMax {
 			t.Errorf("%d targets: %d unfinished", n, got)
 		}
 		h.serve()

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -31,13 +32,11 @@ type waiter struct {
 	nextInLine, prevInLine *waiter
 	nextOfSession          *waiter
 	prevOfSession          *waiter
-	wheelLinks[*waiter]
+	domain.WheelLinks[*waiter]
 }
 
-var _ filed[*waiter] = (*waiter)(nil)
-
-func (w *waiter) due() clock.Instant          { return w.deadline }
-func (w *waiter) links() *wheelLinks[*waiter] { return &w.wheelLinks }
+func (w *waiter) Due() clock.Instant                 { return w.deadline }
+func (w *waiter) Links() *domain.WheelLinks[*waiter] { return &w.WheelLinks }
 
 // charge is what the waiter counts for lease_session_bytes_max and lease_family_bytes_max. Labels are within the overhead.
 func (w *waiter) charge() int64 { return int64(len(w.owner)) + itemOverhead }
@@ -158,9 +157,9 @@ func (f *family) append(l *lease, w *waiter) {
 	f.waiting++
 	f.reserve(s, w.charge())
 	if f.timeouts == nil {
-		f.timeouts = &wheel[*waiter]{}
+		f.timeouts = &domain.Wheel[*waiter]{}
 	}
-	f.timeouts.add(w)
+	f.timeouts.Add(w)
 	f.metrics.m.Waiters.Inc()
 }
 
@@ -199,7 +198,7 @@ func (f *family) take(w *waiter) {
 	s.waiting--
 	f.waiting--
 	f.reserve(s, -w.charge())
-	f.timeouts.remove(w)
+	f.timeouts.Remove(w)
 	w.queue, w.nextInLine, w.prevInLine, w.nextOfSession, w.prevOfSession = nil, nil, nil, nil, nil
 	f.metrics.m.Waiters.Dec()
 }
@@ -268,7 +267,7 @@ func (w *waiter) calls() []peer.Call {
 // refuseWaiter ends the requests of a waiter that was taken with an error.
 func (f *family) refuseWaiter(w *waiter, code wire.Code, message string) {
 	for _, call := range w.calls() {
-		f.metrics.failed(call.Type, code)
+		f.metrics.Failed(call.Type, code)
 		w.session.peer.SettleRefusal(call, code, message)
 	}
 }
@@ -314,7 +313,7 @@ func (f *family) cancel(number uint64, call peer.Call, at moment) bool {
 		f.dropWaiter(w)
 	}
 	f.metrics.m.CancelledTotal.Inc()
-	f.metrics.failed(call.Type, wire.CodeRequestCancelled)
+	f.metrics.Failed(call.Type, wire.CodeRequestCancelled)
 	s.peer.SettleRefusal(call, wire.CodeRequestCancelled, wire.TextCancelled)
 	return true
 }

@@ -100,7 +100,9 @@ func (d *domain) List(s peer.Session, call peer.Call, _ pattern.Selector, _ wire
 	s.Reply(call, []byte{0, 0, 0, 0, 0, 0})
 }
 
-func (d *domain) Refused(peer.Call, wire.Code) {}
+func (d *domain) Refuse(s peer.Session, call peer.Call, _ string, code wire.Code, text string) {
+	s.Refuse(call, code, text)
+}
 
 func (d *domain) Cancel(s peer.Session, call peer.Call) bool {
 	if !d.take(s, call) {
@@ -208,7 +210,7 @@ func newWorld(t *testing.T, change func(*bounds.Limits)) *world {
 	w.hub = session.NewHub(session.Options{
 		Limits:         w.limits,
 		Clock:          bubble,
-		Domains:        domains{dispatch.New(w.limits, w.domain), w.domain},
+		Domains:        domains{dispatch.New(w.limits, dispatch.Handlers{Lease: w.domain}), w.domain},
 		Lifetime:       [16]byte{1, 2, 3},
 		IncarnationKey: [32]byte{4},
 		Family:         1,

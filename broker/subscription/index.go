@@ -7,7 +7,9 @@
 // of its id. A match therefore needs no list of targets and no set of seen ones, and can go on later behind an id: a fan-out
 // that is served in slices keeps two numbers.
 //
-// An Index is not safe for concurrent use; the lock of the family protects it.
+// Selectors of flexible depth are in a [Trie] instead.
+//
+// Neither is safe for concurrent use; the lock of the family protects it.
 package subscription
 
 import (
@@ -146,13 +148,17 @@ func (x *Index[T]) find(hash uint64, wild uint8, segments []string) *bucket[T] {
 	return nil
 }
 
-// bucket holds the registrations of one mask in order of their ids. A removed one leaves an entry without registration; the last
-// entry always has one.
+// bucket holds the registrations of one mask.
 type bucket[T any] struct {
 	literals string // the literal segments, each followed by a slash: a copy, because the selector it came from may go first
-	entries  []entry[T]
-	dead     int
-	wild     uint8
+	registered[T]
+	wild uint8
+}
+
+// registered holds registrations in order of their ids. A removed one leaves an entry without registration; the last entry always has one.
+type registered[T any] struct {
+	entries []entry[T]
+	dead    int
 }
 
 func newBucket[T any](m *pattern.Mask) *bucket[T] {
@@ -186,7 +192,7 @@ func compareID[T any](e entry[T], id uint64) int {
 	return 0
 }
 
-func (b *bucket[T]) add(r *Registration[T]) {
+func (b *registered[T]) add(r *Registration[T]) {
 	e := entry[T]{r.ID, r}
 	if n := len(b.entries); n == 0 || b.entries[n-1].id < r.ID {
 		b.entries = append(b.entries, e)
@@ -197,7 +203,7 @@ func (b *bucket[T]) add(r *Registration[T]) {
 }
 
 // remove takes r out. Its cost is amortised by compaction: at most half of the entries are dead.
-func (b *bucket[T]) remove(r *Registration[T]) bool {
+func (b *registered[T]) remove(r *Registration[T]) bool {
 	at, found := slices.BinarySearchFunc(b.entries, r.ID, compareID)
 	if !found || b.entries[at].registration != r {
 		return false
@@ -215,7 +221,7 @@ func (b *bucket[T]) remove(r *Registration[T]) bool {
 }
 
 // compact moves the live entries to memory of their size. A match that is under way keeps reading the old entries.
-func (b *bucket[T]) compact(live int) {
+func (b *registered[T]) compact(live int) {
 	kept := make([]entry[T], 0, live)
 	for _, e := range b.entries {
 		if e.registration != nil {

@@ -15,7 +15,7 @@ import (
 func dispatchFiles(p *descriptor.Protocol) ([]output.File, error) {
 	table := dispatchGen{newPrinter(p, dispatchPath, "dispatch.go")}
 	table.f.PackageComment("// Package dispatch leads every request to the handler of its domain: it decodes, classifies the route, asks for permission and checks the")
-	table.f.PackageComment("// bounds, in the order of auth.md section 5. A domain without a handler does not compile.")
+	table.f.PackageComment("// bounds, in the order of auth.md section 5. A handler that lacks an operation does not compile.")
 	table.table()
 	files := []printer{table.printer}
 	for _, d := range p.Domains {
@@ -59,27 +59,19 @@ func (g dispatchGen) table() {
 		doc("Unknown: no request has this number; nothing was answered (W-05)."), jen.Id("Unknown"),
 	)
 	g.f.Line()
-	g.f.Add(doc("Table knows the handler of every domain. It is safe for concurrent use when the handlers are."))
-	g.f.Type().Id("Table").StructFunc(func(s *jen.Group) {
-		s.Id("limits").Qual(boundsPath, "Limits")
+	g.f.Add(doc("Handlers has the handler of every domain. One may be nil only where no request of its domain comes."))
+	g.f.Type().Id("Handlers").StructFunc(func(s *jen.Group) {
 		for _, d := range g.served() {
-			s.Id(g.local(d.Name)).Id(g.handler(d))
+			s.Id(g.exported(d.Name)).Id(g.handler(d))
 		}
 	})
 	g.f.Line()
+	g.f.Add(doc("Table leads requests to their handlers. It is safe for concurrent use when the handlers are."))
+	g.f.Type().Id("Table").Struct(jen.Id("limits").Qual(boundsPath, "Limits"), jen.Id("Handlers"))
+	g.f.Line()
 	g.f.Add(doc("New returns a table of these handlers. Requests are checked against the limits."))
-	handlers := &pairs{}
-	handlers.add("limits", jen.Id("limits"))
-	for _, d := range g.served() {
-		handlers.add(g.local(d.Name), jen.Id(g.local(d.Name)))
-	}
-	g.f.Func().Id("New").ParamsFunc(func(p *jen.Group) {
-		p.Id("limits").Qual(boundsPath, "Limits")
-		for _, d := range g.served() {
-			p.Id(g.local(d.Name)).Id(g.handler(d))
-		}
-	}).Op("*").Id("Table").Block(
-		jen.Return(jen.Op("&").Id("Table").Values(handlers.line()...)))
+	g.f.Func().Id("New").Params(jen.Id("limits").Qual(boundsPath, "Limits"), jen.Id("handlers").Id("Handlers")).Op("*").Id("Table").Block(
+		jen.Return(jen.Op("&").Id("Table").Values(jen.Id("limits"), jen.Id("handlers"))))
 	g.f.Line()
 	g.f.Add(doc("Dispatch handles one request. The value is only looked at until Dispatch returns: handlers copy what they keep (D-8)."))
 	g.f.Func().Params(self("t", "Table")).Id("Dispatch").Params(sessionParam(), callParam(), jen.Id("value").Index().Byte()).Id("Outcome").BlockFunc(func(b *jen.Group) {
@@ -101,7 +93,7 @@ func (g dispatchGen) table() {
 				for _, op := range d.Operations {
 					if cancellable(op) {
 						s.Case(jen.Qual(wirePath, g.typeNumber(op.Request))).Block(
-							jen.Return(jen.Id("t").Dot(g.local(d.Name)).Dot("Cancel").Call(jen.Id("s"), jen.Id("call"))))
+							jen.Return(jen.Id("t").Dot(g.exported(d.Name)).Dot("Cancel").Call(jen.Id("s"), jen.Id("call"))))
 					}
 				}
 			}
@@ -114,20 +106,18 @@ func (g dispatchGen) table() {
 
 // refusals writes the ways to answer a request that its handler never sees.
 func (g dispatchGen) refusals() {
-	g.f.Add(doc("refusalCounter gets the requests that a handler never sees."))
-	g.f.Type().Id("refusalCounter").Interface(jen.Id("Refused").Params(callParam(), jen.Id("code").Qual(wirePath, "Code")))
-	g.f.Line()
-	g.f.Add(doc("refuse answers a request, and lets the handler that does not see it count it."))
-	handler := jen.Id("handler").Id("refusalCounter")
-	g.f.Func().Id("refuse").Params(sessionParam(), callParam(), handler, jen.Id("code").Qual(wirePath, "Code"), jen.Id("text").String()).Block(
-		jen.Id("handler").Dot("Refused").Call(jen.Id("call"), jen.Id("code")),
-		jen.Id("s").Dot("Refuse").Call(jen.Id("call"), jen.Id("code"), jen.Id("text")),
-	)
+	route := jen.Id("route").String()
+	g.f.Add(doc("Refuser is a part of every handler."))
+	g.f.Type().Id("Refuser").Interface(
+		doc("Refuse counts and answers a request that comes to no other method: it is malformed, its route or selector is none, no grant contains it, "+
+			"or it is beyond a bound. route is its route or selector, empty when that is not valid."),
+		jen.Id("Refuse").Params(sessionParam(), callParam(), route, jen.Id("code").Qual(wirePath, "Code"), jen.Id("text").String()))
 	g.f.Line()
 	g.f.Add(doc("refuseMistake answers a mistake that the codec found with the code and text that the specification gives it."))
-	g.f.Func().Id("refuseMistake").Params(sessionParam(), callParam(), handler, jen.Err().Error()).Block(
+	g.f.Func().Id("refuseMistake").Params(sessionParam(), callParam(), jen.Id("handler").Id("Refuser"), route, jen.Err().Error()).Block(
 		jen.Id("mistake").Op(":=").Qual(codecPath, "AsError").Call(jen.Err()),
-		jen.Id("refuse").Call(jen.Id("s"), jen.Id("call"), jen.Id("handler"), jen.Qual(wirePath, "Code").Call(jen.Id("mistake").Dot("Code").Call()), jen.Id("mistake").Dot("Text").Call()),
+		jen.Id("handler").Dot("Refuse").Call(jen.Id("s"), jen.Id("call"), jen.Id("route"),
+			jen.Qual(wirePath, "Code").Call(jen.Id("mistake").Dot("Code").Call()), jen.Id("mistake").Dot("Text").Call()),
 	)
 	g.f.Line()
 }
@@ -146,8 +136,7 @@ func (g dispatchGen) domain(d *descriptor.Domain) {
 			i.Add(doc(descriptor.Sentence(g.exported(op.Name) + ": " + descriptor.Lower(op.Doc))))
 			i.Id(g.exported(op.Name)).Params(g.handlerParams(d, op)...)
 		}
-		i.Add(doc("Refused counts a request that came to none of the other methods: it was malformed, its route or selector is none, no grant contains it, or it is beyond a bound. It is answered with the code."))
-		i.Id("Refused").Params(callParam(), jen.Id("code").Qual(wirePath, "Code"))
+		i.Id("Refuser")
 		if slices.ContainsFunc(d.Operations, cancellable) {
 			i.Add(doc("Cancel detaches the waiting request call (W-70 to W-76); false when it waits no more: its last reply is enqueued then."))
 			i.Id("Cancel").Params(sessionParam(), callParam()).Bool()
@@ -199,7 +188,7 @@ func (g dispatchGen) operation(d *descriptor.Domain, op *descriptor.Operation) {
 		}
 		b.Id("mistake").Op(":=").Add(decode)
 		b.If(jen.Qual(codecPath, "Malformed").Call(jen.Id("mistake"))).Block(
-			g.refuseMistake(d),
+			g.refuseMistake(d, jen.Lit("")),
 			jen.Return(jen.Id("Malformed")),
 		)
 		args := []jen.Code{jen.Id("s"), jen.Id("call")}
@@ -209,24 +198,32 @@ func (g dispatchGen) operation(d *descriptor.Domain, op *descriptor.Operation) {
 		}
 		g.authorize(b, d, op)
 		b.If(jen.Id("mistake").Op("!=").Nil()).Block(
-			g.refuseMistake(d),
+			g.refuseMistake(d, validRoute(op)),
 			jen.Return(jen.Id("Done")),
 		)
-		b.Id("t").Dot(g.local(d.Name)).Dot(g.exported(op.Name)).Call(append(args, jen.Id("req"))...)
+		b.Id("t").Dot(g.exported(d.Name)).Dot(g.exported(op.Name)).Call(append(args, jen.Id("req"))...)
 		b.Return(jen.Id("Done"))
 	})
 	g.f.Line()
 }
 
+// validRoute is the text of the route or selector of a request, once it is classified.
+func validRoute(op *descriptor.Operation) jen.Code {
+	if routeField(op) == nil {
+		return jen.Lit("")
+	}
+	return jen.Id("target").Dot("Text").Call()
+}
+
 // refuseMistake refuses for a mistake that the codec found.
-func (g dispatchGen) refuseMistake(d *descriptor.Domain) jen.Code {
-	return jen.Id("refuseMistake").Call(jen.Id("s"), jen.Id("call"), jen.Id("t").Dot(g.local(d.Name)), jen.Id("mistake"))
+func (g dispatchGen) refuseMistake(d *descriptor.Domain, route jen.Code) jen.Code {
+	return jen.Id("refuseMistake").Call(jen.Id("s"), jen.Id("call"), jen.Id("t").Dot(g.exported(d.Name)), route, jen.Id("mistake"))
 }
 
 // refusal refuses with a code and ends.
-func (g dispatchGen) refusal(d *descriptor.Domain, code string, message jen.Code) []jen.Code {
+func (g dispatchGen) refusal(d *descriptor.Domain, route jen.Code, code string, message jen.Code) []jen.Code {
 	return []jen.Code{
-		jen.Id("refuse").Call(jen.Id("s"), jen.Id("call"), jen.Id("t").Dot(g.local(d.Name)), jen.Qual(wirePath, g.codeName(code)), message),
+		jen.Id("t").Dot(g.exported(d.Name)).Dot("Refuse").Call(jen.Id("s"), jen.Id("call"), route, jen.Qual(wirePath, g.codeName(code)), message),
 		jen.Return(jen.Id("Done")),
 	}
 }
@@ -236,7 +233,7 @@ func (g dispatchGen) classify(b *jen.Group, d *descriptor.Domain, op *descriptor
 	parse := map[string]string{"route": "ParseRoute", "selector": "ParseSelector"}[f.Type]
 	text := jen.Qual(codecPath, "Alias").Call(jen.Id("req").Dot(g.exported(f.Name)))
 	b.List(jen.Id("target"), jen.Err()).Op(":=").Qual(routePath, g.exported(d.Scheme)).Dot(parse).Call(text)
-	b.If(jen.Err().Op("!=").Nil()).Block(g.refusal(d, op.Mistakes.Route, jen.Err().Dot("Error").Call())...)
+	b.If(jen.Err().Op("!=").Nil()).Block(g.refusal(d, jen.Lit(""), op.Mistakes.Route, jen.Err().Dot("Error").Call())...)
 }
 
 // authorize writes step 4 of auth.md section 5: the permission.
@@ -252,7 +249,7 @@ func (g dispatchGen) authorize(b *jen.Group, d *descriptor.Domain, op *descripto
 		allow, on = "Authorize", jen.Id("every"+g.exported(d.Name))
 	}
 	b.If(jen.Op("!").Id("s").Dot(allow).Call(jen.Qual(wirePath, "Access"+descriptor.Capital(op.Access.Level)), on)).
-		Block(g.refusal(d, op.Mistakes.Denied, jen.Qual(wirePath, "TextPermissionDenied"))...)
+		Block(g.refusal(d, validRoute(op), op.Mistakes.Denied, jen.Qual(wirePath, "TextPermissionDenied"))...)
 }
 
 // everything writes the selector of all routes of a domain, when an operation needs permission on it.

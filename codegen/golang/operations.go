@@ -16,6 +16,9 @@ func operationFiles(p *descriptor.Protocol) ([]output.File, error) {
 		for _, op := range d.Operations {
 			g.operation(op.Request, op.Reply, op.Text(), op.ReadOnly, g.operationDoc(op), checks)
 		}
+		if feed := d.Feed(); feed != nil {
+			g.feed(feed)
+		}
 		for _, r := range d.Records {
 			if m := r.Message; m != nil && m.Class == "reply" && m.Direction != "to_client" {
 				g.operation(r, nil, d.Name+"."+r.Name, false, g.typeName(r)+": "+descriptor.Lower(r.Doc)+". "+clauses(r.Clauses...), checks)
@@ -26,6 +29,30 @@ func operationFiles(p *descriptor.Protocol) ([]output.File, error) {
 		}
 	}
 	return renderAll(files...)
+}
+
+// feed writes what the engine of registrations needs of a domain.
+func (g sdkGen) feed(f *descriptor.Feed) {
+	request := func(op *descriptor.Operation, field *descriptor.Field) jen.Code {
+		value := "selector"
+		if field.Kind == descriptor.Number {
+			value = "id"
+		}
+		return jen.Return(jen.Op("&").Add(wireType(g.typeName(op.Request))).Values(jen.Dict{jen.Id(g.fieldName(field)): jen.Id(value)}))
+	}
+	name, selector := g.exported(f.Subscribe.Domain.Name)+"Feed", jen.Id("selector").String()
+	g.f.Add(doc(name + " makes and ends the registrations of the domain."))
+	g.f.Var().Id(name).Op("=").Id("Feed").Values(jen.Dict{
+		jen.Id("Subscribe"):   jen.Op("&").Id(g.operationName(f.Subscribe) + "Operation"),
+		jen.Id("Unsubscribe"): jen.Op("&").Id(g.operationName(f.Unsubscribe) + "Operation"),
+		jen.Id("ByID"):        jen.Lit(f.ByID()),
+		jen.Id("Begin"):       jen.Func().Params(selector).Id("Message").Block(request(f.Subscribe, f.Selector)),
+		jen.Id("End"):         jen.Func().Params(selector, jen.Id("id").Uint64()).Id("Message").Block(request(f.Unsubscribe, f.Key)),
+		jen.Id("Reply"): jen.Func().Params().Params(jen.Id("Reply"), jen.Op("*").Uint64()).Block(
+			jen.Id("reply").Op(":=").New(wireType(g.typeName(f.Subscribe.Reply))),
+			jen.Return(jen.Id("reply"), jen.Op("&").Id("reply").Dot(g.fieldName(f.ID)))),
+	})
+	g.f.Line()
 }
 
 // operationDoc says what an operation does and how it can be refused.

@@ -396,7 +396,7 @@ func (s *Server) stats() Stats {
 	load := s.broker.Load()
 	return Stats{
 		Sessions: load.Session.Sessions, Lingering: load.Session.Lingering, Stalled: load.Session.Stalled, Preauth: load.Preauth,
-		Leases: load.Lease.Leases, Waiters: load.Lease.Waiters, Registrations: load.Lease.Registrations,
-		Snapshots: load.Lease.Snapshots, Timers: s.clock.Pending(), OutboundBytes: load.Session.OutboundBytes,
+		Leases: load.Leases, Waiters: load.Waiters, Registrations: load.Registrations,
+		Snapshots: load.Snapshots, Timers: s.clock.Pending(), OutboundBytes: load.Session.OutboundBytes,
 	}
 }

@@ -85,7 +85,10 @@ func (d *domain) List(s peer.Session, _ peer.Call, sel pattern.Selector, req wir
 	d.note(s, "list", sel, req.Owned())
 }
 
-func (d *domain) Refused(_ peer.Call, code wire.Code) { d.refused = append(d.refused, code) }
+func (d *domain) Refuse(s peer.Session, call peer.Call, _ string, code wire.Code, text string) {
+	d.refused = append(d.refused, code)
+	s.Refuse(call, code, text)
+}
 
 func (d *domain) Cancel(peer.Session, peer.Call) bool { return d.waits }
 
@@ -159,7 +162,7 @@ func TestDispatchOrder(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			s, d := &session{deny: c.deny}, &domain{}
-			outcome := dispatch.New(bounds.Default(), d).Dispatch(s, peer.Call{Type: c.typ, Label: 9}, c.value)
+			outcome := dispatch.New(bounds.Default(), dispatch.Handlers{Lease: d}).Dispatch(s, peer.Call{Type: c.typ, Label: 9}, c.value)
 			got := strings.Join(s.log, "; ")
 			if outcome != c.outcome || got != c.log && (!strings.HasSuffix(c.log, ": ") || !strings.HasPrefix(got, c.log)) {
 				t.Errorf("outcome %d\n%s\nnot\n%s", outcome, got, c.log)
@@ -180,7 +183,7 @@ func TestDispatchUsesLimits(t *testing.T) {
 	limits := bounds.Default()
 	limits.LeaseTTLSecsMax = 10
 	s := &session{}
-	dispatch.New(limits, &domain{}).Dispatch(s, peer.Call{Type: wire.TypeLeaseAcquire}, encoded(t, &wire.LeaseAcquireRequest{Route: aRoute, TTL: 11}))
+	dispatch.New(limits, dispatch.Handlers{Lease: &domain{}}).Dispatch(s, peer.Call{Type: wire.TypeLeaseAcquire}, encoded(t, &wire.LeaseAcquireRequest{Route: aRoute, TTL: 11}))
 	if got := s.log[len(s.log)-1]; got != "refuse 0 5008 ttl out of range" {
 		t.Error(got)
 	}
@@ -188,7 +191,7 @@ func TestDispatchUsesLimits(t *testing.T) {
 
 // CANCEL reaches the domain for requests that can wait, and no other.
 func TestDispatchCancel(t *testing.T) {
-	table := dispatch.New(bounds.Default(), &domain{waits: true})
+	table := dispatch.New(bounds.Default(), dispatch.Handlers{Lease: &domain{waits: true}})
 	for typ, want := range map[wire.MessageType]bool{wire.TypeLeaseAcquire: true, wire.TypeLeaseRenew: false, wire.TypeLeaseList: false, 404: false} {
 		if got := table.Cancel(&session{}, peer.Call{Type: typ}); got != want {
 			t.Errorf("%v: %v", typ, got)
@@ -210,7 +213,7 @@ func BenchmarkDispatch(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	table := dispatch.New(bounds.Default(), nothing{})
+	table := dispatch.New(bounds.Default(), dispatch.Handlers{Lease: nothing{}})
 	var s peer.Session = quiet{}
 	b.ReportAllocs()
 	for b.Loop() {

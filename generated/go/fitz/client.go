@@ -27,6 +27,7 @@ type Client struct {
 	address  address
 	clock    Clock
 	lease    *LeaseClient
+	notice   NoticeClient
 	status   *feed[ConnStatus]
 	events   chan Event
 	listings chan struct{} // holds something for every listing of an observer (OB-29)
@@ -84,6 +85,7 @@ func Connect(ctx context.Context, url string, opts ...Option) (*Client, error) {
 	}
 	c.life, c.stop = context.WithCancelCause(context.Background())
 	c.lease = &LeaseClient{client: c, lines: map[leaseKey][]chan struct{}{}}
+	c.notice.client = c
 	go c.report()
 	s, err := c.dial(ctx)
 	if err != nil && o.wait && CodeOf(err) != sdk.CodeConfigInvalid {
@@ -141,9 +143,12 @@ func (c *Client) depart(s *session, m wire.Goaway) error {
 		return err
 	}
 	c.use(nil)
+	late, stop := after(c.clock, grace-use)
+	defer stop()
 	if err := c.until(s, s.quiet(), grace-use); err != nil {
 		return err
 	}
+	_ = s.confirm(c.life, late) // the next flush reports a failure
 	return reason
 }
 
@@ -361,6 +366,21 @@ func (c *Client) ready(ctx context.Context, bytes int, wait time.Duration) (*ses
 	return s, err
 }
 
+// awaitSession waits for a session, however long that takes. Nil: ctx has ended, as it must with the client.
+func (c *Client) awaitSession(ctx context.Context) *session {
+	for ctx.Err() == nil {
+		s, changed, _ := c.usable()
+		if s != nil {
+			return s
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
+	return nil
+}
+
 // queue takes a place among the requests that wait to be sent.
 func (c *Client) queue(bytes int) (leave func(), err error) {
 	c.mu.Lock()
@@ -487,10 +507,14 @@ func (c *Client) Close() error {
 	}
 }
 
-// shutdown ends everything. A broker that does not answer gets half of the close timeout for the releases.
+// shutdown ends everything. A broker that does not answer gets half of the close timeout for releases and
+// notices.
 func (c *Client) shutdown() {
 	s := c.refuse()
+	late, stop := after(c.clock, c.options.limits.CloseTimeout/2)
 	s.releaseAll(c.options.limits.CloseTimeout / 2)
+	_ = s.confirm(c.life, late) // a program that must know calls Flush
+	stop()
 	c.mu.Lock()
 	c.stop(errClosed)
 	c.mu.Unlock()

@@ -171,7 +171,7 @@ func newObserver(c *Client, selector Selector, options ObserveOptions) *Inventor
 // delay, until a minute has passed without a gap (OB-43).
 func (o *InventoryObserver) run() {
 	for attempt := 0; ; attempt++ {
-		s := o.session()
+		s := o.client.awaitSession(o.life)
 		if s == nil {
 			break
 		}
@@ -188,33 +188,18 @@ func (o *InventoryObserver) run() {
 	o.finish(context.Cause(o.life))
 }
 
-// session waits for a session as long as it takes. Nil: the observer has ended.
-func (o *InventoryObserver) session() *session {
-	for o.life.Err() == nil {
-		s, changed, _ := o.client.usable() // the end of the client is that of the observer
-		if s != nil {
-			return s
-		}
-		select {
-		case <-changed:
-		case <-o.life.Done():
-		}
-	}
-	return nil
-}
-
 // follow keeps the view in one session until the next gap.
 func (o *InventoryObserver) follow(s *session) {
 	ctx, cancel := context.WithCancel(o.life)
 	defer cancel()
 	w := &watcher{}
-	w.changed = func(change LeaseChange) { o.push(w, change) }
+	w.pushed = func(change any) { o.push(w, change.(LeaseChange)) }
 	w.ended = func(lost *SubscriptionLost) {
 		o.gap(w, lost)
 		cancel()
 	}
 	o.begin(w, s.lifetime())
-	if err := s.watch(ctx, o.selector.String(), w); err != nil {
+	if err := s.watch(ctx, &sdk.LeaseFeed, o.selector.String(), w); err != nil {
 		o.fail(err)
 		return
 	}

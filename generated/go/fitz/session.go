@@ -42,8 +42,9 @@ type session struct {
 	pinged        time.Duration       // when the last PING was sent
 	nonce         uint64              // of it
 	keeper        Timer
+	window        window
 	registrations map[string]*registration // by selector
-	watched       map[uint64]*registration // by the id of the broker
+	watched       map[registrationID]*registration
 	leases        map[*held]struct{}
 }
 
@@ -81,8 +82,8 @@ func (c *Client) openSession(t transport, token string) (*session, error) {
 		client: c, transport: t, token: token, done: make(chan struct{}), wake: make(chan struct{}, 1),
 		slots:   make(chan struct{}, c.options.limits.InFlight),
 		keeping: make(chan struct{}, c.options.limits.InFlight), leaving: make(chan wire.Goaway, 1),
-		pending: map[uint64]*request{}, registrations: map[string]*registration{}, watched: map[uint64]*registration{},
-		leases: map[*held]struct{}{}, answered: c.clock.Now(),
+		pending: map[uint64]*request{}, registrations: map[string]*registration{},
+		watched: map[registrationID]*registration{}, leases: map[*held]struct{}{}, answered: c.clock.Now(),
 	}
 	connect, err := (&wire.Connect{Token: token}).AppendValue(nil)
 	if err != nil {
@@ -233,17 +234,25 @@ func (s *session) slot(ctx context.Context, r *request, overdue <-chan struct{})
 
 // post sends a request. The lock is held.
 func (s *session) post(r *request) error {
-	if s.err != nil {
-		return errOver
-	}
 	s.label++
 	message := appendRecord(appendControl(nil, wire.TypeCorrelate, &wire.Correlate{ID: s.label}), r.typ, r.value)
-	if max := s.hello.Lifecycle.MaxFrameBytes; max > 0 && uint64(len(message)) > uint64(max) {
-		return local(sdk.CodeConfigInvalid, "the request is longer than the broker accepts", nil)
+	if err := s.accepts(message); err != nil {
+		return err
 	}
 	r.label, r.sent = s.label, s.client.clock.Now()
 	s.pending[r.label] = r
 	s.enqueue(message)
+	return nil
+}
+
+// accepts returns why a transport message cannot be sent. The lock is held.
+func (s *session) accepts(message []byte) error {
+	if s.err != nil {
+		return errOver
+	}
+	if max := s.hello.Lifecycle.MaxFrameBytes; max > 0 && uint64(len(message)) > uint64(max) {
+		return local(sdk.CodeConfigInvalid, "the request is longer than the broker accepts", nil)
+	}
 	return nil
 }
 
@@ -475,6 +484,8 @@ func (s *session) handleRecord(label uint64, typ wire.MessageType, value []byte)
 		default: // announced before
 		}
 		return nil
+	case wire.TypeNoticePublish:
+		return s.client.notice.refused(value)
 	case wire.TypeSubEnded:
 		return s.registrationEnded(value)
 	}
@@ -599,6 +610,7 @@ func (s *session) over(reason error) bool {
 	pending, registrations, leases, goaway := s.pending, s.registrations, s.leases, s.goaway
 	s.pending, s.givenUp, s.registrations, s.watched, s.leases = nil, 0, nil, nil, nil
 	s.settle()
+	s.client.notice.sessionEnded(s.window)
 	close(s.done)
 	s.mu.Unlock()
 	why, ended := LeaseLostReason(sdk.LeaseLostDisconnected), SubscriptionLostReason(sdk.SubscriptionLostDisconnected)

@@ -20,6 +20,15 @@ type Operation struct {
 	Check    func(text string) error // reports what is wrong with the route or selector of a request
 }
 
+// Feed is how the registrations of a domain are made and ended.
+type Feed struct {
+	Subscribe, Unsubscribe *Operation
+	ByID                   bool // End needs the id
+	Begin                  func(selector string) Message
+	Reply                  func() (reply Reply, id *uint64)
+	End                    func(selector string, id uint64) Message
+}
+
 // Message is a request.
 type Message interface {
 	AppendValue(dst []byte) ([]byte, error)

@@ -10,26 +10,44 @@ import (
 
 // registration is what the broker sends for one selector. All watchers of the selector in a session share it (OB-18).
 type registration struct {
+	feed     *sdk.Feed
 	selector string
 	id       uint64 // of the broker; 0 until the first SUBSCRIBE has succeeded
 	watchers []*watcher
 	over     bool // the broker has ended it, and it is not being made anew
 }
 
+// registrationID is the id of a registration among those of all domains.
+type registrationID struct {
+	domain uint8
+	id     uint64
+}
+
+func (r *registration) key() registrationID {
+	return registrationID{r.feed.Subscribe.Type.DomainNumber(), r.id}
+}
+
+// decoders read pushes. With an error the id is 0, unless it could be read.
+var decoders = map[wire.MessageType]func(value []byte) (id uint64, item any, err error){
+	wire.TypeLeaseChanged: decodeLeaseChange,
+	wire.TypeNoticeNotify: decodeNotice,
+}
+
 // watcher is one user of a registration. Its functions are called in the goroutine that reads and must not wait.
 type watcher struct {
-	changed func(LeaseChange)
-	ended   func(*SubscriptionLost) // at most once, and not after the watcher has left
-	unread  func() int              // changes that a subscription keeps; nil: an observer
-	active  bool                    // its SUBSCRIBE has succeeded
+	began  func() // when its SUBSCRIBE has succeeded; may be nil
+	pushed func(item any)
+	ended  func(*SubscriptionLost) // at most once, and not after the watcher has left
+	unread func() int              // changes that a subscription keeps; nil: an observer
+	active bool                    // its SUBSCRIBE has succeeded
 }
 
 // watch sends SUBSCRIBE and returns when it has succeeded: from then on every change reaches the watcher, or the
 // registration ends (LI-07). Requests are executed in the order in which they are sent, so that what the broker has in
 // the end is decided by the last SUBSCRIBE or UNSUBSCRIBE of a selector.
-func (s *session) watch(ctx context.Context, selector string, w *watcher) error {
-	op := &sdk.LeaseSubscribeOperation
-	value, err := encode(op, selector, &wire.LeaseSubscribeRequest{Selector: selector})
+func (s *session) watch(ctx context.Context, feed *sdk.Feed, selector string, w *watcher) error {
+	op := feed.Subscribe
+	value, err := encode(op, selector, feed.Begin(selector))
 	if err != nil {
 		return err
 	}
@@ -40,31 +58,38 @@ func (s *session) watch(ctx context.Context, selector string, w *watcher) error 
 	}
 	r := s.registrations[selector]
 	if r == nil {
-		r = &registration{selector: selector}
+		r = &registration{feed: feed, selector: selector}
 		s.registrations[selector] = r
 	}
 	r.watchers, r.over = append(slices.Clip(r.watchers), w), false
 	s.mu.Unlock()
-	var reply wire.LeaseSubscribeReply
+	reply, id := feed.Reply()
 	subscribe := &request{typ: op.Type, value: value, arrived: func(answer []byte, late bool) {
-		if !late && reply.DecodeValue(answer) == nil {
-			s.registered(r, w, reply.SubscriptionID)
+		if reply.DecodeValue(answer) == nil && s.registered(r, w, *id, late) && w.began != nil {
+			w.began()
 		}
 	}}
-	if err = s.exchange(ctx, subscribe, &reply); err != nil {
+	if err = s.exchange(ctx, subscribe, reply); err != nil {
 		s.unwatch(selector, w)
 	}
 	return in(op.Name, selector, err)
 }
 
-// registered notes the id under which changes come from now on.
-func (s *session) registered(r *registration, w *watcher, id uint64) {
+// registered notes the id under which pushes come from now on, and reports whether the watcher gets them.
+func (s *session) registered(asked *registration, w *watcher, id uint64, late bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.err == nil && slices.Contains(r.watchers, w) {
-		r.id, w.active = id, true
-		s.watched[id] = r
+	r := s.registrations[asked.selector]
+	if r == nil {
+		if asked.feed.ByID { // it could not be ended before
+			s.unsubscribe(asked.feed, asked.selector, id, 0)
+		}
+		return false
 	}
+	delete(s.watched, r.key())
+	r.id, r.over, w.active = id, false, !late && slices.Contains(r.watchers, w)
+	s.watched[r.key()] = r
+	return w.active
 }
 
 // unwatch takes a watcher out of its registration, and never waits. When it was the last one, the registration is
@@ -83,17 +108,17 @@ func (s *session) unwatch(selector string, w *watcher) bool {
 		return true
 	}
 	delete(s.registrations, selector)
-	delete(s.watched, r.id)
-	if !r.over {
-		s.unsubscribe(selector, 0)
+	delete(s.watched, r.key())
+	if !r.over && (r.id != 0 || !r.feed.ByID) {
+		s.unsubscribe(r.feed, selector, r.id, 0)
 	}
 	return true
 }
 
 // unsubscribe sends UNSUBSCRIBE, again after a delay when the broker could not execute it. The lock is held.
-func (s *session) unsubscribe(selector string, attempt int) {
-	value, _ := (&wire.LeaseUnsubscribeRequest{Selector: selector}).AppendValue(nil) // the selector was sent before
-	r := &request{typ: wire.TypeLeaseUnsubscribe, value: value}
+func (s *session) unsubscribe(feed *sdk.Feed, selector string, id uint64, attempt int) {
+	value, _ := feed.End(selector, id).AppendValue(nil) // the selector was sent before
+	r := &request{typ: feed.Unsubscribe.Type, value: value}
 	r.arrived = func(reply []byte, _ bool) {
 		refusal, refusedIt := wire.DecodeRefusal(reply)
 		if !refusedIt || !passes(refused(r.typ, refusal)) {
@@ -103,51 +128,49 @@ func (s *session) unsubscribe(selector string, attempt int) {
 			_ = sleep(s.client.life, s.client.clock, s.client.delay(sdk.DefaultRetryBackoff, attempt))
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			if s.err == nil && s.registrations[selector] == nil { // otherwise it is wanted again
-				s.unsubscribe(selector, attempt+1)
+			if wanted := s.registrations[selector]; wanted == nil {
+				s.unsubscribe(feed, selector, id, attempt+1)
+			} else if wanted.id == 0 { // its SUBSCRIBE may be refused
+				wanted.id = id
 			}
 		})
 	}
 	_ = s.post(r) // the end of the session ends the registration, too
 }
 
-// pushed hands a change to the watchers of its registration. One of a registration that has ended is ignored.
+// pushed hands a push to the watchers of its registration. One of a registration that has ended is ignored.
 func (s *session) pushed(typ wire.MessageType, value []byte) error {
-	if typ != wire.TypeLeaseChanged {
+	decode := decoders[typ]
+	if decode == nil {
 		s.client.unknownRecords.Add(1)
 		return nil
 	}
-	var view wire.LeaseChangedView
-	if err := view.DecodeValue(value); err != nil {
-		s.undecodable(view.SubscriptionID, err)
-		return nil
-	}
-	m := view.Owned()
-	change, err := leaseChange(&m)
+	id, item, err := decode(value)
+	key := registrationID{typ.DomainNumber(), id}
 	if err != nil {
-		s.undecodable(view.SubscriptionID, err)
+		s.undecodable(key, err)
 		return nil
 	}
 	s.mu.Lock()
 	var watchers []*watcher
-	if r := s.watched[view.SubscriptionID]; r != nil {
+	if r := s.watched[key]; r != nil {
 		watchers = r.watchers
 	}
 	s.mu.Unlock()
 	for _, w := range watchers {
 		if w.active {
-			w.changed(change)
+			w.pushed(item)
 		}
 	}
 	return nil
 }
 
-// undecodable ends the registration of a change that cannot be read, and every registration when not even its id can.
-func (s *session) undecodable(id uint64, cause error) {
+// undecodable ends the registration of a push that cannot be read, and all of its domain when not even its id can.
+func (s *session) undecodable(key registrationID, cause error) {
 	s.mu.Lock()
 	var hit []*registration
 	for other, r := range s.watched {
-		if id == 0 || id == other {
+		if key == other || key.id == 0 && key.domain == other.domain {
 			hit = append(hit, r)
 		}
 	}
@@ -155,7 +178,7 @@ func (s *session) undecodable(id uint64, cause error) {
 	for _, r := range hit {
 		s.endRegistration(r,
 			&SubscriptionLost{Selector: r.selector, Reason: sdk.SubscriptionLostDecodeError,
-				Err: violation("a change", cause)})
+				Err: violation("a push", cause)})
 	}
 }
 
@@ -165,13 +188,10 @@ func (s *session) registrationEnded(value []byte) error {
 	if err := m.DecodeValue(value); err != nil {
 		return violation("the end of a registration", err)
 	}
-	if m.Domain != wire.TypeLeaseSubscribe.DomainNumber() { // of another domain (W-68)
-		return nil
-	}
 	s.mu.Lock()
-	r := s.watched[m.SubscriptionID]
+	r := s.watched[registrationID{m.Domain, m.SubscriptionID}]
 	if r != nil {
-		delete(s.watched, r.id)
+		delete(s.watched, r.key())
 		r.id, r.over = 0, !slices.ContainsFunc(r.watchers, func(w *watcher) bool { return !w.active })
 	}
 	s.mu.Unlock()

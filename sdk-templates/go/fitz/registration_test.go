@@ -1,10 +1,14 @@
 package fitz
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/fitzwire/fitz/generated/go/sdk"
+)
 
 // OB-18: a watcher that subscribes again at once must not find the registration that has ended.
 func TestAllWatchersLeaveBeforeOneEnds(t *testing.T) {
-	r := &registration{selector: "lease://a/b/*", over: true}
+	r := &registration{feed: &sdk.LeaseFeed, selector: "lease://a/b/*", over: true}
 	s := &session{registrations: map[string]*registration{r.selector: r}}
 	ended := 0
 	for range 2 {

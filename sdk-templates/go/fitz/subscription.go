@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"runtime"
 
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/sdk"
@@ -13,7 +14,9 @@ import (
 
 // SubscribeOptions says how to subscribe. Nil and zero fields mean the defaults.
 type SubscribeOptions struct {
-	Buffer int // changes that are kept for the reader, at most 65,536; one more ends the subscription
+	// Buffer is how many items are kept for the reader, at most 65,536. One more ends a subscription to leases, and
+	// drops the oldest of one to notices.
+	Buffer int
 }
 
 // complete fills in the defaults.
@@ -21,6 +24,18 @@ func (o *SubscribeOptions) complete() SubscribeOptions {
 	out := *cmp.Or(o, &SubscribeOptions{})
 	out.Buffer = cmp.Or(out.Buffer, sdk.DefaultSubscriptionBuffer)
 	return out
+}
+
+// check returns the size of the buffer, or what is wrong with it or with the selector.
+func (o *SubscribeOptions) check(op *sdk.Operation, selector string) (int, error) {
+	buffer, err := o.complete().Buffer, op.Check(selector)
+	if buffer < 0 || buffer > 1<<16 {
+		err = errors.New("buffer: out of its range")
+	}
+	if err != nil {
+		return 0, in(op.Name, selector, invalid(err))
+	}
+	return buffer, nil
 }
 
 // Subscription is a raw subscription: it yields everything that happens, and ends with *SubscriptionLost when something
@@ -60,10 +75,14 @@ func (s *Subscription[T]) Next(ctx context.Context) (change T, err error) {
 // All yields changes until the subscription ends; the error comes once and last. The subscription is closed when the
 // loop ends.
 func (s *Subscription[T]) All(ctx context.Context) iter.Seq2[T, error] {
+	return stream(ctx, s.Next, s.Close)
+}
+
+func stream[T any](ctx context.Context, next func(context.Context) (T, error), end func() error) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
-		defer func() { _ = s.Close() }()
+		defer func() { _ = end() }()
 		for {
-			item, err := s.Next(ctx)
+			item, err := next(ctx)
 			if !yield(item, err) || err != nil {
 				return
 			}
@@ -74,8 +93,12 @@ func (s *Subscription[T]) All(ctx context.Context) iter.Seq2[T, error] {
 // Close ends the subscription at once. It is idempotent.
 func (s *Subscription[T]) Close() error {
 	s.leave()
-	s.end(in(sdk.OpSubscription, s.selector, local(sdk.CodeConnClosed, "the subscription was closed", nil)))
+	s.end(subscriptionClosed(s.selector))
 	return nil
+}
+
+func subscriptionClosed(selector string) error {
+	return in(sdk.OpSubscription, selector, local(sdk.CodeConnClosed, "the subscription was closed", nil))
 }
 
 // Selector returns the text that was subscribed to.
@@ -97,14 +120,14 @@ func (l *LeaseClient) Subscribe(
 	ctx context.Context, selector string, o *SubscribeOptions,
 ) (*Subscription[LeaseChange], error) {
 	c, op := l.client, &sdk.LeaseSubscribeOperation
-	buffer := o.complete().Buffer
-	if buffer < 0 || buffer > 1<<16 {
-		return nil, in(op.Name, selector, invalid(errors.New("buffer: out of its range")))
+	buffer, err := o.check(op, selector)
+	if err != nil {
+		return nil, err
 	}
 	ctx, done := c.begin(ctx, op, selector)
 	sub := &Subscription[LeaseChange]{selector: selector, changes: make(chan LeaseChange, buffer)}
 	sub.life, sub.end = context.WithCancelCause(context.Background())
-	err := errOver
+	err = errOver
 	for isUnsent(err) {
 		var s *session
 		if s, err = c.ready(ctx, 0, 0); err != nil {
@@ -116,16 +139,19 @@ func (l *LeaseClient) Subscribe(
 			c.event(Event{Name: sdk.EventSubscriptionLost, Route: selector, Count: lost.Dropped, Err: lost})
 			sub.end(lost)
 		}
-		w.changed = func(change LeaseChange) {
+		w.pushed = func(change any) {
+			if len(sub.changes) > buffer/2 {
+				runtime.Gosched() // a burst must not overrun a reader that only lacks a processor
+			}
 			select {
-			case sub.changes <- change:
+			case sub.changes <- change.(LeaseChange):
 			default:
 				if s.unwatch(selector, w) {
 					w.ended(&SubscriptionLost{Selector: selector, Reason: sdk.SubscriptionLostOverflow, Dropped: 1})
 				}
 			}
 		}
-		err = s.watch(ctx, selector, w)
+		err = s.watch(ctx, &sdk.LeaseFeed, selector, w)
 	}
 	done(err)
 	if err != nil {
@@ -134,16 +160,21 @@ func (l *LeaseClient) Subscribe(
 	return sub, nil
 }
 
-// leaseChange reads a change that was pushed.
-func leaseChange(m *wire.LeaseChanged) (LeaseChange, error) {
+// decodeLeaseChange reads a change that was pushed.
+func decodeLeaseChange(value []byte) (uint64, any, error) {
+	var view wire.LeaseChangedView
+	if err := view.DecodeValue(value); err != nil {
+		return view.SubscriptionID, nil, err
+	}
+	m := view.Owned()
 	change := LeaseChange{Route: m.Change.Released.Route, Revision: m.Revision}
 	if m.Change.Kind == wire.LeaseChangeKindHeld {
 		entry, err := leaseEntry(&m.Change.Held.Item)
 		if err != nil {
-			return change, err
+			return m.SubscriptionID, nil, err
 		}
 		change.Route, change.Held = entry.Route, &entry
 	}
 	_, err := route.Lease.ParseRoute(change.Route)
-	return change, err
+	return m.SubscriptionID, change, err
 }

@@ -34,7 +34,7 @@ const (
 	exitSignal      = 128 // plus the number of the signal
 )
 
-const description = `Hold leases of a Fitz broker while commands run, see who holds what, and decode messages.
+const description = `Hold leases of a Fitz broker while commands run, see who holds what, publish and receive notices, and decode messages.
 
 Exit codes: 0 success, 1 failure or refusal, 2 wrong usage, 69 the broker cannot be reached or refuses the token, 75 the lease was lost while it was held,
 100 the decoded bytes have a mistake, 126 and 127 the command cannot be run or found, 128+N ended by signal N.
@@ -62,6 +62,10 @@ type grammar struct {
 		Query   queryCmd   `cmd:"" help:"Tell who holds a route."`
 		Watch   watchCmd   `cmd:"" help:"Keep a live view of the leases that match a selector."`
 	} `cmd:"" help:"Hold and watch leases."`
+	Notice struct {
+		Pub pubCmd `cmd:"" help:"Publish one notice."`
+		Sub subCmd `cmd:"" help:"Print the notices that match a pattern."`
+	} `cmd:"" help:"Publish and receive notices."`
 	Token struct {
 		Mint    mintCmd    `cmd:"" help:"Print a token for development."`
 		Inspect inspectCmd `cmd:"" help:"Show the content of a token."`

@@ -150,8 +150,13 @@ func (c *watchCmd) Run(a *app) error {
 	if err := checkSelector(c.Selector); err != nil {
 		return err
 	}
-	err := a.guarded(func(ctx context.Context) error { return c.watch(ctx, a) })
-	if f := (*failure)(nil); errors.As(err, &f) && f.silent { // interrupted, which is how a watch ends
+	return a.untilInterrupted(func(ctx context.Context) error { return c.watch(ctx, a) })
+}
+
+// untilInterrupted is guarded for a command whose usual end is an interruption.
+func (a *app) untilInterrupted(f func(context.Context) error) error {
+	err := a.guarded(f)
+	if f := (*failure)(nil); errors.As(err, &f) && f.silent {
 		return nil
 	}
 	return err

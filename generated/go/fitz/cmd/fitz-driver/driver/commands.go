@@ -65,6 +65,10 @@ func init() {
 		"sub.read":  on(reading("items")),
 		"sub.close": on(closeStream),
 
+		"notice.publish":   on(publish),
+		"notice.flush":     on(flush),
+		"notice.subscribe": on(subscribeToNotices),
+
 		"obs.open":     on(openObserver),
 		"obs.ready":    on(act((*fitz.InventoryObserver).Ready)),
 		"obs.refresh":  on(act((*fitz.InventoryObserver).Refresh)),

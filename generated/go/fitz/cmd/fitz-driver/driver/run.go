@@ -37,7 +37,7 @@ var hello = result{
 	"protocol": 1, "name": "fitz-go", "version": wire.SpecVersion, "language": "go",
 	"features": []string{
 		"virtual", "real", "labels", "tcp", "ws", "lease", "scoped", "list", "sub", "obs", "vectors", "stats", "rng",
-		"wall", "token", "tokens", "tls", "method",
+		"wall", "token", "tokens", "tls", "method", "notice",
 	},
 }
 

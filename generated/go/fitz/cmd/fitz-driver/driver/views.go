@@ -188,17 +188,21 @@ func openSubscription(ctx context.Context, c *call, x *fitz.Client) (result, err
 	if err != nil {
 		return nil, err
 	}
-	s := openStream(c, subscriptionAhead, sub.All, func(change fitz.LeaseChange) result {
+	readSubscription(c, sub.All, func(change fitz.LeaseChange) result {
 		out := result{"route": change.Route, "revision": change.Revision}
 		if change.Held != nil {
 			out["held"] = entry(*change.Held)
 		}
 		return out
-	}, func(err error) { c.emit(c.As, "sub.ended", describe(err)) })
+	})
+	return nil, nil
+}
+
+func readSubscription[T any](c *call, items func(context.Context) iter.Seq2[T, error], write func(T) result) {
+	s := openStream(c, subscriptionAhead, items, write, func(err error) { c.emit(c.As, "sub.ended", describe(err)) })
 	if !c.Args.Paused {
 		s.start()
 	}
-	return nil, nil
 }
 
 func openObserver(_ context.Context, c *call, x *fitz.Client) (result, error) {

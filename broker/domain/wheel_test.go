@@ -1,4 +1,4 @@
-package lease
+package domain
 
 import (
 	"cmp"
@@ -14,18 +14,18 @@ import (
 type timed struct {
 	id       int
 	deadline clock.Instant
-	wheelLinks[*timed]
+	WheelLinks[*timed]
 }
 
 var _ filed[*timed] = (*timed)(nil)
 
-func (x *timed) due() clock.Instant         { return x.deadline }
-func (x *timed) links() *wheelLinks[*timed] { return &x.wheelLinks }
+func (x *timed) Due() clock.Instant         { return x.deadline }
+func (x *timed) Links() *WheelLinks[*timed] { return &x.WheelLinks }
 
-func drain(w *wheel[*timed], now clock.Instant) []*timed {
+func drain(w *Wheel[*timed], now clock.Instant) []*timed {
 	var out []*timed
 	for budget := 1 << 30; ; {
-		x, ok := w.pop(now, &budget)
+		x, ok := w.Pop(now, &budget)
 		if !ok {
 			return out
 		}
@@ -34,13 +34,13 @@ func drain(w *wheel[*timed], now clock.Instant) []*timed {
 }
 
 // The wheel against a sorted list: nothing fires early, nothing is missed or more than a tick late, renewals in both directions
-// and removals included, also when pop works in slices (L-15, L-17, L-18).
+// and removals included, also when Pop works in slices (L-15, L-17, L-18).
 func TestWheelAgreesWithASortedList(t *testing.T) {
 	spans := rapid.SampledFrom([]time.Duration{
 		5 * time.Millisecond, 100 * time.Millisecond, time.Second, 41 * time.Second, time.Hour, 365 * 24 * time.Hour,
 	})
 	rapid.Check(t, func(rt *rapid.T) {
-		var w wheel[*timed]
+		var w Wheel[*timed]
 		var items []*timed
 		now, serial := clock.Instant(0), 0
 		duration := func() time.Duration {
@@ -56,14 +56,14 @@ func TestWheelAgreesWithASortedList(t *testing.T) {
 				for _, x := range items {
 					first = min(first, tickStart(tickOf(x.deadline)))
 				}
-				if w.next() > max(first, now) {
-					rt.Fatalf("wakes at %d, first deadline %d", w.next(), first)
+				if w.Next() > max(first, now) {
+					rt.Fatalf("wakes at %d, first deadline %d", w.Next(), first)
 				}
 			},
 			"add": func(*rapid.T) {
 				serial++
 				x := &timed{id: serial, deadline: now.Add(duration())}
-				w.add(x)
+				w.Add(x)
 				items = append(items, x)
 			},
 			"renew": func(rt *rapid.T) {
@@ -72,15 +72,15 @@ func TestWheelAgreesWithASortedList(t *testing.T) {
 				}
 				x := items[pick()]
 				x.deadline = now.Add(duration())
-				w.moved(x)
+				w.Moved(x)
 			},
 			"remove": func(rt *rapid.T) {
 				if len(items) == 0 {
 					return
 				}
 				i := pick()
-				w.remove(items[i])
-				w.remove(items[i])
+				w.Remove(items[i])
+				w.Remove(items[i])
 				items = slices.Delete(items, i, i+1)
 			},
 			"slice": func(rt *rapid.T) {
@@ -88,7 +88,7 @@ func TestWheelAgreesWithASortedList(t *testing.T) {
 				now = now.Add(duration())
 				budget := rapid.IntRange(0, 3).Draw(rt, "budget")
 				for {
-					x, ok := w.pop(now, &budget)
+					x, ok := w.Pop(now, &budget)
 					if !ok {
 						break
 					}
@@ -107,7 +107,7 @@ func TestWheelAgreesWithASortedList(t *testing.T) {
 					items = slices.DeleteFunc(items, func(o *timed) bool { return o == x })
 				}
 				for _, x := range items {
-					if x.deadline.Add(wheelTick) <= now {
+					if x.deadline.Add(WheelTick) <= now {
 						rt.Fatalf("item %d is %v late", x.id, now.Sub(x.deadline))
 					}
 				}
@@ -120,65 +120,65 @@ func TestWheelAgreesWithASortedList(t *testing.T) {
 // tick late, each once.
 func TestWheelFiresEveryDeadlineOnceInTime(t *testing.T) {
 	const n = 200_000
-	var w wheel[*timed]
+	var w Wheel[*timed]
 	items := make([]timed, n)
 	state := uint64(1)
 	for i := range items {
 		state = state*6364136223846793005 + 1442695040888963407
 		items[i] = timed{id: i, deadline: clock.Instant(state >> 24 % uint64(time.Hour))}
-		w.add(&items[i])
+		w.Add(&items[i])
 	}
 	fired := make([]bool, n)
 	var last clock.Instant
 	for total := 0; total < n; {
-		now := w.next()
+		now := w.Next()
 		if now < last {
 			t.Fatalf("time goes back from %d to %d", last, now)
 		}
 		last = now
 		for _, x := range drain(&w, now) {
-			if lag := now.Sub(x.deadline); lag < 0 || lag >= wheelTick || fired[x.id] {
+			if lag := now.Sub(x.deadline); lag < 0 || lag >= WheelTick || fired[x.id] {
 				t.Fatalf("item %d: lag %v, fired before %v", x.id, lag, fired[x.id])
 			}
 			fired[x.id] = true
 			total++
 		}
 	}
-	if w.next() != clock.Never || w.count != 0 {
-		t.Errorf("empty wheel wakes at %d with %d items", w.next(), w.count)
+	if w.Next() != clock.Never || w.count != 0 {
+		t.Errorf("empty wheel wakes at %d with %d items", w.Next(), w.count)
 	}
 }
 
 // A deadline in a year is looked at once per level, and renewals until then cost nothing more.
 func TestWheelYearCostsAFewLooks(t *testing.T) {
-	var w wheel[*timed]
+	var w Wheel[*timed]
 	year := clock.Instant(365 * 24 * time.Hour)
 	x := &timed{deadline: year}
-	w.add(x)
+	w.Add(x)
 	wakes := 0
 	for w.count > 0 {
 		wakes++
-		drain(&w, w.next())
+		drain(&w, w.Next())
 	}
-	if wakes > wheelLevels || w.looked > wheelLevels {
+	if wakes > WheelLevels || w.looked > WheelLevels {
 		t.Errorf("%d wakes, %d looks", wakes, w.looked)
 	}
 }
 
 func TestWheelRenewalTouchesNothingUntilTheOldDeadline(t *testing.T) {
-	var w wheel[*timed]
+	var w Wheel[*timed]
 	x := &timed{deadline: clock.Instant(30 * time.Second)}
-	w.add(x)
+	w.Add(x)
 	for i := range 1000 {
 		x.deadline = clock.Instant(30*time.Second + time.Duration(i)*time.Millisecond)
-		w.moved(x)
+		w.Moved(x)
 	}
 	if w.looked != 0 {
 		t.Errorf("%d looks", w.looked)
 	}
 	// L-44: a renewal may shorten.
 	x.deadline = clock.Instant(time.Second)
-	w.moved(x)
+	w.Moved(x)
 	if got := drain(&w, clock.Instant(time.Second)); len(got) != 1 {
 		t.Error("a shortened deadline did not fire")
 	}
@@ -186,16 +186,16 @@ func TestWheelRenewalTouchesNothingUntilTheOldDeadline(t *testing.T) {
 
 // L-18: a mass expiry is served in slices.
 func TestWheelKeepsItsBudget(t *testing.T) {
-	var w wheel[*timed]
+	var w Wheel[*timed]
 	for i := range 5000 {
-		w.add(&timed{id: i, deadline: clock.Instant(2 * time.Hour)})
+		w.Add(&timed{id: i, deadline: clock.Instant(2 * time.Hour)})
 	}
 	now := clock.Instant(3 * time.Hour)
 	seen := 0
 	for rounds := 0; w.count > 0; rounds++ {
 		budget, before := 100, w.looked
 		for {
-			if _, ok := w.pop(now, &budget); !ok {
+			if _, ok := w.Pop(now, &budget); !ok {
 				break
 			}
 			seen++
@@ -212,7 +212,7 @@ func TestWheelKeepsItsBudget(t *testing.T) {
 func FuzzWheel(f *testing.F) {
 	f.Add([]byte{1, 200, 3, 4, 0, 9, 255, 2})
 	f.Fuzz(func(t *testing.T, script []byte) {
-		var w wheel[*timed]
+		var w Wheel[*timed]
 		var items []*timed
 		now := clock.Instant(0)
 		for len(script) >= 2 {
@@ -222,7 +222,7 @@ func FuzzWheel(f *testing.F) {
 			switch {
 			case op%4 == 0 || len(items) == 0:
 				x := &timed{id: len(items), deadline: now.Add(span)}
-				w.add(x)
+				w.Add(x)
 				items = append(items, x)
 			case op%4 == 1:
 				now = now.Add(span)
@@ -239,13 +239,13 @@ func FuzzWheel(f *testing.F) {
 			default:
 				x := items[int(op/4)%len(items)]
 				x.deadline = now.Add(span)
-				w.moved(x)
+				w.Moved(x)
 			}
 		}
 		late := slices.MinFunc(append(items, &timed{deadline: clock.Never}), func(a, b *timed) int {
 			return cmp.Compare(a.deadline, b.deadline)
 		})
-		if late.deadline.Add(wheelTick) <= now && w.next() > now {
+		if late.deadline.Add(WheelTick) <= now && w.Next() > now {
 			t.Fatalf("deadline %d is forgotten at %d", late.deadline, now)
 		}
 	})

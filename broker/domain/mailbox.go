@@ -1,0 +1,159 @@
+package domain
+
+import (
+	"sync"
+	"sync/atomic"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/peer"
+)
+
+// CommandOverhead is charged for each command that waits, on top of its bytes (domain_mailbox_bytes_max).
+const CommandOverhead = 256
+
+// Mailbox serialises the commands of one family (L-06). A command executes on the goroutine of its session while that holds the
+// lock; the ones that wait for it are the mailbox, bounded in number and bytes. What is never refused calls Lock instead of Enter.
+type Mailbox[F Family] struct {
+	families *Families[F]
+	waiting  atomic.Int64  // commands
+	bytes    atomic.Int64  // of them, and what Charge adds
+	arrived  atomic.Uint64 // commands that ever waited for the lock
+
+	sync.Mutex
+	Family    F         // nil after StopAll
+	admitted  uint64    // those of arrived that got the lock
+	admission sync.Cond // admitted has grown
+	resumed   sync.Cond // the family is not paused any more, or a deadline passed
+	timer     clock.Timer
+	armed     clock.Instant // when timer calls at the latest, clock.Never when it is not set
+	turns     uint64        // that have ended
+
+	// Under the lock of families.
+	inTurn bool           // it asks to be served
+	losers []peer.Session // that have lost pushes
+}
+
+func (b *Mailbox[F]) stopped() bool {
+	var none F
+	return b.Family == none
+}
+
+// Waiting returns the number of commands that wait for their turn.
+func (b *Mailbox[F]) Waiting() int64 { return b.waiting.Load() }
+
+// Bytes returns what counts for domain_mailbox_bytes_max.
+func (b *Mailbox[F]) Bytes() int64 { return b.bytes.Load() }
+
+// Charge counts bytes that a command leaves behind for domain_mailbox_bytes_max. A negative number takes them off again.
+func (b *Mailbox[F]) Charge(bytes int64) { b.bytes.Add(bytes) }
+
+// Enter waits for the turn of a command of that many bytes. True: the caller holds the lock and must call Leave. False: the
+// mailbox is full, the command's deadline passed before it started (E-10), or the domain was stopped (E-12). came is when the
+// command came. now is read under the lock, so that it never goes back from one command to the next.
+func (b *Mailbox[F]) Enter(bytes int) (came, now clock.Instant, ok bool) {
+	o := &b.families.options
+	if b.TryLock() {
+		if !b.stopped() && !b.Family.Paused() {
+			now = o.Clock.Now()
+			return now, now, true
+		}
+		b.Unlock()
+	}
+	came = o.Clock.Now()
+	charge := int64(bytes) + CommandOverhead
+	waiting, waitingBytes := b.waiting.Add(1), b.bytes.Add(charge)
+	defer func() {
+		b.waiting.Add(-1)
+		b.bytes.Add(-charge)
+	}()
+	if waiting > o.Limits.DomainMailboxMax || waitingBytes > o.Limits.DomainMailboxBytesMax {
+		return came, came, false
+	}
+	b.arrived.Add(1)
+	b.Lock()
+	b.admitted++
+	b.admission.Broadcast()
+	b.awaitResume(came.Add(o.Patience))
+	now = o.Clock.Now()
+	if b.stopped() || b.Family.Paused() || now.Sub(came) > o.Patience {
+		b.Unlock()
+		return came, now, false
+	}
+	return came, now, true
+}
+
+// awaitResume waits while the family is paused, until the deadline has passed. The caller holds the lock.
+func (b *Mailbox[F]) awaitResume(deadline clock.Instant) {
+	if b.stopped() || !b.Family.Paused() {
+		return
+	}
+	c := b.families.options.Clock
+	timer := c.AfterFunc(deadline.Sub(c.Now())+1, func() {
+		b.Lock()
+		defer b.Unlock()
+		b.resumed.Broadcast()
+	})
+	defer timer.Stop()
+	for !b.stopped() && b.Family.Paused() && c.Now() <= deadline {
+		b.resumed.Wait()
+	}
+}
+
+// Yield lets the commands execute that wait for their turn. The caller holds the lock before and after. To unlock and lock again would
+// not do: a goroutine that runs takes a mutex before one that must wake up.
+func (b *Mailbox[F]) Yield() {
+	for arrived := b.arrived.Load(); b.admitted < arrived; {
+		b.admission.Wait()
+	}
+}
+
+// Leave ends a turn, and sees to it that what it left behind is served.
+func (b *Mailbox[F]) Leave() {
+	b.turns++
+	if !b.stopped() {
+		if b.Waiting() > 0 && !b.Family.Paused() {
+			b.resumed.Broadcast()
+		}
+		b.schedule()
+	}
+	b.Unlock()
+}
+
+// schedule asks for the next turn. An idle family asks for none.
+func (b *Mailbox[F]) schedule() {
+	next := b.Family.Due()
+	if next >= b.armed {
+		return
+	}
+	c := b.families.options.Clock
+	in := next.Sub(c.Now())
+	if in <= 0 {
+		b.families.giveTurn(b)
+		return
+	}
+	b.armed = next
+	if b.timer == nil {
+		b.timer = c.AfterFunc(in, func() { b.families.giveTurn(b) })
+		return
+	}
+	b.timer.Reset(in)
+}
+
+// Serve is one turn without a command: it ends the registrations that have lost pushes and serves a part of what is due.
+func (b *Mailbox[F]) Serve() {
+	b.Lock()
+	defer b.Leave()
+	b.Yield()
+	b.families.mu.Lock()
+	losers := b.losers
+	b.losers = nil
+	b.families.mu.Unlock()
+	if b.stopped() {
+		return
+	}
+	for _, s := range losers {
+		b.Family.EndLost(s)
+	}
+	b.families.options.Serve(b)
+	b.armed = clock.Never
+}

@@ -1,0 +1,200 @@
+// Package notice is the notice domain of the broker: live fan-out, at most once, nothing stored (notice.md).
+package notice
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/metrics"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+const textNotAccepted = "family mailbox full"
+
+// The replies that have no fields, and so cannot fail to encode.
+var (
+	unsubscribed, _    = (&wire.NoticeUnsubscribeReply{}).AppendValue(nil)
+	unsubscribedAll, _ = (&wire.NoticeUnsubscribeAllReply{}).AppendValue(nil)
+)
+
+type mailbox = domain.Mailbox[*family]
+
+// Domain implements domain.Domain and dispatch.NoticeHandler.
+type Domain struct {
+	*domain.Families[*family]
+	limits   bounds.Limits
+	clock    clock.Clock
+	metrics  *metrics.Notice
+	requests *domain.Requests
+	feed     *domain.Feed
+	listing  chan struct{} // held while an admin listing runs
+}
+
+// New returns a domain without registrations.
+func New(limits bounds.Limits, c clock.Clock, m *metrics.Notice) *Domain {
+	number := wire.TypeNoticeNotify.DomainNumber()
+	d := &Domain{limits: limits, clock: c, metrics: m, listing: make(chan struct{}, 1)}
+	d.requests = domain.NewRequests(number, m.RequestsTotal, m.FailuresTotal, m.LatencySeconds)
+	d.feed = &domain.Feed{
+		Domain: number, Cap: wire.CodeNoticeSubscriptionLimit, NotAccepted: wire.CodeNoticeBusy, Limits: &d.limits,
+		Requests: d.requests, Kinds: domain.NewKinds(m.Subscriptions), Dropped: m.NotifyDroppedTotal, Ended: m.SubEndedTotal,
+	}
+	d.Families = domain.NewFamilies(domain.Options[*family]{
+		Limits: &d.limits, Clock: c, Patience: time.Duration(limits.CommandDeadlineControlMs) * time.Millisecond,
+		New:   func(uint32) *family { return newFamily(d) },
+		Serve: func(b *mailbox) { b.Family.serve(b) },
+	})
+	return d
+}
+
+// execute runs a command in the turn of its family. route is that of a PUBLISH. The command reports whether it was accepted.
+func (d *Domain) execute(s peer.Session, call peer.Call, route string, bytes int, command func(*mailbox) bool) {
+	b := d.Mailbox(s.Family())
+	came, _, accepted := b.Enter(bytes)
+	if accepted {
+		accepted = command(b)
+		b.Leave()
+	}
+	if !accepted {
+		d.Refuse(s, call, route, wire.CodeNoticeBusy, textNotAccepted)
+		return
+	}
+	d.requests.Requested(call.Type)
+	d.requests.Answered(call.Type, d.clock.Now().Sub(came))
+}
+
+// Refuse counts a request that is not executed, and answers it as far as N-04 and N-11 ask.
+func (d *Domain) Refuse(s peer.Session, call peer.Call, route string, code wire.Code, text string) {
+	d.requests.Requested(call.Type)
+	d.requests.Failed(call.Type, code)
+	switch named := text + ": " + route; {
+	case call.Type != wire.TypeNoticePublish:
+	case !s.Negotiated() && code != wire.CodeNoticeUnauthorized:
+		return
+	case s.Negotiated() && route != "" && len(named) <= bounds.ErrorMessageMax:
+		text = named
+	}
+	s.Refuse(call, code, text)
+}
+
+// Publish accepts or refuses a notice before it returns, and so before the next request of the session is read (N-10).
+func (d *Domain) Publish(s peer.Session, call peer.Call, r pattern.Route, req wire.NoticePublishRequestView) {
+	d.execute(s, call, r.Text(), len(req.Route)+len(req.Body), func(b *mailbox) bool {
+		return b.Family.publish(b, s.Number(), r, req.Body)
+	})
+}
+
+// Subscribe is N-06 and W-91 to W-93.
+func (d *Domain) Subscribe(s peer.Session, call peer.Call, sel pattern.Selector, req wire.NoticeSubscribeRequestView) {
+	d.execute(s, call, "", len(req.Pattern), func(b *mailbox) bool {
+		b.Family.Subscribe(s, call, sel)
+		return true
+	})
+}
+
+// Unsubscribe is N-09. No registration has the id 0, so that a barrier needs no turn and is never refused (N-10).
+func (d *Domain) Unsubscribe(s peer.Session, call peer.Call, req wire.NoticeUnsubscribeRequestView) {
+	if req.SubscriptionID == 0 {
+		d.requests.Requested(call.Type)
+		s.Reply(call, unsubscribed)
+		return
+	}
+	d.execute(s, call, "", 0, func(b *mailbox) bool {
+		b.Family.Remove(b.Family.ByID(s.Number(), req.SubscriptionID))
+		s.Reply(call, unsubscribed)
+		return true
+	})
+}
+
+// UnsubscribeAll ends every registration of the session.
+func (d *Domain) UnsubscribeAll(s peer.Session, call peer.Call, _ wire.NoticeUnsubscribeAllRequestView) {
+	d.execute(s, call, "", 0, func(b *mailbox) bool {
+		b.Family.RemoveAll(s.Number())
+		s.Reply(call, unsubscribedAll)
+		return true
+	})
+}
+
+// CloseSession ends the registrations of the session. What it has published is still delivered.
+func (d *Domain) CloseSession(s peer.Session) {
+	if b := d.Find(s.Family()); b != nil {
+		b.Lock()
+		defer b.Leave()
+		b.Family.RemoveAll(s.Number())
+	}
+}
+
+// Disconnect is CloseSession: nothing outlasts a connection.
+func (d *Domain) Disconnect(s peer.Session) bool {
+	d.CloseSession(s)
+	return false
+}
+
+// Status is part of domain.Domain.
+func (d *Domain) Status(s *adminapi.Status) {
+	s.Notices.Families = []adminapi.NoticeFamily{}
+	for number, b := range d.All {
+		f := adminapi.NoticeFamily{
+			Family: number, Subscriptions: uint64(b.Family.Len()), Jobs: uint64(b.Family.jobs), ChargedBytes: uint64(b.Family.index.bytes)}
+		s.Notices.Families = append(s.Notices.Families, f)
+		s.Notices.Subscriptions += f.Subscriptions
+		s.Notices.Jobs += f.Jobs
+	}
+}
+
+// Sample is part of domain.Domain.
+func (d *Domain) Sample() {
+	var jobs, charged, commands, bytes int64
+	for _, b := range d.All {
+		jobs += b.Family.jobs
+		charged += b.Family.index.bytes
+		commands += b.Waiting()
+		bytes += b.Bytes()
+	}
+	d.metrics.FanoutJobs.Set(float64(jobs))
+	d.metrics.ChargedBytes.Set(float64(charged))
+	d.metrics.MailboxCommands.Set(float64(commands))
+	d.metrics.MailboxBytes.Set(float64(bytes))
+}
+
+// Subscriptions yields the registrations of a family whose pattern is contained in within, for the admin interface. It holds the lock
+// for one session at a time; yield may take its time. One listing runs at a time; others wait for it. The error is that of ctx.
+func (d *Domain) Subscriptions(ctx context.Context, number uint32, within pattern.Selector, yield func(adminapi.NoticeSubscription) bool) error {
+	select {
+	case d.listing <- struct{}{}:
+		defer func() { <-d.listing }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	b := d.Find(number)
+	if b == nil {
+		return nil
+	}
+	b.Lock()
+	sessions := b.Family.Sessions()
+	b.Unlock()
+	slices.Sort(sessions)
+	for _, session := range sessions {
+		b.Lock()
+		registrations := b.Family.Of(session)
+		b.Unlock()
+		for _, r := range registrations {
+			if ctx.Err() != nil || within.Contains(r.Selector) && !yield(describe(r)) {
+				return ctx.Err()
+			}
+		}
+	}
+	return nil
+}
+
+func describe(r *domain.Registration) adminapi.NoticeSubscription {
+	return adminapi.NoticeSubscription{ID: r.ID, Pattern: r.Selector.Text(), SessionIncarnation: fmt.Sprintf("%016x", r.Value.Incarnation())}
+}
