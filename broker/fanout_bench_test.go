@@ -91,7 +91,7 @@ func newFanout(b *testing.B) *fanout {
 	f.preauth = transport.NewPreauth(system, 1<<20, 1<<20, nil)
 	f.inbound = transport.NewInbound(limits.InboundTotalBytesMax, limits.FrameRecvMax, nil)
 	ctx, stop := context.WithCancel(context.Background())
-	f.group.Go(func() { _ = domain.Run(ctx) })
+	f.group.Go(func() { domain.Run(ctx) })
 	b.Cleanup(func() {
 		f.hub.Close()
 		stop()

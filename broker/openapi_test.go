@@ -172,6 +172,7 @@ func TestOpenAPI(t *testing.T) {
 	client := rawclient.Dial(t, rawclient.TCP, address(b, rawclient.TCP))
 	client.Connect()
 	client.Negotiate()
+	subscribeToNotices(client, "notice://a/*")
 	for i := range 3 {
 		client.Request(1, wire.TypeLeaseAcquire, &wire.LeaseAcquireRequest{Route: fmt.Sprintf("lease://r/a/%d", i), OwnerID: "w", TTL: 60})
 		expectGrant(t, client, 1, wire.LeaseGrantKindAcquired)
@@ -181,6 +182,9 @@ func TestOpenAPI(t *testing.T) {
 	d.check(settings.AdminPathStatus, asked(t, at, settings.AdminPathStatus, ""), false)
 	d.checkMetrics(at)
 	d.checkLeases(at)
+	registrations := settings.AdminPathNoticeSubscriptions
+	d.check(registrations, asked(t, at, registrations+"?family=1&pattern=notice://**", ""), false)
+	d.check(registrations, asked(t, at, registrations, ""), true)
 	for _, path := range admin.Paths() {
 		d.check(path, asked(t, at, path, "fitz.example:4192"), true) // 403
 	}

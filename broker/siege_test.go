@@ -18,7 +18,7 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/internal/rawclient"
-	"github.com/fitzwire/fitz/broker/lease"
+	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -545,8 +545,8 @@ func (g *good) bury() {
 	}
 	g.work(1)
 	eventually(g, "empty queues", func() bool { return g.Load().Session.OutboundBytes == 0 })
-	if got, want := g.Load().Lease, (lease.Load{Sessions: 1, Leases: 300}); got != want {
-		g.Errorf("the lease domain holds %+v, want %+v", got, want)
+	if got, want := g.Status(), (adminapi.Counts{Held: 300}); got.Leases != want || got.Families[0].Sessions != 1 {
+		g.Errorf("the lease domain holds %+v in %+v, want %+v of one session", got.Leases, got.Families, want)
 	}
 	if got := metric(g, g.Broker, "fitz_receive_buffer_bytes"); got != 0 {
 		g.Errorf("%v bytes in receive buffers", got)

@@ -559,13 +559,11 @@
   what: gives a second subscription to one selector an id of its own
   killed_by: [SUB-IDENTITY]
   edits:
-  - file: broker/lease/fanout.go
+  - file: broker/domain/registrations.go
     find: |-
-      r != nil {
-      		f.answerSubscribe
+      sel.Text()); r != nil
     put: |-
-      r != nil && !fault("lease.subscribe-again") {
-      	f.answerSubscribe
+      sel.Text()); r != nil && !fault("lease.subscribe-again")
 
 - id: lease.wildcard-cap-off
   side: broker
@@ -573,9 +571,11 @@
   what: admits any number of wildcard registrations
   killed_by: [SUB-CAPS]
   edits:
-  - file: broker/lease/fanout.go
-    find: s.wildcards >= wildcardsMax
-    put: s.wildcards >= wildcardsMax && !fault("lease.wildcard-cap-off")
+  - file: broker/domain/registrations.go
+    find: |-
+      s.wildcards >= bounds.WildcardSubsPerSessionMax
+    put: |-
+      s.wildcards >= bounds.WildcardSubsPerSessionMax && !fault("lease.wildcard-cap-off")
 
 - id: lease.unsubscribe-ignored
   side: broker
@@ -585,11 +585,9 @@
   edits:
   - file: broker/lease/fanout.go
     find: |-
-      r != nil {
-      			f.unregister
+      f.registrations.Remove(f.registrations.ByText(p.Number(), sel.Text()))
     put: |-
-      r != nil && !fault("lease.unsubscribe-ignored") {
-      	f.unregister
+      if !fault("lease.unsubscribe-ignored") { f.registrations.Remove(f.registrations.ByText(p.Number(), sel.Text())) }
 
 - id: lease.notify-first-only
   side: broker
@@ -598,12 +596,12 @@
   killed_by: [SUB-OVERLAP]
   edits:
   - file: broker/lease/fanout.go
-    find: '*budget--'
+    find: 'budget--'
     put: |-
       if j.after != 0 && fault("lease.notify-first-only") {
       	break
       }
-      *budget--
+      budget--
 
 - id: lease.overflow-silent
   side: broker
@@ -1436,8 +1434,10 @@
   killed_by: [OBS-073, FEED-OVERFLOW]
   edits:
   - file: generated/go/fitz/registration.go
-    find: if !r.over {
-    put: if !fault("sdk.unwatch-without-unsubscribe") && !r.over {
+    find: |-
+      if !r.over &&
+    put: |-
+      if !r.over && !fault("sdk.unwatch-without-unsubscribe") &&
 
 - id: sdk.undecodable-change-ignored
   side: sdk
@@ -1815,3 +1815,216 @@
     put: 'bounds.SDKListParallelMax+map[bool]int{true: 1 << 16}[fault("pager.listings-unbounded")]'
 
 # Tokens, families and permissions.
+
+- id: notice.prefix-matches
+  side: broker
+  breaks: [N-01, N-02]
+  what: delivers to patterns that match only the beginning of a route
+  killed_by: [NOTICE-MATCHES]
+  edits:
+  - file: broker/subscription/trie.go
+    find: |-
+      if v.whole &&
+    put: |-
+      if (v.whole || fault("notice.prefix-matches")) &&
+
+- id: notice.overtakes
+  side: broker
+  breaks: [N-03]
+  what: serves a publish before earlier ones of its session
+  killed_by: [NOTICE-SLICES]
+  edits:
+  - file: broker/notice/family.go
+    find: |-
+      l := f.lines[session]
+    put: |-
+      l := f.lines[session]
+      if fault("notice.overtakes") { l = nil }
+
+- id: notice.one-slice
+  side: broker
+  breaks: [N-07]
+  what: serves only the first slice of a publish
+  killed_by: [NOTICE-SLICES]
+  edits:
+  - file: broker/notice/family.go
+    find: |-
+      &steps); f.walk.Done() {
+    put: |-
+      &steps); f.walk.Done() || fault("notice.one-slice") {
+      f.walk = walk{}
+
+- id: notice.later-registrations
+  side: broker
+  breaks: [N-06]
+  what: leaves the latest registration out
+  killed_by: [NOTICE-UNSUBSCRIBE]
+  edits:
+  - file: broker/notice/family.go
+    find: |-
+      upTo: f.domain.feed.LastID()}
+    put: |-
+      upTo: f.domain.feed.LastID()}
+      if fault("notice.later-registrations") { j.upTo-- }
+
+- id: notice.never-full
+  side: broker
+  breaks: [N-07]
+  what: takes publishes beyond domain_mailbox_bytes_max
+  killed_by: [NOTICE-FULL]
+  edits:
+  - file: broker/notice/family.go
+    find: |-
+      > limits.DomainMailboxBytesMax
+    put: |-
+      > limits.DomainMailboxBytesMax && !fault("notice.never-full")
+
+- id: notice.loss-ends
+  side: broker
+  breaks: [N-08]
+  what: removes a registration whose notice finds no room
+  killed_by: [NOTICE-NO-ROOM]
+  edits:
+  - file: broker/notice/family.go
+    find: |-
+      m.NotifyDroppedTotal.Inc()
+    put: |-
+      if fault("notice.loss-ends") { f.Remove(r) }
+      m.NotifyDroppedTotal.Inc()
+
+- id: notice.errors-for-all
+  side: broker
+  breaks: [N-04]
+  what: sends every error frame to sessions that are not negotiated
+  killed_by: [NOTICE-REFUSED]
+  edits:
+  - file: broker/notice/domain.go
+    find: |-
+      case !s.Negotiated() &&
+    put: |-
+      case !s.Negotiated() && !fault("notice.errors-for-all") &&
+
+- id: notice.silent-denial
+  side: broker
+  breaks: [N-04]
+  what: sends no denial to sessions that are not negotiated
+  killed_by: [NOTICE-DENIED]
+  edits:
+  - file: broker/notice/domain.go
+    find: |-
+      code != wire.CodeNoticeUnauthorized
+    put: |-
+      (code != wire.CodeNoticeUnauthorized || fault("notice.silent-denial"))
+
+- id: notice.silent-refusal
+  side: broker
+  breaks: [N-05, N-10]
+  what: answers a barrier without the error frames in front of it
+  killed_by: [NOTICE-LARGEST]
+  edits:
+  - file: broker/notice/domain.go
+    find: |-
+      s.Refuse(call, code, text)
+    put: |-
+      if call.Type != wire.TypeNoticePublish || !fault("notice.silent-refusal") { s.Refuse(call, code, text) }
+
+- id: notice.label-dropped
+  side: broker
+  breaks: [W-53]
+  what: sends the error frame of a PUBLISH without its label
+  killed_by: [NOTICE-REFUSED]
+  edits:
+  - file: broker/notice/domain.go
+    find: |-
+      d.requests.Failed(call.Type, code)
+    put: |-
+      d.requests.Failed(call.Type, code)
+      if fault("notice.label-dropped") { call.Label = 0 }
+
+- id: notice.route-cut
+  side: broker
+  breaks: [N-11]
+  what: names a route that does not fit the message
+  killed_by: [NOTICE-DENIED]
+  edits:
+  - file: broker/notice/domain.go
+    find: |-
+      len(named) <= bounds.ErrorMessageMax
+    put: |-
+      (len(named) <= bounds.ErrorMessageMax || fault("notice.route-cut"))
+
+- id: notice.foreign-id
+  side: broker
+  breaks: [N-09]
+  what: lets a session end the registration of another
+  killed_by: [NOTICE-UNSUBSCRIBE]
+  edits:
+  - file: broker/notice/domain.go
+    find: |-
+      b.Family.Remove(b.Family.ByID(s.Number(), req.SubscriptionID))
+    put: |-
+      b.Family.Remove(b.Family.ByID(s.Number(), req.SubscriptionID))
+      for _, other := range b.Family.Sessions() {
+      	if fault("notice.foreign-id") { b.Family.Remove(b.Family.ByID(other, req.SubscriptionID)) }
+      }
+
+- id: notice.one-family
+  side: broker
+  breaks: [N-02]
+  what: serves all families as one
+  killed_by: [NOTICE-DENIED]
+  edits:
+  - file: broker/notice/domain.go
+    find: |-
+      b := d.Mailbox(s.Family())
+    put: |-
+      b := d.Mailbox(s.Family())
+      if fault("notice.one-family") { b = d.Mailbox(1) }
+
+- id: sdk.notice-no-window
+  side: sdk
+  breaks: [N-12]
+  what: publishes without waiting for the broker
+  killed_by: [NOTICES-WINDOW]
+  edits:
+  - file: generated/go/fitz/publish.go
+    find: |-
+      >= bounds.SDKPublishWindowBytes {
+    put: |-
+      >= bounds.SDKPublishWindowBytes && !fault("sdk.notice-no-window") {
+
+- id: sdk.notice-flush-forgets-loss
+  side: sdk
+  breaks: [N-13]
+  what: flushes with success after a session has ended with unconfirmed notices
+  killed_by: [NOTICES-UNCONFIRMED]
+  edits:
+  - file: generated/go/fitz/publish.go
+    find: |-
+      || w.confirmed < w.sent
+    put: |-
+      || w.confirmed < w.sent && !fault("sdk.notice-flush-forgets-loss")
+
+- id: sdk.notice-losses-not-summed
+  side: sdk
+  breaks: [N-14]
+  what: reports only the last notice that it dropped
+  killed_by: [NOTICES-OVERFLOW]
+  edits:
+  - file: generated/go/fitz/notice.go
+    find: |-
+      other.Lost += g.Lost
+    put: |-
+      if !fault("sdk.notice-losses-not-summed") { other.Lost += g.Lost }
+
+- id: sdk.notice-gap-unreported
+  side: sdk
+  breaks: [N-15]
+  what: restores a subscription without a gap
+  killed_by: [NOTICES-OVERFLOW]
+  edits:
+  - file: generated/go/fitz/notice.go
+    find: |-
+      func() { n.add(Notice{Gap: gap}) }
+    put: |-
+      func() { if !fault("sdk.notice-gap-unreported") { n.add(Notice{Gap: gap}) } }

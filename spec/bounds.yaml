@@ -483,7 +483,7 @@ bounds:
      beyond: "next turn",
      because: "writers and the next request of the publisher must get the processor"}
   notice_family_bytes_max:
-    {default: 2147483648, unit: "bytes of registrations: twice the text + (segments + 2) × notice_segment_overhead each", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [NOTICE_BUSY],
+    {default: 2147483648, unit: "bytes of registrations: 3 × text + (segments + 2) × notice_segment_overhead each", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [NOTICE_BUSY],
      beyond: "3006",
      because: "the asker has a reply to carry the refusal"}
   notice_segment_overhead:

@@ -298,15 +298,15 @@ clauses:
   LI-08: {proof: [{test: broker/lease TestFold}]}
   # notice.md
   N-01: {proof: [{scenario: notice/NOTICE-CAPS}, {scenario: notice/NOTICE-DELIVERY}, {scenario: notice/NOTICE-MATCHES}, {scenario: notice/NOTICE-REFUSED}]}
-  N-02: {proof: [{scenario: notice/NOTICE-DELIVERY}, {scenario: notice/NOTICE-DENIED}, {scenario: notice/NOTICE-MATCHES}]}
-  N-03: {proof: [{scenario: notice/NOTICE-SLICES}]}
+  N-02: {proof: [{test: broker/notice TestModel}, {scenario: notice/NOTICE-DELIVERY}, {scenario: notice/NOTICE-DENIED}, {scenario: notice/NOTICE-MATCHES}]}
+  N-03: {proof: [{test: broker/notice TestModel}, {scenario: notice/NOTICE-SLICES}]}
   N-04: {proof: [{scenario: notice/NOTICE-DENIED}, {scenario: notice/NOTICE-FULL}, {scenario: notice/NOTICE-REFUSED}]}
   N-05: {proof: [{scenario: notice/NOTICE-LARGEST}]}
-  N-06: {proof: [{scenario: notice/NOTICE-DELIVERY}, {scenario: notice/NOTICE-SLICES}]}
-  N-07: {proof: [{scenario: notice/NOTICE-FULL}, {scenario: notice/NOTICE-SLICES}]}
-  N-08: {proof: [{scenario: notice/NOTICE-NO-ROOM}]}
+  N-06: {proof: [{test: broker/notice TestModel}, {scenario: notice/NOTICE-DELIVERY}, {scenario: notice/NOTICE-SLICES}]}
+  N-07: {proof: [{test: broker/notice TestLargePublishDelaysNobody}, {test: broker/notice TestSliceEndsAtItsSteps}, {test: broker/notice TestJobsAreBounded}, {test: broker/notice TestFastPublisherIsSlowedDown}, {scenario: notice/NOTICE-FULL}, {scenario: notice/NOTICE-SLICES}]}
+  N-08: {proof: [{test: broker/notice TestLosses}, {test: broker TestStoppedReaderOfNotices}, {scenario: notice/NOTICE-NO-ROOM}]}
   N-09: {proof: [{scenario: notice/NOTICE-UNSUBSCRIBE}]}
-  N-10: {proof: [{scenario: notice/NOTICE-FULL}, {scenario: notice/NOTICE-REFUSED}]}
+  N-10: {proof: [{test: broker/notice TestDeadline}, {scenario: notice/NOTICE-FULL}, {scenario: notice/NOTICE-REFUSED}]}
   N-11: {proof: [{scenario: notice/NOTICE-DENIED}, {scenario: notice/NOTICE-LARGEST}]}
   N-12: {proof: [{scenario: notice/NOTICES-LEAVING}, {scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-UNCONFIRMED}, {scenario: notice/NOTICES-WINDOW}]}
   N-13: {proof: [{scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-REFUSED}, {scenario: notice/NOTICES-UNCONFIRMED}]}
@@ -492,8 +492,8 @@ clauses:
   R-31: {proof: [{test: sdk-templates/go/runtime/pattern TestGrantsOfAnyDepth}]}
   R-32: {proof: [{test: sdk-templates/go/runtime/pattern TestFlexibleContainmentByEnumeration}, {test: sdk-templates/go/runtime/pattern TestContainmentSegmentsBound}, {test: sdk-templates/go/runtime/pattern TestContainmentStatesBound}]}
   R-33: {proof: [{test: sdk-templates/go/runtime/pattern TestSchemesNeverMix}]}
-  R-34: {proof: [{test: broker/subscription TestProbesDoNotGrowWithRegistrations}, {test: broker/subscription TestIndexAgreesWithNaiveMatching}, {test: broker/lease TestProbesPerChange}]}
-  R-35: {proof: [{test: broker/subscription TestMatchYieldsEachRegistrationOnceInOrder}, {test: broker/lease TestOverlappingRegistrations}]}
+  R-34: {proof: [{test: broker/subscription TestTrieCostFollowsMatches}, {test: broker/subscription TestTrieHostilePatterns}, {test: broker/subscription TestProbesDoNotGrowWithRegistrations}, {test: broker/subscription TestIndexAgreesWithNaiveMatching}, {test: broker/lease TestProbesPerChange}]}
+  R-35: {proof: [{test: broker/subscription TestTrieAgreesWithMatches}, {test: broker/subscription TestMatchYieldsEachRegistrationOnceInOrder}, {test: broker/lease TestOverlappingRegistrations}]}
   R-36: {proof: [{test: broker/lease TestRegistrationsEndWithTheSession}]}
   R-40: {proof: [{test: sdk-templates/go/runtime/pattern TestTableTextsInEveryDomain}, {test: internal/reference TestGrammarsAgreeWithDepths}, {scenario: subscription/SUB-SELECTORS}]}
   RV-01: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}

@@ -101,6 +101,8 @@ invariants:
       - test: codegen/golang/wiretest TestCountIsNoAllocation
       - test: internal/reference TestBoundsAgreeWithLimits
       - test: broker/lease TestRegistrationBounds
+      - test: broker/notice TestRegistrationBounds
+      - test: broker/notice TestJobsAreBounded
   # The weakest of the three decides.
   - number: 14
     name: connector_honesty

@@ -25,7 +25,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 var errDown = errors.New("down")
 
 // inventory yields that many leases and then fails, or not.
-func inventory(items int, err error) admin.Inventory {
+func inventory(items int, err error) admin.Lister[adminapi.Lease] {
 	return func(_ context.Context, _ uint32, _ pattern.Selector, yield func(adminapi.Lease) bool) error {
 		for range items {
 			if !yield(adminapi.Lease{Route: "lease://r/a/k", OwnerID: "w"}) {
@@ -37,7 +37,7 @@ func inventory(items int, err error) admin.Inventory {
 }
 
 // serve runs the interface and returns its URL.
-func serve(t *testing.T, i admin.Inventory) string {
+func serve(t *testing.T, i admin.Lister[adminapi.Lease]) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -41,6 +41,9 @@ func (b *Mailbox[F]) stopped() bool {
 // Waiting returns the number of commands that wait for their turn.
 func (b *Mailbox[F]) Waiting() int64 { return b.waiting.Load() }
 
+// Arrived returns how many commands have ever waited for the lock.
+func (b *Mailbox[F]) Arrived() uint64 { return b.arrived.Load() }
+
 // Bytes returns what counts for domain_mailbox_bytes_max.
 func (b *Mailbox[F]) Bytes() int64 { return b.bytes.Load() }
 
@@ -102,7 +105,7 @@ func (b *Mailbox[F]) awaitResume(deadline clock.Instant) {
 // Yield lets the commands execute that wait for their turn. The caller holds the lock before and after. To unlock and lock again would
 // not do: a goroutine that runs takes a mutex before one that must wake up.
 func (b *Mailbox[F]) Yield() {
-	for arrived := b.arrived.Load(); b.admitted < arrived; {
+	for arrived := b.Arrived(); b.admitted < arrived; {
 		b.admission.Wait()
 	}
 }

@@ -333,13 +333,11 @@ func TestPausedFamily(t *testing.T) {
 	go func() { defer wait.Done(); b.query(key) }()
 	go func() { defer wait.Done(); c.close() }()
 	ctx, cancel := context.WithCancel(context.Background())
-	ran := make(chan error)
-	go func() { ran <- h.domain.Run(ctx) }()
+	var running sync.WaitGroup
+	running.Go(func() { h.domain.Run(ctx) })
 	wait.Wait()
 	cancel()
-	if err := <-ran; err != nil {
-		t.Error(err)
-	}
+	running.Wait()
 	h.serve()
 	got := strings.Join(h.drain(), "\n")
 	if !strings.Contains(got, "b: 403 free, 0 waiting") || strings.Count(got, ": 409") != 3*3-1 {
@@ -365,7 +363,7 @@ func TestStop(t *testing.T) {
 	unblock := h.block(h.domain.Mailbox(1), func() { p.query(key) })
 	stopped := make(chan struct{})
 	go func() { h.domain.Stop(); close(stopped) }()
-	for !h.domain.stopped.Load() {
+	for !h.domain.Stopped() {
 	}
 	unblock()
 	<-stopped
@@ -412,8 +410,8 @@ func TestStop(t *testing.T) {
 func TestRun(t *testing.T) {
 	h := newHarness(t, func(l *bounds.Limits) { l.FanoutSliceMax = 2 })
 	ctx, cancel := context.WithCancel(context.Background())
-	ran := make(chan error)
-	go func() { ran <- h.domain.Run(ctx) }()
+	var running sync.WaitGroup
+	running.Go(func() { h.domain.Run(ctx) })
 	told := make(chan string, 64)
 	for i := range 5 {
 		s := h.session(fmt.Sprint(i))
@@ -429,9 +427,7 @@ func TestRun(t *testing.T) {
 		<-told
 	}
 	cancel()
-	if err := <-ran; err != nil {
-		t.Error(err)
-	}
+	running.Wait()
 }
 
 // Invariant 12: after 1,000 calls of a session that uses none of the features, their tables have no memory.

@@ -87,8 +87,8 @@ func TestEverythingAtOnce(t *testing.T) {
 	h.domain = New(Options{Limits: limits, Clock: clock.System(), Lifetime: lifetime, Metrics: h.metrics})
 	h.table = dispatch.New(limits, dispatch.Handlers{Lease: h.domain})
 	ctx, cancel := context.WithCancel(context.Background())
-	ran := make(chan error)
-	go func() { ran <- h.domain.Run(ctx) }()
+	var running sync.WaitGroup
+	running.Go(func() { h.domain.Run(ctx) })
 
 	var wait sync.WaitGroup
 	for worker := range 6 {
@@ -160,9 +160,7 @@ func TestEverythingAtOnce(t *testing.T) {
 		t.Errorf("%d snapshots are left", n)
 	}
 	cancel()
-	if err := <-ran; err != nil {
-		t.Error(err)
-	}
+	running.Wait()
 	h.domain.Stop()
 }
 

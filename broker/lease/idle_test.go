@@ -16,7 +16,7 @@ func TestAgedDomainComesToRest(t *testing.T) {
 		for ttl := uint64(1); ttl < 200; ttl += 7 {
 			a.acquire("r/a/near", "w", ttl, 0)
 			h.serve()
-			if _, _, quiet := h.domain.Look(); !quiet {
+			if _, quiet := h.domain.Idle(); !quiet {
 				t.Fatalf("idle for %v: something is due at once after a lease of %d s", idle, ttl)
 			}
 			h.pass(time.Duration(ttl)*time.Second + tick)

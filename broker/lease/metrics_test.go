@@ -9,6 +9,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/subscription"
+	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/metrics"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -18,9 +19,9 @@ func TestCountingAllocatesNothing(t *testing.T) {
 	i := newInstruments(metrics.NewLease(nil))
 	before, after := subscription.Work{}, subscription.Work{Probes: 8, Examined: 2}
 	count := func() {
-		i.requested(wire.TypeLeaseAcquire)
-		i.failed(wire.TypeLeaseAcquire, wire.CodeLeaseHeld)
-		i.answered(wire.TypeLeaseAcquire, time.Microsecond)
+		i.Requested(wire.TypeLeaseAcquire)
+		i.Failed(wire.TypeLeaseAcquire, wire.CodeLeaseHeld)
+		i.Answered(wire.TypeLeaseAcquire, time.Microsecond)
 		i.expired(time.Millisecond)
 		i.matched(before, after)
 		i.paged(&page{examined: 3, items: 2, endedBy: boundExamined})
@@ -41,7 +42,7 @@ func TestFirstRefusalsAtOnce(t *testing.T) {
 	for n := range 64 {
 		all.Go(func() {
 			for k := range codes {
-				i.failed(wire.TypeLeaseRenew, codes[(n+k)%len(codes)])
+				i.Failed(wire.TypeLeaseRenew, codes[(n+k)%len(codes)])
 			}
 		})
 	}
@@ -111,8 +112,10 @@ func TestSample(t *testing.T) {
 			t.Errorf("%s: %v, want %v", name, c.got, c.want)
 		}
 	}
-	families := h.domain.Families()
-	if len(families) != 1 || families[0].Number != 1 || families[0].Leases != 1 || families[0].ChargedBytes != charged || families[0].Sessions != 1 {
+	var status adminapi.Status
+	h.domain.Status(&status)
+	families := status.Families
+	if len(families) != 1 || families[0].Family != 1 || families[0].Held != 1 || families[0].ChargedBytes != uint64(charged) || families[0].Sessions != 1 {
 		t.Errorf("families %+v", families)
 	}
 }

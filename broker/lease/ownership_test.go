@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
+	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -795,7 +796,9 @@ func TestDisconnect(t *testing.T) {
 	if !h.domain.Disconnect(gone) {
 		t.Error("it holds nothing")
 	}
-	if load, _, _ := h.domain.Look(); load.Leases != 3 || load.Waiters != 1 || load.Registrations != 0 {
+	var status adminapi.Status
+	h.domain.Status(&status)
+	if load := status.Leases; load.Held != 3 || load.Waiters != 1 || load.Subscriptions != 0 {
 		t.Errorf("%+v", load)
 	}
 	other.query("r/a/long")

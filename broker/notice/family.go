@@ -171,7 +171,7 @@ type index struct {
 // charge is what a registration counts for notice_family_bytes_max, as if it shared no node of the trie with another.
 func charge(sel pattern.Selector) int64 {
 	segments := strings.Count(sel.Path(), "/") + 1
-	return int64(2*len(sel.Text()) + (segments+2)*bounds.NoticeSegmentOverhead)
+	return int64(3*len(sel.Text()) + (segments+2)*bounds.NoticeSegmentOverhead)
 }
 
 func (x *index) Fits(_ peer.Session, sel pattern.Selector) (session, family bool) {

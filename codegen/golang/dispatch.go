@@ -59,7 +59,7 @@ func (g dispatchGen) table() {
 		doc("Unknown: no request has this number; nothing was answered (W-05)."), jen.Id("Unknown"),
 	)
 	g.f.Line()
-	g.f.Add(doc("Handlers has the handler of every domain. One may be nil only where no request of its domain comes."))
+	g.f.Add(doc("Handlers has the handler of every domain. The requests of a domain without one are unknown."))
 	g.f.Type().Id("Handlers").StructFunc(func(s *jen.Group) {
 		for _, d := range g.served() {
 			s.Id(g.exported(d.Name)).Id(g.handler(d))
@@ -78,8 +78,8 @@ func (g dispatchGen) table() {
 		b.Switch(jen.Id("call").Dot("Type")).BlockFunc(func(s *jen.Group) {
 			for _, d := range g.served() {
 				for _, op := range d.Operations {
-					s.Case(jen.Qual(wirePath, g.typeNumber(op.Request))).Block(
-						jen.Return(jen.Id("t").Dot(g.method(d, op)).Call(jen.Id("s"), jen.Id("call"), jen.Id("value"))))
+					s.Case(jen.Qual(wirePath, g.typeNumber(op.Request))).Block(jen.If(jen.Id("t").Dot(g.exported(d.Name)).Op("!=").Nil()).Block(
+						jen.Return(jen.Id("t").Dot(g.method(d, op)).Call(jen.Id("s"), jen.Id("call"), jen.Id("value")))))
 				}
 			}
 		})

@@ -2,7 +2,7 @@
 id: NOTICE-DENIED
 title: a PUBLISH without permission gets an error frame in every session, and families hear nothing of each other
 proves: [N-04, N-11]
-refuses: [N-04, N-02]
+refuses: [N-02, N-04, N-11]
 codes: [NOTICE_UNAUTHORIZED]
 auth: [token]
 auth_reason: it is about tokens

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 id: NOTICE-LARGEST
 title: the largest body arrives, and one byte more is refused
-proves: [N-05, N-11]
+proves: [N-05, N-10, N-11]
 refuses: [N-05]
 codes: [NOTICE_INVALID_ROUTE]
 time: virtual

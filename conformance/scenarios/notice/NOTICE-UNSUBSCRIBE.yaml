@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 id: NOTICE-UNSUBSCRIBE
 title: a registration is ended by its own session, and with it
-proves: [N-09, W-90, W-91, W-95]
+proves: [N-06, N-09, W-90, W-91, W-95]
 refuses: [N-09]
 time: virtual
 labels: [on, off]

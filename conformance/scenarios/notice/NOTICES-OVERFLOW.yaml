@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 id: NOTICES-OVERFLOW
 title: a slow reader loses the oldest notices, learns how many, and reads on
-proves: [N-14]
+proves: [N-14, N-15]
 refuses: [N-14]
 subject: client
 time: virtual

@@ -19,6 +19,7 @@ func Lines(s *adminapi.Status) []string {
 		fmt.Sprintf("%s for %s, since %s, lifetime %s", display.Text(s.State), uptime(s.UptimeSeconds), display.Text(s.StartedAt), display.Text(s.Lifetime)),
 		fmt.Sprintf("sessions  %d tcp, %d websocket, %d without a first record, %d paused", s.Sessions.TCP, s.Sessions.Websocket, s.Sessions.Preauth, s.Sessions.Paused),
 		fmt.Sprintf("leases    %d held, %d waiting, %d subscriptions, %d snapshots", s.Leases.Held, s.Leases.Waiters, s.Leases.Subscriptions, s.Leases.Snapshots),
+		fmt.Sprintf("notices   %d subscriptions, %d unfinished publishes", s.Notices.Subscriptions, s.Notices.Jobs),
 		"",
 	}
 	rows := [][]string{{"LISTENER", "TRANSPORT", "ADDRESS", "AUTH", "TLS"}}
