@@ -118,6 +118,14 @@ bounds:
     {default: 1073741824, least: 131072, unit: "bytes", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "end registrations with their queued NOTIFY frames, then close the session with the largest backlog",
      because: "a registration can be made again, and a worker must not lose its leases because it also watches"}
+  read_ahead_bytes:
+    {default: 32768, unit: "bytes", scope: "one read from a socket", chosen_by: local, reaction: none,
+     beyond: "—",
+     because: "it only measures or schedules"}
+  read_ahead_buffers_max:
+    {default: 256, unit: "buffers of read_ahead_bytes with bytes that are not taken yet", scope: "broker", chosen_by: peer, reaction: defer,
+     beyond: "sockets are read in small parts",
+     because: "sessions that are paused must not hold memory without a bound"}
   session_read_timeout_ms:
     {default: 30000, least: 1000, unit: "ms from the first byte of a transport message", scope: "session", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "close `idle`",
@@ -398,6 +406,10 @@ bounds:
     {default: 100, unit: "items", scope: "410", chosen_by: local, reaction: none,
      beyond: "—",
      because: "it only measures or schedules"}
+  lease_recent_grants_max:
+    {default: 1024, unit: "latest grants that are in no ordered map yet", scope: "family", chosen_by: local, reaction: defer,
+     beyond: "the oldest is put there",
+     because: "a listing must put them there first"}
   lease_list_page_max:
     {default: 500, unit: "items", scope: "410", chosen_by: peer, reaction: clamp,
      beyond: "treated as 500",

@@ -55,7 +55,7 @@ func BenchmarkLeaseMemory(b *testing.B) {
 			f := h.family(1)
 			before := heapBytes()
 			for i, text := range texts {
-				f.acquire(s[i%4], peer.Call{Type: wire.TypeLeaseAcquire}, mustRoute(b, text), []byte(populationOwner), 3600, 0, moment{0, wallStart})
+				f.acquire(s[i%4], peer.Call{Type: wire.TypeLeaseAcquire}, mustRoute(b, text), []byte(populationOwner), 3600, 0, moment{0, stillClock})
 			}
 			b.ReportMetric(float64(heapBytes()-before)/n, "B/lease")
 			runtime.KeepAlive(f)
@@ -86,7 +86,7 @@ func BenchmarkWaiterMemory(b *testing.B) {
 		h := newHarness(b)
 		holder := &silent{h.session("holder")}
 		f := h.family(1)
-		call, at := peer.Call{Type: wire.TypeLeaseAcquire}, moment{0, wallStart}
+		call, at := peer.Call{Type: wire.TypeLeaseAcquire}, moment{0, stillClock}
 		for i := range lines {
 			f.acquire(holder, call, mustRoute(b, populationRoute(i)), []byte(populationOwner), 3600, 0, at)
 		}
@@ -234,7 +234,7 @@ func BenchmarkCapture(b *testing.B) {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
-				p.f.tree.keep(masks)
+				p.f.tree.complete().keep(masks)
 			}
 		})
 	}
@@ -252,7 +252,7 @@ func BenchmarkRenew(b *testing.B) {
 		b.ReportAllocs()
 		for i := 0; b.Loop(); i++ {
 			at := i % len(routes) * 15 % million
-			p.f.renew(p.holders[at], renewCall, routes[i%len(routes)], owner, uint64(at+1), 3600, moment{0, wallStart})
+			p.f.renew(p.holders[at], renewCall, routes[i%len(routes)], owner, uint64(at+1), 3600, moment{0, stillClock})
 		}
 	})
 	b.Run("dispatch", func(b *testing.B) {
@@ -287,8 +287,8 @@ func BenchmarkGrantRelease(b *testing.B) {
 			b.ReportAllocs()
 			for i := 0; b.Loop(); i++ {
 				r := routes[i%len(routes)]
-				p.f.acquire(s, peer.Call{Type: wire.TypeLeaseAcquire}, r, owner, 3600, 0, moment{0, wallStart})
-				p.f.release(s, peer.Call{Type: wire.TypeLeaseRelease}, r, owner, p.f.tokens.Load(), moment{0, wallStart})
+				p.f.acquire(s, peer.Call{Type: wire.TypeLeaseAcquire}, r, owner, 3600, 0, moment{0, stillClock})
+				p.f.release(s, peer.Call{Type: wire.TypeLeaseRelease}, r, owner, p.f.tokens.Load(), moment{0, stillClock})
 			}
 		})
 		b.Run(fmt.Sprintf("floor/map-set-delete/%d", n), func(b *testing.B) {
@@ -335,11 +335,11 @@ func BenchmarkExpiry(b *testing.B) {
 	now := h.clock.Now()
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
-		f.acquire(s, peer.Call{Type: wire.TypeLeaseAcquire}, routes[i%len(routes)], owner, 1, 0, moment{now, wallStart})
+		f.acquire(s, peer.Call{Type: wire.TypeLeaseAcquire}, routes[i%len(routes)], owner, 1, 0, moment{now, stillClock})
 		if i%len(routes) == len(routes)-1 {
 			now = now.Add(2 * time.Second)
 			budget := 1 << 20
-			f.expire(moment{now, wallStart}, &budget)
+			f.expire(moment{now, stillClock}, &budget)
 		}
 	}
 }

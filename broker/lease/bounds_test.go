@@ -257,7 +257,7 @@ func TestManyLeasesEndBeforeManyObservers(t *testing.T) {
 		}
 		h.drain()
 		f := h.family(1)
-		at, doomed := moment{h.clock.Now(), h.clock.Wall()}, f.closeSession(a.Number())
+		at, doomed := moment{h.clock.Now(), h.clock}, f.closeSession(a.Number())
 		for turns := 0; len(doomed) > 0 || f.fanout.Len() > 0; turns++ {
 			before := f.pushes
 			doomed = f.bury(doomed, held, at)
@@ -314,7 +314,7 @@ func TestPausedFamily(t *testing.T) {
 	if !b.cancel(9) {
 		t.Error("CANCEL is held up")
 	}
-	at := moment{h.clock.Now().Add(2 * time.Second), h.clock.Wall()}
+	at := moment{h.clock.Now().Add(2 * time.Second), h.clock}
 	budget := 10
 	box.Lock()
 	box.Family.expire(at, &budget)

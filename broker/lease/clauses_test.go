@@ -419,7 +419,7 @@ func TestPagesWhileTheFamilyChanges(t *testing.T) {
 			default:
 			}
 			box.Lock()
-			at := moment{h.clock.Now(), wallStart}
+			at := moment{h.clock.Now(), stillClock}
 			l := f.leases["lease://"+want[i%len(want)]]
 			f.renew(s, renewCall, mustRoute(t, l.text), []byte("w"), l.token, 3600, at)
 			f.release(s, peer.Call{Type: wire.TypeLeaseRelease}, mustRoute(t, l.text), []byte("w"), l.token, at)
@@ -494,7 +494,7 @@ func TestItemsThatEndedAfterTheCapture(t *testing.T) {
 		t.Errorf("the listing before the close shows %d more items", len(rest.Items))
 	}
 	for len(doomed) > 0 {
-		doomed = box.Family.bury(doomed, 1, moment{h.clock.Now(), wallStart})
+		doomed = box.Family.bury(doomed, 1, moment{h.clock.Now(), stillClock})
 	}
 	box.Family.verify(t)
 }

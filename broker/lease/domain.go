@@ -83,7 +83,7 @@ func New(o Options) *Domain {
 }
 
 // moment returns the time for a command that starts now.
-func (d *Domain) moment() moment { return moment{d.clock.Now(), d.clock.Wall()} }
+func (d *Domain) moment() moment { return moment{d.clock.Now(), d.clock} }
 
 // serve is one turn: a slice of the unfinished fan-outs, then a slice of the due deadlines (L-17, L-18, L-92).
 func (d *Domain) serve(b *mailbox) {
@@ -160,7 +160,7 @@ func (d *Domain) begin(s peer.Session, call peer.Call, bytes int) (command, bool
 	d.metrics.Requested(call.Type)
 	var ok bool
 	if c.start, c.at.now, ok = c.mailbox.Enter(bytes); ok {
-		c.at.wall = d.clock.Wall()
+		c.at.day = d.clock
 		c.family = c.mailbox.Family
 		return c, true
 	}
@@ -328,14 +328,14 @@ func (f *family) list(p peer.Session, call peer.Call, sel pattern.Selector, page
 		p.Reply(call, page.finish(wire.LeaseCursor{}, false, f.revision))
 		return
 	}
-	g := listing{trees: f.tree, masks: sel.Masks(), captured: page.builtAt, sequence: f.sequence, revision: f.revision}
+	g := listing{trees: f.tree.complete(), masks: sel.Masks(), captured: page.builtAt, sequence: f.sequence, revision: f.revision}
 	if !g.fill(page) {
 		p.Reply(call, page.finish(wire.LeaseCursor{}, false, f.revision))
 		return
 	}
 	owned := sel.Clone()
 	g.masks = owned.Masks()
-	g.trees = f.tree.keep(g.masks[g.mask:])
+	g.trees = f.tree.complete().keep(g.masks[g.mask:])
 	next, bound := f.snapshots.keep(&snapshot{
 		family: f.number, session: p.Number(), selector: owned.Text(), churn: &f.churn, listing: g, offset: uint32(page.examined),
 	}, page.builtAt)
@@ -373,7 +373,7 @@ func (d *Domain) Inventory(ctx context.Context, number uint32, sel pattern.Selec
 		return ErrStopped
 	}
 	g := listing{masks: sel.Masks(), captured: d.clock.Now(), sequence: b.Family.sequence}
-	g.trees = b.Family.tree.keep(g.masks)
+	g.trees = b.Family.tree.complete().keep(g.masks)
 	b.Unlock()
 	return g.each(ctx, d.clock, yield)
 }

@@ -17,8 +17,8 @@ import (
 
 // moment is the time at which a command executes.
 type moment struct {
-	now  clock.Instant
-	wall time.Time // for acquired_at only (L-14)
+	now clock.Instant
+	day interface{ Wall() time.Time } // asked for acquired_at only (L-14)
 }
 
 // shared is what the families of one broker lifetime have in common.
@@ -50,7 +50,7 @@ type family struct {
 	*shared
 	number   uint32
 	leases   map[string]*lease // the authority; every key is the text of its lease
-	tree     inventory
+	tree     heldSet
 	sessions map[uint64]*session // those with a lease, waiter or registration
 	revision uint64              // changes of the held set so far (LI-01)
 	sequence uint64              // ends of sessions so far
@@ -67,6 +67,7 @@ type family struct {
 	pushes        int64  // notifications so far
 	scratch       []byte // for values that are copied when they are enqueued
 	replies       replies
+	stamp         stamp
 }
 
 // replies is memory of the replies that carry something: encoding one on the way to a session then allocates nothing.
@@ -80,7 +81,7 @@ type replies struct {
 func newFamily(sh *shared, number uint32) *family {
 	f := &family{shared: sh, number: number, leases: map[string]*lease{}, sessions: map[uint64]*session{}}
 	f.registrations = domain.NewRegistrations(sh.feed, f)
-	f.tree = newInventory()
+	f.tree.maps = newInventory()
 	f.churn.alarm.Store(noAlarm)
 	f.churn.rang = sh.snapshots.changed
 	return f

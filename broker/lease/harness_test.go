@@ -21,8 +21,9 @@ import (
 )
 
 var (
-	lifetime  = [16]byte{0xab, 0xcd, 0xef, 1, 2, 3}
-	wallStart = time.Date(2030, 1, 2, 3, 4, 5, 678_000_000, time.UTC)
+	lifetime   = [16]byte{0xab, 0xcd, 0xef, 1, 2, 3}
+	wallStart  = time.Date(2030, 1, 2, 3, 4, 5, 678_000_000, time.UTC)
+	stillClock = clock.NewManual(wallStart)
 )
 
 // tick is how late a deadline may be served by the harness.
@@ -501,7 +502,7 @@ func (f *family) verify(t testing.TB) {
 		t.Fatalf("family counts %d leases, %d waiters, %d bytes, %d deadlines; has %d (+%d doomed), %d, %d, %d",
 			f.held, f.waiting, f.bytes, f.expiries.Len(), held, doomed, waiting, bytes, len(f.leases))
 	}
-	for i, tree := range f.tree {
+	for i, tree := range f.tree.complete() {
 		if tree.Len() != len(f.leases) {
 			t.Fatalf("map %d has %d leases, want %d", i, tree.Len(), len(f.leases))
 		}

@@ -33,6 +33,7 @@ type lease struct {
 	text      string    // the route; it aliases early
 	ends      [2]uint16 // where realm and area end in text
 	ownerSize uint16
+	place     uint16 // that it has or had among the recent grants
 	holder    *holder
 	token     uint64 // fencing token of the whole ownership (L-46)
 

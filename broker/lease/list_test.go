@@ -345,7 +345,7 @@ func TestListSlice(t *testing.T) {
 		}
 		p.begin(nil)
 		f := h.family(1)
-		g := listing{trees: f.tree, masks: mustSelector(t, "lease://**").Masks(), captured: p.builtAt, sequence: f.sequence}
+		g := listing{trees: f.tree.complete(), masks: mustSelector(t, "lease://**").Masks(), captured: p.builtAt, sequence: f.sequence}
 		if more := g.fill(&p); !more || p.examined != c.want {
 			t.Errorf("%v per look: %d examined, more %v", c.step, p.examined, more)
 		}

@@ -27,7 +27,7 @@ const populationOwner = "worker-07"
 func populate(t testing.TB, n int, change ...func(*bounds.Limits)) *population {
 	p := &population{h: newHarness(t, change...)}
 	p.f = p.h.family(1)
-	at := moment{p.h.clock.Now(), wallStart}
+	at := moment{p.h.clock.Now(), stillClock}
 	owner := []byte(populationOwner)
 	for i := range n {
 		if i%bounds.LeasesPerSessionMax == 0 {
@@ -82,7 +82,7 @@ func TestMillionLeasesAreListedUnderRenewals(t *testing.T) {
 		for i := 0; !stop.Load(); i = (i + 7919) % n {
 			at := clock.Instant(0)
 			p.h.domain.Mailbox(1).Lock()
-			p.f.renew(p.holders[i], renewCall, mustRoute(t, p.routes[i]), owner, uint64(i+1), 3600, moment{at, wallStart})
+			p.f.renew(p.holders[i], renewCall, mustRoute(t, p.routes[i]), owner, uint64(i+1), 3600, moment{at, stillClock})
 			p.h.domain.Mailbox(1).Unlock()
 			renewals.Add(1)
 		}
@@ -145,7 +145,7 @@ func (p *population) listAtRenewalRate(t *testing.T, perSecond int) {
 		p.h.clock.Advance(page)
 		for range int(page.Seconds() * float64(perSecond)) {
 			i := renewals * 7919 % len(p.routes)
-			p.f.renew(p.holders[i], renewCall, mustRoute(t, p.routes[i]), owner, uint64(i+1), 3600, moment{p.h.clock.Now(), wallStart})
+			p.f.renew(p.holders[i], renewCall, mustRoute(t, p.routes[i]), owner, uint64(i+1), 3600, moment{p.h.clock.Now(), stillClock})
 			renewals++
 		}
 	}

@@ -1,6 +1,8 @@
 package lease
 
 import (
+	"time"
+
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -11,6 +13,20 @@ import (
 
 // acquired_at is sent in this form, which is 24 bytes in every year of four digits.
 const acquiredAtLayout = "2006-01-02T15:04:05.000Z"
+
+// stamp is the text of acquired_at, which the grants of one millisecond share.
+type stamp struct {
+	milliseconds int64
+	text         []byte
+}
+
+// of returns the text of a time, which is valid until the next call.
+func (s *stamp) of(wall time.Time) string {
+	if at := wall.UnixMilli(); s.text == nil || at != s.milliseconds {
+		s.milliseconds, s.text = at, wall.UTC().AppendFormat(s.text[:0], acquiredAtLayout)
+	}
+	return codec.Alias(s.text)
+}
 
 // standing is the state in which a command found a route.
 type standing uint8
@@ -95,12 +111,11 @@ func (f *family) roomForLease(s *session, early []byte) bool {
 
 // encodeEarly encodes the part of the item that never changes, at its exact size and without a reference to the request (L-61).
 func (f *family) encodeEarly(text string, owner []byte, h *holder, at moment) []byte {
-	var stamp [len(acquiredAtLayout)]byte
 	item := wire.LeaseItem{
 		Route:             text,
 		OwnerID:           codec.Alias(owner), // read before this function returns
 		HolderIncarnation: h.incarnation,      // L-13
-		AcquiredAt:        codec.Alias(at.wall.UTC().AppendFormat(stamp[:0], acquiredAtLayout)),
+		AcquiredAt:        f.stamp.of(at.day.Wall()),
 	}
 	encoded, err := wire.AppendLeaseItemEarly(f.scratch[:0], &item)
 	if err != nil {

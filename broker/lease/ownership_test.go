@@ -599,7 +599,7 @@ func TestCloseSessionInSlices(t *testing.T) {
 		t.Fatalf("%d held, %d doomed", box.Family.held, len(doomed))
 	}
 	// Between two slices every command sees the leases gone (L-16), and their waiters come first (L-31).
-	at := moment{h.clock.Now(), h.clock.Wall()}
+	at := moment{h.clock.Now(), h.clock}
 	doomed = box.Family.bury(doomed, 4, at)
 	if got := s.collect("**", 0); len(got) != 0 {
 		t.Errorf("LIST shows %v", got)

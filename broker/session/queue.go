@@ -135,19 +135,22 @@ func (s *Session) enqueueFrameLocked(sh share, frame []byte) {
 	s.appendedLocked(c, sh, len(frame))
 }
 
-// roomLocked returns the last chunk if size more bytes fit into its buffer, else a new last chunk. Buffers grow with what is
-// queued: a reply alone takes the smallest one.
+// roomLocked returns the last chunk, with room for size more bytes. Its buffer grows with what is queued: a reply alone takes the smallest
+// one, and what is queued together leaves with one call, up to largestChunk.
 func (s *Session) roomLocked(size int) *chunk {
 	last := s.out.tail
 	if last != nil && len(last.frames)+size <= cap(last.frames) {
 		return last
 	}
-	want := size
-	if last != nil {
-		want = max(size, min(2*cap(last.frames), largestChunk))
+	if last != nil && len(last.frames)+size <= largestChunk {
+		small := last.frames
+		last.frames = append(transport.GetBuffer(len(small) + size)[:0], small...)
+		s.chargeLocked(int64(cap(last.frames) - cap(small)))
+		transport.PutBuffer(small)
+		return last
 	}
 	c := chunks.Get().(*chunk)
-	c.frames = transport.GetBuffer(want)[:0]
+	c.frames = transport.GetBuffer(size)[:0]
 	s.linkLocked(c)
 	s.chargeLocked(int64(cap(c.frames)))
 	return c

@@ -172,6 +172,7 @@ func TestNotifyBudget(t *testing.T) {
 					client.Expect(0, wire.TypeLeaseNotify)
 				}
 				client.ExpectHex("f4 001d 04 0000000000000005 0000238d 0000000000000003 00000004 736c6f77") // V-07
+				synctest.Wait()                                                                             // the writer notes what the socket took
 				if got := s.Notify(wire.TypeLeaseNotify, notification(100)); got != peer.Enqueued {
 					t.Errorf("notification after the queue was read: %v", got)
 				}

@@ -384,16 +384,17 @@ func addressOf(remote net.Addr) netip.Addr {
 // when the broker is killed too.
 type Accepted struct {
 	net.Conn
-	Entry *Entry
-	raw   net.Conn // below TLS
-	slots *Slots
-	once  sync.Once
-	err   error
-	heard func(begin []byte) // gets what comes first, once; may be nil
-	limit clock.Timer        // closes the connection while it is not a session yet; nil when nothing does
-	sent  atomic.Bool        // something was written, or will be: the system ends the connection in order
-	stuck atomic.Bool        // the socket did not take all of the last write
-	over  atomic.Bool        // the peer has ended the connection, or it is broken
+	Entry  *Entry
+	stream *stream  // below TLS
+	raw    net.Conn // below that
+	slots  *Slots
+	once   sync.Once
+	err    error
+	heard  func(begin []byte) // gets what comes first, once; may be nil
+	limit  clock.Timer        // closes the connection while it is not a session yet; nil when nothing does
+	sent   atomic.Bool        // something was written, or will be: the system ends the connection in order
+	stuck  atomic.Bool        // the socket did not take all of the last write
+	over   atomic.Bool        // the peer has ended the connection, or it is broken
 }
 
 // Read is part of net.Conn. Like every connection it has one reader at a time.
@@ -414,6 +415,25 @@ func (a *Accepted) Write(p []byte) (int, error) {
 	a.orderly()
 	n, err := a.Conn.Write(p)
 	a.stuck.Store(err != nil && isTimeout(err))
+	return n, err
+}
+
+// handshaking reports whether a handshake of TLS is not complete.
+func (a *Accepted) handshaking() bool {
+	secure, ok := a.Conn.(*tlsConn)
+	return ok && !secure.ready.Load()
+}
+
+// tryWrite returns how much the socket takes at once. With TLS that is not known, and so nothing.
+func (a *Accepted) tryWrite(p []byte) (int, error) {
+	if a.Conn != net.Conn(a.stream) {
+		return 0, nil
+	}
+	a.orderly()
+	n, err := a.stream.direct.write(p)
+	if n == len(p) {
+		a.stuck.Store(false)
+	}
 	return n, err
 }
 
@@ -612,11 +632,12 @@ func (l *Listener) admit(nc net.Conn) (net.Conn, error) {
 		_ = tcp.SetNoDelay(true)
 		_ = tcp.SetKeepAlive(true)
 	}
-	a := &Accepted{Conn: nc, raw: nc, slots: l.slots}
+	below := newStream(nc)
+	a := &Accepted{Conn: below, stream: below, raw: nc, slots: l.slots}
 	a.abrupt()
 	switch {
 	case l.secure != nil:
-		a.Conn = l.secure.secure(nc)
+		a.Conn = l.secure.secure(below)
 	case l.Mistaken != nil:
 		a.heard = func(begin []byte) {
 			if beginsTLS(begin) {

@@ -3,6 +3,7 @@ package transport
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"unsafe"
 )
 
@@ -75,6 +76,8 @@ func PutBuffer(b []byte) {
 // aside for one connection at a time, the one that asks for least: it always gets what it asks for until its message is
 // complete. A peer that has this place and does not send is ended by session_read_timeout_ms like every other.
 type Inbound struct {
+	ahead atomic.Int64 // buffers that count for read_ahead_buffers_max
+
 	mu       sync.Mutex
 	max      int64
 	reserved int64

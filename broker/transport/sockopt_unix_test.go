@@ -39,7 +39,7 @@ func TestSocketOptions(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = nc.Close() }()
-	raw, err := nc.(*Accepted).Conn.(*net.TCPConn).SyscallConn()
+	raw, err := nc.(*Accepted).raw.(*net.TCPConn).SyscallConn()
 	if err != nil {
 		t.Fatal(err)
 	}

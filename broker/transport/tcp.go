@@ -15,12 +15,13 @@ import (
 // prefixSize is the size of the length before each message on TCP.
 const prefixSize = 4
 
-// readAhead is the largest buffer that is used only to take several messages with one read.
-const readAhead = 32 << 10
-
 // socket is what both transports share: a connection whose reads and writes can be interrupted for good.
 type socket struct {
 	nc        net.Conn
+	stream    *stream // nc, or what is below it
+	in        *Inbound
+	hooks     Hooks
+	partial   bool // the read in progress is for the rest of a message
 	readEnds  atomic.Bool
 	writeEnds atomic.Bool
 	expired   atomic.Bool // ExpireWrite was called for the write in progress
@@ -30,8 +31,35 @@ var longAgo = time.Unix(1, 0)
 
 func (s *socket) RemoteAddr() net.Addr { return s.nc.RemoteAddr() }
 
-func (s *socket) read(p []byte) (int, error) {
-	n, err := s.nc.Read(p)
+// open sets the connection.
+func (s *socket) open(nc net.Conn, in *Inbound) {
+	if accepted, ok := nc.(*Accepted); ok {
+		s.stream = accepted.stream
+	} else {
+		s.stream = newStream(nc)
+		nc = s.stream
+	}
+	s.nc, s.in = nc, in
+}
+
+// Bind is part of Conn.
+func (s *socket) Bind(h Hooks) { s.hooks = h }
+
+// read lets the stream call the hooks: only the lowest layer knows whether a read has to ask the system.
+func (s *socket) read(p []byte, partial bool) (n int, err error) {
+	if s.readEnds.Load() {
+		return 0, ErrInterrupted
+	}
+	if accepted, ok := s.nc.(*Accepted); ok && accepted.handshaking() { // in which the hooks cannot write
+		s.hooks.Waiting(partial)
+		if n, err = s.nc.Read(p); n > 0 {
+			s.hooks.Received()
+		}
+	} else {
+		s.stream.reader, s.partial = s, partial
+		n, err = s.nc.Read(p)
+		s.stream.reader = nil
+	}
 	if err != nil && errors.Is(err, os.ErrDeadlineExceeded) {
 		err = ErrInterrupted
 	}
@@ -39,7 +67,17 @@ func (s *socket) read(p []byte) (int, error) {
 }
 
 // Write is part of Conn.
-func (s *socket) Write(p []byte, timeout time.Duration) (int, error) {
+func (s *socket) Write(p []byte, timeout time.Duration) (n int, err error) {
+	if accepted, ok := s.nc.(*Accepted); ok && timeout > 0 && !s.writeEnds.Load() {
+		if n, err = accepted.tryWrite(p); n == len(p) || err != nil {
+			return n, err
+		}
+	}
+	more, err := s.writeUntil(p[n:], timeout)
+	return n + more, err
+}
+
+func (s *socket) writeUntil(p []byte, timeout time.Duration) (int, error) {
 	deadline := time.Time{}
 	if timeout > 0 {
 		s.expired.Store(false)
@@ -121,6 +159,7 @@ func (s *socket) Linger(timeout time.Duration, bytes int) bool {
 
 // Await is part of Conn.
 func (s *socket) Await() bool {
+	s.stream.release()
 	accepted, ok := s.nc.(*Accepted)
 	return ok && accepted.await()
 }
@@ -129,22 +168,20 @@ func (s *socket) Await() bool {
 type tcpConn struct {
 	socket
 	max   int // bytes of a message
-	hooks Hooks
 	start int // first byte of the buffer that belongs to no returned message
 	end   int // end of the received bytes
-	full  int // the last so many reads filled the buffer, so that more is probably waiting
 	buf   growing
 }
 
 // NewTCP returns a connection over nc that accepts messages of at most maxMessage bytes (W-10).
 func NewTCP(nc net.Conn, maxMessage int, in *Inbound) Conn {
-	c := &tcpConn{socket: socket{nc: nc}, max: maxMessage}
+	c := &tcpConn{max: maxMessage}
+	c.open(nc, in)
 	c.buf.claim.in = in
 	return c
 }
 
 func (c *tcpConn) Transport() string { return TCP }
-func (c *tcpConn) Bind(h Hooks)      { c.hooks = h }
 
 // SetMaxMessage is part of Conn.
 func (c *tcpConn) SetMaxMessage(n int) { c.max = n }
@@ -175,9 +212,7 @@ func (c *tcpConn) EndRead() { c.buf.release() }
 func (c *tcpConn) ReadMessage() ([]byte, error) {
 	if c.start == c.end {
 		c.start, c.end = 0, 0
-		if c.full < 2 { // one may be chance, and a session that waits keeps no buffer
-			c.buf.release()
-		}
+		c.buf.release()
 	}
 	for {
 		message, err := c.next()
@@ -220,25 +255,14 @@ func (c *tcpConn) fill() error {
 		c.start = 0
 	}
 	size, limit := len(c.buf.bytes()), c.max+prefixSize
-	ahead := size < readAhead && (c.full > 1 || c.full == 1 && c.end > 0)
-	if size < limit && (c.end == size || ahead) {
+	if size < limit && c.end == size {
 		if !c.buf.grow(c.end, limit, c.hooks) {
 			return ErrInterrupted
 		}
 	}
-	if c.readEnds.Load() {
-		return ErrInterrupted
-	}
-	c.hooks.Waiting(c.end > 0)
-	space := c.buf.bytes()[c.end:]
-	n, err := c.read(space)
+	n, err := c.read(c.buf.bytes()[c.end:], c.end > 0)
 	if n > 0 {
 		c.end += n
-		c.full++
-		if n < len(space) {
-			c.full = 0
-		}
-		c.hooks.Received()
 		return nil
 	}
 	if err == io.EOF && c.end == 0 {

@@ -50,7 +50,6 @@ type wsConn struct {
 	ahead  []byte        // received and not given to the parser yet
 	space  [aheadBuffer]byte
 	heads  heads // of the frames that the parser has been given
-	hooks  Hooks
 	buf    growing
 	probe  [1]byte
 	// begun means that bytes arrived that belong to no finished message or control frame.
@@ -185,7 +184,7 @@ func (h *handshake) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	if accepted, ok := nc.(*Accepted); ok {
 		accepted.upgraded()
 	}
-	h.conn.nc = nc
+	h.conn.open(nc, h.conn.buf.claim.in)
 	h.conn.ahead = bytes.Clone(early)
 	h.conn.begun = len(early) > 0
 	h.conn.parser = bufio.NewReaderSize(muted{h.conn}, parserBuffer)
@@ -205,7 +204,6 @@ func (m muted) SetReadDeadline(time.Time) error  { return nil }
 func (m muted) SetWriteDeadline(time.Time) error { return nil }
 
 func (c *wsConn) Transport() string { return WebSocket }
-func (c *wsConn) Bind(h Hooks)      { c.hooks = h }
 
 // SetMaxMessage is part of Conn.
 func (c *wsConn) SetMaxMessage(n int) { c.heads.max = n }
@@ -248,15 +246,9 @@ func (c *wsConn) received(p []byte) (int, error) {
 
 // take reads from the socket.
 func (c *wsConn) take(p []byte) (int, error) {
-	if c.readEnds.Load() {
-		c.failed = ErrInterrupted
-		return 0, c.failed
-	}
-	c.hooks.Waiting(c.begun)
-	n, err := c.read(p)
+	n, err := c.read(p, c.begun)
 	if n > 0 {
 		c.begun = true
-		c.hooks.Received()
 		return n, nil
 	}
 	if err != nil {

@@ -1,0 +1,79 @@
+//go:build unix
+
+package transport
+
+import (
+	"io"
+	"net"
+	"os"
+	"syscall"
+)
+
+// direct calls the system on the descriptor of a connection, which never waits. Arguments and results are fields, so that no call
+// allocates a closure.
+type direct struct {
+	conn syscall.RawConn // nil: there is no descriptor
+
+	tryRead func(fd uintptr) bool
+	into    []byte
+	got     int
+	err     error
+
+	tryWrite func(fd uintptr)
+	from     []byte
+	took     int
+	failed   error
+}
+
+func (d *direct) open(s *stream) {
+	tcp, ok := s.Conn.(*net.TCPConn)
+	if !ok {
+		return
+	}
+	d.conn, _ = tcp.SyscallConn() // nil for a connection that is not usable at all
+	d.tryRead = func(fd uintptr) bool {
+		space := s.space(d.into)
+		for d.err = syscall.EINTR; d.err == syscall.EINTR; {
+			d.got, d.err = syscall.Read(int(fd), space)
+		}
+		if d.err != nil {
+			s.release()
+		}
+		return d.err != syscall.EAGAIN
+	}
+	d.tryWrite = func(fd uintptr) { d.took, d.failed = syscall.Write(int(fd), d.from) }
+}
+
+// read waits without a buffer, and then reads into the space of the stream.
+func (d *direct) read(s *stream, p []byte) (int, error) {
+	if d.conn == nil {
+		return s.readBlocking(p)
+	}
+	d.into = p
+	err := d.conn.Read(d.tryRead)
+	switch d.into = nil; {
+	case err != nil:
+		return 0, err
+	case d.err != nil:
+		return 0, os.NewSyscallError("read", d.err)
+	case d.got == 0:
+		return 0, io.EOF
+	}
+	return d.got, nil
+}
+
+// write returns how much the socket takes at once, which needs no deadline and so no timer.
+func (d *direct) write(p []byte) (int, error) {
+	if d.conn == nil {
+		return 0, nil
+	}
+	d.from = p
+	err := d.conn.Control(d.tryWrite)
+	switch d.from = nil; {
+	case err != nil, d.failed == syscall.EAGAIN, d.failed == syscall.EINTR:
+		return 0, err
+	case d.failed != nil: // the system reports it once
+		return 0, os.NewSyscallError("write", d.failed)
+	}
+	return d.took, nil
+}

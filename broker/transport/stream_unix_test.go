@@ -1,0 +1,88 @@
+//go:build unix
+
+package transport
+
+import (
+	"bytes"
+	"crypto/tls"
+	"net"
+	"net/http"
+	"testing"
+
+	"github.com/fitzwire/fitz/broker/internal/rawclient"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+)
+
+// served returns both ends of a real connection of that kind.
+func served(t *testing.T, in *Inbound, secure, webSocket bool) (Conn, *rawclient.Client) {
+	near, far := socketPair(t)
+	below := newStream(near)
+	accepted := &Accepted{Conn: below, stream: below, raw: near}
+	if secure {
+		o, authority, _ := files(t)
+		server, client := joined(t, o, authority, below, far, func(c *tls.Config) { c.DynamicRecordSizingDisabled = true })
+		accepted.Conn, far = server, client
+	}
+	if !webSocket {
+		return NewTCP(accepted, bounds.FrameRecvMax, in), rawclient.New(t, far)
+	}
+	upgraded := make(chan Conn, 1)
+	_ = http.Serve(&single{conn: accepted}, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		conn, _ := (&Upgrader{MaxMessage: bounds.FrameRecvMax, Inbound: in}).Upgrade(w, r) // the client notices a failure
+		upgraded <- conn
+	}))
+	client := rawclient.Upgrade(t, far)
+	return <-upgraded, client
+}
+
+// single is a listener with one connection.
+type single struct {
+	net.Listener
+	conn net.Conn
+}
+
+func (s *single) Close() error { return nil }
+
+func (s *single) Accept() (conn net.Conn, err error) {
+	if conn, s.conn = s.conn, nil; conn == nil {
+		err = net.ErrClosed
+	}
+	return conn, err
+}
+
+// A burst is taken with one system call, and so answered with one, on every kind of connection. Beyond read_ahead_buffers_max it takes more.
+func TestBurstIsOneRead(t *testing.T) {
+	const messages = 100
+	for kind := range 8 {
+		secure, webSocket, inUse := kind&1 != 0, kind&2 != 0, int64(bounds.ReadAheadBuffersMax-1+kind/4)
+		in, hooks := NewInbound(bounds.InboundTotalBytesMax, bounds.FrameRecvMax, nil), &counter{}
+		in.ahead.Store(inUse)
+		conn, client := served(t, in, secure, webSocket)
+		conn.Bind(hooks)
+		payload := bytes.Repeat([]byte{7}, 100)
+		client.Raw(bytes.Repeat(client.Framed(payload), messages))
+		for range messages {
+			if got, err := conn.ReadMessage(); err != nil || !bytes.Equal(got, payload) {
+				t.Fatalf("TLS %v, WebSocket %v: %x, %v", secure, webSocket, got, err)
+			}
+		}
+		if (hooks.waiting == 1) != (inUse < bounds.ReadAheadBuffersMax) || in.ahead.Load() != inUse {
+			t.Errorf("TLS %v, WebSocket %v: %d reads; %d buffers in use before, %d after", secure, webSocket, hooks.waiting, inUse, in.ahead.Load())
+		}
+	}
+}
+
+func TestUnreadBytesAreGivenBack(t *testing.T) {
+	near, far := socketPair(t)
+	in := NewInbound(bounds.InboundTotalBytesMax, bounds.FrameRecvMax, nil)
+	conn := NewTCP(near, bounds.FrameRecvMax, in)
+	conn.Bind(&counter{})
+	rawclient.New(t, far).Raw(bytes.Repeat(framed([]byte{1}), 100))
+	if _, err := conn.ReadMessage(); err != nil || in.ahead.Load() != 1 {
+		t.Fatalf("%d buffers, %v", in.ahead.Load(), err)
+	}
+	conn.Abort()
+	if conn.Await(); in.ahead.Load() != 0 {
+		t.Error("the buffer is still counted")
+	}
+}
