@@ -43,7 +43,7 @@ func (g printer) rows() []row {
 	var out []row
 	for r := range g.All() {
 		if op := r.Operation; r.Part == descriptor.RequestPart {
-			out = append(out, row{op.Number, g.typeNumber(r), r.Path, r.Domain.Name, "Request", true, op.Reply != nil, op.Needs, cancellable(op)})
+			out = append(out, row{op.Number, g.typeNumber(r), r.Path, r.Domain.Name, "Request", true, op.Reply != nil || len(op.Errors) > 0, op.Needs, cancellable(op)})
 		}
 		if m := r.Message; m != nil {
 			out = append(out, row{m.Number, g.typeNumber(r), r.Path, r.Domain.Name, descriptor.Capital(m.Class),

@@ -55,7 +55,7 @@ var vectors = map[string][][]said{
 	"V-10": {{{typ: wire.TypeCorrelated, value: &wire.Correlated{ID: 9}}, {typ: wire.TypeLeaseQuery, value: &wire.LeaseQueryReply{}}}},
 	"V-11": {{{typ: 100, raw: []byte("\x00\x00\x00\x0akv://r/a/k\x01\x00")}}},
 	"V-12": {{refused(100, coded, wire.Refusal{Code: wire.CodeKVIsolationConflict, Message: "busy", HasCode: true})}},
-	"V-13": {{{typ: 501, raw: []byte{0, 1, 0, 0, 0, 0, 0, 0, 0, 5}}}},
+	"V-13": {{{typ: wire.TypeNoticeSubscribe, value: &wire.NoticeSubscribeReply{SubscriptionID: 5}}}},
 	"V-14": {{{typ: 255, raw: []byte{}}}},
 	"V-15": {{refused(204, plain, wire.Refusal{Message: "NotFound"})}},
 	"V-16": {{refused(602, streamCoded, wire.Refusal{Code: wire.CodeStreamSessionNotFound, Message: "x", HasCode: true})}},

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -234,12 +235,12 @@ func refused(records []oracle.Record, v vectors.Vector) bool {
 func malformed(records []oracle.Record, v vectors.Vector) string {
 	for _, rec := range records {
 		code, _ := rec.Value["code"].(uint64)
-		if rec.Form == oracle.Refusal && (code == 5008 || code == 5010 || code == 5012) {
+		if rec.Form == oracle.Refusal && slices.Contains([]uint64{3001, 3002, 5008, 5010, 5012}, code) {
 			return said(records)
 		}
 	}
-	if v.Form == oracle.Request && len(records) == 0 {
-		return "no answer"
+	if v.Form == oracle.Request && (len(records) == 0) != (v.Message == "notice.publish") { // whose success has no frame
+		return fmt.Sprint(len(records), " answers")
 	}
 	return ""
 }

@@ -124,3 +124,28 @@ func ExampleLeaseClient_Observe() {
 	// held: 0
 	// worker-7 took lease://acme/renderers/1
 }
+
+func ExampleNoticeClient() {
+	ctx := context.Background()
+	client, err := fitz.Connect(ctx, "")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer client.Close()
+
+	sub, err := client.Notice().Subscribe(ctx, "notice://acme/builds/**", nil)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer sub.Close()
+	if err := client.Notice().Publish(ctx, "notice://acme/builds/41", []byte("green")); err != nil {
+		log.Fatal(err)
+	}
+	if refusals, err := client.Notice().Flush(ctx); err != nil || len(refusals) > 0 {
+		log.Fatal(refusals, err)
+	}
+	if notice, err := sub.Next(ctx); err == nil && notice.Gap == nil {
+		fmt.Println(notice.Route, string(notice.Body))
+	}
+	// Output: notice://acme/builds/41 green
+}
