@@ -187,6 +187,14 @@ tasks:
       - task: bench
         vars: {CLI_ARGS: -benchtime 1x}
 
+  bench:peers:
+    desc: The broker beside Redis, NATS and etcd, and its cost curves, in five minutes; arguments after -- go to tools/peers
+    preconditions:
+      - {sh: 'test {{OS}} = linux', msg: "bench:peers pins processes to cores, for which it needs Linux"}
+    cmds:
+      - go -C tools/peers build -ldflags "{{.LDFLAGS}}" -o "{{.ROOT_DIR}}/.task/bin/peers" .
+      - .task/bin/peers {{.CLI_ARGS}}
+
   bench:*:
     desc: The benchmarks of the SDK of another language, each beside a floor - bench:typescript
     cmds:

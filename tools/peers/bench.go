@@ -1,0 +1,257 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"runtime"
+	"slices"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	answerTimeout = time.Minute      // after the end of a round
+	benchTimeout  = 15 * time.Minute // ends the servers, and so every read of a setup that hangs
+)
+
+// A claim is what the page says about a row.
+type claim struct {
+	Name       string
+	Work       string
+	Peer       string
+	Operation  string  // what is counted, in the singular
+	Timed      bool    // the figure is the median time of an operation, not a rate
+	Target     float64 // for ours divided by the peer's: the least of a rate, the most of a time
+	Guarantees string  // what one side does and the other does not
+}
+
+// A row is one comparison.
+type row struct {
+	claim
+	ours, peer setup
+	floor      setup // nil where an echo is not the same traffic
+	sdk        bool  // the client is a part of what is compared, so it is profiled too
+}
+
+// A setup starts a server and connects its clients.
+type setup func(*bench) (*load, error)
+
+// A step sends some requests, verifies all that comes of them, and returns the number of operations.
+type step func() (int, error)
+
+// A load is one side of a row.
+type load struct {
+	server *server       // nil for a library
+	steps  []step        // each is repeated in a goroutine of its own
+	lead   time.Duration // of load before each round, to reach a steady state
+	drain  func() error  // if not nil, waits for the work that a round has left in the server
+}
+
+func serial(s *server, one step) *load { return &load{server: s, steps: []step{one}} }
+
+// A bench owns the servers and connections of one row.
+type bench struct {
+	*options
+	ctx      context.Context
+	dir      string
+	cleanups []func()
+}
+
+func withBench(ctx context.Context, o *options, f func(*bench) error) error {
+	dir, err := os.MkdirTemp("", "fitz-peers-")
+	if err != nil {
+		return err
+	}
+	ctx, stop := context.WithTimeout(ctx, benchTimeout)
+	defer stop()
+	b := &bench{options: o, ctx: ctx, dir: dir}
+	runtime.GC() // the garbage of the row before is not a cost of this one
+	err = f(b)
+	for _, cleanup := range slices.Backward(b.cleanups) {
+		cleanup()
+	}
+	return errors.Join(err, os.RemoveAll(dir))
+}
+
+func (b *bench) cleanup(f func()) { b.cleanups = append(b.cleanups, f) }
+
+// compare measures the sides of a row in turns.
+func (b *bench) compare(r row, res *result) (err error) {
+	sides := []struct {
+		name  string
+		setup setup
+		into  *rounds
+	}{{"Fitz", r.ours, &res.Ours}, {r.Peer, r.peer, &res.Theirs}, {"echo", r.floor, &res.Floor}}
+	if r.floor == nil {
+		sides = sides[:2]
+	}
+	loads := make([]*load, len(sides))
+	for i, side := range sides {
+		if loads[i], err = side.setup(b); err == nil {
+			_, err = b.turn(loads[i], r.Timed) // grows buffers and stacks
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", side.name, err)
+		}
+	}
+	for _, i := range order(len(sides), b.rounds) {
+		one, err := b.turn(loads[i], r.Timed)
+		if err != nil {
+			return fmt.Errorf("%s: %w", sides[i].name, err)
+		}
+		*sides[i].into = append(*sides[i].into, one)
+	}
+	if !res.Reached() || b.profiles != "" {
+		res.Profiles, err = b.profile(r, loads[0])
+	}
+	return err
+}
+
+// order returns A B B A and so on, in which a drift of the machine hits all sides alike.
+func order(sides, rounds int) (turns []int) {
+	pass := make([]int, sides)
+	for i := range pass {
+		pass[i] = i
+	}
+	for range rounds {
+		turns = append(turns, pass...)
+		slices.Reverse(pass)
+	}
+	return turns
+}
+
+// turn measures one round, and leaves the core of the servers free for the next side.
+func (b *bench) turn(l *load, timed bool) (round, error) {
+	if err := b.leadIn(l); err != nil {
+		return round{}, err
+	}
+	r, err := b.measure(l, timed)
+	if err == nil && l.drain != nil {
+		err = l.drain()
+	}
+	if err != nil {
+		return round{}, err
+	}
+	return r, l.server.awaitIdle()
+}
+
+func (b *bench) leadIn(l *load) (err error) {
+	if l.lead > 0 {
+		_, err = drive(b.ctx, l.steps, l.lead, false)
+	}
+	return err
+}
+
+func (b *bench) measure(l *load, timed bool) (round, error) {
+	before, err := readClocks(l.server)
+	if err != nil {
+		return round{}, err
+	}
+	t, err := drive(b.ctx, l.steps, b.round, timed)
+	if err != nil {
+		return round{}, err
+	}
+	after, err := readClocks(l.server)
+	r := round{Operations: t.operations, Wall: after.wall.Sub(before.wall), Server: after.server - before.server, Client: after.client - before.client}
+	r.Figure = float64(r.Operations) / r.Wall.Seconds()
+	if timed {
+		r.Figure = median(t.times)
+	}
+	return r, err
+}
+
+type tally struct {
+	operations int
+	times      []float64 // nanoseconds for an operation, of each step
+}
+
+// drive repeats every step for the time d, and at least once.
+func drive(ctx context.Context, steps []step, d time.Duration, timed bool) (sum tally, err error) {
+	var over atomic.Bool
+	defer over.Store(true)
+	defer time.AfterFunc(d, func() { over.Store(true) }).Stop()
+	tallies, ended := make([]tally, len(steps)), make(chan error, len(steps))
+	for i, s := range steps {
+		go func() { ended <- tallies[i].repeat(s, &over, timed) }()
+	}
+	ctx, stop := context.WithTimeoutCause(ctx, d+answerTimeout, errors.New("a reply or a delivery is missing"))
+	defer stop()
+	if err := collect(ctx, ended, len(steps)); err != nil {
+		return sum, err
+	}
+	for _, t := range tallies {
+		sum.operations += t.operations
+		sum.times = append(sum.times, t.times...)
+	}
+	return sum, nil
+}
+
+func (t *tally) repeat(s step, over *atomic.Bool, timed bool) error {
+	for more := true; more; more = !over.Load() {
+		var began time.Time
+		if timed {
+			began = time.Now()
+		}
+		n, err := s()
+		if err != nil {
+			return err
+		}
+		if timed {
+			t.times = append(t.times, float64(time.Since(began))/float64(n))
+		}
+		t.operations += n
+	}
+	return nil
+}
+
+// collect waits for n outcomes, or for the first that is an error.
+func collect(ctx context.Context, outcomes <-chan error, n int) error {
+	for range n {
+		select {
+		case err := <-outcomes:
+			if err != nil {
+				return err
+			}
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	return nil
+}
+
+// burst is the window of every fan-out: the next messages are sent when each receiver has all of these.
+const burst = 64
+
+// fanOut returns a step that calls send for one burst and waits until every receiver has taken it. A receiver reads and verifies
+// one message.
+func (b *bench) fanOut(send func() error, receivers []func() error) step {
+	taken := make(chan error, 2*len(receivers)) // room for a burst and for the end of the connection
+	for _, receive := range receivers {
+		go func() {
+			for err := error(nil); err == nil; taken <- err {
+				for i := 0; i < burst && err == nil; i++ {
+					err = receive()
+				}
+			}
+		}()
+	}
+	return func() (int, error) {
+		if err := send(); err != nil {
+			return 0, err
+		}
+		return burst * len(receivers), collect(b.ctx, taken, len(receivers))
+	}
+}
+
+// many returns what f makes of 0 to n-1.
+func many[T any](n int, f func(int) (T, error)) (all []T, err error) {
+	all = make([]T, n)
+	for i := range all {
+		if all[i], err = f(i); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}

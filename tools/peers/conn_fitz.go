@@ -1,0 +1,128 @@
+package main
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"github.com/fitzwire/fitz/generated/go/codec"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// lengthBytes is the size of the length before a transport message on TCP.
+const lengthBytes = 4
+
+// fitzConn is a negotiated session with one record in each transport message and without labels.
+type fitzConn struct {
+	*conn
+	value []byte // empty, with room to encode a value
+}
+
+func newFitzConn(c *conn) *fitzConn { return &fitzConn{c, make([]byte, 0, 1024)} }
+
+func (b *bench) dialFitz(s *server) (*fitzConn, error) {
+	raw, err := b.dial(s)
+	if err != nil {
+		return nil, err
+	}
+	c := newFitzConn(raw)
+	c.put(wire.TypeConnect, nil, nil)
+	if err := c.flush(); err != nil {
+		return nil, err
+	}
+	if _, err := c.next(wire.TypeServerHello); err != nil {
+		return nil, err
+	}
+	c.send(wire.TypeClientHello, &wire.ClientHello{Capabilities: wire.CapLifecycle | wire.CapLiveInventory})
+	return c, c.flush()
+}
+
+// put appends a value, or keeps the error of its encoder for flush.
+func (c *fitzConn) put(t wire.MessageType, value []byte, err error) {
+	if err != nil {
+		c.err = err
+	}
+	c.out = binary.BigEndian.AppendUint32(c.out, uint32(codec.RecordHeaderSize(uint16(t))+len(value)))
+	c.out = codec.AppendRecord(c.out, uint16(t), value)
+}
+
+type encoder interface{ AppendValue([]byte) ([]byte, error) }
+
+// send is put for callers that can let m be on the heap.
+func (c *fitzConn) send(t wire.MessageType, m encoder) {
+	value, err := m.AppendValue(c.value)
+	c.put(t, value, err)
+}
+
+// next returns the value of the next message, which must have that type.
+func (c *fitzConn) next(t wire.MessageType) ([]byte, error) {
+	length, err := c.in.Peek(lengthBytes)
+	if err != nil {
+		return nil, err
+	}
+	message, err := c.take(lengthBytes + int(binary.BigEndian.Uint32(length)))
+	if err != nil {
+		return nil, err
+	}
+	record, rest, err := codec.NextRecord(message[lengthBytes:])
+	if err != nil || record.Type != uint16(t) || len(rest) > 0 {
+		return nil, fmt.Errorf("got %q, want one record of type %d", message, t)
+	}
+	return record.Value, nil
+}
+
+// success returns the next reply, which must not be a refusal.
+func (c *fitzConn) success(t wire.MessageType) ([]byte, error) {
+	value, err := c.next(t)
+	if err == nil && (len(value) == 0 || value[0] != 0) {
+		return nil, fmt.Errorf("request of type %d refused: %q", t, value)
+	}
+	return value, err
+}
+
+func (c *fitzConn) call(t wire.MessageType, m encoder) ([]byte, error) {
+	c.send(t, m)
+	if err := c.flush(); err != nil {
+		return nil, err
+	}
+	return c.success(t)
+}
+
+func (c *fitzConn) request(v verb, l *lease) {
+	var value []byte
+	var err error
+	switch v {
+	case acquire:
+		value, err = (&wire.LeaseAcquireRequest{Route: l.route, OwnerID: owner, TTL: l.seconds}).AppendValue(c.value)
+	case renew:
+		value, err = (&wire.LeaseRenewRequest{Route: l.route, OwnerID: owner, FencingToken: l.token, TTL: l.seconds}).AppendValue(c.value)
+	case release:
+		value, err = (&wire.LeaseReleaseRequest{Route: l.route, OwnerID: owner, FencingToken: l.token}).AppendValue(c.value)
+	}
+	c.put(wire.MessageType(v), value, err)
+}
+
+func (c *fitzConn) reply(v verb, l *lease) error {
+	value, err := c.success(wire.MessageType(v))
+	if err != nil || v != acquire {
+		return err
+	}
+	var grant wire.LeaseAcquireReplyView
+	if grant.DecodeValue(value) != nil || grant.Kind != wire.LeaseGrantKindAcquired || grant.FencingToken <= l.token {
+		return fmt.Errorf("%s: %x is no new grant", l.route, value)
+	}
+	l.token = grant.FencingToken
+	return nil
+}
+
+// echoConn sends our requests and gets them back.
+type echoConn struct{ *fitzConn }
+
+func (b *bench) dialEcho(s *server) (echoConn, error) {
+	c, err := b.dial(s)
+	return echoConn{newFitzConn(c)}, err
+}
+
+func (c echoConn) reply(v verb, _ *lease) error {
+	_, err := c.next(wire.MessageType(v))
+	return err
+}

@@ -1,0 +1,81 @@
+package main
+
+import (
+	"errors"
+	"strconv"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// The usual lock of Redis: only its owner may end or extend it.
+const (
+	releaseSource = `if redis.call("get",KEYS[1])==ARGV[1] then return redis.call("del",KEYS[1]) else return 0 end`
+	renewSource   = `if redis.call("get",KEYS[1])==ARGV[1] then return redis.call("pexpire",KEYS[1],ARGV[2]) else return 0 end`
+)
+
+var (
+	releaseScript = redis.NewScript(releaseSource)
+	renewScript   = redis.NewScript(renewSource)
+)
+
+type redisConn struct{ *conn }
+
+func (b *bench) dialRedis(s *server) (redisConn, error) {
+	raw, err := b.dial(s)
+	if err != nil {
+		return redisConn{}, err
+	}
+	c := redisConn{raw}
+	return c, errors.Join(c.load(releaseSource), c.load(renewSource))
+}
+
+func (c redisConn) load(source string) error {
+	c.put("*3\r\n", "SCRIPT", "LOAD", source)
+	if err := c.flush(); err != nil {
+		return err
+	}
+	if err := c.expectLine("$40\r\n"); err != nil {
+		return err
+	}
+	return c.expectLine(redis.NewScript(source).Hash() + "\r\n")
+}
+
+// put appends text that is encoded already, and then arguments.
+func (c redisConn) put(encoded string, args ...string) {
+	out := append(c.out, encoded...)
+	for _, arg := range args {
+		out = strconv.AppendInt(append(out, '$'), int64(len(arg)), 10)
+		out = append(append(append(out, "\r\n"...), arg...), "\r\n"...)
+	}
+	c.out = out
+}
+
+func (c redisConn) request(v verb, l *lease) {
+	var digits [20]byte
+	ms := string(strconv.AppendUint(digits[:0], 1000*l.seconds, 10))
+	switch v {
+	case acquire:
+		c.put("*6\r\n$3\r\nSET\r\n", l.route, owner)
+		c.put("$2\r\nNX\r\n$2\r\nPX\r\n", ms)
+	case renew:
+		c.put("*6\r\n$7\r\nEVALSHA\r\n", renewScript.Hash(), "1", l.route, owner, ms)
+	case release:
+		c.put("*5\r\n$7\r\nEVALSHA\r\n", releaseScript.Hash(), "1", l.route, owner)
+	}
+}
+
+func (c redisConn) reply(v verb, _ *lease) error {
+	if v == acquire {
+		return c.expectLine("+OK\r\n")
+	}
+	return c.expectLine(":1\r\n")
+}
+
+func (c redisConn) empty() (bool, error) {
+	c.put("*1\r\n", "DBSIZE")
+	if err := c.flush(); err != nil {
+		return false, err
+	}
+	line, err := c.in.ReadString('\n')
+	return line == ":0\r\n", err
+}

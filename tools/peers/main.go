@@ -1,0 +1,149 @@
+// Command peers measures the broker beside Redis, NATS and etcd, and writes a page of the results. It runs on Linux with two
+// cores or more. README.md describes the flags and how to add a row.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"path"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+)
+
+func allRows() []row { return slices.Concat(leaseRows()) }
+
+type options struct {
+	rows     string
+	round    time.Duration
+	rounds   int
+	largest  int
+	cores    string
+	profiles string
+	out      string
+}
+
+const (
+	defaultRound   = 400 * time.Millisecond
+	defaultRounds  = 6
+	defaultLargest = 1_000_000
+	smallest       = 1_000
+)
+
+func main() {
+	var err error
+	if len(os.Args) == 4 && os.Args[1] == serveCommand {
+		err = serve(os.Args[2], os.Args[3])
+	} else {
+		err = run(parseFlags())
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "peers:", err)
+		os.Exit(1)
+	}
+}
+
+func parseFlags() *options {
+	o := new(options)
+	flag.StringVar(&o.rows, "rows", "*", "names or patterns with commas between them, of: "+strings.Join(rowNames(), " "))
+	flag.DurationVar(&o.round, "round", defaultRound, "time of one round")
+	flag.IntVar(&o.rounds, "rounds", defaultRounds, "rounds of each side, an even number")
+	flag.IntVar(&o.largest, "largest", defaultLargest, "largest number of leases and registrations")
+	flag.StringVar(&o.cores, "cores", "", "`server,client`: the two cores (default the last and the first)")
+	flag.StringVar(&o.profiles, "profiles", "", "write a CPU profile of our side of every row into this `folder`")
+	flag.StringVar(&o.out, "out", "bin/peers", "write performance.md and performance/ into this `folder`")
+	flag.Parse()
+	return o
+}
+
+func rowNames() (names []string) {
+	for _, r := range allRows() {
+		names = append(names, r.Name)
+	}
+	return names
+}
+
+// choose returns the names that the patterns match. Each pattern must match one.
+func choose(patterns string, names []string) (map[string]bool, error) {
+	chosen := map[string]bool{}
+	for pattern := range strings.SplitSeq(patterns, ",") {
+		found := false
+		for _, name := range names {
+			if ok, err := path.Match(pattern, name); err == nil && ok {
+				chosen[name], found = true, true
+			}
+		}
+		if !found {
+			return nil, fmt.Errorf("no row is %q; there are: %s", pattern, strings.Join(names, " "))
+		}
+	}
+	return chosen, nil
+}
+
+func (o *options) check() error {
+	switch {
+	case flag.NArg() > 0:
+		return fmt.Errorf("unexpected argument %q", flag.Arg(0))
+	case o.round <= 0:
+		return errors.New("--round must be above zero")
+	case o.rounds < 2 || o.rounds%2 != 0:
+		return errors.New("--rounds must be 2, 4, 6 and so on, so that each side goes first equally often")
+	case !slices.Contains(sizes(defaultLargest), o.largest):
+		return fmt.Errorf("--largest must be one of %v", sizes(defaultLargest))
+	}
+	return nil
+}
+
+func sizes(largest int) (all []int) {
+	for n := smallest; n <= largest; n *= 10 {
+		all = append(all, n)
+	}
+	return all
+}
+
+func run(o *options) error {
+	chosen, err := choose(o.rows, rowNames())
+	if err := errors.Join(err, o.check()); err != nil {
+		return err
+	}
+	if o.cores, err = pin(o.cores); err != nil {
+		return err
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	rep, err := newReport(o)
+	if err != nil {
+		return err
+	}
+	if err := rep.measure(ctx, o, chosen); err != nil {
+		return err
+	}
+	if err := rep.save(o.out); err != nil {
+		return err
+	}
+	return nil
+}
+
+// measure runs the chosen rows and the curves, and prints each result when it is there.
+func (rep *report) measure(ctx context.Context, o *options, chosen map[string]bool) error {
+	for _, r := range allRows() {
+		if !chosen[r.Name] {
+			continue
+		}
+		res := result{claim: r.claim}
+		err := withBench(ctx, o, func(b *bench) error { return b.compare(r, &res) })
+		if errors.Is(err, errNoRedis) && os.Getenv("CI") != "true" {
+			res.Skipped = errNoRedis.Error()
+		} else if err != nil {
+			return fmt.Errorf("%s: %w", r.Name, err)
+		}
+		res.print()
+		rep.Rows = append(rep.Rows, res)
+	}
+	return nil
+}

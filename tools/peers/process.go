@@ -1,0 +1,194 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// pinnedVariable has the two cores in a process that is pinned already.
+const pinnedVariable = "FITZ_PEERS_PINNED"
+
+// pin executes this program again on the client's core, because the Go runtime counts its cores at the start. There it returns
+// the cores as "server,client".
+func pin(cores string) (_ string, err error) {
+	if pinned := os.Getenv(pinnedVariable); pinned != "" {
+		return pinned, nil
+	}
+	if cores == "" {
+		if cores, err = outerCores(); err != nil {
+			return "", err
+		}
+	}
+	var server, client uint
+	if _, err := fmt.Sscanf(cores, "%d,%d", &server, &client); err != nil || server == client {
+		return "", fmt.Errorf("cores %q: two different ones are needed", cores)
+	}
+	taskset, missing := exec.LookPath("taskset")
+	self, err := os.Executable()
+	if err := errors.Join(missing, err, os.Setenv(pinnedVariable, cores), os.Setenv("GOMAXPROCS", "1")); err != nil {
+		return "", err
+	}
+	return "", syscall.Exec(taskset, append([]string{taskset, "-c", fmt.Sprint(client), self}, os.Args[1:]...), os.Environ())
+}
+
+// outerCores returns the last and the first allowed core, which are the least likely to be threads of one physical core.
+func outerCores() (string, error) {
+	var set unix.CPUSet
+	if err := unix.SchedGetaffinity(0, &set); err != nil {
+		return "", err
+	}
+	var allowed []int
+	for i := 0; len(allowed) < set.Count(); i++ {
+		if set.IsSet(i) {
+			allowed = append(allowed, i)
+		}
+	}
+	return fmt.Sprintf("%d,%d", allowed[len(allowed)-1], allowed[0]), nil
+}
+
+// A server is a process on the servers' core.
+type server struct {
+	addresses
+	pid      int
+	commands *json.Encoder
+	answers  *json.Decoder
+}
+
+func (b *bench) spawn(args ...string) (*server, error) {
+	core, _, _ := strings.Cut(b.cores, ",")
+	cmd := exec.CommandContext(b.ctx, "taskset", append([]string{"-c", core}, args...)...)
+	cmd.Dir, cmd.Stderr = b.dir, os.Stderr
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	in, inErr := cmd.StdinPipe()
+	out, outErr := cmd.StdoutPipe()
+	if err := errors.Join(inErr, outErr); err != nil {
+		return nil, err
+	}
+	if err := cmd.Start(); err != nil {
+		return nil, err
+	}
+	b.cleanup(func() {
+		_ = cmd.Process.Kill() // it has nothing to save
+		_ = cmd.Wait()
+	})
+	return &server{pid: cmd.Process.Pid, commands: json.NewEncoder(in), answers: json.NewDecoder(out)}, nil
+}
+
+// start runs a server: Redis, or this program as one of the embedded ones.
+func (b *bench) start(kind string) (*server, error) {
+	if kind == redisServer {
+		return b.startRedis()
+	}
+	self, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	s, err := b.spawn(self, serveCommand, kind, b.dir)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.answers.Decode(&s.addresses); err != nil {
+		return nil, fmt.Errorf("%s did not start: %w", kind, err)
+	}
+	return s, nil
+}
+
+// on returns the setup that starts a server of that kind and gives it to f.
+func on(kind string, f func(*bench, *server) (*load, error)) setup {
+	return func(b *bench) (*load, error) {
+		s, err := b.start(kind)
+		if err != nil {
+			return nil, err
+		}
+		return f(b, s)
+	}
+}
+
+var errNoRedis = errors.New("redis-server is not on PATH (Debian: apt-get install redis-server)")
+
+func (b *bench) startRedis() (*server, error) {
+	if _, err := exec.LookPath(redisServer); err != nil {
+		return nil, errNoRedis
+	}
+	free, err := net.Listen("tcp", anyPort) // to Redis port 0 means no TCP
+	if err != nil {
+		return nil, err
+	}
+	address := free.Addr().(*net.TCPAddr)
+	if err := free.Close(); err != nil {
+		return nil, err
+	}
+	s, err := b.spawn(redisServer, "--bind", loopback, "--port", fmt.Sprint(address.Port), "--save", "", "--appendonly", "no")
+	if err != nil {
+		return nil, err
+	}
+	s.Address = address.String()
+	return s, await("redis-server to listen", func() (bool, error) {
+		_, err := b.dial(s)
+		return err == nil, b.ctx.Err()
+	})
+}
+
+// ask sends a command to an embedded server and returns its answer.
+func (s *server) ask(c command) (answer float64, err error) {
+	if err = s.commands.Encode(c); err == nil {
+		err = s.answers.Decode(&answer)
+	}
+	return answer, err
+}
+
+const pollInterval = 20 * time.Millisecond
+
+func await(what string, done func() (bool, error)) error {
+	for began := time.Now(); time.Since(began) < answerTimeout; {
+		time.Sleep(pollInterval)
+		if ok, err := done(); ok || err != nil {
+			return err
+		}
+	}
+	return fmt.Errorf("waited %v for %s", answerTimeout, what)
+}
+
+// awaitIdle lets a garbage collection end, which would take the core from the next side.
+func (s *server) awaitIdle() error {
+	last, err := readClocks(s)
+	if err != nil {
+		return err
+	}
+	return await("the server to be idle", func() (bool, error) {
+		now, err := readClocks(s)
+		used := now.server - last.server
+		last = now
+		return used < pollInterval/20, err
+	})
+}
+
+type clocks struct {
+	wall           time.Time
+	server, client time.Duration // CPU time, user and system
+}
+
+// readClocks reads the clocks of this process and of s, which may be nil.
+func readClocks(s *server) (c clocks, err error) {
+	c.wall = time.Now()
+	if c.client, err = cpuTime(os.Getpid()); err == nil && s != nil {
+		c.server, err = cpuTime(s.pid)
+	}
+	return c, err
+}
+
+// cpuTime reads the clock that clock_getcpuclockid(3) names. The ticks of /proc are too coarse for a round.
+func cpuTime(pid int) (time.Duration, error) {
+	var t unix.Timespec
+	err := unix.ClockGettime(int32(^pid<<3|2), &t)
+	return time.Duration(t.Nano()), err
+}

@@ -1,0 +1,178 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/url"
+	"os"
+	"path/filepath"
+	"runtime"
+	"syscall"
+	"time"
+
+	natsd "github.com/nats-io/nats-server/v2/server"
+	"go.etcd.io/etcd/server/v3/embed"
+
+	"github.com/fitzwire/fitz/broker"
+	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/settings"
+)
+
+const (
+	serveCommand = "serve"
+	loopback     = "127.0.0.1"
+	anyPort      = loopback + ":0"
+)
+
+// Kinds of servers.
+const (
+	fitzServer      = "fitz"
+	echoServer      = "echo"
+	natsServer      = "nats"
+	jetStreamServer = "jetstream"
+	etcdServer      = "etcd"
+	redisServer     = "redis-server"
+)
+
+// addresses is the first line that an embedded server prints.
+type addresses struct{ Address, Admin string }
+
+// A command is a line on the standard input of an embedded server. One field is set; the answer is a number.
+type command struct {
+	StartProfile string // name of the file
+	StopProfile  bool
+	Heap         bool // answer with the live bytes
+}
+
+// serve is the server process.
+func serve(kind, dir string) error {
+	at, err := listen(kind, dir)
+	if err != nil {
+		return err
+	}
+	// A blocking read would keep the only processor of the runtime until it is taken away.
+	if err := syscall.SetNonblock(syscall.Stdin, true); err != nil {
+		return err
+	}
+	in, out := json.NewDecoder(os.NewFile(uintptr(syscall.Stdin), "commands")), json.NewEncoder(os.Stdout)
+	var self process
+	for answer := any(at); ; {
+		var c command
+		if err := errors.Join(out.Encode(answer), in.Decode(&c)); err != nil {
+			return err
+		}
+		if answer, err = self.ask(c); err != nil {
+			return err
+		}
+	}
+}
+
+func liveHeap() float64 {
+	runtime.GC()
+	runtime.GC() // empties the pools
+	var m runtime.MemStats
+	runtime.ReadMemStats(&m)
+	return float64(m.HeapAlloc)
+}
+
+func listen(kind, dir string) (addresses, error) {
+	switch kind {
+	case fitzServer:
+		return listenFitz()
+	case echoServer:
+		return listenEcho()
+	case natsServer, jetStreamServer:
+		return listenNATS(kind == jetStreamServer, dir)
+	case etcdServer:
+		return listenEtcd(dir)
+	}
+	return addresses{}, fmt.Errorf("no server is %q", kind)
+}
+
+// listenFitz starts the broker as fitzd does. The raw clients send no PING, and the curves work beside a full family.
+func listenFitz() (addresses, error) {
+	c, _, err := config.Load([]string{
+		"--tcp", anyPort, "--http", anyPort, "--admin", anyPort,
+		"--limit", "heartbeat_ms=0",
+		"--limit", fmt.Sprint("leases_per_family_max=", 4*bounds.LeasesPerFamilyMax),
+		"--limit", fmt.Sprint("subs_per_family_max=", 4*bounds.SubsPerFamilyMax),
+		"--limit", fmt.Sprint("lease_family_bytes_max=", int64(4*bounds.LeaseFamilyBytesMax)),
+	}, func(string) string { return "" }, io.Discard)
+	if err != nil {
+		return addresses{}, err
+	}
+	b, err := broker.Start(context.Background(), c)
+	if err != nil {
+		return addresses{}, err
+	}
+	return addresses{b.Addresses()[settings.ListenerTCP.Name], b.Addresses()[settings.ListenerAdmin.Name]}, nil
+}
+
+func listenEcho() (addresses, error) {
+	l, err := net.Listen("tcp", anyPort)
+	if err != nil {
+		return addresses{}, err
+	}
+	go func() {
+		defer l.Close()
+		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
+			go echo(c)
+		}
+	}()
+	return addresses{Address: l.Addr().String()}, nil
+}
+
+// echo makes one read and one write for whatever has arrived. io.Copy would splice through a pipe, which is slower.
+func echo(c net.Conn) {
+	defer c.Close()
+	buffer := make([]byte, readBuffer)
+	for {
+		n, err := c.Read(buffer)
+		if err != nil {
+			return
+		}
+		if _, err := c.Write(buffer[:n]); err != nil {
+			return
+		}
+	}
+}
+
+func listenNATS(jetStream bool, dir string) (addresses, error) {
+	s, err := natsd.NewServer(&natsd.Options{
+		Host: loopback, Port: natsd.RANDOM_PORT, NoSigs: true, JetStream: jetStream, StoreDir: dir,
+		PingInterval: benchTimeout, DisableShortFirstPing: true,
+	})
+	if err != nil {
+		return addresses{}, err
+	}
+	s.Start()
+	if !s.ReadyForConnections(answerTimeout) {
+		return addresses{}, errors.New("NATS is not ready")
+	}
+	return addresses{Address: s.Addr().String()}, nil
+}
+
+// etcdBatch is the number of keys in one transaction that fills etcd.
+const etcdBatch = smallest
+
+func listenEtcd(dir string) (addresses, error) {
+	c, local := embed.NewConfig(), []url.URL{{Scheme: "http", Host: anyPort}}
+	c.ListenClientUrls, c.ListenPeerUrls = local, local
+	c.Dir, c.LogLevel, c.EnableGRPCGateway = filepath.Join(dir, etcdServer), "error", false
+	c.UnsafeNoFsync, c.MaxTxnOps = true, etcdBatch // only reads are measured
+	e, err := embed.StartEtcd(c)
+	if err != nil {
+		return addresses{}, err
+	}
+	select {
+	case <-e.Server.ReadyNotify():
+		return addresses{Address: e.Clients[0].Addr().String()}, nil
+	case <-time.After(answerTimeout):
+		return addresses{}, errors.New("etcd is not ready")
+	}
+}
