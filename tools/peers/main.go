@@ -16,7 +16,10 @@ import (
 	"time"
 )
 
-func allRows() []row { return slices.Concat(leaseRows()) }
+// curvesName selects the cost curves as if they were a row.
+const curvesName = "curves"
+
+func allRows() []row { return slices.Concat(leaseRows(), noticeRows(), sdkRows(), libraryRows()) }
 
 type options struct {
 	rows     string
@@ -26,6 +29,7 @@ type options struct {
 	cores    string
 	profiles string
 	out      string
+	render   bool
 }
 
 const (
@@ -57,6 +61,7 @@ func parseFlags() *options {
 	flag.StringVar(&o.cores, "cores", "", "`server,client`: the two cores (default the last and the first)")
 	flag.StringVar(&o.profiles, "profiles", "", "write a CPU profile of our side of every row into this `folder`")
 	flag.StringVar(&o.out, "out", "bin/peers", "write performance.md and performance/ into this `folder`")
+	flag.BoolVar(&o.render, "render", false, "measure nothing; write the page again from the run in --out")
 	flag.Parse()
 	return o
 }
@@ -65,7 +70,7 @@ func rowNames() (names []string) {
 	for _, r := range allRows() {
 		names = append(names, r.Name)
 	}
-	return names
+	return append(names, curvesName)
 }
 
 // choose returns the names that the patterns match. Each pattern must match one.
@@ -111,6 +116,9 @@ func run(o *options) error {
 	if err := errors.Join(err, o.check()); err != nil {
 		return err
 	}
+	if o.render {
+		return render(o.out)
+	}
 	if o.cores, err = pin(o.cores); err != nil {
 		return err
 	}
@@ -126,7 +134,7 @@ func run(o *options) error {
 	if err := rep.save(o.out); err != nil {
 		return err
 	}
-	return nil
+	return render(o.out)
 }
 
 // measure runs the chosen rows and the curves, and prints each result when it is there.
@@ -145,5 +153,8 @@ func (rep *report) measure(ctx context.Context, o *options, chosen map[string]bo
 		res.print()
 		rep.Rows = append(rep.Rows, res)
 	}
-	return nil
+	if !chosen[curvesName] {
+		return nil
+	}
+	return rep.measureCurves(ctx, o)
 }

@@ -28,6 +28,8 @@ type report struct {
 	Flags    string
 	Trial    bool // shorter or smaller than the default, or on a busy machine
 	Rows     []result
+	Curves   []*curve
+	Listing  *listing
 }
 
 type result struct {

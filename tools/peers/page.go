@@ -1,0 +1,93 @@
+package main
+
+import (
+	"bytes"
+	_ "embed"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"text/template"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+)
+
+var (
+	//go:embed page.tmpl
+	pageText string
+	//go:embed obstacles.md
+	obstaclesText string
+)
+
+var page = template.Must(template.New(pageFile).Funcs(template.FuncMap{
+	"nanoseconds":  nanoseconds,
+	"percent":      percent,
+	"size":         func(n int) string { return count(float64(n)) },
+	"obstacle":     func(row string) string { return obstacles()[row] },
+	"reconcileMin": func() int { return bounds.ObsReconcileMinMs / 1000 },
+	"reconcileMax": func() int { return bounds.ObsReconcileMaxMs / 1000 },
+}).Parse(pageText))
+
+// obstacles returns the sections of obstacles.md by the name of their row.
+func obstacles() map[string]string {
+	texts := map[string]string{}
+	for _, section := range strings.Split(obstaclesText, "\n## ")[1:] {
+		name, text, _ := strings.Cut(section, "\n")
+		texts[name] = strings.TrimSpace(text)
+	}
+	return texts
+}
+
+func (rep *report) Measured() []result {
+	return slices.DeleteFunc(slices.Clone(rep.Rows), func(r result) bool { return r.Skipped != "" })
+}
+
+func (rep *report) Missed() []result { return slices.DeleteFunc(rep.Measured(), result.Reached) }
+
+// files returns the page and its plots by their names.
+func (rep *report) files() (map[string][]byte, error) {
+	var text bytes.Buffer
+	err := page.Execute(&text, rep)
+	files := map[string][]byte{pageFile: text.Bytes()}
+	for _, t := range themes {
+		files[assetFolder+"/peers-"+t.name+".svg"] = plotRatios(rep, t)
+		files[assetFolder+"/curves-"+t.name+".svg"] = plotCurves(rep, t)
+	}
+	return files, err
+}
+
+func readReport(dir string) (*report, error) {
+	text, err := os.ReadFile(filepath.Join(dir, runFile))
+	if err != nil {
+		return nil, err
+	}
+	rep := new(report)
+	return rep, json.Unmarshal(text, rep)
+}
+
+// render writes the page of the run that is kept in dir.
+func render(dir string) error {
+	rep, err := readReport(dir)
+	if err != nil {
+		return err
+	}
+	files, err := rep.files()
+	if err != nil {
+		return err
+	}
+	for name, content := range files {
+		if err := os.WriteFile(filepath.Join(dir, name), content, 0o644); err != nil {
+			return err
+		}
+	}
+	for _, r := range rep.Missed() {
+		if obstacles()[r.Name] == "" {
+			fmt.Printf("%s misses its target and has no section in tools/peers/obstacles.md\n", r.Name)
+		}
+	}
+	measured := len(rep.Measured())
+	fmt.Printf("%d of %d rows reach their target, %d skipped: %s\n", measured-len(rep.Missed()), measured, len(rep.Rows)-measured, filepath.Join(dir, pageFile))
+	return nil
+}
