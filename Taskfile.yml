@@ -108,6 +108,16 @@ tasks:
       - task: test:fuzz
         vars: {FUZZTIME: 5m}
       - task: bench:smoke
+      - task: test:peers
+      - task: soak
+
+  test:peers:
+    desc: Vet and tests of the module tools/peers, and each of its rows for a moment
+    cmds:
+      - go -C tools/peers vet ./...
+      - go -C tools/peers test ./...
+      - task: bench:peers
+        vars: {CLI_ARGS: --round 20ms --rounds 2 --largest 10000 --out .task/peers}
 
   test:unit:
     desc: Unit and property tests, with short histories
@@ -213,6 +223,13 @@ tasks:
     cmds:
       - task: fleet
         vars: {CLI_ARGS: --clients 80 calm log pause kill-1s}
+
+  soak:
+    desc: Half an hour of load and faults, in which fitzd must not grow and after which it must keep nothing; arguments after -- go to tools/cmd/soak
+    cmds:
+      - mkdir -p .task/soak
+      - go build -o .task/soak/ ./broker/cmd/fitzd ./tools/cmd/soak
+      - .task/soak/soak {{.CLI_ARGS}}
 
   conformance:
     desc: The conformance suite with fitzd and the SDKs of all languages whose toolchain is there, on both transports; arguments after -- go to fitz-conformance run
