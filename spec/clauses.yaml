@@ -285,7 +285,7 @@ clauses:
   AC-B09: {proof: [{test: broker TestRestartIsAnEmptyUniverse}, {scenario: lease/LEASE-RESTART}]}
   AC-X01: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}, {test: broker/lease TestCursorMisuseTable}, {test: broker/lease TestLeaseAndWaiterBounds}]}
   AC-X02: {proof: [{test: conformance TestConformance}]}
-  AC-X03: {later: the benchmark suite}
+  AC-X03: {proof: [{test: broker/lease TestListShapes}, {test: broker/lease TestListExaminedBound}, {test: broker/lease TestMillionLeasesAreListedUnderRenewals}, {test: broker/subscription TestProbesDoNotGrowWithRegistrations}]}
   AC-X04: {later: SDKs of the other languages}
   AC-X05: {proof: [{test: internal/doctest TestLaws}, {test: internal/doctest TestImports}, {test: internal/doctest TestClientRequirements}, {test: internal/doctest TestGoBlocks}, {test: internal/doctest TestBrokerWithoutList}]}
   LI-01: {proof: [{test: broker/lease TestRevision}, {scenario: listing/LIVE-REVISION}]}
