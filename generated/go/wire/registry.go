@@ -181,7 +181,7 @@ var messageTable = [...]MessageInfo{
 	{Type: TypeLeaseNotify, Name: "lease.notify", Domain: "lease", Class: Push, ToClient: true},
 	{Type: TypeLeaseList, Name: "lease.list", Domain: "lease", Class: Request, ToBroker: true, ToClient: true},
 	{Type: TypeLeaseChanged, Name: "lease.changed", Domain: "lease", Class: Push, ToClient: true, Needs: CapLiveInventory},
-	{Type: TypeNoticePublish, Name: "notice.publish", Domain: "notice", Class: Request, ToBroker: true},
+	{Type: TypeNoticePublish, Name: "notice.publish", Domain: "notice", Class: Request, ToBroker: true, ToClient: true},
 	{Type: TypeNoticeSubscribe, Name: "notice.subscribe", Domain: "notice", Class: Request, ToBroker: true, ToClient: true},
 	{Type: TypeNoticeUnsubscribe, Name: "notice.unsubscribe", Domain: "notice", Class: Request, ToBroker: true, ToClient: true},
 	{Type: TypeNoticeUnsubscribeAll, Name: "notice.unsubscribe_all", Domain: "notice", Class: Request, ToBroker: true, ToClient: true},
