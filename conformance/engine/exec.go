@@ -108,6 +108,7 @@ type exec struct {
 	beside      int             // backgrounds that run
 	resting     map[string]bool // brokers that a step has stopped
 	current     *scenario.Step
+	begun       uint64 // steps; the step of a loop is current many times
 	log         []StepLog
 }
 
@@ -178,6 +179,7 @@ func (x *exec) step(ctx context.Context, s *scenario.Step) error {
 	begin := time.Now()
 	x.mu.Lock()
 	x.current = s
+	x.begun++
 	x.mu.Unlock()
 	err := x.do(ctx, s)
 	x.note(StepLog{s.Index, s.Line(), begin.Sub(x.started), time.Since(begin)})

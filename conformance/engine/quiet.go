@@ -56,7 +56,7 @@ func (x *exec) stand() stand {
 	ticks := x.ticks()
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return stand{x.current, ticks}
+	return stand{x.current, ticks + x.begun}
 }
 
 // awaitQuiet returns true when a step waits in vain, and false when ctx ends.

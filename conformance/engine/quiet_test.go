@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/fitzwire/fitz/conformance/driver"
 	"github.com/fitzwire/fitz/conformance/engine"
@@ -71,5 +72,24 @@ func TestMissingNeedsAnswers(t *testing.T) {
 				t.Error(got.Describe())
 			}
 		})
+	}
+}
+
+// A loop of commands that are answered slowly, and cause neither frames nor events, does not wait in vain.
+func TestSlowLoopMissesNothing(t *testing.T) {
+	c := world(t)
+	c.Scenarios = []*scenario.Scenario{parse(t, "X-1.yaml", patientHead+"subject: client\nsteps:\n  - connect: c1\n"+
+		"  - repeat: {times: 100, steps: [{do: client.status, on: c1, any: true}]}\n")}
+	slow := talker{features: []string{"tcp", "lease", "stats", "virtual"}, answer: func(_ io.Writer, c driver.Command) bool {
+		if c.Cmd == "client.status" {
+			time.Sleep(25 * time.Millisecond) // the watcher counts real time
+		}
+		return false
+	}}
+	c.Drivers = []engine.DriverSource{{Limits: driver.DefaultLimits, Start: func(ctx context.Context) (*driver.Driver, error) {
+		return driver.Run(ctx, slow.main, driver.DefaultLimits)
+	}}}
+	if got := &perform(t, c).Cases[0]; got.Verdict != engine.Pass {
+		t.Error(got.Describe())
 	}
 }

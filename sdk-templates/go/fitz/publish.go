@@ -38,7 +38,7 @@ type window struct {
 }
 
 // Publish hands a notice to the session. It does not wait for the broker, unless that is far behind; Flush reports
-// whether it took the notice. The body is copied. Notices of one session arrive in the order of their calls.
+// whether it took the notice. The body is copied. Notices of one goroutine arrive in the order of its calls.
 func (n *NoticeClient) Publish(ctx context.Context, route string, body []byte) (err error) {
 	c, op := n.client, &sdk.NoticePublishOperation
 	ctx, done := c.begin(ctx, op, route)
