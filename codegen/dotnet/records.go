@@ -44,7 +44,34 @@ func (f *file) domain(d *descriptor.Domain) error {
 		}
 	}
 	f.P("}")
+	if feed := d.Feed(); feed != nil {
+		f.feed(d, feed)
+	}
 	return nil
+}
+
+// feed writes what the engine of registrations needs of a domain.
+func (f *file) feed(d *descriptor.Domain, feed *descriptor.Feed) {
+	name, begin, key := source.Pascal(d.Name), feed.Subscribe, "selector"
+	end := "Operations." + source.Pascal(d.Full(feed.Unsubscribe.Name))
+	if feed.ByID() {
+		key = "id"
+	}
+	f.P("")
+	f.P("internal static partial class Feeds")
+	f.P("{")
+	f.summary("    ", "Makes and ends the registrations of the domain.")
+	f.P("    public static readonly Feed<%s, %s> %s = new()", typeName(begin.Request), typeName(begin.Reply), name)
+	f.P("    {")
+	f.P("        Domain = DomainNumbers.%s,", name)
+	f.P("        Subscribe = Operations.%s,", source.Pascal(d.Full(begin.Name)))
+	f.P("        Unsubscribe = %s,", end)
+	f.P("        ById = %t,", feed.ByID())
+	f.P("        Begin = selector => new() { %s = selector },", source.Pascal(feed.Selector.Name))
+	f.P("        End = (selector, id) => %s.Request.Encode(new() { %s = %s }),", end, source.Pascal(feed.Key.Name), key)
+	f.P("        Id = reply => reply.%s,", source.Pascal(feed.ID.Name))
+	f.P("    };")
+	f.P("}")
 }
 
 func typeName(r *descriptor.Record) string { return source.Pascal(r.Full()) }

@@ -138,23 +138,25 @@ internal static class Commands
 
         ["sub.open"] = Done(async call =>
         {
-            SubscribeOptions? options = call.Args.Buffer is { } buffer ? new() { Buffer = buffer } : null;
             LeaseClient leases = call.Handle<FitzClient>().Lease;
-            Subscription<LeaseChange> subscription =
-                await leases.SubscribeAsync(call.Args.Selector, options, call.CancellationToken);
-            Ahead ahead = call.Keep(Ahead.Of(
-                SubscriptionAhead,
-                closed =>
-                {
-                    closed.Register(subscription.Dispose);
-                    return subscription;
-                },
-                Write,
-                error => call.Emit("sub.ended", Driver.Describe(error))));
-            if (!call.Args.Paused) ahead.Start();
+            Follow(call, await leases.SubscribeAsync(call.Args.Selector, Buffer(call), call.CancellationToken), Write);
         }),
         ["sub.read"] = async call => await call.Handle<Ahead>().ReadAsync(call, "items"),
         ["sub.close"] = Done(call => call.Handle<Ahead>().Close()),
+
+        ["notice.publish"] = Done(call => call.Handle<FitzClient>().Notice.PublishAsync(
+            call.Args.Route, Convert.FromHexString(call.Args.Bytes), call.CancellationToken)),
+        ["notice.flush"] = async call =>
+        {
+            IReadOnlyList<NoticeRefusal> refusals =
+                await call.Handle<FitzClient>().Notice.FlushAsync(call.CancellationToken);
+            return new() { ["refusals"] = new JsonArray([.. refusals.Select(Write)]) };
+        },
+        ["notice.subscribe"] = Done(async call =>
+        {
+            NoticeClient notices = call.Handle<FitzClient>().Notice;
+            Follow(call, await notices.SubscribeAsync(call.Args.Selector, Buffer(call), call.CancellationToken), Write);
+        }),
 
         ["obs.open"] = Done(Observe),
         ["obs.ready"] = Done(call => call.Handle<InventoryObserver>().ReadyAsync(call.CancellationToken)),
@@ -375,6 +377,38 @@ internal static class Commands
         ["revision"] = change.Revision,
         ["held"] = change.Held is { } held ? Write(held) : null,
     };
+
+    // Subscriptions and notices.
+
+    private static SubscribeOptions? Buffer(Call call) => call.Args.Buffer is { } size ? new() { Buffer = size } : null;
+
+    /// <summary>Keeps a subscription and reports its end.</summary>
+    private static void Follow<T>(Call call, IAsyncEnumerable<T> subscription, Func<T, JsonObject> write)
+    {
+        Ahead ahead = call.Keep(Ahead.Of(
+            SubscriptionAhead,
+            closed =>
+            {
+                closed.Register(((IDisposable)subscription).Dispose);
+                return subscription;
+            },
+            write,
+            error => call.Emit("sub.ended", Driver.Describe(error))));
+        if (!call.Args.Paused) ahead.Start();
+    }
+
+    private static JsonObject Write(NoticeRefusal refusal) =>
+        new() { ["route"] = refusal.Route, ["code"] = refusal.Code, ["count"] = refusal.Count };
+
+    private static JsonObject Write(NoticeEvent item)
+    {
+        if (item is NoticeGap gap)
+        {
+            return new() { ["gap"] = new JsonObject { ["reason"] = Driver.Word(gap.Reason), ["lost"] = gap.Lost } };
+        }
+        var notice = (Notice)item;
+        return new() { ["route"] = notice.Route, ["bytes"] = Convert.ToHexStringLower(notice.Body.Span) };
+    }
 
     // Observers.
 

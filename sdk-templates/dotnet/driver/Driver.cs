@@ -72,7 +72,8 @@ internal sealed class Driver
     public static JsonObject Hello(string? ev = null)
     {
         const string Features =
-            "virtual real labels tcp ws lease scoped method list sub obs vectors stats rng wall token tokens tls";
+            "virtual real labels tcp ws lease scoped method list sub obs vectors stats rng wall token tokens tls"
+            + " notice";
         return new()
         {
             ["ev"] = ev,

@@ -109,6 +109,7 @@ public sealed partial class PackageTests : IDisposable
         File.WriteAllText(Path.Combine(project, "project.csproj"), larger);
         File.WriteAllText(program, Together(blocks[1..], names));
         output = Run(project, environment, "run");
+        Assert.Contains("\nnotice://acme/builds/7 passed\n", output, StringComparison.Ordinal);
         for (int i = 1; i < blocks.Length; i++) Assert.Matches($"(?m)^{i}\n[^\n]{{3}}", output);
     }
 

@@ -19,6 +19,9 @@ internal sealed class Clock(Loop loop, TimeProvider provider)
 
     public Loop Loop { get; } = loop;
 
+    /// <summary>False: time may stand still.</summary>
+    public bool IsReal => provider is MachineTime;
+
     /// <summary>Time since some fixed instant. It never goes back, whatever happens to the time of day.</summary>
     public TimeSpan Now => provider.GetElapsedTime(_start);
 

@@ -35,6 +35,7 @@ internal sealed class Engine
         Loop = Options.Loop!;
         Clock = new(Loop, Options.TimeProvider == TimeProvider.System ? new MachineTime() : Options.TimeProvider);
         Keys = new(this);
+        Publisher = new(this);
         Changed = new(Loop);
         _listed = new(Loop);
         Status = new(Options.StatusEvents, new() { State = ConnState.Connecting });
@@ -48,7 +49,9 @@ internal sealed class Engine
 
     public Keys Keys { get; }
 
-    public Feed<ConnStatus> Status { get; }
+    public Publisher Publisher { get; }
+
+    public StatusFeed<ConnStatus> Status { get; }
 
     public HashSet<Observer> Observers { get; } = [];
 
@@ -165,7 +168,9 @@ internal sealed class Engine
         if (session.Over is null)
         {
             TimeSpan rest = TimeSpan.FromMilliseconds(announced.GraceMs) - use;
+            Task confirmed = session.Window.ConfirmAsync(rest); // the next flush reports a failure
             await Clock.AtMost(rest, Clock.First(session.Ended.Task, session.QuietAsync()));
+            await confirmed;
         }
         return session.Over ?? reason;
     }
@@ -178,6 +183,7 @@ internal sealed class Engine
         Status.Put(new() { State = ConnState.Ready, Sessions = sessions, BrokerLifetime = session.Lifetime });
         Event(new(FitzTelemetry.ConnectedEvent, Count: sessions));
         Changed.Ring();
+        Publisher.Resume();
     }
 
     /// <summary>Opens a session after a failure, however many attempts it takes.</summary>
@@ -310,7 +316,7 @@ internal sealed class Engine
         TimeSpan late = Clock.Now + wait + Options.RequestTimeout;
         for (; ; )
         {
-            if (_closed is not null) throw _closed;
+            ThrowIfClosed();
             if (Current is { } session) return session;
             if (Clock.Now >= late) throw Failures.Of(ErrorCodes.RequestTimeout, "no session").Rejected();
             var waiter = new Deferred();
@@ -319,10 +325,15 @@ internal sealed class Engine
         }
     }
 
+    public void ThrowIfClosed()
+    {
+        if (_closed is not null) throw _closed;
+    }
+
     /// <summary>Takes a place among the requests that wait to be sent.</summary>
     public IDisposable Enqueue(int bytes)
     {
-        if (_closed is not null) throw _closed;
+        ThrowIfClosed();
         if (Queued >= Options.Queue || _queuedBytes + bytes > Options.QueueBytes)
         {
             throw Failures.Of(ErrorCodes.RequestOverload, "too many requests wait to be sent");
@@ -376,9 +387,13 @@ internal sealed class Engine
 
     /// <summary>Carries out an operation of the program, and reports it.</summary>
     public Task<T> OperationAsync<T>(Operation operation, string route, Func<Task<T>> run) =>
-        _telemetry.OperationAsync(operation.Name, route, () => Loop.Do(run));
+        OperationAsync(operation.Name, route, run);
 
-    /// <inheritdoc cref="OperationAsync{T}"/>
+    /// <summary>The same for one that is no request.</summary>
+    public Task<T> OperationAsync<T>(string name, string route, Func<Task<T>> run) =>
+        _telemetry.OperationAsync(name, route, () => Loop.Do(run));
+
+    /// <summary>The same for one without a result.</summary>
     public Task OperationAsync(Operation operation, string route, Func<Task> run) =>
         OperationAsync(operation, route, async () =>
         {
@@ -444,6 +459,7 @@ internal sealed class Engine
     {
         _closed ??= Failures.Of(ErrorCodes.ConnClosed, "the client was closed");
         Changed.Ring();
+        Publisher.Resume();
         foreach (Observer observer in Observers.ToArray()) observer.Close();
         return _closed;
     }
@@ -456,6 +472,7 @@ internal sealed class Engine
         if (_latest is { Over: null } session)
         {
             Task quiet = Clock.First(session.QuietAsync(), session.Ended.Task);
+            await session.Window.ConfirmAsync(Options.RequestTimeout, cancellationToken).Quietly();
             await Clock.OrCancelled(quiet, cancellationToken).Quietly();
         }
         await Clock.OrCancelled(CloseAsync(), cancellationToken);
@@ -469,8 +486,13 @@ internal sealed class Engine
         async Task EndAsync()
         {
             FitzException closed = Refuse();
-            // A broker that does not answer gets half of the close timeout for the releases.
-            if (_latest is not null) await ReleaseAsync(_latest, Options.CloseTimeout / 2);
+            // A broker that does not answer gets half of the close timeout for releases and notices.
+            if (_latest is { } session)
+            {
+                Task confirmed = session.Window.ConfirmAsync(Options.CloseTimeout / 2);
+                await ReleaseAsync(session, Options.CloseTimeout / 2);
+                await confirmed;
+            }
             Life.End(closed);
             if (_latest is not null) await _latest.LeaveAsync(closed);
             await _running;

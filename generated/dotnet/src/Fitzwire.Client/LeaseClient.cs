@@ -21,16 +21,19 @@ public sealed record AcquireOptions
 /// <summary>How to subscribe.</summary>
 public sealed record SubscribeOptions
 {
-    /// <summary>Changes that are kept for the reader; one more ends the subscription.</summary>
+    private const int BufferMax = 1 << 16;
+
+    /// <summary>
+    /// Items that are kept for the reader. One more ends a subscription of leases; one of notices drops its oldest.
+    /// </summary>
     public int Buffer { get; init; } = Defaults.SubscriptionBuffer;
+
+    internal int CheckedBuffer() => Check.Number(nameof(Buffer), Buffer, 1, BufferMax);
 }
 
 /// <summary>The operations on leases of one client.</summary>
 public partial class LeaseClient
 {
-    /// <summary>Largest buffer of a subscription.</summary>
-    private const int BufferMax = 1 << 16;
-
     private readonly Engine? _engine;
 
     /// <summary>For tests of programs, which override what they need.</summary>
@@ -165,14 +168,14 @@ public partial class LeaseClient
         string selector, SubscribeOptions? options = null, CancellationToken cancellationToken = default) =>
         Engine.OperationAsync(Operations.LeaseSubscribe, selector, async () =>
         {
-            int buffer = Check.Number("Buffer", (options ?? new()).Buffer, 1, BufferMax);
+            int buffer = (options ?? new()).CheckedBuffer();
             for (; ; )
             {
                 Session session = await Engine.ReadyAsync(cancellationToken);
                 var watcher = new SubscriptionWatcher(session, selector, buffer);
                 try
                 {
-                    await session.Registrations.WatchAsync(selector, watcher, cancellationToken);
+                    await session.Registrations.WatchAsync(Feeds.Lease, selector, watcher, cancellationToken);
                     return new Subscription<LeaseChange>(selector, watcher.Changes.Reader, watcher.Close);
                 }
                 catch (FitzException error) when (Failures.IsUnsent(error))

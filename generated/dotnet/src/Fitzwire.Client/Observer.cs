@@ -61,7 +61,7 @@ internal sealed class Observer
 
     public ObserverStatus Now { get; private set; } = new();
 
-    public Feed<ObserverStatus> Status { get; }
+    public StatusFeed<ObserverStatus> Status { get; }
 
     /// <summary>A change of a route; without an item it is free.</summary>
     private readonly record struct Pushed(ulong Revision, Item? Item);
@@ -73,7 +73,7 @@ internal sealed class Observer
 
         public int Unread => 0;
 
-        public void Changed(LeaseChange change) => observer.Push(this, change);
+        public void Pushed(object item) => observer.Push(this, (LeaseChange)item);
 
         public void Ended(SubscriptionLostException lost)
         {
@@ -115,7 +115,7 @@ internal sealed class Observer
         Begin(watcher, session.Lifetime);
         try
         {
-            await session.Registrations.WatchAsync(Selector, watcher, gap);
+            await session.Registrations.WatchAsync(Feeds.Lease, Selector, watcher, gap);
             for (int failures = 0; ;)
             {
                 TimeSpan wait;
@@ -140,7 +140,7 @@ internal sealed class Observer
         }
         finally
         {
-            session.Registrations.Unwatch(Selector, watcher);
+            session.Registrations.Unwatch(Feeds.Lease, Selector, watcher);
         }
     }
 

@@ -7,9 +7,15 @@ namespace Fitzwire;
 /// <summary>One user of a registration.</summary>
 internal interface IWatcher
 {
-    void Changed(LeaseChange change);
+    /// <summary>Called when its SUBSCRIBE has succeeded, before the first push.</summary>
+    void Began()
+    {
+    }
 
-    /// <summary>Called at most once, and not after the watcher has left.</summary>
+    /// <summary>Takes what the decoder of its domain has made of a push.</summary>
+    void Pushed(object item);
+
+    /// <summary>Called at most once for a SUBSCRIBE, and not after the watcher has left.</summary>
     void Ended(SubscriptionLostException lost);
 
     /// <summary>Changes that a subscription keeps for its reader.</summary>
@@ -19,14 +25,23 @@ internal interface IWatcher
 /// <summary>The registrations of a session.</summary>
 internal sealed class Registrations(Session session)
 {
-    private readonly Dictionary<string, Registration> _bySelector = [];
-    private readonly Dictionary<ulong, Registration> _byId = [];
+    /// <summary>What reads the pushes of each domain.</summary>
+    private static readonly Dictionary<ushort, (Feed, Func<ReadOnlyMemory<byte>, object>)> Decoders = new()
+    {
+        [Messages.LeaseChanged.Type] = (Feeds.Lease, value => LeaseChange.Of(Messages.LeaseChanged.Decode(value))),
+        [Messages.NoticeNotify.Type] = (Feeds.Notice, value => Notice.Of(Messages.NoticeNotify.Decode(value))),
+    };
+
+    private readonly Dictionary<(Feed Feed, string Selector), Registration> _bySelector = [];
+    private readonly Dictionary<(byte Domain, ulong? Id), Registration> _byId = [];
 
     /// <summary>
     /// What the broker sends for one selector. All watchers of the selector in a session share it (OB-18).
     /// </summary>
-    private sealed class Registration(string selector)
+    private sealed class Registration(Feed feed, string selector)
     {
+        public Feed Feed => feed;
+
         public string Selector => selector;
 
         /// <summary>
@@ -55,34 +70,46 @@ internal sealed class Registrations(Session session)
     /// registration ends (LI-07). Requests are executed in the order in which they are sent, so that what the broker
     /// has in the end is decided by the last SUBSCRIBE or UNSUBSCRIBE of a selector.
     /// </summary>
-    public async Task WatchAsync(string selector, IWatcher watcher, CancellationToken cancellationToken)
+    public async Task WatchAsync<TRequest, TReply>(
+        Feed<TRequest, TReply> feed, string selector, IWatcher watcher, CancellationToken cancellationToken)
     {
-        Check.Subject(Operations.LeaseSubscribe, selector);
-        if (!_bySelector.TryGetValue(selector, out Registration? registration)) registration = new(selector);
+        Check.Subject(feed.Subscribe, selector);
+        if (!_bySelector.TryGetValue((feed, selector), out Registration? registration))
+        {
+            registration = new(feed, selector);
+        }
         registration.Watchers[watcher] = false;
         registration.Over = false;
-        _bySelector[selector] = registration;
+        _bySelector[(feed, selector)] = registration;
         try
         {
             await session.ExchangeAsync(
-                Operations.LeaseSubscribe,
-                new() { Selector = selector },
+                feed.Subscribe,
+                feed.Begin(selector),
                 cancellationToken,
                 request => request with { Arrived = Arrived });
         }
         catch
         {
-            Unwatch(selector, watcher);
+            Unwatch(feed, selector, watcher);
             throw;
         }
 
         void Arrived(ReadOnlyMemory<byte> reply, bool late)
         {
-            if (late || !registration.Watchers.ContainsKey(watcher) || Refusals.Read(reply) is not null) return;
-            ulong id = Operations.LeaseSubscribe.Reply.Decode(reply).SubscriptionId;
-            registration.Id = id;
-            _byId[id] = registration;
-            registration.Watchers[watcher] = true;
+            if (Refusals.Read(reply) is not null) return;
+            ulong id = feed.Id(feed.Subscribe.Reply.Decode(reply));
+            if (!_bySelector.TryGetValue((feed, selector), out Registration? wanted))
+            {
+                if (feed.ById) Unsubscribe(feed, selector, id, 0); // it could not be ended before
+                return;
+            }
+            _byId.Remove((feed.Domain, wanted.Id));
+            wanted.Id = id;
+            _byId[(feed.Domain, id)] = wanted;
+            if (late || !wanted.Watchers.ContainsKey(watcher)) return;
+            wanted.Watchers[watcher] = true;
+            watcher.Began();
         }
     }
 
@@ -91,23 +118,23 @@ internal sealed class Registrations(Session session)
     /// SUBSCRIBE was refused: that of another one, which was given up, may have succeeded. False: the watcher has left
     /// before.
     /// </summary>
-    public bool Unwatch(string selector, IWatcher watcher)
+    public bool Unwatch(Feed feed, string selector, IWatcher watcher)
     {
-        if (!_bySelector.TryGetValue(selector, out Registration? registration)) return false;
+        if (!_bySelector.TryGetValue((feed, selector), out Registration? registration)) return false;
         if (!registration.Watchers.Remove(watcher)) return false;
         if (registration.Watchers.Count > 0) return true;
-        _bySelector.Remove(selector);
-        if (registration.Id is { } id) _byId.Remove(id);
-        if (!registration.Over) Unsubscribe(selector, 0);
+        _bySelector.Remove((feed, selector));
+        _byId.Remove((feed.Domain, registration.Id));
+        if (!registration.Over) Unsubscribe(feed, selector, registration.Id, 0);
         return true;
     }
 
     /// <summary>Sends UNSUBSCRIBE, again after a delay when the broker could not execute it.</summary>
-    private void Unsubscribe(string selector, int attempt)
+    private void Unsubscribe(Feed feed, string selector, ulong? id, int attempt)
     {
-        Operation<LeaseUnsubscribeRequest, LeaseUnsubscribeReply> operation = Operations.LeaseUnsubscribe;
-        session.Post(
-            new(operation.Type, operation.Request.Encode(new() { Selector = selector })) { Arrived = Arrived });
+        if (feed.ById && id is null) return;
+        Operation operation = feed.Unsubscribe;
+        session.Post(new(operation.Type, feed.End(selector, id ?? 0)) { Arrived = Arrived });
 
         void Arrived(ReadOnlyMemory<byte> reply, bool late)
         {
@@ -115,53 +142,52 @@ internal sealed class Registrations(Session session)
             if (!Failures.Passes(Failures.Refused(operation.Type, operation.Domain, refusal))) return;
             session.Engine.Later(session.Engine.Delay(Defaults.RetryBackoff, attempt), () =>
             {
-                // Otherwise it is wanted again.
-                if (!_bySelector.ContainsKey(selector)) Unsubscribe(selector, attempt + 1);
+                // One that is wanted again needs the id in case its SUBSCRIBE is refused.
+                if (_bySelector.TryGetValue((feed, selector), out Registration? wanted)) wanted.Id ??= id;
+                else Unsubscribe(feed, selector, id, attempt + 1);
             });
         }
     }
 
     /// <summary>
-    /// Hands a change to the watchers of its registration. One of a registration that has ended is ignored.
+    /// Hands a push to the watchers of its registration. One of a registration that has ended is ignored.
     /// </summary>
     public void Pushed(ushort type, ReadOnlyMemory<byte> value)
     {
-        if (type != Messages.LeaseChanged.Type)
+        if (!Decoders.TryGetValue(type, out (Feed Feed, Func<ReadOnlyMemory<byte>, object> Decode) decoder))
         {
             session.Engine.UnknownRecords++;
             return;
         }
-        LeaseChanged message;
-        LeaseChange change;
+        ulong? id = value.Length >= sizeof(ulong) ? new Reader(value).U64() : null; // with it every push begins
+        object item;
         try
         {
-            message = Messages.LeaseChanged.Decode(value);
-            change = LeaseChange.Of(message);
+            item = decoder.Decode(value);
         }
         catch (Exception error) when (error is CodecException or FitzException or RouteException)
         {
-            ulong? id = value.Length >= sizeof(ulong) ? new Reader(value).U64() : null; // with it every push begins
             foreach (Registration hit in _byId.Values.ToArray())
             {
-                // Without it every registration may have missed the change.
-                if (id is not null && hit.Id != id) continue;
-                FitzException cause = Failures.Violation("a change", error);
+                // Without an id every registration of the domain may have missed it.
+                if (hit.Feed != decoder.Feed || (id is not null && hit.Id != id)) continue;
+                FitzException cause = Failures.Violation("a push", error);
                 End(hit, Failures.SubscriptionLost(hit.Selector, SubscriptionLostReason.DecodeError, 0, cause));
             }
             return;
         }
-        if (!_byId.TryGetValue(message.SubscriptionId, out Registration? registration)) return;
-        foreach (IWatcher watcher in registration.Active) watcher.Changed(change);
+        if (!_byId.TryGetValue((decoder.Feed.Domain, id), out Registration? registration)) return;
+        foreach (IWatcher watcher in registration.Active) watcher.Pushed(item);
     }
 
     /// <summary>Acts on SUB_ENDED: the broker has removed a registration already (W-68).</summary>
     public void Ended(SubEnded ended)
     {
-        if (ended.Domain != DomainNumbers.Lease) return;
-        if (!_byId.Remove(ended.SubscriptionId, out Registration? registration)) return;
+        if (!_byId.Remove((ended.Domain, ended.SubscriptionId), out Registration? registration)) return;
         registration.Id = null;
         registration.Over = !registration.Watchers.ContainsValue(false);
-        FitzException cause = Failures.Refused(Messages.SubEnded.Type, "lease", new(ended.Code, ended.Reason));
+        FitzException cause = Failures.Refused(
+            Messages.SubEnded.Type, registration.Feed.Unsubscribe.Domain, new(ended.Code, ended.Reason));
         End(registration, Failures.SubscriptionLost(
             registration.Selector, SubscriptionLostReason.SubscriptionEnded, (long)ended.Dropped, cause));
     }
@@ -173,7 +199,7 @@ internal sealed class Registrations(Session session)
     {
         foreach (IWatcher watcher in registration.Active)
         {
-            if (Unwatch(registration.Selector, watcher)) watcher.Ended(lost);
+            if (Unwatch(registration.Feed, registration.Selector, watcher)) watcher.Ended(lost);
         }
     }
 

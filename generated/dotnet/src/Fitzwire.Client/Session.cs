@@ -71,6 +71,11 @@ internal sealed class Session
     /// <summary>How much is read before deadlines, renewals and callers have their turn on the loop.</summary>
     private const int TurnBytes = 16 << 10;
 
+    /// <summary>How long reading may pause for subscribers in each period. Replies wait as well meanwhile.</summary>
+    private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(100);
+
+    private static readonly TimeSpan PausePeriod = TimeSpan.FromSeconds(1);
+
     private readonly Transport _transport;
     private readonly string _token;
     private readonly Clock _clock;
@@ -80,6 +85,9 @@ internal sealed class Session
     private readonly Dictionary<ulong, Call> _pending = []; // by label, until the last reply
     private readonly Lane _keeping = new(); // of what keeps and frees leases, which waits for no other request (W-57)
     private readonly Lane _others = new();
+    private readonly Queue<Task> _pauses = [];
+    private TimeSpan _pauseLeft;
+    private TimeSpan _periodEnd;
     private List<byte[]> _out = [];
     private Task _writing = Task.CompletedTask;
     private ulong _labels;
@@ -95,6 +103,7 @@ internal sealed class Session
     {
         Engine = engine;
         Registrations = new(this);
+        Window = new(this);
         _transport = transport;
         _token = token;
         _clock = engine.Clock;
@@ -105,6 +114,8 @@ internal sealed class Session
     public Engine Engine { get; }
 
     public Registrations Registrations { get; }
+
+    public Window Window { get; }
 
     public HashSet<Held> Leases { get; } = [];
 
@@ -194,9 +205,9 @@ internal sealed class Session
         }
         byte[] label = Messages.Correlate.Record(new() { Id = ++_labels });
         byte[] message = [.. label, .. new WireRecord(call.Request.Type, call.Request.Value).Encode()];
-        if (Hello is { MaxFrameBytes: > 0 and var max } && message.Length > max)
+        if (TooLong(message) is { } error)
         {
-            call.Answer?.TrySetException(Failures.Invalid("the request is longer than the broker accepts"));
+            call.Answer?.TrySetException(error);
             return;
         }
         call.Label = _labels;
@@ -206,6 +217,10 @@ internal sealed class Session
         _pending.Add(call.Label, call);
         Write(message);
     }
+
+    public FitzException? TooLong(byte[] message) => Hello is { MaxFrameBytes: > 0 and var max } && message.Length > max
+        ? Failures.Invalid("the request is longer than the broker accepts")
+        : null;
 
     private static FitzException Unsent() => Failures.Of(ErrorCodes.HandleStale, "the session has ended");
 
@@ -342,7 +357,7 @@ internal sealed class Session
                 {
                     ReadOnlyMemory<byte> message = await _transport.ReceiveAsync();
                     bytes += message.Length;
-                    Received(message);
+                    await ReceivedAsync(message);
                 }
                 await Task.Yield();
             }
@@ -358,7 +373,7 @@ internal sealed class Session
         _disconnected.SetResult();
     }
 
-    private void Received(ReadOnlyMemory<byte> message)
+    private async ValueTask ReceivedAsync(ReadOnlyMemory<byte> message)
     {
         IEnumerable<WireRecord> records;
         try
@@ -386,8 +401,23 @@ internal sealed class Session
             }
             Handle(label, type, value);
             label = 0;
+            while (_pauses.TryDequeue(out Task? room)) await PauseAsync(room);
         }
         if (label != 0) throw Failures.Violation("a label without a record");
+    }
+
+    /// <summary>
+    /// Lets the next record wait a little for room: a burst must not overrun a reader that only lacks a processor.
+    /// </summary>
+    public void PauseFor(Task room) => _pauses.Enqueue(room);
+
+    private async Task PauseAsync(Task room)
+    {
+        TimeSpan began = _clock.Now;
+        if (began >= _periodEnd) (_periodEnd, _pauseLeft) = (began + PausePeriod, PauseMax);
+        if (_clock.IsReal && _pauseLeft > TimeSpan.Zero) await _clock.AtMost(_pauseLeft, room);
+        else await Task.Yield();
+        _pauseLeft -= _clock.Now - began;
     }
 
     private static T Decode<T>(Message<T> message, ReadOnlyMemory<byte> value, string what)
@@ -460,6 +490,10 @@ internal sealed class Session
         {
             Registrations.Ended(Decode(Messages.SubEnded, value, "the end of a registration"));
         }
+        else if (type == Operations.NoticePublish.Type)
+        {
+            Engine.Publisher.Refused(value);
+        }
         else if (kind == RecordClass.Push)
         {
             Registrations.Pushed(type, value);
@@ -471,7 +505,7 @@ internal sealed class Session
     }
 
     /// <summary>Hands a message to the transport, together with all others of this turn.</summary>
-    private void Write(byte[] message)
+    public void Write(byte[] message)
     {
         _out.Add(message);
         if (_writing.IsCompleted) _writing = WriteAsync();
@@ -563,6 +597,7 @@ internal sealed class Session
         if (Over is not null) return false;
         Over = reason;
         _keeper?.Dispose();
+        Window.End();
         _greeted.TrySetException(reason);
         bool closed = reason is FitzException { Code: ErrorCodes.ConnClosed };
         LeaseLostReason why = LeaseLostReason.Disconnected;

@@ -64,12 +64,13 @@ public sealed record ClientStats
 /// </summary>
 /// <remarks>
 /// Calls that are made while there is no session wait for the next one, at most for the request timeout. What belongs
-/// to a session ends with it: leases are lost, subscriptions end.
+/// to a session ends with it: leases are lost, and their subscriptions end.
 /// </remarks>
 public class FitzClient : IAsyncDisposable, IDisposable
 {
     private readonly Engine? _engine;
     private readonly LeaseClient? _lease;
+    private readonly NoticeClient? _notice;
 
     /// <summary>For tests of programs, which override what they need.</summary>
     protected FitzClient()
@@ -87,6 +88,7 @@ public class FitzClient : IAsyncDisposable, IDisposable
     {
         _engine = engine;
         _lease = new(engine);
+        _notice = new(engine);
     }
 
     private Engine Engine => _engine ?? throw new NotSupportedException("a client without a connection");
@@ -112,6 +114,9 @@ public class FitzClient : IAsyncDisposable, IDisposable
 
     /// <summary>The operations on leases.</summary>
     public virtual LeaseClient Lease => _lease ?? throw new NotSupportedException("a client without leases");
+
+    /// <summary>The operations on notices.</summary>
+    public virtual NoticeClient Notice => _notice ?? throw new NotSupportedException("a client without notices");
 
     /// <summary>The current state.</summary>
     public virtual ConnStatus Status => Engine.Status.Latest;

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Fitzwire.Wire;
 
 namespace Fitzwire;
 
@@ -58,9 +59,10 @@ internal sealed class SubscriptionWatcher(Session session, string selector, int 
 
     public int Unread => Changes.Reader.Count;
 
-    public void Changed(LeaseChange change)
+    public void Pushed(object item)
     {
-        if (Changes.Writer.TryWrite(change) || !session.Registrations.Unwatch(selector, this)) return;
+        if (Changes.Writer.TryWrite((LeaseChange)item)) return;
+        if (!session.Registrations.Unwatch(Feeds.Lease, selector, this)) return;
         Ended(Failures.SubscriptionLost(selector, SubscriptionLostReason.Overflow, 1));
     }
 
@@ -72,7 +74,7 @@ internal sealed class SubscriptionWatcher(Session session, string selector, int 
 
     public void Close() => session.Engine.Loop.Do(() =>
     {
-        session.Registrations.Unwatch(selector, this);
+        session.Registrations.Unwatch(Feeds.Lease, selector, this);
         Changes.Writer.TryComplete();
     });
 }

@@ -783,3 +783,18 @@ internal static partial class Messages
     /// </summary>
     public static readonly Message<LeaseChanged> LeaseChanged = new(480, Wire.LeaseChanged.Write, Wire.LeaseChanged.Read);
 }
+
+internal static partial class Feeds
+{
+    /// <summary>Makes and ends the registrations of the domain.</summary>
+    public static readonly Feed<LeaseSubscribeRequest, LeaseSubscribeReply> Lease = new()
+    {
+        Domain = DomainNumbers.Lease,
+        Subscribe = Operations.LeaseSubscribe,
+        Unsubscribe = Operations.LeaseUnsubscribe,
+        ById = false,
+        Begin = selector => new() { Selector = selector },
+        End = (selector, id) => Operations.LeaseUnsubscribe.Request.Encode(new() { Selector = selector }),
+        Id = reply => reply.SubscriptionId,
+    };
+}

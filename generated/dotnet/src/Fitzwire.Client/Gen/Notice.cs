@@ -257,3 +257,18 @@ internal static partial class Messages
     /// </summary>
     public static readonly Message<NoticeNotify> NoticeNotify = new(504, Wire.NoticeNotify.Write, Wire.NoticeNotify.Read);
 }
+
+internal static partial class Feeds
+{
+    /// <summary>Makes and ends the registrations of the domain.</summary>
+    public static readonly Feed<NoticeSubscribeRequest, NoticeSubscribeReply> Notice = new()
+    {
+        Domain = DomainNumbers.Notice,
+        Subscribe = Operations.NoticeSubscribe,
+        Unsubscribe = Operations.NoticeUnsubscribe,
+        ById = true,
+        Begin = selector => new() { Pattern = selector },
+        End = (selector, id) => Operations.NoticeUnsubscribe.Request.Encode(new() { SubscriptionId = id }),
+        Id = reply => reply.SubscriptionId,
+    };
+}

@@ -48,13 +48,15 @@ public sealed record RecordReading
             return new() { Verdict = RecordVerdict.Reject };
         }
         RecordCodec? codec = Records.All.FirstOrDefault(one => one.Type == record.Type && one.ToClient == toClient);
-        if (codec is null) return new() { Verdict = RecordVerdict.Ignore };
-        if (codec.IsReply && Refusals.Read(record.Value) is { } refusal)
+        bool reply = toClient && Registry.ClassOf(record.Type) == RecordClass.Request;
+        if (codec is null && !reply) return new() { Verdict = RecordVerdict.Ignore };
+        if (reply && Refusals.Read(record.Value) is { } refusal)
         {
             return new() { Verdict = RecordVerdict.Accept, Code = refusal.Code, Text = refusal.Message };
         }
         try
         {
+            if (codec is null) throw new CodecException("bad envelope", 0); // only a refusal answers this request
             byte[] written = codec.Encode(codec.Decode(record.Value));
             return new() { Verdict = RecordVerdict.Accept, Written = new WireRecord(record.Type, written).Encode() };
         }

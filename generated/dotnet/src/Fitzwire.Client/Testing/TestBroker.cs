@@ -7,7 +7,7 @@ using Fitzwire.Wire;
 namespace Fitzwire.Testing;
 
 /// <summary>
-/// A lease broker in memory for tests of programs. It grants, renews, expires, lists and notifies as the real one does,
+/// A broker in memory for tests of programs. It serves leases and notices as the real one does,
 /// but knows no tokens and no bounds, and has the faults of a network at call.
 /// </summary>
 /// <example>
@@ -29,7 +29,7 @@ public sealed class TestBroker
     private readonly TimeProvider _time;
     private readonly Clock _clock;
     private readonly HashSet<Link> _links = [];
-    private TestLeases _leases;
+    private TestDomains _domains;
     private string _lifetime = RandomHex(16);
     private bool _refusing;
     private Deferred? _hole; // completed when it is over
@@ -39,7 +39,7 @@ public sealed class TestBroker
     {
         _time = timeProvider ?? TimeProvider.System;
         _clock = new(_time is ManualTime manual ? manual.Loop : new(), _time);
-        _leases = new(_clock);
+        _domains = new(_clock);
     }
 
     /// <summary>
@@ -98,16 +98,17 @@ public sealed class TestBroker
     public void Restart() => Loop.Do(() =>
     {
         _lifetime = RandomHex(16);
-        _leases = new(_clock);
+        _domains = new(_clock);
         Cut(_ => true, "the broker was restarted");
     });
 
     /// <summary>
-    /// Ends all subscriptions, as the broker does to a client that reads too slowly. Observers recover, others do not.
+    /// Ends all subscriptions, as the broker does to a client that reads too slowly. Observers and subscriptions of
+    /// notices recover.
     /// </summary>
     public void EndSubscriptions() => Loop.Do(() =>
     {
-        foreach (Link link in _links.Where(link => !link.Direct)) _leases.EndRegistrations(link);
+        foreach (Link link in _links.Where(link => !link.Direct)) _domains.EndRegistrations(link);
     });
 
     private async Task<Transport> OpenAsync(bool direct, CancellationToken cancellationToken)
@@ -146,7 +147,7 @@ public sealed class TestBroker
     private sealed class Link : Transport, ITestSession
     {
         private readonly TestBroker _broker;
-        private readonly TestLeases _leases;
+        private readonly TestDomains _domains;
         private readonly Way _up;
         private readonly Way _down;
         private readonly Channel<byte[]> _received = Channel.CreateUnbounded<byte[]>(); // by the client
@@ -156,7 +157,7 @@ public sealed class TestBroker
         public Link(TestBroker broker, bool direct)
         {
             _broker = broker;
-            _leases = broker._leases;
+            _domains = broker._domains;
             _up = new(broker, direct);
             _down = new(broker, direct);
             Direct = direct;
@@ -187,7 +188,7 @@ public sealed class TestBroker
         private void Forget()
         {
             _watch?.Dispose();
-            if (_broker._links.Remove(this)) _leases.Leave(this);
+            if (_broker._links.Remove(this)) _domains.Leave(this);
         }
 
         /// <summary>Ends it on both sides at once.</summary>
@@ -205,7 +206,7 @@ public sealed class TestBroker
             _heard = _broker._clock.Now;
             try
             {
-                _broker.Execute(this, _leases, message);
+                _broker.Execute(this, _domains, message);
             }
             catch (Exception error) when (error is CodecException or RouteException or InvalidOperationException)
             {
@@ -245,7 +246,7 @@ public sealed class TestBroker
         });
     }
 
-    private void Execute(Link link, TestLeases leases, byte[] message)
+    private void Execute(Link link, TestDomains domains, byte[] message)
     {
         ulong label = 0;
         foreach ((ushort type, ReadOnlyMemory<byte> value) in WireRecord.Split(message, Bounds.RecordsPerFrameMax))
@@ -274,11 +275,11 @@ public sealed class TestBroker
             }
             else if (type == Messages.Cancel.Type)
             {
-                leases.Cancel(link, Messages.Cancel.Decode(value).CorrelationId);
+                domains.Cancel(link, Messages.Cancel.Decode(value).CorrelationId);
             }
             else if (type != Messages.Connect.Type)
             {
-                leases.Execute(link, label, type, value);
+                domains.Execute(link, label, type, value);
             }
             label = 0;
         }

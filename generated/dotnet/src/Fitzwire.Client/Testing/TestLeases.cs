@@ -5,7 +5,7 @@ using Fitzwire.Wire;
 
 namespace Fitzwire.Testing;
 
-/// <summary>A connected client, as far as leases are concerned.</summary>
+/// <summary>A connected client, as far as domains are concerned.</summary>
 internal interface ITestSession
 {
     ulong Incarnation { get; }
@@ -13,8 +13,8 @@ internal interface ITestSession
     void Send(byte[] message);
 }
 
-/// <summary>The leases of one lifetime of a broker, by the rules of docs/protocol/lease.md.</summary>
-internal sealed class TestLeases
+/// <summary>One lifetime of a broker. This part has registrations, and the leases of docs/protocol/lease.md.</summary>
+internal sealed partial class TestDomains
 {
     private readonly Clock _clock;
     private readonly Dictionary<ushort, Action<ITestSession, ulong, ReadOnlyMemory<byte>>> _requests = [];
@@ -27,30 +27,22 @@ internal sealed class TestLeases
     private ulong _subscriptions;
     private ulong _snapshots;
 
-    public TestLeases(Clock clock)
+    public TestDomains(Clock clock)
     {
         _clock = clock;
         On(Operations.LeaseAcquire, Acquire);
         On(Operations.LeaseRenew, Renew);
         On(Operations.LeaseRelease, Release);
         On(Operations.LeaseQuery, Query);
-        On(Operations.LeaseSubscribe, (call, request) =>
-        {
-            Registration? hit = _registrations.Find(other => other.Is(call.Session, request.Selector));
-            if (hit is null)
-            {
-                Pattern pattern = Routes.Lease.ParseSelector(request.Selector);
-                hit = new(call.Session, request.Selector, pattern, ++_subscriptions);
-                _registrations.Add(hit);
-            }
-            call.Reply(new() { SubscriptionId = hit.Id });
-        });
+        On(Operations.LeaseSubscribe, (call, request) => call.Reply(
+            new() { SubscriptionId = Register(call.Session, DomainNumbers.Lease, Routes.Lease, request.Selector) }));
         On(Operations.LeaseUnsubscribe, (call, request) =>
         {
             _registrations.RemoveAll(other => other.Is(call.Session, request.Selector));
             call.Reply(new());
         });
         On(Operations.LeaseList, List);
+        ServeNotices();
     }
 
     /// <summary>A request that is to be answered: once, or a second time behind a wait in line.</summary>
@@ -102,7 +94,7 @@ internal sealed class TestLeases
         public IDisposable? Timer { get; set; }
     }
 
-    private sealed record Registration(ITestSession Session, string Selector, Pattern Pattern, ulong Id)
+    private sealed record Registration(ITestSession Session, byte Domain, string Selector, Pattern Pattern, ulong Id)
     {
         public bool Is(ITestSession session, string selector) => Session == session && Selector == selector;
     }
@@ -120,11 +112,22 @@ internal sealed class TestLeases
             run(new(session, label, operation.Type, operation.Reply), request);
         });
 
+    private ulong Register(ITestSession session, byte domain, Grammar grammar, string selector)
+    {
+        if (_registrations.Find(other => other.Is(session, selector)) is { } known) return known.Id;
+        _registrations.Add(new(session, domain, selector, grammar.ParseSelector(selector), ++_subscriptions));
+        return _subscriptions;
+    }
+
+    private IEnumerable<Registration> Matching(byte domain, string[] route) =>
+        _registrations.Where(to => to.Domain == domain && to.Pattern.Matches(route));
+
     /// <summary>Executes a request. Throws when it is one that no SDK sends.</summary>
     public void Execute(ITestSession session, ulong label, ushort type, ReadOnlyMemory<byte> value)
     {
         bool known = _requests.TryGetValue(type, out Action<ITestSession, ulong, ReadOnlyMemory<byte>>? run);
-        if (!known || label == 0) throw new InvalidOperationException($"a record of type {type} with label {label}");
+        bool unlabelled = label == 0 && type != Operations.NoticePublish.Type;
+        if (!known || unlabelled) throw new InvalidOperationException($"a record of type {type} with label {label}");
         run!(session, label, value);
     }
 
@@ -165,7 +168,7 @@ internal sealed class TestLeases
         {
             session.Send(Messages.SubEnded.Record(new()
             {
-                Domain = DomainNumbers.Lease,
+                Domain = registration.Domain,
                 SubscriptionId = registration.Id,
                 Code = Failures.NumberOf(ErrorCodes.SubSlowConsumer)!.Value,
                 Dropped = 0,
@@ -342,7 +345,7 @@ internal sealed class TestLeases
     {
         _revision++;
         string[] segments = Routes.Lease.ParseRoute(route);
-        foreach (Registration to in _registrations.Where(to => to.Pattern.Matches(segments)))
+        foreach (Registration to in Matching(DomainNumbers.Lease, segments))
         {
             to.Session.Send(Messages.LeaseChanged.Record(
                 new() { SubscriptionId = to.Id, Revision = _revision, Change = change }));

@@ -1,0 +1,68 @@
+using System.Text;
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>Publishes that the broker has refused.</summary>
+/// <param name="Route">Empty when the broker has not named it, or when too many routes were refused (N-13).</param>
+/// <param name="Code">Why, for example <see cref="ErrorCodes.NoticeUnauthorized"/>.</param>
+/// <param name="Count">How many.</param>
+public sealed record NoticeRefusal(string Route, string Code, long Count);
+
+/// <summary>Publishes and subscribes. Notices are live: delivered at most once, and never stored.</summary>
+public partial class NoticeClient
+{
+    private readonly Engine? _engine;
+
+    /// <summary>For tests of programs, which override what they need.</summary>
+    protected NoticeClient()
+    {
+    }
+
+    internal NoticeClient(Engine engine) => _engine = engine;
+
+    private Engine Engine => _engine ?? throw new NotSupportedException("notices without a client");
+
+    /// <summary>
+    /// Hands a notice to the session. It does not wait for the broker, unless that is far behind;
+    /// <see cref="FlushAsync"/> reports whether it took the notice.
+    /// </summary>
+    /// <remarks>
+    /// The body is copied at once. Notices are sent in the order of their calls, and never twice. That of a call which
+    /// fails or is cancelled is not sent.
+    /// </remarks>
+    public virtual Task PublishAsync(
+        string route, ReadOnlyMemory<byte> body, CancellationToken cancellationToken = default) =>
+        Engine.OperationAsync(Operations.NoticePublish, route, () =>
+            Engine.Publisher.PublishAsync(new() { Route = route, Body = body.ToArray() }, cancellationToken));
+
+    /// <summary>Publishes a text as UTF-8.</summary>
+    public virtual Task PublishAsync(string route, string body, CancellationToken cancellationToken = default) =>
+        PublishAsync(route, Encoding.UTF8.GetBytes(body), cancellationToken);
+
+    /// <summary>
+    /// Waits until the broker has taken or refused every notice that was published before, and returns the refusals
+    /// since the last flush. It fails once with <c>conn.lost</c> when a session has ended before that was known. A
+    /// flush that fails keeps the refusals for the next.
+    /// </summary>
+    public virtual Task<IReadOnlyList<NoticeRefusal>> FlushAsync(CancellationToken cancellationToken = default) =>
+        Engine.OperationAsync(
+            FitzTelemetry.NoticeFlushOperation, "", () => Engine.Publisher.FlushAsync(cancellationToken));
+
+    /// <summary>Returns the notices whose routes match a pattern such as <c>notice://acme/**</c>.</summary>
+    /// <remarks>
+    /// When the reader is too slow the oldest notices are dropped. After a reconnect the subscription comes back by
+    /// itself. Both leave a <see cref="NoticeGap"/>. What the broker drops, because the whole process does not read,
+    /// leaves none (N-08).
+    /// </remarks>
+    public virtual Task<NoticeSubscription> SubscribeAsync(
+        string pattern, SubscribeOptions? options = null, CancellationToken cancellationToken = default) =>
+        Engine.OperationAsync(Operations.NoticeSubscribe, pattern, async () =>
+        {
+            Check.Subject(Operations.NoticeSubscribe, pattern);
+            var buffer = new NoticeBuffer(Engine, pattern, (options ?? new()).CheckedBuffer());
+            var watcher = new NoticeWatcher(Engine, pattern, buffer);
+            await watcher.OpenAsync(cancellationToken);
+            return new NoticeSubscription(pattern, buffer, () => Engine.Loop.Do(() => watcher.Close(null)));
+        });
+}
