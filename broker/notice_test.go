@@ -1,7 +1,9 @@
 package broker_test
 
 import (
+	"bytes"
 	"encoding/json"
+	"fmt"
 	"testing"
 
 	"github.com/fitzwire/fitz/broker"
@@ -16,27 +18,57 @@ func subscribeToNotices(c *rawclient.Client, pattern string) {
 	c.Expect(0, wire.TypeNoticeSubscribe)
 }
 
-// N-08, W-84: a reader that stops loses notices and keeps its registration; another one gets all.
+// N-08, N-16, W-83, W-84: a reader that stops loses notices, learns how many, and loses nothing else; another one gets all.
 func TestStoppedReaderOfNotices(t *testing.T) {
 	each(t, func(t *testing.T, b *broker.Broker, dial func() *rawclient.Client) {
 		stopped, reader := dial(), dial()
 		for _, c := range []*rawclient.Client{stopped, reader} {
 			c.Connect()
+			c.Negotiate()
 			subscribeToNotices(c, "notice://**")
 		}
-		for round := 0; sum(t, b, "fitz_notice_notify_dropped_total") == 0; round++ {
-			for range 50 {
-				reader.Request(0, wire.TypeNoticePublish, &wire.NoticePublishRequest{Route: "notice://a", Body: make([]byte, 60_000)})
-				reader.Expect(0, wire.TypeNoticeNotify)
-			}
-			if round == 100 {
-				t.Fatal("nothing is dropped")
+		stopped.Request(0, wire.TypeLeaseSubscribe, &wire.LeaseSubscribeRequest{Selector: "lease://**"})
+		stopped.Expect(0, wire.TypeLeaseSubscribe)
+		published := 0
+		for _, size := range []int{60_000, 1000, 0} { // to the last byte
+			const dropped = "fitz_notice_notify_dropped_total"
+			for before := sum(t, b, dropped); sum(t, b, dropped) < before+10; published += 20 {
+				for range 20 {
+					reader.Request(0, wire.TypeNoticePublish, &wire.NoticePublishRequest{Route: "notice://a", Body: make([]byte, size)})
+					reader.Expect(0, wire.TypeNoticeNotify)
+				}
 			}
 		}
-		if n := b.Status().Notices.Subscriptions; n != 2 {
-			t.Errorf("%d registrations, want 2", n)
+		reader.Request(0, wire.TypeLeaseAcquire, acquire("w", 0))
+		expectGrant(t, reader, 0, wire.LeaseGrantKindAcquired)
+		for changes := 0; published != 0 || changes == 0; {
+			var lost wire.NoticeLost
+			switch got := stopped.Receive(); {
+			case got.Type == wire.TypeNoticeNotify:
+				published--
+			case got.Type == wire.TypeNoticeLost && lost.DecodeValue(got.Value) == nil:
+				published -= int(lost.Count)
+			case got.Type == wire.TypeLeaseNotify:
+				changes++
+			default:
+				t.Fatalf("%+v", got)
+			}
 		}
 	})
+}
+
+// A session is written to while its burst is executed: what it causes for itself must not fill its queue.
+func TestBurstDoesNotHoldBackItsOutput(t *testing.T) {
+	const burst = 400
+	each(t, func(t *testing.T, _ *broker.Broker, dial func() *rawclient.Client) {
+		c := dial()
+		c.Connect()
+		subscribeToNotices(c, "notice://a")
+		c.Raw(bytes.Repeat(c.Framed(rawclient.Encode(t, wire.TypeNoticePublish, &wire.NoticePublishRequest{Route: "notice://a"})), burst))
+		for range burst {
+			c.Expect(0, wire.TypeNoticeNotify)
+		}
+	}, "--limit", fmt.Sprint("session_notify_frames_max=", burst/2))
 }
 
 func TestAdminListsNoticeSubscriptions(t *testing.T) {

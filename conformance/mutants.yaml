@@ -2028,3 +2028,13 @@
       func() { n.add(Notice{Gap: gap}) }
     put: |-
       func() { if !fault("sdk.notice-gap-unreported") { n.add(Notice{Gap: gap}) } }
+
+- id: notice.lost-for-all
+  side: broker
+  breaks: [N-16]
+  what: sends LOST to the sessions that are not negotiated, and not to the others
+  killed_by: [NOTICE-NO-ROOM]
+  edits:
+  - file: broker/notice/losses.go
+    find: r.Value.Negotiated()
+    put: r.Value.Negotiated() != fault("notice.lost-for-all")

@@ -106,6 +106,10 @@ bounds:
     {default: 4194304, least: 8192, unit: "bytes", scope: "session", chosen_by: peer, operator_may_change: true, reaction: drop,
      beyond: "drop the NOTIFY, then W-83",
      because: "a hint may be lost if the loss is told"}
+  session_notify_reserve_percent:
+    {default: 25, unit: "percent of the NOTIFY budget that Notice and Schedule leave free", scope: "session", chosen_by: peer, reaction: drop,
+     beyond: "drop the NOTIFY, then W-83",
+     because: "notices must not end the registrations of other domains"}
   session_rpc_frames_max:
     {default: 1024, unit: "frames", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "302: no credit; 303: close; 305: status 6",
@@ -126,6 +130,10 @@ bounds:
     {default: 256, unit: "buffers of read_ahead_bytes with bytes that are not taken yet", scope: "broker", chosen_by: peer, reaction: defer,
      beyond: "sockets are read in small parts",
      because: "sessions that are paused must not hold memory without a bound"}
+  session_batch_records_max:
+    {default: 64, unit: "records that are executed while frames wait to be written", scope: "session", chosen_by: local, reaction: defer,
+     beyond: "the frames are written first",
+     because: "an answer must not wait for a long burst behind its request"}
   session_read_timeout_ms:
     {default: 30000, least: 1000, unit: "ms from the first byte of a transport message", scope: "session", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "close `idle`",
@@ -327,7 +335,7 @@ bounds:
      beyond: "wait in the SDK queue (N-12)",
      because: "renewals and heartbeats must not wait behind more"}
   sdk_publish_overhead:
-    {default: 256, unit: "bytes", scope: "publish", chosen_by: local, reaction: none,
+    {default: 1024, unit: "bytes", scope: "publish", chosen_by: local, reaction: none,
      beyond: "—",
      because: "it only measures or schedules"}
   sdk_refusals_max:
@@ -491,9 +499,21 @@ bounds:
      beyond: "refused per N-04",
      because: "the asker has a reply to carry the refusal"}
   notice_turn_slices_max:
-    {default: 128, unit: "slices", scope: "turn of a family, or one PUBLISH", chosen_by: local, operator_may_change: true, reaction: defer,
+    {default: 128, unit: "slices", scope: "turn of a family", chosen_by: local, operator_may_change: true, reaction: defer,
      beyond: "next turn",
-     because: "writers and the next request of the publisher must get the processor"}
+     because: "writers must get the processor"}
+  notice_publisher_slices_max:
+    {default: 32, unit: "slices", scope: "one PUBLISH", chosen_by: local, operator_may_change: true, reaction: defer,
+     beyond: "left to the turns of the family",
+     because: "the next request of the publisher may be a renewal"}
+  notice_jobs_per_session_max:
+    {default: 2048, unit: "queued publishes", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse,
+     beyond: "refused per N-04",
+     because: "one publisher must not take all jobs of its family"}
+  notice_lost_retry_ms:
+    {default: 1000, unit: "ms", scope: "registration with a loss that is not reported", chosen_by: local, reaction: none,
+     beyond: "—",
+     because: "it only measures or schedules"}
   notice_family_bytes_max:
     {default: 2147483648, unit: "bytes of registrations: 3 × text + (segments + 2) × notice_segment_overhead each", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [NOTICE_BUSY],
      beyond: "3006",

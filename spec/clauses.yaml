@@ -308,6 +308,7 @@ clauses:
   N-09: {proof: [{scenario: notice/NOTICE-UNSUBSCRIBE}]}
   N-10: {proof: [{test: broker/notice TestDeadline}, {scenario: notice/NOTICE-FULL}, {scenario: notice/NOTICE-REFUSED}]}
   N-11: {proof: [{scenario: notice/NOTICE-DENIED}, {scenario: notice/NOTICE-LARGEST}]}
+  N-16: {proof: [{scenario: notice/NOTICE-NO-ROOM}, {scenario: notice/NOTICES-DROPPED}, {test: broker/notice TestLosses}, {test: broker TestStoppedReaderOfNotices}]}
   N-12: {proof: [{scenario: notice/NOTICES-LEAVING}, {scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-UNCONFIRMED}, {scenario: notice/NOTICES-WINDOW}]}
   N-13: {proof: [{scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-REFUSED}, {scenario: notice/NOTICES-UNCONFIRMED}]}
   N-14: {proof: [{scenario: notice/NOTICES-OVERFLOW}, {scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-REFUSED}]}

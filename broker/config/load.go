@@ -56,7 +56,7 @@ func parseFlags(args []string, out io.Writer) (*flags, error) {
 	helped := false
 	parser, err := kong.New(line.Interface(),
 		kong.Name(programName),
-		kong.Description("The lease broker. Flags beat environment variables, which beat the configuration file."),
+		kong.Description("The Fitz broker. Flags beat environment variables, which beat the configuration file."),
 		kong.Writers(out, out),
 		kong.Exit(func(int) { helped = true }),
 		kong.Vars{"shells": cliref.Shells},

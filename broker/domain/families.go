@@ -160,7 +160,8 @@ func (d *Families[F]) Idle() (mark uint64, idle bool) {
 	return mark, idle
 }
 
-// StopAll calls end for every family and drops its state. Commands that wait, and all later ones, are not accepted (E-12).
+// StopAll calls end for every family and drops its state. Commands that wait, and all later ones, are not accepted (E-12). A domain
+// that calls it must expect a Family of nil behind Lock and Yield.
 func (d *Families[F]) StopAll(end func(F)) {
 	d.stopped.Store(true)
 	var none F

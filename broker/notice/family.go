@@ -52,11 +52,12 @@ func (j *job) charge() int64 { return int64(len(j.value)+len(j.path)) + domain.C
 
 func newFamily(d *Domain) *family {
 	f := &family{domain: d, index: index{limits: &d.limits}, lines: map[uint64]*line{}}
+	f.index.losses = losses{clock: d.clock, byID: map[uint64]*loss{}}
 	f.Registrations = domain.NewRegistrations(d.feed, &f.index)
 	return f
 }
 
-// Paused is part of domain.Family. A full family refuses publishes and takes all other commands.
+// Paused is part of domain.Family. A full family refuses instead.
 func (f *family) Paused() bool { return false }
 
 // Due is part of domain.Family.
@@ -64,7 +65,7 @@ func (f *family) Due() clock.Instant {
 	if f.jobs > 0 {
 		return 0
 	}
-	return clock.Never
+	return f.index.losses.retries.Next()
 }
 
 // publish executes PUBLISH (N-02, N-07). False: there is no room, and no registration gets the notice.
@@ -76,6 +77,9 @@ func (f *family) publish(b *mailbox, session uint64, r pattern.Route, body []byt
 		return false
 	}
 	l := f.lines[session]
+	if l != nil && int64(l.Len()) >= limits.NoticeJobsPerSessionMax {
+		return false
+	}
 	if l == nil {
 		steps := int(limits.MatchStepsMax)
 		if f.tell(&j, &f.walk, int(limits.NoticeFanoutTargetsMax), &steps); f.walk.Done() {
@@ -92,17 +96,27 @@ func (f *family) publish(b *mailbox, session uint64, r pattern.Route, body []byt
 	l.Push(j)
 	f.jobs++
 	b.Charge(j.charge())
-	// The further a publisher is ahead, the more it serves before its next request is read: it is slowed down long before it is refused.
-	for n := min(int64(l.Len()-1), limits.NoticeTurnSlicesMax); n > 0 && l.Len() > 0; n-- {
+	f.slowDown(b, l)
+	return true
+}
+
+// slowDown lets a publisher serve its own line before its next request is read: the more, the further it or its family is behind.
+func (f *family) slowDown(b *mailbox, l *line) {
+	n := f.domain.limits.NoticePublisherSlicesMax
+	if l.Len() == 1 || f.jobs <= f.domain.limits.NoticeJobsMax/2 {
+		n = min(n, int64(l.Len()-1))
+	}
+	for ; n > 0 && l.Len() > 0; n-- {
 		if b.Yield(); l.Len() > 0 {
 			f.slice(b, l)
 		}
 	}
-	return true
 }
 
 // serve gives the lines a slice each, round and round, with the commands that wait in between (N-07).
 func (f *family) serve(b *mailbox) {
+	f.index.losses.retry(int(f.domain.limits.NoticeFanoutTargetsMax))
+	b.Yield()
 	for n := f.domain.limits.NoticeTurnSlicesMax; n > 0 && f.jobs > 0; n-- {
 		l := f.round.Front().Value.(*line)
 		f.round.MoveToBack(l.place)
@@ -139,7 +153,7 @@ func (f *family) tell(j *job, w *walk, targets int, steps *int) int {
 			break
 		}
 		binary.BigEndian.PutUint64(j.value, r.ID)
-		switch r.Value.Notify(wire.TypeNoticeNotify, j.value) {
+		switch f.index.losses.notify(r, j.value) {
 		case peer.Enqueued:
 			sent++
 		case peer.Full:
@@ -166,6 +180,7 @@ type index struct {
 	trie   subscription.Trie[peer.Session]
 	limits *bounds.Limits
 	bytes  int64
+	losses losses
 }
 
 // charge is what a registration counts for notice_family_bytes_max, as if it shared no node of the trie with another.
@@ -185,6 +200,7 @@ func (x *index) Add(r *domain.Registration) {
 
 func (x *index) Remove(r *domain.Registration) {
 	x.trie.Remove(r)
+	x.losses.forget(r.ID)
 	x.bytes -= charge(r.Selector)
 }
 

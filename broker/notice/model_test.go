@@ -62,6 +62,7 @@ func TestModel(t *testing.T) {
 		few := func(most int64) int64 { return rapid.Int64Range(1, most).Draw(t, "limit") }
 		h, m := newHarness(func(l *bounds.Limits) {
 			l.NoticeFanoutTargetsMax, l.MatchStepsMax, l.NoticeJobsMax, l.NoticeTurnSlicesMax = few(4), few(50), few(12), few(4)
+			l.NoticePublisherSlicesMax = few(4)
 		}), model{}
 		h.pushed = func(to *session, n wire.NoticeNotify) {
 			if !m.pay(to, n) {
@@ -81,7 +82,7 @@ func TestModel(t *testing.T) {
 						c.owed[from] = c.owed[from][:len(c.owed[from])-1]
 					}
 				}
-				if code := s.publish(path, body); (code == wire.CodeNoticeBusy) != full {
+				if code := s.publish(path, body); (code == wire.CodeNoticeBusy) != (full && s.negotiated) {
 					t.Fatalf("publish: %v, full: %v", code, full)
 				}
 			case action < 9:
@@ -110,6 +111,7 @@ func TestModel(t *testing.T) {
 				sessions[at].family = s.family
 			case action == 12:
 				s.room = peer.Full - s.room
+				s.negotiated = s.room == peer.Enqueued // so that every notice is offered; TestLosses has the other case
 			default:
 				h.time.Advance(time.Minute) // an accepted publish has no deadline
 				h.ServeTurn()

@@ -61,6 +61,8 @@ type session struct {
 	room         peer.NotifyResult
 	lost         map[uint64]uint64
 	ended        []uint64
+	negotiated   bool
+	reports      []wire.NoticeLost
 
 	// Of the last request.
 	code       wire.Code
@@ -70,12 +72,12 @@ type session struct {
 
 func (h *harness) session() *session {
 	h.sessions++
-	return &session{h: h, number: h.sessions, family: 1}
+	return &session{h: h, number: h.sessions, family: 1, negotiated: true}
 }
 
 func (s *session) Number() uint64                                      { return s.number }
 func (s *session) Family() uint32                                      { return s.family }
-func (s *session) Negotiated() bool                                    { return true }
+func (s *session) Negotiated() bool                                    { return s.negotiated }
 func (s *session) Authorize(wire.AccessLevel, pattern.Selector) bool   { return true }
 func (s *session) AuthorizeRoute(wire.AccessLevel, pattern.Route) bool { return true }
 func (s *session) LostPushes(uint8) map[uint64]uint64                  { return s.lost }
@@ -94,7 +96,14 @@ func (s *session) Refuse(_ peer.Call, code wire.Code, _ string) bool {
 	return true
 }
 
-func (s *session) Notify(_ wire.MessageType, value []byte) peer.NotifyResult {
+func (s *session) Notify(typ wire.MessageType, value []byte) peer.NotifyResult {
+	if typ == wire.TypeNoticeLost {
+		var m wire.NoticeLost
+		if must(m.DecodeValue(value)); s.room == peer.Enqueued {
+			s.reports = append(s.reports, m)
+		}
+		return s.room
+	}
 	if s.h.pushes++; s.h.pushed != nil {
 		var m wire.NoticeNotify
 		must(m.DecodeValue(value))
@@ -209,15 +218,31 @@ func TestJobsAreBounded(t *testing.T) {
 	}
 }
 
-// N-07: a publisher that never pauses is not refused, although no turn is served.
+// N-07: publishers that never pause are not refused, although no turn is served.
 func TestFastPublisherIsSlowedDown(t *testing.T) {
 	h := newHarness(func(l *bounds.Limits) { l.NoticeJobsMax = 20 })
 	h.crowd(1000, "*")
-	s := h.session()
-	for i := range 100 {
-		if code := s.publish("a", ""); code != 0 {
+	sessions := []*session{h.session(), h.session(), h.session(), h.session()}
+	for i := range 200 {
+		if code := sessions[i%len(sessions)].publish("a", ""); code != 0 {
 			t.Fatalf("publish %d: %v", i, code)
 		}
+	}
+}
+
+// N-07: however many targets a publisher has, it is held up for a bounded time and leaves jobs for others.
+func TestOnePublisherIsBounded(t *testing.T) {
+	h := newHarness(func(l *bounds.Limits) { l.NoticeFanoutTargetsMax, l.NoticeJobsPerSessionMax = 1, 50 })
+	h.crowd(2000, "*")
+	s := h.session()
+	for i := range 51 {
+		before := h.pushes
+		if code := s.publish("a", ""); (code != 0) != (i == 50) || h.pushes-before > bounds.NoticePublisherSlicesMax {
+			t.Fatalf("publish %d: %v after %d slices", i, code, h.pushes-before)
+		}
+	}
+	if code := h.session().publish("a", ""); code != 0 {
+		t.Errorf("another publisher: %v", code)
 	}
 }
 
@@ -243,13 +268,21 @@ func TestLosses(t *testing.T) {
 	h := newHarness(nil)
 	s := h.session()
 	id := s.subscribe("*")
-	s.subscribe("**")
+	other := s.subscribe("**")
 	s.room, s.lost = peer.Full, map[uint64]uint64{id: 5}
 	s.publish("a", "")
 	h.EndRegistrations(s)
 	h.serve()
 	if dropped := count(h.metrics.NotifyDroppedTotal); dropped != 7 || !slices.Equal(s.ended, []uint64{id}) || h.Mailbox(1).Family.Len() != 1 {
 		t.Errorf("%d dropped, ended %v", dropped, s.ended)
+	}
+	s.publish("a", "")
+	for _, s.room = range []peer.NotifyResult{peer.Full, peer.Enqueued, peer.Enqueued} { // N-16
+		h.time.Advance(bounds.NoticeLostRetryMs * time.Millisecond)
+		h.serve()
+	}
+	if !slices.Equal(s.reports, []wire.NoticeLost{{SubscriptionID: other, Count: 2}}) {
+		t.Errorf("reported %v", s.reports)
 	}
 }
 

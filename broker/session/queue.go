@@ -9,6 +9,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/transport"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -63,7 +64,8 @@ type queue struct {
 	flushing bool
 	// corked: the reader is at work and flushes when it is done, so that nothing else needs to start a writer.
 	corked bool
-	failed bool // a write failed; nothing is written any more
+	since  uint64 // records that the reader had taken when it last left nothing waiting
+	failed bool   // a write failed; nothing is written any more
 	// stalled: the socket does not take what is being written.
 	stalled  bool
 	stalls   uint64 // how often that began
@@ -102,7 +104,7 @@ func (s *Session) enqueueLocked(sh share, label uint64, typ wire.MessageType, va
 		payload += labelSize
 	}
 	size := s.conn.HeaderSize(payload) + payload
-	if !s.out.held[sh].within(s.hub.budgets[sh], size) {
+	if !s.out.held[sh].within(s.hub.budgets[sh], size) || sh == notify && s.reservedLocked(typ, size) {
 		return s.fullLocked(sh)
 	}
 	c := s.roomLocked(size)
@@ -116,6 +118,18 @@ func (s *Session) enqueueLocked(sh share, label uint64, typ wire.MessageType, va
 	s.appendedLocked(c, sh, size)
 	s.answered = true
 	return peer.Enqueued
+}
+
+// reservedLocked reports whether a push that may be lost would take room that is kept for those whose loss ends a registration (W-83).
+func (s *Session) reservedLocked(typ wire.MessageType, size int) bool {
+	const percent = bounds.SessionNotifyReservePercent
+	open := s.hub.budgets[notify]
+	open.subtract(tally{open.frames / 100 * percent, open.bytes / 100 * percent})
+	if s.out.held[notify].within(open, size) {
+		return false
+	}
+	info, _ := wire.LookupMessage(typ)
+	return info.Lossy
 }
 
 // fullLocked is what happens to a frame that its share has no room for: a push may be dropped, a session whose answers find no
@@ -290,7 +304,7 @@ func (s *Session) loseLocked(typ wire.MessageType, value []byte, queued bool) bo
 // requests that had arrived leave together; when the socket takes them too slowly, a writer goroutine goes on.
 func (s *Session) flush() {
 	s.mu.Lock()
-	s.out.corked = false
+	s.out.corked, s.out.since = false, s.records
 	if s.out.flushing || s.out.head == nil {
 		s.mu.Unlock()
 		return
@@ -429,11 +443,21 @@ func (s *Session) pausedLocked() bool {
 	return held.frames > s.hub.pause.frames || held.bytes > s.hub.pause.bytes
 }
 
+// batchCompleteLocked reports whether the reader writes although more records have arrived: one call would take no more, or the first
+// frame has waited long enough.
+func (s *Session) batchCompleteLocked() bool {
+	if s.out.head == nil || s.out.flushing {
+		s.out.since = s.records
+		return false
+	}
+	return s.out.head != s.out.tail || s.records-s.out.since >= bounds.SessionBatchRecordsMax
+}
+
 // awaitRoom waits while the session has so many answers queued that no further record may be taken (W-81). Afterwards the reader is
 // at work, until it flushes. False: the session ends.
 func (s *Session) awaitRoom() bool {
 	s.mu.Lock()
-	if !s.ending && s.pausedLocked() {
+	if !s.ending && (s.pausedLocked() || s.batchCompleteLocked()) {
 		s.mu.Unlock()
 		s.flush()
 		s.drainAnswers()

@@ -275,11 +275,8 @@ func (s *Session) take(payload []byte) bool {
 		s.Close(reasonOf(err))
 		return false
 	}
-	taken := 0
-	defer func() {
-		s.records += uint64(taken)
-		s.hub.metrics.m.RecordsReceivedTotal.Add(float64(taken))
-	}()
+	before := s.records
+	defer func() { s.hub.metrics.m.RecordsReceivedTotal.Add(float64(s.records - before)) }()
 	for len(payload) > 0 {
 		if !s.awaitRoom() {
 			return false
@@ -289,7 +286,7 @@ func (s *Session) take(payload []byte) bool {
 			s.Close(reasonOf(err))
 			return false
 		}
-		taken++
+		s.records++
 		payload = rest
 		if !s.record(wire.MessageType(record.Type), record.Value, rest) {
 			return false

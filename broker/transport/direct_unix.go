@@ -34,14 +34,14 @@ func (d *direct) open(s *stream) {
 	d.tryRead = func(fd uintptr) bool {
 		space := s.space(d.into)
 		for d.err = syscall.EINTR; d.err == syscall.EINTR; {
-			d.got, d.err = syscall.Read(int(fd), space)
+			d.got, d.err = receive(int(fd), space)
 		}
 		if d.err != nil {
 			s.release()
 		}
 		return d.err != syscall.EAGAIN
 	}
-	d.tryWrite = func(fd uintptr) { d.took, d.failed = syscall.Write(int(fd), d.from) }
+	d.tryWrite = func(fd uintptr) { d.took, d.failed = send(int(fd), d.from) }
 }
 
 // read waits without a buffer, and then reads into the space of the stream.

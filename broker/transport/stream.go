@@ -32,12 +32,11 @@ func (s *stream) Read(p []byte) (n int, err error) {
 		if s.reader == nil {
 			return s.Conn.Read(p)
 		}
-		s.reader.hooks.Waiting(s.reader.partial)
+		s.reader.waiting()
 		if n, err = s.direct.read(s, p); n == 0 {
 			s.release()
 			return 0, err
 		}
-		s.reader.hooks.Received()
 		if s.buffer == nil {
 			return n, nil
 		}

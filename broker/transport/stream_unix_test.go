@@ -86,3 +86,16 @@ func TestUnreadBytesAreGivenBack(t *testing.T) {
 		t.Error("the buffer is still counted")
 	}
 }
+
+// W-66: a record of TLS that never ends does not keep a session alive.
+func TestPartOfARecordIsNotReceived(t *testing.T) {
+	conn, client := served(t, NewInbound(bounds.InboundTotalBytesMax, bounds.FrameRecvMax, nil), true, false)
+	hooks := &counter{}
+	conn.Bind(hooks)
+	below := client.Conn.(*tls.Conn).NetConn()
+	rawclient.New(t, below).Hex("17 0303 0100 00")
+	_ = closeWrite(below)
+	if _, err := conn.ReadMessage(); err == nil || hooks.received != 0 {
+		t.Errorf("%d times received, %v", hooks.received, err)
+	}
+}

@@ -22,6 +22,7 @@ type socket struct {
 	in        *Inbound
 	hooks     Hooks
 	partial   bool // the read in progress is for the rest of a message
+	waited    bool // it has asked the system
 	readEnds  atomic.Bool
 	writeEnds atomic.Bool
 	expired   atomic.Bool // ExpireWrite was called for the write in progress
@@ -45,20 +46,26 @@ func (s *socket) open(nc net.Conn, in *Inbound) {
 // Bind is part of Conn.
 func (s *socket) Bind(h Hooks) { s.hooks = h }
 
-// read lets the stream call the hooks: only the lowest layer knows whether a read has to ask the system.
+func (s *socket) waiting() {
+	s.waited = true
+	s.hooks.Waiting(s.partial)
+}
+
+// read lets the stream call waiting: only the lowest layer knows whether a read has to ask the system.
 func (s *socket) read(p []byte, partial bool) (n int, err error) {
 	if s.readEnds.Load() {
 		return 0, ErrInterrupted
 	}
-	if accepted, ok := s.nc.(*Accepted); ok && accepted.handshaking() { // in which the hooks cannot write
-		s.hooks.Waiting(partial)
-		if n, err = s.nc.Read(p); n > 0 {
-			s.hooks.Received()
-		}
+	s.partial, s.waited = partial, false
+	if accepted, ok := s.nc.(*Accepted); ok && accepted.handshaking() { // in which the hook cannot write
+		s.waiting()
 	} else {
-		s.stream.reader, s.partial = s, partial
-		n, err = s.nc.Read(p)
-		s.stream.reader = nil
+		s.stream.reader = s
+	}
+	n, err = s.nc.Read(p)
+	s.stream.reader = nil
+	if n > 0 && s.waited { // not in the stream: a part of a record of TLS is no sign of life
+		s.hooks.Received()
 	}
 	if err != nil && errors.Is(err, os.ErrDeadlineExceeded) {
 		err = ErrInterrupted

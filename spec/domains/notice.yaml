@@ -69,3 +69,15 @@ messages:
       - {name: body, type: bytes, bound: record_value_max, doc: Content of the notice.}
     overflow: count
     clauses: [N-02, N-08]
+
+  lost:
+    message: 580
+    class: push
+    direction: to_client
+    needs: lifecycle
+    doc: Notices of a registration found no room. The registration stays.
+    fields:
+      - {name: subscription_id, type: u64, role: registration, doc: The registration.}
+      - {name: count, type: u64, doc: Number of notices that are missing at this place.}
+    overflow: count
+    clauses: [N-16]

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 id: NOTICE-NO-ROOM
 title: a receiver without room loses the notice and keeps its registration and its session
-proves: [N-08, W-83]
+proves: [N-08, N-16, W-83]
 refuses: [N-08]
 time: virtual
 labels: [on, off]
@@ -18,3 +18,5 @@ steps:
   - count: {peer: p1, dir: down, message: notice.notify, is: 1}
   - count: {peer: p1, dir: down, message: notice.notify, where: {concrete_route: $R/small}, is: 1}
   - count: {peer: p1, dir: down, message: session.sub_ended, is: 0}
+  - {count: {peer: p1, dir: down, message: notice.lost, where: {count: 1}, is: 1}, when: {labels: on}}
+  - {count: {peer: p1, dir: down, message: notice.lost, is: 0}, when: {labels: off}}

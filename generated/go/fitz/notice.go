@@ -57,7 +57,7 @@ type NoticeSubscription struct {
 // Subscribe returns the notices whose routes match a pattern such as notice://acme/builds/**, from now on.
 //
 // When the reader is too slow the oldest notices are dropped. After a reconnect the subscription comes back by itself.
-// Both leave a gap in the stream. What the broker drops, because the whole process does not read, leaves none (N-08).
+// Both leave a gap in the stream, as does what the broker drops because the connection is too slow.
 func (n *NoticeClient) Subscribe(
 	ctx context.Context, pattern string, o *SubscribeOptions,
 ) (_ *NoticeSubscription, err error) {
@@ -241,4 +241,11 @@ func decodeNotice(value []byte) (uint64, any, error) {
 	}
 	r, err := route.Notice.ParseRoute(string(view.ConcreteRoute))
 	return view.SubscriptionID, Notice{Route: r.Text(), Body: view.Body}, err
+}
+
+// decodeLost reads how many notices the broker has dropped (N-16).
+func decodeLost(value []byte) (uint64, any, error) {
+	var view wire.NoticeLostView
+	err := view.DecodeValue(value)
+	return view.SubscriptionID, Notice{Gap: &NoticeGap{sdk.SubscriptionLostOverflow, view.Count}}, err
 }

@@ -36,6 +36,7 @@ type NoticeRefusal struct {
 // window counts the bytes that a session has published (N-12). It belongs to the lock of the session.
 type window struct {
 	sent, confirmed int64
+	shut            bool          // the session is being left
 	barrier         chan struct{} // closed when the barrier under way is answered; nil: there is none
 }
 
@@ -84,9 +85,6 @@ func (s *session) publish(ctx context.Context, message []byte) error {
 		case <-overdue:
 			return local(sdk.CodeRequestTimeout, "earlier notices are not confirmed", nil).but(sdk.OutcomeRejected)
 		}
-		if current, _, _ := s.client.usable(); current != s {
-			return errOver // its last barrier may have been sent
-		}
 	}
 	return err
 }
@@ -99,6 +97,9 @@ func (s *session) tryPublish(message []byte) (full <-chan struct{}, err error) {
 		return nil, err
 	}
 	w := &s.window
+	if w.shut {
+		return nil, errOver
+	}
 	if w.sent-w.confirmed >= bounds.SDKPublishWindowBytes {
 		return s.barrier(), nil
 	}
@@ -155,8 +156,16 @@ func (s *session) confirm(ctx context.Context, overdue <-chan struct{}) (err err
 	return nil
 }
 
+// stopPublishing lets the session publish no more, and waits for the confirmation. Only a flush reports a failure.
+func (s *session) stopPublishing(overdue <-chan struct{}) {
+	s.mu.Lock()
+	s.window.shut = true
+	s.mu.Unlock()
+	_ = s.confirm(s.client.life, overdue)
+}
+
 // Flush waits until the broker has taken or refused every notice that was published before, and returns the refusals
-// since the last Flush. All were taken if it returns neither a refusal nor an error. It fails once with conn.lost when
+// since the last Flush of this client, whichever goroutine called that. It fails once with conn.lost when
 // a session has ended before that was known.
 func (n *NoticeClient) Flush(ctx context.Context) (refusals []NoticeRefusal, err error) {
 	c, op := n.client, &sdk.Operation{Name: sdk.OpNoticeFlush, Domain: sdk.NoticePublishOperation.Domain}

@@ -146,7 +146,7 @@ func (c *Client) depart(s *session, m wire.Goaway) error {
 	if err := c.until(s, s.quiet(), grace-use); err != nil {
 		return err
 	}
-	_ = s.confirm(c.life, late) // the next flush reports a failure
+	s.stopPublishing(late)
 	return reason
 }
 
@@ -511,7 +511,7 @@ func (c *Client) shutdown() {
 	s := c.refuse()
 	late, stop := after(c.clock, c.options.limits.CloseTimeout/2)
 	s.releaseAll(c.options.limits.CloseTimeout / 2)
-	_ = s.confirm(c.life, late) // a program that must know calls Flush
+	s.stopPublishing(late)
 	stop()
 	c.mu.Lock()
 	c.stop(errClosed)

@@ -31,6 +31,7 @@ func (r *registration) key() registrationID {
 var decoders = map[wire.MessageType]func(value []byte) (id uint64, item any, err error){
 	wire.TypeLeaseChanged: decodeLeaseChange,
 	wire.TypeNoticeNotify: decodeNotice,
+	wire.TypeNoticeLost:   decodeLost,
 }
 
 // watcher is one user of a registration. Its functions are called in the goroutine that reads and must not wait.
@@ -69,7 +70,10 @@ func (s *session) watch(ctx context.Context, feed *sdk.Feed, selector string, w 
 			w.began()
 		}
 	}}
-	if err = s.exchange(ctx, subscribe, reply); err != nil {
+	if err = s.exchange(ctx, subscribe, reply); err == nil && !w.active {
+		err = errOver // the session has ended just behind the reply, and has not told the watcher
+	}
+	if err != nil {
 		s.unwatch(selector, w)
 	}
 	return in(op.Name, selector, err)

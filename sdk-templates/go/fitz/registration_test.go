@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // OB-18: a watcher that subscribes again at once must not find the registration that has ended.
@@ -20,5 +21,24 @@ func TestAllWatchersLeaveBeforeOneEnds(t *testing.T) {
 	}
 	if s.endRegistration(r, &SubscriptionLost{}); ended != 2 {
 		t.Errorf("%d watchers have ended, want 2", ended)
+	}
+}
+
+// A session that ends between the reply of a SUBSCRIBE and its registration must not leave a watcher that never ends.
+func TestSessionEndsBehindTheReply(t *testing.T) {
+	o, _ := newOptions(nil)
+	s := &session{client: &Client{options: o, clock: o.clock}, done: make(chan struct{}), wake: make(chan struct{}, 1),
+		slots: make(chan struct{}, 1), pending: map[uint64]*request{}, registrations: map[string]*registration{}}
+	result := make(chan error)
+	go func() { result <- s.watch(t.Context(), &sdk.LeaseFeed, "lease://**", &watcher{}) }()
+	<-s.wake
+	arrived := s.pending[1].arrived
+	s.pending[1].arrived = func(reply []byte, late bool) {
+		s.over(errClosed)
+		arrived(reply, late)
+	}
+	reply, _ := (&wire.LeaseSubscribeReply{SubscriptionID: 1}).AppendValue(nil)
+	if err := s.replied(1, wire.TypeLeaseSubscribe, reply); err != nil || !isUnsent(<-result) {
+		t.Errorf("the watcher counts as registered; %v", err)
 	}
 }
