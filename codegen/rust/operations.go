@@ -48,6 +48,26 @@ func (f *file) operation(op *descriptor.Operation) {
 	}
 }
 
+// feed writes what the engine of registrations needs of a domain.
+func (f *file) feed(feed *descriptor.Feed) {
+	parameters, key := "v, _", "v.to_owned()"
+	if feed.ByID() {
+		parameters, key = "_, v", "v"
+	}
+	begin, end := feed.Subscribe, feed.Unsubscribe
+	f.P("")
+	f.P("impl %s for %s {", f.use("operation", "Subscribe"), typeName(begin.Request))
+	f.P("    const FEED: &%s = &Feed {", f.use("operation", "Feed"))
+	f.P("        domain: %d,", begin.Domain.Number)
+	f.P("        name: %s,", quoted(begin.Domain.Name))
+	f.P("        id: |v| %s::decode(v).map(|r| r.%s),", typeName(begin.Reply), local(feed.ID.Name))
+	f.P("        by_id: %t,", feed.ByID())
+	f.P("        unsubscribe: %d,", end.Number)
+	f.P("        end: |%s| %s { %s: %s }.encode(),", parameters, typeName(end.Request), local(feed.Key.Name), key)
+	f.P("    };")
+	f.P("}")
+}
+
 // capabilities writes the bits of the hello.
 func (f *file) capabilities() {
 	f.P("")

@@ -39,6 +39,9 @@ func (f *file) domain(d *descriptor.Domain) error {
 	for _, op := range d.Operations {
 		f.operation(op)
 	}
+	if feed := d.Feed(); feed != nil {
+		f.feed(feed)
+	}
 	return nil
 }
 

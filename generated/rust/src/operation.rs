@@ -35,6 +35,26 @@ pub(crate) trait Operation: Request {
     type Reply: Record;
 }
 
+/// A request that makes a registration for its subject.
+pub(crate) trait Subscribe: Operation {
+    const FEED: &'static Feed;
+}
+
+/// How the registrations of a domain are told apart and ended.
+pub(crate) struct Feed {
+    pub domain: u8,
+    /// Of the domain.
+    pub name: &'static str,
+    /// Reads the id out of the reply of SUBSCRIBE.
+    pub id: fn(&[u8]) -> Result<u64, CodecError>,
+    /// A registration is ended by its id, and so not before that reply has come.
+    pub by_id: bool,
+    /// Type of the records of UNSUBSCRIBE.
+    pub unsubscribe: u16,
+    /// Writes UNSUBSCRIBE for a selector and its id.
+    pub end: fn(&str, u64) -> Result<Vec<u8>, CodecError>,
+}
+
 /// Delays between attempts that grow up to a cap. Half of each is fixed, half is drawn.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Backoff {

@@ -16,6 +16,8 @@ struct Items<T> {
     max: usize,
     /// The reader waits for an item, which then needs no room.
     waiting: bool,
+    /// The reader has looked for an item since it was last given a turn.
+    polled: bool,
     waker: Option<Waker>,
     ended: bool,
 }
@@ -28,7 +30,8 @@ impl<T> Clone for Queue<T> {
 
 impl<T> Queue<T> {
     pub fn new(max: usize) -> Self {
-        Self(Arc::new(Mutex::new(Items { unread: VecDeque::new(), max, waiting: false, waker: None, ended: false })))
+        let items = Items { unread: VecDeque::new(), max, waiting: false, polled: false, waker: None, ended: false };
+        Self(Arc::new(Mutex::new(items)))
     }
 
     fn lock(&self) -> MutexGuard<'_, Items<T>> {
@@ -62,6 +65,13 @@ impl<T> Queue<T> {
 
     pub fn ended(&self) -> bool {
         self.lock().ended
+    }
+
+    /// Whether the queue fills although its reader is at work. One that has stopped gets no more turns.
+    pub fn needs_turn(&self) -> bool {
+        let mut queue = self.lock();
+        let fills = (queue.max / 2 + 1..=queue.max).contains(&queue.unread.len());
+        fills && (std::mem::take(&mut queue.polled) || queue.waiting)
     }
 
     pub fn unread(&self) -> usize {
@@ -99,6 +109,7 @@ impl<T> Updates<T> {
         let mut queue = self.queue.lock();
         let item = queue.unread.pop_front();
         queue.waiting = item.is_none();
+        queue.polled = true;
         if item.is_none() && !queue.ended {
             queue.waker = Some(context.waker().clone());
             return Poll::Pending;

@@ -25,6 +25,7 @@ use crate::lease::LeaseClient;
 use crate::observer::Observed;
 use crate::operation::{Backoff, Operation};
 use crate::options::ConnectOptions;
+use crate::publish::{NoticeClient, Report};
 use crate::session::Session;
 use crate::stream::{Missable, Readers, Updates};
 
@@ -96,16 +97,21 @@ pub(crate) struct Core {
     pub acquiring: Arc<()>,
     /// Places of the listings of observers (OB-29).
     pub listings: Arc<Semaphore>,
+    /// The line of publishes, which is served in order.
+    pub publishing: tokio::sync::Mutex<()>,
+    pub report: Mutex<Report>,
+    /// The task of every subscription of notices has a receiver, so that close can wait for it.
+    pub subscriptions: watch::Sender<()>,
     pub unknown_records: AtomicU64,
     pub late_replies: AtomicU64,
     /// Happens when everything ends that still waits, with the reason.
     pub ended: Once<Error>,
     /// Happens when nothing new begins any more.
-    closed: Once<Error>,
+    pub closed: Once<Error>,
     closing: Once<()>,
     gone: Once<()>,
     current: watch::Sender<Option<Arc<Session>>>, // for new calls
-    latest: Mutex<Option<Arc<Session>>>,          // also while it takes no new calls
+    pub latest: Mutex<Option<Arc<Session>>>,      // also while it takes no new calls
     status: Mutex<(ConnStatus, Readers<ConnStatus>)>,
     queued: Mutex<(usize, usize)>, // requests that wait to be sent, and their bytes
     tokens: Mutex<Tokens>,
@@ -126,7 +132,7 @@ impl Drop for Place {
     }
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().expect("nobody panics with the lock")
 }
 
@@ -156,12 +162,14 @@ impl Core {
         let closed = self.refuse();
         let latest = lock(&self.latest).clone();
         if let Some(session) = &latest {
-            self.release(session, &closed).await;
+            let confirmed = self.clock().at_most(self.options.close_timeout / 2, session.stop_publishing());
+            tokio::join!(self.release(session, &closed), confirmed);
         }
         self.ended.set(closed.clone());
         if let Some(session) = &latest {
             session.leave(&closed).await;
         }
+        self.subscriptions.closed().await;
     }
 
     /// Ends what is left when the task of the client has ended, in order or with its runtime.
@@ -219,7 +227,7 @@ impl Core {
         let finished = async {
             tokio::select! {
                 _ = session.ended.wait() => {}
-                () = session.quiet() => {}
+                _ = async { tokio::join!(session.quiet(), session.stop_publishing()) } => {}
             }
         };
         self.clock().at_most(grace.saturating_sub(used), finished).await;
@@ -312,7 +320,7 @@ impl Core {
     }
 
     /// The session for new calls.
-    fn session(&self) -> Option<Arc<Session>> {
+    pub fn session(&self) -> Option<Arc<Session>> {
         self.current.borrow().clone().filter(|session| !session.is_over())
     }
 
@@ -509,11 +517,12 @@ pub(crate) fn event(name: &'static str, route: &str, count: u64, error: Option<&
 /// client. It is closed in the background when no clone, lease, subscription or observer of it is left.
 ///
 /// Calls that are made while there is no session wait for the next one, at most for the request timeout. What belongs
-/// to a session ends with it: leases are lost, subscriptions end.
+/// to a session ends with it: leases are lost, subscriptions of leases end.
 #[derive(Clone)]
 pub struct Client {
     open: Arc<Open>,
     lease: LeaseClient,
+    notice: NoticeClient,
 }
 
 /// Closes the client when the last one who needs it is gone.
@@ -566,6 +575,9 @@ impl Client {
             lines: Mutex::default(),
             acquiring: Arc::default(),
             listings: Arc::new(Semaphore::new(usize::try_from(SDK_LIST_PARALLEL_MAX).unwrap_or(usize::MAX))),
+            publishing: tokio::sync::Mutex::default(),
+            report: Mutex::default(),
+            subscriptions: watch::Sender::new(()),
             unknown_records: AtomicU64::new(0),
             late_replies: AtomicU64::new(0),
             ended: Once::new(),
@@ -594,13 +606,19 @@ impl Client {
         let ending = Arc::clone(&core);
         core.spawn(Arc::clone(&core).run(session), move || ending.finish());
         let open = Arc::new(Open(core));
-        Ok(Self { lease: LeaseClient(Arc::clone(&open)), open })
+        Ok(Self { lease: LeaseClient(Arc::clone(&open)), notice: NoticeClient(Arc::clone(&open)), open })
     }
 
     /// The operations on leases.
     #[must_use]
     pub fn lease(&self) -> &LeaseClient {
         &self.lease
+    }
+
+    /// The operations on notices.
+    #[must_use]
+    pub fn notice(&self) -> &NoticeClient {
+        &self.notice
     }
 
     /// The current state.

@@ -1,3 +1,4 @@
+use std::any::Any;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -28,8 +29,14 @@ impl Default for SubscribeOptions {
     }
 }
 
+impl SubscribeOptions {
+    pub(crate) fn checked_buffer(&self) -> Result<usize, Error> {
+        check_range("buffer", self.buffer, 1, BUFFER_MAX)
+    }
+}
+
 options!(SubscribeOptions {
-    /// Changes that are kept for the reader; more end the subscription.
+    /// Items that are kept for the reader. More end a subscription of leases; one of notices drops the oldest.
     buffer: usize,
 });
 
@@ -167,11 +174,12 @@ impl LeaseClient {
     ) -> Result<Updates<Result<LeaseChange, Error>>, Error> {
         let (selector, core) = (selector.as_ref(), self.0.core());
         core.operation(operation::LEASE_SUBSCRIBE, selector, async {
-            let changes = Queue::new(check_range("buffer", options.buffer, 1, BUFFER_MAX)?);
+            let changes = Queue::new(options.checked_buffer()?);
             LeaseSubscribeRequest::check(selector).map_err(invalid)?;
+            let request = LeaseSubscribeRequest { selector: selector.to_owned() };
             loop {
-                let feed = Arc::new(Feed { selector: selector.to_owned(), changes: changes.clone() });
-                match core.ready(0, Duration::ZERO).await?.watch(selector, feed).await {
+                let source = Arc::new(Source { selector: selector.to_owned(), changes: changes.clone() });
+                match core.ready(0, Duration::ZERO).await?.watch(&request, source).await {
                     Ok(watching) => return Ok(Updates::new(&changes, Some(Box::new((watching, self.0.clone()))))),
                     Err(error) if error.is_unsent() => {}
                     Err(error) => return Err(error),
@@ -202,13 +210,14 @@ impl Drop for Scope {
 }
 
 /// Hands the changes of a registration to a subscription.
-struct Feed {
+struct Source {
     selector: String,
     changes: Queue<Result<LeaseChange, Error>>,
 }
 
-impl Watcher for Feed {
-    fn changed(&self, change: &LeaseChange) -> bool {
+impl Watcher for Source {
+    fn pushed(&self, item: &dyn Any) -> bool {
+        let change: &LeaseChange = item.downcast_ref().expect("the domain decides the type");
         let mut overflow = false;
         self.changes.put(vec![Ok(change.clone())], |_, _| overflow = true);
         if overflow {

@@ -1,3 +1,4 @@
+use std::any::Any;
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, SystemTime};
@@ -13,6 +14,7 @@ use crate::generated::defaults::{
 };
 use crate::generated::errors::{Class, Code};
 use crate::generated::lease::LeaseListRequest;
+use crate::generated::lease::LeaseSubscribeRequest;
 use crate::generated::names::{ObserverState, StaleReason, SubscriptionLostReason, event as name, operation};
 use crate::inventory::{Inventory, Item, Items, differences, find, sort};
 use crate::list::{LeaseChange, LeaseEntry, ListOptions, Listing};
@@ -415,7 +417,8 @@ impl Observed {
         let gap = Arc::new(Once::new());
         let source: Arc<dyn Watcher> = Arc::new(Source { observed: Arc::clone(self), number, gap: Arc::clone(&gap) });
         let keep = async {
-            let _watching = session.watch(self.selector.as_str(), source).await?;
+            let request = LeaseSubscribeRequest { selector: self.selector.as_str().to_owned() };
+            let _watching = session.watch(&request, source).await?;
             let mut failures = 0;
             loop {
                 let wait = match self.list(session).await {
@@ -710,7 +713,8 @@ struct Source {
 }
 
 impl Watcher for Source {
-    fn changed(&self, change: &LeaseChange) -> bool {
+    fn pushed(&self, item: &dyn Any) -> bool {
+        let change: &LeaseChange = item.downcast_ref().expect("the domain decides the type");
         self.observed.push(self.number, change);
         true
     }

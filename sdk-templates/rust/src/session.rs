@@ -1,3 +1,4 @@
+use std::any::Any;
 use std::collections::{BTreeSet, HashMap};
 use std::future::pending;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -7,18 +8,21 @@ use std::time::Duration;
 use tokio::sync::{Notify, oneshot};
 
 use crate::acquire::Key;
-use crate::client::{Core, Place};
+use crate::client::{Core, Place, lock};
 use crate::clock::Once;
 use crate::codec::{CodecError, Record, Refusal, push_record, split_records};
 use crate::error::{Error, failure, hide, invalid, refused, rejected, violation};
-use crate::generated::bounds::{HEARTBEAT_MS, RECORDS_PER_FRAME_MAX, SDK_CANCELLED_MAX, SDK_PEER_TIMEOUT_MS};
+use crate::generated::bounds::{
+    HEARTBEAT_MS, RECORDS_PER_FRAME_MAX, SDK_CANCELLED_MAX, SDK_PEER_TIMEOUT_MS, SDK_PUBLISH_OVERHEAD,
+    SDK_PUBLISH_WINDOW_BYTES,
+};
 use crate::generated::defaults::{RETRY_BACKOFF, SCHEME, SPEC_FINGERPRINT, SPEC_VERSION};
 use crate::generated::errors::{Code, MEANINGS, Outcome};
 use crate::generated::lease::{
-    LeaseAcquireReply, LeaseChanged, LeaseGrantKind, LeaseReleaseRequest, LeaseRenewRequest, LeaseSubscribeReply,
-    LeaseSubscribeRequest, LeaseUnsubscribeRequest,
+    LeaseAcquireReply, LeaseChanged, LeaseGrantKind, LeaseReleaseRequest, LeaseRenewRequest,
 };
 use crate::generated::names::{LeaseLostReason, SubscriptionLostReason, event};
+use crate::generated::notice::{NoticeNotify, NoticePublishRequest, NoticeUnsubscribeRequest};
 use crate::generated::registry::{RECORDS, domain};
 use crate::generated::session::{
     Cancel, Cancelled, ClientHello, Connect, Correlate, Correlated, Goaway, Ping, Pong, ServerHello, SubEnded,
@@ -26,8 +30,9 @@ use crate::generated::session::{
 };
 use crate::handle::Held;
 use crate::list::LeaseChange;
-use crate::operation::{Form, Message, Operation, Request};
-use crate::registration::{Registrations, Then, Watcher};
+use crate::notice::Notice;
+use crate::operation::{Feed, Form, Message, Operation, Request, Subscribe};
+use crate::registration::{Registrations, Then, Unused, Watcher};
 use crate::transport::{Incoming, Outgoing, dial};
 
 /// The capabilities that the SDK needs.
@@ -38,9 +43,11 @@ pub(crate) enum Follow {
     Plain,
     /// The first reply may announce another one, which is noted. A grant that nobody waits for is released.
     Acquire(Key, Arc<AtomicBool>),
-    Watch(String, u64),
+    Watch(&'static Feed, String, u64),
     /// Nobody waits for the reply, and nothing holds the request back. It counts attempts.
-    Unwatch(String, u32),
+    Unwatch(Unused, u32),
+    /// Any reply confirms so many bytes of publishes (N-10). Nothing holds the request back.
+    Barrier(u64),
 }
 
 type Answer = Result<Vec<u8>, Error>;
@@ -70,6 +77,23 @@ fn lane(kind: u16) -> usize {
     usize::from([LeaseRenewRequest::TYPE, LeaseReleaseRequest::TYPE].contains(&kind))
 }
 
+/// The bytes that a session has published (N-12).
+#[derive(Clone, Copy, Default)]
+struct Window {
+    sent: u64,
+    confirmed: u64,
+    /// A barrier is under way.
+    asking: bool,
+    /// The session is being left, so that no barrier would follow another publish.
+    shut: bool,
+}
+
+impl Window {
+    fn unconfirmed(self) -> u64 {
+        self.sent - self.confirmed
+    }
+}
+
 #[derive(Default)]
 struct State {
     over: Option<Error>,
@@ -84,6 +108,7 @@ struct State {
     nonce: u64,
     goaway: u32, // the code of it
     registrations: Registrations,
+    window: Window,
     leases: HashMap<usize, Arc<Held>>, // by their place in memory
 }
 
@@ -98,8 +123,10 @@ pub(crate) struct Session {
     state: Mutex<State>,
     /// There is something to write, or nothing follows any more.
     written: Notify,
-    /// Fewer requests are in flight.
-    fewer: Notify,
+    /// Fewer requests are in flight, fewer publishes are unconfirmed, or the session has ended.
+    pub fewer: Notify,
+    /// The reader of a subscription should run before the next record is read.
+    pub turn_needed: AtomicBool,
     /// Happens when the session has ended, with the reason.
     pub ended: Once<Error>,
     /// Happens when the broker has announced the end of the session.
@@ -134,12 +161,13 @@ impl Session {
             state: Mutex::new(State { answered, ..State::default() }),
             written: Notify::new(),
             fewer: Notify::new(),
+            turn_needed: AtomicBool::new(false),
             ended: Once::new(),
             leaving: Once::new(),
             cut: Once::new(),
             disconnected: Once::new(),
         });
-        session.take(&records[1..])?;
+        session.take(&records[1..]).await?;
         core.runtime.spawn(Connection { session: Arc::clone(&session), incoming, outgoing }.serve());
         Ok(session)
     }
@@ -179,10 +207,8 @@ impl Session {
         let mut message = Vec::new();
         push(&mut message, &Correlate { id: label })?;
         push_record(&mut message, kind, value);
-        if self.max_frame > 0 && message.len() > self.max_frame {
-            return Err(invalid("the request is longer than the broker accepts"));
-        }
-        let at_once = matches!(follow, Follow::Unwatch(..));
+        self.check_length(&message)?;
+        let at_once = matches!(follow, Follow::Unwatch(..) | Follow::Barrier(_));
         let lane = lane(kind);
         let waits = !at_once && state.lanes[lane].in_flight >= self.core.options.in_flight;
         // The queue is bounded but for the requests that keep and free leases: they are no more than there are leases.
@@ -198,6 +224,13 @@ impl Session {
             self.send(state, label);
         }
         Ok((label, answer))
+    }
+
+    fn check_length(&self, message: &[u8]) -> Result<(), Error> {
+        if self.max_frame > 0 && message.len() > self.max_frame {
+            return Err(invalid("the request is longer than the broker accepts"));
+        }
+        Ok(())
     }
 
     fn send(&self, state: &mut State, label: u64) {
@@ -286,23 +319,33 @@ impl Session {
             state.given_up -= 1;
             self.core.late_replies.fetch_add(1, Ordering::Relaxed);
         }
+        let mut then = None;
         match call.follow {
-            Follow::Watch(selector, number) if call.reply.is_some() => {
-                if let Ok(LeaseSubscribeReply { subscription_id: id }) = Record::decode(value) {
-                    state.registrations.activate(&selector, number, id);
+            Follow::Watch(feed, selector, number) => {
+                if let Ok(id) = (feed.id)(value) {
+                    if !state.registrations.identify(&selector, id) && feed.by_id {
+                        // It could not be ended before.
+                        self.unsubscribe(state, Unused { feed, selector, id: Some(id) }, 0);
+                    } else if call.reply.is_some() {
+                        then = state.registrations.activate(&selector, number);
+                    }
                 }
             }
-            Follow::Unwatch(selector, attempt) => self.unsubscribe_later(selector, attempt, decode_refusal(value)),
+            Follow::Unwatch(unused, attempt) => self.unsubscribe_later(unused, attempt, decode_refusal(value)),
+            Follow::Barrier(sent) => {
+                (state.window.confirmed, state.window.asking) = (sent, false);
+                self.fewer.notify_waiters();
+            }
             Follow::Acquire(key, _) => {
                 let unread = call.reply.is_none_or(|reply| reply.send(Ok(value.to_vec())).is_err());
                 return Ok(if unread { self.unwanted(state, &key, value) } else { Vec::new() });
             }
-            _ => {}
+            Follow::Plain => {}
         }
         if let Some(reply) = call.reply {
             let _ = reply.send(Ok(value.to_vec()));
         }
-        Ok(Vec::new())
+        Ok(then.unwrap_or_default())
     }
 
     /// Releases what was granted to a caller that has given up (L-73).
@@ -377,13 +420,66 @@ impl Session {
         }
     }
 
+    // Publishes.
+
+    /// Takes a PUBLISH and sends it. False: not before `fewer` is notified.
+    pub fn publish(&self, message: &mut Vec<u8>) -> Result<bool, Error> {
+        self.check_length(message)?;
+        let state = &mut *self.lock();
+        let room = state.over.is_none() && !state.window.shut && state.window.unconfirmed() < SDK_PUBLISH_WINDOW_BYTES;
+        if room {
+            state.window.sent += message.len() as u64 + SDK_PUBLISH_OVERHEAD;
+            self.write_message(state, std::mem::take(message));
+        }
+        if state.window.unconfirmed() >= SDK_PUBLISH_WINDOW_BYTES / 2 {
+            self.barrier(state);
+        }
+        Ok(room)
+    }
+
+    /// Sends a barrier, unless one is under way.
+    fn barrier(&self, state: &mut State) {
+        if !state.window.asking
+            && let Ok(value) = (NoticeUnsubscribeRequest { subscription_id: 0 }).encode()
+        {
+            let follow = Follow::Barrier(state.window.sent);
+            state.window.asking = self.begin(state, NoticeUnsubscribeRequest::TYPE, &value, follow).is_ok();
+        }
+    }
+
+    /// Waits until all that was published so far is confirmed. False: the session has ended before.
+    pub async fn confirm(&self) -> bool {
+        let sent = self.lock().window.sent;
+        loop {
+            let fewer = self.fewer.notified();
+            {
+                let state = &mut *self.lock();
+                if state.window.confirmed >= sent || state.over.is_some() {
+                    return state.window.confirmed >= sent;
+                }
+                self.barrier(state);
+            }
+            fewer.await;
+        }
+    }
+
+    /// Takes no more publishes, and waits until those before are confirmed. A failure is left to the next flush.
+    pub async fn stop_publishing(&self) {
+        self.lock().window.shut = true;
+        self.confirm().await;
+    }
+
     // Registrations.
 
     /// Sends SUBSCRIBE, and returns when it has succeeded: from then on every change reaches the watcher, or the
     /// registration ends (LI-07). Requests are executed in the order in which they are sent, so that what the broker
     /// has in the end is decided by the last SUBSCRIBE or UNSUBSCRIBE of a selector.
-    pub async fn watch(self: &Arc<Self>, selector: &str, watcher: Arc<dyn Watcher>) -> Result<Watching, Error> {
-        let request = LeaseSubscribeRequest { selector: selector.to_owned() };
+    pub async fn watch<R: Subscribe>(
+        self: &Arc<Self>,
+        request: &R,
+        watcher: Arc<dyn Watcher>,
+    ) -> Result<Watching, Error> {
+        let selector = request.subject();
         let number = {
             let mut state = self.lock();
             if state.over.is_some() {
@@ -391,33 +487,33 @@ impl Session {
             }
             state.labels += 1;
             let number = state.labels;
-            state.registrations.add(selector, number, watcher);
+            state.registrations.add(R::FEED, selector, number, watcher);
             number
         };
         let watching = Watching { session: Arc::clone(self), selector: selector.to_owned(), number };
-        let follow = Follow::Watch(selector.to_owned(), number);
-        self.exchange_with(&request, follow, Duration::ZERO).await?;
+        let follow = Follow::Watch(R::FEED, selector.to_owned(), number);
+        self.exchange_with(request, follow, Duration::ZERO).await?;
         Ok(watching)
     }
 
     /// Takes a watcher out of its registration, which ends with the last one.
     pub fn unwatch(&self, selector: &str, number: u64) {
         let mut state = self.lock();
-        if state.registrations.remove(selector, number) {
-            self.unsubscribe(&mut state, selector, 0);
+        if let Some(unused) = state.registrations.remove(selector, number) {
+            self.unsubscribe(&mut state, unused, 0);
         }
     }
 
-    fn unsubscribe(&self, state: &mut State, selector: &str, attempt: u32) {
-        if let Ok(value) = (LeaseUnsubscribeRequest { selector: selector.to_owned() }).encode() {
-            let follow = Follow::Unwatch(selector.to_owned(), attempt);
-            let _ = self.begin(state, LeaseUnsubscribeRequest::TYPE, &value, follow); // it ends with the session too
+    fn unsubscribe(&self, state: &mut State, unused: Unused, attempt: u32) {
+        if let Ok(value) = (unused.feed.end)(&unused.selector, unused.id.unwrap_or_default()) {
+            // It ends with the session too.
+            let _ = self.begin(state, unused.feed.unsubscribe, &value, Follow::Unwatch(unused, attempt));
         }
     }
 
     /// Sends UNSUBSCRIBE again after a delay when the broker could not execute it.
-    fn unsubscribe_later(self: &Arc<Self>, selector: String, attempt: u32, refusal: Option<Refusal>) {
-        let refusal = refusal.map(|refusal| refused(LeaseUnsubscribeRequest::TYPE, "lease", refusal));
+    fn unsubscribe_later(self: &Arc<Self>, unused: Unused, attempt: u32, refusal: Option<Refusal>) {
+        let refusal = refusal.map(|refusal| refused(unused.feed.unsubscribe, unused.feed.name, refusal));
         if refusal.is_none_or(|refusal| !refusal.passes()) {
             return;
         }
@@ -429,8 +525,8 @@ impl Session {
                 () = session.core.clock().sleep(delay) => {}
             }
             let mut state = session.lock();
-            if !state.registrations.wanted(&selector) {
-                session.unsubscribe(&mut state, &selector, attempt + 1);
+            if !state.registrations.adopt(&unused) {
+                session.unsubscribe(&mut state, unused, attempt + 1);
             }
         });
     }
@@ -444,7 +540,8 @@ impl Session {
                 Ok(None) => return failure(Code::ConnLost, "the connection has ended"),
                 Err(error) => return error,
             };
-            if let Err(error) = split(&message).and_then(|records| self.take(&records)) {
+            let taken = async { self.take(&split(&message)?).await };
+            if let Err(error) = taken.await {
                 return error;
             }
             // Buffered messages never make the task wait, and a burst would overflow readers that had no turn.
@@ -474,7 +571,7 @@ impl Session {
     }
 
     /// Acts on the records of a message one after the other.
-    fn take(self: &Arc<Self>, records: &[(u16, &[u8])]) -> Result<(), Error> {
+    async fn take(self: &Arc<Self>, records: &[(u16, &[u8])]) -> Result<(), Error> {
         let mut label = 0;
         for &(kind, value) in records {
             if label == 0 && kind == Correlated::TYPE {
@@ -491,6 +588,9 @@ impl Session {
             for act in then {
                 act();
             }
+            if self.turn_needed.swap(false, Ordering::Relaxed) {
+                tokio::task::yield_now().await;
+            }
         }
         if label == 0 { Ok(()) } else { Err(violation("a label without a record")) }
     }
@@ -506,8 +606,10 @@ impl Session {
         }
         match kind {
             Ping::TYPE => {
-                // A peer that asks and never reads is left.
-                if state.unsent > self.core.options.queue_bytes {
+                // A peer that asks and never reads is left. Publishes have a bound of their own.
+                if (state.unsent as u64).saturating_sub(state.window.unconfirmed())
+                    > self.core.options.queue_bytes as u64
+                {
                     return Err(violation("pings whose answers are not read"));
                 }
                 let mut message = Vec::new();
@@ -523,13 +625,10 @@ impl Session {
                 state.goaway = announced.code;
                 self.leaving.set(announced);
             }
-            SubEnded::TYPE => {
-                let ended: SubEnded = decode(value)?;
-                if ended.domain == domain::LEASE {
-                    return Ok(state.registrations.ended(ended));
-                }
-            }
-            LeaseChanged::TYPE => return Ok(self.changed(state, value)),
+            SubEnded::TYPE => return Ok(state.registrations.ended(decode(value)?)),
+            LeaseChanged::TYPE => return Ok(self.pushed(state, domain::LEASE, value, LeaseChange::read)),
+            NoticeNotify::TYPE => return Ok(self.pushed(state, domain::NOTICE, value, Notice::read)),
+            NoticePublishRequest::TYPE => lock(&self.core.report).refused(value)?,
             _ if known.any(|record| record.form == Form::Push) => {
                 self.core.unknown_records.fetch_add(1, Ordering::Relaxed);
             }
@@ -538,20 +637,21 @@ impl Session {
         Ok(Vec::new())
     }
 
-    fn changed(self: &Arc<Self>, state: &mut State, value: &[u8]) -> Then {
-        let read = LeaseChanged::decode(value).map_err(|error| error.to_string());
-        let change = read.and_then(|message| {
-            let id = message.subscription_id;
-            LeaseChange::read(message).map(|change| (id, change)).map_err(|error| error.to_string())
-        });
-        match change {
-            Ok((id, change)) => state.registrations.pushed(id, change, self),
+    /// Acts on a push of any domain. Each begins with the id of its registration.
+    fn pushed<M: Message, T: Any + Send>(
+        self: &Arc<Self>,
+        state: &mut State,
+        domain: u8,
+        value: &[u8],
+        read: fn(M) -> Result<T, Error>,
+    ) -> Then {
+        let id = value.first_chunk().map(|bytes| u64::from_be_bytes(*bytes));
+        match decode(value).and_then(read) {
+            Ok(item) => state.registrations.pushed(domain, id.unwrap_or_default(), item, self),
             Err(problem) => {
-                // Without an id every registration may have missed the change.
-                let id = value.first_chunk().map(|bytes| u64::from_be_bytes(*bytes));
-                let (then, unused) = state.registrations.missed(id, &problem);
-                for selector in unused {
-                    self.unsubscribe(state, &selector, 0);
+                let (then, unused) = state.registrations.missed(domain, id, problem.text());
+                for one in unused {
+                    self.unsubscribe(state, one, 0);
                 }
                 then
             }
@@ -631,8 +731,12 @@ impl Session {
                 return false;
             }
             let out = std::mem::take(&mut state.out);
-            let unsent = state.unsent;
-            std::mem::replace(&mut *state, State { over: Some(reason.clone()), out, unsent, ..State::default() })
+            let State { unsent, window, .. } = *state;
+            lock(&self.core.report).unsure |= window.unconfirmed() > 0; // before a flush can see the end
+            std::mem::replace(
+                &mut *state,
+                State { over: Some(reason.clone()), out, unsent, window, ..State::default() },
+            )
         };
         let closed = reason.code() == Code::ConnClosed;
         let shutdown = MEANINGS.iter().any(|one| one.number == state.goaway && one.code == Code::GoawayShutdown);

@@ -2,6 +2,7 @@
 
 mod broker;
 mod leases;
+mod notices;
 
 use std::collections::BTreeMap;
 use std::future::{Future, poll_fn};

@@ -4,7 +4,7 @@
 
 use crate::codec::{Closed, CodecError, Ends, Reader, Record, Writer};
 use crate::generated::{bounds, routes};
-use crate::operation::{Message, Operation, Request};
+use crate::operation::{Feed, Message, Operation, Request, Subscribe};
 use crate::pattern::{RouteError, parse_route, parse_selector};
 
 /// How an ACQUIRE was answered.
@@ -730,4 +730,15 @@ impl Request for LeaseListRequest {
 
 impl Operation for LeaseListRequest {
     type Reply = LeaseListReply;
+}
+
+impl Subscribe for LeaseSubscribeRequest {
+    const FEED: &Feed = &Feed {
+        domain: 4,
+        name: "lease",
+        id: |v| LeaseSubscribeReply::decode(v).map(|r| r.subscription_id),
+        by_id: false,
+        unsubscribe: 408,
+        end: |v, _| LeaseUnsubscribeRequest { selector: v.to_owned() }.encode(),
+    };
 }

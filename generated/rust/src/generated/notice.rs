@@ -4,7 +4,7 @@
 
 use crate::codec::{CodecError, Reader, Record, Writer};
 use crate::generated::{bounds, routes};
-use crate::operation::{Message, Operation, Request};
+use crate::operation::{Feed, Message, Operation, Request, Subscribe};
 use crate::pattern::{RouteError, parse_route, parse_selector};
 
 /// Send a notice to every registration that matches its route now.
@@ -241,4 +241,15 @@ impl Request for NoticeUnsubscribeAllRequest {
 
 impl Operation for NoticeUnsubscribeAllRequest {
     type Reply = NoticeUnsubscribeAllReply;
+}
+
+impl Subscribe for NoticeSubscribeRequest {
+    const FEED: &Feed = &Feed {
+        domain: 5,
+        name: "notice",
+        id: |v| NoticeSubscribeReply::decode(v).map(|r| r.subscription_id),
+        by_id: true,
+        unsubscribe: 502,
+        end: |_, v| NoticeUnsubscribeRequest { subscription_id: v }.encode(),
+    };
 }

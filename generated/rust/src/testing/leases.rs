@@ -20,7 +20,7 @@ use crate::inventory::compare_routes;
 use crate::operation::{Message, Request};
 use crate::pattern::{Pattern, parse_route, parse_selector};
 
-/// A connected client, as far as leases are concerned.
+/// A connected client.
 pub(super) struct Peer {
     pub incarnation: u64,
     pub send: Box<dyn Fn(Vec<u8>) + Send + Sync>,
@@ -39,16 +39,16 @@ pub(super) fn record(kind: u16, value: &impl Record) -> Vec<u8> {
     message
 }
 
-fn number_of(code: Code) -> u32 {
+pub(super) fn number_of(code: Code) -> u32 {
     MEANINGS.iter().find(|meaning| meaning.code == code).map_or(0, |meaning| meaning.number)
 }
 
 /// A request that is to be answered: once, or a second time behind a wait in line.
 #[derive(Clone)]
-struct Call {
-    peer: Arc<Peer>,
-    label: u64,
-    kind: u16,
+pub(super) struct Call {
+    pub peer: Arc<Peer>,
+    pub label: u64,
+    pub kind: u16,
 }
 
 impl Call {
@@ -58,7 +58,7 @@ impl Call {
         (self.peer.send)(message);
     }
 
-    fn reply(&self, value: &impl Record) {
+    pub fn reply(&self, value: &impl Record) {
         self.send(&value.encode().expect("the broker writes nothing beyond a bound"));
     }
 

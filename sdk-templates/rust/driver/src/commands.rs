@@ -8,10 +8,10 @@ use fitzwire::{
 use serde_json::{Value, json};
 
 use crate::driver::{Call, Failure, Handle, Listing, Outcome, hello};
-use crate::streams::Ahead;
+use crate::streams::{Ahead, Items};
 use crate::values::{
-    describe_error, entry, inventory_change, lease, lease_change, observer_state, observer_status, read_vector,
-    snapshot, status, whole_ms,
+    describe_error, entry, from_hex, inventory_change, lease, lease_change, notice_event, notice_refusal,
+    observer_state, observer_status, read_vector, snapshot, status, whole_ms,
 };
 
 /// How many changes of a subscription are read ahead, so that a runner that reads none loses none to an overflow.
@@ -57,6 +57,7 @@ pub async fn run(command: &str, call: &Call) -> Outcome {
             Some(("lease", act)) => lease_command(act, call).await,
             Some(("list", act)) => list_command(act, call).await,
             Some(("sub", act)) => sub_command(act, call).await,
+            Some(("notice", act)) => notice_command(act, call).await,
             Some(("obs", act)) => observer_command(act, call).await,
             _ => unsupported(command),
         },
@@ -332,18 +333,41 @@ fn close(call: &Call) -> Outcome {
     Ok(Value::Null)
 }
 
+fn subscribe_options(call: &Call) -> Result<SubscribeOptions, Failure> {
+    let mut options = SubscribeOptions::default();
+    set!(call, options, number "buffer" => buffer,);
+    Ok(options)
+}
+
+/// Keeps a subscription and reports its end.
+fn keep_subscription<T: Send + 'static>(call: &Call, items: impl Items<T>, write: fn(T) -> Value) {
+    let events = call.clone();
+    let ended = move |error| events.emit("sub.ended", describe_error(&error));
+    call.keep(Handle::Stream(Ahead::new(SUBSCRIPTION_AHEAD, !call.flag("paused"), || items, write, ended)));
+}
+
+async fn notice_command(act: &str, call: &Call) -> Outcome {
+    let notices = client(call)?.notice().clone();
+    match act {
+        "publish" => notices.publish(call.word("route"), from_hex(&call.word("bytes"))?).await?,
+        "flush" => {
+            let refusals: Vec<_> = notices.flush().await?.iter().map(notice_refusal).collect();
+            return Ok(json!({ "refusals": refusals }));
+        }
+        "subscribe" => {
+            let items = notices.subscribe(call.word("selector"), subscribe_options(call)?).await?;
+            keep_subscription(call, items, notice_event);
+        }
+        _ => return unsupported(act),
+    }
+    Ok(Value::Null)
+}
+
 async fn sub_command(act: &str, call: &Call) -> Outcome {
     match act {
         "open" => {
-            let mut options = SubscribeOptions::default();
-            if let Some(buffer) = call.number("buffer")? {
-                options = options.buffer(buffer);
-            }
-            let changes = client(call)?.lease().subscribe(call.word("selector"), options).await?;
-            let events = call.clone();
-            let ended = move |error| events.emit("sub.ended", describe_error(&error));
-            let started = !call.flag("paused");
-            call.keep(Handle::Stream(Ahead::new(SUBSCRIPTION_AHEAD, started, || changes, lease_change, ended)));
+            let changes = client(call)?.lease().subscribe(call.word("selector"), subscribe_options(call)?).await?;
+            keep_subscription(call, changes, lease_change);
             Ok(Value::Null)
         }
         "read" => read(call, "items").await,

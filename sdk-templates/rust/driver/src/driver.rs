@@ -272,7 +272,7 @@ pub fn hello() -> Value {
         "language": "rust",
         "features": [
             "virtual", "real", "labels", "tcp", "ws", "lease", "scoped", "list", "sub", "obs", "vectors", "stats",
-            "rng", "wall", "token", "tokens", "tls", "method",
+            "rng", "wall", "token", "tokens", "tls", "method", "notice",
         ],
     })
 }

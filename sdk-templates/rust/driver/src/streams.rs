@@ -1,11 +1,28 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use fitzwire::{Error, Updates};
+use fitzwire::{Error, NoticeEvent, NoticeSubscription, Updates};
 use serde_json::{Value, json};
 use tokio::sync::watch;
 
 use crate::driver::{Failure, Outcome};
+
+/// What the streams of the SDK have in common.
+pub trait Items<T>: Send + 'static {
+    fn next(&mut self) -> impl Future<Output = Option<Result<T, Error>>> + Send;
+}
+
+impl<T: Send + 'static> Items<T> for Updates<Result<T, Error>> {
+    async fn next(&mut self) -> Option<Result<T, Error>> {
+        Updates::next(self).await
+    }
+}
+
+impl Items<NoticeEvent> for NoticeSubscription {
+    async fn next(&mut self) -> Option<Result<NoticeEvent, Error>> {
+        NoticeSubscription::next(self).await
+    }
+}
 
 #[derive(Default)]
 struct Read {
@@ -23,10 +40,10 @@ pub struct Ahead(Arc<watch::Sender<Read>>);
 
 impl Ahead {
     /// Reads at most so many items ahead. `ended` is called with the error that they end with, unless it was closed.
-    pub fn new<T: Send + 'static>(
+    pub fn new<T: Send + 'static, S: Items<T>>(
         room: usize,
         started: bool,
-        open: impl FnOnce() -> Updates<Result<T, Error>> + Send + 'static,
+        open: impl FnOnce() -> S + Send + 'static,
         write: fn(T) -> Value,
         ended: impl FnOnce(Error) + Send + 'static,
     ) -> Self {

@@ -1,7 +1,10 @@
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use fitzwire::testing::{RECORDS, decode_refusal, push_record, split_records};
-use fitzwire::{Class, ConnStatus, Inventory, InventoryChange, Lease, LeaseChange, LeaseEntry, ObserverStatus};
+use fitzwire::{
+    Class, ConnStatus, Inventory, InventoryChange, Lease, LeaseChange, LeaseEntry, NoticeEvent, NoticeRefusal,
+    ObserverStatus,
+};
 use serde_json::{Value, json};
 
 use crate::driver::{Failure, Outcome};
@@ -157,11 +160,31 @@ pub fn observer_status(status: &ObserverStatus) -> Value {
     out
 }
 
+pub fn notice_event(event: NoticeEvent) -> Value {
+    match event {
+        NoticeEvent::Notice(notice) => json!({ "route": notice.route, "bytes": hex(&notice.body) }),
+        NoticeEvent::Gap(gap) => json!({ "gap": { "reason": gap.reason.as_str(), "lost": gap.lost } }),
+        _ => Value::Null,
+    }
+}
+
+pub fn notice_refusal(refusal: &NoticeRefusal) -> Value {
+    json!({ "route": refusal.route, "code": refusal.code.as_str(), "count": refusal.count })
+}
+
+fn hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+pub fn from_hex(text: &str) -> Result<Vec<u8>, Failure> {
+    let digit = |at: usize| text.get(at..at + 2).and_then(|pair| u8::from_str_radix(pair, 16).ok());
+    let raw: Option<Vec<u8>> = (0..text.len()).step_by(2).map(digit).collect();
+    raw.ok_or_else(|| Failure::Mistake("bytes are no hex".to_owned()))
+}
+
 /// Reads a record that a client gets (dir down) or sends (up), and writes again what it has read.
 pub fn read_vector(bytes: &str, dir: &str) -> Outcome {
-    let digit = |at: usize| bytes.get(at..at + 2).and_then(|pair| u8::from_str_radix(pair, 16).ok());
-    let raw: Option<Vec<u8>> = (0..bytes.len()).step_by(2).map(digit).collect();
-    let raw = raw.ok_or_else(|| Failure::Mistake("bytes are no hex".to_owned()))?;
+    let raw = from_hex(bytes)?;
     let Some((kind, value)) = split_records(&raw, 1).ok().and_then(|records| records.first().copied()) else {
         return Ok(json!({ "verdict": "reject" }));
     };
@@ -177,8 +200,7 @@ pub fn read_vector(bytes: &str, dir: &str) -> Outcome {
         Ok(copy) => {
             let mut written = Vec::new();
             push_record(&mut written, kind, &copy);
-            let hex: String = written.iter().map(|byte| format!("{byte:02x}")).collect();
-            json!({ "verdict": "accept", "bytes": hex })
+            json!({ "verdict": "accept", "bytes": hex(&written) })
         }
         Err(error) => json!({ "verdict": "reject", "offset": raw.len() - value.len() + error.offset }),
     })

@@ -6,6 +6,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
 use tokio::sync::{Notify, mpsc, watch};
 
 use super::leases::{Leases, Peer};
+use super::notices::Notices;
 use crate::clock::{Clock, Once, random};
 use crate::codec::{CodecError, Record, push_record, split_records};
 use crate::generated::bounds::{FRAME_RECV_MAX, HEARTBEAT_MS, RECORDS_PER_FRAME_MAX, SESSION_IDLE_MS};
@@ -16,8 +17,8 @@ use crate::generated::session::{
 use crate::operation::Message;
 use crate::testing::ManualClock;
 
-/// A lease broker in memory for tests of programs. It grants, renews, expires, lists and notifies as the real one does,
-/// but knows no tokens and no bounds, and has the faults of a network at call. A clone is the same broker.
+/// A broker in memory for tests of programs. It serves leases and notices as the real one does, but knows no tokens and
+/// no bounds, and has the faults of a network at call. A clone is the same broker.
 #[derive(Clone)]
 pub struct TestBroker(Arc<Broker>);
 
@@ -44,6 +45,7 @@ struct Faults {
 struct State {
     lifetime: u128,
     leases: Leases,
+    notices: Notices,
     links: Vec<Arc<Link>>,
     sweeping: bool,
 }
@@ -109,15 +111,20 @@ impl TestBroker {
         let mut state = self.0.lock();
         state.lifetime = lifetime();
         state.leases = Leases::default();
+        state.notices = Notices::default();
         for link in state.links.drain(..) {
             link.cut.set(());
         }
     }
 
-    /// Ends all subscriptions, as the broker does to a client that reads too slowly. Observers recover, others do not.
+    /// Ends all subscriptions, as the broker does to a client that reads too slowly. Observers and subscriptions of
+    /// notices recover, those of leases do not.
     pub fn end_subscriptions(&self) {
-        let State { links, leases, .. } = &mut *self.0.lock();
-        links.iter().filter(|link| !link.direct).for_each(|link| leases.end_registrations(&link.peer));
+        let State { links, leases, notices, .. } = &mut *self.0.lock();
+        for link in links.iter().filter(|link| !link.direct) {
+            leases.end_registrations(&link.peer);
+            notices.end_registrations(&link.peer);
+        }
     }
 
     /// Opens a connection, None when it is refused.
@@ -245,13 +252,14 @@ impl Broker {
         let mut state = self.lock();
         state.links.retain(|one| !Arc::ptr_eq(one, &link));
         state.leases.leave(&link.peer);
+        state.notices.leave(&link.peer);
         drop(state);
         self.moved.notify_one();
     }
 
     /// Executes a transport message. An error is a message that no SDK sends.
     fn execute(&self, link: &Link, message: &[u8]) -> Result<(), CodecError> {
-        let State { lifetime, leases, links, .. } = &mut *self.lock();
+        let State { lifetime, leases, notices, links, .. } = &mut *self.lock();
         if !links.iter().any(|one| Arc::ptr_eq(&one.peer, &link.peer)) {
             return Ok(());
         }
@@ -278,6 +286,7 @@ impl Broker {
                     (link.peer.send)(pong);
                 }
                 Cancel::TYPE => leases.cancel(&link.peer, Cancel::decode(value)?.correlation_id),
+                _ if notices.execute(&link.peer, label, kind, value)? => label = 0,
                 _ => leases.execute(&link.peer, std::mem::take(&mut label), kind, value)?,
             }
         }

@@ -1,0 +1,243 @@
+use std::any::Any;
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
+
+use futures_core::Stream;
+use tokio::sync::oneshot;
+
+use crate::client::{Core, event};
+use crate::clock::Once;
+use crate::error::{Error, invalid, subscription_lost, violation};
+use crate::generated::defaults::{GAP_BACKOFF, GAP_BACKOFF_RESET};
+use crate::generated::errors::{Code, Retry};
+use crate::generated::names::{SubscriptionLostReason as Reason, event as name, operation};
+use crate::generated::notice::{NoticeNotify, NoticeSubscribeRequest};
+use crate::generated::routes;
+use crate::lease::SubscribeOptions;
+use crate::operation::Request;
+use crate::pattern::parse_route;
+use crate::publish::NoticeClient;
+use crate::registration::Watcher;
+use crate::session::{Session, Watching};
+use crate::stream::{Queue, Updates};
+
+/// What somebody has published.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Notice {
+    /// Where it was published.
+    pub route: String,
+    /// Its content, unchanged.
+    pub body: Vec<u8>,
+}
+
+impl Notice {
+    pub(crate) fn read(NoticeNotify { concrete_route: route, body, .. }: NoticeNotify) -> Result<Self, Error> {
+        parse_route(&routes::NOTICE, &route).map_err(violation)?;
+        Ok(Self { route, body })
+    }
+}
+
+/// Notices that a subscription has missed (N-14).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct NoticeGap {
+    /// Why they were missed.
+    pub reason: Reason,
+    /// How many, as far as known: what is published while there is no registration is not counted.
+    pub lost: u64,
+}
+
+impl NoticeGap {
+    /// Adds an item that is dropped. Only the count of an overflow is complete, so that any other reason wins.
+    fn join(self, item: NoticeEvent) -> Self {
+        let other = if let NoticeEvent::Gap(gap) = item { gap } else { Self { lost: 1, ..self } };
+        let reason = if self.reason == Reason::Overflow { other.reason } else { self.reason };
+        Self { reason, lost: self.lost.saturating_add(other.lost) }
+    }
+}
+
+/// One item of a [`NoticeSubscription`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum NoticeEvent {
+    /// A notice has arrived.
+    Notice(Notice),
+    /// Notices are or may be missing at this place.
+    Gap(NoticeGap),
+}
+
+/// A stream of notices and gaps that comes back by itself after a reconnect. Dropping it ends it. Otherwise its last
+/// item is an error: `sub.lost` when the client was closed, or the refusal that keeps it from coming back.
+pub struct NoticeSubscription {
+    pattern: String,
+    items: Updates<Result<NoticeEvent, Error>>,
+}
+
+impl NoticeSubscription {
+    /// The text that was subscribed to.
+    #[must_use]
+    pub fn pattern(&self) -> &str {
+        &self.pattern
+    }
+
+    /// Returns the next item, or waits for it; None behind the last one. A call that is given up takes nothing.
+    pub async fn next(&mut self) -> Option<Result<NoticeEvent, Error>> {
+        poll_fn(|context| Pin::new(&mut *self).poll_next(context)).await
+    }
+}
+
+impl Stream for NoticeSubscription {
+    type Item = Result<NoticeEvent, Error>;
+
+    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
+        let item = ready!(Pin::new(&mut self.items).poll_next(context));
+        if let Some(Ok(NoticeEvent::Gap(gap))) = &item {
+            // Not earlier, because a gap grows until it is read.
+            let lost = subscription_lost(&self.pattern, gap.reason, gap.lost, None);
+            event(name::SUBSCRIPTION_LOST, &self.pattern, gap.lost, Some(&lost));
+        }
+        Poll::Ready(item)
+    }
+}
+
+impl NoticeClient {
+    /// Returns the notices whose routes match a pattern such as `notice://acme/builds/**`, from now on.
+    ///
+    /// When the reader is too slow the oldest notices are dropped. After a reconnect the subscription comes back by
+    /// itself. Both leave a gap. What the broker drops, because the whole process does not read, leaves none (N-08).
+    ///
+    /// # Errors
+    ///
+    /// `config.invalid` for a bad pattern or option, or what the request has failed with.
+    pub async fn subscribe(
+        &self,
+        pattern: impl AsRef<str>,
+        options: SubscribeOptions,
+    ) -> Result<NoticeSubscription, Error> {
+        let (pattern, core) = (pattern.as_ref(), self.0.core());
+        core.operation(operation::NOTICE_SUBSCRIBE, pattern, async {
+            let buffer = options.checked_buffer()?;
+            NoticeSubscribeRequest::check(pattern).map_err(invalid)?;
+            let inbox = Arc::new(Inbox { pattern: pattern.to_owned(), buffer, items: Queue::new(buffer) });
+            let first = loop {
+                match inbox.register(&core.ready(0, Duration::ZERO).await?, None).await {
+                    Err(error) if error.is_unsent() => {}
+                    result => break result?,
+                }
+            };
+            let (reader, dropped) = oneshot::channel();
+            let items = Updates::new(&inbox.items, Some(Box::new((reader, self.0.clone()))));
+            inbox.start(core, first, dropped);
+            Ok(NoticeSubscription { pattern: pattern.to_owned(), items })
+        })
+        .await
+    }
+}
+
+/// The part of a subscription that outlasts its registrations.
+struct Inbox {
+    pattern: String,
+    buffer: usize,
+    items: Queue<Result<NoticeEvent, Error>>,
+}
+
+type Registered = (Watching, Arc<Source>);
+
+impl Inbox {
+    /// Subscribes in one session. The gap, if any, comes in front of its notices.
+    async fn register(self: &Arc<Self>, session: &Arc<Session>, gap: Option<NoticeGap>) -> Result<Registered, Error> {
+        let source = Arc::new(Source { inbox: Arc::clone(self), gap, lost: Once::new() });
+        Ok((session.watch(&NoticeSubscribeRequest { pattern: self.pattern.clone() }, source.clone()).await?, source))
+    }
+
+    /// Keeps the subscription until its reader is dropped or the client ends, also with its runtime.
+    fn start(self: Arc<Self>, core: &Arc<Core>, first: Registered, dropped: oneshot::Receiver<()>) {
+        let (inbox, client, ending) = (Arc::clone(&self), Arc::clone(core), Arc::clone(core));
+        let running = core.subscriptions.subscribe();
+        let task = async move {
+            let _running = running;
+            tokio::select! {
+                biased;
+                _ = dropped => {}
+                _ = client.ended.wait() => {}
+                refusal = inbox.keep(&client, first) => inbox.items.end(Some(Err(refusal))),
+            }
+        };
+        core.spawn(task, move || {
+            self.items.end(Some(Err(subscription_lost(&self.pattern, Reason::ClientClosed, 0, ending.ended.get()))));
+        });
+    }
+
+    /// Registers again whenever the registration ends, until that is refused for good (N-15).
+    async fn keep(self: &Arc<Self>, core: &Core, mut registered: Registered) -> Error {
+        let mut attempts = 0_u32;
+        loop {
+            let since = core.clock().now();
+            let lost = registered.1.lost.wait().await;
+            drop(registered);
+            let gap = lost.subscription_lost().map(|reason| NoticeGap { reason, lost: lost.dropped() });
+            if core.clock().now().saturating_sub(since) >= GAP_BACKOFF_RESET {
+                attempts = 0;
+            }
+            registered = loop {
+                if attempts > 0 {
+                    core.clock().sleep(core.delay(GAP_BACKOFF, attempts - 1)).await;
+                }
+                attempts = attempts.saturating_add(1);
+                match self.register(&core.next_session().await, gap).await {
+                    Ok(registered) => break registered,
+                    Err(error) if error.code() == Code::NoticeUnauthorized => {} // permissions are granted later
+                    Err(error) if error.from_broker() && error.retry() == Retry::Never => return error,
+                    Err(_) => {}
+                }
+            };
+        }
+    }
+
+    /// Keeps an item for the reader. One gap in front of a full buffer stands for all that was dropped.
+    fn add(&self, item: NoticeEvent) {
+        self.items.put(vec![Ok(item)], |unread, items| {
+            unread.extend(items);
+            let dropped = unread.drain(..unread.len() - self.buffer).flatten();
+            let gap = dropped.fold(NoticeGap { reason: Reason::Overflow, lost: 0 }, NoticeGap::join);
+            unread.push_front(Ok(NoticeEvent::Gap(gap)));
+        });
+    }
+}
+
+/// Hands the notices of one registration to a subscription.
+struct Source {
+    inbox: Arc<Inbox>,
+    gap: Option<NoticeGap>,
+    lost: Once<Error>,
+}
+
+impl Watcher for Source {
+    fn began(&self) {
+        if let Some(gap) = self.gap {
+            self.inbox.add(NoticeEvent::Gap(gap));
+        }
+    }
+
+    fn pushed(&self, item: &dyn Any) -> bool {
+        let notice: &Notice = item.downcast_ref().expect("the domain decides the type");
+        self.inbox.add(NoticeEvent::Notice(notice.clone()));
+        true
+    }
+
+    fn ended(&self, lost: Error) {
+        self.lost.set(lost);
+    }
+
+    fn unread(&self) -> usize {
+        self.inbox.items.unread()
+    }
+
+    fn needs_turn(&self) -> bool {
+        self.inbox.items.needs_turn()
+    }
+}
