@@ -37,6 +37,27 @@ func (f *file) operation(op *descriptor.Operation) {
 	f.docstring("", descriptor.Sentence(op.Doc), op.Refusals(), descriptor.Rules(op.Clauses))
 }
 
+// feed writes how the registrations of a domain are made and ended.
+func (f *file) feed(feed *descriptor.Feed) {
+	d, begin, end := feed.Subscribe.Domain, feed.Subscribe, feed.Unsubscribe
+	key := "selector"
+	if feed.ByID() {
+		key = "id"
+	}
+	f.P("")
+	f.P("%s: %s[%s[%s, %s, %s]] = Feed(", constant(d.Full("feed")), f.use("typing", "Final"),
+		f.use(".._operation", "Feed"), typeName(begin.Request), typeName(begin.Reply), typeName(end.Request))
+	f.P("    domain=%d,", d.Number)
+	f.P("    subscribe=%s,", constant(d.Full(begin.Name)))
+	f.P("    unsubscribe=%s,", constant(d.Full(end.Name)))
+	f.P("    by_id=%s,", boolean(feed.ByID()))
+	f.P("    begin=lambda selector: %s(%s=selector),", typeName(begin.Request), local(feed.Selector.Name))
+	f.P("    end=lambda selector, id: %s(%s=%s),", typeName(end.Request), local(feed.Key.Name), key)
+	f.P("    id=lambda reply: reply.%s,", local(feed.ID.Name))
+	f.P(")")
+	f.docstring("", "Makes and ends the registrations of the domain.")
+}
+
 // codec makes a codec of the functions of a record.
 func (f *file) codec(r *descriptor.Record) string {
 	return fmt.Sprintf("%s(%s)", f.use(".._codec", "Codec"), functions(r))

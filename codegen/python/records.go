@@ -29,6 +29,9 @@ func (f *file) domain(d *descriptor.Domain) error {
 	for _, op := range d.Operations {
 		f.operation(op)
 	}
+	if feed := d.Feed(); feed != nil {
+		f.feed(feed)
+	}
 	for _, r := range d.Records {
 		if r.Message != nil {
 			f.message(r)

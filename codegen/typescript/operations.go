@@ -46,6 +46,27 @@ func (f *file) operation(op *descriptor.Operation) {
 	f.P("};")
 }
 
+// feed writes how the registrations of a domain are made and ended.
+func (f *file) feed(feed *descriptor.Feed) {
+	d, begin, end := feed.Subscribe.Domain, feed.Subscribe, feed.Unsubscribe
+	parameters, key := "selector", "selector"
+	if feed.ByID() {
+		parameters, key = "_, id", "id"
+	}
+	f.P("")
+	f.doc("", "Makes and ends the registrations of the domain.")
+	f.P("export const %s: %s<%s, %s, %s> = {", local(d.Full("feed")), f.useType("../operation.js", "Feed"),
+		typeName(begin.Request), typeName(begin.Reply), typeName(end.Request))
+	f.P("  domain: %d,", d.Number)
+	f.P("  subscribe: %s,", local(d.Full(begin.Name)))
+	f.P("  unsubscribe: %s,", local(d.Full(end.Name)))
+	f.P("  byId: %t,", feed.ByID())
+	f.P("  begin: (selector) => ({ %s: selector }),", source.Camel(feed.Selector.Name))
+	f.P("  end: (%s) => ({ %s: %s }),", parameters, source.Camel(feed.Key.Name), key)
+	f.P("  id: (reply) => reply.%s,", source.Camel(feed.ID.Name))
+	f.P("};")
+}
+
 // codec makes a codec of the functions of a record.
 func (f *file) codec(r *descriptor.Record) string {
 	return fmt.Sprintf("%s %s(write%s, read%s%s)", pure, f.use("../codec.js", "codec"), typeName(r), typeName(r), openArg(r))

@@ -27,6 +27,9 @@ func (f *file) domain(d *descriptor.Domain) error {
 	for _, op := range d.Operations {
 		f.operation(op)
 	}
+	if feed := d.Feed(); feed != nil {
+		f.feed(feed)
+	}
 	for _, r := range d.Records {
 		if r.Message != nil {
 			f.message(r)
@@ -166,6 +169,14 @@ func export(r *descriptor.Record) string {
 	return ""
 }
 
+// unused marks the reader or writer of a record without bytes, which the compiler would otherwise report.
+func unused(r *descriptor.Record) string {
+	if r.Status == nil && len(r.Fields) == 0 {
+		return "_"
+	}
+	return ""
+}
+
 // write writes the function that writes the fields of a record.
 func (f *file) write(r *descriptor.Record) {
 	value := ""
@@ -173,7 +184,7 @@ func (f *file) write(r *descriptor.Record) {
 		value = ", v: " + typeName(r)
 	}
 	f.P("")
-	f.P("%sfunction write%s(w: %s%s): void {", export(r), typeName(r), f.codecType("Writer"), value)
+	f.P("%sfunction write%s(%sw: %s%s): void {", export(r), typeName(r), unused(r), f.codecType("Writer"), value)
 	if r.Status != nil {
 		f.P("  w.u8(%d);", r.Status.Status)
 	}
@@ -304,7 +315,7 @@ func (f *file) writeList(indent string, field *descriptor.Field, value string) {
 // read writes the function that reads the fields of a record.
 func (f *file) read(r *descriptor.Record, kind string) {
 	f.P("")
-	f.P("%sfunction read%s(r: %s): %s {", export(r), typeName(r), f.codecType("Reader"), typeName(r))
+	f.P("%sfunction read%s(%sr: %s): %s {", export(r), typeName(r), unused(r), f.codecType("Reader"), typeName(r))
 	if r.Status != nil {
 		f.P("  r.constant(r.u8(), %d);", r.Status.Status)
 	}

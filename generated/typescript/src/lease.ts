@@ -11,7 +11,7 @@ import type { Lease } from './handle.js';
 import { type LeaseChange, type LeaseEntry, type ListOptions, leasePages, Pager } from './list.js';
 import { InventoryObserver, type ObserveOptions } from './observer.js';
 import { checkNumber, checkOwner, checkSeconds, checkTtl } from './options.js';
-import { Feed, Subscription } from './subscription.js';
+import { LeaseWatcher, Subscription } from './subscription.js';
 
 /** How to take a lease without waiting for it. */
 export interface TryAcquireOptions extends CallOptions {
@@ -33,7 +33,10 @@ export interface AcquireOptions extends TryAcquireOptions {
 
 /** How to subscribe. */
 export interface SubscribeOptions extends CallOptions {
-  /** Changes that are kept for the reader; one more ends the subscription. */
+  /**
+   * Items that are kept for the reader beyond the turn of the event loop in which they arrive. One more ends a
+   * subscription of leases, and drops the oldest notice.
+   */
   readonly buffer?: number;
 }
 
@@ -42,6 +45,11 @@ const bufferMax = 1 << 16;
 
 export const acquireDefaults = { waitMs: acquireWaitMs as number, autoRenew: true };
 export const subscribeDefaults = { buffer: subscriptionBuffer as number };
+
+/** Returns the buffer of a subscription. */
+export function bufferOf({ buffer }: SubscribeOptions): number {
+  return checkNumber('buffer', buffer ?? subscribeDefaults.buffer, 1, bufferMax);
+}
 
 /** The operations on leases of one client. */
 export class LeaseClient extends LeaseMethods {
@@ -121,14 +129,14 @@ export class LeaseClient extends LeaseMethods {
     const client = this.#client;
     const { signal } = options;
     return client.operation(leaseSubscribe, selector, async () => {
-      const buffer = checkNumber('buffer', options.buffer ?? subscribeDefaults.buffer, 1, bufferMax);
+      const buffer = bufferOf(options);
       for (;;) {
         const session = await client.ready(signal);
         const { registrations } = session;
-        const feed = new Feed(client, selector, buffer, (self) => registrations.unwatch(selector, self));
+        const watcher = new LeaseWatcher(client, selector, buffer, (self) => registrations.unwatch(selector, self));
         try {
-          await registrations.watch(selector, feed, signal);
-          return new Subscription(selector, feed.changes);
+          await registrations.watch(selector, watcher, signal);
+          return new Subscription(selector, watcher.changes);
         } catch (error) {
           if (!isUnsent(error)) throw error;
         }

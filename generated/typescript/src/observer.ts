@@ -17,7 +17,7 @@ import { SubscriptionLimitError } from './gen/errors.js';
 import { leaseList } from './gen/lease.js';
 import type { ObserverState, StaleReason } from './gen/names.js';
 import { aged, differences, find, Inventory, type Item, sameHolding, sorted } from './inventory.js';
-import { type LeaseChange, type LeaseEntry, leasePages } from './list.js';
+import { type LeaseChange, type LeaseEntry, leaseChanges, leasePages } from './list.js';
 import { checkNumber } from './options.js';
 import type { Watcher } from './registration.js';
 import { Selector } from './selector.js';
@@ -207,8 +207,9 @@ export class InventoryObserver implements AsyncDisposable {
     const selector = this.selector.text;
     const gap = new AbortController();
     const stop = onAbort(this.#life.signal, () => gap.abort(this.#life.signal.reason));
-    const watcher: Watcher = {
-      changed: (change) => this.#push(watcher, change),
+    const watcher: Watcher<LeaseChange> = {
+      source: leaseChanges,
+      pushed: (change) => this.#push(watcher, change),
       ended: (lost) => {
         this.#gap(watcher, lost);
         gap.abort(lost);

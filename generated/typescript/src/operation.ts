@@ -27,6 +27,19 @@ export interface Operation<Request, Reply> extends OneWay<Request> {
   readonly reply: Codec<Reply>;
 }
 
+/** How the registrations of a domain are made and ended. */
+export interface Feed<Begin, Reply, End> {
+  /** Number by which SUB_ENDED names the domain. */
+  readonly domain: number;
+  readonly subscribe: Operation<Begin, Reply>;
+  readonly unsubscribe: OneWay<End>;
+  /** A registration is ended by its id, and so not before the reply of its SUBSCRIBE has come. */
+  readonly byId: boolean;
+  readonly begin: (selector: string) => Begin;
+  readonly end: (selector: string, id: bigint) => End;
+  readonly id: (reply: Reply) => bigint;
+}
+
 /** A message that is neither a request nor the reply to one. */
 export interface Message<T> extends Codec<T> {
   /** Of its records. */

@@ -29,7 +29,7 @@ import {
   subEnded,
 } from './gen/session.js';
 import type { Held } from './handle.js';
-import type { Message, Operation } from './operation.js';
+import type { Message, OneWay, Operation } from './operation.js';
 import { Registrations } from './registration.js';
 import type { Receiver, Transport } from './transport.js';
 
@@ -189,16 +189,28 @@ export class Session implements Receiver {
     if (this.over === undefined) this.#send(new Call(request, () => {}));
   }
 
+  /** Sends a record without a label, which a success does not answer (W-53). */
+  tell(message: Uint8Array): void {
+    const obstacle = this.#obstacle(message);
+    if (obstacle !== undefined) throw obstacle;
+    this.#write(message);
+  }
+
+  /** Returns why a transport message cannot be sent. */
+  #obstacle(message: Uint8Array): FitzError | undefined {
+    if (this.over !== undefined) return failure('handle.stale', 'the session has ended');
+    const max = this.hello.lifecycle?.maxFrameBytes ?? 0;
+    if (max === 0 || message.length <= max) return undefined;
+    return failure('config.invalid', 'the request is longer than the broker accepts');
+  }
+
   #send(call: Call): void {
     if (call.lane?.line.delete(call)) call.leave();
     const { type, value } = call.request;
-    if (this.over !== undefined) return call.settle(failure('handle.stale', 'the session has ended'));
     const label = ++this.#labels;
     const message = concat([record(correlate, { id: BigInt(label) }), encodeRecord(type, value)]);
-    const max = this.hello.lifecycle?.maxFrameBytes ?? 0;
-    if (max > 0 && message.length > max) {
-      return call.settle(failure('config.invalid', 'the request is longer than the broker accepts'));
-    }
+    const obstacle = this.#obstacle(message);
+    if (obstacle !== undefined) return call.settle(obstacle);
     call.label = label;
     call.sent = this.client.clock.now();
     if (call.lane !== undefined) call.lane.inFlight++;
@@ -372,8 +384,10 @@ export class Session implements Receiver {
       case subEnded.type:
         return this.registrations.ended(decode(subEnded, value, 'the end of a registration'));
     }
-    if (kind !== 'push') throw violation('a record that only a client may send, or a reply without a label');
-    this.registrations.pushed(type, value);
+    if (kind === 'push') return this.registrations.pushed(type, value);
+    const sender = this.client.senders.get(type);
+    if (sender === undefined) throw violation('a record that only a client may send, or a reply without a label');
+    sender.refused(value);
   }
 
   /** Hands a message to the transport, together with all others of this turn. */
@@ -468,7 +482,7 @@ export class Session implements Receiver {
 }
 
 /** Makes the value of a request, after a look at its route. */
-export function encode<Q>(op: Operation<Q, unknown>, request: Q): Uint8Array {
+export function encode<Q>(op: OneWay<Q>, request: Q): Uint8Array {
   try {
     op.check(op.subject(request));
     return op.request.encode(request);

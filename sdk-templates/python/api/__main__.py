@@ -102,7 +102,7 @@ def declaration(name: str, value: Any) -> Lines:
 
 
 def lines() -> Lines:
-    variants = [one for name in sdk.__all__ for one in choices(getattr(sdk, name))]
+    variants = choices(sdk.InventoryChange)  # other languages have no types for them
     for module, prefix in (sdk, ""), (load(".testing"), "testing."):
         for name in module.__all__:
             value = getattr(module, name)

@@ -21,8 +21,12 @@ from fitzwire import (
     Lease,
     LeaseChange,
     LeaseEntry,
+    NoticeEvent,
+    NoticeGap,
+    NoticeSubscription,
     Reset,
     Stale,
+    Subscription,
     connect,
 )
 from fitzwire.testing import call_method
@@ -338,8 +342,12 @@ async def list_collect(call: Call) -> Result:
 @command("sub.open")
 async def sub_open(call: Call) -> None:
     changes = await call.client.lease.subscribe(call.args.get("selector") or "", **call.given("buffer"))
+    keep_subscription(call, changes, lease_change)
+
+
+def keep_subscription(call: Call, items: Subscription | NoticeSubscription, write: Callable[[Any], Result]) -> None:
     ended: Callable[[Exception], None] = lambda error: call.emit("sub.ended", describe(error))  # noqa: E731
-    stream = Ahead(changes, lease_change, SUBSCRIPTION_AHEAD, ended, changes.aclose)
+    stream = Ahead[Any](items, write, SUBSCRIPTION_AHEAD, ended, items.aclose)
     call.keep(Handle(stream=stream))
     if not call.args.get("paused"):
         stream.start()
@@ -359,6 +367,31 @@ async def sub_read(call: Call) -> Result:
 @command("obs.changes.close")
 async def stream_close(call: Call) -> None:
     await call.handle("stream").close()
+
+
+# Notices.
+
+
+@command("notice.publish")
+async def notice_publish(call: Call) -> None:
+    await call.client.notice.publish(call.args.get("route") or "", bytes.fromhex(call.args.get("bytes") or ""))
+
+
+@command("notice.flush")
+async def notice_flush(call: Call) -> Result:
+    return {"refusals": [dataclasses.asdict(refusal) for refusal in await call.client.notice.flush()]}
+
+
+@command("notice.subscribe")
+async def notice_subscribe(call: Call) -> None:
+    notices = await call.client.notice.subscribe(call.args.get("selector") or "", **call.given("buffer"))
+    keep_subscription(call, notices, notice_event)
+
+
+def notice_event(item: NoticeEvent) -> Result:
+    if isinstance(item, NoticeGap):
+        return {"gap": {"reason": item.reason, "lost": item.lost}}
+    return {"route": item.route, "bytes": item.body.hex()}
 
 
 # Observers.

@@ -18,7 +18,7 @@ from fitzwire.testing import SPEC_VERSION
 
 Result: TypeAlias = dict[str, Any]
 
-FEATURES = "virtual real labels tcp ws lease scoped method list sub obs vectors stats rng wall token tokens tls"
+FEATURES = "virtual real labels tcp ws lease scoped method list sub obs vectors stats rng wall token tokens tls notice"
 
 HELLO: Result = {
     "protocol": 1,

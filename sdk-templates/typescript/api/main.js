@@ -73,13 +73,15 @@ const api = new API({ cwd: folder });
 try {
   execFileSync('tar', ['-xf', process.argv[2], '-C', folder]);
   symlinkSync(resolve('node_modules'), join(folder, 'node_modules'));
-  const entries = ['node', 'browser', 'testing/index'];
+  const compared = ['node', 'notice'];
+  const entries = [...compared, 'browser', 'testing/index'];
   const files = entries.map((entry) => built(`${entry}.d.ts`));
   const config = join(folder, 'tsconfig.json');
   writeFileSync(config, JSON.stringify({ extends: resolve('tsconfig.json'), files, include: [] }));
   const [project] = api.updateSnapshot({ openProject: config }).getProjects();
   for (const [i, entry] of entries.entries()) {
-    declarations(project, files[i], i === 0 ? print : (_, name, detail) => print('other', `${entry}.${name}`, detail));
+    const other = (_, name, detail) => print('other', `${entry}.${name}`, detail);
+    declarations(project, files[i], compared.includes(entry) ? print : other);
   }
 
   await load('node'); // first, as in a program

@@ -9,8 +9,10 @@ import {
   type LeaseChange,
   type LeaseEntry,
   type NodeConnectOptions,
+  type SubscribeOptions,
   type TlsOptions,
 } from '@fitzwire/client';
+import { type NoticeEvent, notice } from '@fitzwire/client/notice';
 import { callMethod } from '@fitzwire/client/testing';
 import { type Call, describe, Failure, type Result } from './driver.js';
 import { Ahead } from './streams.js';
@@ -106,21 +108,18 @@ export const commands: Readonly<Record<string, (call: Call) => Promise<Result | 
     return { items };
   },
 
-  'sub.open': async (call) => {
-    const { selector = '', buffer, paused } = call.args;
-    const options = { ...(buffer === undefined ? {} : { buffer }), signal: call.signal };
-    const changes = await call.handle('client').lease.subscribe(selector, options);
-    const stream = new Ahead(
-      subscriptionAhead,
-      () => changes,
-      leaseChange,
-      (error) => call.emit('sub.ended', describe(error)),
-    );
-    call.keep({ stream });
-    if (!paused) stream.start();
-  },
+  'sub.open': (call) => subscribe(call, call.handle('client').lease, leaseChange),
   'sub.read': (call) => call.handle('stream').read(call, 'items'),
   'sub.close': (call) => call.handle('stream').close(),
+
+  'notice.publish': (call) => {
+    const { route = '', bytes = '' } = call.args;
+    if (bytes.length % 2 !== 0 || /[^0-9a-f]/i.test(bytes)) throw new Failure('bytes are no hex');
+    const body = Uint8Array.from(bytes.match(/../g) ?? [], (byte) => Number.parseInt(byte, 16));
+    return notice(call.handle('client')).publish(route, body, call);
+  },
+  'notice.flush': async (call) => ({ refusals: await notice(call.handle('client')).flush(call) }),
+  'notice.subscribe': (call) => subscribe(call, notice(call.handle('client')), noticeEvent),
 
   'obs.open': openObserver,
   'obs.ready': (call) => call.handle('observer').ready(call),
@@ -283,6 +282,26 @@ function entry({ ownerId, holderIncarnation, acquiredAt, remainingMs, ...rest }:
 
 function leaseChange({ route, revision, held }: LeaseChange): Result {
   return { route, revision, ...(held === undefined ? {} : { held: entry(held) }) };
+}
+
+// Subscriptions.
+
+async function subscribe<T>(
+  call: Call,
+  domain: { subscribe(selector: string, options: SubscribeOptions): Promise<AsyncIterator<T>> },
+  write: (item: T) => Result,
+): Promise<void> {
+  const { selector = '', buffer, paused } = call.args;
+  const items = await domain.subscribe(selector, { ...given({ buffer }), signal: call.signal });
+  const ended = (error: unknown): void => call.emit('sub.ended', describe(error));
+  const stream = new Ahead(subscriptionAhead, () => items, write, ended);
+  call.keep({ stream });
+  if (!paused) stream.start();
+}
+
+function noticeEvent(item: NoticeEvent): Result {
+  if (item.kind === 'gap') return { gap: { reason: item.reason, lost: item.lost } };
+  return { route: item.route, bytes: Array.from(item.body, (byte) => byte.toString(16).padStart(2, '0')).join('') };
 }
 
 // Observers.

@@ -20,6 +20,7 @@ const driver = new Driver(
       'lease',
       'scoped',
       'method',
+      'notice',
       'list',
       'sub',
       'obs',

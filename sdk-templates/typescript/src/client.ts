@@ -78,6 +78,16 @@ export interface Platform {
   };
 }
 
+/** What sends requests that a success does not answer. The client imports none, so that no bundle has an unused one. */
+export interface Sender {
+  /** Called when there may be another session, or nothing new begins any more. */
+  wake(): void;
+  /** Takes an error frame without a label. */
+  refused(value: Uint8Array): void;
+  /** Fulfilled when the broker has confirmed all that was sent so far, or its session has ended. */
+  confirm(): Promise<void>;
+}
+
 /** Limits how many do something at a time. */
 class Places {
   #free: number;
@@ -113,7 +123,7 @@ class Places {
  * A connection to a broker that is opened again whenever it is lost, until it is closed.
  *
  * Calls that are made while there is no session wait for the next one, at most for the request timeout. What belongs to a
- * session ends with it: leases are lost, subscriptions end.
+ * session ends with it: leases are lost, subscriptions of leases end.
  */
 export class Client implements AsyncDisposable {
   /** The operations on leases. */
@@ -129,6 +139,9 @@ export class Client implements AsyncDisposable {
   };
   /** Of observers (OB-29). @internal */ readonly listings: Places = new Places(sdkListParallelMax);
   /** @internal */ readonly observers: Set<{ close(): void }> = new Set();
+  /** By the type of their requests. @internal */ readonly senders: Map<number, Sender> = new Map();
+  /** The operations of domains that are imports of their own, by name. @internal */
+  readonly domains: Map<string, unknown> = new Map();
 
   readonly #options: ConnectOptions;
   readonly #address: Address;
@@ -229,12 +242,19 @@ export class Client implements AsyncDisposable {
     const useMs = Math.floor((this.#random() * graceMs) / 2);
     await this.#until(session, useMs);
     if (this.#current === session) this.#current = undefined;
-    if (session.over === undefined) await this.#until(session, graceMs - useMs, session.quiet());
+    if (session.over === undefined) {
+      await this.#until(session, graceMs - useMs, Promise.all([session.quiet(), this.#confirm()]));
+    }
     return session.over ?? reason;
   }
 
+  /** Has the broker confirm what it does not answer, before a session is left (N-12). */
+  #confirm(): Promise<unknown> {
+    return Promise.all([...this.senders.values()].map((sender) => sender.confirm()));
+  }
+
   /** Waits until something has happened, at most for so long and as long as the session lives. */
-  #until(session: Session, ms: number, happened?: Promise<void>): Promise<void> {
+  #until(session: Session, ms: number, happened?: Promise<unknown>): Promise<void> {
     const { promise } = session.ended;
     return atMost(this.clock, ms, happened === undefined ? promise : Promise.race([promise, happened]));
   }
@@ -252,6 +272,7 @@ export class Client implements AsyncDisposable {
   #wake(): void {
     for (const waiting of this.#waiting) waiting.resolve();
     this.#waiting.clear();
+    for (const sender of this.senders.values()) sender.wake();
   }
 
   /** Opens a session after a failure, however many attempts it takes. */
@@ -369,6 +390,11 @@ export class Client implements AsyncDisposable {
   /** Aborts when the client is closed. @internal */
   get life(): AbortSignal {
     return this.#life.signal;
+  }
+
+  /** Why no new call begins any more. @internal */
+  get closed(): FitzError | undefined {
+    return this.#closed;
   }
 
   /** The session for new calls. @internal */
@@ -551,8 +577,11 @@ export class Client implements AsyncDisposable {
     this.#refuse();
     const closed = this.#closed as FitzError;
     const session = this.#latest;
-    // A broker that does not answer gets half of the close timeout for the releases.
-    if (session !== undefined) await this.#release(session, this.limits.closeTimeoutMs / 2);
+    // A broker that does not answer gets half of the close timeout for releases and confirmations.
+    const most = this.limits.closeTimeoutMs / 2;
+    if (session !== undefined) {
+      await Promise.all([this.#release(session, most), this.#until(session, most, this.#confirm())]);
+    }
     this.#life.abort(closed);
     await session?.leave(closed);
     await this.#running;

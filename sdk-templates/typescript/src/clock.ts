@@ -28,6 +28,28 @@ export function platformClock(now: () => number): Clock {
   };
 }
 
+/**
+ * Calls fn in a later turn of the event loop, when all promises have run that wait for no timer and no network. Returns
+ * what prevents the call.
+ */
+export function nextTurn(fn: () => void): () => void {
+  if (typeof globalThis.setImmediate === 'function') {
+    const immediate = globalThis.setImmediate(fn);
+    return () => globalThis.clearImmediate(immediate);
+  }
+  const { port1, port2 } = new MessageChannel(); // a page in the background gets its timers late
+  const stop = (): void => {
+    port1.onmessage = null;
+    port1.close();
+  };
+  port1.onmessage = () => {
+    stop();
+    fn();
+  };
+  port2.postMessage(undefined);
+  return stop;
+}
+
 let listening: (signal: AbortSignal) => void = () => {};
 
 /** Lets a platform prepare every signal that the SDK listens to. */

@@ -1,10 +1,11 @@
 import type { CallOptions, Client } from './client.js';
 import { named, violation } from './failures.js';
 import { leaseListPageMax, leaseTtlSecsMax } from './gen/bounds.js';
-import { type LeaseChanged, type LeaseCursor, type LeaseItem, leaseList } from './gen/lease.js';
+import { type LeaseCursor, type LeaseItem, leaseChanged, leaseFeed, leaseList } from './gen/lease.js';
 import { leaseRoutes } from './gen/routes.js';
 import { checkNumber } from './options.js';
 import { parseRoute } from './pattern.js';
+import type { Source } from './registration.js';
 import type { Session } from './session.js';
 
 /**
@@ -45,12 +46,15 @@ export interface LeaseChange {
   readonly held: LeaseEntry | undefined;
 }
 
-/** Reads a change that was pushed. */
-export function leaseChange({ revision, change }: LeaseChanged): LeaseChange {
+/** The changes that are pushed. */
+export const leaseChanges: Source<LeaseChange> = { feed: leaseFeed, push: leaseChanged.type, decode: decodeChange };
+
+function decodeChange(value: Uint8Array): [bigint, LeaseChange] {
+  const { subscriptionId, revision, change } = leaseChanged.decode(value);
   const held = change.kind === 'held' ? leaseEntry(change.item) : undefined;
   const route = change.kind === 'held' ? change.item.route : change.route;
   parseRoute(leaseRoutes, route);
-  return { route, revision: safe(revision), held };
+  return [subscriptionId, { route, revision: safe(revision), held }];
 }
 
 /** Where a listing goes on. It belongs to the session, the selector and the snapshot of its listing, and soon ends. */

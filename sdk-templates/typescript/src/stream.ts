@@ -1,4 +1,4 @@
-import { Deferred, onAbort } from './clock.js';
+import { Deferred, nextTurn, onAbort } from './clock.js';
 
 /** Returns what a Stream has for its reader when there is no room for further items. */
 export type Overflow<T> = (unread: readonly T[], items: readonly T[]) => T[];
@@ -15,6 +15,7 @@ export class Stream<T> implements AsyncIterableIterator<T, undefined> {
   #first = 0; // index of the next item
   #readers: Deferred<IteratorResult<T, undefined>>[] = [];
   #end: { readonly error?: unknown } | undefined;
+  #stopGrace: (() => void) | undefined; // while there may be more items than room
 
   /** start is called before the first item is read, closed when nothing more comes. */
   constructor(max: number, overflow: Overflow<T>, closed: () => void, start?: (stream: Stream<T>) => void) {
@@ -40,6 +41,19 @@ export class Stream<T> implements AsyncIterableIterator<T, undefined> {
     else this.#replace(this.#overflow(this.#items.slice(this.#first), items));
   }
 
+  /**
+   * Takes an item from the network. One read can bring thousands, and no reader runs in between: what has no room
+   * overflows only when it is still unread in the next turn of the event loop.
+   */
+  offer(item: T): void {
+    if (this.#end !== undefined || this.unread < this.#max) return this.put([item]);
+    this.#items.push(item);
+    this.#stopGrace ??= nextTurn(() => {
+      this.#stopGrace = undefined;
+      this.put(this.#items.splice(this.#first + this.#max));
+    });
+  }
+
   #replace(items: T[]): void {
     this.#items = items;
     this.#first = 0;
@@ -49,6 +63,7 @@ export class Stream<T> implements AsyncIterableIterator<T, undefined> {
   end(error?: unknown): void {
     if (this.#end !== undefined) return;
     this.#end = error === undefined ? {} : { error };
+    this.#stopGrace?.();
     this.#closed();
     for (const reader of this.#readers.splice(0)) this.#finish(reader);
   }

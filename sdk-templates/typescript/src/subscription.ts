@@ -1,8 +1,8 @@
 import type { Client } from './client.js';
 import type { SubscriptionLostError } from './error.js';
 import { subscriptionLost } from './failures.js';
-import type { LeaseChange } from './list.js';
-import type { Watcher } from './registration.js';
+import { type LeaseChange, leaseChanges } from './list.js';
+import type { Source, Watcher } from './registration.js';
 import { Stream } from './stream.js';
 
 /**
@@ -45,12 +45,13 @@ export class Subscription<T> implements AsyncIterableIterator<T, undefined>, Asy
 }
 
 /** Hands the changes of a registration to a subscription. */
-export class Feed implements Watcher {
+export class LeaseWatcher implements Watcher<LeaseChange> {
+  readonly source: Source<LeaseChange> = leaseChanges;
   readonly changes: Stream<LeaseChange>;
   readonly #client: Client;
 
-  /** leave takes the feed out of its registration, and reports whether it was in it. */
-  constructor(client: Client, selector: string, buffer: number, leave: (feed: Feed) => boolean) {
+  /** leave takes the watcher out of its registration, and reports whether it was in it. */
+  constructor(client: Client, selector: string, buffer: number, leave: (watcher: Watcher) => boolean) {
     this.#client = client;
     this.changes = new Stream<LeaseChange>(
       buffer,
@@ -66,8 +67,8 @@ export class Feed implements Watcher {
     return this.changes.unread;
   }
 
-  changed(change: LeaseChange): void {
-    this.changes.put([change]);
+  pushed(change: LeaseChange): void {
+    this.changes.offer(change);
   }
 
   ended(lost: SubscriptionLostError): void {

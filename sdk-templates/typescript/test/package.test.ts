@@ -70,6 +70,13 @@ function blocks(page: string): { text: string; runs: boolean }[] {
   }));
 }
 
+/** Makes a bundle for browsers of all that entries of the installed package export. */
+function bundle(...entries: string[]): string {
+  const stdin = { contents: entries.map((entry) => `export * from '${entry}';`).join(''), resolveDir: project };
+  const built = buildSync({ stdin, bundle: true, minify: true, platform: 'browser', format: 'esm', write: false });
+  return built.outputFiles.map(({ text }) => text).join('');
+}
+
 const options = {
   target: 'ES2022',
   lib: ['ES2022', 'ESNext.Disposable'],
@@ -100,17 +107,31 @@ test('the package, installed into an empty folder, does what its README and its 
     runs ? [run(project, process.execPath, [`readme-${i}.js`], env)] : [],
   );
   assert(outputs.length >= 3);
+  assert(outputs.includes('notice://acme/builds/42 passed\n'));
   assert.match(outputs[0] ?? '', /^holding lease:\/\/acme\/renderers\/1 as .+\nlease:\/\/acme\/renderers\/1 /);
   for (const [i, { runs }] of readme.entries()) {
     if (!runs) await t.test('the block about a secured broker runs', (t) => secured(t, `readme-${i}.js`));
   }
 
   await t.test('the browser bundle imports nothing of Node and has at most 25 KiB compressed', (t) => {
-    const stdin = { contents: "export * from '@fitzwire/client';", resolveDir: project };
-    const built = buildSync({ stdin, bundle: true, minify: true, platform: 'browser', format: 'esm', write: false });
-    const bytes = gzipSync(built.outputFiles.map(({ text }) => text).join('')).length;
+    const bytes = gzipSync(bundle('@fitzwire/client')).length;
     t.diagnostic(`${bytes} bytes with gzip`);
     assert(bytes <= 25 * 1024);
+  });
+
+  await t.test('only a bundle that imports notices has their code', () => {
+    const without = bundle('@fitzwire/client');
+    const both = bundle('@fitzwire/client', '@fitzwire/client/notice');
+    for (const mark of [
+      'notice.publish',
+      'notice.subscribe"',
+      'notice.flush',
+      'concreteRoute',
+      'all notices',
+      '"gap"',
+    ]) {
+      assert(both.includes(mark) && !without.includes(mark), mark);
+    }
   });
 
   await t.test('the example of telemetry runs', () => {

@@ -31,6 +31,7 @@ from ._handle import Lease, Opening
 from ._inventory import Inventory
 from ._lease import LeaseClient
 from ._list import Cursor, LeaseChange, LeaseEntry, Page, Pager
+from ._notice import Notice, NoticeClient, NoticeEvent, NoticeGap, NoticeSubscription
 from ._observer import (
     Added,
     Changed,
@@ -44,6 +45,7 @@ from ._observer import (
     Stale,
 )
 from ._options import Options, TokenSource
+from ._publisher import NoticeRefusal
 from ._selector import Selector
 from ._subscription import Subscription
 from ._telemetry import FitzEvent, Hooks, OperationInfo
@@ -79,6 +81,12 @@ __all__ = [
     "LeaseLostReason",
     "LeaseState",
     "Metric",
+    "Notice",
+    "NoticeClient",
+    "NoticeEvent",
+    "NoticeGap",
+    "NoticeRefusal",
+    "NoticeSubscription",
     "ObserveOptions",
     "ObserverState",
     "ObserverStatus",

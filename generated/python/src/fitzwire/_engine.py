@@ -27,8 +27,9 @@ from ._gen.defaults import (
 from ._gen.names import ConnState, OperationName
 from ._gen.session import Goaway
 from ._keys import Keys
-from ._operation import Backoff, Operation
+from ._operation import Backoff, Named, Operation
 from ._options import Options, default_owner
+from ._publisher import Publisher
 from ._session import Session, encode
 from ._stream import Stream
 from ._telemetry import FitzEvent, OperationInfo
@@ -76,6 +77,7 @@ class Engine:
         self.listings: asyncio.Semaphore = asyncio.Semaphore(SDK_LIST_PARALLEL_MAX)
         """Places of the listings of observers (OB-29)."""
         self.keys: Keys = Keys(self)
+        self.publisher: Publisher = Publisher(self)
         self.observers: set[Callable[[], None]] = set()
         """What closes each of them."""
         self.status: ConnStatus = ConnStatus(state="connecting")
@@ -147,7 +149,9 @@ class Engine:
         if self._current is session:
             self._current = None
         if session.over is None:
+            late = self.clock.now() + grace - use
             await first(self.clock, grace - use, session.ended, session.quiet())
+            await self.publisher.confirm(late)  # the next flush reports a failure
         return session.over or reason
 
     def _use(self, session: Session) -> None:
@@ -157,6 +161,7 @@ class Engine:
         self._set_status("ready", sessions=sessions, broker_lifetime=session.lifetime)
         self.event(FitzEvent(name="fitz.connected", count=sessions))
         self.moved.ring()
+        self.publisher.wake()
 
     async def _redial(self, reason: FitzError, failures: int) -> Session:
         """Opens a session after a failure, however many attempts it takes."""
@@ -312,7 +317,7 @@ class Engine:
             await sleep(self.clock, self.delay(RETRY_BACKOFF, attempt - 1))
             attempt += 1
 
-    async def operation(self, op: Operation[Any, Any], route: str, run: Coroutine[Any, Any, T]) -> T:
+    async def operation(self, op: Named, route: str, run: Coroutine[Any, Any, T]) -> T:
         """Calls the hook around an operation, and names the operation in its error."""
         name = cast(OperationName, op.name)
         hooks, done = self.options.hooks, None
@@ -383,6 +388,7 @@ class Engine:
         if self.closed is None:
             self.closed = failure("conn.closed", "the client was closed")
         self.moved.ring()
+        self.publisher.wake()
         for close in list(self.observers):
             close()
 
@@ -409,14 +415,16 @@ class Engine:
         closed = cast(FitzError, self.closed)
         session = self.latest
         if session is not None:
-            # A broker that does not answer gets half of the close timeout for the releases, and no more than the leases
-            # last.
+            # A broker that does not answer gets half of the close timeout for releases and notices, and for the
+            # releases no more than the leases last.
+            late = self.clock.now() + self.options.close_timeout / 2
             leases = list(session.leases)
             left = max((lease.deadline - self.clock.now() for lease in leases), default=0)
             releases = [release for lease in leases if (release := lease.release(closed)) is not None]
             if releases:
                 released = asyncio.gather(*releases, return_exceptions=True)
                 await first(self.clock, max(min(self.options.close_timeout / 2, left), 0), released, session.ended)
+            await self.publisher.confirm(late)  # a program that must know calls flush
         self.life.set_result(None)
         if self._running is not None:
             self._running.cancel()

@@ -16,6 +16,7 @@ from ._gen.defaults import SCHEME, SPEC_FINGERPRINT, SPEC_VERSION
 from ._gen.errors import REFUSALS
 from ._gen.lease import LEASE_RELEASE, LEASE_RENEW
 from ._gen.names import LeaseLostReason, OperationName
+from ._gen.notice import NOTICE_PUBLISH
 from ._gen.registry import RECORD_CLASSES
 from ._gen.session import (
     CANCEL,
@@ -40,7 +41,7 @@ from ._gen.session import (
     ServerHello,
     decode_refusal,
 )
-from ._operation import Message, Operation
+from ._operation import Message, OneWay, Operation
 from ._registration import Registrations
 from ._transport import Transport
 
@@ -193,17 +194,28 @@ class Session:
             reply.add_done_callback(lambda reply: reply.exception())  # nobody waits for it
             self._send(Call(type, value, reply, arrived=arrived), counts=False)
 
+    def tell(self, message: bytes) -> None:
+        """Sends a record without a label, which a success does not answer (W-53)."""
+        if (obstacle := self._obstacle(message)) is not None:
+            raise obstacle
+        self._write(message)
+
+    def _obstacle(self, message: bytes) -> FitzError | None:
+        """Returns why a transport message cannot be sent."""
+        if self.over is not None:
+            return failure("handle.stale", "the session has ended")
+        if self.hello.lifecycle and 0 < self.hello.lifecycle.max_frame_bytes < len(message):
+            return failure("config.invalid", "the request is longer than the broker accepts")
+        return None
+
     def _send(self, call: Call, counts: bool = True) -> None:
         lane = self._lane(call)
         lane.line.pop(call, None)
         call.leave()
-        if self.over is not None:
-            return call.fail(failure("handle.stale", "the session has ended"))
         label = self._labels + 1
         message = record(CORRELATE, Correlate(id=label)) + encode_record(call.type, call.value)
-        most = self.hello.lifecycle.max_frame_bytes if self.hello.lifecycle else 0
-        if 0 < most < len(message):
-            return call.fail(failure("config.invalid", "the request is longer than the broker accepts"))
+        if (obstacle := self._obstacle(message)) is not None:
+            return call.fail(obstacle)
         self._labels = call.label = label
         call.sent = self.engine.clock.now()
         call.in_flight = counts
@@ -373,6 +385,8 @@ class Session:
             self.registrations.ended(decode(SUB_ENDED, value, "the end of a registration"))
         elif kind == "push":
             self.registrations.pushed(type, value)
+        elif type == NOTICE_PUBLISH.type:
+            self.engine.publisher.refused(value)
         else:
             raise violation("a record that only a client may send, or a reply without a label")
 
@@ -449,6 +463,7 @@ class Session:
             call.fail(changed(reason, outcome="unknown"))
         for call in line:
             call.fail(failure("handle.stale", "the session has ended"))
+        self.engine.publisher.ended(self)
         self.ended.set_result(None)
         return True
 
@@ -462,7 +477,7 @@ class Session:
         return self._given_up
 
 
-def encode(op: Operation[Q, Any], request: Q) -> bytes:
+def encode(op: OneWay[Q], request: Q) -> bytes:
     """Makes the value of a request, after a look at its route."""
     check(op, op.subject(request))
     try:
@@ -471,7 +486,7 @@ def encode(op: Operation[Q, Any], request: Q) -> bytes:
         raise invalid(error) from None
 
 
-def check(op: Operation[Any, Any], subject: str) -> None:
+def check(op: OneWay[Any], subject: str) -> None:
     """Looks at the route or selector of a request."""
     try:
         op.check(subject)

@@ -35,6 +35,7 @@ class Stream(AsyncIterator[T], Generic[T]):
         self._start = start
         self._items: deque[T] = deque()
         self._arrived = Bell()
+        self._waiting = 0  # readers, also those that were woken and have not run yet
         self._over = False
         self._error: FitzError | None = None
 
@@ -51,6 +52,20 @@ class Stream(AsyncIterator[T], Generic[T]):
         else:
             self._items = deque(self._overflow(list(self._items), list(items)))
         self._arrived.ring()
+
+    def offer(self, item: T) -> None:
+        """Takes an item in place of the oldest ones, which `overflow` gets and replaces.
+
+        Nothing is dropped in the few turns of the event loop that a waiting reader needs to wake up.
+        """
+        if self._over:
+            return
+        items = self._items
+        items.append(item)
+        if len(items) == 1:
+            self._arrived.ring()
+        elif len(items) > self._most and self._waiting == 0:
+            items.extendleft(self._overflow([items.popleft() for _ in range(len(items) - self._most)], []))
 
     def end(self, error: FitzError | None = None) -> None:
         """Ends the stream behind the last item, with an error unless it was closed."""
@@ -71,7 +86,11 @@ class Stream(AsyncIterator[T], Generic[T]):
                 if error is not None:
                     raise changed(error)
                 raise StopAsyncIteration
-            await self._arrived.wait()
+            self._waiting += 1
+            try:
+                await self._arrived.wait()
+            finally:
+                self._waiting -= 1
         return self._items.popleft()
 
     def close(self) -> None:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from ._error import SubscriptionLost
 from ._failures import subscription_lost
-from ._list import LeaseChange
+from ._list import LEASE_CHANGES, LeaseChange
 from ._registration import Registrations, Watcher
 from ._stream import Stream
 from ._telemetry import FitzEvent
@@ -51,7 +51,7 @@ class Subscription(AsyncIterator[LeaseChange]):
 
 def feed(
     engine: Engine, registrations: Registrations, selector: str, buffer: int
-) -> tuple[Watcher, Stream[LeaseChange]]:
+) -> tuple[Watcher[LeaseChange], Stream[LeaseChange]]:
     """Makes a stream for a subscription, and what puts the changes of a registration into it."""
 
     def leave(_: object = None) -> bool:
@@ -67,5 +67,5 @@ def feed(
         changes.end(lost)
 
     changes: Stream[LeaseChange] = Stream(engine.check_process, buffer, overflow, leave)
-    watcher = Watcher(changes.put, ended, lambda: changes.unread)
+    watcher = Watcher(LEASE_CHANGES, changes.put, ended, lambda: changes.unread)
     return watcher, changes

@@ -2,7 +2,7 @@
 // Specification 0.1.0, fingerprint b4d138e5aea778dd.
 
 import { type Reader, type Writer, codec } from '../codec.js';
-import { type Message, type Operation, message } from '../operation.js';
+import { type Feed, type Message, type Operation, message } from '../operation.js';
 import { parseRoute, parseSelector } from '../pattern.js';
 import {
   leaseAcquiredAtBytesMax,
@@ -666,6 +666,17 @@ export const leaseList: Operation<LeaseListRequest, LeaseListReply> = {
   check: (text) => void parseSelector(leaseRoutes, text),
   request: /* @__PURE__ */ codec(writeLeaseListRequest, readLeaseListRequest),
   reply: /* @__PURE__ */ codec(writeLeaseListReply, readLeaseListReply),
+};
+
+/** Makes and ends the registrations of the domain. */
+export const leaseFeed: Feed<LeaseSubscribeRequest, LeaseSubscribeReply, LeaseUnsubscribeRequest> = {
+  domain: 4,
+  subscribe: leaseSubscribe,
+  unsubscribe: leaseUnsubscribe,
+  byId: false,
+  begin: (selector) => ({ selector: selector }),
+  end: (selector) => ({ selector: selector }),
+  id: (reply) => reply.subscriptionId,
 };
 
 /**

@@ -2,7 +2,7 @@
 // Specification 0.1.0, fingerprint b4d138e5aea778dd.
 
 import { type Reader, type Writer, codec, textBytes } from '../codec.js';
-import { type Message, type OneWay, type Operation, message } from '../operation.js';
+import { type Feed, type Message, type OneWay, type Operation, message } from '../operation.js';
 import { parseRoute, parseSelector } from '../pattern.js';
 import { noticeBodyMax, recordValueMax, routeBytesMax } from './bounds.js';
 import { noticeRoutes } from './routes.js';
@@ -110,10 +110,10 @@ function readNoticeUnsubscribeReply(r: Reader): NoticeUnsubscribeReply {
 export interface NoticeUnsubscribeAllRequest {
 }
 
-function writeNoticeUnsubscribeAllRequest(w: Writer): void {
+function writeNoticeUnsubscribeAllRequest(_w: Writer): void {
 }
 
-function readNoticeUnsubscribeAllRequest(r: Reader): NoticeUnsubscribeAllRequest {
+function readNoticeUnsubscribeAllRequest(_r: Reader): NoticeUnsubscribeAllRequest {
   return {};
 }
 
@@ -220,6 +220,17 @@ export const noticeUnsubscribeAll: Operation<NoticeUnsubscribeAllRequest, Notice
   check: () => {},
   request: /* @__PURE__ */ codec(writeNoticeUnsubscribeAllRequest, readNoticeUnsubscribeAllRequest),
   reply: /* @__PURE__ */ codec(writeNoticeUnsubscribeAllReply, readNoticeUnsubscribeAllReply),
+};
+
+/** Makes and ends the registrations of the domain. */
+export const noticeFeed: Feed<NoticeSubscribeRequest, NoticeSubscribeReply, NoticeUnsubscribeRequest> = {
+  domain: 5,
+  subscribe: noticeSubscribe,
+  unsubscribe: noticeUnsubscribe,
+  byId: true,
+  begin: (selector) => ({ pattern: selector }),
+  end: (_, id) => ({ subscriptionId: id }),
+  id: (reply) => reply.subscriptionId,
 };
 
 /**

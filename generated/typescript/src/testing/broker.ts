@@ -8,6 +8,7 @@ import { scheme, specFingerprint } from '../gen/defaults.js';
 import { Capability, cancel, clientHello, connect, correlate, ping, pong, serverHello } from '../gen/session.js';
 import type { Dial, Receiver, Transport } from '../transport.js';
 import { Leases, record, type Session } from './leases.js';
+import { Notices } from './notices.js';
 
 /** How a TestBroker is made. */
 export interface TestBrokerOptions {
@@ -32,7 +33,7 @@ const capabilities =
   Capability.correlation | Capability.sessionMetadata | Capability.lifecycle | Capability.liveInventory;
 
 /**
- * A lease broker in memory for tests of programs. It grants, renews, expires, lists and notifies as the real one does, but
+ * A broker in memory for tests of programs. It serves leases and notices as the real one does, but
  * knows no tokens and no bounds, and has the faults of a network at call.
  *
  *     const clock = new ManualClock();
@@ -54,6 +55,7 @@ export class TestBroker {
   readonly #clock: Clock;
   readonly #latencyMs: () => number;
   readonly #links: Set<Link> = new Set();
+  readonly #notices: Notices = new Notices();
   #leases: Leases;
   #lifetime = randomHex(16);
   #refusing = false;
@@ -92,9 +94,13 @@ export class TestBroker {
     for (const link of [...this.#links]) link.cut(new Error('the broker was restarted'));
   }
 
-  /** Ends all subscriptions, as the broker does to a client that reads too slowly. Observers recover, others do not. */
+  /** Ends all registrations with SUB_ENDED. Observers and subscriptions of notices recover, those of leases do not. */
   endSubscriptions(): void {
-    for (const link of this.#links) if (!link.direct) this.#leases.endRegistrations(link);
+    for (const link of this.#links) {
+      if (link.direct) continue;
+      this.#leases.endRegistrations(link);
+      this.#notices.endRegistrations(link);
+    }
   }
 
   /** Returns one direction of a connection: what is sent arrives in order. */
@@ -129,6 +135,7 @@ export class TestBroker {
     const forget = (): void => {
       // the broker sees the end
       stopWatch();
+      this.#notices.leave(link);
       if (this.#links.delete(link)) leases.leave(link);
     };
     const link: Link = {
@@ -207,7 +214,7 @@ export class TestBroker {
           leases.cancel(link, cancel.decode(value).correlationId);
           break;
         default:
-          leases.execute(link, label, type, value);
+          if (!this.#notices.execute(link, label, type, value)) leases.execute(link, label, type, value);
       }
       label = 0n;
     }

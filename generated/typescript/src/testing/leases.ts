@@ -44,12 +44,12 @@ export function record<T>(message: Message<T>, value: T): Uint8Array {
 }
 
 /** The number of a code that the broker refuses with. */
-function numberOf(code: ErrorCode): number {
+export function numberOf(code: ErrorCode): number {
   return Number(Object.entries(refusals).find(([, meaning]) => meaning.code === code)?.[0]);
 }
 
 /** A request that is to be answered: once, or a second time behind a wait in line. */
-class Call<Reply> {
+export class Call<Reply> {
   readonly session: Session;
   readonly label: bigint;
   readonly #op: Pick<Operation<unknown, Reply>, 'type' | 'reply'>;
@@ -100,7 +100,7 @@ interface Waiter extends Owner {
   readonly stopTimer: () => void;
 }
 
-interface Registration {
+export interface Registration {
   readonly session: Session;
   readonly selector: string;
   readonly pattern: Pattern;

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from ._engine import ConnStatus, Engine, follow
 from ._handle import Opening
 from ._lease import LeaseClient
+from ._notice import NoticeClient
 from ._options import Options
 
 
@@ -38,14 +39,17 @@ class Client:
     """A connection to a broker that is opened again whenever it is lost, until it is closed. It is made by `connect`.
 
     Calls that are made while there is no session wait for the next one, at most for the request timeout. What belongs
-    to a session ends with it: leases are lost, subscriptions end. A client and everything that it returns belong to the
-    event loop and to the process that it was made in: no other thread may use them, not even to read a state.
+    to a session ends with it: leases are lost, subscriptions of leases end. A client and everything that it returns
+    belong to the event loop and to the process that it was made in: no other thread may use them, not even to read a
+    state.
     """
 
     def __init__(self, engine: Engine) -> None:
         self._engine = engine
         self.lease: LeaseClient = LeaseClient(engine)
         """The operations on leases."""
+        self.notice: NoticeClient = NoticeClient(engine)
+        """The operations on notices."""
 
     @property
     def status(self) -> ConnStatus:

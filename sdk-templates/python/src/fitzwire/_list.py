@@ -4,15 +4,16 @@ from collections import deque
 from collections.abc import AsyncIterator, Callable
 from dataclasses import dataclass
 from datetime import datetime
-from typing import TYPE_CHECKING, Generic, NewType, TypeVar
+from typing import TYPE_CHECKING, Final, Generic, NewType, TypeVar
 
 from ._error import FitzError
 from ._failures import named, violation
 from ._gen.bounds import LEASE_LIST_PAGE_MAX, LEASE_TTL_SECS_MAX
-from ._gen.lease import LEASE_LIST, LeaseChanged, LeaseChangeHeld, LeaseCursor, LeaseItem, LeaseListRequest
+from ._gen.lease import LEASE_CHANGED, LEASE_FEED, LEASE_LIST, LeaseChangeHeld, LeaseCursor, LeaseItem, LeaseListRequest
 from ._gen.routes import LEASE_ROUTES
 from ._options import check_number
 from ._pattern import parse_route
+from ._registration import Source
 
 if TYPE_CHECKING:
     from ._engine import Engine
@@ -69,13 +70,17 @@ class LeaseChange:
     """Who holds it now; None when it is free."""
 
 
-def lease_change(message: LeaseChanged) -> LeaseChange:
+def decode_change(value: bytes) -> tuple[int, LeaseChange]:
     """Reads a change that was pushed. Raises ValueError for a bad route."""
+    message = LEASE_CHANGED.decode(value)
     change = message.change
     held = lease_entry(change.item) if isinstance(change, LeaseChangeHeld) else None
     route = change.item.route if isinstance(change, LeaseChangeHeld) else change.route
     parse_route(LEASE_ROUTES, route)
-    return LeaseChange(route=route, revision=message.revision, held=held)
+    return message.subscription_id, LeaseChange(route=route, revision=message.revision, held=held)
+
+
+LEASE_CHANGES: Final = Source(LEASE_FEED, LEASE_CHANGED.type, decode_change)
 
 
 Cursor = NewType("Cursor", LeaseCursor)

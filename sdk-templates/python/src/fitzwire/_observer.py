@@ -24,7 +24,7 @@ from ._gen.errors import SubscriptionLimit
 from ._gen.lease import LEASE_SUBSCRIBE
 from ._gen.names import ObserverState, StaleReason
 from ._inventory import Inventory, Item, aged, differences, find, item_of, ordered, same_holding
-from ._list import LeaseChange, LeaseEntry, LeasePages
+from ._list import LEASE_CHANGES, LeaseChange, LeaseEntry, LeasePages
 from ._options import check_number
 from ._registration import Watcher
 from ._selector import Selector
@@ -210,7 +210,7 @@ class InventoryObserver:
         self._shared = False  # an inventory has the memory of the view
         self._version = 0  # of the view; 0: there is none
         self._revision = 0  # of the family at the view
-        self._source: Watcher | None = None  # whose changes count; None: behind a gap
+        self._source: Watcher[LeaseChange] | None = None  # whose changes count; None: behind a gap
         self._live = False  # the view follows the changes of the source
         # Newest change of each route while a listing runs or is tried again; None: none does, or it is in vain.
         self._changed: dict[str, Pushed] | None = None
@@ -250,7 +250,7 @@ class InventoryObserver:
             self._gap(watcher, lost)
             gap.end(lost)
 
-        watcher = Watcher(lambda change: self._push(watcher, change), ended)
+        watcher: Watcher[LeaseChange] = Watcher(LEASE_CHANGES, lambda change: self._push(watcher, change), ended)
         self._begin(watcher, session.lifetime)
         try:
             async with gap:
@@ -275,7 +275,7 @@ class InventoryObserver:
         finally:
             session.registrations.unwatch(selector, watcher)
 
-    def _begin(self, watcher: Watcher, lifetime: str) -> None:
+    def _begin(self, watcher: Watcher[LeaseChange], lifetime: str) -> None:
         """Lets the changes of a registration count that is about to be made."""
         self._source = watcher
         if self._now.reason == "disconnected" and self._now.broker_lifetime != lifetime:
@@ -361,7 +361,7 @@ class InventoryObserver:
             self._put(*changes, *([Fresh()] if stale else []))
         self._moved.ring()
 
-    def _push(self, watcher: Watcher, change: LeaseChange) -> None:
+    def _push(self, watcher: Watcher[LeaseChange], change: LeaseChange) -> None:
         """Applies a change when it is read."""
         if self._source is not watcher:
             return
@@ -388,7 +388,7 @@ class InventoryObserver:
         self._version += 1
         self._put(self._change(before, item))
 
-    def _gap(self, watcher: Watcher, lost: SubscriptionLost) -> None:
+    def _gap(self, watcher: Watcher[LeaseChange], lost: SubscriptionLost) -> None:
         """Freezes the view: changes may have been missed (OB-30)."""
         if self._source is not watcher:
             return

@@ -11,6 +11,7 @@ from ._codec import Codec
 T = TypeVar("T")
 Request = TypeVar("Request")
 Reply = TypeVar("Reply")
+End = TypeVar("End")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -22,12 +23,18 @@ class Message(Codec[T]):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class OneWay(Generic[Request]):
-    """A request that a success does not answer, and what is known of it before it is sent."""
+class Named:
+    """What an operation is called."""
 
     name: str
     """For example `lease.acquire`."""
     domain: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class OneWay(Named, Generic[Request]):
+    """A request that a success does not answer, and what is known of it before it is sent."""
+
     type: int
     """Of its records."""
     read_only: bool
@@ -44,6 +51,21 @@ class Operation(OneWay[Request], Generic[Request, Reply]):
     """A request with the reply to a success."""
 
     reply: Codec[Reply]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Feed(Generic[Request, Reply, End]):
+    """How the registrations of a domain are made and ended."""
+
+    domain: int
+    """Number by which SUB_ENDED names the domain."""
+    subscribe: Operation[Request, Reply]
+    unsubscribe: OneWay[End]
+    by_id: bool
+    """A registration is ended by its id, and so not before the reply of its SUBSCRIBE has come."""
+    begin: Callable[[str], Request]
+    end: Callable[[str, int], End]
+    id: Callable[[Reply], int]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -9,7 +9,7 @@ from enum import IntEnum
 from typing import Final, TypeAlias
 
 from .._codec import Codec, Reader, Writer
-from .._operation import Message, Operation
+from .._operation import Feed, Message, Operation
 from .._pattern import parse_route, parse_selector
 from .bounds import (
     LEASE_ACQUIRED_AT_BYTES_MAX,
@@ -688,6 +688,17 @@ The broker may refuse it with lease.invalid_list_pattern, lease.invalid_list_cur
 lease.bad_request, lease.unauthorized.
 Rules: L-50, L-51, L-56, L-58, L-59.
 """
+
+LEASE_FEED: Final[Feed[LeaseSubscribeRequest, LeaseSubscribeReply, LeaseUnsubscribeRequest]] = Feed(
+    domain=4,
+    subscribe=LEASE_SUBSCRIBE,
+    unsubscribe=LEASE_UNSUBSCRIBE,
+    by_id=False,
+    begin=lambda selector: LeaseSubscribeRequest(selector=selector),
+    end=lambda selector, id: LeaseUnsubscribeRequest(selector=selector),
+    id=lambda reply: reply.subscription_id,
+)
+"""Makes and ends the registrations of the domain."""
 
 LEASE_NOTIFY: Final[Message[LeaseNotify]] = Message(type=409, write=write_lease_notify, read=read_lease_notify)
 """The held set changed at this route: look again. A hint, not an event.

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from .._codec import Codec, Reader, Writer
-from .._operation import Message, OneWay, Operation
+from .._operation import Feed, Message, OneWay, Operation
 from .._pattern import parse_route, parse_selector
 from .bounds import NOTICE_BODY_MAX, RECORD_VALUE_MAX, ROUTE_BYTES_MAX
 from .routes import NOTICE_ROUTES
@@ -229,6 +229,17 @@ NOTICE_UNSUBSCRIBE_ALL: Final[Operation[NoticeUnsubscribeAllRequest, NoticeUnsub
 The broker may refuse it with notice.invalid_pattern, notice.busy.
 Rules: N-10, W-95.
 """
+
+NOTICE_FEED: Final[Feed[NoticeSubscribeRequest, NoticeSubscribeReply, NoticeUnsubscribeRequest]] = Feed(
+    domain=5,
+    subscribe=NOTICE_SUBSCRIBE,
+    unsubscribe=NOTICE_UNSUBSCRIBE,
+    by_id=True,
+    begin=lambda selector: NoticeSubscribeRequest(pattern=selector),
+    end=lambda selector, id: NoticeUnsubscribeRequest(subscription_id=id),
+    id=lambda reply: reply.subscription_id,
+)
+"""Makes and ends the registrations of the domain."""
 
 NOTICE_NOTIFY: Final[Message[NoticeNotify]] = Message(type=504, write=write_notice_notify, read=read_notice_notify)
 """One notice.

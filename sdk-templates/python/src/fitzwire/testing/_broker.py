@@ -24,14 +24,15 @@ from .._gen.session import (
 )
 from .._transport import Dialling, Receiver, Transport
 from ._leases import Leases, record
+from ._notices import Notices
 
 CAPABILITIES = Capability.CORRELATION | Capability.SESSION_METADATA | Capability.LIFECYCLE | Capability.LIVE_INVENTORY
 
 
 class TestBroker:
-    """A lease broker in memory for tests of programs.
+    """A broker in memory for tests of programs.
 
-    It grants, renews, expires, lists and notifies as the real one does, but knows no tokens and no bounds, and has the
+    It serves leases and notices as the real one does, but knows no tokens and no bounds, and has the
     faults of a network at call.
 
         clock = ManualClock()
@@ -54,6 +55,7 @@ class TestBroker:
         self.latency = latency
         self.links: set[Link] = set()
         self.leases: Leases = Leases(self.clock)
+        self.notices: Notices = Notices()
         self.lifetime: str = os.urandom(16).hex()
         self.stuck: list[Callable[[], None]] | None = None
         """What goes on when the black hole is over; None: there is none."""
@@ -107,13 +109,14 @@ class TestBroker:
             link.cut("the broker was restarted")
 
     def end_subscriptions(self) -> None:
-        """Ends all subscriptions, as the broker does to a client that reads too slowly.
+        """Ends all registrations with SUB_ENDED.
 
-        Observers recover, others do not.
+        Observers and subscriptions of notices recover, those of leases do not.
         """
         for link in list(self.links):
             if not link.direct:
                 self.leases.end_registrations(link)
+                self.notices.end_registrations(link)
 
 
 class Way:
@@ -188,6 +191,7 @@ class Link:
         if self in self._broker.links:
             self._broker.links.remove(self)
             self._leases.leave(self)
+            self._broker.notices.leave(self)
 
     def cut(self, why: str) -> None:
         """Ends it on both sides at once."""
@@ -231,7 +235,7 @@ class Link:
                 self.send(encode_record(PONG.type, one.value))
             elif one.type == CANCEL.type:
                 self._leases.cancel(self, CANCEL.decode(one.value).correlation_id)
-            elif one.type != CONNECT.type:
+            elif one.type != CONNECT.type and not self._broker.notices.execute(self, label, one.type, one.value):
                 self._leases.execute(self, label, one.type, one.value)
             label = 0
 

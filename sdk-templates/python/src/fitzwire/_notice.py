@@ -1,0 +1,215 @@
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Callable
+from dataclasses import dataclass
+from typing import Final, Literal, TypeAlias
+
+from ._clock import sleep
+from ._codec import encode_record
+from ._engine import Engine
+from ._error import FitzError, SubscriptionLost
+from ._failures import invalid, is_unsent, subscription_lost
+from ._gen.defaults import GAP_BACKOFF, GAP_BACKOFF_RESET, SUBSCRIPTION_BUFFER
+from ._gen.names import OperationName, SubscriptionLostReason
+from ._gen.notice import NOTICE_FEED, NOTICE_NOTIFY, NOTICE_PUBLISH, NOTICE_SUBSCRIBE, NoticePublishRequest
+from ._gen.routes import NOTICE_ROUTES
+from ._handle import Opening
+from ._lease import BUFFER_MAX
+from ._operation import Named
+from ._options import check_number
+from ._pattern import parse_route
+from ._publisher import NoticeRefusal
+from ._registration import Source, Watcher
+from ._session import Session, check, encode
+from ._stream import Stream
+from ._telemetry import FitzEvent
+
+
+@dataclass(frozen=True, slots=True)
+class Notice:
+    """What was published."""
+
+    route: str
+    body: bytes
+    kind: Literal["notice"] = "notice"
+
+
+@dataclass(frozen=True, slots=True)
+class NoticeGap:
+    """The place where notices are or may be missing (N-14)."""
+
+    reason: SubscriptionLostReason
+    lost: int
+    """How many, as far as known: what is published while there is no registration is not counted."""
+    kind: Literal["gap"] = "gap"
+
+
+NoticeEvent: TypeAlias = Notice | NoticeGap
+"""One item of a NoticeSubscription."""
+
+
+class NoticeClient:
+    """Publishes and subscribes. Notices are live: delivered at most once, and never stored."""
+
+    def __init__(self, engine: Engine) -> None:
+        self._engine = engine
+
+    async def publish(self, route: str, body: bytes | bytearray | memoryview | str) -> None:
+        """Hands a notice to the session.
+
+        It does not wait for the broker, unless that is far behind; `flush` reports whether it took the notice. The body
+        is copied, a text as UTF-8. Notices are sent in the order in which their calls begin to run. That of a cancelled
+        call may have been sent before, and is never sent later.
+        """
+        await self._engine.operation(NOTICE_PUBLISH, route, self._publish(route, body))
+
+    async def flush(self) -> list[NoticeRefusal]:
+        """Waits until the broker has taken or refused every notice that was published before.
+
+        Returns the refusals since the last flush. It fails once with `conn.lost` when a session has ended before that
+        was known.
+        """
+        name: OperationName = "notice.flush"
+        op = Named(name=name, domain=NOTICE_PUBLISH.domain)
+        return await self._engine.operation(op, "", self._engine.publisher.flush())
+
+    def subscribe(self, pattern: str, *, buffer: int = SUBSCRIPTION_BUFFER) -> Opening[NoticeSubscription]:
+        """Yields the notices whose routes match a pattern such as `notice://acme/builds/**`, from now on.
+
+        When more than the buffer holds stay unread, the oldest are dropped. After a reconnect the subscription comes
+        back by itself. Both leave a gap. What the broker drops, because the whole process does not read, leaves none
+        (N-08).
+        """
+        return Opening(self._engine.operation(NOTICE_SUBSCRIBE, pattern, self._subscribe(pattern, buffer)))
+
+    async def _publish(self, route: str, body: bytes | bytearray | memoryview | str) -> None:
+        try:
+            content = body.encode() if isinstance(body, str) else memoryview(body).tobytes()
+        except (TypeError, ValueError) as error:
+            raise invalid(f"body: {error}") from None
+        value = encode(NOTICE_PUBLISH, NoticePublishRequest(route=route, body=content))
+        await self._engine.publisher.publish(encode_record(NOTICE_PUBLISH.type, value))
+
+    async def _subscribe(self, pattern: str, buffer: int) -> NoticeSubscription:
+        check(NOTICE_SUBSCRIBE, pattern)
+        check_number("buffer", buffer, 1, BUFFER_MAX)
+        keeper = Keeper(self._engine, pattern, buffer)
+        while True:
+            try:
+                await keeper.register(await self._engine.ready())
+                return NoticeSubscription(self._engine, pattern, keeper.items)
+            except BaseException as error:
+                if not is_unsent(error):
+                    keeper.items.close()
+                    raise
+
+
+class NoticeSubscription(AsyncIterator[NoticeEvent]):
+    """A stream of notices that is restored after a reconnect, and has gaps where notices are missing.
+
+    Behind its last item it raises SubscriptionLost when the client was closed, or the refusal that keeps it from coming
+    back. It ends when it is closed or when the program has no reference to it any more.
+    """
+
+    def __init__(self, engine: Engine, pattern: str, items: Stream[NoticeEvent]) -> None:
+        self.pattern = pattern
+        """What was subscribed to."""
+        self._engine = engine
+        self._items = items
+        self._loop = asyncio.get_running_loop()
+
+    async def __anext__(self) -> NoticeEvent:
+        """Returns the next notice or gap, or waits for it. A call that is cancelled takes nothing."""
+        item = await anext(self._items)
+        if isinstance(item, NoticeGap):
+            lost = subscription_lost(self.pattern, item.reason, item.lost)
+            event = FitzEvent(name="fitz.subscription.lost", route=self.pattern, count=item.lost, error=lost)
+            self._engine.event(event)
+        return item
+
+    async def aclose(self) -> None:
+        """Ends the subscription at once."""
+        await self._items.aclose()
+
+    async def __aenter__(self) -> NoticeSubscription:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.aclose()
+
+    def __del__(self) -> None:
+        if not self._loop.is_closed():
+            self._loop.call_soon_threadsafe(self._items.close)
+
+
+class Keeper:
+    """Keeps a registration for a subscription (N-15), to which it has no reference, so that a dropped one ends."""
+
+    def __init__(self, engine: Engine, pattern: str, buffer: int) -> None:
+        self.items: Stream[NoticeEvent] = Stream(engine.check_process, buffer, gap_for, self._stop)
+        self._engine = engine
+        self._pattern = pattern
+        self._leave: Callable[[], object] = lambda: None  # the latest registration
+        self._since = 0.0  # when that was made
+        self._attempts = 0  # to make it again
+        self._restoring: asyncio.Task[None] | None = None
+        engine.life.add_done_callback(self._client_closed)
+
+    async def register(self, session: Session, gap: NoticeGap | None = None) -> None:
+        """Subscribes in one session. The gap comes in front of its notices."""
+
+        def began() -> None:
+            self._since = self._engine.clock.now()
+            if gap is not None:
+                self.items.offer(gap)
+
+        watcher = Watcher(NOTICES, self.items.offer, self._ended, lambda: self.items.unread, began)
+        self._leave = lambda: session.registrations.unwatch(self._pattern, watcher)
+        await session.registrations.watch(self._pattern, watcher)
+
+    def _ended(self, lost: SubscriptionLost) -> None:
+        if not self._engine.life.done():
+            self._restoring = self._engine.spawn(self._restore(NoticeGap(lost.reason, lost.dropped)))
+
+    async def _restore(self, gap: NoticeGap) -> None:
+        engine = self._engine
+        if engine.clock.reached(self._since + GAP_BACKOFF_RESET):
+            self._attempts = 0
+        while True:
+            if self._attempts > 0:
+                await sleep(engine.clock, engine.delay(GAP_BACKOFF, self._attempts - 1))
+            self._attempts += 1
+            while (session := engine.current) is None:
+                await engine.moved.wait()
+            try:
+                return await self.register(session, gap)
+            except FitzError as error:
+                # Permissions are granted later.
+                if error.from_broker and error.retry == "never" and error.code != "notice.unauthorized":
+                    return self.items.end(error)
+
+    def _client_closed(self, _: object) -> None:
+        self.items.end(subscription_lost(self._pattern, "client_closed", 0, self._engine.closed))
+
+    def _stop(self, _: object) -> None:
+        self._engine.life.remove_done_callback(self._client_closed)
+        self._leave()
+        if self._restoring is not None:
+            self._restoring.cancel()
+
+
+def gap_for(dropped: list[NoticeEvent], _: object) -> list[NoticeEvent]:
+    """Returns one gap for items. Only the count of an overflow is complete, so that any other reason wins."""
+    gaps = [item if isinstance(item, NoticeGap) else NoticeGap("overflow", 1) for item in dropped]
+    leading = next((gap for gap in gaps if gap.reason != "overflow"), gaps[0])
+    return [NoticeGap(leading.reason, sum(gap.lost for gap in gaps))]
+
+
+def decode_notice(value: bytes) -> tuple[int, Notice]:
+    message = NOTICE_NOTIFY.decode(value)
+    parse_route(NOTICE_ROUTES, message.concrete_route)
+    return message.subscription_id, Notice(message.concrete_route, message.body)
+
+
+NOTICES: Final = Source(NOTICE_FEED, NOTICE_NOTIFY.type, decode_notice)

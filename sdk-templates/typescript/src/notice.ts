@@ -1,0 +1,78 @@
+/**
+ * Publish and subscribe. It is an import of its own, so that a program without notices has none of their code.
+ *
+ * @module
+ */
+import type { CallOptions, Client } from './client.js';
+import { encodeRecord } from './codec.js';
+import { checkSubject, invalid } from './failures.js';
+import type { OperationName } from './gen/names.js';
+import { noticePublish, noticeSubscribe } from './gen/notice.js';
+import { bufferOf, type SubscribeOptions } from './lease.js';
+import { type NoticeRefusal, Publisher } from './notice/publisher.js';
+import { NoticeSubscription } from './notice/subscription.js';
+import { encode } from './session.js';
+
+export type { Notice, NoticeEvent, NoticeGap } from './notice/subscription.js';
+export type { NoticeClient, NoticeRefusal, NoticeSubscription };
+
+const { domain } = noticePublish;
+const encoder = new TextEncoder();
+
+/** Returns the operations on notices of a client, the same ones in every call. */
+export function notice(client: Client): NoticeClient {
+  if (!client.domains.has(domain)) client.domains.set(domain, new NoticeClient(client));
+  return client.domains.get(domain) as NoticeClient;
+}
+
+/** Publishes and subscribes. Notices are live: delivered at most once, and never stored. */
+class NoticeClient {
+  readonly #client: Client;
+  readonly #publisher: Publisher;
+
+  /** @internal */
+  constructor(client: Client) {
+    this.#client = client;
+    this.#publisher = new Publisher(client);
+  }
+
+  /**
+   * Hands a notice to the session. It does not wait for the broker, unless that is far behind; `flush` reports whether
+   * it took the notice. The body is copied at once, a text as UTF-8. Notices are sent in the order of their calls; that
+   * of a call which rejects was not sent.
+   */
+  publish(route: string, body: Uint8Array | string, options: CallOptions = {}): Promise<void> {
+    return this.#client.operation(noticePublish, route, () => {
+      const value = encode(noticePublish, { route, body: bytesOf(body) });
+      return this.#publisher.publish(encodeRecord(noticePublish.type, value), options.signal);
+    });
+  }
+
+  /**
+   * Waits until the broker has taken or refused every notice that was published before, and returns the refusals since
+   * the last flush. It rejects once with `conn.lost` when a session has ended before that was known.
+   */
+  flush(options: CallOptions = {}): Promise<NoticeRefusal[]> {
+    const name: OperationName = 'notice.flush';
+    return this.#client.operation({ name, domain }, '', () => this.#publisher.flush(options.signal));
+  }
+
+  /**
+   * Yields the notices whose routes match a pattern such as `notice://acme/builds/**`, from now on.
+   *
+   * When the reader is too slow the oldest notices are dropped. After a reconnect the subscription comes back by
+   * itself. Both leave a gap. What the broker drops, because the whole process does not read, leaves none (N-08).
+   */
+  subscribe(pattern: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
+    return this.#client.operation(noticeSubscribe, pattern, () => {
+      checkSubject(noticeSubscribe, pattern);
+      return new NoticeSubscription(this.#client, pattern, bufferOf(options)).start(options.signal);
+    });
+  }
+}
+
+function bytesOf(body: Uint8Array | string): Uint8Array {
+  if (ArrayBuffer.isView(body) && body.length === body.byteLength) return body; // also one of another realm
+  if (typeof body === 'string' && body.isWellFormed()) return encoder.encode(body);
+  throw invalid('body must be a Uint8Array, or a text without half a character');
+}
