@@ -73,6 +73,8 @@ inside:
   - clauses: [AC-I01, AC-I03, AC-I06, AC-B02, AC-B05, AC-B06, AC-B07, AC-B09, AC-X02]
     lacks: [rejecting]
     reason: "a row whose scenarios none of the seeded faults changes"
+  - clauses: [AC-X03]
+    reason: "work is counted inside the broker, and timed by ./task bench:peers"
   - clauses: [AC-X01]
     reason: "the unit tests of these tables"
   - clauses: [OB-01, OB-02, OB-03, OB-17, OB-26, OB-31, OB-36, OB-40, OB-50, OB-51, OB-52, OB-54, OB-55, OB-60, OB-67]

@@ -50,9 +50,9 @@
   killed_by: [LIVE-REVISION]
   edits:
   - file: broker/lease/ownership.go
-    find: f.expiries.moved(l)
+    find: f.expiries.Moved(l)
     put: |-
-      f.expiries.moved(l)
+      f.expiries.Moved(l)
       if fault("lease.live-renewal-moves") {
       	f.revision++
       }
@@ -315,7 +315,7 @@
     put: |-
       if fault("lease.already-held-renews") {
       	l.deadline.Store(int64(at.now.Add(seconds(ttl))))
-      	f.expiries.moved(l)
+      	f.expiries.Moved(l)
       }
       f.answerAcquire(p, call, wire.LeaseGrantKindAlreadyHeld, l.token) // L-22
 

@@ -16,7 +16,7 @@ use crate::error::{Error, invalid, subscription_lost, violation};
 use crate::generated::defaults::{GAP_BACKOFF, GAP_BACKOFF_RESET};
 use crate::generated::errors::{Code, Retry};
 use crate::generated::names::{SubscriptionLostReason as Reason, event as name, operation};
-use crate::generated::notice::{NoticeNotify, NoticeSubscribeRequest};
+use crate::generated::notice::{NoticeLost, NoticeNotify, NoticeSubscribeRequest};
 use crate::generated::routes;
 use crate::lease::SubscribeOptions;
 use crate::operation::Request;
@@ -34,13 +34,6 @@ pub struct Notice {
     pub route: String,
     /// Its content, unchanged.
     pub body: Vec<u8>,
-}
-
-impl Notice {
-    pub(crate) fn read(NoticeNotify { concrete_route: route, body, .. }: NoticeNotify) -> Result<Self, Error> {
-        parse_route(&routes::NOTICE, &route).map_err(violation)?;
-        Ok(Self { route, body })
-    }
 }
 
 /// Notices that a subscription has missed (N-14).
@@ -70,6 +63,18 @@ pub enum NoticeEvent {
     Notice(Notice),
     /// Notices are or may be missing at this place.
     Gap(NoticeGap),
+}
+
+impl NoticeEvent {
+    pub(crate) fn read(NoticeNotify { concrete_route: route, body, .. }: NoticeNotify) -> Result<Self, Error> {
+        parse_route(&routes::NOTICE, &route).map_err(violation)?;
+        Ok(Self::Notice(Notice { route, body }))
+    }
+
+    /// What the broker has dropped (N-16).
+    pub(crate) fn lost(message: &NoticeLost) -> Self {
+        Self::Gap(NoticeGap { reason: Reason::Overflow, lost: message.count })
+    }
 }
 
 /// A stream of notices and gaps that comes back by itself after a reconnect. Dropping it ends it. Otherwise its last
@@ -110,7 +115,7 @@ impl NoticeClient {
     /// Returns the notices whose routes match a pattern such as `notice://acme/builds/**`, from now on.
     ///
     /// When the reader is too slow the oldest notices are dropped. After a reconnect the subscription comes back by
-    /// itself. Both leave a gap. What the broker drops, because the whole process does not read, leaves none (N-08).
+    /// itself. Both leave a gap. What the broker drops for a slow connection is a gap too.
     ///
     /// # Errors
     ///
@@ -226,8 +231,8 @@ impl Watcher for Source {
     }
 
     fn pushed(&self, item: &dyn Any) -> bool {
-        let notice: &Notice = item.downcast_ref().expect("the domain decides the type");
-        self.inbox.add(NoticeEvent::Notice(notice.clone()));
+        let event: &NoticeEvent = item.downcast_ref().expect("the domain decides the type");
+        self.inbox.add(event.clone());
         true
     }
 

@@ -63,7 +63,7 @@ class NoticeClient {
    * Yields the notices whose routes match a pattern such as `notice://acme/builds/**`, from now on.
    *
    * When the reader is too slow the oldest notices are dropped. After a reconnect the subscription comes back by
-   * itself. Both leave a gap. What the broker drops, because the whole process does not read, leaves none (N-08).
+   * itself. Both leave a gap. What the broker drops for a slow connection is a gap too.
    */
   subscribe(pattern: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
     return this.#client.operation(noticeSubscribe, pattern, () => {

@@ -15,10 +15,8 @@ type AnyFeed = Feed<any, any, any>;
 /** What a domain gives for its registrations. */
 export interface Source<T> {
   readonly feed: AnyFeed;
-  /** Type of the records that are pushed. */
-  readonly push: number;
-  /** Returns the id of the registration and the item of a push, or throws. */
-  readonly decode: (value: Uint8Array) => readonly [bigint, T];
+  /** By the type of a push: returns the id of the registration and the item, or throws. */
+  readonly decoders: Readonly<Record<number, (value: Uint8Array) => readonly [bigint, T]>>;
 }
 
 /** One user of a registration. */
@@ -81,9 +79,9 @@ export class Registrations {
    * the end is decided by the last SUBSCRIBE or UNSUBSCRIBE of a selector.
    */
   async watch(selector: string, watcher: Watcher, signal?: AbortSignal): Promise<void> {
-    const { feed, push } = watcher.source;
+    const { feed, decoders } = watcher.source;
     checkSubject(feed.subscribe, selector);
-    this.#sources.set(push, watcher.source);
+    for (const type of Object.keys(decoders)) this.#sources.set(Number(type), watcher.source);
     const registration = this.#bySelector.get(key(feed, selector)) ?? new Registration(feed, selector);
     registration.watchers.set(watcher, false);
     registration.over = false;
@@ -156,14 +154,15 @@ export class Registrations {
   /** Hands a push to the watchers of its registration. One of a registration that has ended is ignored. */
   pushed(type: number, value: Uint8Array): void {
     const source = this.#sources.get(type);
-    if (source === undefined) {
+    const decode = source?.decoders[type];
+    if (source === undefined || decode === undefined) {
       this.#session.client.counts.unknownRecords++;
       return;
     }
     let id: bigint;
     let item: unknown;
     try {
-      [id, item] = source.decode(value);
+      [id, item] = decode(value);
     } catch (error) {
       const id = idOf(value); // without it every registration of the domain may have missed the push
       for (const hit of [...this.#byId.values()]) {

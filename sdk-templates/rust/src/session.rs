@@ -22,7 +22,7 @@ use crate::generated::lease::{
     LeaseAcquireReply, LeaseChanged, LeaseGrantKind, LeaseReleaseRequest, LeaseRenewRequest,
 };
 use crate::generated::names::{LeaseLostReason, SubscriptionLostReason, event};
-use crate::generated::notice::{NoticeNotify, NoticePublishRequest, NoticeUnsubscribeRequest};
+use crate::generated::notice::{NoticeLost, NoticeNotify, NoticePublishRequest, NoticeUnsubscribeRequest};
 use crate::generated::registry::{RECORDS, domain};
 use crate::generated::session::{
     Cancel, Cancelled, ClientHello, Connect, Correlate, Correlated, Goaway, Ping, Pong, ServerHello, SubEnded,
@@ -30,7 +30,7 @@ use crate::generated::session::{
 };
 use crate::handle::Held;
 use crate::list::LeaseChange;
-use crate::notice::Notice;
+use crate::notice::NoticeEvent;
 use crate::operation::{Feed, Form, Message, Operation, Request, Subscribe};
 use crate::registration::{Registrations, Then, Unused, Watcher};
 use crate::transport::{Incoming, Outgoing, dial};
@@ -627,7 +627,8 @@ impl Session {
             }
             SubEnded::TYPE => return Ok(state.registrations.ended(decode(value)?)),
             LeaseChanged::TYPE => return Ok(self.pushed(state, domain::LEASE, value, LeaseChange::read)),
-            NoticeNotify::TYPE => return Ok(self.pushed(state, domain::NOTICE, value, Notice::read)),
+            NoticeNotify::TYPE => return Ok(self.pushed(state, domain::NOTICE, value, NoticeEvent::read)),
+            NoticeLost::TYPE => return Ok(self.pushed(state, domain::NOTICE, value, |m| Ok(NoticeEvent::lost(&m)))),
             NoticePublishRequest::TYPE => lock(&self.core.report).refused(value)?,
             _ if known.any(|record| record.form == Form::Push) => {
                 self.core.unknown_records.fetch_add(1, Ordering::Relaxed);

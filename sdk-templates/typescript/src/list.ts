@@ -47,7 +47,7 @@ export interface LeaseChange {
 }
 
 /** The changes that are pushed. */
-export const leaseChanges: Source<LeaseChange> = { feed: leaseFeed, push: leaseChanged.type, decode: decodeChange };
+export const leaseChanges: Source<LeaseChange> = { feed: leaseFeed, decoders: { [leaseChanged.type]: decodeChange } };
 
 function decodeChange(value: Uint8Array): [bigint, LeaseChange] {
   const { subscriptionId, revision, change } = leaseChanged.decode(value);

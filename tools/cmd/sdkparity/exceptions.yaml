@@ -75,14 +75,19 @@
       error.dropped: subscription_lost.dropped
 
 - why: Rust has one type of stream, which ends when it is dropped, and no asynchronous loops.
-  only: {go typescript python dotnet: [subscription.close, subscription.selector]}
+  only: {go typescript python dotnet: [subscription.close, subscription.selector, notice_subscription.close]}
   spelled:
     rust: {updates: subscription, pager.next_page: pager.pages}
 
-- why: Go has no unions; one struct has the fields of all changes.
+- why: Go has no unions; one struct has the fields of all changes, or of a notice and a gap. Other unions have a tag or not.
   only:
     go: [inventory_change.kind, inventory_change.inventory, inventory_change.before, inventory_change.after,
-         inventory_change.reason]
+         inventory_change.reason, notice.gap]
+    typescript python rust dotnet: [notice_event.*]
+    typescript python: [notice.kind, notice_gap.kind]
+
+- why: In TypeScript a further domain is an import of its own, which a bundle without it leaves out.
+  only: {go python rust dotnet: [client.notice]}
 
 - why: A name for a type that other languages write out.
   only:

@@ -6,7 +6,7 @@ import { FitzError, type SubscriptionLostError } from '../error.js';
 import { isUnsent, subscriptionLost } from '../failures.js';
 import { gapBackoff, gapBackoffResetMs } from '../gen/defaults.js';
 import type { SubscriptionLostReason } from '../gen/names.js';
-import { noticeFeed, noticeNotify } from '../gen/notice.js';
+import { noticeFeed, noticeLost, noticeNotify } from '../gen/notice.js';
 import { noticeRoutes } from '../gen/routes.js';
 import { parseRoute } from '../pattern.js';
 import type { Source, Watcher } from '../registration.js';
@@ -32,13 +32,18 @@ export interface NoticeGap {
 /** One item of a NoticeSubscription. */
 export type NoticeEvent = Notice | NoticeGap;
 
-const source: Source<Notice> = {
+const source: Source<NoticeEvent> = {
   feed: noticeFeed,
-  push: noticeNotify.type,
-  decode(value) {
-    const { subscriptionId, concreteRoute: route, body } = noticeNotify.decode(value);
-    parseRoute(noticeRoutes, route);
-    return [subscriptionId, { kind: 'notice', route, body }];
+  decoders: {
+    [noticeNotify.type](value) {
+      const { subscriptionId, concreteRoute: route, body } = noticeNotify.decode(value);
+      parseRoute(noticeRoutes, route);
+      return [subscriptionId, { kind: 'notice', route, body }];
+    },
+    [noticeLost.type](value) {
+      const { subscriptionId, count } = noticeLost.decode(value);
+      return [subscriptionId, { kind: 'gap', reason: 'overflow', lost: Number(count) }];
+    },
   },
 };
 
@@ -96,13 +101,14 @@ export class NoticeSubscription implements AsyncIterableIterator<NoticeEvent, un
   /** Subscribes in one session. The gap comes in front of its notices. */
   #register({ registrations }: Session, signal: AbortSignal | undefined, gap?: NoticeGap): Promise<void> {
     const items = this.#items;
-    const watcher: Watcher<Notice> = {
+    const watcher: Watcher<NoticeEvent> = {
       source,
       began: () => {
         this.#since = this.#client.clock.now();
         if (gap !== undefined) items.offer(gap);
       },
-      pushed: (notice) => items.offer({ ...notice, body: notice.body.slice() }), // others share the registration
+      // Others share the registration.
+      pushed: (item) => items.offer(item.kind === 'gap' ? item : { ...item, body: item.body.slice() }),
       ended: (lost) => void this.#restore(lost),
       get unread() {
         return items.unread;

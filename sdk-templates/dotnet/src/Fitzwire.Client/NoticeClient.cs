@@ -52,8 +52,7 @@ public partial class NoticeClient
     /// <summary>Returns the notices whose routes match a pattern such as <c>notice://acme/**</c>.</summary>
     /// <remarks>
     /// When the reader is too slow the oldest notices are dropped. After a reconnect the subscription comes back by
-    /// itself. Both leave a <see cref="NoticeGap"/>. What the broker drops, because the whole process does not read,
-    /// leaves none (N-08).
+    /// itself. Both leave a <see cref="NoticeGap"/>. What the broker drops for a slow connection is a gap too.
     /// </remarks>
     public virtual Task<NoticeSubscription> SubscribeAsync(
         string pattern, SubscribeOptions? options = null, CancellationToken cancellationToken = default) =>

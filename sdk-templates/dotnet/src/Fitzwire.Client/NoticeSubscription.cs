@@ -28,7 +28,12 @@ public sealed record Notice(string Route, ReadOnlyMemory<byte> Body) : NoticeEve
 /// <summary>The place where notices are or may be missing (N-14).</summary>
 /// <param name="Reason">Why.</param>
 /// <param name="Lost">How many, without those that were published while there was no registration.</param>
-public sealed record NoticeGap(SubscriptionLostReason Reason, long Lost) : NoticeEvent;
+public sealed record NoticeGap(SubscriptionLostReason Reason, long Lost) : NoticeEvent
+{
+    /// <summary>What the broker has dropped (N-16).</summary>
+    internal static NoticeGap Of(NoticeLost message) =>
+        new(SubscriptionLostReason.Overflow, long.CreateSaturating(message.Count));
+}
 
 /// <summary>
 /// Notices and gaps, across reconnects, until it is disposed. It ends with a <see cref="SubscriptionLostException"/>

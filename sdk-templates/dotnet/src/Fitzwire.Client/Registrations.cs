@@ -28,6 +28,7 @@ internal sealed class Registrations(Session session)
     {
         [Messages.LeaseChanged.Type] = (Feeds.Lease, value => LeaseChange.Of(Messages.LeaseChanged.Decode(value))),
         [Messages.NoticeNotify.Type] = (Feeds.Notice, value => Notice.Of(Messages.NoticeNotify.Decode(value))),
+        [Messages.NoticeLost.Type] = (Feeds.Notice, value => NoticeGap.Of(Messages.NoticeLost.Decode(value))),
     };
 
     private readonly Dictionary<(Feed Feed, string Selector), Registration> _bySelector = [];

@@ -80,7 +80,7 @@ def decode_change(value: bytes) -> tuple[int, LeaseChange]:
     return message.subscription_id, LeaseChange(route=route, revision=message.revision, held=held)
 
 
-LEASE_CHANGES: Final = Source(LEASE_FEED, LEASE_CHANGED.type, decode_change)
+LEASE_CHANGES: Final = Source(LEASE_FEED, {LEASE_CHANGED.type: decode_change})
 
 
 Cursor = NewType("Cursor", LeaseCursor)

@@ -12,7 +12,7 @@ from ._error import FitzError, SubscriptionLost
 from ._failures import invalid, is_unsent, subscription_lost
 from ._gen.defaults import GAP_BACKOFF, GAP_BACKOFF_RESET, SUBSCRIPTION_BUFFER
 from ._gen.names import OperationName, SubscriptionLostReason
-from ._gen.notice import NOTICE_FEED, NOTICE_NOTIFY, NOTICE_PUBLISH, NOTICE_SUBSCRIBE, NoticePublishRequest
+from ._gen.notice import NOTICE_FEED, NOTICE_LOST, NOTICE_NOTIFY, NOTICE_PUBLISH, NOTICE_SUBSCRIBE, NoticePublishRequest
 from ._gen.routes import NOTICE_ROUTES
 from ._handle import Opening
 from ._lease import BUFFER_MAX
@@ -78,8 +78,7 @@ class NoticeClient:
         """Yields the notices whose routes match a pattern such as `notice://acme/builds/**`, from now on.
 
         When more than the buffer holds stay unread, the oldest are dropped. After a reconnect the subscription comes
-        back by itself. Both leave a gap. What the broker drops, because the whole process does not read, leaves none
-        (N-08).
+        back by itself. Both leave a gap. What the broker drops for a slow connection is a gap too.
         """
         return Opening(self._engine.operation(NOTICE_SUBSCRIBE, pattern, self._subscribe(pattern, buffer)))
 
@@ -206,10 +205,15 @@ def gap_for(dropped: list[NoticeEvent], _: object) -> list[NoticeEvent]:
     return [NoticeGap(leading.reason, sum(gap.lost for gap in gaps))]
 
 
-def decode_notice(value: bytes) -> tuple[int, Notice]:
+def decode_notice(value: bytes) -> tuple[int, NoticeEvent]:
     message = NOTICE_NOTIFY.decode(value)
     parse_route(NOTICE_ROUTES, message.concrete_route)
     return message.subscription_id, Notice(message.concrete_route, message.body)
 
 
-NOTICES: Final = Source(NOTICE_FEED, NOTICE_NOTIFY.type, decode_notice)
+def decode_lost(value: bytes) -> tuple[int, NoticeEvent]:
+    message = NOTICE_LOST.decode(value)
+    return message.subscription_id, NoticeGap("overflow", message.count)
+
+
+NOTICES: Final = Source(NOTICE_FEED, {NOTICE_NOTIFY.type: decode_notice, NOTICE_LOST.type: decode_lost})

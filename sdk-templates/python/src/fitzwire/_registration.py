@@ -24,10 +24,8 @@ class Source(Generic[T]):
     """What a domain gives for its registrations."""
 
     feed: Feed[Any, Any, Any]
-    push: int
-    """Type of the records that are pushed."""
-    decode: Callable[[bytes], tuple[int, T]]
-    """Returns the id of the registration and the item of a push, or raises."""
+    decoders: dict[int, Callable[[bytes], tuple[int, T]]]
+    """By the type of a push: returns the id of the registration and the item, or raises."""
 
 
 @dataclass(eq=False, slots=True)
@@ -85,7 +83,7 @@ class Registrations:
         UNSUBSCRIBE of a selector.
         """
         feed = watcher.source.feed
-        self._sources[watcher.source.push] = watcher.source
+        self._sources.update(dict.fromkeys(watcher.source.decoders, watcher.source))
         registration = self._by_selector.setdefault((feed.domain, selector), Registration(feed, selector))
         registration.watchers[watcher] = False
         registration.over = False
@@ -165,7 +163,7 @@ class Registrations:
             self._session.engine.unknown_records += 1
             return
         try:
-            id, item = source.decode(value)
+            id, item = source.decoders[type](value)
         except (ValueError, FitzError) as error:
             id = id_of(value)  # without it every registration of the domain may have missed the push
             for hit in list(self._by_id.values()):
