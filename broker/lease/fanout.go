@@ -1,6 +1,8 @@
 package lease
 
 import (
+	"encoding/binary"
+
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
@@ -118,6 +120,7 @@ func (f *family) tell(j *job, budget int) (int, bool) {
 	segments := j.lease.segments()
 	f.index.Match(&m, segments[:], j.after, j.upTo)
 	finished := true
+	var out pushes
 	for r := m.Next(); r != nil; r = m.Next() {
 		if budget == 0 {
 			finished = false
@@ -126,28 +129,41 @@ func (f *family) tell(j *job, budget int) (int, bool) {
 		budget--
 		f.pushes++
 		j.after = r.ID
-		if !f.tellOne(r, j) {
+		if !f.tellOne(r, j, &out) {
 			f.index.Match(&m, segments[:], j.after, j.upTo) // the registration is gone
 		}
 	}
+	f.metrics.m.NotifySentTotal.Add(float64(out.sent))
 	f.metrics.matched(before, f.index.Work())
 	return budget, finished
 }
 
+// pushes is what the targets of one call of tell share.
+type pushes struct {
+	encoded wire.MessageType // of the value in scratch, which begins with the id of the registration
+	sent    int
+}
+
 // tellOne enqueues one push, in the form that the session has now (LI-05). One that finds no room ends the registration, or the session if
 // it cannot be notified (W-83). It reports false when the registration was removed.
-func (f *family) tellOne(r *domain.Registration, j *job) bool {
+func (f *family) tellOne(r *domain.Registration, j *job, out *pushes) bool {
 	p := r.Value
 	typ := wire.TypeLeaseNotify
 	if p.LiveInventory() {
 		typ = wire.TypeLeaseChanged
+	}
+	switch typ {
+	case out.encoded:
+		binary.BigEndian.PutUint64(f.scratch, r.ID)
+	case wire.TypeLeaseChanged:
 		f.scratch = j.appendChanged(f.scratch[:0], r.ID)
-	} else {
+	default:
 		f.scratch = wire.AppendLeaseNotifyEncoded(f.scratch[:0], r.ID, j.lease.encodedRoute())
 	}
+	out.encoded = typ
 	switch p.Notify(typ, f.scratch) {
 	case peer.Enqueued:
-		f.metrics.m.NotifySentTotal.Inc()
+		out.sent++
 	case peer.Full:
 		f.metrics.m.NotifyDroppedTotal.Inc()
 		if !p.Negotiated() {

@@ -159,13 +159,28 @@ func compareFrom(first int, a, b *lease) int {
 	if a == b {
 		return 0
 	}
-	for range depth {
-		if c := strings.Compare(a.segment(first), b.segment(first)); c != 0 {
+	if first > 0 {
+		if c := comparePaths(a.text[a.ends[first-1]+1:], b.text[b.ends[first-1]+1:]); c != 0 {
 			return c
 		}
-		if first++; first == depth {
-			first = 0
+	}
+	return comparePaths(a.text[pathStart:], b.text[pathStart:])
+}
+
+// comparePaths orders paths of equally many segments in one pass: at the first difference, the segment that has ended comes first.
+func comparePaths(a, b string) int {
+	const word = 8
+	for len(a) >= word && len(b) >= word && a[:word] == b[:word] {
+		a, b = a[word:], b[word:]
+	}
+	for i := range min(len(a), len(b)) {
+		switch {
+		case a[i] == b[i]:
+		case a[i] == '/' || b[i] != '/' && a[i] < b[i]:
+			return -1
+		default:
+			return 1
 		}
 	}
-	return 0
+	return len(a) - len(b)
 }

@@ -2,6 +2,8 @@ package fitz
 
 import (
 	"context"
+	"encoding/binary"
+	"encoding/hex"
 	"fmt"
 	"iter"
 	"time"
@@ -36,7 +38,7 @@ func leaseEntry(item *wire.LeaseItem) (LeaseEntry, error) {
 	return LeaseEntry{
 		Route:             item.Route,
 		OwnerID:           item.OwnerID,
-		HolderIncarnation: HolderIncarnation(fmt.Sprintf("%016x", item.HolderIncarnation)),
+		HolderIncarnation: HolderIncarnation(hex.EncodeToString(binary.BigEndian.AppendUint64(nil, item.HolderIncarnation))),
 		AcquiredAt:        acquired.UTC(),
 		Remaining:         time.Duration(min(item.ExpiresIn, bounds.LeaseTTLSecsMax)) * time.Second,
 		Renewals:          item.Renewals,
