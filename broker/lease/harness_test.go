@@ -138,6 +138,7 @@ func (s *fakeSession) Number() uint64                                      { ret
 func (s *fakeSession) Incarnation() uint64                                 { return s.number * 0x9e3779b97f4a7c15 }
 func (s *fakeSession) Family() uint32                                      { return s.family }
 func (s *fakeSession) Negotiated() bool                                    { return s.negotiated }
+func (s *fakeSession) HasRoom(int, int) bool                               { panic("no push of a lease may be lost") }
 func (s *fakeSession) LiveInventory() bool                                 { return s.live }
 func (s *fakeSession) Authorize(wire.AccessLevel, pattern.Selector) bool   { return true }
 func (s *fakeSession) AuthorizeRoute(wire.AccessLevel, pattern.Route) bool { return true }

@@ -1,6 +1,7 @@
 package lease
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
+	"pgregory.net/rapid"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/peer"
@@ -476,4 +478,18 @@ func TestInventory(t *testing.T) {
 	if err := h.domain.Inventory(context.Background(), 1, mustSelector(t, "lease://**"), func(Item) bool { return true }); !errors.Is(err, ErrStopped) {
 		t.Errorf("after Stop: %v", err)
 	}
+}
+
+// L-50: each map is in the order of the segments from its first one on, also where a character sorts before the slash.
+func TestOrderOfTheMaps(t *testing.T) {
+	segments := rapid.SliceOfN(rapid.SampledFrom([]string{"", "a", "a-", "a0", "aaaaaaaa", "aaaaaaaa.", "aaaaaaaab"}), depth, depth)
+	rapid.Check(t, func(t *rapid.T) {
+		a, b := segments.Draw(t, "a"), segments.Draw(t, "b")
+		for first := range depth {
+			want := slices.Compare(slices.Concat(a[first:], a[:first]), slices.Concat(b[first:], b[:first]))
+			if got := compareFrom(first, pivot([depth]string(a)), pivot([depth]string(b))); cmp.Compare(got, 0) != want {
+				t.Fatalf("from segment %d: %d, want %d", first, got, want)
+			}
+		}
+	})
 }

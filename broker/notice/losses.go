@@ -28,9 +28,10 @@ type loss struct {
 func (l *loss) Due() clock.Instant               { return l.retry }
 func (l *loss) Links() *domain.WheelLinks[*loss] { return &l.WheelLinks }
 
-// notify enqueues a NOTIFY behind the report of earlier losses, or counts it as one more.
+// notify enqueues a NOTIFY behind the report of earlier losses, or counts it as one more. A report alone often fits, but one for
+// each lost notice would push the others out of the buffer of the reader.
 func (x *losses) notify(r *domain.Registration, value []byte) peer.NotifyResult {
-	if l := x.byID[r.ID]; l != nil && !x.report(l) {
+	if l := x.byID[r.ID]; l != nil && !(r.Value.HasRoom(wire.NoticeLostMinSize, len(value)) && x.report(l)) {
 		l.Count++
 		return peer.Full
 	}

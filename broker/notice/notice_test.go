@@ -80,6 +80,7 @@ func (s *session) Family() uint32                                      { return 
 func (s *session) Negotiated() bool                                    { return s.negotiated }
 func (s *session) Authorize(wire.AccessLevel, pattern.Selector) bool   { return true }
 func (s *session) AuthorizeRoute(wire.AccessLevel, pattern.Route) bool { return true }
+func (s *session) HasRoom(int, int) bool                               { return s.room != peer.Full }
 func (s *session) LostPushes(uint8) map[uint64]uint64                  { return s.lost }
 
 func (s *session) EndRegistration(_ uint8, id uint64, _ wire.Code, _ uint64, _ string) {

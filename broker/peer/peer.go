@@ -75,6 +75,8 @@ type Session interface {
 	SettleRefusal(call Call, code wire.Code, message string) bool
 	// Notify enqueues one push against the NOTIFY budget.
 	Notify(typ wire.MessageType, value []byte) NotifyResult
+	// HasRoom reports whether pushes that may be lost (W-83), with values of these two sizes, would both be enqueued now.
+	HasRoom(first, second int) bool
 	// LostPushes returns how many pushes of each registration of a domain were taken out of the queue (W-82), and forgets them. Pushes of
 	// these registrations are refused until then, so the caller ends them before it notifies again.
 	LostPushes(domain uint8) map[uint64]uint64

@@ -77,6 +77,12 @@ type queue struct {
 // budgets are the limits of the shares.
 type budgets [shares]tally
 
+// lossy is the part of the NOTIFY budget that pushes may use whose loss ends no registration.
+func (b *budgets) lossy() tally {
+	const reserve = bounds.SessionNotifyReservePercent
+	return tally{b[notify].frames - b[notify].frames/100*reserve, b[notify].bytes - b[notify].bytes/100*reserve}
+}
+
 var noBudget = tally{math.MaxInt64, math.MaxInt64}
 
 // enqueue appends one record, labelled unless label is 0, as one transport message (W-12).
@@ -122,10 +128,7 @@ func (s *Session) enqueueLocked(sh share, label uint64, typ wire.MessageType, va
 
 // reservedLocked reports whether a push that may be lost would take room that is kept for those whose loss ends a registration (W-83).
 func (s *Session) reservedLocked(typ wire.MessageType, size int) bool {
-	const percent = bounds.SessionNotifyReservePercent
-	open := s.hub.budgets[notify]
-	open.subtract(tally{open.frames / 100 * percent, open.bytes / 100 * percent})
-	if s.out.held[notify].within(open, size) {
+	if s.out.held[notify].within(s.hub.budgets.lossy(), size) {
 		return false
 	}
 	info, _ := wire.LookupMessage(typ)

@@ -9,6 +9,7 @@ package session
 import (
 	"errors"
 	"log/slog"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -178,6 +179,19 @@ func (s *Session) SettleRefusal(call peer.Call, code wire.Code, message string) 
 // Notify is part of peer.Session.
 func (s *Session) Notify(typ wire.MessageType, value []byte) peer.NotifyResult {
 	return s.enqueue(notify, 0, typ, value)
+}
+
+// HasRoom is part of peer.Session.
+func (s *Session) HasRoom(first, second int) bool {
+	frame := func(value int) int {
+		payload := codec.RecordHeaderSize(math.MaxUint16) + value
+		return s.conn.HeaderSize(payload) + payload
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	held := s.out.held[notify]
+	held.add(tally{1, int64(frame(first))})
+	return held.within(s.hub.budgets.lossy(), frame(second))
 }
 
 // LostPushes is part of peer.Session.

@@ -46,6 +46,7 @@ type load struct {
 	server *server       // nil for a library
 	steps  []step        // each is repeated in a goroutine of its own
 	lead   time.Duration // of load before each round, to reach a steady state
+	least  time.Duration // of a round
 	drain  func() error  // if not nil, waits for the work that a round has left in the server
 }
 
@@ -149,7 +150,7 @@ func (b *bench) measure(l *load, timed bool) (round, error) {
 	if err != nil {
 		return round{}, err
 	}
-	t, err := drive(b.ctx, l.steps, b.round, timed)
+	t, err := drive(b.ctx, l.steps, max(b.round, l.least), timed)
 	if err != nil {
 		return round{}, err
 	}

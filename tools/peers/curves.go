@@ -68,7 +68,7 @@ func (rep *report) measureCurves(ctx context.Context, o *options) error {
 		return c
 	}
 	c := costs{
-		pair:     newCurve("Pair, 16 deep: server CPU", true),
+		pair:     newCurve("Pair, 64 deep: server CPU", true),
 		fanOut:   newCurve("Fan-out to 100: server CPU for a delivery", true),
 		page:     newCurve("Page of up to 500: server CPU", true),
 		examined: newCurve("Page of up to 500: leases examined", false),
@@ -107,7 +107,7 @@ func (b *bench) point(c *curve, name string, l *load) (operations int, err error
 
 // grow brings a broker to each size, measures memory, pair and fan-out there, and then calls each of more.
 func (c *costs) grow(b *bench, s *server, thing string, add func(from, to int) error, more ...func(size int) error) error {
-	pair, pairErr := lockers((*bench).dialFitz, pairs(deep))(b, s)
+	pair, pairErr := lockers((*bench).dialFitz, pairs(deeper))(b, s)
 	watch, err := watchFitz(b, s)
 	if err := errors.Join(pairErr, err); err != nil {
 		return err

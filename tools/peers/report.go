@@ -176,7 +176,7 @@ func newReport(o *options) (*report, error) {
 	versions, err := versions()
 	return &report{
 		Date: time.Now().UTC().Format(time.DateOnly), Machine: machine, Busy: busy, Versions: versions,
-		Flags: fmt.Sprintf("--rows '%s' --round %v --rounds %d --largest %d --cores %s", o.rows, o.round, o.rounds, o.largest, o.cores),
+		Flags: fmt.Sprintf("--rows '%s' --round %v --rounds %d --largest %d", o.rows, o.round, o.rounds, o.largest),
 		Trial: o.round < defaultRound || o.rounds < defaultRounds || o.largest < defaultLargest || busy > 0.5,
 	}, errors.Join(machineErr, busyErr, err)
 }

@@ -15,16 +15,20 @@ const (
 	owner       = "host-17/4711/8f3a"
 	connections = 50
 	deep        = 16
+	deeper      = 64 // times connections, well above lease_recent_grants_max
 	watchers    = 100
 	longTTL     = time.Hour
 	shortTTL    = time.Second
 )
 
 func leaseRows() []row {
-	const lock = "Fitz gives a fencing token, ends the lease with its connection and keeps it listable. Redis: `SET NX PX`, and a script that checks the owner and deletes."
+	const lock = "Fitz gives a fencing token, ends the lease with its connection and keeps it listable; one that ends within the next `lease_recent_grants_max` grants, as most do up to 16 deep, never enters its ordered maps. " +
+		"Redis: `SET NX PX`, and a script that checks the owner and deletes; a version with a command for that needs no script."
 	return []row{
 		lockRow(claim{Name: "pair", Work: "50 connections, acquire and release", Operation: "pair", Target: 1, Guarantees: lock}, pairs(1)),
 		lockRow(claim{Name: "pair-16", Work: "acquire and release, 16 deep", Operation: "pair", Target: 1, Guarantees: lock}, pairs(deep)),
+		lockRow(claim{Name: "pair-64", Work: "acquire and release, 64 deep", Operation: "pair", Target: 1,
+			Guarantees: "As above, but so many leases are held at once that they pass through the ordered maps."}, pairs(deeper)),
 		{
 			claim: claim{Name: "expire-16", Work: "acquire only, leases end by their ttl, 16 deep", Peer: "Redis", Operation: "grant", Target: 0.9,
 				Guarantees: "A ttl of 1 s, measured while leases expire. Fitz keeps them in order and removes each at its deadline; Redis removes keys by sampling, and may fall behind."},
@@ -138,12 +142,15 @@ func grants(c locker, prefix string) (step, error) {
 	}, nil
 }
 
-// expiryLead makes a round pay for removals too. Without it a short round would end before its first lease does.
-const expiryLead = shortTTL * 3 / 2
+// A round begins when removals have caught up with grants. Their rates swing with a period of two ttl, so that a round takes that long.
+const (
+	expiryLead  = 2 * shortTTL
+	expiryRound = 2 * shortTTL
+)
 
 func expireFitz(b *bench, s *server) (*load, error) {
 	l, err := lockers((*bench).dialFitz, grants)(b, s)
-	l.lead = expiryLead
+	l.lead, l.least = expiryLead, expiryRound
 	l.drain = func() error {
 		time.Sleep(shortTTL + bounds.LeaseExpiryLagMs*time.Millisecond)
 		return nil
@@ -157,7 +164,7 @@ func expireRedis(b *bench, s *server) (*load, error) {
 		return nil, err
 	}
 	l, err := lockers((*bench).dialRedis, grants)(b, s)
-	l.lead = expiryLead
+	l.lead, l.least = expiryLead, expiryRound
 	l.drain = func() error { return await("the keys to expire", c.empty) }
 	return l, err
 }

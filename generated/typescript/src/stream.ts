@@ -45,15 +45,25 @@ export class Stream<T> implements AsyncIterableIterator<T, undefined> {
 
   /**
    * Takes an item from the network. One read can bring thousands, and no reader runs in between: what has no room
-   * overflows only when it is still unread in the next turn of the event loop.
+   * overflows only when it is still unread in the next turn of the event loop. With fold, the oldest then give way to
+   * one item that is made of them.
    */
-  offer(item: T): void {
+  offer(item: T, fold?: (oldest: readonly T[]) => T): void {
     if (this.#end !== undefined || this.unread < this.#max) return this.put([item]);
     this.#items.push(item);
     this.#stopGrace ??= nextTurn(() => {
       this.#stopGrace = undefined;
-      this.put(this.#items.splice(this.#first + this.#max));
+      if (fold === undefined) return this.put(this.#items.splice(this.#first + this.#max));
+      if (this.unread <= this.#max) return;
+      const last = this.#items.length - this.#max - 1;
+      this.#items.fill(fold(this.#items.slice(this.#first, last + 1)), this.#first, last + 1);
+      this.#advance(last);
     });
+  }
+
+  #advance(first: number): void {
+    this.#first = first;
+    if (first * 2 > this.#items.length) this.#replace(this.#items.slice(first));
   }
 
   #replace(items: T[]): void {
@@ -88,8 +98,8 @@ export class Stream<T> implements AsyncIterableIterator<T, undefined> {
       this.#end = { error: this.signal.reason };
     }
     if (this.unread > 0) {
-      const value = this.#items[this.#first++] as T;
-      if (this.#first * 2 > this.#items.length) this.#replace(this.#items.slice(this.#first));
+      const value = this.#items[this.#first] as T;
+      this.#advance(this.#first + 1);
       return Promise.resolve({ value, done: false });
     }
     const reader = new Deferred<IteratorResult<T, undefined>>();

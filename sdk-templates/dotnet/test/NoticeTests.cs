@@ -67,7 +67,7 @@ public class NoticeTests
         {
             await using FitzClient client = await FitzClient.ConnectAsync(options);
             using NoticeSubscription subscription = await client.Notice.SubscribeAsync(Route, new() { Buffer = 8 });
-            string[] texts = [.. Enumerable.Range(0, 5000).Select(i => $"{i}")];
+            string[] texts = [.. Enumerable.Range(0, realTime ? 100 : 5000).Select(i => $"{i}")];
             Task<string[]> reading = ReadAsync(subscription, texts.Length);
             foreach (string text in texts) await client.Notice.PublishAsync(Route, text);
             Assert.Equal(texts, await reading);

@@ -89,7 +89,7 @@ async fn a_loop_that_reuses_its_buffer_publishes_copies_and_lets_other_tasks_run
     for i in 0..5000_u16 {
         buffer.copy_from_slice(&i.to_be_bytes());
         client.notice().publish(ROUTE, &buffer[..]).await.unwrap();
-        assert!(i < 500 || other.is_finished()); // long before the window is full
+        assert!(i < 300 || other.is_finished()); // long before the window is full
     }
     reader.await.unwrap();
 }

@@ -3,7 +3,7 @@ import { Deferred, onAbort } from './clock.js';
 import { type Codec, concat, encodeRecord, splitRecords } from './codec.js';
 import { FitzError } from './error.js';
 import { changed, codeOf, failure, hide, invalid, named, refused, violation } from './failures.js';
-import { heartbeatMs, recordsPerFrameMax, sdkCancelledMax, sdkPeerTimeoutMs } from './gen/bounds.js';
+import { heartbeatMs, recordsPerFrameMax, sdkCancelledMax, sdkPeerTimeoutMs, sdkPublishWindowBytes } from './gen/bounds.js';
 import { scheme, specFingerprint, specVersion } from './gen/defaults.js';
 import { refusals } from './gen/errors.js';
 import { leaseRelease, leaseRenew } from './gen/lease.js';
@@ -360,8 +360,8 @@ export class Session implements Receiver {
     switch (type) {
       case ping.type: {
         const { nonce } = decode(ping, value, 'ping');
-        // A peer that asks and never reads is left.
-        if ((this.#transport?.unsent ?? 0) > this.client.limits.queueBytes) {
+        // A peer that asks and never reads is left. A window of notices is no sign of that.
+        if ((this.#transport?.unsent ?? 0) > Math.max(this.client.limits.queueBytes, 2 * sdkPublishWindowBytes)) {
           throw violation('pings whose answers are not read');
         }
         return this.#write(record(pong, { nonce }));

@@ -38,7 +38,7 @@ public partial class NoticeClient
         Engine.OperationAsync(Operations.NoticePublish, route, () =>
             Engine.Publisher.PublishAsync(new() { Route = route, Body = body.ToArray() }, cancellationToken));
 
-    /// <summary>Publishes a text as UTF-8.</summary>
+    /// <summary>Publishes a text as UTF-8. Half of a surrogate pair becomes U+FFFD.</summary>
     public virtual Task PublishAsync(string route, string body, CancellationToken cancellationToken = default) =>
         PublishAsync(route, Encoding.UTF8.GetBytes(body), cancellationToken);
 

@@ -10,9 +10,10 @@ internal sealed class Publisher(Engine engine)
     private readonly List<(byte[] Message, Deferred Sent)> _line = [];
     private List<NoticeRefusal> _refusals = [];
     private Window? _window; // of the last publish
+    private long _reported; // of the losses, by a flush
 
-    /// <summary>A session has ended with unconfirmed publishes, and no flush has reported it.</summary>
-    public bool IsUnsure { get; set; }
+    /// <summary>How many sessions have ended with unconfirmed publishes.</summary>
+    public long Losses { get; set; }
 
     public async Task PublishAsync(NoticePublishRequest request, CancellationToken cancellationToken)
     {
@@ -67,20 +68,21 @@ internal sealed class Publisher(Engine engine)
     {
         cancellationToken.ThrowIfCancellationRequested();
         TimeSpan late = engine.Clock.Now + engine.Options.RequestTimeout;
+        long reported = _reported; // all flushes that wait fail, not only the first
         foreach ((_, Deferred sent) in _line.ToArray()) // their timeouts come before that of this call
         {
             await engine.Clock.OrCancelled(sent.Task.Quietly(), cancellationToken);
         }
         engine.ThrowIfClosed();
         if (_window is { IsOver: false } window
-            && !await window.ConfirmAsync(late - engine.Clock.Now, cancellationToken))
+            && !await window.ConfirmAsync(late - engine.Clock.Now, cancellationToken)
+            && !window.IsOver)
         {
-            if (!window.IsOver) throw Failures.Of(ErrorCodes.RequestTimeout, "no answer in time");
-            IsUnsure = true; // also when another flush that waited has reported it
+            throw Failures.Of(ErrorCodes.RequestTimeout, "no answer in time");
         }
-        if (IsUnsure)
+        if (Losses > reported)
         {
-            IsUnsure = false;
+            _reported = Losses;
             throw Failures.Of(ErrorCodes.ConnLost, "the session ended before the broker confirmed all notices");
         }
         List<NoticeRefusal> refusals = _refusals;
@@ -164,7 +166,7 @@ internal sealed class Window(Session session)
     /// <summary>Ends together with the session.</summary>
     public void End()
     {
-        if (_confirmed < _sent) session.Engine.Publisher.IsUnsure = true;
+        if (_confirmed < _sent) session.Engine.Publisher.Losses++;
         _moved.Ring();
     }
 }

@@ -99,7 +99,15 @@ internal sealed class Registrations(Session session)
         void Arrived(ReadOnlyMemory<byte> reply, bool late)
         {
             if (Refusals.Read(reply) is not null) return;
-            ulong id = feed.Id(feed.Subscribe.Reply.Decode(reply));
+            ulong id;
+            try
+            {
+                id = feed.Id(feed.Subscribe.Reply.Decode(reply));
+            }
+            catch (CodecException)
+            {
+                return; // the exchange reports it
+            }
             if (!_bySelector.TryGetValue((feed, selector), out Registration? wanted))
             {
                 if (feed.ById) Unsubscribe(feed, selector, id, 0); // it could not be ended before

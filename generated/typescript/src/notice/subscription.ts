@@ -11,7 +11,7 @@ import { noticeRoutes } from '../gen/routes.js';
 import { parseRoute } from '../pattern.js';
 import type { Source, Watcher } from '../registration.js';
 import type { Session } from '../session.js';
-import { Stream } from '../stream.js';
+import { type Overflow, Stream } from '../stream.js';
 
 /** What was published. */
 export interface Notice {
@@ -47,17 +47,15 @@ const source: Source<NoticeEvent> = {
   },
 };
 
-/** Puts one gap in place of the oldest items. Only the count of an overflow is complete, so any other reason wins. */
-function dropOldest(unread: readonly NoticeEvent[], items: readonly NoticeEvent[]): NoticeEvent[] {
-  const all = unread.concat(items);
+/** Returns one gap for the oldest items. Only the count of an overflow is complete, so any other reason wins. */
+function gapFor(oldest: readonly NoticeEvent[]): NoticeGap {
   let reason: SubscriptionLostReason = 'overflow';
   let lost = 0;
-  for (const item of all.splice(0, items.length)) {
+  for (const item of oldest) {
     lost += item.kind === 'gap' ? item.lost : 1;
     if (item.kind === 'gap' && reason === 'overflow') reason = item.reason;
   }
-  all.unshift({ kind: 'gap', reason, lost });
-  return all;
+  return { kind: 'gap', reason, lost };
 }
 
 /** A stream of notices that is restored after a reconnect, and has gaps where notices are missing. */
@@ -75,7 +73,8 @@ export class NoticeSubscription implements AsyncIterableIterator<NoticeEvent, un
   constructor(client: Client, pattern: string, buffer: number) {
     this.pattern = pattern;
     this.#client = client;
-    this.#items = new Stream(buffer, dropOldest, () => {
+    const keep: Overflow<NoticeEvent> = (unread, items) => unread.concat(items); // offer drops the oldest
+    this.#items = new Stream(buffer, keep, () => {
       this.#life.abort();
       this.#leave?.();
     });
@@ -105,10 +104,10 @@ export class NoticeSubscription implements AsyncIterableIterator<NoticeEvent, un
       source,
       began: () => {
         this.#since = this.#client.clock.now();
-        if (gap !== undefined) items.offer(gap);
+        if (gap !== undefined) items.offer(gap, gapFor);
       },
       // Others share the registration.
-      pushed: (item) => items.offer(item.kind === 'gap' ? item : { ...item, body: item.body.slice() }),
+      pushed: (item) => items.offer(item.kind === 'gap' ? item : { ...item, body: item.body.slice() }, gapFor),
       ended: (lost) => void this.#restore(lost),
       get unread() {
         return items.unread;

@@ -9,7 +9,13 @@ from ._clock import Seconds, first
 from ._codec import Codec, Refusal, encode_record, split_records
 from ._error import FitzError, changed
 from ._failures import code_of, failure, hide, invalid, named, refused, violation
-from ._gen.bounds import HEARTBEAT_MS, RECORDS_PER_FRAME_MAX, SDK_CANCELLED_MAX, SDK_PEER_TIMEOUT_MS
+from ._gen.bounds import (
+    HEARTBEAT_MS,
+    RECORDS_PER_FRAME_MAX,
+    SDK_CANCELLED_MAX,
+    SDK_PEER_TIMEOUT_MS,
+    SDK_PUBLISH_WINDOW_BYTES,
+)
 from ._gen.defaults import SCHEME, SPEC_FINGERPRINT, SPEC_VERSION
 from ._gen.errors import REFUSALS
 from ._gen.lease import LEASE_RELEASE, LEASE_RENEW
@@ -365,8 +371,9 @@ class Session:
         elif label != 0:
             self._replied(label, type, value)
         elif type == PING.type:
-            # A peer that asks and never reads is left.
-            if self._transport is not None and self._transport.unsent > self.engine.options.queue_bytes:
+            # A peer that asks and never reads is left. A window of notices is no sign of that.
+            most = max(self.engine.options.queue_bytes, 2 * SDK_PUBLISH_WINDOW_BYTES)
+            if self._transport is not None and self._transport.unsent > most:
                 raise violation("pings whose answers are not read")
             self._write(record(PONG, Pong(nonce=decode(PING, value, "ping").nonce)))
         elif type == PONG.type:
