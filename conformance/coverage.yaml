@@ -73,7 +73,9 @@ inside:
   - clauses: [AC-I01, AC-I03, AC-I06, AC-B02, AC-B05, AC-B06, AC-B07, AC-B09, AC-X02]
     lacks: [rejecting]
     reason: "a row whose scenarios none of the seeded faults changes"
-  - clauses: [AC-X03]
+  - clauses: [AC-B03, AC-X04]
+    reason: "the whole suite, which ./task conformance runs for every language"
+  - clauses: [AC-X03, OB-45]
     reason: "work is counted inside the broker, and timed by ./task bench:peers"
   - clauses: [AC-X01]
     reason: "the unit tests of these tables"

@@ -276,7 +276,7 @@ clauses:
   AC-S08: {proof: [{test: broker/subscription TestProbesDoNotGrowWithRegistrations}, {test: broker/lease TestProbesPerChange}, {test: broker/lease TestSlicedFanout}, {scenario: subscription/SUB-FANOUT}]}
   AC-B01: {proof: [{test: sdk-templates/go/fitz TestObserverModel}, {scenario: observer/OBS-003}, {scenario: observer/OBS-004}, {scenario: observer/OBS-005}, {scenario: observer/OBS-006}]}
   AC-B02: {proof: [{test: sdk-templates/go/fitz TestObserverModel}, {scenario: observer/OBS-002}, {scenario: observer/OBS-079}]}
-  AC-B03: {later: SDKs of the other languages}
+  AC-B03: {proof: [{test: internal/languages TestTable}, {test: internal/languages TestChoose}, {test: conformance TestConformance}]}
   AC-B04: {proof: [{test: sdk-templates/go/fitz TestObserverModel}, {test: fitztest TestObserverSchedules}, {test: broker/lease TestObservationChangesNothing}]}
   AC-B05: {proof: [{test: sdk-templates/go/fitz TestObserverModel}, {test: fitztest TestObserverSchedules}, {scenario: observer/OBS-040}, {scenario: observer/OBS-041}, {scenario: observer/OBS-042}]}
   AC-B06: {proof: [{test: internal/doctest TestGuideNumbers}, {scenario: observer/OBS-031}, {scenario: observer/OBS-032}, {scenario: observer/OBS-053}]}
@@ -286,7 +286,7 @@ clauses:
   AC-X01: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}, {test: broker/lease TestCursorMisuseTable}, {test: broker/lease TestLeaseAndWaiterBounds}]}
   AC-X02: {proof: [{test: conformance TestConformance}]}
   AC-X03: {proof: [{test: broker/lease TestListShapes}, {test: broker/lease TestListExaminedBound}, {test: broker/lease TestMillionLeasesAreListedUnderRenewals}, {test: broker/subscription TestProbesDoNotGrowWithRegistrations}]}
-  AC-X04: {later: SDKs of the other languages}
+  AC-X04: {proof: [{test: internal/languages TestTable}, {test: internal/languages TestChoose}, {test: conformance TestConformance}]}
   AC-X05: {proof: [{test: internal/doctest TestLaws}, {test: internal/doctest TestImports}, {test: internal/doctest TestClientRequirements}, {test: internal/doctest TestGoBlocks}, {test: internal/doctest TestBrokerWithoutList}]}
   LI-01: {proof: [{test: broker/lease TestRevision}, {scenario: listing/LIVE-REVISION}]}
   LI-02: {proof: [{test: broker/lease TestRevision}, {scenario: listing/LIVE-RESTART}]}
@@ -336,7 +336,7 @@ clauses:
   OB-43: {proof: [{scenario: observer/OB-43}, {scenario: observer/OB-43-GAPS}, {scenario: observer/OBS-043}]}
   OB-40: {proof: [{scenario: observer/OBS-031}]}
   OB-41: {proof: [{scenario: observer/OBS-031}, {scenario: observer/OBS-032}]}
-  OB-45: {later: the benchmark suite}
+  OB-45: {proof: [{test: broker/lease TestListShapes}]}
   OB-46: {proof: [{scenario: observer/OBS-094}, {scenario: observer/OBS-032-SEED}]}
   OB-50: {proof: [{test: sdk-templates/go/fitz TestItems}, {scenario: observer/OB-50}, {scenario: observer/OBS-001}]}
   OB-51: {proof: [{scenario: observer/OB-51}, {scenario: observer/OBS-025}]}

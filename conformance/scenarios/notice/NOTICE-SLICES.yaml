@@ -15,14 +15,27 @@ steps:
       var: i
       steps:
         - set: {stars: {$repeat: {text: "/*", times: $i}}}
-        - {do: notice.subscribe, on: p2, args: {pattern: "$R$stars/**"}, save: {last: subscription_id}}
+        - {do: notice.subscribe, on: p2, args: {pattern: "$R$stars/**"}}
+  - {do: notice.subscribe, on: p2, args: {pattern: "$R/**"}, save: {last: subscription_id}}
   - set: {deep: {$repeat: {text: /s, times: 20}}}
+  # The small one must not overtake. Several times, because the large one may be finished before it is read.
+  - repeat:
+      times: 20
+      var: i
+      steps:
+        - send: p1
+          records:
+            - {message: notice.publish, value: {route: $R$deep/large$i, body: {$bytes: hi}}}
+            - {message: notice.publish, value: {route: $R/small$i, body: {$bytes: hi}}}
+        - {expect: p2, message: notice.notify, where: {subscription_id: $last, concrete_route: $R/small$i}}
+        - order:
+            peer: p2
+            frames:
+              - {dir: down, message: notice.notify, where: {subscription_id: $last, concrete_route: $R$deep/large$i}}
+              - {dir: down, message: notice.notify, where: {subscription_id: $last, concrete_route: $R/small$i}}
   - send: p1
     records:
       - {message: notice.publish, value: {route: $R$deep/1, body: {$bytes: one}}}
-      - {message: notice.publish, value: {route: $R$deep/2, body: {$bytes: two}}}
-      - {message: notice.publish, value: {route: $R/3, body: {$bytes: three}}}
-      - {message: notice.publish, value: {route: $R$deep/4, body: {$bytes: four}}}
       - {message: notice.subscribe, value: {pattern: "$R/**"}}
   - {expect: p1, message: notice.subscribe}
   - settle: all
@@ -33,12 +46,5 @@ steps:
   - closed: p1
   - settle: all
   - {do: notice.unsubscribe, on: p2, args: {subscription_id: 0}}
-  - count: {peer: p2, dir: down, message: notice.notify, is: 81}
-  - count: {peer: p2, dir: down, message: notice.notify, where: {concrete_route: $R$deep/1, body: {$bytes: one}}, is: 20}
-  - order:
-      peer: p2
-      frames:
-        - {dir: down, message: notice.notify, where: {subscription_id: $last, body: {$bytes: one}}}
-        - {dir: down, message: notice.notify, where: {subscription_id: $last, body: {$bytes: two}}}
-        - {dir: down, message: notice.notify, where: {body: {$bytes: three}}}
-        - {dir: down, message: notice.notify, where: {body: {$bytes: four}}}
+  - count: {peer: p2, dir: down, message: notice.notify, where: {concrete_route: $R$deep/5}, is: 21}
+  - count: {peer: p2, dir: down, message: notice.notify, where: {concrete_route: $R$deep/1, body: {$bytes: one}}, is: 21}

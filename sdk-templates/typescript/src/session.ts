@@ -3,7 +3,13 @@ import { Deferred, onAbort } from './clock.js';
 import { type Codec, concat, encodeRecord, splitRecords } from './codec.js';
 import { FitzError } from './error.js';
 import { changed, codeOf, failure, hide, invalid, named, refused, violation } from './failures.js';
-import { heartbeatMs, recordsPerFrameMax, sdkCancelledMax, sdkPeerTimeoutMs, sdkPublishWindowBytes } from './gen/bounds.js';
+import {
+  heartbeatMs,
+  recordsPerFrameMax,
+  sdkCancelledMax,
+  sdkPeerTimeoutMs,
+  sdkPublishWindowBytes,
+} from './gen/bounds.js';
 import { scheme, specFingerprint, specVersion } from './gen/defaults.js';
 import { refusals } from './gen/errors.js';
 import { leaseRelease, leaseRenew } from './gen/lease.js';
