@@ -418,19 +418,13 @@ func (a *Accepted) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// handshaking reports whether a handshake of TLS is not complete.
-func (a *Accepted) handshaking() bool {
-	secure, ok := a.Conn.(*tlsConn)
-	return ok && !secure.ready.Load()
-}
-
 // tryWrite returns how much the socket takes at once. With TLS that is not known, and so nothing.
 func (a *Accepted) tryWrite(p []byte) (int, error) {
 	if a.Conn != net.Conn(a.stream) {
 		return 0, nil
 	}
 	a.orderly()
-	n, err := a.stream.direct.write(p)
+	n, err := a.stream.direct.Load().write(p)
 	if n == len(p) {
 		a.stuck.Store(false)
 	}
@@ -632,7 +626,7 @@ func (l *Listener) admit(nc net.Conn) (net.Conn, error) {
 		_ = tcp.SetNoDelay(true)
 		_ = tcp.SetKeepAlive(true)
 	}
-	below := newStream(nc)
+	below := &stream{Conn: nc}
 	a := &Accepted{Conn: below, stream: below, raw: nc, slots: l.slots}
 	a.abrupt()
 	switch {

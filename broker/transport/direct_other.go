@@ -5,6 +5,6 @@ package transport
 // direct has no use where a socket cannot be asked without waiting.
 type direct struct{}
 
-func (direct) open(*stream)                          {}
-func (direct) read(s *stream, p []byte) (int, error) { return s.readBlocking(p) }
-func (direct) write([]byte) (int, error)             { return 0, nil }
+func openDirect(*stream) *direct                      { return nil }
+func (*direct) read(s *stream, p []byte) (int, error) { return s.readBlocking(p) }
+func (*direct) write([]byte) (int, error)             { return 0, nil }

@@ -12,7 +12,7 @@ import (
 // direct calls the system on the descriptor of a connection, which never waits. Arguments and results are fields, so that no call
 // allocates a closure.
 type direct struct {
-	conn syscall.RawConn // nil: there is no descriptor
+	conn syscall.RawConn
 
 	tryRead func(fd uintptr) bool
 	into    []byte
@@ -25,12 +25,17 @@ type direct struct {
 	failed   error
 }
 
-func (d *direct) open(s *stream) {
+// openDirect returns nil for a connection without a descriptor.
+func openDirect(s *stream) *direct {
 	tcp, ok := s.Conn.(*net.TCPConn)
 	if !ok {
-		return
+		return nil
 	}
-	d.conn, _ = tcp.SyscallConn() // nil for a connection that is not usable at all
+	conn, err := tcp.SyscallConn()
+	if err != nil {
+		return nil
+	}
+	d := &direct{conn: conn}
 	d.tryRead = func(fd uintptr) bool {
 		space := s.space(d.into)
 		for d.err = syscall.EINTR; d.err == syscall.EINTR; {
@@ -42,11 +47,12 @@ func (d *direct) open(s *stream) {
 		return d.err != syscall.EAGAIN
 	}
 	d.tryWrite = func(fd uintptr) { d.took, d.failed = send(int(fd), d.from) }
+	return d
 }
 
 // read waits without a buffer, and then reads into the space of the stream.
 func (d *direct) read(s *stream, p []byte) (int, error) {
-	if d.conn == nil {
+	if d == nil {
 		return s.readBlocking(p)
 	}
 	d.into = p
@@ -64,7 +70,7 @@ func (d *direct) read(s *stream, p []byte) (int, error) {
 
 // write returns how much the socket takes at once, which needs no deadline and so no timer.
 func (d *direct) write(p []byte) (int, error) {
-	if d.conn == nil {
+	if d == nil {
 		return 0, nil
 	}
 	d.from = p

@@ -2,6 +2,7 @@ package transport
 
 import (
 	"net"
+	"sync/atomic"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
@@ -10,7 +11,7 @@ import (
 // it out in the small parts that are asked for. It has a buffer only while that holds bytes.
 type stream struct {
 	net.Conn
-	direct direct
+	direct atomic.Pointer[direct] // nil before the first message, and where the connection has no descriptor
 
 	// Of the reading goroutine. Reads pass through while reader is nil.
 	reader  *socket
@@ -20,20 +21,18 @@ type stream struct {
 	filled  bool     // the last read got all that it asked for
 }
 
-func newStream(nc net.Conn) *stream {
-	s := &stream{Conn: nc}
-	s.direct.open(s)
-	return s
+// Read is part of net.Conn.
+func (s *stream) Read(p []byte) (int, error) {
+	if s.reader == nil && len(s.unread) == 0 {
+		return s.Conn.Read(p)
+	}
+	return s.readAhead(p)
 }
 
-// Read is part of net.Conn.
-func (s *stream) Read(p []byte) (n int, err error) {
+func (s *stream) readAhead(p []byte) (n int, err error) {
 	if len(s.unread) == 0 {
-		if s.reader == nil {
-			return s.Conn.Read(p)
-		}
 		s.reader.waiting()
-		if n, err = s.direct.read(s, p); n == 0 {
+		if n, err = s.direct.Load().read(s, p); n == 0 {
 			s.release()
 			return 0, err
 		}

@@ -16,7 +16,7 @@ import (
 // served returns both ends of a real connection of that kind.
 func served(t *testing.T, in *Inbound, secure, webSocket bool) (Conn, *rawclient.Client) {
 	near, far := socketPair(t)
-	below := newStream(near)
+	below := &stream{Conn: near}
 	accepted := &Accepted{Conn: below, stream: below, raw: near}
 	if secure {
 		o, authority, _ := files(t)
@@ -55,10 +55,10 @@ func TestBurstIsOneRead(t *testing.T) {
 	const messages = 100
 	for kind := range 8 {
 		secure, webSocket, inUse := kind&1 != 0, kind&2 != 0, int64(bounds.ReadAheadBuffersMax-1+kind/4)
-		in, hooks := NewInbound(bounds.InboundTotalBytesMax, bounds.FrameRecvMax, nil), &counter{}
+		in := NewInbound(bounds.InboundTotalBytesMax, bounds.FrameRecvMax, nil)
 		in.ahead.Store(inUse)
 		conn, client := served(t, in, secure, webSocket)
-		conn.Bind(hooks)
+		hooks := establish(t, conn, client)
 		payload := bytes.Repeat([]byte{7}, 100)
 		client.Raw(bytes.Repeat(client.Framed(payload), messages))
 		for range messages {
@@ -76,7 +76,7 @@ func TestUnreadBytesAreGivenBack(t *testing.T) {
 	near, far := socketPair(t)
 	in := NewInbound(bounds.InboundTotalBytesMax, bounds.FrameRecvMax, nil)
 	conn := NewTCP(near, bounds.FrameRecvMax, in)
-	conn.Bind(&counter{})
+	establish(t, conn, rawclient.New(t, far))
 	rawclient.New(t, far).Raw(bytes.Repeat(framed([]byte{1}), 100))
 	if _, err := conn.ReadMessage(); err != nil || in.ahead.Load() != 1 {
 		t.Fatalf("%d buffers, %v", in.ahead.Load(), err)
@@ -90,12 +90,23 @@ func TestUnreadBytesAreGivenBack(t *testing.T) {
 // W-66: a record of TLS that never ends does not keep a session alive.
 func TestPartOfARecordIsNotReceived(t *testing.T) {
 	conn, client := served(t, NewInbound(bounds.InboundTotalBytesMax, bounds.FrameRecvMax, nil), true, false)
-	hooks := &counter{}
-	conn.Bind(hooks)
+	hooks := establish(t, conn, client)
 	below := client.Conn.(*tls.Conn).NetConn()
 	rawclient.New(t, below).Hex("17 0303 0100 00")
 	_ = closeWrite(below)
 	if _, err := conn.ReadMessage(); err == nil || hooks.received != 0 {
 		t.Errorf("%d times received, %v", hooks.received, err)
 	}
+}
+
+// establish passes the first message, and returns the hooks for what follows.
+func establish(t *testing.T, conn Conn, client *rawclient.Client) *counter {
+	hooks := &counter{}
+	conn.Bind(hooks)
+	client.Send([]byte{1})
+	if _, err := conn.ReadMessage(); err != nil {
+		t.Fatal(err)
+	}
+	*hooks = counter{}
+	return hooks
 }

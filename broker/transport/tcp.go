@@ -17,15 +17,16 @@ const prefixSize = 4
 
 // socket is what both transports share: a connection whose reads and writes can be interrupted for good.
 type socket struct {
-	nc        net.Conn
-	stream    *stream // nc, or what is below it
-	in        *Inbound
-	hooks     Hooks
-	partial   bool // the read in progress is for the rest of a message
-	waited    bool // it has asked the system
-	readEnds  atomic.Bool
-	writeEnds atomic.Bool
-	expired   atomic.Bool // ExpireWrite was called for the write in progress
+	nc          net.Conn
+	stream      *stream // nc, or what is below it
+	in          *Inbound
+	hooks       Hooks
+	partial     bool // the read in progress is for the rest of a message
+	waited      bool // it has asked the system
+	established bool // a message was complete
+	readEnds    atomic.Bool
+	writeEnds   atomic.Bool
+	expired     atomic.Bool // ExpireWrite was called for the write in progress
 }
 
 var longAgo = time.Unix(1, 0)
@@ -37,7 +38,7 @@ func (s *socket) open(nc net.Conn, in *Inbound) {
 	if accepted, ok := nc.(*Accepted); ok {
 		s.stream = accepted.stream
 	} else {
-		s.stream = newStream(nc)
+		s.stream = &stream{Conn: nc}
 		nc = s.stream
 	}
 	s.nc, s.in = nc, in
@@ -46,21 +47,30 @@ func (s *socket) open(nc net.Conn, in *Inbound) {
 // Bind is part of Conn.
 func (s *socket) Bind(h Hooks) { s.hooks = h }
 
+// establish notes a complete message.
+func (s *socket) establish() {
+	if !s.established {
+		s.established = true
+		s.stream.direct.Store(openDirect(s.stream))
+	}
+}
+
 func (s *socket) waiting() {
 	s.waited = true
 	s.hooks.Waiting(s.partial)
 }
 
-// read lets the stream call waiting: only the lowest layer knows whether a read has to ask the system.
+// read lets the stream call waiting: only the lowest layer knows whether a read has to ask the system. The first message is read
+// plainly: the hook cannot write inside a handshake of TLS, and a peer that never completes one keeps the smallest stack.
 func (s *socket) read(p []byte, partial bool) (n int, err error) {
 	if s.readEnds.Load() {
 		return 0, ErrInterrupted
 	}
 	s.partial, s.waited = partial, false
-	if accepted, ok := s.nc.(*Accepted); ok && accepted.handshaking() { // in which the hook cannot write
-		s.waiting()
-	} else {
+	if s.established {
 		s.stream.reader = s
+	} else {
+		s.waiting()
 	}
 	n, err = s.nc.Read(p)
 	s.stream.reader = nil
@@ -251,6 +261,7 @@ func (c *tcpConn) next() ([]byte, error) {
 		return nil, nil
 	}
 	c.start += size
+	c.establish()
 	return received[prefixSize:size:size], nil
 }
 

@@ -35,7 +35,7 @@ const (
 // first, and large payloads past it straight into the receive buffer. The two that the library asks for are as small as they can
 // be: one holds the rest of a frame header, and nothing is ever written through the other.
 const (
-	aheadBuffer  = 256
+	aheadBuffer  = 32
 	parserBuffer = 16
 )
 
@@ -333,6 +333,7 @@ func (c *wsConn) ReadMessage() ([]byte, error) {
 		return nil, err
 	}
 	c.inside = false
+	c.establish()
 	c.begun = c.waiting()
 	return payload, nil
 }
