@@ -16,9 +16,12 @@ steps:
     read_buffer: 200000
     negotiate: false
     labels: false
+  # Its registration shows when the session has ended. A peer that read before that might keep up.
+  - {do: lease.subscribe, on: slow, args: {selector: "lease://$REALM/q/a"}}
   - pause: slow
   - send: slow
     records: {$list: {times: 200, var: i, value: {message: lease.list, value: {selector: "lease://$REALM/q/*", limit: 100}}}}
+  - eventually: {steps: [{broker_stats: b1, is: {registrations: 0}}]}
   - resume: slow
   - closed: slow
     reason: slow_consumer

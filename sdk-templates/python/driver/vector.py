@@ -15,10 +15,12 @@ def read_vector(digits: str, dir: str) -> dict[str, Any]:
     except CodecError:
         return {"verdict": "reject"}
     message = next((one for one in MESSAGES if (one.type, one.dir) == (record.type, dir)), None)
-    if dir == "down" and message is not None and message.form == "reply":
+    if dir == "down" and any((one.type, one.form) == (record.type, "request") for one in MESSAGES):
         refusal = decode_refusal(record.value)
         if refusal is not None:
             return {"verdict": "accept", "code": refusal.code, "text": refusal.message}
+        if message is None:  # only a refusal answers this request
+            return {"verdict": "reject", "offset": len(raw) - len(record.value)}
     if message is None:
         return {"verdict": "ignore"}
     try:

@@ -13,8 +13,11 @@ export function readVector({ args: { bytes = '', dir } }: Call): Result {
     return { verdict: 'reject' };
   }
   const message = messages.find((one) => one.type === type && one.dir.includes(dir ?? ''));
-  const refusal = dir === 'down' && message?.form === 'reply' ? decodeRefusal(value) : undefined;
+  const reply = dir === 'down' && messages.some((one) => one.type === type && one.form === 'request');
+  const refusal = reply ? decodeRefusal(value) : undefined;
   if (refusal !== undefined) return { verdict: 'accept', code: refusal.code, text: refusal.message };
+  // Only a refusal answers a request that has no reply.
+  if (message === undefined && reply) return { verdict: 'reject', offset: raw.length - value.length };
   if (message === undefined) return { verdict: 'ignore' };
   try {
     const read = message.codec.decode(value);

@@ -188,14 +188,17 @@ pub fn read_vector(bytes: &str, dir: &str) -> Outcome {
     let Some((kind, value)) = split_records(&raw, 1).ok().and_then(|records| records.first().copied()) else {
         return Ok(json!({ "verdict": "reject" }));
     };
-    let Some(record) = RECORDS.iter().find(|one| one.kind == kind && one.to_broker == (dir == "up")) else {
-        return Ok(json!({ "verdict": "ignore" }));
-    };
-    if record.form == fitzwire::testing::Form::Reply
-        && let Some(refusal) = decode_refusal(value)
-    {
+    let request = fitzwire::testing::Form::Request;
+    let reply = dir == "down" && RECORDS.iter().any(|one| one.kind == kind && one.form == request);
+    if reply && let Some(refusal) = decode_refusal(value) {
         return Ok(json!({ "verdict": "accept", "code": refusal.code, "text": refusal.message }));
     }
+    let record = match RECORDS.iter().find(|one| one.kind == kind && one.to_broker == (dir == "up")) {
+        Some(record) => record,
+        // Only a refusal answers a request that has no reply.
+        None if reply => return Ok(json!({ "verdict": "reject", "offset": raw.len() - value.len() })),
+        None => return Ok(json!({ "verdict": "ignore" })),
+    };
     Ok(match (record.copy)(value) {
         Ok(copy) => {
             let mut written = Vec::new();

@@ -29,6 +29,9 @@ func readVector(_ context.Context, c *call) (result, error) {
 	at := slices.IndexFunc(wire.Messages, func(m wire.MessageLayout) bool {
 		return m.Type == typ && (m.ToClient && c.Args.Dir == "down" || m.ToBroker && c.Args.Dir == "up")
 	})
+	if at < 0 && info.Class == wire.Request { // only a refusal answers this request
+		return result{"verdict": "reject", "offset": codec.RecordHeaderSize(record.Type)}, nil
+	}
 	if at < 0 {
 		return result{"verdict": "ignore"}, nil
 	}
