@@ -9,9 +9,10 @@ vars: {tail: {$repeat: {text: a, times: 4000}}}
 steps:
   - peer: other
     negotiate: false
+  # One full page. A second would need a snapshot, and what their bound allows fits into the buffers of the sockets.
   - send: other
-    records: {$list: {times: 15, var: i, value: {message: lease.acquire, value: {route: "lease://$REALM/q/w$i-$tail", owner_id: o, ttl: 3000}}}}
-  - await: {peer: other, dir: down, message: lease.acquire, where: {kind: acquired}, n: 15}
+    records: {$list: {times: 14, var: i, value: {message: lease.acquire, value: {route: "lease://$REALM/q/w$i-$tail", owner_id: o, ttl: 3000}}}}
+  - await: {peer: other, dir: down, message: lease.acquire, where: {kind: acquired}, n: 14}
   - peer: slow
     read_buffer: 200000
     negotiate: false
@@ -20,7 +21,7 @@ steps:
   - {do: lease.subscribe, on: slow, args: {selector: "lease://$REALM/q/a"}}
   - pause: slow
   - send: slow
-    records: {$list: {times: 200, var: i, value: {message: lease.list, value: {selector: "lease://$REALM/q/*", limit: 100}}}}
+    records: {$list: {times: 500, var: i, value: {message: lease.list, value: {selector: "lease://$REALM/q/*", limit: 100}}}}
   - eventually: {steps: [{broker_stats: b1, is: {registrations: 0}}]}
   - resume: slow
   - closed: slow
