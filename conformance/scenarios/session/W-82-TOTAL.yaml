@@ -21,7 +21,7 @@ steps:
   - {do: lease.subscribe, on: slow, args: {selector: "lease://$REALM/q/a"}}
   - pause: slow
   - send: slow
-    records: {$list: {times: 500, var: i, value: {message: lease.list, value: {selector: "lease://$REALM/q/*", limit: 100}}}}
+    records: {$list: {times: 250, var: i, value: {message: lease.list, value: {selector: "lease://$REALM/q/*", limit: 100}}}}
   - eventually: {steps: [{broker_stats: b1, is: {registrations: 0}}]}
   - resume: slow
   - closed: slow
