@@ -24,6 +24,7 @@ import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/lease"
 	"github.com/fitzwire/fitz/broker/notice"
+	"github.com/fitzwire/fitz/broker/rpc"
 	"github.com/fitzwire/fitz/broker/session"
 	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
@@ -76,6 +77,7 @@ type Broker struct {
 	domains  domain.List
 	lease    *lease.Domain
 	notice   *notice.Domain
+	rpc      *rpc.Domain
 	inbound  *transport.Inbound
 	slots    *transport.Slots
 	// adminSlots are those of the admin interface, which answers when clients have taken all others.
@@ -188,8 +190,9 @@ func (b *Broker) assemble() error {
 	b.lease = lease.New(lease.Options{
 		Limits: limits, Clock: b.clock, Lifetime: options.Lifetime, Metrics: metrics.NewLease(b.observed.registry), Log: b.log})
 	b.notice = notice.New(limits, b.clock, metrics.NewNotice(b.observed.registry))
-	b.domains = domain.List{b.notice, b.lease}
-	options.Domains = domains{dispatch.New(limits, dispatch.Handlers{Notice: b.notice, Lease: b.lease}), b.domains}
+	b.rpc = rpc.New(limits, b.clock, metrics.NewRPC(b.observed.registry))
+	b.domains = domain.List{b.notice, b.rpc, b.lease}
+	options.Domains = domains{dispatch.New(limits, dispatch.Handlers{Notice: b.notice, RPC: b.rpc, Lease: b.lease}), b.domains}
 	b.slots = transport.NewSlots(b.connections)
 	b.adminSlots = transport.NewSlots(bounds.AdminConnectionsMax)
 	b.hub = session.NewHub(options)
@@ -234,7 +237,8 @@ func (b *Broker) serve() {
 		case config.TransportAdmin:
 			port := d.socket.Addr().(*net.TCPAddr).AddrPort().Port()
 			b.admins = append(b.admins, b.serveHTTP(listener, admin.Handler(admin.Options{
-				Ready: b.ready.Load, Metrics: b.scraper, Inventory: b.inventory, Subscriptions: b.notice.Subscriptions, Port: port,
+				Ready: b.ready.Load, Metrics: b.scraper, Inventory: b.inventory, Subscriptions: b.notice.Subscriptions,
+				Workers: b.rpc.Workers, Port: port,
 				Token: b.keys.adminToken, AnyHost: !d.config.Loopback(), Status: b.Status, Refused: b.adminRefused})))
 		}
 	}
@@ -399,7 +403,7 @@ func (b *Broker) Load() Load {
 	s := b.Status()
 	return Load{
 		Session: sessions, Leases: int(s.Leases.Held), Waiters: int(s.Leases.Waiters), Snapshots: int(s.Leases.Snapshots),
-		Registrations: int(s.Leases.Subscriptions + s.Notices.Subscriptions), Preauth: b.preauth.Len(),
+		Registrations: int(s.Leases.Subscriptions + s.Notices.Subscriptions + s.RPC.Workers), Preauth: b.preauth.Len(),
 	}
 }
 

@@ -1,7 +1,6 @@
 package codegen
 
 import (
-	"bytes"
 	"encoding/json"
 	"os"
 	"os/exec"
@@ -77,11 +76,6 @@ func TestOtherDomains(t *testing.T) {
 		"-messages", filepath.Join(dir, "docs", "messages.md"))
 	goTool(t, "test", "-overlay", tree, "-run", "^(TestGoDecodes|TestGoEncodes|TestGoCut|TestGoRoutes|TestCounts)$", "./conformance/vectors",
 		"-vectors", filepath.Join(dir, "vectors"), "-spec", mergedSpec(t))
-	cmd := exec.Command("go", "vet", "-overlay", tree, "./codegen/golang/dispatchtest")
-	cmd.Dir = root
-	if out, err := cmd.CombinedOutput(); err == nil || !bytes.Contains(out, []byte("not enough arguments in call to dispatch.New")) {
-		t.Errorf("a domain without a handler compiles: %v\n%s", err, out)
-	}
 }
 
 // mergedSpec writes the specification with all domains to a folder, for a program that reads it from there.

@@ -51,6 +51,7 @@ paths:
           families:
             - {family: 1, sessions: 14, held: 1200, waiters: 7, subscriptions: 40, charged_bytes: 260000}
           notices: {subscriptions: 9, jobs: 0, families: [{family: 1, subscriptions: 9, jobs: 0, charged_bytes: 9500}]}
+          rpc: {workers: 2, free_credit: 29, waiting: 0, running: 3}
           bounds:
             - {name: connections_max, used: 16, limit: 10000}
             - {name: inbound_total_bytes_max, used: 4096, limit: 134217728}
@@ -87,6 +88,22 @@ paths:
             - {id: 7, pattern: "notice://acme/builds/**", session_incarnation: "00f1e2d3c4b5a697"}
           truncated: false
       - {status: 400, type: failure, doc: "The family or the limit is no number from 1 on, or the pattern is none.", example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+  rpc_workers:
+    path: /v1/rpc/workers
+    doc: "Registrations of workers in a family, as JSON. One listing runs at a time; others wait for it."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
+      - {name: pattern, type: string, required: true, example: "rpc://acme/**", doc: "What to list: the registrations whose pattern it contains. rpc://** contains all."}
+      - {name: limit, type: u32, example: "100", doc: "Most items of the answer, from 1 on. All when not given: the answer is a stream."}
+    answers:
+      - status: 200
+        type: rpc_workers
+        doc: "The registrations, session by session, each session of one moment. A body that ends before its JSON does is not complete."
+        example:
+          workers:
+            - {pattern: "rpc://acme/builds/**", session_incarnation: "00f1e2d3c4b5a697", credit: 16, running: 3, cancellation: true}
+          truncated: false
+      - {status: 400, type: failure, doc: "The family or the limit is no number from 1 on, or the pattern is none.", example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
 
 refusals:                           # what every path may answer before it is looked at, one with token: true only a path that is not open
   - {status: 401, token: true, type: failure, doc: "An admin token is configured and the request has another one, or none.", example: {error: {code: token.invalid, message: the admin token is missing or wrong}}}
@@ -109,6 +126,7 @@ types:
       - {name: leases, type: counts, doc: What the families hold in all.}
       - {name: families, type: list<family>, doc: "Families that have used leases, by their number."}
       - {name: notices, type: notices, doc: What the notice domain holds.}
+      - {name: rpc, type: rpc, doc: What the RPC domain holds.}
       - {name: bounds, type: list<bound_use>, doc: Bounds of the process and how much of them is in use.}
   listener:
     doc: One open address.
@@ -185,6 +203,26 @@ types:
       - {name: id, type: u64, doc: Its id.}
       - {name: pattern, type: string, doc: Its pattern as the client sent it.}
       - {name: session_incarnation, type: string, pattern: "^[0-9a-f]{16}$", doc: "Equal for all registrations of one session, and to holder_incarnation of its leases."}
+  rpc:
+    doc: What the RPC domain holds in all families.
+    fields:
+      - {name: workers, type: u64, doc: Registrations.}
+      - {name: free_credit, type: u64, doc: Calls that they could take now.}
+      - {name: waiting, type: u64, doc: Calls that count for rpc_pending_max.}
+      - {name: running, type: u64, doc: Calls that count for rpc_running_max.}
+  rpc_workers:
+    doc: A listing of workers.
+    fields:
+      - {name: workers, type: list<rpc_worker>, doc: The registrations.}
+      - {name: truncated, type: bool, doc: Whether there are more than the limit.}
+  rpc_worker:
+    doc: One registration of a worker.
+    fields:
+      - {name: pattern, type: string, doc: Its pattern as the client sent it.}
+      - {name: session_incarnation, type: string, pattern: "^[0-9a-f]{16}$", doc: "Equal for all registrations of one session, and to holder_incarnation of its leases."}
+      - {name: credit, type: u32, doc: Calls that it takes at a time.}
+      - {name: running, type: u32, doc: "Calls that it has, cancelled ones included."}
+      - {name: cancellation, type: bool, doc: Whether it can be asked to stop a call.}
   failure:
     doc: Body of every refusal.
     fields:

@@ -331,11 +331,19 @@ bounds:
      beyond: "sub.lost with dropped count; notices: the oldest is dropped and counted (N-14)",
      because: "the caller is told the count"}
   sdk_publish_window_bytes:
-    {default: 524288, unit: "bytes of publishes behind the last answered barrier, each counted with sdk_publish_overhead", scope: "SDK session", chosen_by: local, reaction: defer,
+    {default: 524288, unit: "bytes of publishes, calls and answers behind the last answered barrier, each counted with sdk_publish_overhead", scope: "SDK session", chosen_by: local, reaction: defer,
      beyond: "wait in the SDK queue (N-12)",
      because: "renewals and heartbeats must not wait behind more"}
   sdk_publish_overhead:
     {default: 1024, unit: "bytes", scope: "publish", chosen_by: local, reaction: none,
+     beyond: "—",
+     because: "it only measures or schedules"}
+  sdk_answer_bytes_max:
+    {default: 16777216, unit: "unread bytes, each frame with sdk_frame_overhead", scope: "call", chosen_by: peer, reaction: refuse,
+     beyond: "the call is cancelled, P-42",
+     because: "the SDK must go on reading for its other calls and its leases"}
+  sdk_frame_overhead:
+    {default: 64, unit: "bytes", scope: "unread frame of an answer", chosen_by: local, reaction: none,
      beyond: "—",
      because: "it only measures or schedules"}
   sdk_refusals_max:
@@ -515,10 +523,10 @@ bounds:
      beyond: "—",
      because: "it only measures or schedules"}
   notice_family_bytes_max:
-    {default: 2147483648, unit: "bytes of registrations: 3 × text + (segments + 2) × notice_segment_overhead each", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [NOTICE_BUSY],
+    {default: 2147483648, unit: "bytes of registrations: 3 × text + (segments + 2) × pattern_segment_overhead each", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [NOTICE_BUSY],
      beyond: "3006",
      because: "the asker has a reply to carry the refusal"}
-  notice_segment_overhead:
+  pattern_segment_overhead:
     {default: 256, unit: "bytes", scope: "segment of a registration", chosen_by: local, reaction: none,
      beyond: "—",
      because: "it only measures or schedules"}
@@ -630,17 +638,33 @@ bounds:
     {default: 1024, unit: "calls", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_BACKPRESSURE],
      beyond: "6003",
      because: "the asker has a reply to carry the refusal"}
-  rpc_routes_cached_max:
-    {default: 65536, unit: "routes", scope: "family", chosen_by: peer, operator_may_change: true, reaction: evict,
-     beyond: "least recently used forgotten",
-     because: "the oldest has the least claim, and its loss is told or counted"}
+  rpc_running_max:
+    {default: 65536, unit: "calls", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: defer,
+     beyond: "new calls wait, P-17",
+     because: "a call that waits has bounds and a deadline of its own"}
+  rpc_family_bytes_max:
+    {default: 268435456, unit: "bytes of registrations, as notice_family_bytes_max", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_BACKPRESSURE],
+     beyond: "300: 6003",
+     because: "the asker has a reply to carry the refusal"}
+  rpc_match_steps_max:
+    {default: 65536, unit: "steps in the index, as match_steps_max", scope: "call", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_BACKPRESSURE],
+     beyond: "6003",
+     because: "other calls must get their turn"}
+  rpc_deadlines_per_turn_max:
+    {default: 256, unit: "calls", scope: "turn of a family", chosen_by: peer, reaction: defer,
+     beyond: "continue in the next turn",
+     because: "other commands must get their turn in between"}
+  rpc_retry_ms:
+    {default: 10, unit: "ms", scope: "worker without room, family without a place", chosen_by: local, reaction: none,
+     beyond: "tried again, P-06",
+     because: "it only measures or schedules"}
   rpc_request_body_max:
     {default: 65505, minus: [route], unit: "bytes", scope: "302", chosen_by: peer, reaction: refuse, codes: [RPC_BACKEND_ERROR],
      beyond: "6010",
      because: "the asker has a reply to carry the refusal"}
   rpc_response_body_max:
     {default: 65506, unit: "bytes", scope: "303", chosen_by: peer, reaction: refuse, codes: [RPC_BACKEND_ERROR],
-     beyond: "call ends with 6010",
+     beyond: "fits no record; SDKs end the call with 6010",
      because: "the asker has a reply to carry the refusal"}
   rpc_timeout_ms:
     {default: 30000, unit: "ms", scope: "call", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_TIMEOUT],

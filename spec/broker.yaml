@@ -62,7 +62,7 @@ aliases:                            # environment names of the public broker, co
   FITZ_STORAGE_PATH: {waits_for: durable domains, doc: Folder of the durable domains.}
   FITZ_KV_IDLE_TRANSACTION_TTL_SECS: {waits_for: the KV domain, doc: Idle time of a transaction.}
   FITZ_QUEUE_LOSS_WINDOW_MS: {waits_for: the queue domain, doc: Loss window of the queue.}
-  FITZ_RPC_CANCELLATION_GRACE_MS: {waits_for: the RPC domain, doc: Grace of a cancelled call.}
+  FITZ_RPC_CANCELLATION_GRACE_MS: {sets: rpc_cancel_grace_ms, doc: The limit of that name.}
   FITZ_ASSUME_LOCAL_LOOPBACK_EDGE: {without_effect: true, doc: Accepted without effect.}
   FITZ_ADMIN_AUTH_MODE: {without_effect: true, doc: Accepted without effect.}
 

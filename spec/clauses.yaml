@@ -657,6 +657,9 @@ clauses:
   P-14: {later: the RPC domain}
   P-15: {later: the RPC domain}
   P-16: {later: the RPC domain}
+  P-17: {later: the RPC domain}
+  P-18: {later: the RPC domain}
+  P-19: {later: the RPC domain}
   P-20: {later: the RPC domain}
   P-21: {later: the RPC domain}
   P-22: {later: the RPC domain}
@@ -672,6 +675,13 @@ clauses:
   P-37: {later: the RPC domain}
   P-38: {later: the RPC domain}
   P-39: {later: the RPC domain}
+  P-40: {later: the RPC domain}
+  P-41: {later: the RPC domain}
+  P-42: {later: the RPC domain}
+  P-43: {later: the RPC domain}
+  P-44: {later: the RPC domain}
+  P-45: {later: the RPC domain}
+  P-46: {later: the RPC domain}
   # schedule.md
   H-01: {later: the schedule domain}
   H-02: {later: the schedule domain}

@@ -21,3 +21,4 @@ files:
     - domains/session.yaml
     - domains/lease.yaml
     - domains/notice.yaml
+    - domains/rpc.yaml

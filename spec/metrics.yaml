@@ -57,6 +57,16 @@ metrics:
     - {name: fitz_notice_mailbox_commands, type: gauge, doc: Requests that wait for the turn of their family.}
     - {name: fitz_notice_mailbox_bytes, type: gauge, doc: Bytes charged for requests that wait and for unfinished publishes.}
     - {name: fitz_notice_fanout_jobs, type: gauge, doc: Publishes whose NOTIFY frames are not all enqueued yet.}
+  rpc:
+    - {name: fitz_rpc_requests_total, type: counter, labels: [operation], doc: "Requests of the RPC domain, also those that are refused."}
+    - {name: fitz_rpc_failures_total, type: counter, labels: [operation, code], doc: "Requests that were refused and calls that the broker ended, by code. Failures of workers are not among them."}
+    - {name: fitz_rpc_latency_seconds, type: histogram, labels: [operation], buckets: [0.00002, 0.0001, 0.0005, 0.002, 0.01, 0.05, 0.2, 1, 5, 30], doc: "Time from the start of a request in the domain to its reply, of a call to the last frame of its worker."}
+    - {name: fitz_rpc_workers, type: gauge, labels: [kind], doc: Registrations by kind exact or wildcard.}
+    - {name: fitz_rpc_free_credit, type: gauge, doc: Calls that the registrations could take now.}
+    - {name: fitz_rpc_waiting_calls, type: gauge, doc: Calls for which no worker has credit.}
+    - {name: fitz_rpc_running_calls, type: gauge, doc: "Dispatched calls, cancelled ones included."}
+    - {name: fitz_rpc_cancellations_total, type: counter, labels: [status], doc: "Calls that callers gave up, by what became of them."}
+    - {name: fitz_rpc_frames_dropped_total, type: counter, doc: Frames of workers that belong to no call or to a cancelled one.}
   session:
     - {name: fitz_sessions, type: gauge, labels: [transport], doc: Open sessions.}
     - {name: fitz_sessions_retained, type: gauge, doc: Sessions whose connection the broker has closed and that hold leases until their clients must have noticed.}

@@ -44,6 +44,7 @@ defaults:
   reconcile_jitter: {value: 0.2, unit: part, clause: OB-41}
   token_backoff: {first: 1000, cap: 30000, factor: 2, unit: ms, jitter: equal, clause: A-05}
   gap_backoff: {first: 250, cap: 5000, factor: 2, unit: ms, jitter: equal, reset_after_ms: 60000, clause: OB-43}
+  rpc_concurrency: {value: 16, unit: calls, clause: P-44}
   observer_page: {value: 500, unit: items, clause: OB-12}
 
 states:
@@ -69,6 +70,9 @@ telemetry:                          # what traces, metrics and events are called
     notice_publish: {name: notice.publish, doc: Hand a notice to the session.}
     notice_flush: {name: notice.flush, doc: Wait until the broker has taken or refused what was published.}
     notice_subscribe: {name: notice.subscribe, doc: Register for notices.}
+    rpc_call: {name: rpc.call, doc: "Call a worker, until the last frame of its answer."}
+    rpc_serve: {name: rpc.serve, doc: Register a worker.}
+    rpc_send: {name: rpc.send, doc: Send one frame of an answer.}
   attributes:                       # of spans and of metrics; concrete routes and tokens are never one
     system: {name: messaging.system, doc: The system above.}
     operation: {name: messaging.operation.name, doc: Name of the operation.}
@@ -98,3 +102,5 @@ telemetry:                          # what traces, metrics and events are called
     lease_leaked: {name: fitz.lease.leaked, doc: A lease is held that the program has lost sight of.}
     subscription_lost: {name: fitz.subscription.lost, doc: A subscription ended or has a gap; the count is how many notifications were dropped.}
     observer_state: {name: fitz.observer.state, doc: An observer is in another state; the error is why.}
+    rpc_handler_failed: {name: fitz.rpc.handler_failed, doc: A handler failed or crashed; the error is its own.}
+    rpc_restore_failed: {name: fitz.rpc.restore_failed, doc: A worker could not register in a new session and tries again.}

@@ -47,7 +47,7 @@ capabilities:
   - {bit: 0, name: correlation, announced: true, doc: CORRELATE and CORRELATED.}
   - {bit: 1, name: session_metadata, announced: true, doc: SESSION_METADATA is accepted.}
   - {bit: 2, name: kv_scan_exclusive, announced: false, waits_for: the KV domain, doc: Trailing start_exclusive on KV SCAN.}
-  - {bit: 3, name: rpc_cancellation, announced: false, waits_for: the RPC domain, doc: RPC cancellation and the RPC extensions.}
+  - {bit: 3, name: rpc_cancellation, announced: true, doc: RPC cancellation and the RPC extensions.}
   - {bit: 16, name: lifecycle, announced: true, doc: "Lifetime, heartbeat, GOAWAY, SUB_ENDED and CANCEL."}
   - {bit: 17, name: live_inventory, announced: true, needs: lifecycle, doc: Changes of the held set come with their lease and a revision.}
   - {bit: 18, name: transfer, announced: false, waits_for: payloads larger than one record, doc: Reserved for streamed payloads.}

@@ -37,6 +37,7 @@ type Options struct {
 	Metrics       prometheus.Gatherer
 	Inventory     Lister[adminapi.Lease]
 	Subscriptions Lister[adminapi.NoticeSubscription]
+	Workers       Lister[adminapi.RPCWorker]
 	// Status looks at the broker.
 	Status func() adminapi.Status
 	// Refused, when not nil, gets the reason when a request is refused before its path was looked at.
@@ -103,6 +104,7 @@ func (o Options) pages() map[string]http.Handler {
 		settings.AdminPathStatus:              http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { answerJSON(w, http.StatusOK, o.Status()) }),
 		settings.AdminPathLeases:              listPage[adminapi.Lease]{"leases", "selector", &route.Lease, o.Inventory},
 		settings.AdminPathNoticeSubscriptions: listPage[adminapi.NoticeSubscription]{"subscriptions", "pattern", &route.Notice, o.Subscriptions},
+		settings.AdminPathRPCWorkers:          listPage[adminapi.RPCWorker]{"workers", "pattern", &route.RPC, o.Workers},
 	}
 }
 

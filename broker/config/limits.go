@@ -74,11 +74,17 @@ func (b *builder) limits() {
 	for _, l := range b.file.limits {
 		apply(l.name, l.value.text, l.value.from)
 	}
+	if value, from := b.alias(aliasCancelGrace); value != "" {
+		apply(aliasCancelGrace, value, from)
+	}
 	s := settings.SettingLimits
 	b.pairs(splitList(b.env(s.Env)), s.Env, apply)
 	b.pairs(splitList(strings.Join(b.flags.values[s.Flag], ",")), "--"+s.Flag, apply)
 	b.checkLimits(set)
 }
+
+// aliasCancelGrace is the limit that has an alias.
+const aliasCancelGrace = "rpc_cancel_grace_ms"
 
 // longestMs is the longest time that fits a time.Duration.
 const longestMs = math.MaxInt64 / int64(time.Millisecond)

@@ -37,6 +37,7 @@ type Options[F Family] struct {
 // Families are the mailboxes of a domain. They are safe for concurrent use and start no goroutine: Run is the only one they need.
 type Families[F Family] struct {
 	options   Options[F]
+	listing   chan struct{} // held while ListRegistrations runs
 	stopped   atomic.Bool
 	mailboxes atomic.Pointer[map[uint32]*Mailbox[F]] // replaced under mu when a family appears
 
@@ -48,7 +49,7 @@ type Families[F Family] struct {
 
 // NewFamilies returns families of which none has been used.
 func NewFamilies[F Family](o Options[F]) *Families[F] {
-	d := &Families[F]{options: o, wake: make(chan struct{}, 1)}
+	d := &Families[F]{options: o, listing: make(chan struct{}, 1), wake: make(chan struct{}, 1)}
 	d.mailboxes.Store(&map[uint32]*Mailbox[F]{})
 	return d
 }

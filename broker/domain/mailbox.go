@@ -11,6 +11,9 @@ import (
 // CommandOverhead is charged for each command that waits, on top of its bytes (domain_mailbox_bytes_max).
 const CommandOverhead = 256
 
+// TextNotAccepted is the message of a command that Enter refuses.
+const TextNotAccepted = "family mailbox full"
+
 // Mailbox serialises the commands of one family (L-06). A command executes on the goroutine of its session while that holds the
 // lock; the ones that wait for it are the mailbox, bounded in number and bytes. What is never refused calls Lock instead of Enter.
 type Mailbox[F Family] struct {

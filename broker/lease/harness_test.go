@@ -134,10 +134,14 @@ func (h *harness) sessionIn(name string, family uint32) *fakeSession {
 	return &fakeSession{h: h, name: name, number: h.serial, family: family, negotiated: true, room: -1, notifies: -1, labels: -1}
 }
 
-func (s *fakeSession) Number() uint64                                      { return s.number }
-func (s *fakeSession) Incarnation() uint64                                 { return s.number * 0x9e3779b97f4a7c15 }
-func (s *fakeSession) Family() uint32                                      { return s.family }
-func (s *fakeSession) Negotiated() bool                                    { return s.negotiated }
+func (s *fakeSession) Number() uint64                   { return s.number }
+func (s *fakeSession) Incarnation() uint64              { return s.number * 0x9e3779b97f4a7c15 }
+func (s *fakeSession) Family() uint32                   { return s.family }
+func (s *fakeSession) Negotiated() bool                 { return s.negotiated }
+func (s *fakeSession) Announced(wire.Capabilities) bool { return true }
+func (s *fakeSession) Relay(wire.MessageType, []byte) peer.NotifyResult {
+	panic("leases make no calls")
+}
 func (s *fakeSession) HasRoom(int, int) bool                               { panic("no push of a lease may be lost") }
 func (s *fakeSession) LiveInventory() bool                                 { return s.live }
 func (s *fakeSession) Authorize(wire.AccessLevel, pattern.Selector) bool   { return true }

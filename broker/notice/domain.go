@@ -4,7 +4,6 @@ package notice
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
@@ -16,8 +15,6 @@ import (
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
-
-const textNotAccepted = "family mailbox full"
 
 // The replies that have no fields, and so cannot fail to encode.
 var (
@@ -35,13 +32,12 @@ type Domain struct {
 	metrics  *metrics.Notice
 	requests *domain.Requests
 	feed     *domain.Feed
-	listing  chan struct{} // held while an admin listing runs
 }
 
 // New returns a domain without registrations.
 func New(limits bounds.Limits, c clock.Clock, m *metrics.Notice) *Domain {
 	number := wire.TypeNoticeNotify.DomainNumber()
-	d := &Domain{limits: limits, clock: c, metrics: m, listing: make(chan struct{}, 1)}
+	d := &Domain{limits: limits, clock: c, metrics: m}
 	d.requests = domain.NewRequests(number, m.RequestsTotal, m.FailuresTotal, m.LatencySeconds)
 	d.feed = &domain.Feed{
 		Domain: number, Cap: wire.CodeNoticeSubscriptionLimit, NotAccepted: wire.CodeNoticeBusy, Limits: &d.limits,
@@ -64,7 +60,7 @@ func (d *Domain) execute(s peer.Session, call peer.Call, route string, bytes int
 		b.Leave()
 	}
 	if !accepted {
-		d.Refuse(s, call, route, wire.CodeNoticeBusy, textNotAccepted)
+		d.Refuse(s, call, route, wire.CodeNoticeBusy, domain.TextNotAccepted)
 		return
 	}
 	d.requests.Requested(call.Type)
@@ -165,36 +161,11 @@ func (d *Domain) Sample() {
 	d.metrics.MailboxBytes.Set(float64(bytes))
 }
 
-// Subscriptions yields the registrations of a family whose pattern is contained in within, for the admin interface. It holds the lock
-// for one session at a time; yield may take its time. One listing runs at a time; others wait for it. The error is that of ctx.
+// Subscriptions lists registrations for the admin interface.
 func (d *Domain) Subscriptions(ctx context.Context, number uint32, within pattern.Selector, yield func(adminapi.NoticeSubscription) bool) error {
-	select {
-	case d.listing <- struct{}{}:
-		defer func() { <-d.listing }()
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-	b := d.Find(number)
-	if b == nil {
-		return nil
-	}
-	b.Lock()
-	sessions := b.Family.Sessions()
-	b.Unlock()
-	slices.Sort(sessions)
-	for _, session := range sessions {
-		b.Lock()
-		registrations := b.Family.Of(session)
-		b.Unlock()
-		for _, r := range registrations {
-			if ctx.Err() != nil || within.Contains(r.Selector) && !yield(describe(r)) {
-				return ctx.Err()
-			}
-		}
-	}
-	return nil
+	return domain.ListRegistrations(ctx, d.Families, number, within, yield, describe)
 }
 
-func describe(r *domain.Registration) adminapi.NoticeSubscription {
+func describe(_ *family, r *domain.Registration) adminapi.NoticeSubscription {
 	return adminapi.NoticeSubscription{ID: r.ID, Pattern: r.Selector.Text(), SessionIncarnation: fmt.Sprintf("%016x", r.Value.Incarnation())}
 }

@@ -183,25 +183,19 @@ type index struct {
 	losses losses
 }
 
-// charge is what a registration counts for notice_family_bytes_max, as if it shared no node of the trie with another.
-func charge(sel pattern.Selector) int64 {
-	segments := strings.Count(sel.Path(), "/") + 1
-	return int64(3*len(sel.Text()) + (segments+2)*bounds.NoticeSegmentOverhead)
-}
-
 func (x *index) Fits(_ peer.Session, sel pattern.Selector) (session, family bool) {
-	return true, x.bytes+charge(sel) <= x.limits.NoticeFamilyBytesMax
+	return true, x.bytes+subscription.TrieCharge(sel) <= x.limits.NoticeFamilyBytesMax
 }
 
 func (x *index) Add(r *domain.Registration) {
 	x.trie.Add(r)
-	x.bytes += charge(r.Selector)
+	x.bytes += subscription.TrieCharge(r.Selector)
 }
 
 func (x *index) Remove(r *domain.Registration) {
 	x.trie.Remove(r)
 	x.losses.forget(r.ID)
-	x.bytes -= charge(r.Selector)
+	x.bytes -= subscription.TrieCharge(r.Selector)
 }
 
 func (x *index) Confirm(s peer.Session, call peer.Call, id uint64) bool {

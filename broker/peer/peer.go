@@ -17,11 +17,11 @@ type Call struct {
 // NotifyResult describes what became of a push.
 type NotifyResult uint8
 
-// Results of Session.Notify.
+// Results of Session.Notify and Session.Relay.
 const (
 	// Enqueued means that the frame is in the outbound queue of the session.
 	Enqueued NotifyResult = iota
-	// Full means that the NOTIFY budget of the session has no room. Nothing was enqueued; what follows is up to the domain (W-83).
+	// Full means that the budget of the session has no room. Nothing was enqueued; what follows is up to the domain (W-83).
 	Full
 	// Closing means that the session or the registration ends. Nothing was enqueued and nothing will be.
 	Closing
@@ -54,6 +54,8 @@ type Session interface {
 	Negotiated() bool
 	// LiveInventory reports whether that CLIENT_HELLO asked for live inventory too (LI-05).
 	LiveInventory() bool
+	// Announced reports whether the hello of the session is enqueued and has that capability.
+	Announced(c wire.Capabilities) bool
 	// Authorize reports whether one single grant of the session with that access contains everything that sel can match.
 	Authorize(level wire.AccessLevel, sel pattern.Selector) bool
 	// AuthorizeRoute is Authorize for one concrete route.
@@ -75,6 +77,8 @@ type Session interface {
 	SettleRefusal(call Call, code wire.Code, message string) bool
 	// Notify enqueues one push against the NOTIFY budget.
 	Notify(typ wire.MessageType, value []byte) NotifyResult
+	// Relay enqueues a call, one of its frames or a signal against the RPC budget.
+	Relay(typ wire.MessageType, value []byte) NotifyResult
 	// HasRoom reports whether pushes that may be lost (W-83), with values of these two sizes, would both be enqueued now.
 	HasRoom(first, second int) bool
 	// LostPushes returns how many pushes of each registration of a domain were taken out of the queue (W-82), and forgets them. Pushes of

@@ -65,11 +65,11 @@ func (s *Session) control(typ wire.MessageType, value, rest []byte, first bool) 
 	}
 }
 
-// capabilities returns what the hello of this session announced; nothing before it is enqueued.
-func (s *Session) capabilities() wire.Capabilities {
+// Announced is part of peer.Session.
+func (s *Session) Announced(c wire.Capabilities) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.announced
+	return s.announced&c != 0
 }
 
 // connect is CONNECT (W-32 to W-34). On an anonymous listener only the length of the token is looked at. CLIENT_HELLO directly
@@ -189,7 +189,7 @@ func (s *Session) helloLocked() {
 
 // metadata is SESSION_METADATA: a name for people. It is looked at and not kept; a bad one is dropped and counted (W-07).
 func (s *Session) metadata(value []byte) bool {
-	if s.capabilities()&wire.CapSessionMetadata == 0 {
+	if !s.Announced(wire.CapSessionMetadata) {
 		return s.refuse(wire.CloseUnsupportedMessageType)
 	}
 	var message wire.SessionMetadataView

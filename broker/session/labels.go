@@ -22,7 +22,7 @@ type labels struct {
 // correlate is CORRELATE (W-50).
 func (s *Session) correlate(value []byte, last bool) bool {
 	var message wire.CorrelateView
-	if s.label != 0 || last || s.capabilities()&wire.CapCorrelation == 0 || message.DecodeValue(value) != nil {
+	if s.label != 0 || last || !s.Announced(wire.CapCorrelation) || message.DecodeValue(value) != nil {
 		return s.refuse(wire.CloseBadControlRecord)
 	}
 	s.label = message.ID

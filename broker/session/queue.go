@@ -110,7 +110,7 @@ func (s *Session) enqueueLocked(sh share, label uint64, typ wire.MessageType, va
 		payload += labelSize
 	}
 	size := s.conn.HeaderSize(payload) + payload
-	if !s.out.held[sh].within(s.hub.budgets[sh], size) || sh == notify && s.reservedLocked(typ, size) {
+	if !s.fitsLocked(sh, typ, size) {
 		return s.fullLocked(sh)
 	}
 	c := s.roomLocked(size)
@@ -124,6 +124,23 @@ func (s *Session) enqueueLocked(sh share, label uint64, typ wire.MessageType, va
 	s.appendedLocked(c, sh, size)
 	s.answered = true
 	return peer.Enqueued
+}
+
+// fitsLocked reports whether a share has room for a frame (wire.md section 9).
+func (s *Session) fitsLocked(sh share, typ wire.MessageType, size int) bool {
+	held, budget := s.out.held[sh], s.hub.budgets[sh]
+	switch sh {
+	case notify:
+		return held.within(budget, size) && !s.reservedLocked(typ, size)
+	case rpc:
+		if !s.out.stalled { // the frames wait for a processor, not for the peer
+			held.frames = 0
+		}
+		if typ == wire.TypeRPCInvoke && (2*held.frames >= budget.frames || 2*held.bytes >= budget.bytes) {
+			return false // the rest is for what cannot go to another session
+		}
+	}
+	return held.within(budget, size)
 }
 
 // reservedLocked reports whether a push that may be lost would take room that is kept for those whose loss ends a registration (W-83).

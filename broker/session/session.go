@@ -181,6 +181,11 @@ func (s *Session) Notify(typ wire.MessageType, value []byte) peer.NotifyResult {
 	return s.enqueue(notify, 0, typ, value)
 }
 
+// Relay is part of peer.Session.
+func (s *Session) Relay(typ wire.MessageType, value []byte) peer.NotifyResult {
+	return s.enqueue(rpc, 0, typ, value)
+}
+
 // HasRoom is part of peer.Session.
 func (s *Session) HasRoom(first, second int) bool {
 	frame := func(value int) int {
@@ -336,6 +341,9 @@ func (s *Session) record(typ wire.MessageType, value, rest []byte) bool {
 	if handled, open := s.control(typ, value, rest, first); handled {
 		return open // a label on a control record is dropped (W-52)
 	}
+	if typ == wire.TypeRPCCall || typ == wire.TypeRPCResponse || typ == wire.TypeRPCCancel {
+		label = 0 // W-52
+	}
 	if label != 0 && !s.admit(label) {
 		return false
 	}
@@ -344,6 +352,9 @@ func (s *Session) record(typ wire.MessageType, value, rest []byte) bool {
 		return s.refuse(wire.CloseUnsupportedMessageType)
 	case dispatch.Malformed:
 		return s.countMalformed()
+	case dispatch.Dropped:
+		s.hub.droppedRecord()
+		return true
 	default:
 		return true
 	}

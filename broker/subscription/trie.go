@@ -6,12 +6,19 @@ import (
 	"strings"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/pattern"
 )
 
 // Trie holds registrations of flexible depth, with one node for every different beginning of their patterns. The zero value is
 // empty.
 type Trie[T any] struct {
 	root node[T]
+}
+
+// TrieCharge is the memory that a registration counts for, as if it shared no node of a Trie with another.
+func TrieCharge(sel pattern.Selector) int64 {
+	segments := strings.Count(sel.Path(), "/") + 1
+	return int64(3*len(sel.Text()) + (segments+2)*bounds.PatternSegmentOverhead)
 }
 
 type node[T any] struct {

@@ -57,6 +57,7 @@ func (g dispatchGen) table() {
 		doc("Done: the request was handed to its domain or refused."), jen.Id("Done").Id("Outcome").Op("=").Iota(),
 		doc("Malformed: the request was refused and counts for session_malformed_max (W-06)."), jen.Id("Malformed"),
 		doc("Unknown: no request has this number; nothing was answered (W-05)."), jen.Id("Unknown"),
+		doc("Dropped: the record is malformed and no request; nothing was answered (W-07)."), jen.Id("Dropped"),
 	)
 	g.f.Line()
 	g.f.Add(doc("Handlers has the handler of every domain. The requests of a domain without one are unknown."))
@@ -81,6 +82,10 @@ func (g dispatchGen) table() {
 					s.Case(jen.Qual(wirePath, g.typeNumber(op.Request))).Block(jen.If(jen.Id("t").Dot(g.exported(d.Name)).Op("!=").Nil()).Block(
 						jen.Return(jen.Id("t").Dot(g.method(d, op)).Call(jen.Id("s"), jen.Id("call"), jen.Id("value")))))
 				}
+				for _, r := range received(d) {
+					s.Case(jen.Qual(wirePath, g.typeNumber(r))).Block(jen.If(jen.Id("t").Dot(g.exported(d.Name)).Op("!=").Nil()).Block(
+						jen.Return(jen.Id("t").Dot(g.local(r.Full())).Call(jen.Id("s"), jen.Id("value")))))
+				}
 			}
 		})
 		b.Return(jen.Id("Unknown"))
@@ -104,7 +109,7 @@ func (g dispatchGen) table() {
 	g.refusals()
 }
 
-// refusals writes the ways to answer a request that its handler never sees.
+// refusals writes the way to answer a request that its handler never sees.
 func (g dispatchGen) refusals() {
 	route := jen.Id("route").String()
 	g.f.Add(doc("Refuser is a part of every handler."))
@@ -112,13 +117,6 @@ func (g dispatchGen) refusals() {
 		doc("Refuse counts and answers a request that comes to no other method: it is malformed, its route or selector is none, no grant contains it, "+
 			"or it is beyond a bound. route is its route or selector, empty when that is not valid."),
 		jen.Id("Refuse").Params(sessionParam(), callParam(), route, jen.Id("code").Qual(wirePath, "Code"), jen.Id("text").String()))
-	g.f.Line()
-	g.f.Add(doc("refuseMistake answers a mistake that the codec found with the code and text that the specification gives it."))
-	g.f.Func().Id("refuseMistake").Params(sessionParam(), callParam(), jen.Id("handler").Id("Refuser"), route, jen.Err().Error()).Block(
-		jen.Id("mistake").Op(":=").Qual(codecPath, "AsError").Call(jen.Err()),
-		jen.Id("handler").Dot("Refuse").Call(jen.Id("s"), jen.Id("call"), jen.Id("route"),
-			jen.Qual(wirePath, "Code").Call(jen.Id("mistake").Dot("Code").Call()), jen.Id("mistake").Dot("Text").Call()),
-	)
 	g.f.Line()
 }
 
@@ -135,6 +133,15 @@ func (g dispatchGen) domain(d *descriptor.Domain) {
 		for _, op := range d.Operations {
 			i.Add(doc(descriptor.Sentence(g.exported(op.Name) + ": " + descriptor.Lower(op.Doc))))
 			i.Id(g.exported(op.Name)).Params(g.handlerParams(d, op)...)
+			if op.AnsweredBy != "" {
+				name := "Refuse" + g.exported(op.Name)
+				i.Add(doc(name + " is Refuse for that request, whose answer repeats a part of its value."))
+				i.Id(name).Params(sessionParam(), jen.Id("value").Index().Byte(), jen.Id("code").Qual(wirePath, "Code"), jen.Id("text").String())
+			}
+		}
+		for _, r := range received(d) {
+			i.Add(doc(descriptor.Sentence(g.exported(r.Name) + ": " + descriptor.Lower(r.Doc))))
+			i.Id(g.exported(r.Name)).Params(sessionParam(), jen.Id("m").Qual(wirePath, g.typeName(r)+"View"))
 		}
 		i.Id("Refuser")
 		if slices.ContainsFunc(d.Operations, cancellable) {
@@ -147,6 +154,29 @@ func (g dispatchGen) domain(d *descriptor.Domain) {
 	for _, op := range d.Operations {
 		g.operation(d, op)
 	}
+	for _, r := range received(d) {
+		g.message(d, r)
+	}
+}
+
+// received are the messages of a domain that clients send and that are no requests.
+func received(d *descriptor.Domain) []*descriptor.Record {
+	return slices.DeleteFunc(slices.Clone(d.Records), func(r *descriptor.Record) bool { return r.Message == nil || r.Message.Direction == "to_client" })
+}
+
+// message writes the steps from the value of such a message to its handler.
+func (g dispatchGen) message(d *descriptor.Domain, r *descriptor.Record) {
+	g.f.Add(doc(fmt.Sprintf("%s serves message %d.", g.local(r.Full()), r.Message.Number)))
+	g.f.Func().Params(self("t", "Table")).Id(g.local(r.Full())).Params(sessionParam(), jen.Id("value").Index().Byte()).Id("Outcome").BlockFunc(func(b *jen.Group) {
+		if r.Message.Needs != "" {
+			b.If(jen.Op("!").Id("s").Dot("Announced").Call(jen.Qual(wirePath, "Cap"+g.exported(r.Message.Needs)))).Block(jen.Return(jen.Id("Unknown")))
+		}
+		b.Var().Id("m").Qual(wirePath, g.typeName(r)+"View")
+		b.If(jen.Id("m").Dot("DecodeValue").Call(jen.Id("value")).Op("!=").Nil()).Block(jen.Return(jen.Id("Dropped")))
+		b.Id("t").Dot(g.exported(d.Name)).Dot(g.exported(r.Name)).Call(jen.Id("s"), jen.Id("m"))
+		b.Return(jen.Id("Done"))
+	})
+	g.f.Line()
 }
 
 func cancellable(op *descriptor.Operation) bool { return op.Deferred != nil && op.Deferred.Cancellable }
@@ -188,7 +218,7 @@ func (g dispatchGen) operation(d *descriptor.Domain, op *descriptor.Operation) {
 		}
 		b.Id("mistake").Op(":=").Add(decode)
 		b.If(jen.Qual(codecPath, "Malformed").Call(jen.Id("mistake"))).Block(
-			g.refuseMistake(d, jen.Lit("")),
+			g.refuseMistake(op, jen.Lit("")),
 			jen.Return(jen.Id("Malformed")),
 		)
 		args := []jen.Code{jen.Id("s"), jen.Id("call")}
@@ -198,7 +228,7 @@ func (g dispatchGen) operation(d *descriptor.Domain, op *descriptor.Operation) {
 		}
 		g.authorize(b, d, op)
 		b.If(jen.Id("mistake").Op("!=").Nil()).Block(
-			g.refuseMistake(d, validRoute(op)),
+			g.refuseMistake(op, validRoute(op)),
 			jen.Return(jen.Id("Done")),
 		)
 		b.Id("t").Dot(g.exported(d.Name)).Dot(g.exported(op.Name)).Call(append(args, jen.Id("req"))...)
@@ -215,17 +245,23 @@ func validRoute(op *descriptor.Operation) jen.Code {
 	return jen.Id("target").Dot("Text").Call()
 }
 
-// refuseMistake refuses for a mistake that the codec found.
-func (g dispatchGen) refuseMistake(d *descriptor.Domain, route jen.Code) jen.Code {
-	return jen.Id("refuseMistake").Call(jen.Id("s"), jen.Id("call"), jen.Id("t").Dot(g.exported(d.Name)), route, jen.Id("mistake"))
+// refuseMistake refuses for a mistake that the codec found, with the code and text that the specification gives it.
+func (g dispatchGen) refuseMistake(op *descriptor.Operation, route jen.Code) jen.Code {
+	return jen.Id("e").Op(":=").Qual(codecPath, "AsError").Call(jen.Id("mistake")).Line().
+		Add(g.refuse(op, route, jen.Qual(wirePath, "Code").Call(jen.Id("e").Dot("Code").Call()), jen.Id("e").Dot("Text").Call()))
 }
 
 // refusal refuses with a code and ends.
-func (g dispatchGen) refusal(d *descriptor.Domain, route jen.Code, code string, message jen.Code) []jen.Code {
-	return []jen.Code{
-		jen.Id("t").Dot(g.exported(d.Name)).Dot("Refuse").Call(jen.Id("s"), jen.Id("call"), route, jen.Qual(wirePath, g.codeName(code)), message),
-		jen.Return(jen.Id("Done")),
+func (g dispatchGen) refusal(op *descriptor.Operation, route jen.Code, code string, message jen.Code) []jen.Code {
+	return []jen.Code{g.refuse(op, route, jen.Qual(wirePath, g.codeName(code)), message), jen.Return(jen.Id("Done"))}
+}
+
+func (g dispatchGen) refuse(op *descriptor.Operation, route, code, message jen.Code) jen.Code {
+	handler := jen.Id("t").Dot(g.exported(op.Domain.Name))
+	if op.AnsweredBy != "" {
+		return handler.Dot("Refuse"+g.exported(op.Name)).Call(jen.Id("s"), jen.Id("value"), code, message)
 	}
+	return handler.Dot("Refuse").Call(jen.Id("s"), jen.Id("call"), route, code, message)
 }
 
 // classify writes step 3 of auth.md section 5: the grammar.
@@ -233,7 +269,7 @@ func (g dispatchGen) classify(b *jen.Group, d *descriptor.Domain, op *descriptor
 	parse := map[string]string{"route": "ParseRoute", "selector": "ParseSelector"}[f.Type]
 	text := jen.Qual(codecPath, "Alias").Call(jen.Id("req").Dot(g.exported(f.Name)))
 	b.List(jen.Id("target"), jen.Err()).Op(":=").Qual(routePath, g.exported(d.Scheme)).Dot(parse).Call(text)
-	b.If(jen.Err().Op("!=").Nil()).Block(g.refusal(d, jen.Lit(""), op.Mistakes.Route, jen.Err().Dot("Error").Call())...)
+	b.If(jen.Err().Op("!=").Nil()).Block(g.refusal(op, jen.Lit(""), op.Mistakes.Route, jen.Err().Dot("Error").Call())...)
 }
 
 // authorize writes step 4 of auth.md section 5: the permission.
@@ -249,7 +285,7 @@ func (g dispatchGen) authorize(b *jen.Group, d *descriptor.Domain, op *descripto
 		allow, on = "Authorize", jen.Id("every"+g.exported(d.Name))
 	}
 	b.If(jen.Op("!").Id("s").Dot(allow).Call(jen.Qual(wirePath, "Access"+descriptor.Capital(op.Access.Level)), on)).
-		Block(g.refusal(d, validRoute(op), op.Mistakes.Denied, jen.Qual(wirePath, "TextPermissionDenied"))...)
+		Block(g.refusal(op, validRoute(op), op.Mistakes.Denied, jen.Qual(wirePath, "TextPermissionDenied"))...)
 }
 
 // everything writes the selector of all routes of a domain, when an operation needs permission on it.

@@ -58,7 +58,7 @@ func TestSDKHasEveryOperation(t *testing.T) {
 		}
 	}
 	for _, want := range []string{
-		"return c.Exchange(ctx, &NoticePublishOperation, request.Route, request, nil)", "func RPCWorkerResponse(", "route.Lease.ParseSelector(text)",
+		"return c.Exchange(ctx, &NoticePublishOperation, request.Route, request, nil)", "func RPCResponse(", "route.Lease.ParseSelector(text)",
 	} {
 		if !strings.Contains(code.String(), want) {
 			t.Errorf("the operations lack %s", want)

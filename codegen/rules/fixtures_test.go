@@ -66,7 +66,7 @@ func TestOtherDomains(t *testing.T) {
 	if op := spec.Domain("notice").Operation("publish"); !op.NoReply {
 		t.Error("PUBLISH has a reply")
 	}
-	if op := spec.Domain("rpc").Operation("request"); op.AnsweredBy != "response" || !spec.Form(op.Envelope).Carried {
+	if op := spec.Domain("rpc").Operation("call"); op.AnsweredBy != "response" || !spec.Form(op.Envelope).Carried {
 		t.Errorf("RPC request: %+v", op)
 	}
 }

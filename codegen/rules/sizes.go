@@ -39,7 +39,7 @@ func sizeSent(c *checker) {
 			c.fits(d, op.Named, "reply", op.Reply, 1, limit)
 		}
 		for _, m := range d.Messages {
-			if m.Direction != "to_broker" {
+			if m.Direction != "to_broker" && (m.Class != "reply" || m.Direction != "both") { // that is passed on as it came, without a label (W-52)
 				c.fits(d, m.Named, "message", m.Fields, 0, limit)
 			}
 		}

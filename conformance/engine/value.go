@@ -29,6 +29,11 @@ func decoded(spec codec, dir oracle.Direction, r oracle.Record) map[string]any {
 		}
 		give(fields, strings.Split(span.Path, "."), number, name)
 	}
+	if body, ok := fields["body"].([]byte); ok && fields["last"] == true {
+		if refusal, ok := spec.Carried(body); ok { // P-11
+			fields["code"], fields["message"] = refusal["code"], refusal["message"]
+		}
+	}
 	if number, ok := scenario.Int(fields["code"]); ok {
 		if row, known := spec.Error(uint64(number)); known {
 			fields["code"] = scenario.Named{Number: uint64(number), Name: row.Name}

@@ -26,6 +26,11 @@ func (s *Spec) Decode(dir Direction, record []byte) (Record, *Mistake) {
 	return rec, mistake
 }
 
+// Carried reads a refusal that is the body of another message (errors.md section 1). False: it is none.
+func (s *Spec) Carried(body []byte) (Value, bool) {
+	return (&reader{spec: s, dir: Down, buf: body, end: len(body)}).refusal()
+}
+
 // Annotate names every byte of a record once, in byte order. What follows a structural mistake is one span with the path "not read".
 func (s *Spec) Annotate(dir Direction, record []byte) []Span {
 	_, spans, mistake := s.decode(dir, record, true)

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/fitzwire/fitz/conformance/oracle"
 )
 
 // Variables that every scenario has. bound.NAME is a bound of the specification.
@@ -289,7 +291,7 @@ func (c *checker) matchers(pos Pos, v any) {
 }
 
 func (c *checker) operator(pos Pos, key string, operand any) {
-	if !strings.HasPrefix(key, "$") {
+	if !strings.HasPrefix(key, "$") || key == oracle.Variant {
 		return
 	}
 	known := append(Operators(), opSum, opRepeat, opHex, opText, opRange)

@@ -8,11 +8,7 @@ import (
 )
 
 func publish(ctx context.Context, c *call, x *fitz.Client) (result, error) {
-	body, err := hex.DecodeString(c.Args.Bytes)
-	if err != nil {
-		return nil, mistake("bytes: %v", err)
-	}
-	return nil, x.Notice().Publish(ctx, c.Args.Route, body)
+	return nil, x.Notice().Publish(ctx, c.Args.Route, c.Args.Bytes)
 }
 
 func flush(ctx context.Context, _ *call, x *fitz.Client) (result, error) {

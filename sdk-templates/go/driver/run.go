@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -35,7 +36,7 @@ var hello = result{
 	"protocol": 1, "name": "fitz-go", "version": wire.SpecVersion, "language": "go",
 	"features": []string{
 		"virtual", "real", "labels", "tcp", "ws", "lease", "scoped", "list", "sub", "obs", "vectors", "stats", "rng",
-		"wall", "token", "tokens", "tls", "method", "notice",
+		"wall", "token", "tokens", "tls", "method", "notice", "rpc",
 	},
 }
 
@@ -268,26 +269,36 @@ func describe(err error) result {
 
 // args are the arguments of all commands.
 type args struct {
-	URL, Mode, Route, Selector, CursorOf, Dir, Bytes, Fail    string
+	URL, Mode, Route, Selector, CursorOf, Dir, Fail           string
+	Bytes                                                     hexBytes
+	Crash                                                     bool
 	TokenFile, CAFile, ServerName, ClientCert, ClientKey      string
 	OwnerID, Token                                            *string // nil: not given
 	Method                                                    string
 	Values                                                    []string
 	Tokens                                                    []any
 	WaitForBroker, ManualRenew, Heed, Paused, IncludeRenewals bool
-	ID                                                        uint64
+	ID, Request                                               uint64
 	N                                                         *int
-	InFlight, Queue, StatusEvents                             int
+	InFlight, Queue, StatusEvents, Concurrency                int
 	PageSize, Buffer, ChangeBuffer, MaxItems                  int
 	QueueBytes, MaxFrame                                      int64
 	ReconcileJitter                                           float64
 	ConnectTimeoutMs, RequestTimeoutMs, CloseTimeoutMs        ms
-	TTLMs, WaitMs, ExpectedTTLMs                              ms
+	TTLMs, WaitMs, TimeoutMs, ExpectedTTLMs                   ms
 	ReconcileMinMs, ReconcileMaxMs, WallShiftMs, ToMs, Seed   ms
 }
 
 // keys are those of a line. Without underscores they are the names of fields of Go.
 var keys = regexp.MustCompile(`"[a-z_]+":`)
+
+type hexBytes []byte
+
+// UnmarshalText is part of encoding.TextUnmarshaler.
+func (b *hexBytes) UnmarshalText(text []byte) (err error) {
+	*b, err = hex.AppendDecode(nil, text)
+	return err
+}
 
 // ms is a whole number of milliseconds, also as decimal text.
 type ms int64

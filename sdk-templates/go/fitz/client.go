@@ -26,6 +26,7 @@ type Client struct {
 	clock    Clock
 	lease    *LeaseClient
 	notice   NoticeClient
+	rpc      RPCClient
 	status   *feed[ConnStatus]
 	events   chan Event
 	listings chan struct{} // holds something for every listing of an observer (OB-29)
@@ -83,7 +84,7 @@ func Connect(ctx context.Context, url string, opts ...Option) (*Client, error) {
 	}
 	c.life, c.stop = context.WithCancelCause(context.Background())
 	c.lease = &LeaseClient{client: c, lines: map[leaseKey][]chan struct{}{}}
-	c.notice.client = c
+	c.notice.client, c.rpc.client = c, c
 	go c.report()
 	s, err := c.dial(ctx)
 	if err != nil && o.wait && CodeOf(err) != sdk.CodeConfigInvalid {
@@ -141,12 +142,13 @@ func (c *Client) depart(s *session, m wire.Goaway) error {
 		return err
 	}
 	c.use(nil)
+	s.withdrawWorkers()
 	late, stop := after(c.clock, grace-use)
 	defer stop()
 	if err := c.until(s, s.quiet(), grace-use); err != nil {
 		return err
 	}
-	s.stopPublishing(late)
+	s.shutWindow(late)
 	return reason
 }
 
@@ -470,10 +472,11 @@ func (c *Client) refuse() *session {
 	return s
 }
 
-// Drain closes the client in order: nothing new begins, which fails with conn.closed; what is running is waited for, but
-// no acquire in line; then comes Close. When ctx ends first, its error is returned, and Close gives up what is still
-// running.
+// Drain closes the client in order: its workers are drained; then nothing new begins, which fails with conn.closed; what
+// is running is waited for, but no acquire in line; then comes Close. When ctx ends first, its error is returned, and
+// Close gives up what is still running.
 func (c *Client) Drain(ctx context.Context) error {
+	c.rpc.drain(ctx) // first, because handlers may need the client
 	s := c.refuse()
 	c.setStatus(func(now *ConnStatus) { now.State = sdk.ConnDraining })
 	select {
@@ -511,7 +514,7 @@ func (c *Client) shutdown() {
 	s := c.refuse()
 	late, stop := after(c.clock, c.options.limits.CloseTimeout/2)
 	s.releaseAll(c.options.limits.CloseTimeout / 2)
-	s.stopPublishing(late)
+	s.shutWindow(late)
 	stop()
 	c.mu.Lock()
 	c.stop(errClosed)

@@ -44,6 +44,9 @@ type session struct {
 	registrations map[string]*registration // by selector
 	watched       map[registrationID]*registration
 	leases        map[*held]struct{}
+	calls         map[uuid]*outgoing
+	workers       map[uint64]*enlistment // by label
+	invocations   map[uuid]*RPCRequest
 }
 
 // request is a request of a session.
@@ -82,6 +85,7 @@ func (c *Client) openSession(t transport, token string) (*session, error) {
 		keeping: make(chan struct{}, c.options.limits.InFlight), leaving: make(chan wire.Goaway, 1),
 		pending: map[uint64]*request{}, registrations: map[string]*registration{},
 		watched: map[registrationID]*registration{}, leases: map[*held]struct{}{}, answered: c.clock.Now(),
+		calls: map[uuid]*outgoing{}, workers: map[uint64]*enlistment{}, invocations: map[uuid]*RPCRequest{},
 	}
 	connect, err := (&wire.Connect{Token: token}).AppendValue(nil)
 	if err != nil {
@@ -184,6 +188,11 @@ func (s *session) call(ctx context.Context, r *request) ([]byte, error) {
 		<-r.slots
 		return nil, err
 	}
+	return s.await(ctx, r, overdue)
+}
+
+// await returns the last reply of a request that was sent, or gives the request up.
+func (s *session) await(ctx context.Context, r *request, overdue <-chan struct{}) (_ []byte, err error) {
 	select {
 	case a := <-r.answer:
 		return a.reply, a.err
@@ -325,11 +334,11 @@ func (s *session) replied(label uint64, typ wire.MessageType, value []byte) erro
 
 // settle wakes who waits for the last answer. There may always be a renewal, and a line may be long: neither counts. The lock is held.
 func (s *session) settle() {
-	if s.idle == nil {
+	if s.idle == nil || len(s.calls)+len(s.invocations) > 0 {
 		return
 	}
 	for _, r := range s.pending {
-		if r.slots != nil && r.typ != wire.TypeLeaseRenew {
+		if r.slots != nil && r.typ != wire.TypeLeaseRenew || r.typ == wire.TypeRPCUnsubscribeWorker {
 			return
 		}
 	}
@@ -337,7 +346,8 @@ func (s *session) settle() {
 	s.idle = nil
 }
 
-// quiet returns a channel that is closed as soon as no call waits for an answer, renewals and acquires in line left out.
+// quiet returns a channel that is closed as soon as no handler runs and no call waits for an answer, renewals and
+// acquires in line left out.
 func (s *session) quiet() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -360,14 +370,19 @@ func (s *session) Exchange(
 	return in(op.Name, route, err)
 }
 
-// exchange sends a request and reads its last reply. One that is neither a success nor a refusal ends the session.
+// exchange sends a request and reads its last reply.
 func (s *session) exchange(ctx context.Context, r *request, reply sdk.Reply) error {
 	value, err := s.call(ctx, r)
 	if err != nil {
 		return err
 	}
+	return s.decode(r.typ, value, reply)
+}
+
+// decode reads a last reply. One that is neither a success nor a refusal ends the session.
+func (s *session) decode(typ wire.MessageType, value []byte, reply sdk.Reply) error {
 	if refusal, ok := wire.DecodeRefusal(value); ok {
-		return refused(r.typ, refusal)
+		return refused(typ, refusal)
 	}
 	if err := reply.DecodeValue(value); err != nil {
 		e := violation("reply", err)
@@ -484,6 +499,12 @@ func (s *session) handleRecord(label uint64, typ wire.MessageType, value []byte)
 		return nil
 	case wire.TypeNoticePublish:
 		return s.client.notice.refused(value)
+	case wire.TypeRPCInvoke:
+		return s.invoked(value)
+	case wire.TypeRPCResponse:
+		return s.responded(value)
+	case wire.TypeRPCLifecycle:
+		return s.signalled(value)
 	case wire.TypeSubEnded:
 		return s.registrationEnded(value)
 	}
@@ -607,6 +628,7 @@ func (s *session) over(reason error) bool {
 	}
 	pending, registrations, leases, goaway := s.pending, s.registrations, s.leases, s.goaway
 	s.pending, s.givenUp, s.registrations, s.watched, s.leases = nil, 0, nil, nil, nil
+	s.endCalls()
 	s.settle()
 	s.client.notice.sessionEnded(s.window)
 	close(s.done)
@@ -628,13 +650,18 @@ func (s *session) over(reason error) bool {
 			}
 		}
 	}
-	if e, ok := reason.(*Error); ok {
-		reason = e.but(sdk.OutcomeUnknown) // of what was sent
-	}
 	for _, r := range pending {
 		if !r.late && r.answer != nil {
-			r.answer <- answer{err: reason}
+			r.answer <- answer{err: afterSending(reason)}
 		}
 	}
 	return true
+}
+
+// afterSending is the end of a session as the error of something that it has sent.
+func afterSending(reason error) error {
+	if e, ok := reason.(*Error); ok {
+		return e.but(sdk.OutcomeUnknown)
+	}
+	return reason
 }

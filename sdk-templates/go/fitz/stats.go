@@ -30,6 +30,8 @@ func (c *Client) Stats() ClientStats {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	out.Pending, out.GivenUp, out.Leases, out.Registrations = len(s.pending), s.givenUp, len(s.leases), len(s.watched)
+	out.Pending += len(s.calls)
+	out.Registrations += len(s.workers)
 	for _, r := range s.registrations {
 		for _, w := range r.watchers {
 			if w.unread != nil {

@@ -69,6 +69,14 @@ func init() {
 		"notice.flush":     on(flush),
 		"notice.subscribe": on(subscribeToNotices),
 
+		"rpc.call":   on(callWorker),
+		"rpc.stream": on(streamAnswer),
+		"rpc.serve":  on(serve),
+		"rpc.send":   on(handling((*handler).send)),
+		"rpc.finish": on(handling((*handler).finish)),
+		"rpc.drain":  on(act((*worker).Drain)),
+		"rpc.close":  on(closing[*worker]),
+
 		"obs.open":     on(openObserver),
 		"obs.ready":    on(act((*fitz.InventoryObserver).Ready)),
 		"obs.refresh":  on(act((*fitz.InventoryObserver).Refresh)),

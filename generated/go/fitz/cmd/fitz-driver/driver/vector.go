@@ -13,17 +13,14 @@ import (
 
 // readVector reads a record that a client gets (dir down) or sends (up), and writes again what it has read.
 func readVector(_ context.Context, c *call) (result, error) {
-	raw, err := hex.DecodeString(c.Args.Bytes)
-	if err != nil {
-		return nil, mistake("bytes: %v", err)
-	}
-	record, rest, err := codec.NextRecord(raw)
+	record, rest, err := codec.NextRecord(c.Args.Bytes)
 	if err != nil || len(rest) > 0 {
 		return result{"verdict": "reject"}, nil
 	}
 	typ := wire.MessageType(record.Type)
 	info, _ := wire.LookupMessage(typ)
-	if refusal, ok := wire.DecodeRefusal(record.Value); ok && c.Args.Dir == "down" && info.Class == wire.Request {
+	if refusal, ok := wire.DecodeRefusal(record.Value); ok && c.Args.Dir == "down" && info.Class == wire.Request &&
+		typ != wire.TypeRPCInvoke {
 		return result{"verdict": "accept", "code": refusal.Code, "text": refusal.Message}, nil
 	}
 	at := slices.IndexFunc(wire.Messages, func(m wire.MessageLayout) bool {

@@ -1,0 +1,216 @@
+package rpc
+
+import (
+	"cmp"
+	"encoding/binary"
+	"math"
+	"slices"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// line counts the waiting calls of one route.
+type line struct {
+	route pattern.Route
+	calls int64
+	held  uint64 // the last pass in which its first call found no worker
+}
+
+// place finds a worker or a place in line for a new call. The code is 0, or why there is neither.
+func (f *family) place(c *call, r pattern.Route, body []byte) (wire.Code, string) {
+	defer func() { clear(f.matched) }()
+	switch {
+	case !f.match(r):
+		return wire.CodeRPCBackpressure, "too many patterns to search"
+	case len(f.matched) == 0:
+		return wire.CodeRPCRouteNotRegistered, "no worker serves the route"
+	case c.deadline <= f.now:
+		return wire.CodeRPCTimeout, textTimeout
+	}
+	limits, l := &f.domain.limits, f.lines[r.Path()]
+	if l == nil && f.index.woken.Len() == 0 && f.dispatch(c, r, body, f.matched...) == dispatched {
+		return 0, ""
+	}
+	if l != nil && l.calls >= limits.RPCPendingPerRouteMax || c.caller.waiting >= limits.RPCPendingPerSessionMax ||
+		!f.domain.waiting.take(limits.RPCPendingMax) {
+		return wire.CodeRPCBackpressure, "too many calls wait for a worker"
+	}
+	if l == nil {
+		l = &line{route: r.Clone()}
+		f.lines[l.route.Path()] = l
+	}
+	f.serial++
+	c.line, c.number, c.body = l, f.serial, slices.Clone(body) // D-8
+	l.calls++
+	c.caller.waiting++
+	f.waiting = append(f.waiting, c)
+	for _, p := range f.matched {
+		if p.until == 0 {
+			p.from = c.number
+		}
+		p.until = c.number
+		f.index.wake(p)
+	}
+	return 0, ""
+}
+
+// match finds the pools of a route. False: that takes too long (P-05).
+func (f *family) match(r pattern.Route) bool {
+	f.matched = f.matched[:0]
+	f.index.trie.Match(&f.walk, r.Path(), math.MaxUint64)
+	steps := int(f.domain.limits.RPCMatchStepsMax)
+	for entry := f.walk.Next(&steps); entry != nil; entry = f.walk.Next(&steps) {
+		f.matched = append(f.matched, entry.Value)
+	}
+	return f.walk.Done()
+}
+
+// search returns where the waiting calls from that number on begin.
+func (f *family) search(number uint64) int {
+	at, _ := slices.BinarySearchFunc(f.waiting, number, func(c *call, n uint64) int { return cmp.Compare(c.number, n) })
+	return at
+}
+
+// leaveLine takes a waiting call out of its line.
+func (f *family) leaveLine(c *call) {
+	if at := f.search(c.number); at == 0 {
+		f.waiting[0], f.waiting = nil, f.waiting[1:]
+	} else {
+		f.waiting = slices.Delete(f.waiting, at, at+1)
+	}
+	if c.line.calls--; c.line.calls == 0 {
+		delete(f.lines, c.line.route.Path())
+	} else if c.passedOver { // those behind it may have had a worker all along
+		f.match(c.line.route)
+		for _, p := range f.matched {
+			f.index.wake(p)
+		}
+		clear(f.matched)
+	}
+	c.line, c.body = nil, nil
+	c.caller.waiting--
+	f.domain.waiting.Add(-1)
+}
+
+// dispatchWaiting ends a turn: it gives waiting calls to the workers that have become ready. While rpc_running_max is reached the pools
+// stay woken, and take turns with the places that become free.
+func (f *family) dispatchWaiting() {
+	x := &f.index
+	for x.woken.Len() > 0 && f.domain.running.Load() < f.domain.limits.RPCRunningMax {
+		p := x.woken.Front().Value.(*pool)
+		unlist(&x.woken, &p.woken)
+		f.pass(p)
+	}
+	// Nothing reports room in a session, or a place that another family has freed.
+	if f.retry == clock.Never && x.woken.Len()+x.stalled.Len() > 0 {
+		f.retry = f.now.Add(milliseconds(bounds.RPCRetryMs))
+	}
+}
+
+// pass gives the waiting calls that match a pool to its workers, the oldest first (P-06).
+func (f *family) pass(p *pool) {
+	f.serial++
+	pass, left := f.serial, false // left: a call that matches stays in line
+	for at := f.search(p.from); at < len(f.waiting) && f.waiting[at].number <= p.until; {
+		c := f.waiting[at]
+		if !left {
+			p.from = c.number
+		}
+		if p.ready.Len() == 0 {
+			return
+		}
+		if c.line.held == pass || !p.entry.Selector.Matches(c.line.route) {
+			at++
+			continue
+		}
+		if c.deadline <= f.now {
+			f.expire(c)
+			continue
+		}
+		switch f.dispatch(c, c.line.route, c.body, p) {
+		case dispatched:
+			f.leaveLine(c)
+		case noWorker:
+			c.line.held, left = pass, true
+		case noPlace:
+			f.index.wake(p)
+			return
+		}
+	}
+	if !left {
+		p.until = 0
+	}
+}
+
+// attempt is the result of dispatch.
+type attempt uint8
+
+const (
+	dispatched attempt = iota
+	noWorker
+	noPlace // rpc_running_max
+)
+
+// dispatch gives a call to the next worker of these pools that takes it.
+func (f *family) dispatch(c *call, r pattern.Route, body []byte, pools ...*pool) attempt {
+	for w := f.choose(c, pools); w != nil; w = f.choose(c, pools) {
+		if !f.domain.running.take(f.domain.limits.RPCRunningMax) {
+			return noPlace
+		}
+		m := wire.RPCInvoke{CallID: c.id, Route: r.Text(), Body: body}
+		if w.cancellation {
+			m.CallID, m.HasExt, m.Ext.Budget = f.freshID(w), c.budgeted, uint32(c.deadline.Sub(f.now).Milliseconds())
+		}
+		f.value = encoded(m.AppendValue(f.value[:0]))
+		if w.session.Relay(wire.TypeRPCInvoke, f.value) == peer.Enqueued {
+			f.index.takeCredit(w)
+			c.worker, c.invocation, c.serving = w, m.CallID, f.party(w.session).serving.PushBack(c)
+			f.invocations[key{w.session.Number(), m.CallID}] = c
+			return dispatched
+		}
+		f.domain.running.Add(-1)
+		f.index.stall(w)
+	}
+	return noWorker
+}
+
+// choose returns the worker whose turn it is (P-05), or nil.
+func (f *family) choose(c *call, pools []*pool) (next *worker) {
+	for _, p := range pools {
+		e := p.ready.Front()
+		for e != nil && f.confuses(c, e.Value.(*worker)) {
+			e = e.Next()
+		}
+		if e != nil && (next == nil || e.Value.(*worker).since < next.since) {
+			next = e.Value.(*worker)
+		}
+	}
+	return next
+}
+
+// confuses reports whether a worker would get the call under the id of another one that its session runs (P-10), and notes that in both.
+func (f *family) confuses(c *call, w *worker) bool {
+	if w.cancellation {
+		return false
+	}
+	other := f.invocations[key{w.session.Number(), c.id}]
+	if other != nil {
+		c.passedOver, other.inTheWay = true, true
+	}
+	return other != nil
+}
+
+// freshID returns an id that the session of a worker does not know (P-10). Callers choose those of its other registrations.
+func (f *family) freshID(w *worker) (id uuid) {
+	binary.BigEndian.PutUint64(id[:], w.label)
+	for {
+		f.serial++
+		if binary.BigEndian.PutUint64(id[8:], f.serial); f.invocations[key{w.session.Number(), id}] == nil {
+			return id
+		}
+	}
+}

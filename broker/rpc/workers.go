@@ -1,0 +1,146 @@
+package rpc
+
+import (
+	"container/list"
+	"math"
+
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/subscription"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+)
+
+// terms are what a 300 asks for.
+type terms struct {
+	credit       uint32
+	cancellation bool
+	label        uint64 // P-10
+}
+
+// worker is one registration. It outlasts a 301 for as long as its calls run.
+type worker struct {
+	terms
+	session peer.Session
+	running uint32
+	pool    *pool         // nil when the registration has ended
+	ready   *list.Element // its place in the pool; nil while it takes no call
+	since   uint64        // grows along every list of ready workers
+	stalled *list.Element // its place among those whose session had no room
+}
+
+// pool has the workers of one pattern, so that a call costs the same for any number of them.
+type pool struct {
+	entry   subscription.Registration[*pool]
+	workers int
+	ready   list.List // of *worker, the next to get a call first (P-05)
+	// No waiting call whose number is outside from to until matches the pattern; until is 0 when none does. So a pool looks at a call
+	// of another pool at most once.
+	from, until uint64
+	woken       *list.Element
+}
+
+// index has the workers of a family. It implements domain.Registrar.
+type index struct {
+	limits  *bounds.Limits
+	trie    subscription.Trie[*pool]
+	pools   map[string]*pool   // by the path of their pattern
+	workers map[uint64]*worker // by registration
+	joining terms              // of the 300 that is being executed
+	bytes   int64
+	free    uint64    // credit of all workers
+	moves   uint64    // counter for since
+	woken   list.List // of *pool that may have both a waiting call and a ready worker
+	stalled list.List // of *worker
+}
+
+func (x *index) Fits(_ peer.Session, sel pattern.Selector) (session, family bool) {
+	return true, x.bytes+subscription.TrieCharge(sel) <= x.limits.RPCFamilyBytesMax
+}
+
+func (x *index) Add(r *domain.Registration) {
+	p := x.pools[r.Selector.Path()]
+	if p == nil {
+		p = &pool{until: math.MaxUint64} // P-18
+		p.entry = subscription.Registration[*pool]{ID: r.ID, Selector: r.Selector, Value: p}
+		x.pools[r.Selector.Path()] = p
+		x.trie.Add(&p.entry)
+	}
+	w := &worker{terms: x.joining, session: r.Value, pool: p}
+	x.workers[r.ID] = w
+	p.workers++
+	x.bytes += subscription.TrieCharge(r.Selector)
+	x.free += uint64(w.credit)
+	x.offer(w)
+}
+
+func (x *index) Remove(r *domain.Registration) {
+	w := x.workers[r.ID]
+	p := w.pool
+	unlist(&p.ready, &w.ready)
+	unlist(&x.stalled, &w.stalled)
+	w.pool = nil
+	delete(x.workers, r.ID)
+	x.bytes -= subscription.TrieCharge(r.Selector)
+	x.free -= uint64(w.credit - w.running)
+	if p.workers--; p.workers == 0 {
+		unlist(&x.woken, &p.woken)
+		x.trie.Remove(&p.entry)
+		delete(x.pools, r.Selector.Path())
+	}
+}
+
+func (x *index) Confirm(s peer.Session, call peer.Call, _ uint64) bool {
+	return s.Reply(call, subscribed)
+}
+
+// unlist takes something out of a list, if it is in it.
+func unlist(l *list.List, place **list.Element) {
+	if *place != nil {
+		l.Remove(*place)
+		*place = nil
+	}
+}
+
+// offer makes a worker ready that has credit.
+func (x *index) offer(w *worker) {
+	unlist(&x.stalled, &w.stalled)
+	if w.ready == nil {
+		x.moves++
+		w.ready, w.since = w.pool.ready.PushBack(w), x.moves
+		x.wake(w.pool)
+	}
+}
+
+// wake has the waiting calls of a pool looked at before the turn ends.
+func (x *index) wake(p *pool) {
+	if p.woken == nil && p.until != 0 && p.ready.Len() > 0 {
+		p.woken = x.woken.PushBack(p)
+	}
+}
+
+// stall passes a ready worker over until it ends a call or is tried again.
+func (x *index) stall(w *worker) {
+	unlist(&w.pool.ready, &w.ready)
+	w.stalled = x.stalled.PushBack(w)
+}
+
+// takeCredit is the first half of P-07, for a ready worker.
+func (x *index) takeCredit(w *worker) {
+	x.free--
+	if w.running++; w.running == w.credit {
+		unlist(&w.pool.ready, &w.ready)
+		return
+	}
+	x.moves++
+	w.since = x.moves
+	w.pool.ready.MoveToBack(w.ready)
+}
+
+// returnCredit is the second half.
+func (x *index) returnCredit(w *worker) {
+	if w.running--; w.pool != nil {
+		x.free++
+		x.offer(w)
+	}
+}

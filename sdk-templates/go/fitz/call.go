@@ -1,0 +1,272 @@
+package fitz
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"iter"
+	"math"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// RPCClient calls workers and serves calls. A call goes to one worker, at most once.
+type RPCClient struct {
+	client  *Client
+	calls   atomic.Uint64
+	workers sync.Map // *RPCWorker by pattern
+}
+
+// RPC returns the operations on calls.
+func (c *Client) RPC() *RPCClient { return &c.rpc }
+
+// CallOptions are the options of a call. Nil and the zero value mean the defaults.
+type CallOptions struct {
+	// Timeout limits the whole call, as does the deadline of its context. With neither, Call has the request timeout,
+	// and a Stream lasts while frames keep coming. The broker allows at most its rpc_timeout_ms.
+	Timeout time.Duration
+}
+
+type uuid = [16]byte
+
+// outgoing is a call of this client. It belongs to the lock of its session.
+type outgoing struct {
+	id       uuid
+	joined   bool          // frames are not taken before the end
+	wake     chan struct{} // holds something when there is something to take
+	sequence uint64
+	frames   [][]byte
+	unread   int // bytes, as P-42 counts them
+	over     bool
+	err      error // behind the frames
+}
+
+// Call returns the answer of one worker of the route, all its frames joined. The end of ctx cancels the call.
+//
+// It fails with rpc.route_not_registered when there is no worker, and with rpc.backend_error when the handler has
+// failed. A call is never repeated: OutcomeOf says whether a worker may have run it.
+func (r *RPCClient) Call(ctx context.Context, route string, body []byte, o *CallOptions) (answer []byte, err error) {
+	err = r.run(ctx, route, body, o, true, func(frame []byte) bool {
+		if answer != nil {
+			frame = append(answer, frame...)
+		}
+		answer = frame
+		return true
+	})
+	if err != nil {
+		return nil, err
+	}
+	return answer, nil
+}
+
+// Stream is Call with the frames as they come; an error comes once and last. Every loop over the result is one call,
+// and leaving the loop cancels it.
+//
+// Nothing slows the worker down. A loop that falls far behind fails with request.overload, and the broker closes a
+// connection that is too slow for the frames, with all that depends on it (P-19).
+func (r *RPCClient) Stream(ctx context.Context, route string, body []byte, o *CallOptions) iter.Seq2[[]byte, error] {
+	return func(yield func([]byte, error) bool) {
+		if err := r.run(ctx, route, body, o, false, func(frame []byte) bool { return yield(frame, nil) }); err != nil {
+			yield(nil, err)
+		}
+	}
+}
+
+var (
+	errCallLate = local(sdk.CodeRequestTimeout, "no answer in time", nil)
+	errNoRPC    = local(sdk.CodeConnUnsupported, "the broker serves no calls that can be cancelled", nil)
+)
+
+// run makes a call and yields its frames (P-40, P-41).
+func (r *RPCClient) run(
+	ctx context.Context, route string, body []byte, o *CallOptions, joined bool, yield func([]byte) bool,
+) (err error) {
+	c, op := r.client, &sdk.RPCCallOperation
+	ctx, done := c.begin(ctx, op, route)
+	defer func() {
+		err = in(op.Name, route, err)
+		done(err)
+	}()
+	timed, due, cancel, err := c.limit(ctx, cmp.Or(o, &CallOptions{}).Timeout, joined)
+	if err != nil {
+		return err
+	}
+	defer cancel()
+	call := &outgoing{joined: joined, wake: make(chan struct{}, 1)}
+	s, err := r.send(timed, call, &wire.RPCCallRequest{Route: route, Body: body}, due)
+	if isContext(err) && ctx.Err() == nil {
+		return errCallLate.but(sdk.OutcomeRejected)
+	}
+	if err != nil {
+		return err
+	}
+	defer func() { s.abandon(call, ctx.Err()) }()
+	defer context.AfterFunc(timed, func() { s.abandon(call, cmp.Or[error](ctx.Err(), errCallLate)) })()
+	for {
+		frame, more, err := s.nextFrame(call)
+		if !more || ctx.Err() != nil {
+			return cmp.Or(ctx.Err(), err)
+		}
+		if !yield(frame) {
+			return nil
+		}
+	}
+}
+
+// never is the deadline of a call that has none.
+const never = time.Duration(math.MaxInt64)
+
+// limit returns the context of a call, and when that ends by the clock of the client.
+func (c *Client) limit(
+	ctx context.Context, timeout time.Duration, needed bool,
+) (_ context.Context, due time.Duration, cancel func(), _ error) {
+	if timeout < 0 {
+		return nil, 0, nil, local(sdk.CodeConfigInvalid, "the timeout is negative", nil)
+	}
+	due, cancel = never, func() {}
+	if deadline, ok := ctx.Deadline(); ok {
+		due = c.clock.Now() + min(time.Until(deadline), never/2)
+	} else if needed && timeout == 0 {
+		timeout = c.options.limits.RequestTimeout
+	}
+	if timeout > 0 {
+		due = min(due, c.clock.Now()+min(timeout, never/2))
+		ctx, cancel = withTimeout(ctx, c.clock, timeout, errLate)
+	}
+	return ctx, due, cancel, nil
+}
+
+// send hands a call to a session, and returns that.
+func (r *RPCClient) send(
+	ctx context.Context, call *outgoing, m *wire.RPCCallRequest, due time.Duration,
+) (*session, error) {
+	c := r.client
+	m.HasExt = due != never
+	value, err := encode(&sdk.RPCCallOperation, m.Route, m)
+	if err != nil {
+		return nil, err
+	}
+	for ctx.Err() == nil {
+		s, err := c.ready(ctx, len(value), 0)
+		if err != nil {
+			return nil, err
+		}
+		if !s.servesCalls() {
+			return nil, errNoRPC
+		}
+		binary.BigEndian.PutUint64(call.id[:], s.hello.Lifecycle.SessionIncarnation)
+		binary.BigEndian.PutUint64(call.id[8:], r.calls.Add(1))
+		left := min(max(due-c.clock.Now(), 0), bounds.RPCBudgetMsMax*time.Millisecond)
+		m.CallID, m.Ext.Budget = call.id, uint32((left + time.Millisecond - 1).Milliseconds())
+		value, _ = m.AppendValue(value[:0]) // was checked
+		err = s.send(ctx, appendRecord(nil, wire.TypeRPCCall, value), func() { s.calls[call.id] = call })
+		if err == nil || !isUnsent(err) {
+			return s, err
+		}
+	}
+	return nil, ctx.Err()
+}
+
+func (s *session) servesCalls() bool { return s.hello.Capabilities&wire.CapRPCCancellation != 0 }
+
+// nextFrame waits for a frame. Behind the last one more is false, and the error is that of the call.
+func (s *session) nextFrame(call *outgoing) (frame []byte, more bool, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for !call.over && (call.joined || len(call.frames) == 0) {
+		s.mu.Unlock()
+		<-call.wake
+		s.mu.Lock()
+	}
+	if len(call.frames) == 0 {
+		return nil, false, call.err
+	}
+	frame, call.frames[0], call.frames = call.frames[0], nil, call.frames[1:]
+	call.unread -= len(frame) + bounds.SDKFrameOverhead
+	return frame, true, nil
+}
+
+// abandon cancels a call, unless it is over.
+func (s *session) abandon(call *outgoing, why error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !call.over {
+		s.cancelCall(call, why)
+	}
+}
+
+// cancelCall ends a call and tells the broker. The lock is held.
+func (s *session) cancelCall(call *outgoing, why error) {
+	m := wire.RPCCancel{Note: wire.RPCNote{Kind: wire.RPCNoteKindGiveUp}}
+	m.Note.GiveUp = wire.RPCNoteGiveUp{CallID: call.id, Reason: wire.RPCCallerReasonRequested}
+	if why == errCallLate || errors.Is(why, context.DeadlineExceeded) {
+		m.Note.GiveUp.Reason = wire.RPCCallerReasonDeadline
+	}
+	s.enqueue(appendControl(nil, wire.TypeRPCCancel, &m))
+	s.endCall(call, why)
+}
+
+// endCall ends a call behind the frames that it has. The lock is held.
+func (s *session) endCall(call *outgoing, err error) {
+	call.over, call.err = true, err
+	delete(s.calls, call.id)
+	notify(call.wake)
+	s.settle()
+}
+
+// endCalls ends the calls and handlers of a session that has ended (P-43). The lock is held.
+func (s *session) endCalls() {
+	for _, call := range s.calls {
+		s.endCall(call, afterSending(s.err))
+	}
+	for _, r := range s.invocations {
+		r.cancel()
+	}
+	s.workers, s.invocations = nil, nil
+}
+
+// responded hands a 303 to its call.
+func (s *session) responded(value []byte) error {
+	var m wire.RPCResponseView
+	if err := m.DecodeValue(value); err != nil {
+		return violation("a frame of an answer", err)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	call, size := s.calls[m.CallID], len(m.Body)+bounds.SDKFrameOverhead
+	switch refusal, failed := failure(m.Body); {
+	case call == nil: // it was cancelled
+	case m.Last && failed:
+		s.endCall(call, refused(wire.TypeRPCCall, refusal))
+	case m.Sequence != call.sequence:
+		return violation("a frame of an answer is out of sequence", nil)
+	case m.Last && len(m.Body) == 0:
+		s.endCall(call, nil)
+	case call.unread+size > bounds.SDKAnswerBytesMax:
+		s.cancelCall(call, local(sdk.CodeRequestOverload, "too much of the answer is unread", nil).but(sdk.OutcomeUnknown))
+	default:
+		call.sequence++
+		call.frames, call.unread = append(call.frames, slices.Clone(m.Body)), call.unread+size
+		if notify(call.wake); m.Last {
+			s.endCall(call, nil)
+		}
+	}
+	return nil
+}
+
+// failure reports whether the body of a last frame means that the call has failed (P-11).
+func failure(body []byte) (wire.Refusal, bool) {
+	refusal, ok := wire.DecodeRefusal(body)
+	info, _ := refusal.Code.Info()
+	return refusal, ok && body[0] == codedStatus && info.Domain == sdk.RPCCallOperation.Domain
+}
+
+// codedStatus is the first byte of a coded envelope.
+var codedStatus = wire.AppendCoded(nil, 0, "")[0]

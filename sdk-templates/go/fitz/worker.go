@@ -1,0 +1,390 @@
+package fitz
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// RPCHandler serves one call. What it returns is the last frame of the answer. The text of its error reaches the
+// caller as rpc.backend_error; a panic ends the call in the same way.
+//
+// ctx ends when the call is cancelled or past its deadline, or the session or the worker ends. The handler must then
+// return: after rpc_cancel_grace_ms the broker closes the session, with its other calls and its leases (P-32).
+type RPCHandler func(ctx context.Context, request *RPCRequest) ([]byte, error)
+
+// RPCRequest is a call as its handler sees it.
+type RPCRequest struct {
+	Route  string
+	Body   []byte
+	Budget time.Duration // time that was left when the broker passed the call on; 0: the caller has set no limit
+
+	session *session
+	id      uuid
+	ctx     context.Context
+	cancel  context.CancelFunc
+
+	mu       sync.Mutex // held while a frame is sent
+	sequence uint64
+}
+
+// ServeOptions are the options of a worker. Nil and the zero value mean the defaults.
+type ServeOptions struct {
+	Concurrency int // handlers that run at a time; further calls wait in the broker
+}
+
+// RPCWorker serves the calls of a pattern, in every session of its client, until it is drained or closed. All methods
+// may be called from any goroutine.
+type RPCWorker struct {
+	client   *Client
+	pattern  string
+	value    []byte // of its 300
+	handler  RPCHandler
+	free     atomic.Int64 // places for handlers
+	handlers sync.WaitGroup
+	life     context.Context // of the handlers
+	close    context.CancelFunc
+	serving  context.Context // ends when it takes no new calls
+	stop     context.CancelFunc
+	done     chan struct{} // closed when the last handler has ended after that
+
+	mu     sync.Mutex
+	latest *enlistment
+}
+
+// enlistment is the registration of a worker in one session. It belongs to the lock of that.
+type enlistment struct {
+	worker  *RPCWorker
+	session *session
+	label   uint64        // of its 300, with which the ids of its calls begin (P-10)
+	ended   chan struct{} // closed with the reply of its 301; nil before that is sent
+}
+
+// Serve registers a handler for the routes that match a pattern such as rpc://acme/images/**, and returns when the
+// broker has confirmed that. Calls are spread evenly over all workers that match, whatever their patterns.
+func (r *RPCClient) Serve(
+	ctx context.Context, pattern string, handler RPCHandler, o *ServeOptions,
+) (_ *RPCWorker, err error) {
+	c := r.client
+	op := sdk.RPCSubscribeWorkerOperation
+	op.Name = sdk.OpRPCServe
+	ctx, done := c.begin(ctx, &op, pattern)
+	defer func() {
+		err = in(op.Name, pattern, err)
+		done(err)
+	}()
+	concurrency := cmp.Or(cmp.Or(o, &ServeOptions{}).Concurrency, sdk.DefaultRPCConcurrency)
+	if handler == nil || concurrency < 1 || concurrency > bounds.RPCWorkerCreditMax {
+		return nil, invalid(fmt.Errorf("a worker needs a handler and a concurrency from 1 to %d", bounds.RPCWorkerCreditMax))
+	}
+	w := &RPCWorker{client: c, pattern: pattern, handler: handler, done: make(chan struct{})}
+	w.free.Store(int64(concurrency))
+	if w.value, err = encode(&op, pattern, &wire.RPCSubscribeWorkerRequest{
+		Pattern: pattern, MaxConcurrent: uint32(concurrency), HasExt: true, Ext: wire.RPCWorkerExt{Cancellation: true},
+	}); err != nil {
+		return nil, err
+	}
+	w.life, w.close = context.WithCancel(c.life)
+	w.serving, w.stop = context.WithCancel(w.life)
+	if err = w.start(ctx); err != nil {
+		_ = w.Close()
+		close(w.done)
+		return nil, err
+	}
+	return w, nil
+}
+
+// start registers for the first time (P-44).
+func (w *RPCWorker) start(ctx context.Context) (err error) {
+	c := w.client
+	if _, taken := c.rpc.workers.LoadOrStore(w.pattern, w); taken {
+		return local(sdk.CodeConfigInvalid, "the client serves this pattern already", nil)
+	}
+	var s *session
+	for err = errOver; isUnsent(err); {
+		if s, err = c.ready(ctx, 0, 0); err == nil {
+			err = w.register(ctx, s)
+		}
+	}
+	if err == nil && !c.background(func() { w.keep(s) }) {
+		return errClosed
+	}
+	return err
+}
+
+// register sends 300 and waits for its reply. After a failure nothing stays registered.
+func (w *RPCWorker) register(ctx context.Context, s *session) error {
+	if !s.servesCalls() {
+		return errNoRPC
+	}
+	r := &request{typ: wire.TypeRPCSubscribeWorker, value: w.value, answer: make(chan answer, 1)}
+	e, err := w.enlist(s, r)
+	if err != nil {
+		return err
+	}
+	overdue, stop := after(w.client.clock, w.client.options.limits.RequestTimeout)
+	defer stop()
+	value, err := s.await(ctx, r, overdue)
+	if err == nil {
+		err = s.decode(r.typ, value, &wire.RPCSubscribeWorkerReply{})
+	}
+	if err != nil {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		e.withdraw()
+	}
+	return err
+}
+
+// enlist sends a 300. It waits for no slot, so that no 301 of the worker can overtake it.
+func (w *RPCWorker) enlist(s *session, r *request) (*enlistment, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if w.serving.Err() != nil {
+		return nil, errClosed
+	}
+	if err := s.post(r); err != nil {
+		return nil, err
+	}
+	w.latest = &enlistment{worker: w, session: s, label: r.label}
+	s.workers[r.label] = w.latest
+	return w.latest, nil
+}
+
+// withdraw sends 301, once. Calls may come until its reply. The lock of the session is held.
+func (e *enlistment) withdraw() {
+	if e.ended != nil {
+		return
+	}
+	s := e.session
+	e.ended = make(chan struct{})
+	value, _ := (&wire.RPCUnsubscribeWorkerRequest{Pattern: e.worker.pattern}).AppendValue(nil) // it was sent before
+	// It fails only in a session that has ended, which those that wait look for.
+	_ = s.post(&request{typ: wire.TypeRPCUnsubscribeWorker, value: value, arrived: func([]byte, bool) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		delete(s.workers, e.label)
+		close(e.ended)
+		s.settle()
+	}})
+}
+
+// withdrawWorkers lets a session that is being left get no more calls.
+func (s *session) withdrawWorkers() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, e := range s.workers {
+		e.withdraw()
+	}
+}
+
+// keep registers in every new session, and at the end waits for the handlers (P-46).
+func (w *RPCWorker) keep(s *session) {
+	for s != nil {
+		select {
+		case <-s.done:
+			s = w.restore()
+		case <-w.serving.Done():
+			s = nil
+		}
+	}
+	e := w.leave()
+	select {
+	case <-e.ended:
+	case <-e.session.done:
+	}
+	w.handlers.Wait()
+	w.close()
+	close(w.done)
+}
+
+// restore returns the session in which the worker is registered again, or nil when it stops first.
+func (w *RPCWorker) restore() *session {
+	c := w.client
+	for attempt := 0; ; attempt++ {
+		s := c.awaitSession(w.serving)
+		if s == nil {
+			return nil
+		}
+		err := w.register(w.serving, s)
+		if err == nil || w.serving.Err() != nil {
+			return s
+		}
+		c.event(Event{Name: sdk.EventRPCRestoreFailed, Route: w.pattern, Err: err})
+		_ = sleep(w.serving, c.clock, c.delay(sdk.DefaultGapBackoff, attempt)) // awaitSession sees the end
+	}
+}
+
+// leave lets no new call come, and returns the last registration, if there was one.
+func (w *RPCWorker) leave() *enlistment {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.stop()
+	if e := w.latest; e != nil {
+		e.session.mu.Lock()
+		e.withdraw()
+		e.session.mu.Unlock()
+	}
+	w.client.rpc.workers.CompareAndDelete(w.pattern, w)
+	return w.latest
+}
+
+// Drain ends the worker in order: it gets no new calls, and those that it has are finished. When ctx ends first its
+// error is returned, and the handlers go on until Close.
+func (w *RPCWorker) Drain(ctx context.Context) error {
+	w.leave()
+	select {
+	case <-w.done:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// Close ends the worker at once: its handlers are cancelled, and their calls fail with rpc.worker_not_found. It is
+// idempotent, and does not wait for the handlers.
+func (w *RPCWorker) Close() error {
+	w.leave()
+	w.close()
+	return nil
+}
+
+// Pattern returns the text that is served.
+func (w *RPCWorker) Pattern() string { return w.pattern }
+
+// drain drains all workers of a client, until ctx ends.
+func (r *RPCClient) drain(ctx context.Context) {
+	var all sync.WaitGroup
+	for _, w := range r.workers.Range {
+		all.Go(func() { _ = w.(*RPCWorker).Drain(ctx) })
+	}
+	all.Wait()
+}
+
+// invoked starts the handler for a 302.
+func (s *session) invoked(value []byte) error {
+	var m wire.RPCInvoke
+	if err := m.DecodeValue(value); err != nil {
+		return violation("a call", err)
+	}
+	r := &RPCRequest{Route: m.Route, Body: m.Body, session: s, id: m.CallID}
+	if m.HasExt {
+		r.Budget = time.Duration(max(m.Ext.Budget, 1)) * time.Millisecond
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.invocations[r.id] != nil {
+		return violation("a call with the id of one that runs", nil)
+	}
+	e := s.workers[binary.BigEndian.Uint64(r.id[:])]
+	if e == nil || e.worker.life.Err() != nil || e.worker.free.Load() <= 0 {
+		if len(s.out) >= backlogMax {
+			return violation("calls whose refusals are not read", nil)
+		}
+		r.finish(wire.AppendCoded(nil, wire.CodeRPCBackpressure, "the worker takes no call now"))
+		return nil
+	}
+	w := e.worker
+	w.free.Add(-1)
+	r.ctx, r.cancel = context.WithCancel(w.life)
+	s.invocations[r.id] = r
+	w.handlers.Go(func() { w.handle(r) })
+	return nil
+}
+
+// signalled acts on a 305. What became of a cancellation is of no interest (P-41).
+func (s *session) signalled(value []byte) error {
+	var m wire.RPCLifecycleView
+	if err := m.DecodeValue(value); err != nil {
+		return violation("a signal of a call", err)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if r := s.invocations[m.Signal.Stop.CallID]; r != nil && m.Signal.Kind == wire.RPCSignalKindStop {
+		r.cancel()
+	}
+	return nil
+}
+
+var errCrashed = errors.New("the handler crashed")
+
+// handle runs the handler and ends its call, however the handler ends (P-45).
+func (w *RPCWorker) handle(r *RPCRequest) {
+	result, err := []byte(nil), errCrashed
+	defer func() {
+		if cause := recover(); cause != nil {
+			w.client.options.log.Error(errCrashed.Error(), "route", r.Route, "panic", cause, "stack", string(debug.Stack()))
+		}
+		frames := w.ending(r, result, err)
+		r.cancel()
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.session.mu.Lock()
+		defer r.session.mu.Unlock()
+		w.free.Add(1)
+		r.finish(frames...)
+	}()
+	result, err = w.handler(r.ctx, r)
+}
+
+// ending returns the frames for what a handler has returned.
+func (w *RPCWorker) ending(r *RPCRequest, result []byte, err error) [][]byte {
+	if r.ctx.Err() != nil {
+		return [][]byte{wire.AppendCoded(nil, wire.CodeRPCWorkerNotFound, "the handler was cancelled")}
+	}
+	if err == nil && len(result) > bounds.RPCResponseBodyMax {
+		err = fmt.Errorf("the result has %d bytes, and a frame at most %d", len(result), bounds.RPCResponseBodyMax)
+	}
+	if err != nil {
+		w.client.event(Event{Name: sdk.EventRPCHandlerFailed, Route: r.Route, Err: err})
+		return [][]byte{wire.AppendCoded(nil, wire.CodeRPCBackendError, fmt.Sprint(err))} // which survives a nil pointer
+	}
+	if _, ambiguous := failure(result); ambiguous {
+		return [][]byte{result, nil}
+	}
+	return [][]byte{result}
+}
+
+// finish sends the last frames and 304 (P-38). The lock of the session is held.
+func (r *RPCRequest) finish(frames ...[]byte) {
+	s := r.session
+	if s.err != nil {
+		return
+	}
+	for i, body := range frames {
+		frame := wire.RPCResponse{CallID: r.id, Sequence: r.sequence + uint64(i), Last: i == len(frames)-1, Body: body}
+		s.charge(appendControl(nil, wire.TypeRPCResponse, &frame))
+	}
+	done := wire.RPCNote{Kind: wire.RPCNoteKindDone, Done: wire.RPCNoteDone{CallID: r.id}}
+	s.enqueue(appendControl(nil, wire.TypeRPCCancel, &wire.RPCCancel{Note: done}))
+	delete(s.invocations, r.id)
+	s.settle()
+}
+
+// Send sends a frame of the answer ahead of the result. It waits while the broker is far behind, but never for the
+// caller (P-19). The body is copied. Once the context of the handler has ended, Send returns the error of that.
+func (r *RPCRequest) Send(body []byte) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.ctx.Err() != nil {
+		return r.ctx.Err()
+	}
+	value, err := (&wire.RPCResponse{CallID: r.id, Sequence: r.sequence, Body: body}).AppendValue(nil)
+	if err != nil {
+		return in(sdk.OpRPCSend, r.Route, invalid(err))
+	}
+	message := appendRecord(nil, wire.TypeRPCResponse, value)
+	return in(sdk.OpRPCSend, r.Route, r.session.send(r.ctx, message, func() { r.sequence++ }))
+}
