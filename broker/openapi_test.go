@@ -173,6 +173,7 @@ func TestOpenAPI(t *testing.T) {
 	client.Connect()
 	client.Negotiate()
 	subscribeToNotices(client, "notice://a/*")
+	serveCalls(client, "rpc://a/*", 1)
 	for i := range 3 {
 		client.Request(1, wire.TypeLeaseAcquire, &wire.LeaseAcquireRequest{Route: fmt.Sprintf("lease://r/a/%d", i), OwnerID: "w", TTL: 60})
 		expectGrant(t, client, 1, wire.LeaseGrantKindAcquired)
@@ -182,9 +183,10 @@ func TestOpenAPI(t *testing.T) {
 	d.check(settings.AdminPathStatus, asked(t, at, settings.AdminPathStatus, ""), false)
 	d.checkMetrics(at)
 	d.checkLeases(at)
-	registrations := settings.AdminPathNoticeSubscriptions
-	d.check(registrations, asked(t, at, registrations+"?family=1&pattern=notice://**", ""), false)
-	d.check(registrations, asked(t, at, registrations, ""), true)
+	for path, all := range map[string]string{settings.AdminPathNoticeSubscriptions: "notice://**", settings.AdminPathRPCWorkers: "rpc://**"} {
+		d.check(path, asked(t, at, path+"?family=1&pattern="+all, ""), false)
+		d.check(path, asked(t, at, path, ""), true)
+	}
 	for _, path := range admin.Paths() {
 		d.check(path, asked(t, at, path, "fitz.example:4192"), true) // 403
 	}

@@ -1987,7 +1987,7 @@
   what: publishes without waiting for the broker
   killed_by: [NOTICES-WINDOW]
   edits:
-  - file: generated/go/fitz/publish.go
+  - file: generated/go/fitz/window.go
     find: |-
       >= bounds.SDKPublishWindowBytes {
     put: |-
@@ -2001,9 +2001,9 @@
   edits:
   - file: generated/go/fitz/publish.go
     find: |-
-      || w.confirmed < w.sent
+      || w.confirmed < w.published
     put: |-
-      || w.confirmed < w.sent && !fault("sdk.notice-flush-forgets-loss")
+      || w.confirmed < w.published && !fault("sdk.notice-flush-forgets-loss")
 
 - id: sdk.notice-losses-not-summed
   side: sdk
@@ -2038,3 +2038,203 @@
   - file: broker/notice/losses.go
     find: r.Value.Negotiated()
     put: r.Value.Negotiated() != fault("notice.lost-for-all")
+
+# Calls.
+
+- id: rpc.no-rotation
+  side: broker
+  breaks: [P-05]
+  what: prefers the worker that had the last call
+  killed_by: [RPC-ROTATION]
+  edits:
+  - file: broker/rpc/dispatch.go
+    find: |-
+      e.Value.(*worker).since < next.since
+    put: |-
+      (e.Value.(*worker).since < next.since) != fault("rpc.no-rotation")
+
+- id: rpc.credit-lost
+  side: broker
+  breaks: [P-07]
+  what: does not give credit back
+  killed_by: [RPC-ROTATION]
+  edits:
+  - file: broker/rpc/workers.go
+    find: |-
+      w.running--; w.pool != nil
+    put: |-
+      w.running--; w.pool != nil && !fault("rpc.credit-lost")
+
+- id: rpc.any-sequence
+  side: broker
+  breaks: [P-08]
+  what: forwards frames out of sequence
+  killed_by: [RPC-FRAMES]
+  edits:
+  - file: broker/rpc/calls.go
+    find: |-
+      m.Sequence != c.sequence
+    put: |-
+      m.Sequence != c.sequence && !fault("rpc.any-sequence")
+
+- id: rpc.same-id
+  side: broker
+  breaks: [P-10]
+  what: gives a worker two calls under one id
+  killed_by: [RPC-SAME-ID]
+  edits:
+  - file: broker/rpc/dispatch.go
+    find: |-
+      return other != nil
+    put: |-
+      return other != nil && !fault("rpc.same-id")
+
+- id: rpc.empty-dropped
+  side: broker
+  breaks: [P-12]
+  what: drops an empty last frame
+  killed_by: [RPC-PLAIN]
+  edits:
+  - file: broker/rpc/calls.go
+    find: |-
+      c == nil || c.caller == nil
+    put: |-
+      c == nil || c.caller == nil || fault("rpc.empty-dropped") && len(m.Body) == 0
+
+- id: rpc.orphans
+  side: broker
+  breaks: [P-14, P-37]
+  what: does not tell a worker that its caller is gone
+  killed_by: [RPC-LEAVING]
+  edits:
+  - file: broker/rpc/calls.go
+    find: |-
+      if f.cancel(c, why); c.caller
+    put: |-
+      if fault("rpc.orphans") { f.end(c); return }
+      if f.cancel(c, why); c.caller
+
+- id: rpc.not-to-itself
+  side: broker
+  breaks: [P-15]
+  what: gives no session its own calls
+  killed_by: [RPC-PLAIN]
+  edits:
+  - file: broker/rpc/dispatch.go
+    find: |-
+      f.confuses(c, e.Value.(*worker))
+    put: |-
+      (f.confuses(c, e.Value.(*worker)) || fault("rpc.not-to-itself") && e.Value.(*worker).session == c.caller.session)
+
+- id: rpc.line-forgotten
+  side: broker
+  breaks: [P-18]
+  what: does not show a new pattern the calls that wait
+  killed_by: [RPC-LEAVING]
+  edits:
+  - file: broker/rpc/workers.go
+    find: |-
+      x.trie.Add(&p.entry)
+    put: |-
+      x.trie.Add(&p.entry)
+      if fault("rpc.line-forgotten") { p.until = 0 }
+
+- id: rpc.budget-extended
+  side: broker
+  breaks: [P-21]
+  what: lets a frame extend a budget
+  killed_by: [RPC-BUDGET]
+  edits:
+  - file: broker/rpc/calls.go
+    find: |-
+      !c.budgeted
+    put: |-
+      !c.budgeted || fault("rpc.budget-extended")
+
+- id: rpc.whole-budget
+  side: broker
+  breaks: [P-22]
+  what: forwards the budget without taking the wait off
+  killed_by: [RPC-BUDGET]
+  edits:
+  - file: broker/rpc/dispatch.go
+    find: |-
+      f.value = encoded(m.
+    put: |-
+      if fault("rpc.whole-budget") { m.Ext.Budget = uint32(c.deadline.Sub(c.came).Milliseconds()) }
+      f.value = encoded(m.
+
+- id: rpc.still-waits
+  side: broker
+  breaks: [P-30]
+  what: leaves a cancelled call in line
+  killed_by: [RPC-CANCEL]
+  edits:
+  - file: broker/rpc/calls.go
+    find: |-
+      case c.worker == nil:
+    put: |-
+      case c.worker == nil && fault("rpc.still-waits"):
+      return wire.RPCCancelStatusRemoved
+      case c.worker == nil:
+
+- id: rpc.early-credit
+  side: broker
+  breaks: [P-31, P-32]
+  what: frees the credit of a cancelled call at once
+  killed_by: [RPC-CANCEL]
+  edits:
+  - file: broker/rpc/calls.go
+    find: |-
+      return wire.RPCCancelStatusSignalled
+    put: |-
+      if fault("rpc.early-credit") { f.end(c) }
+      return wire.RPCCancelStatusSignalled
+
+- id: rpc.done-ends-any
+  side: broker
+  breaks: [P-38]
+  what: lets a worker acknowledge a call that is not cancelled
+  killed_by: [RPC-CANCEL]
+  edits:
+  - file: broker/rpc/calls.go
+    find: |-
+      c != nil && c.caller == nil
+    put: |-
+      c != nil && (c.caller == nil || fault("rpc.done-ends-any"))
+
+- id: rpc.not-cancelled
+  side: sdk
+  breaks: [P-41]
+  what: gives up a call without a word
+  killed_by: [CALLS-CANCEL]
+  edits:
+  - file: generated/go/fitz/call.go
+    find: |-
+      s.enqueue(appendControl(nil, wire.TypeRPCCancel, &m))
+    put: |-
+      if !fault("rpc.not-cancelled") { s.enqueue(appendControl(nil, wire.TypeRPCCancel, &m)) }
+
+- id: rpc.result-as-failure
+  side: sdk
+  breaks: [P-45]
+  what: sends a result that reads as a failure
+  killed_by: [WORKER-PLAIN]
+  edits:
+  - file: generated/go/fitz/worker.go
+    find: |-
+      ; ambiguous {
+    put: |-
+      ; ambiguous && !fault("rpc.result-as-failure") {
+
+- id: rpc.no-drain
+  side: sdk
+  breaks: [P-46]
+  what: cancels the handlers of a worker that drains
+  killed_by: [WORKER-DRAIN]
+  edits:
+  - file: generated/go/fitz/worker.go
+    find: |-
+      w.handlers.Wait()
+    put: |-
+      if !fault("rpc.no-drain") { w.handlers.Wait() }

@@ -233,7 +233,7 @@ func TestDashboard(t *testing.T) {
 			t.Errorf("there is no metric %s to leave out", name)
 		}
 	}
-	want := []string{"Broker", "Sessions", "Leases", "Lateness of expiry", "Queue depths", "Refusals", "Slow consumers", "Memory and garbage collection", "TLS and reload", "Notices"}
+	want := []string{"Broker", "Sessions", "Leases", "Lateness of expiry", "Queue depths", "Refusals", "Slow consumers", "Memory and garbage collection", "TLS and reload", "Notices", "Calls"}
 	if !slices.Equal(rows, want) {
 		t.Errorf("rows %v", rows)
 	}

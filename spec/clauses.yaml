@@ -81,7 +81,7 @@ clauses:
   C-33: {proof: [{scenario: compat/C-33-IDS}]}
   C-34: {later: the queue domain}
   C-35: {proof: [{test: broker/auth TestClausesA13AndA14}]}
-  C-36: {later: the RPC domain}
+  C-36: {proof: [{scenario: rpc/RPC-REFUSED}]}
   C-37: {proof: [{scenario: compat/C-05-NO-WAIT}]}
   C-38: {later: the queue domain}
   C-39: {proof: [{scenario: compat/C-39-PATHS}, {test: broker TestAddressesFileAndLocalhost}]}
@@ -641,47 +641,47 @@ clauses:
   RM-14: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
   RM-15: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
   # rpc.md
-  P-01: {later: the RPC domain}
-  P-02: {later: the RPC domain}
-  P-03: {later: the RPC domain}
-  P-04: {later: the RPC domain}
-  P-05: {later: the RPC domain}
-  P-06: {later: the RPC domain}
-  P-07: {later: the RPC domain}
-  P-08: {later: the RPC domain}
-  P-09: {later: the RPC domain}
-  P-10: {later: the RPC domain}
-  P-11: {later: the RPC domain}
-  P-12: {later: the RPC domain}
-  P-13: {later: the RPC domain}
-  P-14: {later: the RPC domain}
-  P-15: {later: the RPC domain}
-  P-16: {later: the RPC domain}
-  P-17: {later: the RPC domain}
-  P-18: {later: the RPC domain}
-  P-19: {later: the RPC domain}
-  P-20: {later: the RPC domain}
-  P-21: {later: the RPC domain}
-  P-22: {later: the RPC domain}
-  P-23: {later: the RPC domain}
-  P-24: {later: the RPC domain}
-  P-30: {later: the RPC domain}
-  P-31: {later: the RPC domain}
-  P-32: {later: the RPC domain}
-  P-33: {later: the RPC domain}
-  P-34: {later: the RPC domain}
-  P-35: {later: the RPC domain}
-  P-36: {later: the RPC domain}
-  P-37: {later: the RPC domain}
-  P-38: {later: the RPC domain}
-  P-39: {later: the RPC domain}
-  P-40: {later: the RPC domain}
-  P-41: {later: the RPC domain}
-  P-42: {later: the RPC domain}
-  P-43: {later: the RPC domain}
-  P-44: {later: the RPC domain}
-  P-45: {later: the RPC domain}
-  P-46: {later: the RPC domain}
+  P-01: {proof: [{scenario: rpc/RPC-PLAIN}, {scenario: rpc/RPC-REFUSED}]}
+  P-02: {proof: [{scenario: rpc/RPC-DENIED}, {scenario: rpc/RPC-PLAIN}, {scenario: rpc/RPC-REFUSED}]}
+  P-03: {proof: [{scenario: rpc/RPC-DENIED}, {scenario: rpc/RPC-PLAIN}, {scenario: rpc/RPC-REFUSED}]}
+  P-04: {proof: [{scenario: rpc/RPC-DENIED}, {scenario: rpc/RPC-REGISTRATIONS}, {scenario: rpc/RPC-ROTATION}]}
+  P-05: {proof: [{scenario: rpc/RPC-ROTATION}, {test: broker/rpc TestRotationIsEven}, {test: broker/rpc TestSearchIsBounded}]}
+  P-06: {proof: [{scenario: rpc/RPC-BOUNDS}, {scenario: rpc/RPC-ROTATION}, {test: broker/rpc TestModel}, {test: broker/rpc TestWaitingCallsAreBounded}]}
+  P-07: {proof: [{scenario: rpc/RPC-FRAMES}, {scenario: rpc/RPC-ROTATION}, {test: broker/rpc TestModel}]}
+  P-08: {proof: [{scenario: rpc/RPC-FRAMES}, {scenario: rpc/RPC-PLAIN}]}
+  P-09: {proof: [{scenario: rpc/RPC-FRAMES}, {scenario: rpc/RPC-PLAIN}]}
+  P-10: {proof: [{scenario: rpc/RPC-PLAIN}, {scenario: rpc/RPC-SAME-ID}, {scenario: rpc/WORKER-PATTERNS}, {test: broker/rpc TestModel}]}
+  P-11: {proof: [{scenario: rpc/CALLS-CODES}, {scenario: rpc/RPC-PLAIN}]}
+  P-12: {proof: [{scenario: rpc/RPC-PLAIN}]}
+  P-13: {proof: [{scenario: rpc/RPC-LEAVING}, {test: broker/rpc TestModel}]}
+  P-14: {proof: [{scenario: rpc/RPC-LEAVING}, {test: broker/rpc TestModel}]}
+  P-15: {proof: [{scenario: rpc/RPC-PLAIN}]}
+  P-16: {proof: [{scenario: rpc/RPC-REFUSED}]}
+  P-17: {proof: [{scenario: rpc/RPC-BOUNDS}, {test: broker/rpc TestRunningCallsAreBounded}, {test: broker TestDeafCallersAndMuteWorkers}]}
+  P-18: {proof: [{scenario: rpc/RPC-IDLE}, {scenario: rpc/RPC-LEAVING}, {test: broker/rpc TestModel}]}
+  P-19: {proof: [{scenario: rpc/RPC-UNREAD}, {test: broker/session TestRPCBudget}, {test: broker TestBurstOfFrames}]}
+  P-20: {proof: [{scenario: rpc/RPC-IDLE}]}
+  P-21: {proof: [{scenario: rpc/RPC-BUDGET}, {scenario: rpc/RPC-REFUSED}]}
+  P-22: {proof: [{scenario: rpc/RPC-BUDGET}]}
+  P-23: {proof: [{scenario: rpc/RPC-IDLE}, {test: broker/rpc TestWaitingCallsAreBounded}]}
+  P-24: {proof: [{scenario: rpc/RPC-BUDGET}, {scenario: rpc/RPC-IDLE}, {test: broker/rpc TestModel}]}
+  P-30: {proof: [{scenario: rpc/RPC-CANCEL}]}
+  P-31: {proof: [{scenario: rpc/RPC-CANCEL}]}
+  P-32: {proof: [{scenario: rpc/RPC-BUDGET}, {scenario: rpc/RPC-CANCEL}, {test: broker/rpc TestModel}]}
+  P-33: {proof: [{scenario: rpc/RPC-CANCEL}]}
+  P-34: {proof: [{scenario: rpc/RPC-CANCEL}, {test: broker/rpc TestFinishedCallsAreForgotten}]}
+  P-35: {proof: [{scenario: rpc/RPC-CANCEL}]}
+  P-36: {proof: [{scenario: rpc/RPC-UNREAD}, {test: broker/rpc TestModel}]}
+  P-37: {proof: [{scenario: rpc/RPC-LEAVING}, {test: broker/rpc TestModel}]}
+  P-38: {proof: [{scenario: rpc/RPC-CANCEL}]}
+  P-39: {proof: [{scenario: rpc/RPC-CANCEL}, {scenario: rpc/RPC-FRAMES}]}
+  P-40: {proof: [{scenario: rpc/CALLS-OLD-BROKER}, {scenario: rpc/CALLS-PLAIN}, {scenario: rpc/WORKER-WINDOW}]}
+  P-41: {proof: [{scenario: rpc/CALLS-CANCEL}, {test: fitztest TestHandlerThatEndsLate}]}
+  P-42: {proof: [{scenario: rpc/CALLS-LOST}, {scenario: rpc/CALLS-PLAIN}, {test: fitztest TestAnswersAreBounded}]}
+  P-43: {proof: [{scenario: rpc/CALLS-LOST}, {scenario: rpc/WORKER-RESTORED}]}
+  P-44: {proof: [{scenario: rpc/WORKER-PATTERNS}, {scenario: rpc/WORKER-PLAIN}]}
+  P-45: {proof: [{scenario: rpc/WORKER-PLAIN}, {scenario: rpc/WORKER-WINDOW}, {test: fitztest TestHandlerThatEndsLate}]}
+  P-46: {proof: [{scenario: rpc/WORKER-DRAIN}, {scenario: rpc/WORKER-GOAWAY}, {scenario: rpc/WORKER-RESTORED}]}
   # schedule.md
   H-01: {later: the schedule domain}
   H-02: {later: the schedule domain}

@@ -103,6 +103,8 @@ invariants:
       - test: broker/lease TestRegistrationBounds
       - test: broker/notice TestRegistrationBounds
       - test: broker/notice TestJobsAreBounded
+      - test: broker/rpc TestWaitingCallsAreBounded
+      - test: broker/rpc TestRunningCallsAreBounded
   # The weakest of the three decides.
   - number: 14
     name: connector_honesty

@@ -426,3 +426,12 @@ func FuzzFile(f *testing.F) {
 		}
 	})
 }
+
+func TestAliasOfALimit(t *testing.T) {
+	env := map[string]string{"FITZ_RPC_CANCELLATION_GRACE_MS": "70"}
+	for want, args := range map[int64][]string{70: nil, 80: {"--limit", "rpc_cancel_grace_ms=80"}} {
+		if c := load(t, args, env); c.Limits.RPCCancelGraceMs != want || len(c.Warnings) > 0 {
+			t.Errorf("%v: grace %d, warnings %q", args, c.Limits.RPCCancelGraceMs, c.Warnings)
+		}
+	}
+}

@@ -600,3 +600,27 @@ func countRecords(payload []byte) int {
 	}
 	return n
 }
+
+// P-19, wire.md section 9: calls take half of the RPC budget, and other frames the rest.
+func TestRPCBudget(t *testing.T) {
+	for name, limit := range map[string]func(*bounds.Limits){
+		"frames": func(l *bounds.Limits) { l.SessionRPCFramesMax = 8 },
+		"bytes":  func(l *bounds.Limits) { l.SessionRPCBytesMax = 8 * 1009 },
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, limit, func(t *testing.T, w *world, dial func() *rawclient.Client) {
+				dial().Connect()
+				s := only(t, w)
+				for _, typ := range []wire.MessageType{wire.TypeRPCInvoke, wire.TypeRPCResponse} {
+					enqueued := 0
+					for ; s.Relay(typ, make([]byte, 1000)) == peer.Enqueued; enqueued++ {
+						time.Sleep(10 * time.Millisecond) // the writer finds that the socket takes nothing
+					}
+					if enqueued != 4 {
+						t.Errorf("%d frames of type %d were enqueued, want 4", enqueued, typ)
+					}
+				}
+			})
+		})
+	}
+}

@@ -179,3 +179,11 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} fails TLS handshakes: {{ $labels.reason }}"
           description: certificate is a trust problem of one side, protocol a client that is too old or speaks no TLS, timeout a peer that connects and says nothing.
+
+      - alert: FitzCallsWait
+        expr: fitz_rpc_waiting_calls > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Calls at {{ $labels.instance }} wait for credit"
+          description: Their workers are all busy, stuck or gone. /v1/rpc/workers shows whose credit is used up; add workers or raise their concurrency.

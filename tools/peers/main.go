@@ -19,7 +19,9 @@ import (
 // curvesName selects the cost curves as if they were a row.
 const curvesName = "curves"
 
-func allRows() []row { return slices.Concat(leaseRows(), noticeRows(), sdkRows(), libraryRows()) }
+func allRows() []row {
+	return slices.Concat(leaseRows(), noticeRows(), rpcRows(), sdkRows(), libraryRows())
+}
 
 type options struct {
 	rows     string

@@ -179,6 +179,12 @@ func check(w *wire, v vectors.Vector) {
 		return
 	}
 	records, closed := w.outcome(v.Reaction != oracle.Close)
+	for i, rec := range records {
+		if body, _ := rec.Value["body"].([]byte); rec.Message == "rpc.response" { // no worker answers here
+			records[i].Value, _ = w.s.Carried(body)
+			records[i].Form = oracle.Refusal
+		}
+	}
 	switch {
 	case v.Reaction == oracle.Close:
 		if closed == nil || !strings.HasPrefix(closed.Reason, closeText(v.Name)) || closeText(v.Name) == closed.Reason && strings.HasSuffix(closed.Reason, " ") {
@@ -235,7 +241,7 @@ func refused(records []oracle.Record, v vectors.Vector) bool {
 func malformed(records []oracle.Record, v vectors.Vector) string {
 	for _, rec := range records {
 		code, _ := rec.Value["code"].(uint64)
-		if rec.Form == oracle.Refusal && slices.Contains([]uint64{3001, 3002, 5008, 5010, 5012}, code) {
+		if rec.Form == oracle.Refusal && slices.Contains([]uint64{3001, 3002, 5008, 5010, 5012, 6010, 6011, 6012}, code) {
 			return said(records)
 		}
 	}

@@ -3,6 +3,7 @@
 package fitz_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -150,4 +151,21 @@ func ExampleNoticeClient() {
 		fmt.Println(notice.Route, string(notice.Body))
 	}
 	// Output: notice://acme/builds/41 green
+}
+
+func ExampleRPCClient() {
+	ctx := context.Background()
+	client, err := fitz.Connect(ctx, "")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer client.Drain(ctx) // calls that run are finished
+
+	shout := func(_ context.Context, r *fitz.RPCRequest) ([]byte, error) { return bytes.ToUpper(r.Body), nil }
+	if _, err := client.RPC().Serve(ctx, "rpc://acme/text/shout", shout, nil); err != nil {
+		log.Fatal(err)
+	}
+	answer, err := client.RPC().Call(ctx, "rpc://acme/text/shout", []byte("hello"), nil)
+	fmt.Println(string(answer), err)
+	// Output: HELLO <nil>
 }

@@ -34,7 +34,7 @@ type RPCRequest struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
 
-	mu       sync.Mutex // held while a frame is sent
+	sending  chan struct{} // holds something while a frame is sent, and for good behind the last one
 	sequence uint64
 }
 
@@ -279,7 +279,7 @@ func (s *session) invoked(value []byte) error {
 	if err := m.DecodeValue(value); err != nil {
 		return violation("a call", err)
 	}
-	r := &RPCRequest{Route: m.Route, Body: m.Body, session: s, id: m.CallID}
+	r := &RPCRequest{Route: m.Route, Body: m.Body, session: s, id: m.CallID, sending: make(chan struct{}, 1)}
 	if m.HasExt {
 		r.Budget = time.Duration(max(m.Ext.Budget, 1)) * time.Millisecond
 	}
@@ -329,8 +329,7 @@ func (w *RPCWorker) handle(r *RPCRequest) {
 		}
 		frames := w.ending(r, result, err)
 		r.cancel()
-		r.mu.Lock()
-		defer r.mu.Unlock()
+		r.sending <- struct{}{}
 		r.session.mu.Lock()
 		defer r.session.mu.Unlock()
 		w.free.Add(1)
@@ -376,8 +375,11 @@ func (r *RPCRequest) finish(frames ...[]byte) {
 // Send sends a frame of the answer ahead of the result. It waits while the broker is far behind, but never for the
 // caller (P-19). The body is copied. Once the context of the handler has ended, Send returns the error of that.
 func (r *RPCRequest) Send(body []byte) error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+	select {
+	case r.sending <- struct{}{}:
+		defer func() { <-r.sending }()
+	case <-r.ctx.Done():
+	}
 	if r.ctx.Err() != nil {
 		return r.ctx.Err()
 	}

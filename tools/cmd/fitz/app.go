@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strconv"
 	"syscall"
 
 	"github.com/alecthomas/kong"
@@ -34,9 +35,9 @@ const (
 	exitSignal      = 128 // plus the number of the signal
 )
 
-const description = `Hold leases of a Fitz broker while commands run, see who holds what, publish and receive notices, and decode messages.
+const description = `Hold leases of a Fitz broker while commands run, see who holds what, publish and receive notices, make and serve calls, and decode messages.
 
-Exit codes: 0 success, 1 failure or refusal, 2 wrong usage, 69 the broker cannot be reached or refuses the token, 75 the lease was lost while it was held,
+Exit codes: 0 success, 1 failure or refusal, 2 wrong usage, 69 the broker cannot be reached or refuses the token, 75 the lease was lost while it was held or the outcome of a call is unknown,
 100 the decoded bytes have a mistake, 126 and 127 the command cannot be run or found, 128+N ended by signal N.
 "fitz lease acquire" with a command exits with the status of that command.`
 
@@ -66,6 +67,10 @@ type grammar struct {
 		Pub pubCmd `cmd:"" help:"Publish one notice."`
 		Sub subCmd `cmd:"" help:"Print the notices that match a pattern."`
 	} `cmd:"" help:"Publish and receive notices."`
+	RPC struct {
+		Call  callCmd  `cmd:"" help:"Call a worker and print its answer."`
+		Serve serveCmd `cmd:"" help:"Answer calls with a command."`
+	} `cmd:"" help:"Make and serve calls."`
 	Token struct {
 		Mint    mintCmd    `cmd:"" help:"Print a token for development."`
 		Inspect inspectCmd `cmd:"" help:"Show the content of a token."`
@@ -126,6 +131,7 @@ func run(ctx context.Context, s stdio) int {
 		kong.Exit(func(int) { help = true }),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: 120}),
 		kong.Vars{"shells": cliref.Shells, "env_url": fitz.EnvURL, "default_url": fitz.DefaultURL, "longest_turn": fitz.DefaultAcquireWait.String(),
+			"concurrency": strconv.Itoa(fitz.DefaultRPCConcurrency),
 			"acquire_ttl": fitz.DefaultAcquireTTL.String(), "kill_after": fitz.DefaultKillAfter.String()}, demoVars(), tokenVars(), securityVars(), statusVars(),
 	)
 	if err != nil {

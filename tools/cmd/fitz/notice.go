@@ -4,12 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
-	"unicode/utf8"
-
-	"golang.org/x/term"
-
-	"github.com/alecthomas/kong"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
@@ -20,16 +14,6 @@ import (
 type pubCmd struct {
 	Route string   `arg:"" help:"notice://a/b/..., of any depth."`
 	Body  bytesArg `arg:"" optional:"" help:"The body, or - for standard input. Without it the body is empty."`
-}
-
-// bytesArg is an argument that need not be UTF-8. The parser would mend a string.
-type bytesArg struct{ value string }
-
-// Decode is part of kong.MapperValue.
-func (b *bytesArg) Decode(ctx *kong.DecodeContext) error {
-	token, err := ctx.Scan.PopValue("body")
-	b.value = fmt.Sprint(token.Value)
-	return err
 }
 
 // Help is the long help text.
@@ -47,17 +31,6 @@ func (c *pubCmd) Run(a *app) error {
 		return err
 	}
 	return a.guarded(func(ctx context.Context) error { return c.publish(ctx, a, body) })
-}
-
-// body returns the bytes of an argument, for - those of standard input.
-func (a *app) body(argument bytesArg, most int) (body []byte, err error) {
-	if body = []byte(argument.value); argument.value == "-" {
-		body, err = io.ReadAll(io.LimitReader(a.stdin, int64(most)+1))
-	}
-	if len(body) > most {
-		return nil, usage("body: at most %d bytes fit with this route", most)
-	}
-	return body, err
 }
 
 func (c *pubCmd) publish(ctx context.Context, a *app, body []byte) error {
@@ -119,8 +92,7 @@ func (c *subCmd) subscribe(ctx context.Context, a *app) error {
 		return err
 	}
 	fmt.Fprintln(a.stderr, "fitz: subscribed to "+display.Text(c.Pattern))
-	file, ok := a.stdout.(*os.File)
-	terminal := ok && term.IsTerminal(int(file.Fd()))
+	terminal := a.onTerminal()
 	for shown := uint(0); c.Count == 0 || shown < c.Count; {
 		notice, err := sub.Next(ctx)
 		switch {
@@ -139,13 +111,11 @@ func (c *subCmd) subscribe(ctx context.Context, a *app) error {
 }
 
 func (c *subCmd) show(a *app, n fitz.Notice, terminal bool) error {
+	if a.json {
+		return a.printBody(map[string]any{"route": n.Route}, n.Body)
+	}
 	body := string(n.Body)
-	switch {
-	case a.json && utf8.ValidString(body):
-		return a.printJSON(a.stdout, map[string]any{"route": n.Route, "body": body})
-	case a.json:
-		return a.printJSON(a.stdout, map[string]any{"route": n.Route, "body_base64": n.Body})
-	case terminal:
+	if terminal {
 		body = display.Text(body)
 	}
 	if c.Raw {

@@ -20,6 +20,7 @@ func Lines(s *adminapi.Status) []string {
 		fmt.Sprintf("sessions  %d tcp, %d websocket, %d without a first record, %d paused", s.Sessions.TCP, s.Sessions.Websocket, s.Sessions.Preauth, s.Sessions.Paused),
 		fmt.Sprintf("leases    %d held, %d waiting, %d subscriptions, %d snapshots", s.Leases.Held, s.Leases.Waiters, s.Leases.Subscriptions, s.Leases.Snapshots),
 		fmt.Sprintf("notices   %d subscriptions, %d unfinished publishes", s.Notices.Subscriptions, s.Notices.Jobs),
+		fmt.Sprintf("calls     %d running, %d waiting, %d workers with %d free credits", s.RPC.Running, s.RPC.Waiting, s.RPC.Workers, s.RPC.FreeCredit),
 		"",
 	}
 	rows := [][]string{{"LISTENER", "TRANSPORT", "ADDRESS", "AUTH", "TLS"}}

@@ -17,6 +17,7 @@ func TestLines(t *testing.T) {
 		Sessions: adminapi.Sessions{TCP: 1, Websocket: 2, Preauth: 3, Paused: 4},
 		Leases:   adminapi.Counts{Held: 5, Waiters: 6, Subscriptions: 7, Snapshots: 8},
 		Notices:  adminapi.Notices{Subscriptions: 9, Jobs: 10},
+		RPC:      adminapi.RPC{Running: 11, Waiting: 12, Workers: 13, FreeCredit: 14},
 		Families: []adminapi.Family{{Family: 1, Sessions: 2, Held: 3, Waiters: 4, Subscriptions: 5, ChargedBytes: 1023}, {Family: 4294967295, ChargedBytes: 1536}},
 		Bounds:   []adminapi.BoundUse{{Name: "connections_max", Used: 1, Limit: 3}, {Name: "x_bytes_max", Used: 0, Limit: 1 << 40}, {Name: "none", Limit: 0}},
 	}
@@ -25,6 +26,7 @@ draining for 2d3h1m1s, since 2026-01-02T03:04:05.678Z, lifetime 00ff
 sessions  1 tcp, 2 websocket, 3 without a first record, 4 paused
 leases    5 held, 6 waiting, 7 subscriptions, 8 snapshots
 notices   9 subscriptions, 10 unfinished publishes
+calls     11 running, 12 waiting, 13 workers with 14 free credits
 
 LISTENER              TRANSPORT  ADDRESS         AUTH       TLS
 tcp                   tcp        127.0.0.1:4191  token      yes

@@ -1,0 +1,89 @@
+package fitztest_test
+
+import (
+	"context"
+	"errors"
+	"runtime"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/fitzwire/fitz/fitztest"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fitz"
+)
+
+const service = "rpc://acme/service"
+
+// serving returns a caller for a worker that runs one handler at a time.
+func serving(t *testing.T, handler fitz.RPCHandler) *fitz.RPCClient {
+	b := fitztest.Start(t, fitztest.WithLimits(func(l *bounds.Limits) { l.SessionRPCBytesMax = 2 * bounds.SDKAnswerBytesMax }))
+	if _, err := b.Holder().RPC().Serve(t.Context(), service, handler, &fitz.ServeOptions{Concurrency: 1}); err != nil {
+		t.Fatal(err)
+	}
+	return b.Holder().RPC()
+}
+
+// P-42, with frames that are sent side by side.
+func TestAnswersAreBounded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const size, frames = 1<<16 - bounds.SDKFrameOverhead, bounds.SDKAnswerBytesMax >> 16
+		c := serving(t, func(_ context.Context, r *fitz.RPCRequest) ([]byte, error) {
+			var senders sync.WaitGroup
+			for range frames - 1 {
+				senders.Go(func() { _ = r.Send(make([]byte, size)) })
+			}
+			senders.Wait()
+			return make([]byte, size+len(r.Body)), nil
+		})
+		if answer, err := c.Call(t.Context(), service, nil, nil); err != nil || len(answer) != size*frames {
+			t.Errorf("%d bytes, %v", len(answer), err)
+		}
+		if _, err := c.Call(t.Context(), service, []byte{1}, nil); !isCode(err, fitz.CodeRequestOverload) || fitz.OutcomeOf(err) != fitz.OutcomeUnknown {
+			t.Errorf("one byte more: %v", err)
+		}
+	})
+}
+
+// P-41, P-45: the deadline of a context is the budget, and a cancelled handler keeps its place until it ends, however it does.
+func TestHandlerThatEndsLate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := serving(t, func(ctx context.Context, r *fitz.RPCRequest) ([]byte, error) {
+			if r.Budget == 20*time.Second {
+				<-ctx.Done()
+				time.Sleep(time.Second)
+				runtime.Goexit()
+			}
+			return nil, nil
+		})
+		start := time.Now()
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second-time.Microsecond)
+		defer cancel()
+		if _, err := c.Call(ctx, service, nil, nil); !errors.Is(err, context.DeadlineExceeded) {
+			t.Error(err)
+		}
+		if _, err := c.Call(t.Context(), service, nil, nil); err != nil || time.Since(start).Round(time.Second) != 21*time.Second {
+			t.Errorf("after %v: %v", time.Since(start), err)
+		}
+	})
+}
+
+func TestLeavingAStreamEndsItsHandler(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ended := make(chan error)
+		c := serving(t, func(_ context.Context, r *fitz.RPCRequest) (_ []byte, err error) {
+			for err == nil {
+				err = r.Send(nil)
+			}
+			ended <- err
+			return nil, err
+		})
+		for range c.Stream(t.Context(), service, nil, nil) {
+			break
+		}
+		if err := <-ended; !errors.Is(err, context.Canceled) {
+			t.Error(err)
+		}
+	})
+}
