@@ -48,7 +48,7 @@ func TestDeafCallersAndMuteWorkers(t *testing.T) {
 	if hurried() {
 		peers = 50
 	}
-	const callsEach, sessionCost, callCost = 8, 32 << 10, 1 << 10 // a session with both its ends; a call without its body
+	const callsEach, sessionCost, callCost = 5, 32 << 10, 1 << 10 // a session with both its ends; a call without its body
 	pending, running, outbound := peers/2, 3*peers, peers<<14
 	b := start(t, "--limit", fmt.Sprintf("rpc_pending_max=%d,rpc_running_max=%d,outbound_total_bytes_max=%d,rpc_timeout_ms=3600000", pending, running, outbound))
 	before := alive()
@@ -58,10 +58,12 @@ func TestDeafCallersAndMuteWorkers(t *testing.T) {
 		c.Connect()
 		return c
 	}
+	var w *rawclient.Client
 	for range peers {
-		serveCalls(dial(), "rpc://*", bounds.RPCWorkerCreditMax)
+		w = dial()
+		serveCalls(w, "rpc://*", bounds.RPCWorkerCreditMax)
 	}
-	call := wire.RPCCallRequest{Route: "rpc://a", Body: make([]byte, 60_000)}
+	call := wire.RPCCallRequest{Route: "rpc://a", Body: make([]byte, 1000)} // the workers have room for all that run
 	for i := range peers {
 		c := dial()
 		for n := range callsEach {
@@ -75,9 +77,20 @@ func TestDeafCallersAndMuteWorkers(t *testing.T) {
 	if w, r := sum(t, b, "fitz_rpc_waiting_calls"), sum(t, b, "fitz_rpc_running_calls"); int(w) != pending || int(r) != running {
 		t.Errorf("%v calls wait and %v run", w, r)
 	}
-	cost, most := alive()-before, pending*bounds.RecordValueMax+(pending+running)*callCost+outbound+2*peers*sessionCost
-	if t.Logf("%d bytes of at most %d", cost, most); cost > int64(most)*memoryFactor {
-		t.Fail()
+	within := func() {
+		cost, most := alive()-before, pending*len(call.Body)+(pending+running)*callCost+outbound+2*peers*sessionCost
+		if t.Logf("%d bytes of at most %d", cost, most); cost > int64(most)*memoryFactor {
+			t.Fail()
+		}
+	}
+	within()
+	// One worker begins an answer without an end, until its caller is closed for not reading (P-19).
+	frame := wire.RPCResponse{CallID: [16]byte(w.Expect(0, wire.TypeRPCInvoke)), Body: make([]byte, 60_000)}
+	for ; sum(t, b, "fitz_rpc_frames_dropped_total") == 0; within() {
+		for range 50 {
+			w.Request(0, wire.TypeRPCResponse, &frame)
+			frame.Sequence++
+		}
 	}
 }
 

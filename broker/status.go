@@ -29,7 +29,6 @@ func (b *Broker) Status() adminapi.Status {
 		Sessions: adminapi.Sessions{
 			TCP: uint64(census.TCP), Websocket: uint64(census.WebSocket), Preauth: uint64(b.preauth.Len()), Paused: uint64(census.Paused)},
 		Listeners: make([]adminapi.Listener, 0, len(b.doors)),
-		Bounds:    b.boundsInUse(census.OutboundBytes),
 	}
 	if b.ready.Load() {
 		s.State = adminapi.StatusStateReady
@@ -41,6 +40,7 @@ func (b *Broker) Status() adminapi.Status {
 	for _, d := range b.domains {
 		d.Status(&s)
 	}
+	s.Bounds = b.boundsInUse(census.OutboundBytes, s.RPC)
 	return s
 }
 
@@ -53,7 +53,7 @@ func (b *Broker) asks(l config.Listener) string {
 }
 
 // boundsInUse is how much is in use of the bounds that concern the whole process.
-func (b *Broker) boundsInUse(outbound int64) []adminapi.BoundUse {
+func (b *Broker) boundsInUse(outbound int64, calls adminapi.RPC) []adminapi.BoundUse {
 	limits := &b.config.Limits
 	use := func(name string, used, limit int64) adminapi.BoundUse {
 		return adminapi.BoundUse{Name: name, Used: uint64(used), Limit: uint64(limit)}
@@ -63,5 +63,7 @@ func (b *Broker) boundsInUse(outbound int64) []adminapi.BoundUse {
 		use("preauth_sessions_max", int64(b.preauth.Len()), limits.PreauthSessionsMax),
 		use("inbound_total_bytes_max", b.inbound.Used(), limits.InboundTotalBytesMax),
 		use("outbound_total_bytes_max", outbound, limits.OutboundTotalBytesMax),
+		use("rpc_pending_max", int64(calls.Waiting), limits.RPCPendingMax),
+		use("rpc_running_max", int64(calls.Running), limits.RPCRunningMax),
 	}
 }

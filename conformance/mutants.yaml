@@ -2109,10 +2109,10 @@
   edits:
   - file: broker/rpc/calls.go
     find: |-
-      if f.cancel(c, why); c.caller
+      if f.cancel(c, why) ==
     put: |-
       if fault("rpc.orphans") { f.end(c); return }
-      if f.cancel(c, why); c.caller
+      if f.cancel(c, why) ==
 
 - id: rpc.not-to-itself
   side: broker
@@ -2235,6 +2235,7 @@
   edits:
   - file: generated/go/fitz/worker.go
     find: |-
-      w.handlers.Wait()
+      <-e.idle
     put: |-
-      if !fault("rpc.no-drain") { w.handlers.Wait() }
+      if fault("rpc.no-drain") { w.close() }
+      <-e.idle

@@ -72,18 +72,37 @@ func TestHandlerThatEndsLate(t *testing.T) {
 func TestLeavingAStreamEndsItsHandler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ended := make(chan error)
-		c := serving(t, func(_ context.Context, r *fitz.RPCRequest) (_ []byte, err error) {
-			for err == nil {
-				err = r.Send(nil)
-			}
-			ended <- err
-			return nil, err
+		c := serving(t, func(ctx context.Context, r *fitz.RPCRequest) ([]byte, error) {
+			_ = r.Send(nil)
+			<-ctx.Done()
+			ended <- r.Send(nil)
+			return nil, nil
 		})
+		start := time.Now()
 		for range c.Stream(t.Context(), service, nil, nil) {
 			break
 		}
-		if err := <-ended; !errors.Is(err, context.Canceled) {
-			t.Error(err)
+		if err := <-ended; !errors.Is(err, context.Canceled) || time.Since(start) > 0 {
+			t.Errorf("after %v: %v", time.Since(start), err)
 		}
 	})
+}
+
+// P-46: the call that waits behind a handler which ignores its cancellation is served when that has ended, or after one more grace.
+func TestStuckHandlerFailsNoOtherCall(t *testing.T) {
+	const grace = bounds.RPCCancelGraceMs * time.Millisecond
+	for stuck, served := range map[time.Duration]time.Duration{grace + 3*time.Second: grace + 3*time.Second, time.Hour: 2 * grace} {
+		synctest.Test(t, func(t *testing.T) {
+			c := serving(t, func(_ context.Context, r *fitz.RPCRequest) ([]byte, error) {
+				time.Sleep(time.Duration(len(r.Body)) * stuck)
+				return nil, nil
+			})
+			start := time.Now()
+			_, _ = c.Call(t.Context(), service, []byte{1}, &fitz.CallOptions{Timeout: time.Millisecond})
+			if _, err := c.Call(t.Context(), service, nil, &fitz.CallOptions{Timeout: time.Minute}); err != nil || time.Since(start).Round(time.Second) != served {
+				t.Errorf("after %v: %v", time.Since(start), err)
+			}
+			time.Sleep(stuck)
+		})
+	}
 }

@@ -112,7 +112,7 @@ bounds:
      because: "notices must not end the registrations of other domains"}
   session_rpc_frames_max:
     {default: 1024, unit: "frames", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse,
-     beyond: "302: no credit; 303: close; 305: status 6",
+     beyond: "302: no credit from half on; 303: close; 305: status 6 or close (wire.md section 9)",
      because: "the asker has a reply to carry the refusal"}
   session_rpc_bytes_max:
     {default: 8388608, unit: "bytes", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse,
@@ -148,7 +148,7 @@ bounds:
      because: "the peer broke the framing or does not read, so there is no place for an answer"}
   cancel_memory_max:
     {default: 256, unit: "completed ids", scope: "session", chosen_by: peer, operator_may_change: true, reaction: evict,
-     beyond: "oldest forgotten, CANCEL answers 2",
+     beyond: "oldest forgotten, CANCEL answers 2, 304 status 5",
      because: "the oldest has the least claim, and its loss is told or counted"}
   heartbeat_ms:
     {default: 10000, least: 0, unit: "ms", scope: "session", chosen_by: local, operator_may_change: true, reaction: none,
@@ -335,7 +335,7 @@ bounds:
      beyond: "wait in the SDK queue (N-12)",
      because: "renewals and heartbeats must not wait behind more"}
   sdk_publish_overhead:
-    {default: 1024, unit: "bytes", scope: "publish", chosen_by: local, reaction: none,
+    {default: 1024, unit: "bytes", scope: "publish, call or frame", chosen_by: local, reaction: none,
      beyond: "—",
      because: "it only measures or schedules"}
   sdk_answer_bytes_max:

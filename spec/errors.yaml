@@ -69,8 +69,8 @@ errors:
   LEASE_INVALID_LIST_CURSOR: {code: 5011, domain: lease, retry: immediate, outcome: rejected, class: CursorInvalid, doc: "cursor misuse, reason in the text (lease.md section 8.4)"}
   LEASE_INVALID_LIST_PATTERN: {code: 5012, domain: lease, retry: never, outcome: rejected, class: SelectorInvalid, doc: "selector of 410 invalid"}
   RPC_TIMEOUT: {code: 6001, domain: rpc, retry: backoff, outcome: unknown, class: RpcError, doc: "no worker frame in time"}
-  RPC_WORKER_NOT_FOUND: {code: 6002, domain: rpc, retry: backoff, outcome: unknown, class: RpcError, doc: "worker left during the call"}
-  RPC_BACKPRESSURE: {code: 6003, domain: rpc, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "pending bound or mailbox full; also sent by saturated workers"}
+  RPC_WORKER_NOT_FOUND: {code: 6002, domain: rpc, retry: backoff, outcome: unknown, class: RpcError, doc: "worker left or was closed during the call"}
+  RPC_BACKPRESSURE: {code: 6003, domain: rpc, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "a bound of waiting calls, searches or registrations, or mailbox full; also sent by saturated workers"}
   RPC_ROUTE_NOT_REGISTERED: {code: 6004, domain: rpc, retry: backoff, outcome: rejected, class: RpcError, doc: "no worker matches"}
   RPC_CORRELATION_NOT_FOUND: {code: 6005, domain: rpc, retry: never, outcome: rejected, class: RpcError, doc: "never sent, accepted"}
   RPC_INVALID_SEQUENCE: {code: 6006, domain: rpc, retry: never, outcome: unknown, class: RpcError, doc: "worker broke the frame sequence"}
@@ -112,8 +112,8 @@ local:
   conn.goaway: {retry: reconnect, outcome: rejected, class: ConnectionDraining, doc: "the broker announced its end"}
   conn.closed: {retry: never, outcome: rejected, class: ConnectionClosed, doc: "closed by the application"}
   auth.rejected: {retry: reauth, outcome: rejected, class: AuthError, doc: "CONNECT refused"}
-  request.timeout: {retry: never, outcome: unknown, class: TimeoutError, doc: "SDK deadline"}
-  request.overload: {retry: backoff, outcome: rejected, class: OverloadedError, doc: "local queue full"}
+  request.timeout: {retry: never, outcome: unknown, class: TimeoutError, doc: "SDK deadline; what was not sent yet is rejected"}
+  request.overload: {retry: backoff, outcome: rejected, class: OverloadedError, doc: "local queue full; with the outcome unknown, too much of an answer is unread"}
   protocol.violation: {retry: reconnect, outcome: unknown, class: ProtocolError, doc: "malformed or impossible frame"}
   handle.stale: {retry: never, outcome: rejected, class: StaleHandleError, doc: "handle of an earlier session"}
   sub.lost: {retry: immediate, class: SubscriptionLost, reasons: [disconnected, subscription_ended, decode_error, overflow, client_closed], doc: "a subscription ended; reason and dropped count"}

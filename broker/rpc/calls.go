@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"container/list"
+	"fmt"
 	"slices"
 
 	"github.com/fitzwire/fitz/broker/clock"
@@ -13,7 +14,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-const textTimeout = "no answer in time"
+const textBudget = "the budget of the call is used up"
 
 type uuid = [16]byte
 
@@ -37,7 +38,8 @@ type family struct {
 	lines       map[string]*line // by the path of their route
 	deadlines   domain.Wheel[*call]
 	retry       clock.Instant // for stalled workers and woken pools
-	serial      uint64        // numbers waiting calls, passes and invocations
+	unfinished  bool          // the last turn ran out of steps
+	serial      uint64        // numbers waiting calls and invocations
 
 	// Memory that is used again.
 	value   []byte
@@ -65,6 +67,7 @@ type call struct {
 	calling *list.Element
 
 	line       *line
+	inLine     *list.Element
 	number     uint64
 	body       []byte
 	passedOver bool // by a worker that knew its id already
@@ -92,7 +95,12 @@ func newFamily(d *Domain) *family {
 func (f *family) Paused() bool { return false }
 
 // Due is part of domain.Family.
-func (f *family) Due() clock.Instant { return min(f.retry, f.deadlines.Next()) }
+func (f *family) Due() clock.Instant {
+	if f.unfinished {
+		return 0
+	}
+	return min(f.retry, f.deadlines.Next())
+}
 
 // turn executes a command, and uses the credit that it has freed.
 func (f *family) turn(now clock.Instant, command func(*family)) {
@@ -173,13 +181,20 @@ func (f *family) expire(c *call) {
 		c.worker.session.Close(wire.CloseCancelGraceExceeded) // which ends the call
 		return
 	}
-	f.domain.fail(c.caller.session, c.id, wire.CodeRPCTimeout, textTimeout)
+	text, limit := textBudget, f.domain.limits.RPCTimeoutMs
+	if c.deadline.Sub(c.came) >= milliseconds(limit) {
+		text = fmt.Sprintf("rpc_timeout_ms of the broker (%d) is over", limit)
+	}
+	f.domain.fail(c.caller.session, c.id, wire.CodeRPCTimeout, text)
 	f.abandon(c, wire.RPCStopReasonBrokerDeadline)
 }
 
-// abandon takes the caller from a call, whether or not its worker can be told.
+// abandon takes the caller from a call. A worker that expects a signal and has no room for it would never stop (P-24).
 func (f *family) abandon(c *call, why wire.RPCStopReason) {
-	if f.cancel(c, why); c.caller != nil {
+	if f.cancel(c, why) == wire.RPCCancelStatusUndelivered {
+		c.worker.session.Close(wire.CloseSlowConsumer)
+	}
+	if c.caller != nil {
 		f.end(c)
 	}
 }

@@ -2,9 +2,11 @@ package rpc
 
 import (
 	"cmp"
+	"container/list"
 	"encoding/binary"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/peer"
@@ -13,11 +15,10 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// line counts the waiting calls of one route.
+// line has the waiting calls of one route.
 type line struct {
 	route pattern.Route
-	calls int64
-	held  uint64 // the last pass in which its first call found no worker
+	calls list.List // of *call, the oldest first
 }
 
 // place finds a worker or a place in line for a new call. The code is 0, or why there is neither.
@@ -29,13 +30,13 @@ func (f *family) place(c *call, r pattern.Route, body []byte) (wire.Code, string
 	case len(f.matched) == 0:
 		return wire.CodeRPCRouteNotRegistered, "no worker serves the route"
 	case c.deadline <= f.now:
-		return wire.CodeRPCTimeout, textTimeout
+		return wire.CodeRPCTimeout, textBudget
 	}
 	limits, l := &f.domain.limits, f.lines[r.Path()]
-	if l == nil && f.index.woken.Len() == 0 && f.dispatch(c, r, body, f.matched...) == dispatched {
+	if l == nil && f.dispatch(c, r, body, f.matched...) == dispatched {
 		return 0, ""
 	}
-	if l != nil && l.calls >= limits.RPCPendingPerRouteMax || c.caller.waiting >= limits.RPCPendingPerSessionMax ||
+	if l != nil && int64(l.calls.Len()) >= limits.RPCPendingPerRouteMax || c.caller.waiting >= limits.RPCPendingPerSessionMax ||
 		!f.domain.waiting.take(limits.RPCPendingMax) {
 		return wire.CodeRPCBackpressure, "too many calls wait for a worker"
 	}
@@ -45,7 +46,7 @@ func (f *family) place(c *call, r pattern.Route, body []byte) (wire.Code, string
 	}
 	f.serial++
 	c.line, c.number, c.body = l, f.serial, slices.Clone(body) // D-8
-	l.calls++
+	c.inLine = l.calls.PushBack(c)
 	c.caller.waiting++
 	f.waiting = append(f.waiting, c)
 	for _, p := range f.matched {
@@ -82,7 +83,7 @@ func (f *family) leaveLine(c *call) {
 	} else {
 		f.waiting = slices.Delete(f.waiting, at, at+1)
 	}
-	if c.line.calls--; c.line.calls == 0 {
+	if unlist(&c.line.calls, &c.inLine); c.line.calls.Len() == 0 {
 		delete(f.lines, c.line.route.Path())
 	} else if c.passedOver { // those behind it may have had a worker all along
 		f.match(c.line.route)
@@ -96,26 +97,27 @@ func (f *family) leaveLine(c *call) {
 	f.domain.waiting.Add(-1)
 }
 
-// dispatchWaiting ends a turn: it gives waiting calls to the workers that have become ready. While rpc_running_max is reached the pools
-// stay woken, and take turns with the places that become free.
+// dispatchWaiting ends a turn: it gives waiting calls to the workers that have become ready. The pools stay woken, and take turns, while
+// rpc_running_max is reached or the turn has no steps left.
 func (f *family) dispatchWaiting() {
-	x := &f.index
-	for x.woken.Len() > 0 && f.domain.running.Load() < f.domain.limits.RPCRunningMax {
+	x, steps := &f.index, int(f.domain.limits.RPCMatchStepsMax)
+	for steps > 0 && x.woken.Len() > 0 && f.domain.running.Load() < f.domain.limits.RPCRunningMax {
 		p := x.woken.Front().Value.(*pool)
 		unlist(&x.woken, &p.woken)
-		f.pass(p)
+		f.pass(p, &steps)
 	}
+	f.unfinished = steps <= 0
 	// Nothing reports room in a session, or a place that another family has freed.
 	if f.retry == clock.Never && x.woken.Len()+x.stalled.Len() > 0 {
 		f.retry = f.now.Add(milliseconds(bounds.RPCRetryMs))
 	}
 }
 
-// pass gives the waiting calls that match a pool to its workers, the oldest first (P-06).
-func (f *family) pass(p *pool) {
-	f.serial++
-	pass, left := f.serial, false // left: a call that matches stays in line
-	for at := f.search(p.from); at < len(f.waiting) && f.waiting[at].number <= p.until; {
+// pass gives the waiting calls that match a pool to its workers, the oldest first (P-06). It counts the steps down.
+func (f *family) pass(p *pool, steps *int) {
+	left := p.resume > p.from // a call that matches stays in line
+	segments := strings.Count(p.entry.Selector.Path(), "/") + 1
+	for at := f.search(max(p.from, p.resume)); at < len(f.waiting) && f.waiting[at].number <= p.until; {
 		c := f.waiting[at]
 		if !left {
 			p.from = c.number
@@ -123,7 +125,16 @@ func (f *family) pass(p *pool) {
 		if p.ready.Len() == 0 {
 			return
 		}
-		if c.line.held == pass || !p.entry.Selector.Matches(c.line.route) {
+		if *steps <= 0 {
+			f.index.wake(p)
+			p.resume = c.number
+			return
+		}
+		if *steps--; c.inLine.Prev() != nil {
+			at++
+			continue
+		}
+		if *steps -= segments * c.line.route.Len(); !p.entry.Selector.Matches(c.line.route) {
 			at++
 			continue
 		}
@@ -135,7 +146,7 @@ func (f *family) pass(p *pool) {
 		case dispatched:
 			f.leaveLine(c)
 		case noWorker:
-			c.line.held, left = pass, true
+			at, left = at+1, true
 		case noPlace:
 			f.index.wake(p)
 			return

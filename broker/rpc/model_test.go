@@ -55,6 +55,7 @@ func TestModel(t *testing.T) {
 		m.harness = newHarness(func(l *bounds.Limits) {
 			l.RPCRunningMax, l.RPCPendingMax, l.RPCPendingPerRouteMax, l.RPCPendingPerSessionMax = 1+m.Int64N(9), 1+m.Int64N(9), 1+m.Int64N(5), 1+m.Int64N(3)
 			l.RPCTimeoutMs, l.RPCCancelGraceMs = 60, 30
+			l.RPCMatchStepsMax = pick(m, 16, l.RPCMatchStepsMax)
 		})
 		for i := range m.sessions {
 			m.sessions[i] = m.session()
@@ -255,6 +256,9 @@ func (m *model) tell(c *modelCall, what any) {
 }
 
 func (m *model) abandon(c *modelCall, why wire.RPCStopReason) {
+	if runs(c) && c.worker.cancellation && c.worker.session.full {
+		m.want[report{to: c.worker.session, what: wire.CloseSlowConsumer}]++
+	}
 	if waits(c) || !c.worker.cancellation || c.worker.session.full {
 		m.end(c)
 		return
@@ -299,6 +303,7 @@ func (m *model) dispatched(i invocation) {
 }
 
 func (m *model) check() {
+	m.advance(0)
 	if !maps.Equal(m.told, m.want) {
 		m.fail("got %v, want %v", m.told, m.want)
 	}

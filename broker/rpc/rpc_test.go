@@ -3,6 +3,7 @@ package rpc
 import (
 	"encoding/binary"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -285,5 +286,21 @@ func TestFinishedCallsAreForgotten(t *testing.T) {
 		if s.giveUp(idOf(i)); h.told[report{s, idOf(i), want}] != 1 {
 			t.Errorf("call %d is not %v", i, want)
 		}
+	}
+}
+
+// P-05: a pattern that is costly to match with the calls that wait holds up no other call, and finds its own.
+func TestWaitingCallsAreSearchedInSlices(t *testing.T) {
+	h := newHarness(nil)
+	s, deep := h.session(), strings.Repeat("a/", 60)
+	s.serve("rpc://a/**", 1, true)
+	s.serve("rpc://other", 1, true)
+	for i := range 100 {
+		s.call(i, fmt.Sprint("rpc://", deep, i))
+	}
+	s.serve("rpc://**/"+deep+"99", 1, true)
+	s.call(100, "rpc://other")
+	if h.advance(0); len(h.invoked) != 3 || h.invoked[1].Route != "rpc://other" {
+		t.Errorf("%v", h.invoked)
 	}
 }

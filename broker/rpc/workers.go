@@ -37,6 +37,7 @@ type pool struct {
 	// No waiting call whose number is outside from to until matches the pattern; until is 0 when none does. So a pool looks at a call
 	// of another pool at most once.
 	from, until uint64
+	resume      uint64 // where a pass goes on that ran out of steps
 	woken       *list.Element
 }
 
@@ -112,9 +113,9 @@ func (x *index) offer(w *worker) {
 	}
 }
 
-// wake has the waiting calls of a pool looked at before the turn ends.
+// wake has the waiting calls of a pool looked at, from the first on.
 func (x *index) wake(p *pool) {
-	if p.woken == nil && p.until != 0 && p.ready.Len() > 0 {
+	if p.resume = 0; p.woken == nil && p.until != 0 && p.ready.Len() > 0 {
 		p.woken = x.woken.PushBack(p)
 	}
 }

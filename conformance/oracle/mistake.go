@@ -91,6 +91,8 @@ func (s *Spec) mistake(m *message, dir Direction, class Class, offset int, path,
 	case dir == Down:
 		f.Reaction, f.CodeName = Violate, "protocol.violation"
 	case m == nil:
+	case m.form == Request && !m.refuses && path == m.layout.fields[0].name: // a carried refusal would have to repeat it (W-07)
+		s.answer(f, answer{close: "bad_record"})
 	case code != "":
 		s.answer(f, answer{code: code})
 	default:

@@ -59,6 +59,9 @@ func goRecord(t testing.TB, dir oracle.Direction, record []byte) (Answer, Answer
 	if form == "" {
 		form = oracle.Form(info.Class.String())
 	}
+	if layout.Part == wire.Alone && info.Class == wire.Request { // the number has another meaning towards a client
+		info.Name, form = layout.Layout.Name, oracle.Push
+	}
 	return a, Answered{Message: info.Name, Form: form, Value: a.Value}
 }
 

@@ -186,4 +186,4 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "Calls at {{ $labels.instance }} wait for credit"
-          description: Their workers are all busy, stuck or gone. /v1/rpc/workers shows whose credit is used up; add workers or raise their concurrency.
+          description: Their workers are all busy, stuck or gone. /v1/rpc/workers?family=N&pattern=rpc://** shows whose credit is used up; add workers or raise their concurrency.

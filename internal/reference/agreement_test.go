@@ -81,7 +81,7 @@ func TestCodesAgreeWithRegistry(t *testing.T) {
 
 // TestMessagesAgreeWithRegistry compares numbers, names and directions of what is built; the other domains wait for their issue.
 func TestMessagesAgreeWithRegistry(t *testing.T) {
-	built := []string{"session", "lease"}
+	built := []string{"session", "lease", "notice", "rpc"}
 	seen := 0
 	for _, row := range reference.Rows(t, (*reference.Docs).Messages) {
 		for number := row.First; number <= row.Last; number++ {

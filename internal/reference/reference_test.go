@@ -12,7 +12,7 @@ const (
 	leastRV, leastRI, leastRC, leastRM, leastC3 = 44, 45, 39, 15, 35
 	leastLC, leastV, leastLV                    = 11, 16, 19
 	leastLimits, leastCodes, leastConditions    = 169, 86, 12
-	leastMessages, leastRules                   = 74, 780
+	leastMessages, leastRules                   = 73, 780
 )
 
 func docs(t *testing.T) *Docs {
@@ -240,7 +240,7 @@ func TestMessages(t *testing.T) {
 	if m := seen["250 "]; !m.Reserved || m.Last != 254 || m.Name != "TRANSFER" {
 		t.Errorf("250: %+v", m)
 	}
-	if m := seen["302 S→C"]; m.Class != "push" {
+	if m := seen["302 both"]; m.Class != "request" {
 		t.Errorf("302: %+v", m)
 	}
 }

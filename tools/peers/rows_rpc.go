@@ -14,7 +14,7 @@ const (
 	callRoute   = "rpc://bench/orders/price"
 	callBytes   = 256
 	callWorkers = 2
-	callTerms   = "Workers echo 256 bytes. Fitz keeps credit and a deadline for every call, and its workers acknowledge each one as the SDKs do (P-38); " +
+	callTerms   = "Workers echo 256 bytes, and have so much credit that no call waits. Fitz keeps credit and a deadline for every call, and its workers acknowledge each one as the SDKs do (P-38); " +
 		"NATS keeps nothing: its workers are a queue group, and every caller has one fixed inbox."
 )
 

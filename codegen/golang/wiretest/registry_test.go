@@ -159,7 +159,7 @@ func TestGrammars(t *testing.T) {
 // Clauses: D-6.
 func TestCapabilities(t *testing.T) {
 	c := wire.AnnouncedCapabilities | 1<<19
-	if got := strings.Join(c.Names(), " "); got != "correlation session_metadata lifecycle live_inventory bit 19" {
+	if got := strings.Join(c.Names(), " "); got != "correlation session_metadata rpc_cancellation lifecycle live_inventory bit 19" {
 		t.Error(got)
 	}
 	if !c.Has(wire.CapLifecycle|wire.CapCorrelation) || c.Has(wire.CapLifecycle|wire.CapTransfer) {

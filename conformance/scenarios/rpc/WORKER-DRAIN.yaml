@@ -22,7 +22,11 @@ steps:
   - event: {of: w1, ev: rpc.request, where: {request: 1}}
   - settle: all
   - pending: worker
+  - hold: {link: c1, dir: up, message: rpc.response, as: result}
   - {do: rpc.finish, of: w1, args: {request: 1, bytes: "6869"}}
+  - settle: all
+  - pending: worker
+  - release: result
   - join: worker
   - {expect: p, message: rpc.response, where: {call_id: $A, body: $hi}}
   - {do: rpc.serve, on: c1, as: w2, args: {selector: "$R/b", concurrency: 1}}

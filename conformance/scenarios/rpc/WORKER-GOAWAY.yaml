@@ -2,7 +2,7 @@
 id: WORKER-GOAWAY
 title: a client finishes its handlers before it leaves a session, and serves on in the next
 proves: [P-46, W-67]
-codes: [RPC_WORKER_NOT_FOUND]
+codes: [RPC_ROUTE_NOT_REGISTERED, RPC_WORKER_NOT_FOUND]
 subject: client
 time: virtual
 needs: [rpc]
@@ -19,6 +19,8 @@ steps:
   - event: {of: c1, ev: client.state, where: {state: draining}}
   - advance: {ms: 500}
   - count: {link: c1, dir: up, message: rpc.unsubscribe_worker, is: 1}
+  # A handler may still use the session.
+  - {do: rpc.call, on: c1, args: {route: $R/nobody}, err: RPC_ROUTE_NOT_REGISTERED}
   - {do: rpc.send, of: w1, args: {request: 1}}
   - {do: rpc.finish, of: w1, args: {request: 1, bytes: "6869"}}
   - {expect: p, message: rpc.response, where: {call_id: $A, body: $hi}}
@@ -28,6 +30,12 @@ steps:
   - event: {of: c1, ev: client.state, where: {state: ready, sessions: 2}}
   - settle: all
   - event: {of: w1, ev: rpc.request, where: {request: 2}}
-  - {do: client.close, on: c1}
+  # A client that closes cancels its handlers before it waits for anything.
+  - {do: lease.acquire, on: c1, as: l1, args: {route: "lease://$REALM/q/a", ttl_ms: 30000}}
+  - hold: {link: c1, dir: down, message: lease.release, as: released}
+  - {start: client.close, on: c1, call: close}
   - event: {of: w1, ev: rpc.cancelled, where: {request: 2}}
+  - settle: all
+  - release: released
+  - join: close
   - {expect: p, message: rpc.response, where: {call_id: $B, sequence: 0, code: RPC_WORKER_NOT_FOUND}}

@@ -143,11 +143,12 @@ func (c *Client) depart(s *session, m wire.Goaway) error {
 	if err := c.until(s, nil, use); err != nil {
 		return err
 	}
-	c.use(nil)
-	s.withdrawWorkers()
+	end := c.clock.Now() + grace - use
 	late, stop := after(c.clock, grace-use)
 	defer stop()
-	if err := c.until(s, s.quiet(), grace-use); err != nil {
+	s.finishServing(late) // first, because handlers may need the session
+	c.use(nil)
+	if err := c.until(s, s.quiet(), max(end-c.clock.Now(), 0)); err != nil {
 		return err
 	}
 	s.shutWindow(late)
@@ -514,6 +515,7 @@ func (c *Client) Close() error {
 // notices.
 func (c *Client) shutdown() {
 	s := c.refuse()
+	s.closeWorkers()
 	late, stop := after(c.clock, c.options.limits.CloseTimeout/2)
 	s.releaseAll(c.options.limits.CloseTimeout / 2)
 	s.shutWindow(late)

@@ -336,11 +336,11 @@ func (s *session) replied(label uint64, typ wire.MessageType, value []byte) erro
 
 // settle wakes who waits for the last answer. There may always be a renewal, and a line may be long: neither counts. The lock is held.
 func (s *session) settle() {
-	if s.idle == nil || len(s.calls)+len(s.invocations) > 0 {
+	if s.idle == nil || len(s.calls) > 0 {
 		return
 	}
 	for _, r := range s.pending {
-		if r.slots != nil && r.typ != wire.TypeLeaseRenew || r.typ == wire.TypeRPCUnsubscribeWorker {
+		if r.slots != nil && r.typ != wire.TypeLeaseRenew {
 			return
 		}
 	}
@@ -348,8 +348,7 @@ func (s *session) settle() {
 	s.idle = nil
 }
 
-// quiet returns a channel that is closed as soon as no handler runs and no call waits for an answer, renewals and
-// acquires in line left out.
+// quiet returns a channel that is closed as soon as no call waits for an answer, renewals and acquires in line left out.
 func (s *session) quiet() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -33,7 +33,11 @@ func (c *Client) Stats() ClientStats {
 	defer s.mu.Unlock()
 	out.Pending, out.GivenUp, out.Leases, out.Registrations = len(s.pending), s.givenUp, len(s.leases), len(s.watched)
 	out.Pending += len(s.calls)
-	out.Registrations += len(s.workers)
+	for _, e := range s.workers {
+		if !e.closed {
+			out.Registrations++
+		}
+	}
 	for _, r := range s.registrations {
 		for _, w := range r.watchers {
 			if w.unread != nil {

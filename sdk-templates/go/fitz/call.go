@@ -229,7 +229,10 @@ func (s *session) endCalls() {
 	for _, r := range s.invocations {
 		r.cancel()
 	}
-	s.workers, s.invocations = nil, nil
+	for _, e := range s.workers {
+		e.close()
+	}
+	s.invocations = nil
 }
 
 // responded hands a 303 to its call.

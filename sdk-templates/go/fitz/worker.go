@@ -6,9 +6,10 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
 	"runtime/debug"
+	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -50,7 +51,7 @@ type RPCWorker struct {
 	pattern  string
 	value    []byte // of its 300
 	handler  RPCHandler
-	free     atomic.Int64 // places for handlers
+	credit   int
 	handlers sync.WaitGroup
 	life     context.Context // of the handlers
 	close    context.CancelFunc
@@ -64,10 +65,13 @@ type RPCWorker struct {
 
 // enlistment is the registration of a worker in one session. It belongs to the lock of that.
 type enlistment struct {
-	worker  *RPCWorker
-	session *session
-	label   uint64        // of its 300, with which the ids of its calls begin (P-10)
-	ended   chan struct{} // closed with the reply of its 301; nil before that is sent
+	worker    *RPCWorker
+	session   *session
+	label     uint64        // of its 300, with which the ids of its calls begin (P-10)
+	running   int           // handlers
+	withdrawn bool          // its 301 is sent
+	closed    bool          // no call comes any more: that is answered, or the session has ended
+	idle      chan struct{} // closed when no handler runs after that
 }
 
 // Serve registers a handler for the routes that match a pattern such as rpc://acme/images/**, and returns when the
@@ -87,8 +91,7 @@ func (r *RPCClient) Serve(
 	if handler == nil || concurrency < 1 || concurrency > bounds.RPCWorkerCreditMax {
 		return nil, invalid(fmt.Errorf("a worker needs a handler and a concurrency from 1 to %d", bounds.RPCWorkerCreditMax))
 	}
-	w := &RPCWorker{client: c, pattern: pattern, handler: handler, done: make(chan struct{})}
-	w.free.Store(int64(concurrency))
+	w := &RPCWorker{client: c, pattern: pattern, handler: handler, credit: concurrency, done: make(chan struct{})}
 	if w.value, err = encode(&op, pattern, &wire.RPCSubscribeWorkerRequest{
 		Pattern: pattern, MaxConcurrent: uint32(concurrency), HasExt: true, Ext: wire.RPCWorkerExt{Cancellation: true},
 	}); err != nil {
@@ -158,35 +161,55 @@ func (w *RPCWorker) enlist(s *session, r *request) (*enlistment, error) {
 	if err := s.post(r); err != nil {
 		return nil, err
 	}
-	w.latest = &enlistment{worker: w, session: s, label: r.label}
+	w.latest = &enlistment{worker: w, session: s, label: r.label, idle: make(chan struct{})}
 	s.workers[r.label] = w.latest
 	return w.latest, nil
 }
 
 // withdraw sends 301, once. Calls may come until its reply. The lock of the session is held.
 func (e *enlistment) withdraw() {
-	if e.ended != nil {
+	if e.withdrawn {
 		return
 	}
 	s := e.session
-	e.ended = make(chan struct{})
+	e.withdrawn = true
 	value, _ := (&wire.RPCUnsubscribeWorkerRequest{Pattern: e.worker.pattern}).AppendValue(nil) // it was sent before
-	// It fails only in a session that has ended, which those that wait look for.
+	// It fails only in a session that has ended, which has closed the enlistment.
 	_ = s.post(&request{typ: wire.TypeRPCUnsubscribeWorker, value: value, arrived: func([]byte, bool) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		delete(s.workers, e.label)
-		close(e.ended)
-		s.settle()
+		e.close()
 	}})
 }
 
-// withdrawWorkers lets a session that is being left get no more calls.
-func (s *session) withdrawWorkers() {
+// close notes that no call comes any more. The lock of the session is held.
+func (e *enlistment) close() {
+	e.closed = true
+	e.settle()
+}
+
+func (e *enlistment) settle() {
+	if s := e.session; e.closed && e.running == 0 && s.workers[e.label] != nil {
+		delete(s.workers, e.label)
+		close(e.idle)
+	}
+}
+
+// finishServing lets a session get no more calls, and waits for its handlers, until it is overdue or has ended.
+func (s *session) finishServing(overdue <-chan struct{}) {
 	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, e := range s.workers {
+	enlisted := slices.Collect(maps.Values(s.workers))
+	for _, e := range enlisted {
 		e.withdraw()
+	}
+	s.mu.Unlock()
+	for _, e := range enlisted {
+		select {
+		case <-e.idle:
+		case <-overdue:
+		case <-s.done:
+		case <-s.client.life.Done():
+		}
 	}
 }
 
@@ -201,11 +224,9 @@ func (w *RPCWorker) keep(s *session) {
 		}
 	}
 	e := w.leave()
-	select {
-	case <-e.ended:
-	case <-e.session.done:
-	}
-	w.handlers.Wait()
+	<-e.idle
+	w.handlers.Wait()                                          // also those of earlier sessions
+	_ = e.session.confirm(w.life, &e.session.window.sent, nil) // the process may end now
 	w.close()
 	close(w.done)
 }
@@ -213,6 +234,13 @@ func (w *RPCWorker) keep(s *session) {
 // restore returns the session in which the worker is registered again, or nil when it stops first.
 func (w *RPCWorker) restore() *session {
 	c := w.client
+	grace, stop := after(c.clock, bounds.RPCCancelGraceMs*time.Millisecond)
+	select {
+	case <-w.latest.idle: // only this goroutine changes latest
+	case <-grace: // a handler that is stuck must not end the worker
+	case <-w.serving.Done():
+	}
+	stop()
 	for attempt := 0; ; attempt++ {
 		s := c.awaitSession(w.serving)
 		if s == nil {
@@ -264,13 +292,25 @@ func (w *RPCWorker) Close() error {
 // Pattern returns the text that is served.
 func (w *RPCWorker) Pattern() string { return w.pattern }
 
-// drain drains all workers of a client, until ctx ends.
+// drain ends the workers of the client and waits for their handlers, until ctx ends.
 func (r *RPCClient) drain(ctx context.Context) {
-	var all sync.WaitGroup
 	for _, w := range r.workers.Range {
-		all.Go(func() { _ = w.(*RPCWorker).Drain(ctx) })
+		w.(*RPCWorker).leave()
 	}
-	all.Wait()
+	r.client.mu.Lock()
+	s := r.client.latest
+	r.client.mu.Unlock()
+	s.finishServing(ctx.Done())
+}
+
+// closeWorkers closes the workers of a session, also those that drain.
+func (s *session) closeWorkers() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, e := range s.workers {
+		e.withdraw()
+		e.worker.close()
+	}
 }
 
 // invoked starts the handler for a 302.
@@ -289,7 +329,7 @@ func (s *session) invoked(value []byte) error {
 		return violation("a call with the id of one that runs", nil)
 	}
 	e := s.workers[binary.BigEndian.Uint64(r.id[:])]
-	if e == nil || e.worker.life.Err() != nil || e.worker.free.Load() <= 0 {
+	if e == nil || e.closed || e.worker.life.Err() != nil || e.running == e.worker.credit {
 		if len(s.out) >= backlogMax {
 			return violation("calls whose refusals are not read", nil)
 		}
@@ -297,10 +337,10 @@ func (s *session) invoked(value []byte) error {
 		return nil
 	}
 	w := e.worker
-	w.free.Add(-1)
+	e.running++
 	r.ctx, r.cancel = context.WithCancel(w.life)
 	s.invocations[r.id] = r
-	w.handlers.Go(func() { w.handle(r) })
+	w.handlers.Go(func() { w.handle(e, r) })
 	return nil
 }
 
@@ -321,7 +361,7 @@ func (s *session) signalled(value []byte) error {
 var errCrashed = errors.New("the handler crashed")
 
 // handle runs the handler and ends its call, however the handler ends (P-45).
-func (w *RPCWorker) handle(r *RPCRequest) {
+func (w *RPCWorker) handle(e *enlistment, r *RPCRequest) {
 	result, err := []byte(nil), errCrashed
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -332,8 +372,9 @@ func (w *RPCWorker) handle(r *RPCRequest) {
 		r.sending <- struct{}{}
 		r.session.mu.Lock()
 		defer r.session.mu.Unlock()
-		w.free.Add(1)
 		r.finish(frames...)
+		e.running--
+		e.settle()
 	}()
 	result, err = w.handler(r.ctx, r)
 }
@@ -369,7 +410,6 @@ func (r *RPCRequest) finish(frames ...[]byte) {
 	done := wire.RPCNote{Kind: wire.RPCNoteKindDone, Done: wire.RPCNoteDone{CallID: r.id}}
 	s.enqueue(appendControl(nil, wire.TypeRPCCancel, &wire.RPCCancel{Note: done}))
 	delete(s.invocations, r.id)
-	s.settle()
 }
 
 // Send sends a frame of the answer ahead of the result. It waits while the broker is far behind, but never for the

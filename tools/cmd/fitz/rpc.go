@@ -7,8 +7,8 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"regexp"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -30,6 +30,7 @@ type callCmd struct {
 func (*callCmd) Help() string {
 	return `The frames of the answer are printed as they come, unchanged; only a terminal gets control characters escaped. With --json each is an
 object with "body" when it is UTF-8 and else "body_base64". An interrupt cancels the call.
+Nothing slows the worker down: a call whose output is read too slowly, by some megabytes, fails.
 
 Exit codes: 0 answered, 1 the worker failed or the call is not allowed, 69 no worker got the call and it may be repeated, 75 it is not known whether a worker ran it.`
 }
@@ -76,16 +77,15 @@ func byOutcome(err error) error {
 	return err
 }
 
+// unspaced is what stands between tabs and ends of lines, which a terminal may get.
+var unspaced = regexp.MustCompile(`[^\t\n]+`)
+
 func (a *app) showFrame(frame []byte, terminal bool) error {
 	if a.json {
 		return a.printBody(map[string]any{}, frame)
 	}
 	if terminal {
-		lines := strings.Split(string(frame), "\n")
-		for i, line := range lines {
-			lines[i] = display.Text(line)
-		}
-		frame = []byte(strings.Join(lines, "\n"))
+		frame = unspaced.ReplaceAllFunc(frame, func(text []byte) []byte { return []byte(display.Text(string(text))) })
 	}
 	_, err := a.stdout.Write(frame)
 	return err
@@ -100,10 +100,11 @@ type serveCmd struct {
 // Help is the long help text.
 func (*serveCmd) Help() string {
 	return `The command gets the body on standard input and the route in FITZ_ROUTE. Its standard output is the answer, sent as it comes; an exit
-status other than 0 fails the call. When the call is cancelled the command is killed, with all that it has started.
+status other than 0 fails the call. When the call is cancelled the command is killed, with all that it has started. Its standard
+error is that of fitz. What it has started may outlive a kill -9 of fitz.
 
 An interrupt lets the running commands finish, and a second one kills them. The start and each call are reported with a line on standard error, or
-with --json an object on standard output.`
+with --json an object on standard output; reports that are not read in time are left out.`
 }
 
 // Run serves calls until it is interrupted.
@@ -123,8 +124,10 @@ func (c *serveCmd) Run(a *app) (err error) {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer signal.Stop(signals)
+	log := a.startLog()
+	defer log.close()
 	client, err := unlessSignal(a.ctx, signals, func(ctx context.Context) (*fitz.Client, error) {
-		return a.connect(ctx, fitz.WithHooks(fitz.Hooks{Event: a.showOutage}))
+		return a.connect(ctx, fitz.WithHooks(fitz.Hooks{Event: log.outage}))
 	})
 	if err != nil {
 		return err
@@ -132,43 +135,19 @@ func (c *serveCmd) Run(a *app) (err error) {
 	defer func() { _ = client.Close() }() // which kills what still runs
 	worker, err := client.RPC().Serve(a.ctx, c.Pattern, func(ctx context.Context, r *fitz.RPCRequest) ([]byte, error) {
 		err := c.answer(ctx, a, r)
-		a.showCall(r.Route, err)
+		log.call(r.Route, err)
 		return nil, err
 	}, &fitz.ServeOptions{Concurrency: c.Concurrency})
 	if err != nil {
 		return err
 	}
-	a.note("serving "+c.Pattern, map[string]any{"serving": c.Pattern})
+	log.note("serving "+c.Pattern, map[string]any{"serving": c.Pattern})
 	select {
 	case <-signals:
 	case <-a.ctx.Done():
 	}
 	_, err = unlessSignal(a.ctx, signals, func(ctx context.Context) (struct{}, error) { return struct{}{}, worker.Drain(ctx) })
 	return err
-}
-
-// showOutage says why a worker gets no calls.
-func (a *app) showOutage(e fitz.Event) {
-	if e.Name == fitz.EventConnectFailed || e.Name == fitz.EventRPCRestoreFailed {
-		fmt.Fprintln(a.stderr, "fitz: not serving, trying again: "+display.Text(e.Err.Error()))
-	}
-}
-
-func (a *app) showCall(route string, err error) {
-	result := "answered"
-	if err != nil {
-		result = err.Error()
-	}
-	a.note(route+": "+result, map[string]any{"route": route, "ok": err == nil, "result": result})
-}
-
-// note reports what a worker does. Calls are served whether or not that is read.
-func (a *app) note(text string, object map[string]any) {
-	if a.json {
-		_ = a.printJSON(a.stdout, object)
-	} else {
-		fmt.Fprintln(a.stderr, "fitz: "+display.Text(text))
-	}
 }
 
 // answer runs the command for one call, until it has ended and its output is closed.
@@ -231,4 +210,67 @@ func sendAll(r *fitz.RPCRequest, output *os.File) error {
 			return err
 		}
 	}
+}
+
+// workerLog reports what a worker does. No call waits for its reader: a handler that did would cost the session (P-32).
+type workerLog struct {
+	app     *app
+	reports chan func() // nil ends them
+	done    chan struct{}
+}
+
+// A workerLog keeps that many reports, and at its end waits that long for them to be read.
+const (
+	logBacklog  = 2 * bounds.RPCWorkerCreditMax
+	logPatience = time.Second
+)
+
+func (a *app) startLog() *workerLog {
+	l := &workerLog{a, make(chan func(), logBacklog), make(chan struct{})}
+	go func() {
+		defer close(l.done)
+		for write := <-l.reports; write != nil; write = <-l.reports {
+			write()
+		}
+	}()
+	return l
+}
+
+func (l *workerLog) add(write func()) {
+	select {
+	case l.reports <- write:
+	default:
+	}
+}
+
+func (l *workerLog) close() {
+	l.add(nil)
+	select {
+	case <-l.done:
+	case <-time.After(logPatience):
+	}
+}
+
+func (l *workerLog) note(text string, object map[string]any) {
+	l.add(func() {
+		if l.app.json {
+			_ = l.app.printJSON(l.app.stdout, object)
+		} else {
+			fmt.Fprintln(l.app.stderr, "fitz: "+display.Text(text))
+		}
+	})
+}
+
+func (l *workerLog) outage(e fitz.Event) {
+	if e.Name == fitz.EventConnectFailed || e.Name == fitz.EventRPCRestoreFailed {
+		l.note("not serving, trying again: "+e.Err.Error(), map[string]any{"not_serving": e.Err.Error()})
+	}
+}
+
+func (l *workerLog) call(route string, err error) {
+	result := "answered"
+	if err != nil {
+		result = err.Error()
+	}
+	l.note(route+": "+result, map[string]any{"route": route, "ok": err == nil, "result": result})
 }

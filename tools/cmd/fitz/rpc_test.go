@@ -3,6 +3,8 @@
 package main
 
 import (
+	"context"
+	"io"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -95,4 +97,21 @@ func TestEndsOfACall(t *testing.T) {
 		caller.expectExit(exitOK)
 		worker.expectExit(exitOK)
 	})
+}
+
+func TestWorkerWhoseLogIsNotRead(t *testing.T) {
+	url := tcpURL(startBroker(t))
+	unread, stderr := io.Pipe()
+	ctx, stop := context.WithCancel(t.Context())
+	ended := make(chan int)
+	go func() {
+		ended <- run(ctx, stdio{args: []string{"rpc", "serve", "rpc://a", "--url", url, "--", "true"}, stderr: stderr})
+	}()
+	_, _ = unread.Read(make([]byte, 1)) // it serves
+	if code, _, message := inProcess("rpc", "call", "rpc://a", "--url", url); code != exitOK {
+		t.Error(message)
+	}
+	_ = unread.Close()
+	stop()
+	<-ended
 }
