@@ -10,6 +10,8 @@ vars:
   CONFORMANCE: .task/conformance/fitz-conformance run --programs .task/conformance
   # Packages whose tests run whole programs: built by the test, in real time, or once for each of many faults.
   PROGRAMS: /(conformance|conformance/(engine|mutants)|codegen/selftest|tools/cmd/(fitz|fitz-up|fuzzall)|tools/internal/(fleet|realtime))$
+  # Packages that start no goroutine, and whose tests take long under the race detector.
+  SEQUENTIAL: /runtime/(pattern|codec)$
   REPORTS: --json bin/conformance/run.json --junit bin/conformance/junit.xml --html bin/conformance/report.html
 
 tasks:
@@ -61,6 +63,7 @@ tasks:
 
   check:lint:
     desc: go vet and staticcheck, also with the tag testclock
+    env: {GOGC: 400}
     cmds:
       - go -C tools/deps build -o "{{.ROOT_DIR}}/.task/bin/staticcheck" honnef.co/go/tools/cmd/staticcheck
       - go vet ./... && .task/bin/staticcheck ./...
@@ -68,9 +71,10 @@ tasks:
 
   check:platforms:
     desc: go vet for the platforms that the programs are built for and this machine is not
+    env: {GOGC: 400}
     cmds:
       - for: [windows, darwin]
-        cmd: CGO_ENABLED=0 GOOS={{.ITEM}} go vet ./...
+        cmd: CGO_ENABLED=0 GOOS={{.ITEM}} go vet -gcflags 'all=-N -l -dwarf=false' ./... # it needs the types of what is imported, not good code
 
   check:spec:
     desc: Rules over the specification, its clauses and invariants
@@ -164,7 +168,7 @@ tasks:
   test:race:
     desc: The concurrent packages under the race detector
     cmds:
-      - go test -race -short -timeout 20m ./broker/... ./sdk-templates/... ./generated/go/... ./fitztest/... ./tools/...
+      - go test -race -short -timeout 20m $(go list ./broker/... ./sdk-templates/... ./generated/go/... ./fitztest/... ./tools/... | grep -vE '{{.SEQUENTIAL}}')
 
   test:long:
     desc: The random tests with more and longer runs, and everything that runs in real time
