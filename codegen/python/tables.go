@@ -167,6 +167,9 @@ func (f *file) refusals() {
 		forms = append(forms, fmt.Sprintf("(%d, %s)", e.Status.Status, boolean(e.Find("code") != nil)))
 	}
 	f.section()
+	f.P("CODED_STATUS: %s = %d", f.use("typing", "Final"), f.Envelopes[0].Status.Status)
+	f.docstring("", "The first byte of a coded envelope.")
+	f.section()
 	f.P("def decode_refusal(value: bytes) -> %s | None:", f.use(".._codec", "Refusal"))
 	f.docstring("    ", "Reads a refusal in any of its forms (E-02). None when the value is none.")
 	f.P("    return %s(value, [%s], %s)", f.use(".._codec", "read_refusal"), strings.Join(forms, ", "), f.bound(f.Envelopes[0].Find("message").Bound))

@@ -153,6 +153,9 @@ func (f *file) refusals() {
 	f.P("")
 	f.P("export type { Refusal } from '../codec.js';")
 	f.P("")
+	f.P("/** The first byte of a coded envelope. */")
+	f.P("export const codedStatus = %d;", f.Envelopes[0].Status.Status)
+	f.P("")
 	f.P("/** Reads a refusal in any of its forms (E-02). Undefined when the value is none. */")
 	f.P("export function decodeRefusal(value: Uint8Array): %s | undefined {", f.codecType("Refusal"))
 	var forms []string

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import dataclasses
+import itertools
 import math
 import random
 import ssl
@@ -25,6 +26,7 @@ from fitzwire import (
     NoticeGap,
     NoticeSubscription,
     Reset,
+    RpcRequest,
     Stale,
     Subscription,
     connect,
@@ -41,7 +43,7 @@ ARGUMENTS = set(
     owner_id token tokens seed wait_for_broker manual_renew heed paused include_renewals id n in_flight queue
     status_events page_size buffer change_buffer max_items queue_bytes max_frame reconcile_jitter
     connect_timeout_ms request_timeout_ms close_timeout_ms ttl_ms wait_ms expected_ttl_ms reconcile_min_ms
-    reconcile_max_ms wall_shift_ms to_ms method values
+    reconcile_max_ms wall_shift_ms to_ms method values timeout_ms concurrency request crash
     """.split()
 )
 """The arguments of all commands."""
@@ -374,7 +376,7 @@ async def stream_close(call: Call) -> None:
 
 @command("notice.publish")
 async def notice_publish(call: Call) -> None:
-    await call.client.notice.publish(call.args.get("route") or "", bytes.fromhex(call.args.get("bytes") or ""))
+    await call.client.notice.publish(call.args.get("route") or "", body_of(call.args))
 
 
 @command("notice.flush")
@@ -392,6 +394,81 @@ def notice_event(item: NoticeEvent) -> Result:
     if isinstance(item, NoticeGap):
         return {"gap": {"reason": item.reason, "lost": item.lost}}
     return {"route": item.route, "bytes": item.body.hex()}
+
+
+# Calls.
+
+
+def body_of(args: Result) -> bytes:
+    return bytes.fromhex(args.get("bytes") or "")
+
+
+@command("rpc.call")
+async def rpc_call(call: Call) -> Result:
+    answer = await call.client.rpc.call(body=body_of(call.args), **call.given("route", "timeout_ms"))
+    return {"bytes": answer.hex()}
+
+
+@command("rpc.stream")
+async def rpc_stream(call: Call) -> None:
+    frames = call.client.rpc.stream(body=body_of(call.args), **call.given("route", "timeout_ms"))
+    stream = Ahead(frames, lambda frame: {"bytes": frame.hex()}, SUBSCRIPTION_AHEAD)
+    call.keep(Handle(stream=stream))
+    stream.start()
+
+
+@command("rpc.serve")
+async def rpc_serve(call: Call) -> None:
+    handlers: dict[int, tuple[RpcRequest, asyncio.Future[Result]]] = {}
+    numbers = itertools.count(1)
+
+    async def handle(request: RpcRequest) -> bytes:
+        id = next(numbers)
+        handlers[id] = request, asyncio.get_running_loop().create_future()
+        budget = {} if request.budget is None else {"budget_ms": whole_ms(request.budget)}
+        call.emit("rpc.request", {"request": id, "route": request.route, "bytes": request.body.hex(), **budget})
+        try:
+            args = await handlers[id][1]
+        except asyncio.CancelledError:
+            call.emit("rpc.cancelled", {"request": id})
+            raise
+        finally:
+            del handlers[id]
+        if args.get("crash"):
+            raise asyncio.CancelledError  # which is no Exception, and which nobody has asked for
+        if args.get("fail") is not None:
+            raise RuntimeError(args["fail"])
+        return body_of(args)
+
+    worker = await call.client.rpc.serve(call.args.get("selector") or "", handle, **call.given("concurrency"))
+    call.keep(Handle(worker=worker, handlers=handlers))
+
+
+def handler_of(call: Call) -> tuple[RpcRequest, asyncio.Future[Result]]:
+    found = call.handle("handlers").get(int(call.args["request"]))
+    if found is None:
+        raise Failure(f"no such handler runs: {call.args['request']}")
+    return found
+
+
+@command("rpc.send")
+async def rpc_send(call: Call) -> None:
+    await handler_of(call)[0].send(body_of(call.args))
+
+
+@command("rpc.finish")
+async def rpc_finish(call: Call) -> None:
+    handler_of(call)[1].set_result(call.args)
+
+
+@command("rpc.drain")
+async def rpc_drain(call: Call) -> None:
+    await call.handle("worker").drain()
+
+
+@command("rpc.close")
+async def rpc_close(call: Call) -> None:
+    await call.handle("worker").aclose()
 
 
 # Observers.

@@ -13,12 +13,14 @@ from typing import Any, BinaryIO, TypeAlias
 from streams import Ahead, Listing
 from timing import Time
 
-from fitzwire import Client, FitzError, InventoryObserver, Lease, LeaseLost, SubscriptionLost
+from fitzwire import Client, FitzError, InventoryObserver, Lease, LeaseLost, RpcRequest, RpcWorker, SubscriptionLost
 from fitzwire.testing import SPEC_VERSION
 
 Result: TypeAlias = dict[str, Any]
 
-FEATURES = "virtual real labels tcp ws lease scoped method list sub obs vectors stats rng wall token tokens tls notice"
+FEATURES = (
+    "virtual real labels tcp ws lease scoped method list sub obs vectors stats rng wall token tokens tls notice rpc"
+)
 
 HELLO: Result = {
     "protocol": 1,
@@ -46,6 +48,9 @@ class Handle:
     listing: Listing | None = None
     stream: Ahead[Any] | None = None
     observer: InventoryObserver | None = None
+    worker: RpcWorker | None = None
+    handlers: dict[int, tuple[RpcRequest, asyncio.Future[Result]]] | None = None
+    """Those of a worker that run, by their numbers, each with what ends it."""
 
 
 @dataclass

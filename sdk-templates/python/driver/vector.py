@@ -15,7 +15,8 @@ def read_vector(digits: str, dir: str) -> dict[str, Any]:
     except CodecError:
         return {"verdict": "reject"}
     message = next((one for one in MESSAGES if (one.type, one.dir) == (record.type, dir)), None)
-    if dir == "down" and any((one.type, one.form) == (record.type, "request") for one in MESSAGES):
+    pushed = message is not None and message.form == "push"  # it may have the number of a request
+    if dir == "down" and not pushed and any((one.type, one.form) == (record.type, "request") for one in MESSAGES):
         refusal = decode_refusal(record.value)
         if refusal is not None:
             return {"verdict": "accept", "code": refusal.code, "text": refusal.message}

@@ -49,6 +49,10 @@ const known = {
   reconcileMaxMs: number,
   wallShiftMs: number,
   toMs: number,
+  timeoutMs: number,
+  concurrency: number,
+  request: number,
+  crash: flag,
   method: text,
   values: [] as string[],
   tokens: [] as (string | { error: string })[],
@@ -66,4 +70,14 @@ export function argumentsOf(args: Record<string, unknown>): Arguments {
     if (value !== null) out[name] = type === 'number' ? Number(value) : type === 'string' ? String(value) : value;
   }
   return out;
+}
+
+/** Returns the body that a command has in hex. */
+export function bodyOf({ bytes = '' }: Arguments): Uint8Array {
+  if (bytes.length % 2 !== 0 || /[^0-9a-f]/i.test(bytes)) throw new Failure('bytes are no hex');
+  return Uint8Array.from(bytes.match(/../g) ?? [], (byte) => Number.parseInt(byte, 16));
+}
+
+export function hex(body: Uint8Array): string {
+  return Array.from(body, (byte) => byte.toString(16).padStart(2, '0')).join('');
 }

@@ -13,8 +13,11 @@ import {
   type TlsOptions,
 } from '@fitzwire/client';
 import { type NoticeEvent, notice } from '@fitzwire/client/notice';
+import { rpc } from '@fitzwire/client/rpc';
 import { callMethod } from '@fitzwire/client/testing';
+import { bodyOf, hex } from './arguments.js';
 import { type Call, describe, Failure, type Result } from './driver.js';
+import { callOf, handlerOf, serve } from './rpc.js';
 import { Ahead } from './streams.js';
 import { readVector } from './vector.js';
 
@@ -112,14 +115,26 @@ export const commands: Readonly<Record<string, (call: Call) => Promise<Result | 
   'sub.read': (call) => call.handle('stream').read(call, 'items'),
   'sub.close': (call) => call.handle('stream').close(),
 
-  'notice.publish': (call) => {
-    const { route = '', bytes = '' } = call.args;
-    if (bytes.length % 2 !== 0 || /[^0-9a-f]/i.test(bytes)) throw new Failure('bytes are no hex');
-    const body = Uint8Array.from(bytes.match(/../g) ?? [], (byte) => Number.parseInt(byte, 16));
-    return notice(call.handle('client')).publish(route, body, call);
-  },
+  'notice.publish': (call) => notice(call.handle('client')).publish(call.args.route ?? '', bodyOf(call.args), call),
   'notice.flush': async (call) => ({ refusals: await notice(call.handle('client')).flush(call) }),
   'notice.subscribe': (call) => subscribe(call, notice(call.handle('client')), noticeEvent),
+
+  'rpc.call': async (call) => ({ bytes: hex(await rpc(call.handle('client')).call(...callOf(call))) }),
+  'rpc.stream': (call) => {
+    const frames = rpc(call.handle('client')).stream(...callOf(call));
+    const stream = new Ahead(
+      subscriptionAhead,
+      () => frames,
+      (frame: Uint8Array) => ({ bytes: hex(frame) }),
+    );
+    call.keep({ stream });
+    stream.start();
+  },
+  'rpc.serve': serve,
+  'rpc.send': (call) => handlerOf(call).request.send(bodyOf(call.args)),
+  'rpc.finish': (call) => handlerOf(call).finish(call.args),
+  'rpc.drain': (call) => call.handle('worker').drain(call),
+  'rpc.close': (call) => call.handle('worker').close(),
 
   'obs.open': openObserver,
   'obs.ready': (call) => call.handle('observer').ready(call),
@@ -301,7 +316,7 @@ async function subscribe<T>(
 
 function noticeEvent(item: NoticeEvent): Result {
   if (item.kind === 'gap') return { gap: { reason: item.reason, lost: item.lost } };
-  return { route: item.route, bytes: Array.from(item.body, (byte) => byte.toString(16).padStart(2, '0')).join('') };
+  return { route: item.route, bytes: hex(item.body) };
 }
 
 // Observers.

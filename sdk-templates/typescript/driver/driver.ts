@@ -6,9 +6,11 @@ import {
   LeaseLostError,
   SubscriptionLostError,
 } from '@fitzwire/client';
+import type { RpcWorker } from '@fitzwire/client/rpc';
 import { specVersion } from '@fitzwire/client/testing';
 import { type Arguments, argumentsOf } from './arguments.js';
 import { commands } from './commands.js';
+import type { Handler } from './rpc.js';
 import type { Ahead, Listing } from './streams.js';
 import { Time } from './time.js';
 
@@ -22,6 +24,9 @@ export interface Handles {
   listing: Listing;
   stream: Ahead;
   observer: InventoryObserver;
+  worker: RpcWorker;
+  /** Those of a worker that run, by their numbers. */
+  handlers: Map<number, Handler>;
 }
 
 /** A line of the runner. */

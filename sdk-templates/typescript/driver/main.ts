@@ -21,6 +21,7 @@ const driver = new Driver(
       'scoped',
       'method',
       'notice',
+      'rpc',
       'list',
       'sub',
       'obs',

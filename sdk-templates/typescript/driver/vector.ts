@@ -13,7 +13,8 @@ export function readVector({ args: { bytes = '', dir } }: Call): Result {
     return { verdict: 'reject' };
   }
   const message = messages.find((one) => one.type === type && one.dir.includes(dir ?? ''));
-  const reply = dir === 'down' && messages.some((one) => one.type === type && one.form === 'request');
+  const reply =
+    dir === 'down' && message?.form !== 'push' && messages.some((one) => one.type === type && one.form === 'request');
   const refusal = reply ? decodeRefusal(value) : undefined;
   if (refusal !== undefined) return { verdict: 'accept', code: refusal.code, text: refusal.message };
   // Only a refusal answers a request that has no reply.

@@ -1,5 +1,5 @@
 import { type Address, parseAddress } from './address.js';
-import { atMost, type Clock, Deferred, onAbort, orAbort, sleep } from './clock.js';
+import { atMost, type Clock, Deferred, onAbort, orAbort, sleep, underBoth } from './clock.js';
 import { FitzError } from './error.js';
 import { codeOf, failure, hide, isUnsent, named } from './failures.js';
 import { sdkListParallelMax } from './gen/bounds.js';
@@ -16,10 +16,12 @@ import type { Goaway } from './gen/session.js';
 import { LeaseClient } from './lease.js';
 import type { Backoff, Named, Operation } from './operation.js';
 import { type ConnectOptions, checkOwner, checkToken, type Limits, limitsOf } from './options.js';
+import type { RpcWorker } from './rpc/worker.js';
 import { encode, Session } from './session.js';
 import { listen, type Stream } from './stream.js';
 import type { FitzEvent } from './telemetry.js';
 import type { Dial } from './transport.js';
+import type { Window } from './window.js';
 
 /** Options of every call. */
 export interface CallOptions {
@@ -80,12 +82,8 @@ export interface Platform {
 
 /** What sends requests that a success does not answer. The client imports none, so that no bundle has an unused one. */
 export interface Sender {
-  /** Called when there may be another session, or nothing new begins any more. */
-  wake(): void;
   /** Takes an error frame without a label. */
   refused(value: Uint8Array): void;
-  /** Fulfilled when the broker has confirmed all that was sent so far, or its session has ended. */
-  confirm(): Promise<void>;
 }
 
 /** Limits how many do something at a time. */
@@ -139,6 +137,8 @@ export class Client implements AsyncDisposable {
   };
   /** Of observers (OB-29). @internal */ readonly listings: Places = new Places(sdkListParallelMax);
   /** @internal */ readonly observers: Set<{ close(): void }> = new Set();
+  /** Until their last handler has ended. @internal */ readonly workers: Set<RpcWorker> = new Set();
+  /** Made by the first domain that needs it. @internal */ window: Window | undefined;
   /** By the type of their requests. @internal */ readonly senders: Map<number, Sender> = new Map();
   /** The operations of domains that are imports of their own, by name. @internal */
   readonly domains: Map<string, unknown> = new Map();
@@ -243,14 +243,16 @@ export class Client implements AsyncDisposable {
     await this.#until(session, useMs);
     if (this.#current === session) this.#current = undefined;
     if (session.over === undefined) {
-      await this.#until(session, graceMs - useMs, Promise.all([session.quiet(), this.#confirm()]));
+      session.calls?.withdraw();
+      const finished = session.quiet().then(() => this.#confirm()); // for the frames that handlers send meanwhile
+      await this.#until(session, graceMs - useMs, Promise.all([finished, this.#confirm()]));
     }
     return session.over ?? reason;
   }
 
   /** Has the broker confirm what it does not answer, before a session is left (N-12). */
-  #confirm(): Promise<unknown> {
-    return Promise.all([...this.senders.values()].map((sender) => sender.confirm()));
+  async #confirm(): Promise<void> {
+    await this.window?.confirm('sent');
   }
 
   /** Waits until something has happened, at most for so long and as long as the session lives. */
@@ -272,7 +274,7 @@ export class Client implements AsyncDisposable {
   #wake(): void {
     for (const waiting of this.#waiting) waiting.resolve();
     this.#waiting.clear();
-    for (const sender of this.senders.values()) sender.wake();
+    this.window?.wake();
   }
 
   /** Opens a session after a failure, however many attempts it takes. */
@@ -531,9 +533,7 @@ export class Client implements AsyncDisposable {
     const session = this.#latest;
     const idle = { pending: 0, givenUp: 0, registrations: 0, buffered: 0 };
     return {
-      ...(session === undefined || session.over !== undefined
-        ? idle
-        : { ...session.work, ...session.registrations.counts }),
+      ...(session === undefined || session.over !== undefined ? idle : session.work),
       queued: this.#queued,
       leases: session?.leases.size ?? 0,
       acquiring: this.lease.acquiring,
@@ -546,15 +546,20 @@ export class Client implements AsyncDisposable {
   #refuse(): void {
     this.#closed ??= failure('conn.closed', 'the client was closed');
     this.#wake();
-    for (const observer of [...this.observers]) observer.close();
+    for (const open of [...this.observers, ...this.workers]) void open.close();
   }
 
   /**
-   * Closes the client in order: nothing new begins, which fails with `conn.closed`; requests that are under way are waited
-   * for, but no acquire in line, and then the leases are released. When the signal aborts, what is still running is given
-   * up.
+   * Closes the client in order: its workers are drained; then nothing new begins, which fails with `conn.closed`;
+   * requests and calls that are under way are waited for, but no acquire in line, and then the leases are released.
+   * When the signal aborts, what is still running is given up.
    */
   async drain({ signal }: CallOptions = {}): Promise<void> {
+    if (this.workers.size > 0) {
+      // First, because handlers may need the client.
+      const drained = Promise.all([...this.workers].map((worker) => worker.drain()));
+      await underBoth(this.life, signal, (either) => orAbort(drained, either)).catch(() => {});
+    }
     this.#refuse();
     this.#setStatus({ state: 'draining' });
     const session = this.#latest;

@@ -1,4 +1,6 @@
+import { cutText, Writer } from './codec.js';
 import { type ErrorDetails, FitzError, LeaseLostError, SubscriptionLostError } from './error.js';
+import { errorMessageMax } from './gen/bounds.js';
 import {
   conditions,
   domainErrors,
@@ -10,7 +12,7 @@ import {
 } from './gen/errors.js';
 import { leaseSubscribe } from './gen/lease.js';
 import type { LeaseLostReason, OperationName, SubscriptionLostReason } from './gen/names.js';
-import type { Refusal } from './gen/session.js';
+import { codedStatus, type Refusal } from './gen/session.js';
 import type { OneWay } from './operation.js';
 
 /** Conditions that the SDK finds by itself. */
@@ -82,6 +84,20 @@ export function refused(
   return new Type({ ...known, number, text, fromBroker });
 }
 
+/** The number of a code that the broker refuses with. */
+export function numberOf(code: ErrorCode): number {
+  return Number(Object.entries(refusals).find(([, meaning]) => meaning.code === code)?.[0]);
+}
+
+/** Returns a coded envelope, with as much of a text as fits. */
+export function coded(code: ErrorCode, text: string): Uint8Array {
+  const w = new Writer();
+  w.u8(codedStatus);
+  w.u32(numberOf(code));
+  w.text(cutText(text.toWellFormed(), errorMessageMax), errorMessageMax);
+  return w.finish();
+}
+
 /** Returns an error with the operation that it belongs to, unless it has one or is none of the SDK. */
 export function named(operation: OperationName, route: string, error: unknown): unknown {
   if (!(error instanceof FitzError) || error.operation !== undefined) return error;
@@ -128,7 +144,7 @@ export function hide(problem: unknown, token: string): string {
   return text.replace(tokenForm, '...');
 }
 
-function textOf(problem: unknown): string {
+export function textOf(problem: unknown): string {
   if (!(problem instanceof Error)) return String(problem);
   const code = (problem as NodeJS.ErrnoException).code; // all that some errors of the network have
   return problem.message || code || problem.name;

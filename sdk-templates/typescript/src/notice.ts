@@ -5,19 +5,19 @@
  */
 import type { CallOptions, Client } from './client.js';
 import { encodeRecord } from './codec.js';
-import { checkSubject, invalid } from './failures.js';
+import { checkSubject } from './failures.js';
 import type { OperationName } from './gen/names.js';
 import { noticePublish, noticeSubscribe } from './gen/notice.js';
 import { bufferOf, type SubscribeOptions } from './lease.js';
 import { type NoticeRefusal, Publisher } from './notice/publisher.js';
 import { NoticeSubscription } from './notice/subscription.js';
 import { encode } from './session.js';
+import { bytesOf } from './window.js';
 
 export type { Notice, NoticeEvent, NoticeGap } from './notice/subscription.js';
 export type { NoticeClient, NoticeRefusal, NoticeSubscription };
 
 const { domain } = noticePublish;
-const encoder = new TextEncoder();
 
 /** Returns the operations on notices of a client, the same ones in every call. */
 export function notice(client: Client): NoticeClient {
@@ -69,10 +69,4 @@ class NoticeClient {
       return new NoticeSubscription(this.#client, pattern, bufferOf(options)).start(options.signal);
     });
   }
-}
-
-function bytesOf(body: Uint8Array | string): Uint8Array {
-  if (ArrayBuffer.isView(body) && body.length === body.byteLength) return body; // also one of another realm
-  if (typeof body === 'string' && body.isWellFormed()) return encoder.encode(body);
-  throw invalid('body must be a Uint8Array, or a text without half a character');
 }

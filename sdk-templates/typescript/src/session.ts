@@ -6,6 +6,7 @@ import { changed, codeOf, failure, hide, invalid, named, refused, violation } fr
 import {
   heartbeatMs,
   recordsPerFrameMax,
+  rpcResponseBodyMax,
   sdkCancelledMax,
   sdkPeerTimeoutMs,
   sdkPublishWindowBytes,
@@ -35,6 +36,7 @@ import {
 import type { Held } from './handle.js';
 import type { Message, OneWay, Operation } from './operation.js';
 import { Registrations } from './registration.js';
+import type { Calls } from './rpc/calls.js';
 import type { Receiver, Transport } from './transport.js';
 
 /** The capabilities that the SDK needs. */
@@ -45,6 +47,8 @@ const silence = sdkPeerTimeoutMs / heartbeatMs;
 
 /** What belongs to a request besides its bytes. */
 interface Follow {
+  /** Takes the label. A request with it waits for no other one, so that nothing that is posted later overtakes it. */
+  readonly labelled?: (label: number) => void;
   /** How long the broker may hold the last reply back, besides the request timeout. */
   readonly waitMs?: number;
   /** Whether another reply follows this one. A request with it is cancelled when it is given up. */
@@ -100,6 +104,8 @@ export class Session implements Receiver {
   /** Why the session has ended. */
   over: unknown;
   hello!: ServerHello;
+  /** Made by the first call or worker. */
+  calls: Calls | undefined;
 
   readonly #token: string;
   #transport: Transport | undefined;
@@ -175,6 +181,7 @@ export class Session implements Receiver {
       );
       const stopSignal = onAbort(signal, () => this.#giveUp(call, signal?.reason));
       try {
+        if (request.labelled !== undefined) return this.#send(call);
         const { type, value } = request;
         const lane = type === leaseRenew.type || type === leaseRelease.type ? this.#keeping : this.#lane;
         call.lane = lane;
@@ -219,6 +226,7 @@ export class Session implements Receiver {
     call.sent = this.client.clock.now();
     if (call.lane !== undefined) call.lane.inFlight++;
     this.#pending.set(label, call);
+    call.request.labelled?.(label);
     this.#write(message);
   }
 
@@ -247,7 +255,7 @@ export class Session implements Receiver {
       if (lane.inFlight >= this.client.limits.inFlight) break;
       this.#send(next);
     }
-    this.#settle();
+    this.settle();
   }
 
   #replied(label: number, type: number, value: Uint8Array): void {
@@ -274,16 +282,17 @@ export class Session implements Receiver {
     if (!call.late) call.settle(undefined, value);
   }
 
-  /** Fulfilled as soon as no call waits for an answer, renewals and acquires in line left out. */
+  /** Fulfilled as soon as no handler runs and no call waits for an answer, renewals and acquires in line left out. */
   quiet(): Promise<void> {
     this.#quiet ??= new Deferred();
     const { promise } = this.#quiet;
-    this.#settle();
+    this.settle();
     return promise;
   }
 
-  #settle(): void {
-    if (this.#quiet === undefined) return;
+  /** Looks whether the session has become quiet. */
+  settle(): void {
+    if (this.#quiet === undefined || this.calls?.busy) return;
     for (const call of this.#pending.values())
       if (call.lane !== undefined && call.request.type !== leaseRenew.type) return;
     this.#quiet.resolve();
@@ -366,10 +375,7 @@ export class Session implements Receiver {
     switch (type) {
       case ping.type: {
         const { nonce } = decode(ping, value, 'ping');
-        // A peer that asks and never reads is left. A window of notices is no sign of that.
-        if ((this.#transport?.unsent ?? 0) > Math.max(this.client.limits.queueBytes, 2 * sdkPublishWindowBytes)) {
-          throw violation('pings whose answers are not read');
-        }
+        this.checkBacklog('pings');
         return this.#write(record(pong, { nonce }));
       }
       case pong.type:
@@ -388,10 +394,18 @@ export class Session implements Receiver {
       case subEnded.type:
         return this.registrations.ended(decode(subEnded, value, 'the end of a registration'));
     }
+    if (this.calls?.received(type, value)) return;
     if (kind === 'push') return this.registrations.pushed(type, value);
     const sender = this.client.senders.get(type);
     if (sender === undefined) throw violation('a record that only a client may send, or a reply without a label');
     sender.refused(value);
+  }
+
+  /** A peer that asks and never reads is left. A full window and the results of all handlers are no sign of that. */
+  checkBacklog(what: string): void {
+    let most = Math.max(this.client.limits.queueBytes, 2 * sdkPublishWindowBytes);
+    for (const { concurrency } of this.client.workers) most += concurrency * rpcResponseBodyMax;
+    if ((this.#transport?.unsent ?? 0) > most) throw violation(`${what} whose answers are not read`);
   }
 
   /** Hands a message to the transport, together with all others of this turn. */
@@ -468,8 +482,9 @@ export class Session implements Receiver {
     this.#lane.line.clear();
     this.#keeping.line.clear();
     this.#givenUp = 0;
-    this.#settle();
     const unknown = reason instanceof FitzError ? changed(reason, { outcome: 'unknown' }) : reason;
+    this.calls?.end(unknown);
+    this.settle();
     for (const call of pending) if (!call.late) call.settle(unknown);
     for (const call of line) {
       call.leave();
@@ -480,8 +495,14 @@ export class Session implements Receiver {
   }
 
   /** What the session is at work on. */
-  get work(): { pending: number; givenUp: number } {
-    return { pending: this.#pending.size, givenUp: this.#givenUp };
+  get work(): { pending: number; givenUp: number; registrations: number; buffered: number } {
+    const { registrations, buffered } = this.registrations.counts;
+    return {
+      pending: this.#pending.size + (this.calls?.outgoing.size ?? 0),
+      givenUp: this.#givenUp,
+      registrations: registrations + (this.calls?.enlisted.size ?? 0),
+      buffered,
+    };
   }
 }
 
@@ -495,7 +516,7 @@ export function encode<Q>(op: OneWay<Q>, request: Q): Uint8Array {
   }
 }
 
-function decode<T>(message: Codec<T>, value: Uint8Array, what: string): T {
+export function decode<T>(message: Codec<T>, value: Uint8Array, what: string): T {
   try {
     return message.decode(value);
   } catch (error) {
@@ -503,6 +524,6 @@ function decode<T>(message: Codec<T>, value: Uint8Array, what: string): T {
   }
 }
 
-function record<T>(message: Message<T>, value: T): Uint8Array {
+export function record<T>(message: Message<T>, value: T): Uint8Array {
   return encodeRecord(message.type, message.encode(value));
 }

@@ -108,6 +108,7 @@ test('the package, installed into an empty folder, does what its README and its 
   );
   assert(outputs.length >= 3);
   assert(outputs.includes('notice://acme/builds/42 passed\n'));
+  assert(outputs.includes('hello world\nhello \nagain\n'));
   assert.match(outputs[0] ?? '', /^holding lease:\/\/acme\/renderers\/1 as .+\nlease:\/\/acme\/renderers\/1 /);
   for (const [i, { runs }] of readme.entries()) {
     if (!runs) await t.test('the block about a secured broker runs', (t) => secured(t, `readme-${i}.js`));
@@ -132,6 +133,13 @@ test('the package, installed into an empty folder, does what its README and its 
     ]) {
       assert(both.includes(mark) && !without.includes(mark), mark);
     }
+  });
+
+  await t.test('only a bundle that imports calls has their code', () => {
+    const without = bundle('@fitzwire/client', '@fitzwire/client/notice');
+    const both = bundle('@fitzwire/client', '@fitzwire/client/rpc');
+    for (const mark of ['rpc.call', 'rpc.serve', 'callId'])
+      assert(both.includes(mark) && !without.includes(mark), mark);
   });
 
   await t.test('the example of telemetry runs', () => {

@@ -29,6 +29,7 @@ from ._gen.names import (
 from ._gen.telemetry import Attribute, Metric
 from ._handle import Lease, Opening
 from ._inventory import Inventory
+from ._invocation import RpcHandler, RpcRequest
 from ._lease import LeaseClient
 from ._list import Cursor, LeaseChange, LeaseEntry, Page, Pager
 from ._notice import Notice, NoticeClient, NoticeEvent, NoticeGap, NoticeSubscription
@@ -46,6 +47,7 @@ from ._observer import (
 )
 from ._options import Options, TokenSource
 from ._publisher import NoticeRefusal
+from ._rpc import RpcClient, RpcWorker
 from ._selector import Selector
 from ._subscription import Subscription
 from ._telemetry import FitzEvent, Hooks, OperationInfo
@@ -101,6 +103,10 @@ __all__ = [
     "Removed",
     "Reset",
     "Retry",
+    "RpcClient",
+    "RpcHandler",
+    "RpcRequest",
+    "RpcWorker",
     "Seconds",
     "Selector",
     "Stale",

@@ -7,11 +7,13 @@ from __future__ import annotations
 import re
 from typing import Final, Literal, cast
 
-from ._codec import Refusal
+from ._codec import Refusal, Writer, cut_text
 from ._error import FitzError, LeaseLost, Meaning, SubscriptionLost, changed
+from ._gen.bounds import ERROR_MESSAGE_MAX
 from ._gen.errors import CONDITIONS, DOMAIN_ERRORS, REFUSALS, ServerError, SubscriptionLimit
 from ._gen.lease import LEASE_ACQUIRE, LEASE_SUBSCRIBE
 from ._gen.names import ConditionCode, ErrorCode, LeaseLostReason, OperationName, Outcome, SubscriptionLostReason
+from ._gen.session import CODED_STATUS
 
 
 def failure(
@@ -85,10 +87,23 @@ def refused(type: int, domain: str, refusal: Refusal, from_broker: bool = True) 
     )
 
 
+def number_of(code: ErrorCode) -> int:
+    """Returns the number of a code that the broker refuses with."""
+    return next(number for number, meaning in REFUSALS.items() if meaning.code == code)
+
+
+def coded(code: ErrorCode, text: str) -> bytes:
+    """Returns a coded envelope, with as much of a text as fits."""
+    w = Writer()
+    w.u8(CODED_STATUS)
+    w.u32(number_of(code))
+    w.text(cut_text(text.encode(errors="replace").decode(), ERROR_MESSAGE_MAX), ERROR_MESSAGE_MAX)
+    return w.finish()
+
+
 def own_refusal(code: Literal["lease.held", "lease.timeout"], text: str) -> FitzError:
     """Makes a refusal that the client knows without asking (L-99)."""
-    number = next(number for number, meaning in REFUSALS.items() if meaning.code == code)
-    return refused(LEASE_ACQUIRE.type, "lease", Refusal(number, text), from_broker=False)
+    return refused(LEASE_ACQUIRE.type, "lease", Refusal(number_of(code), text), from_broker=False)
 
 
 def named(operation: OperationName, route: str, error: FitzError) -> FitzError:

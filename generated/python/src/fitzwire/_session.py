@@ -14,6 +14,7 @@ from ._failures import code_of, failure, hide, invalid, named, refused, violatio
 from ._gen.bounds import (
     HEARTBEAT_MS,
     RECORDS_PER_FRAME_MAX,
+    RPC_RESPONSE_BODY_MAX,
     SDK_CANCELLED_MAX,
     SDK_PEER_TIMEOUT_MS,
     SDK_PUBLISH_WINDOW_BYTES,
@@ -52,6 +53,7 @@ from ._registration import Registrations
 from ._transport import Transport
 
 if TYPE_CHECKING:
+    from ._calls import Calls
     from ._engine import Engine
     from ._handle import Held
 
@@ -84,6 +86,8 @@ class Call:
     """Takes the last reply before anything that came later is looked at."""
     unwanted: Callable[[bytes], None] | None = None
     """Takes the last reply of a request that was given up."""
+    labelled: Callable[[int], None] | None = None
+    """Takes the label. A request with it waits for no other one, so that nothing that is posted later overtakes it."""
 
     label: int = 0
     """0: it waits to be sent."""
@@ -115,6 +119,7 @@ class Session:
     """
 
     hello: ServerHello
+    calls: Calls
 
     def __init__(self, engine: Engine, token: str) -> None:
         loop = asyncio.get_running_loop()
@@ -173,7 +178,9 @@ class Session:
         )
         try:
             lane = self._lane(call)
-            if self.over is not None or lane.in_flight < engine.options.in_flight:
+            if call.labelled is not None:
+                self._send(call, counts=False)
+            elif self.over is not None or lane.in_flight < engine.options.in_flight:
                 self._send(call)
             else:
                 if call.type not in KEEPING:
@@ -227,6 +234,8 @@ class Session:
         call.in_flight = counts
         lane.in_flight += counts
         self._pending[label] = call
+        if call.labelled is not None:
+            call.labelled(label)
         self._write(message)
 
     def _give_up(self, call: Call, error: FitzError | None = None) -> None:
@@ -257,7 +266,7 @@ class Session:
         lane.in_flight -= 1
         while lane.line and lane.in_flight < self.engine.options.in_flight:
             self._send(next(iter(lane.line)))
-        self._settle()
+        self.settle()
 
     def _replied(self, label: int, type: int, value: bytes) -> None:
         call = self._pending.get(label)
@@ -288,15 +297,16 @@ class Session:
             call.unwanted(value)
 
     def quiet(self) -> asyncio.Future[None]:
-        """Returns what is done as soon as no call waits for an answer, renewals and acquires in line left out."""
+        """Returns what is done as soon as no handler runs and no call waits, renewals and acquires in line left out."""
         quiet = self._quiet = self._quiet or asyncio.get_running_loop().create_future()
-        self._settle()
+        self.settle()
         return quiet
 
-    def _settle(self) -> None:
-        if self._quiet is None or any(
-            call.in_flight and call.type != LEASE_RENEW.type for call in self._pending.values()
-        ):
+    def settle(self) -> None:
+        """Looks whether the session has become quiet."""
+        if self._quiet is None or self.calls.busy:
+            return
+        if any(call.in_flight and call.type != LEASE_RENEW.type for call in self._pending.values()):
             return
         self._quiet.set_result(None)
         self._quiet = None
@@ -373,10 +383,7 @@ class Session:
         elif label != 0:
             self._replied(label, type, value)
         elif type == PING.type:
-            # A peer that asks and never reads is left. A window of notices is no sign of that.
-            most = max(self.engine.options.queue_bytes, 2 * SDK_PUBLISH_WINDOW_BYTES)
-            if self._transport is not None and self._transport.unsent > most:
-                raise violation("pings whose answers are not read")
+            self.check_backlog("pings")
             self._write(record(PONG, Pong(nonce=decode(PING, value, "ping").nonce)))
         elif type == PONG.type:
             if decode(PONG, value, "pong").nonce == self._nonce:  # others are ignored (W-65)
@@ -390,12 +397,21 @@ class Session:
                 self.leaving.set_result(announced)
         elif type == SUB_ENDED.type:
             self.registrations.ended(decode(SUB_ENDED, value, "the end of a registration"))
+        elif self.calls.received(type, value):
+            pass
         elif kind == "push":
             self.registrations.pushed(type, value)
         elif type == NOTICE_PUBLISH.type:
             self.engine.publisher.refused(value)
         else:
             raise violation("a record that only a client may send, or a reply without a label")
+
+    def check_backlog(self, what: str) -> None:
+        """A peer that asks and never reads is left. A full window and the results of handlers are no sign of that."""
+        most = max(self.engine.options.queue_bytes, 2 * SDK_PUBLISH_WINDOW_BYTES)
+        most += sum(worker.concurrency for worker in self.engine.workers) * RPC_RESPONSE_BODY_MAX
+        if self._transport is not None and self._transport.unsent > most:
+            raise violation(f"{what} whose answers are not read")
 
     def _write(self, message: bytes) -> None:
         if self.over is None and self._transport is not None:
@@ -465,19 +481,20 @@ class Session:
         pending, line = list(self._pending.values()), [call for lane in self._lanes for call in lane.line]
         self._pending.clear()
         self._given_up = 0
-        self._settle()
+        self.calls.end(changed(reason, outcome="unknown"))
+        self.settle()
         for call in pending:
             call.fail(changed(reason, outcome="unknown"))
         for call in line:
             call.fail(failure("handle.stale", "the session has ended"))
-        self.engine.publisher.ended(self)
+        self.engine.window.ended(self)
         self.ended.set_result(None)
         return True
 
     @property
     def pending(self) -> int:
         """Requests that are sent and whose last reply has not arrived."""
-        return len(self._pending)
+        return len(self._pending) + len(self.calls.outgoing)
 
     @property
     def given_up(self) -> int:

@@ -44,6 +44,9 @@ export const Capability = {
 
 export type { Refusal } from '../codec.js';
 
+/** The first byte of a coded envelope. */
+export const codedStatus = 1;
+
 /** Reads a refusal in any of its forms (E-02). Undefined when the value is none. */
 export function decodeRefusal(value: Uint8Array): Refusal | undefined {
   return readRefusal(value, [[1, true], [1, false], [2, true]], errorMessageMax);

@@ -7,6 +7,7 @@ import { frameRecvMax, heartbeatMs, recordsPerFrameMax, sessionIdleMs } from '..
 import { scheme, specFingerprint } from '../gen/defaults.js';
 import { Capability, cancel, clientHello, connect, correlate, ping, pong, serverHello } from '../gen/session.js';
 import type { Dial, Receiver, Transport } from '../transport.js';
+import { Calls } from './calls.js';
 import { Leases, record, type Session } from './leases.js';
 import { Notices } from './notices.js';
 
@@ -30,11 +31,15 @@ interface Link extends Session {
 }
 
 const capabilities =
-  Capability.correlation | Capability.sessionMetadata | Capability.lifecycle | Capability.liveInventory;
+  Capability.correlation |
+  Capability.sessionMetadata |
+  Capability.lifecycle |
+  Capability.liveInventory |
+  Capability.rpcCancellation;
 
 /**
- * A broker in memory for tests of programs. It serves leases and notices as the real one does, but
- * knows no tokens and no bounds, and has the faults of a network at call.
+ * A broker in memory for tests of programs. It serves leases, notices and calls as the real one does, but
+ * knows no tokens, no bounds and no deadlines of calls, and has the faults of a network at call.
  *
  *     const clock = new ManualClock();
  *     const broker = new TestBroker({ clock });
@@ -56,6 +61,7 @@ export class TestBroker {
   readonly #latencyMs: () => number;
   readonly #links: Set<Link> = new Set();
   readonly #notices: Notices = new Notices();
+  readonly #calls: Calls = new Calls();
   #leases: Leases;
   #lifetime = randomHex(16);
   #refusing = false;
@@ -136,6 +142,7 @@ export class TestBroker {
       // the broker sees the end
       stopWatch();
       this.#notices.leave(link);
+      this.#calls.leave(link);
       if (this.#links.delete(link)) leases.leave(link);
     };
     const link: Link = {
@@ -214,6 +221,7 @@ export class TestBroker {
           leases.cancel(link, cancel.decode(value).correlationId);
           break;
         default:
+          if (this.#calls.execute(link, label, type, value)) break;
           if (!this.#notices.execute(link, label, type, value)) leases.execute(link, label, type, value);
       }
       label = 0n;

@@ -10,6 +10,7 @@ from ._handle import Opening
 from ._lease import LeaseClient
 from ._notice import NoticeClient
 from ._options import Options
+from ._rpc import RpcClient
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -50,6 +51,8 @@ class Client:
         """The operations on leases."""
         self.notice: NoticeClient = NoticeClient(engine)
         """The operations on notices."""
+        self.rpc: RpcClient = RpcClient(engine)
+        """The operations on calls."""
 
     @property
     def status(self) -> ConnStatus:
@@ -76,7 +79,7 @@ class Client:
             queued=engine.queued,
             leases=len(session.leases) if session else 0,
             acquiring=engine.acquiring,
-            registrations=session.registrations.count if session else 0,
+            registrations=session.registrations.count + len(session.calls.enlisted) if session else 0,
             buffered=session.registrations.buffered if session else 0,
             sessions=engine.status.sessions,
             unknown_records=engine.unknown_records,
@@ -86,8 +89,8 @@ class Client:
     async def drain(self) -> None:
         """Closes the client in order.
 
-        Nothing new begins, which fails with `conn.closed`; what is running is waited for, but no acquire in line. When
-        the call is cancelled, what is still running is given up.
+        Its workers are drained; then nothing new begins, which fails with `conn.closed`; what is running is waited for,
+        but no acquire in line. When the call is cancelled, what is still running is given up.
         """
         await self._engine.drain()
 

@@ -3,12 +3,14 @@ from __future__ import annotations
 import asyncio
 import logging
 import os
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Generator
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
-from typing import Any, Final, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
 from weakref import WeakSet
 
 from ._address import Address, parse_address
+from ._calls import Calls
 from ._clock import Bell, Clock, Scope, Seconds, first, foreign, sleep
 from ._error import FitzError, changed
 from ._failures import code_of, failure, hide, is_unsent, named
@@ -31,6 +33,10 @@ from ._publisher import Publisher
 from ._session import Session, encode
 from ._stream import Stream
 from ._telemetry import FitzEvent, OperationInfo
+from ._window import Window
+
+if TYPE_CHECKING:
+    from ._worker import Worker
 
 T = TypeVar("T")
 Q = TypeVar("Q")
@@ -75,6 +81,9 @@ class Engine:
         self.listings: asyncio.Semaphore = asyncio.Semaphore(SDK_LIST_PARALLEL_MAX)
         """Places of the listings of observers (OB-29)."""
         self.keys: Keys = Keys(self)
+        self.workers: set[Worker] = set()
+        """Until their last handler has ended."""
+        self.window: Window = Window(self)
         self.publisher: Publisher = Publisher(self)
         self.observers: set[Callable[[], None]] = set()
         """What closes each of them."""
@@ -147,9 +156,10 @@ class Engine:
         if self._current is session:
             self._current = None
         if session.over is None:
+            session.calls.withdraw()
             late = self.clock.now() + grace - use
             await first(self.clock, grace - use, session.ended, session.quiet())
-            await self.publisher.confirm(late)  # the next flush reports a failure
+            await self.window.confirm(late)  # the next flush reports a failure
         return session.over or reason
 
     def _use(self, session: Session) -> None:
@@ -159,7 +169,7 @@ class Engine:
         self._set_status("ready", sessions=sessions, broker_lifetime=session.lifetime)
         self.event(FitzEvent(name="fitz.connected", count=sessions))
         self.moved.ring()
-        self.publisher.wake()
+        self.window.wake()
 
     async def _redial(self, reason: FitzError, failures: int) -> Session:
         """Opens a session after a failure, however many attempts it takes."""
@@ -222,6 +232,7 @@ class Engine:
                 # Not the cause of the error that is raised: it may show the token.
                 raise failure("conn.refused", f"token source: {hide(error, self._token)}") from None
         session = Session(self, self._token)
+        session.calls = Calls(session)
         try:
             transport = await foreign(self.options.dial(self.address, session, self.options))
         except FitzError:
@@ -316,6 +327,11 @@ class Engine:
             attempt += 1
 
     async def operation(self, op: Named, route: str, run: Coroutine[Any, Any, T]) -> T:
+        with self.operating(op, route):
+            return await run
+
+    @contextmanager
+    def operating(self, op: Named, route: str) -> Generator[None]:
         """Calls the hook around an operation, and names the operation in its error."""
         name = cast(OperationName, op.name)
         hooks, done = self.options.hooks, None
@@ -323,16 +339,15 @@ class Engine:
             info = OperationInfo(name=name, domain=op.domain, route=route, server=self.address.server)
             done = call_hook(hooks.begin, info)
         try:
-            result = await run
+            yield
         except BaseException as error:
             if isinstance(error, FitzError):
                 error = named(name, route, error)
             if done is not None:
-                call_hook(done, error)
+                call_hook(done, None if isinstance(error, GeneratorExit) else error)
             raise error from error.__cause__
         if done is not None:
             call_hook(done, None)
-        return result
 
     def event(self, event: FitzEvent, turns: int = AHEAD) -> None:
         """Logs what has happened and calls the hook for it, so many turns of the event loop after what caused it.
@@ -386,15 +401,19 @@ class Engine:
         if self.closed is None:
             self.closed = failure("conn.closed", "the client was closed")
         self.moved.ring()
-        self.publisher.wake()
+        self.window.wake()
         for close in list(self.observers):
             close()
+        for worker in list(self.workers):
+            worker.close()
 
     async def drain(self) -> None:
         self.check_process()
-        self.refuse()
-        self._set_status("draining")
         try:
+            for drained in [worker.drain() for worker in list(self.workers)]:  # first: handlers may need the client
+                await first(self.clock, None, drained, self.life)
+            self.refuse()
+            self._set_status("draining")
             if self.latest is not None and self.latest.over is None:
                 await first(self.clock, None, self.latest.quiet(), self.latest.ended)
         finally:
@@ -411,6 +430,7 @@ class Engine:
     async def _close(self) -> None:
         self.refuse()
         closed = cast(FitzError, self.closed)
+        end = self.clock.now() + self.options.close_timeout
         session = self.latest
         if session is not None:
             # A broker that does not answer gets half of the close timeout for releases and notices, and for the
@@ -422,7 +442,7 @@ class Engine:
             if releases:
                 released = asyncio.gather(*releases, return_exceptions=True)
                 await first(self.clock, max(min(self.options.close_timeout / 2, left), 0), released, session.ended)
-            await self.publisher.confirm(late)  # a program that must know calls flush
+            await self.window.confirm(late)  # a program that must know calls flush
         self.life.set_result(None)
         if self._running is not None:
             self._running.cancel()
@@ -432,6 +452,8 @@ class Engine:
             task.cancel()
         if self._tasks:
             await asyncio.wait(list(self._tasks))
+        for worker in list(self.workers):  # their handlers are cancelled and clean up
+            await first(self.clock, end - self.clock.now(), worker.drain())
         self._set_status("closed", reason=closed)
 
 

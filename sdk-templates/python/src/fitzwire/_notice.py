@@ -9,7 +9,7 @@ from ._clock import sleep
 from ._codec import encode_record
 from ._engine import Engine
 from ._error import FitzError, SubscriptionLost
-from ._failures import invalid, is_unsent, subscription_lost
+from ._failures import is_unsent, subscription_lost
 from ._gen.defaults import GAP_BACKOFF, GAP_BACKOFF_RESET, SUBSCRIPTION_BUFFER
 from ._gen.names import OperationName, SubscriptionLostReason
 from ._gen.notice import NOTICE_FEED, NOTICE_LOST, NOTICE_NOTIFY, NOTICE_PUBLISH, NOTICE_SUBSCRIBE, NoticePublishRequest
@@ -24,6 +24,7 @@ from ._registration import Source, Watcher
 from ._session import Session, check, encode
 from ._stream import Stream
 from ._telemetry import FitzEvent
+from ._window import bytes_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,11 +84,7 @@ class NoticeClient:
         return Opening(self._engine.operation(NOTICE_SUBSCRIBE, pattern, self._subscribe(pattern, buffer)))
 
     async def _publish(self, route: str, body: bytes | bytearray | memoryview | str) -> None:
-        try:
-            content = body.encode() if isinstance(body, str) else memoryview(body).tobytes()
-        except (TypeError, ValueError) as error:
-            raise invalid(f"body: {error}") from None
-        value = encode(NOTICE_PUBLISH, NoticePublishRequest(route=route, body=content))
+        value = encode(NOTICE_PUBLISH, NoticePublishRequest(route=route, body=bytes_of(body)))
         await self._engine.publisher.publish(encode_record(NOTICE_PUBLISH.type, value))
 
     async def _subscribe(self, pattern: str, buffer: int) -> NoticeSubscription:

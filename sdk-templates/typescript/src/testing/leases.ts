@@ -1,7 +1,8 @@
 import type { Clock } from '../clock.js';
-import { concat, encodeRecord, textBytes, Writer } from '../codec.js';
-import { errorMessageMax, leaseListPageBytesMax, leaseListPageDefault, leaseListPageMax } from '../gen/bounds.js';
-import { type ErrorCode, refusals } from '../gen/errors.js';
+import { concat, encodeRecord, textBytes } from '../codec.js';
+import { coded, numberOf } from '../failures.js';
+import { leaseListPageBytesMax, leaseListPageDefault, leaseListPageMax } from '../gen/bounds.js';
+import type { ErrorCode } from '../gen/errors.js';
 import {
   type LeaseAcquireReply,
   type LeaseAcquireRequest,
@@ -41,11 +42,6 @@ export function record<T>(message: Message<T>, value: T): Uint8Array {
   return encodeRecord(message.type, message.encode(value));
 }
 
-/** The number of a code that the broker refuses with. */
-export function numberOf(code: ErrorCode): number {
-  return Number(Object.entries(refusals).find(([, meaning]) => meaning.code === code)?.[0]);
-}
-
 /** A request that is to be answered: once, or a second time behind a wait in line. */
 export class Call<Reply> {
   readonly session: Session;
@@ -67,11 +63,7 @@ export class Call<Reply> {
   }
 
   refuse(code: ErrorCode, text: string): void {
-    const w = new Writer();
-    w.u8(1);
-    w.u32(numberOf(code));
-    w.text(text, errorMessageMax);
-    this.#send(w.finish());
+    this.#send(coded(code, text));
   }
 }
 

@@ -51,6 +51,10 @@ class Capability(IntFlag):
     """Reserved for streamed payloads."""
 
 
+CODED_STATUS: Final = 1
+"""The first byte of a coded envelope."""
+
+
 def decode_refusal(value: bytes) -> Refusal | None:
     """Reads a refusal in any of its forms (E-02). None when the value is none."""
     return read_refusal(value, [(1, True), (1, False), (2, True)], ERROR_MESSAGE_MAX)

@@ -23,17 +23,24 @@ from .._gen.session import (
     ServerHello,
 )
 from .._transport import Dialling, Receiver, Transport
+from ._calls import Calls
 from ._leases import Leases, record
 from ._notices import Notices
 
-CAPABILITIES = Capability.CORRELATION | Capability.SESSION_METADATA | Capability.LIFECYCLE | Capability.LIVE_INVENTORY
+CAPABILITIES = (
+    Capability.CORRELATION
+    | Capability.SESSION_METADATA
+    | Capability.LIFECYCLE
+    | Capability.LIVE_INVENTORY
+    | Capability.RPC_CANCELLATION
+)
 
 
 class TestBroker:
     """A broker in memory for tests of programs.
 
-    It serves leases and notices as the real one does, but knows no tokens and no bounds, and has the
-    faults of a network at call.
+    It serves leases, notices and calls as the real one does, but knows no tokens, no bounds and no deadlines of calls,
+    and has the faults of a network at call.
 
         clock = ManualClock()
         broker = TestBroker(clock)
@@ -56,6 +63,7 @@ class TestBroker:
         self.links: set[Link] = set()
         self.leases: Leases = Leases(self.clock)
         self.notices: Notices = Notices()
+        self.calls: Calls = Calls()
         self.lifetime: str = os.urandom(16).hex()
         self.stuck: list[Callable[[], None]] | None = None
         """What goes on when the black hole is over; None: there is none."""
@@ -192,6 +200,7 @@ class Link:
             self._broker.links.remove(self)
             self._leases.leave(self)
             self._broker.notices.leave(self)
+            self._broker.calls.leave(self)
 
     def cut(self, why: str) -> None:
         """Ends it on both sides at once."""
@@ -235,6 +244,8 @@ class Link:
                 self.send(encode_record(PONG.type, one.value))
             elif one.type == CANCEL.type:
                 self._leases.cancel(self, CANCEL.decode(one.value).correlation_id)
+            elif self._broker.calls.execute(self, label, one.type, one.value):
+                pass
             elif one.type != CONNECT.type and not self._broker.notices.execute(self, label, one.type, one.value):
                 self._leases.execute(self, label, one.type, one.value)
             label = 0

@@ -6,8 +6,8 @@ from typing import Any, Generic, Protocol, TypeVar
 
 from .._clock import TICK, Clock, Seconds
 from .._codec import Writer, encode_record
-from .._gen.bounds import ERROR_MESSAGE_MAX, LEASE_LIST_PAGE_BYTES_MAX, LEASE_LIST_PAGE_DEFAULT, LEASE_LIST_PAGE_MAX
-from .._gen.errors import REFUSALS
+from .._failures import coded, number_of
+from .._gen.bounds import LEASE_LIST_PAGE_BYTES_MAX, LEASE_LIST_PAGE_DEFAULT, LEASE_LIST_PAGE_MAX
 from .._gen.lease import (
     LEASE_ACQUIRE,
     LEASE_CHANGED,
@@ -67,11 +67,6 @@ def record(message: Message[T], value: T) -> bytes:
     return encode_record(message.type, message.encode(value))
 
 
-def number_of(code: ErrorCode) -> int:
-    """Returns the number of a code that the broker refuses with."""
-    return next(number for number, meaning in REFUSALS.items() if meaning.code == code)
-
-
 @dataclass(eq=False, slots=True)
 class Call(Generic[A]):
     """A request that is to be answered: once, or a second time behind a wait in line."""
@@ -87,11 +82,7 @@ class Call(Generic[A]):
         self._send(self.op.reply.encode(value))
 
     def refuse(self, code: ErrorCode, text: str) -> None:
-        w = Writer()
-        w.u8(1)
-        w.u32(number_of(code))
-        w.text(text, ERROR_MESSAGE_MAX)
-        self._send(w.finish())
+        self._send(coded(code, text))
 
 
 @dataclass(eq=False, slots=True, kw_only=True)

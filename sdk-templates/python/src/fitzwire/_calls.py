@@ -1,0 +1,172 @@
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Final
+
+from ._error import FitzError
+from ._failures import coded, failure, refused, violation
+from ._gen.bounds import SDK_ANSWER_BYTES_MAX, SDK_FRAME_OVERHEAD
+from ._gen.rpc import (
+    RPC_CALL,
+    RPC_CANCEL,
+    RPC_INVOKE,
+    RPC_LIFECYCLE,
+    RPC_RESPONSE,
+    RPC_UNSUBSCRIBE_WORKER,
+    RpcCallerReason,
+    RpcCancel,
+    RpcInvoke,
+    RpcNoteGiveUp,
+    RpcResponse,
+    RpcSignalStop,
+    RpcUnsubscribeWorkerRequest,
+)
+from ._gen.session import Capability
+from ._invocation import Invocation, failure_in
+from ._session import Session, decode, record
+from ._stream import Stream
+
+if TYPE_CHECKING:
+    from ._worker import Worker
+
+HALF_DIGITS: Final = 16
+
+
+def uuid(high: int, low: int) -> str:
+    return f"{high:0{HALF_DIGITS}x}{low:0{HALF_DIGITS}x}"
+
+
+@dataclass(eq=False, slots=True)
+class Outgoing:
+    """A call of this client."""
+
+    frames: Stream[bytes]
+    id: str = uuid(0, 0)
+    session: Session | None = None
+    """None before it is sent and behind its end."""
+    sequence: int = 0
+    unread: int = 0
+    """Bytes, as P-42 counts them."""
+    stop_timer: Callable[[], None] = lambda: None
+
+    def responded(self, frame: RpcResponse) -> None:
+        if frame.last and (refusal := failure_in(frame.body)) is not None:
+            return self.end(refused(RPC_CALL.type, RPC_CALL.domain, refusal))
+        if frame.sequence != self.sequence:
+            raise violation("a frame of an answer is out of sequence")
+        self.sequence += 1
+        if frame.body or not frame.last:
+            self.unread += len(frame.body) + SDK_FRAME_OVERHEAD
+            if self.unread > SDK_ANSWER_BYTES_MAX:
+                return self.cancel(failure("request.overload", "too much of the answer is unread", outcome="unknown"))
+            self.frames.offer(frame.body)
+        if frame.last:
+            self.end()
+
+    def overdue(self) -> None:
+        self.cancel(failure("request.timeout", "no answer in time"), RpcCallerReason.DEADLINE)
+
+    def cancel(self, error: FitzError | None = None, reason: RpcCallerReason = RpcCallerReason.REQUESTED) -> None:
+        """Ends the call and tells the broker, if that has it."""
+        if self.session is not None:
+            self.session.tell(record(RPC_CANCEL, RpcCancel(note=RpcNoteGiveUp(call_id=self.id, reason=reason))))
+            self.end(error)
+
+    def end(self, error: FitzError | None = None) -> None:
+        session, self.session = self.session, None
+        assert session is not None
+        del session.calls.outgoing[self.id]
+        self.stop_timer()
+        self.frames.end(error)
+        session.settle()
+
+
+class Enlistment:
+    """The registration of a worker in one session, from its 300 to the reply of its 301."""
+
+    def __init__(self, worker: Worker, session: Session, label: int) -> None:
+        self.worker = worker
+        self._session = session
+        self._label = label
+        self._withdrawn = False
+        session.calls.enlisted[label] = self
+        worker.enlistments.add(self)
+
+    def withdraw(self) -> None:
+        """Sends 301, once. Calls may come until its reply."""
+        if not self._withdrawn:
+            self._withdrawn = True
+            value = RPC_UNSUBSCRIBE_WORKER.request.encode(RpcUnsubscribeWorkerRequest(pattern=self.worker.pattern))
+            self._session.post(RPC_UNSUBSCRIBE_WORKER.type, value, lambda _: self.end())
+
+    def end(self) -> None:
+        del self._session.calls.enlisted[self._label]
+        self.worker.enlistments.remove(self)
+        self.worker.settle()
+        self._session.settle()
+
+
+class Calls:
+    """The calls, workers and handlers of one session."""
+
+    def __init__(self, session: Session) -> None:
+        self.outgoing: dict[str, Outgoing] = {}
+        self.enlisted: dict[int, Enlistment] = {}
+        """By the label of their 300, with which the ids of their calls begin (P-10)."""
+        self.invocations: dict[str, Invocation] = {}
+        self._session = session
+        self._count = 0
+
+    @property
+    def busy(self) -> bool:
+        """Whether a client that leaves the session has something to wait for (P-46)."""
+        return bool(self.outgoing or self.enlisted or self.invocations)
+
+    def check_support(self) -> None:
+        if not self._session.hello.capabilities & Capability.RPC_CANCELLATION:
+            raise failure("conn.unsupported", "the broker serves no calls that can be cancelled")
+
+    def next_id(self) -> str:
+        lifecycle = self._session.hello.lifecycle
+        self._count += 1
+        return uuid(lifecycle.session_incarnation if lifecycle else 0, self._count)
+
+    def withdraw(self) -> None:
+        """Lets a session that is being left get no more calls."""
+        for enlistment in self.enlisted.values():
+            enlistment.withdraw()
+
+    def received(self, type: int, value: bytes) -> bool:
+        """Takes a record without a label. False: it is of another domain."""
+        if type == RPC_RESPONSE.type:
+            frame = decode(RPC_RESPONSE, value, "a frame of an answer")
+            if call := self.outgoing.get(frame.call_id):  # otherwise it was cancelled
+                call.responded(frame)
+        elif type == RPC_INVOKE.type:
+            self._invoked(decode(RPC_INVOKE, value, "a call"))
+        elif type == RPC_LIFECYCLE.type:
+            signal = decode(RPC_LIFECYCLE, value, "a signal of a call").signal
+            if isinstance(signal, RpcSignalStop) and (invocation := self.invocations.get(signal.call_id)):
+                invocation.cancel()
+        else:
+            return False
+        return True
+
+    def _invoked(self, invoke: RpcInvoke) -> None:
+        if invoke.call_id in self.invocations:
+            raise violation("a call with the id of one that runs")
+        invocation = self.invocations[invoke.call_id] = Invocation(self._session, invoke)
+        enlistment = self.enlisted.get(int(invoke.call_id[:HALF_DIGITS], 16))
+        if enlistment is None or not enlistment.worker.take(invocation):
+            self._session.check_backlog("calls")
+            invocation.finish(coded("rpc.backpressure", "the worker takes no call now"))
+
+    def end(self, error: FitzError) -> None:
+        """Ends everything with the session (P-43)."""
+        for call in list(self.outgoing.values()):
+            call.end(error)
+        for enlistment in list(self.enlisted.values()):
+            enlistment.end()
+        while self.invocations:
+            self.invocations.popitem()[1].cancel()

@@ -1,0 +1,153 @@
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from dataclasses import dataclass
+from math import inf
+from typing import TYPE_CHECKING, Final
+
+from ._clock import Seconds, first
+from ._error import FitzError, changed
+from ._failures import failure, invalid
+from ._gen.bounds import SDK_PUBLISH_OVERHEAD, SDK_PUBLISH_WINDOW_BYTES
+from ._gen.notice import NOTICE_UNSUBSCRIBE, NoticeUnsubscribeRequest
+
+if TYPE_CHECKING:
+    from ._engine import Engine
+    from ._session import Session
+
+# After so many messages or so many seconds, a sender lets the event loop run.
+TURN_MESSAGES: Final = 64
+TURN_TIME: Final = 0.005
+
+
+@dataclass(eq=False, slots=True)
+class Counts:
+    """The bytes that a session has sent without a label."""
+
+    session: Session
+    sent: int = 0
+    published: int = 0
+    """What was sent up to the last publish."""
+    confirmed: int = 0
+    barrier: asyncio.Future[None] | None = None
+    """Done when the barrier under way is answered."""
+
+
+class Window:
+    """Bounds the publishes, calls and frames of a client that the broker has not confirmed (N-12)."""
+
+    def __init__(self, engine: Engine) -> None:
+        self.losses: int = 0
+        """Sessions that have ended with unconfirmed publishes."""
+        self.line: dict[Callable[[], bool], asyncio.Future[None]] = {}
+        """The attempts that wait for a session or for room."""
+        self._engine = engine
+        self._counts: Counts | None = None
+        self._messages = 0
+        self._paused = engine.clock.now()
+
+    def vacant(self) -> Session | None:
+        """Returns the session for what is new, if there is one with room. Raises when the client is closed."""
+        session = self._engine.usable
+        if self._engine.closed is not None:
+            raise changed(self._engine.closed)
+        return session if session is not None and self.has_room() else None
+
+    def has_room(self) -> bool:
+        counts = self._counts
+        if counts is None or counts.sent - counts.confirmed < SDK_PUBLISH_WINDOW_BYTES:
+            return True
+        self._barrier(counts)
+        return False
+
+    def charge(self, session: Session, message: bytes, publish: bool = False) -> None:
+        """Sends a message and counts it, with or without room."""
+        session.tell(message)
+        counts = self._counts = self._counts or Counts(session)
+        counts.sent += len(message) + SDK_PUBLISH_OVERHEAD
+        if publish:
+            counts.published = counts.sent
+        if counts.sent - counts.confirmed >= SDK_PUBLISH_WINDOW_BYTES / 2:
+            self._barrier(counts)
+
+    async def pace(self) -> None:
+        """A loop that never suspends would starve renewals and reading. It pauses after sending, so none overtakes."""
+        clock = self._engine.clock
+        self._messages += 1
+        if self._messages % TURN_MESSAGES == 0 or clock.reached(self._paused + TURN_TIME):
+            await asyncio.sleep(0)
+            self._paused = clock.now()
+
+    async def wait(self, size: int, attempt: Callable[[], bool], most: Seconds = inf) -> None:
+        """Repeats an attempt to send until it returns True or raises.
+
+        Nothing new overtakes it, because it is made as soon as there is a session or room.
+        """
+        engine = self._engine
+
+        def overdue() -> None:
+            if not sent.done():
+                why = "no session" if engine.current is None else "earlier messages are not confirmed"
+                sent.set_exception(failure("request.timeout", why, outcome="rejected"))
+
+        leave = engine.enqueue(size)
+        sent = self.line[attempt] = asyncio.get_running_loop().create_future()
+        stop = engine.clock.call_later(min(most, engine.options.request_timeout), overdue)
+        try:
+            await sent
+        finally:
+            del self.line[attempt]
+            stop()
+            leave()
+
+    def wake(self) -> None:
+        """Makes all attempts: a frame for a session that is being left must not stay behind what waits for the next."""
+        for attempt, sent in self.line.items():
+            try:
+                if not sent.done() and attempt():
+                    sent.set_result(None)
+            except FitzError as error:
+                sent.set_exception(error)
+
+    def _barrier(self, counts: Counts) -> asyncio.Future[None]:
+        """Returns the barrier that is under way, or sends one (N-10). Any reply will do."""
+        if counts.barrier is not None:
+            return counts.barrier
+        op, sent = NOTICE_UNSUBSCRIBE, counts.sent
+        barrier = counts.barrier = asyncio.get_running_loop().create_future()
+
+        def arrived(_: bytes) -> None:
+            counts.confirmed, counts.barrier = sent, None
+            barrier.set_result(None)
+            self.wake()
+
+        counts.session.post(op.type, op.request.encode(NoticeUnsubscribeRequest(subscription_id=0)), arrived)
+        return barrier
+
+    async def confirm(self, late: Seconds, only_publishes: bool = False) -> bool:
+        """Waits until all that was sent so far is confirmed or its session has ended. False: not by that instant."""
+        clock, counts = self._engine.clock, self._counts
+        if counts is None:
+            return True
+        sent = counts.published if only_publishes else counts.sent
+        while counts.confirmed < sent and counts.session.over is None:
+            barrier = self._barrier(counts)
+            if clock.reached(late):
+                return False
+            await first(clock, late - clock.now(), barrier, counts.session.ended)
+        return True
+
+    def ended(self, session: Session) -> None:
+        """Notes whether a session leaves unconfirmed publishes."""
+        if self._counts is not None and self._counts.session is session:
+            self.losses += self._counts.confirmed < self._counts.published
+            self._counts = None
+
+
+def bytes_of(body: bytes | bytearray | memoryview | str) -> bytes:
+    """Returns a copy of a body, a text as UTF-8."""
+    try:
+        return body.encode() if isinstance(body, str) else memoryview(body).tobytes()
+    except (TypeError, ValueError) as error:
+        raise invalid(f"body: {error}") from None

@@ -1,0 +1,119 @@
+from __future__ import annotations
+
+import asyncio
+from contextvars import copy_context
+from dataclasses import replace
+from typing import Final
+
+from ._calls import Enlistment
+from ._clock import first, sleep
+from ._engine import Engine
+from ._error import FitzError
+from ._failures import failure, invalid
+from ._gen.defaults import GAP_BACKOFF
+from ._gen.names import OperationName
+from ._gen.rpc import RPC_SUBSCRIBE_WORKER, RpcSubscribeWorkerRequest, RpcWorkerExt
+from ._invocation import Invocation, RpcHandler
+from ._session import Session
+from ._telemetry import FitzEvent
+
+SERVE: Final[OperationName] = "rpc.serve"
+RPC_SERVE: Final = replace(RPC_SUBSCRIBE_WORKER, name=SERVE)
+
+
+class Worker:
+    """Keeps a registration in every session, and runs the handlers of its calls."""
+
+    def __init__(self, engine: Engine, pattern: str, handler: RpcHandler, concurrency: int) -> None:
+        self.pattern = pattern
+        self.concurrency = concurrency
+        self.enlistments: set[Enlistment] = set()
+        self._engine = engine
+        self._handler = handler
+        self._context = copy_context()
+        self._running: set[Invocation] = set()
+        self._keeping: asyncio.Task[None] | None = None
+        self._drained: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self._serving = True
+        self._closed = False
+
+    async def start(self) -> None:
+        """Registers for the first time (P-44)."""
+        engine = self._engine
+        if any(other._serving and other.pattern == self.pattern for other in engine.workers):
+            raise invalid("the client serves this pattern already")
+        engine.workers.add(self)
+        try:
+            session = await engine.ready()
+            if self._serving:
+                await self._register(session)
+            if not self._serving:
+                raise failure("conn.closed", "the client was closed")
+        except BaseException:
+            self.close()
+            raise
+        self._keeping = engine.spawn(self._keep(session))
+
+    async def _register(self, session: Session) -> None:
+        def labelled(label: int) -> None:
+            Enlistment(self, session, label)
+
+        session.calls.check_support()
+        ext = RpcWorkerExt(cancellation=True)
+        request = RpcSubscribeWorkerRequest(pattern=self.pattern, max_concurrent=self.concurrency, ext=ext)
+        await session.exchange(RPC_SERVE, request, labelled=labelled)
+
+    async def _keep(self, session: Session) -> None:
+        """Registers in every new session (P-46)."""
+        engine, failures = self._engine, 0
+        while True:
+            while (current := engine.current) is None or current is session:
+                await first(engine.clock, None, engine.moved.next)
+            try:
+                await self._register(current)
+                session, failures = current, 0
+            except FitzError as error:
+                self._withdraw()  # a 300 without an answer may have succeeded
+                engine.event(FitzEvent(name="fitz.rpc.restore_failed", route=self.pattern, error=error))
+                await sleep(engine.clock, engine.delay(GAP_BACKOFF, failures))
+                failures += 1
+
+    def _withdraw(self) -> None:
+        for enlistment in self.enlistments:
+            enlistment.withdraw()
+
+    def take(self, invocation: Invocation) -> bool:
+        """Starts the handler for a call. False: there is no place."""
+
+        def ended(task: asyncio.Task[bytes]) -> None:
+            self._running.remove(invocation)
+            invocation.ended(task)
+            self.settle()
+
+        if self._closed or len(self._running) >= self.concurrency:
+            return False
+        self._running.add(invocation)
+        asyncio.create_task(invocation.run(self._handler), context=self._context.copy()).add_done_callback(ended)
+        return True
+
+    def settle(self) -> None:
+        """Looks whether the worker is drained."""
+        if not (self._serving or self.enlistments or self._running or self._drained.done()):
+            self._engine.workers.remove(self)
+            self._drained.set_result(None)
+
+    def drain(self) -> asyncio.Future[None]:
+        """Lets no new call come. Returns what is done when the last handler has ended."""
+        self._engine.check_process()
+        self._serving = False
+        if self._keeping is not None:
+            self._keeping.cancel()
+        self._withdraw()
+        self.settle()
+        return self._drained
+
+    def close(self) -> None:
+        self.drain()
+        self._closed = True
+        for invocation in self._running:
+            invocation.cancel()

@@ -1,0 +1,138 @@
+/**
+ * Calls and workers. It is an import of its own, so that a program without calls has none of their code.
+ *
+ * @module
+ */
+import type { CallOptions as Abortable, Client } from './client.js';
+import { underBoth } from './clock.js';
+import { concat } from './codec.js';
+import { checkSubject, invalid } from './failures.js';
+import { rpcWorkerCreditMax, sdkAnswerBytesMax, sdkFrameOverhead } from './gen/bounds.js';
+import { rpcConcurrency } from './gen/defaults.js';
+import { rpcCall } from './gen/rpc.js';
+import { checkNumber } from './options.js';
+import { call } from './rpc/calls.js';
+import type { RpcHandler, RpcRequest } from './rpc/invocation.js';
+import { RpcWorker, rpcServe } from './rpc/worker.js';
+import { Stream } from './stream.js';
+
+export type { RpcClient, RpcHandler, RpcRequest, RpcWorker };
+
+/** Options of a call of a worker. */
+export interface CallOptions extends Abortable {
+  /**
+   * Limits the whole call, and is the budget of its handler. Without it `call` has the request timeout, and a `stream`
+   * lasts while frames keep coming. The broker allows at most its rpc_timeout_ms.
+   */
+  readonly timeoutMs?: number | undefined;
+}
+
+/** Options of a worker. The signal gives up the registration, and means nothing once that has succeeded. */
+export interface ServeOptions extends Abortable {
+  /** Handlers that run at a time. Further calls wait in the broker. */
+  readonly concurrency?: number | undefined;
+}
+
+/** @internal */
+export const serveDefaults: { readonly concurrency: number } = { concurrency: rpcConcurrency };
+
+const { domain } = rpcCall;
+
+/** Returns the operations on calls of a client, the same ones every time. */
+export function rpc(client: Client): RpcClient {
+  if (!client.domains.has(domain)) client.domains.set(domain, new RpcClient(client));
+  return client.domains.get(domain) as RpcClient;
+}
+
+/** Calls workers and serves calls. A call goes to one worker, at most once. */
+class RpcClient {
+  readonly #client: Client;
+  readonly #served: Set<string> = new Set();
+
+  /** @internal */
+  constructor(client: Client) {
+    this.#client = client;
+  }
+
+  /**
+   * Returns the answer of one worker of the route, all its frames joined. The body is copied at once, a text as UTF-8.
+   * The signal cancels the call.
+   *
+   * It rejects with `rpc.route_not_registered` when there is no worker, and with `rpc.backend_error` when the handler
+   * has failed. A call is never repeated: the `outcome` of its error says whether a worker may have run it.
+   */
+  async call(route: string, body: Uint8Array | string, options: CallOptions = {}): Promise<Uint8Array> {
+    const client = this.#client;
+    const { timeoutMs = client.limits.requestTimeoutMs, signal } = options;
+    const frames: Uint8Array[] = [];
+    let bytes = 0;
+    const take = (frame: Uint8Array): boolean => {
+      frames.push(frame);
+      bytes += frame.length + sdkFrameOverhead;
+      return bytes <= sdkAnswerBytesMax;
+    };
+    await client.operation(rpcCall, route, () => call(client, route, body, timeoutMs, signal, take));
+    return concat(frames);
+  }
+
+  /**
+   * Is `call` with the frames as they come; an error comes once and last. The call is made, and its body copied, with
+   * the first read. Leaving the loop cancels it.
+   *
+   * Nothing slows the worker down. A loop that falls far behind fails with `request.overload`, and the broker closes a
+   * connection that is too slow for the frames, with all that depends on it (P-19).
+   */
+  stream(route: string, body: Uint8Array | string, options: CallOptions = {}): AsyncIterableIterator<Uint8Array> {
+    const client = this.#client;
+    const { timeoutMs = Infinity, signal } = options;
+    const left = new AbortController();
+    const run = (either: AbortSignal) => call(client, route, body, timeoutMs, either, (frame) => answer.take(frame));
+    const start = (): void => {
+      const end = (error: unknown): void => answer.end(error);
+      client.operation(rpcCall, route, () => underBoth(left.signal, signal, run)).then(end, end);
+    };
+    const answer: Answer = new Answer(
+      Infinity,
+      () => [],
+      () => left.abort(),
+      start,
+    );
+    answer.signal = signal;
+    return answer;
+  }
+
+  /**
+   * Registers a handler for the routes that match a pattern such as `rpc://acme/images/**`, and returns when the broker
+   * has confirmed that. Calls are spread evenly over all workers that match, whatever their patterns.
+   */
+  serve(pattern: string, handler: RpcHandler, options: ServeOptions = {}): Promise<RpcWorker> {
+    return this.#client.operation(rpcServe, pattern, () => {
+      const { concurrency = serveDefaults.concurrency, signal } = options;
+      checkSubject(rpcServe, pattern);
+      checkNumber('concurrency', concurrency, 1, rpcWorkerCreditMax);
+      if (typeof handler !== 'function') throw invalid('handler must be a function');
+      if (this.#served.has(pattern)) throw invalid('the client serves this pattern already');
+      this.#served.add(pattern);
+      const worker = new RpcWorker(this.#client, pattern, handler, concurrency);
+      return worker.start(signal, () => this.#served.delete(pattern));
+    });
+  }
+}
+
+/** Frames that are bounded by their bytes, not by their number (P-42). */
+class Answer extends Stream<Uint8Array> {
+  #bytes = 0;
+
+  take(frame: Uint8Array): boolean {
+    this.#bytes += frame.length + sdkFrameOverhead;
+    if (this.#bytes > sdkAnswerBytesMax) return false;
+    this.put([frame]);
+    return true;
+  }
+
+  override async next(): Promise<IteratorResult<Uint8Array, undefined>> {
+    const result = await super.next();
+    if (!result.done) this.#bytes -= result.value.length + sdkFrameOverhead;
+    return result;
+  }
+}

@@ -1,0 +1,198 @@
+import type { Client } from '../client.js';
+import { Deferred, onAbort } from '../clock.js';
+import { encodeRecord } from '../codec.js';
+import { failure, invalid, refused, violation } from '../failures.js';
+import { rpcBudgetMsMax } from '../gen/bounds.js';
+import {
+  RpcCallerReason,
+  type RpcInvoke,
+  type RpcResponse,
+  rpcCall,
+  rpcCancel,
+  rpcInvoke,
+  rpcLifecycle,
+  rpcResponse,
+  rpcUnsubscribeWorker,
+} from '../gen/rpc.js';
+import { Capability } from '../gen/session.js';
+import { decode, encode, record, type Session } from '../session.js';
+import { bytesOf, windowOf } from '../window.js';
+import { failureIn, Invocation } from './invocation.js';
+import type { RpcWorker } from './worker.js';
+
+/** A call of this client. */
+interface Outgoing {
+  sequence: bigint;
+  /** False: there is no room for the frame (P-42). */
+  readonly take: (frame: Uint8Array) => boolean;
+  /** Fulfilled with the error of the call, if it has one. */
+  readonly ended: Deferred<unknown>;
+}
+
+/** The registration of a worker in one session. */
+interface Enlistment {
+  readonly worker: RpcWorker;
+  /** Fulfilled with the reply of its 301. Undefined before that is sent. */
+  withdrawn?: Deferred<void>;
+}
+
+const halfDigits = 16;
+
+/** Returns a number as one half of a uuid. */
+export function half(value: number | bigint): string {
+  return value.toString(16).padStart(halfDigits, '0');
+}
+
+export function callsOf(session: Session): Calls {
+  if ((session.hello.capabilities & Capability.rpcCancellation) === 0) {
+    throw failure('conn.unsupported', 'the broker serves no calls that can be cancelled');
+  }
+  session.calls ??= new Calls(session);
+  return session.calls;
+}
+
+/** Makes a call and hands over its frames as they come (P-40, P-41). */
+export async function call(
+  client: Client,
+  route: string,
+  content: Uint8Array | string,
+  timeoutMs: number,
+  signal: AbortSignal | undefined,
+  take: Outgoing['take'],
+): Promise<void> {
+  signal?.throwIfAborted();
+  if (!(timeoutMs > 0)) throw invalid(`timeoutMs must be above 0, not ${timeoutMs}`);
+  const { clock } = client;
+  const window = windowOf(client);
+  const began = clock.now();
+  const leftMs = (): number => Math.max(timeoutMs - (clock.now() - began), 0);
+  let body = bytesOf(content);
+  const message = (callId: string): Uint8Array => {
+    const ext = timeoutMs === Infinity ? undefined : { budget: Math.min(Math.ceil(leftMs()), rpcBudgetMsMax) };
+    return encodeRecord(rpcCall.type, encode(rpcCall, { callId, route, body, ext }));
+  };
+  let id = half(0).repeat(2);
+  const { length } = message(id);
+  const ended = new Deferred<unknown>();
+  let calls: Calls;
+  const attempt = (): boolean => {
+    const session = window.vacant();
+    if (session === undefined) return false;
+    calls = callsOf(session);
+    id = calls.nextId();
+    window.charge(session, message(id));
+    calls.outgoing.set(id, { sequence: 0n, take, ended });
+    return true;
+  };
+  if (!attempt()) {
+    body = new Uint8Array(body);
+    await window.wait(length, attempt, signal, timeoutMs);
+  }
+  const overdue = (): void => calls.cancel(id, failure('request.timeout', 'no answer in time'), true);
+  const stopTimer = timeoutMs === Infinity ? undefined : clock.setTimer(leftMs(), overdue);
+  const stopSignal = onAbort(signal, () => calls.cancel(id, signal?.reason, signal?.reason?.name === 'TimeoutError'));
+  const error = await ended.promise;
+  stopTimer?.();
+  stopSignal();
+  if (error !== undefined) throw error;
+}
+
+/** The calls, workers and handlers of one session. */
+export class Calls {
+  readonly session: Session;
+  readonly outgoing: Map<string, Outgoing> = new Map();
+  /** By the label of their 300, with which the ids of their calls begin (P-10). */
+  readonly enlisted: Map<string, Enlistment> = new Map();
+  readonly invocations: Map<string, Invocation> = new Map();
+  #count = 0;
+
+  constructor(session: Session) {
+    this.session = session;
+  }
+
+  /** Whether a client that leaves the session has something to wait for (P-46). */
+  get busy(): boolean {
+    return this.outgoing.size + this.enlisted.size + this.invocations.size > 0;
+  }
+
+  nextId(): string {
+    return half(this.session.hello.lifecycle?.sessionIncarnation ?? 0) + half(++this.#count);
+  }
+
+  /** Ends a call and tells the broker, unless it is over. */
+  cancel(callId: string, error: unknown, late = false): void {
+    if (!this.outgoing.has(callId)) return;
+    const reason = late ? RpcCallerReason.deadline : RpcCallerReason.requested;
+    const { session } = this;
+    if (session.over === undefined) session.tell(record(rpcCancel, { note: { kind: 'giveUp', callId, reason } }));
+    this.#finish(callId, error);
+  }
+
+  #finish(id: string, error?: unknown): void {
+    this.outgoing.get(id)?.ended.resolve(error);
+    this.outgoing.delete(id);
+    this.session.settle();
+  }
+
+  /** Lets a session that is being left get no more calls. */
+  withdraw(): void {
+    for (const label of this.enlisted.keys()) void this.unsubscribe(label);
+  }
+
+  /** Sends 301, once, and waits for its reply. Calls may come until then. */
+  unsubscribe(label: string): Promise<void> | undefined {
+    const enlistment = this.enlisted.get(label);
+    if (enlistment !== undefined && enlistment.withdrawn === undefined) {
+      enlistment.withdrawn = new Deferred();
+      const arrived = (): void => {
+        this.enlisted.delete(label);
+        enlistment.withdrawn?.resolve();
+        this.session.settle();
+      };
+      const { type, request } = rpcUnsubscribeWorker;
+      this.session.post({ type, value: request.encode({ pattern: enlistment.worker.pattern }), arrived });
+    }
+    return enlistment?.withdrawn?.promise;
+  }
+
+  /** Takes a record without a label. False: it is of another domain. */
+  received(type: number, value: Uint8Array): boolean {
+    if (type === rpcResponse.type) this.#responded(decode(rpcResponse, value, 'a frame of an answer'));
+    else if (type === rpcInvoke.type) this.#invoked(decode(rpcInvoke, value, 'a call'));
+    else if (type === rpcLifecycle.type) {
+      const { kind, callId } = decode(rpcLifecycle, value, 'a signal of a call').signal;
+      if (kind === 'stop') this.invocations.get(callId)?.cancel();
+    } else return false;
+    return true;
+  }
+
+  #responded({ callId, sequence, last, body }: RpcResponse): void {
+    const call = this.outgoing.get(callId);
+    if (call === undefined) return; // it was cancelled
+    const refusal = last ? failureIn(body) : undefined;
+    if (refusal !== undefined) return this.#finish(callId, refused(rpcCall.type, rpcCall.domain, refusal));
+    if (sequence !== call.sequence++) throw violation('a frame of an answer is out of sequence');
+    if ((!last || body.length > 0) && !call.take(body)) {
+      this.cancel(callId, failure('request.overload', 'too much of the answer is unread', undefined, 'unknown'));
+    } else if (last) this.#finish(callId);
+  }
+
+  #invoked(invoke: RpcInvoke): void {
+    const { callId } = invoke;
+    if (this.invocations.has(callId)) throw violation('a call with the id of one that runs');
+    const invocation = new Invocation(this, invoke);
+    this.invocations.set(callId, invocation);
+    if (this.enlisted.get(callId.slice(0, halfDigits))?.worker.take(invocation)) return;
+    this.session.checkBacklog('calls');
+    invocation.fail('rpc.backpressure', 'the worker takes no call now');
+  }
+
+  /** Ends everything with the session (P-43). */
+  end(error: unknown): void {
+    for (const id of this.outgoing.keys()) this.#finish(id, error);
+    for (const invocation of this.invocations.values()) invocation.cancel();
+    for (const { withdrawn } of this.enlisted.values()) withdrawn?.resolve();
+    this.invocations.clear();
+    this.enlisted.clear();
+  }
+}

@@ -1,0 +1,147 @@
+import { coded, failure, invalid, named, textOf } from '../failures.js';
+import { rpcResponseBodyMax } from '../gen/bounds.js';
+import { type ErrorCode, refusals } from '../gen/errors.js';
+import { type RpcInvoke, rpcCall, rpcCancel, rpcResponse } from '../gen/rpc.js';
+import { codedStatus, decodeRefusal, type Refusal } from '../gen/session.js';
+import { record } from '../session.js';
+import { bytesOf, type Window, windowOf } from '../window.js';
+import type { Calls } from './calls.js';
+
+/** A call as its handler sees it. */
+export interface RpcRequest {
+  readonly route: string;
+  readonly body: Uint8Array;
+  /** Time that was left when the broker passed the call on. Undefined: the caller has set no limit. */
+  readonly budgetMs: number | undefined;
+  /**
+   * Sends a frame of the answer ahead of the result. It waits while the broker is far behind, but never for the caller
+   * (P-19). The body is copied at once, a text as UTF-8. Await it: a frame that still waits when its handler ends is
+   * not sent. In a cancelled handler it rejects with the reason of the signal.
+   */
+  send(body: Uint8Array | string): Promise<void>;
+}
+
+/**
+ * Serves one call. What it returns is the last frame of the answer, a text as UTF-8. The message of what it throws
+ * reaches the caller as `rpc.backend_error`.
+ *
+ * The signal aborts when the call is cancelled or past its deadline, or the session or the worker ends. The handler
+ * must then end: after rpc_cancel_grace_ms the broker closes the session, with its other calls and its leases (P-32).
+ */
+export type RpcHandler = (
+  request: RpcRequest,
+  signal: AbortSignal,
+) => Promise<Uint8Array | string | void> | Uint8Array | string | void;
+
+/** Returns the failure that the body of a last frame means, if any (P-11). */
+export function failureIn(body: Uint8Array): Refusal | undefined {
+  const refusal = body[0] === codedStatus ? decodeRefusal(body) : undefined;
+  return refusals[refusal?.code ?? 0]?.code.startsWith(`${rpcCall.domain}.`) ? refusal : undefined;
+}
+
+/** A call that this client answers. */
+export class Invocation {
+  readonly #calls: Calls;
+  readonly #invoke: RpcInvoke;
+  readonly #window: Window;
+  readonly #life: AbortController = new AbortController();
+  #sequence = 0n;
+  #waiting = 0; // frames
+  #over = false;
+
+  constructor(calls: Calls, invoke: RpcInvoke) {
+    this.#calls = calls;
+    this.#invoke = invoke;
+    this.#window = windowOf(calls.session.client);
+  }
+
+  cancel(): void {
+    this.#life.abort();
+  }
+
+  /** Runs a handler, frees its place and ends the call, however the handler ends (P-45). */
+  async run(handler: RpcHandler, free: () => void): Promise<void> {
+    const { route, body, ext } = this.#invoke;
+    const { signal } = this.#life;
+    const request = { route, body, budgetMs: ext && Math.max(ext.budget, 1), send: this.#send.bind(this) };
+    try {
+      await undefined; // no handler runs in the middle of a transport message
+      signal.throwIfAborted();
+      const result = frameOf((await handler(request, signal)) ?? '');
+      signal.throwIfAborted();
+      const ambiguous = failureIn(result) !== undefined;
+      this.#frame(result, !ambiguous);
+      this.#finish(ambiguous ? new Uint8Array() : undefined);
+    } catch (error) {
+      if (signal.aborted) return this.fail('rpc.worker_not_found', 'the handler was cancelled');
+      this.#calls.session.client.event({ name: 'fitz.rpc.handler_failed', route, error });
+      this.fail('rpc.backend_error', describe(error));
+    } finally {
+      free(); // before the session writes, which it does in a later microtask
+    }
+  }
+
+  async #send(content: Uint8Array | string): Promise<void> {
+    const { signal } = this.#life;
+    this.#waiting++;
+    try {
+      let body = frameOf(content);
+      const attempt = (): boolean => {
+        signal.throwIfAborted();
+        if (this.#over) throw failure('handle.stale', 'the handler has ended');
+        const room = this.#window.hasRoom(this.#calls.session);
+        if (room) this.#frame(body, false);
+        return room;
+      };
+      if (attempt()) return this.#window.pace();
+      body = new Uint8Array(body);
+      await this.#window.wait(body.length, attempt, signal);
+    } catch (error) {
+      throw named('rpc.send', this.#invoke.route, error);
+    } finally {
+      this.#waiting--;
+    }
+  }
+
+  /** A frame gets its number when it is sent, so that one that is given up leaves no gap. */
+  #frame(body: Uint8Array, last: boolean): void {
+    const frame = { callId: this.#invoke.callId, sequence: this.#sequence, last, body };
+    this.#window.charge(this.#calls.session, record(rpcResponse, frame));
+    this.#sequence++;
+  }
+
+  fail(code: ErrorCode, text: string): void {
+    this.#finish(coded(code, text));
+  }
+
+  /** Sends the last frame, unless that was done, and 304 (P-38). */
+  #finish(last: Uint8Array | undefined): void {
+    const { session, invocations } = this.#calls;
+    const { callId } = this.#invoke;
+    this.#over = true;
+    invocations.delete(callId);
+    try {
+      if (last !== undefined) this.#frame(last, true);
+      session.tell(record(rpcCancel, { note: { kind: 'done', callId } }));
+    } catch (error) {
+      session.end(error); // it has ended, or would keep the credit for ever
+    }
+    if (this.#waiting > 0) this.#window.wake();
+    session.settle();
+  }
+}
+
+function frameOf(content: Uint8Array | string): Uint8Array {
+  const body = bytesOf(content);
+  if (body.length <= rpcResponseBodyMax) return body;
+  throw invalid(`a frame has at most ${rpcResponseBodyMax} bytes, not ${body.length}`);
+}
+
+/** Anything can be thrown, also what has no text. */
+function describe(error: unknown): string {
+  try {
+    return String(textOf(error));
+  } catch {
+    return 'the handler crashed';
+  }
+}

@@ -1,0 +1,126 @@
+import type { CallOptions, Client } from '../client.js';
+import { onAbort, orAbort, sleep, underBoth } from '../clock.js';
+import { failure, isUnsent } from '../failures.js';
+import { gapBackoff } from '../gen/defaults.js';
+import type { OperationName } from '../gen/names.js';
+import { rpcSubscribeWorker } from '../gen/rpc.js';
+import type { Session } from '../session.js';
+import { callsOf, half } from './calls.js';
+import type { Invocation, RpcHandler } from './invocation.js';
+
+export const rpcServe: typeof rpcSubscribeWorker = { ...rpcSubscribeWorker, name: 'rpc.serve' satisfies OperationName };
+
+/** Serves the calls of a pattern, in every session of its client, until it is drained or closed. */
+export class RpcWorker implements AsyncDisposable {
+  /** What is served. */
+  readonly pattern: string;
+  /** @internal */ readonly concurrency: number;
+  readonly #client: Client;
+  readonly #handler: RpcHandler;
+  readonly #serving: AbortController = new AbortController();
+  readonly #running: Map<Invocation, Promise<void>> = new Map();
+  #withdraw: (() => Promise<void> | undefined) | undefined; // the latest registration
+  #drained: Promise<void> | undefined;
+  #closed = false;
+
+  /** @internal */
+  constructor(client: Client, pattern: string, handler: RpcHandler, concurrency: number) {
+    this.pattern = pattern;
+    this.concurrency = concurrency;
+    this.#client = client;
+    this.#handler = handler;
+  }
+
+  /** Registers for the first time (P-44). left is called when the pattern can be served again. @internal */
+  async start(signal: AbortSignal | undefined, left: () => void): Promise<this> {
+    onAbort(this.#serving.signal, left);
+    this.#client.workers.add(this);
+    for (;;) {
+      try {
+        await underBoth(this.#serving.signal, signal, async (either) => {
+          const session = await this.#client.ready(either);
+          await this.#register(session, either);
+          void this.#keep(session);
+        });
+        return this;
+      } catch (error) {
+        if (isUnsent(error) && !signal?.aborted) continue;
+        void this.close();
+        throw error;
+      }
+    }
+  }
+
+  async #register(session: Session, signal: AbortSignal): Promise<void> {
+    const calls = callsOf(session);
+    const labelled = (label: number): void => {
+      calls.enlisted.set(half(label), { worker: this });
+      this.#withdraw = () => calls.unsubscribe(half(label));
+    };
+    const request = { pattern: this.pattern, maxConcurrent: this.concurrency, ext: { cancellation: true } };
+    await session.exchange(rpcServe, request, signal, { labelled });
+  }
+
+  /** Registers in every new session (P-46). */
+  async #keep(first: Session): Promise<void> {
+    const client = this.#client;
+    const { signal } = this.#serving;
+    for (let session = first, failures = 0; ; ) {
+      try {
+        if (failures > 0) await sleep(client.clock, client.delay(gapBackoff, failures - 1), signal);
+        while (client.usable === undefined || client.usable === session) {
+          await client.changed(signal);
+          signal.throwIfAborted();
+        }
+        const next = client.usable;
+        await this.#register(next, signal);
+        session = next;
+        failures = 0;
+      } catch (error) {
+        if (signal.aborted) return;
+        void this.#withdraw?.(); // a 300 without an answer may have succeeded
+        failures++;
+        client.event({ name: 'fitz.rpc.restore_failed', route: this.pattern, error });
+      }
+    }
+  }
+
+  /** Starts the handler for a call. False: there is no place. @internal */
+  take(invocation: Invocation): boolean {
+    if (this.#closed || this.#running.size >= this.concurrency) return false;
+    const ended = invocation.run(this.#handler, () => this.#running.delete(invocation));
+    this.#running.set(invocation, ended);
+    return true;
+  }
+
+  /**
+   * Ends the worker in order: it gets no new calls, and those that it has are finished. When the signal aborts first,
+   * the handlers go on until `close`.
+   */
+  drain({ signal }: CallOptions = {}): Promise<void> {
+    this.#drained ??= this.#drain();
+    return orAbort(this.#drained, signal);
+  }
+
+  async #drain(): Promise<void> {
+    this.#serving.abort(failure('conn.closed', 'the client was closed')); // nothing else ends a serve that is under way
+    await this.#withdraw?.();
+    await Promise.all(this.#running.values());
+    this.#client.workers.delete(this);
+  }
+
+  /**
+   * Ends the worker at once: its handlers are cancelled, and their calls fail with `rpc.worker_not_found`. It does not
+   * wait for the handlers.
+   */
+  async close(): Promise<void> {
+    this.#closed = true;
+    void this.drain();
+    for (const invocation of this.#running.keys()) invocation.cancel();
+  }
+
+  /** Drains the worker. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.drain();
+  }
+}

@@ -1,0 +1,166 @@
+import type { Client } from './client.js';
+import { Deferred, nextTurn, onAbort } from './clock.js';
+import { failure, invalid } from './failures.js';
+import { sdkPublishOverhead, sdkPublishWindowBytes } from './gen/bounds.js';
+import { noticeUnsubscribe } from './gen/notice.js';
+import type { Session } from './session.js';
+
+/** After so many messages or so long in one turn of the event loop, a sender lets timers and the network run. */
+const turnMessages = 256;
+const turnMs = 5;
+
+/** The bytes that a session has sent without a label. */
+interface Counts {
+  readonly session: Session;
+  sent: number;
+  /** What was sent up to the last publish. */
+  published: number;
+  confirmed: number;
+  /** Fulfilled when the barrier under way is answered, or the session has ended. */
+  barrier?: Deferred<void> | undefined;
+}
+
+/** Returns the one window of a client. */
+export function windowOf(client: Client): Window {
+  client.window ??= new Window(client);
+  return client.window;
+}
+
+/** Bounds the publishes, calls and frames of a client that the broker has not confirmed (N-12). */
+export class Window {
+  /** Sessions that have ended with unconfirmed publishes. */
+  losses = 0;
+  readonly #client: Client;
+  readonly #line: Map<Deferred<void>, () => boolean> = new Map();
+  #counts: Counts | undefined;
+  #turn:
+    | { readonly began: number; readonly over: Deferred<void>; readonly stop: () => void; count: number }
+    | undefined;
+
+  constructor(client: Client) {
+    this.#client = client;
+    onAbort(client.life, () => this.#endTurn());
+  }
+
+  /** Returns the session for what is new, if there is one with room. Throws when the client is closed. */
+  vacant(): Session | undefined {
+    const { closed, usable } = this.#client;
+    if (closed !== undefined) throw closed;
+    return usable !== undefined && this.hasRoom(usable) ? usable : undefined;
+  }
+
+  hasRoom(session: Session): boolean {
+    const counts = this.#of(session);
+    if (counts.sent - counts.confirmed < sdkPublishWindowBytes) return true;
+    void this.#barrier(counts);
+    return false;
+  }
+
+  /** Sends a message and counts it, with or without room. */
+  charge(session: Session, message: Uint8Array, publish = false): void {
+    session.tell(message);
+    const counts = this.#of(session);
+    counts.sent += message.length + sdkPublishOverhead;
+    if (publish) counts.published = counts.sent;
+    if (counts.sent - counts.confirmed >= sdkPublishWindowBytes / 2) void this.#barrier(counts);
+  }
+
+  /**
+   * Repeats an attempt to send until it returns true or throws. Nothing new overtakes it, because it is made as soon as
+   * there is a session or room.
+   */
+  async wait(bytes: number, attempt: () => boolean, signal?: AbortSignal, mostMs: number = Infinity): Promise<void> {
+    const client = this.#client;
+    const leave = client.enqueue(bytes);
+    const sent = new Deferred<void>();
+    const giveUp = (reason: unknown): void => {
+      this.#line.delete(sent);
+      sent.reject(reason);
+    };
+    this.#line.set(sent, attempt);
+    const stopSignal = onAbort(signal, () => giveUp(signal?.reason));
+    const stopTimer = client.clock.setTimer(Math.min(mostMs, client.limits.requestTimeoutMs), () => {
+      const why = client.usable === undefined ? 'no session' : 'earlier messages are not confirmed';
+      giveUp(failure('request.timeout', why, undefined, 'rejected'));
+    });
+    try {
+      await sent.promise;
+    } finally {
+      stopTimer();
+      stopSignal();
+      leave();
+    }
+  }
+
+  /** Makes all attempts: a frame for a session that is being left must not stay behind what waits for the next. */
+  wake(): void {
+    for (const [sent, attempt] of this.#line) {
+      try {
+        if (!attempt()) continue;
+        sent.resolve();
+      } catch (error) {
+        sent.reject(error);
+      }
+      this.#line.delete(sent);
+    }
+  }
+
+  /** A loop that awaits only fulfilled promises would keep renewals and reading from running. */
+  pace(): Promise<void> | undefined {
+    const now = this.#client.clock.now();
+    this.#turn ??= { began: now, over: new Deferred(), stop: nextTurn(() => this.#endTurn()), count: 0 };
+    const turn = this.#turn;
+    return ++turn.count >= turnMessages || now - turn.began >= turnMs ? turn.over.promise : undefined;
+  }
+
+  #endTurn(): void {
+    this.#turn?.stop();
+    this.#turn?.over.resolve();
+    this.#turn = undefined;
+  }
+
+  #of(session: Session): Counts {
+    if (this.#counts?.session === session) return this.#counts;
+    const counts: Counts = { session, sent: 0, published: 0, confirmed: 0 };
+    void session.ended.promise.then(() => {
+      if (counts.confirmed < counts.published) this.losses++;
+      counts.barrier?.resolve();
+    });
+    this.#counts = counts;
+    return counts;
+  }
+
+  /** Waits for the barrier that is under way, or sends one (N-10). Any reply will do. */
+  #barrier(counts: Counts): Promise<void> {
+    if (counts.barrier !== undefined) return counts.barrier.promise;
+    const { session, sent } = counts;
+    const barrier = new Deferred<void>();
+    counts.barrier = barrier;
+    const arrived = (): void => {
+      counts.confirmed = sent;
+      counts.barrier = undefined;
+      barrier.resolve();
+      this.wake();
+    };
+    const { type, request } = noticeUnsubscribe;
+    session.post({ type, value: request.encode({ subscriptionId: 0n }), arrived });
+    return barrier.promise;
+  }
+
+  /** Waits until all is confirmed up to where a mark is now, or the session has ended. */
+  async confirm(mark: 'sent' | 'published'): Promise<void> {
+    const counts = this.#counts;
+    if (counts === undefined) return;
+    const sent = counts[mark];
+    while (counts.confirmed < sent && counts.session.over === undefined) await this.#barrier(counts);
+  }
+}
+
+const encoder = new TextEncoder();
+
+/** Returns the bytes of a body, which are no copy. */
+export function bytesOf(body: Uint8Array | string): Uint8Array {
+  if (ArrayBuffer.isView(body) && body.length === body.byteLength) return body; // also one of another realm
+  if (typeof body === 'string' && body.isWellFormed()) return encoder.encode(body);
+  throw invalid('body must be a Uint8Array, or a text without half a character');
+}
