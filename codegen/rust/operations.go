@@ -91,6 +91,11 @@ func (f *file) refusals() {
 		if e.Find("code") != nil {
 			coded = ", true)"
 		}
+		if e.Name == "coded" {
+			f.P("")
+			f.P("/// First byte of a coded envelope.")
+			f.P("pub const CODED_STATUS: u8 = %d;", e.Status.Status)
+		}
 		forms = append(forms, "("+fmt.Sprint(e.Status.Status)+coded)
 	}
 	f.P("")

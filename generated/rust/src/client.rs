@@ -14,6 +14,7 @@ use tracing::Instrument;
 
 use crate::acquire::Key;
 use crate::address::Address;
+use crate::call::RpcClient;
 use crate::clock::{Clock, Finally, Once, random};
 use crate::error::{Error, failure, hide};
 use crate::generated::bounds::SDK_LIST_PARALLEL_MAX;
@@ -30,6 +31,7 @@ use crate::options::ConnectOptions;
 use crate::publish::{NoticeClient, Report};
 use crate::session::Session;
 use crate::stream::{Missable, Readers, Updates};
+use crate::worker::Worker;
 
 /// The state of a client at one moment.
 #[derive(Clone, Debug)]
@@ -102,8 +104,10 @@ pub(crate) struct Core {
     /// The line of publishes, which is served in order.
     pub publishing: tokio::sync::Mutex<()>,
     pub report: Mutex<Report>,
-    /// The task of every subscription of notices has a receiver, so that close can wait for it.
-    pub subscriptions: watch::Sender<()>,
+    /// The task of every subscription of notices, answer stream and worker has a receiver, for which close waits.
+    pub tasks: watch::Sender<()>,
+    /// Each until its last handler has ended.
+    pub workers: Mutex<Vec<Arc<Worker>>>,
     pub unknown_records: AtomicU64,
     pub late_replies: AtomicU64,
     /// Happens when everything ends that still waits, with the reason.
@@ -164,14 +168,14 @@ impl Core {
         let closed = self.refuse();
         let latest = lock(&self.latest).clone();
         if let Some(session) = &latest {
-            let confirmed = self.clock().at_most(self.options.close_timeout / 2, session.stop_publishing());
+            let confirmed = self.clock().at_most(self.options.close_timeout / 2, session.shut_window());
             tokio::join!(self.release(session, &closed), confirmed);
         }
         self.ended.set(closed.clone());
         if let Some(session) = &latest {
             session.leave(&closed).await;
         }
-        self.subscriptions.closed().await;
+        self.clock().at_most(self.options.close_timeout / 4, self.tasks.closed()).await; // a handler may block
     }
 
     /// Ends what is left when the task of the client has ended, in order or with its runtime.
@@ -226,14 +230,13 @@ impl Core {
             return reason;
         }
         self.current.send_replace(None);
+        session.withdraw_all();
         let finished = async {
-            tokio::select! {
-                _ = session.ended.wait() => {}
-                _ = async { tokio::join!(session.quiet(), session.stop_publishing()) } => {}
-            }
+            session.quiet().await; // first, because handlers need the window
+            session.shut_window().await;
         };
         self.clock().at_most(grace.saturating_sub(used), finished).await;
-        session.ended.get().unwrap_or(reason)
+        if session.is_over() { session.ended.wait().await } else { reason }
     }
 
     /// Makes a session the current one.
@@ -368,6 +371,17 @@ impl Core {
         self.clock().at_most(wait.saturating_add(self.options.request_timeout), next).await.unwrap_or_else(late)
     }
 
+    /// Waits until something without a label is sent: at most for the request timeout, and while the client is open.
+    pub async fn in_time<T>(&self, sent: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
+        let late = || failure(Code::RequestTimeout, "no session, or earlier messages are not confirmed");
+        tokio::select! {
+            biased;
+            sent = sent => sent,
+            () = self.clock().sleep(self.options.request_timeout) => Err(late().but(Outcome::Rejected)),
+            reason = self.closed.wait() => Err(reason),
+        }
+    }
+
     /// Takes a place among the requests that wait to be sent.
     pub fn enqueue(self: &Arc<Self>, bytes: usize) -> Result<Place, Error> {
         self.refused()?;
@@ -467,11 +481,15 @@ impl Core {
 
     /// Lets nothing new begin, and returns the reason.
     fn refuse(&self) -> Error {
-        self.closed.set(failure(Code::ConnClosed, "the client was closed"));
+        self.closed.set(closed());
         let closed = self.closed.get().expect("it has happened");
         let observers = std::mem::take(&mut *lock(&self.observers));
         for observer in observers.iter().filter_map(Weak::upgrade) {
             observer.end(closed.clone());
+        }
+        let workers = lock(&self.workers).clone();
+        for worker in workers {
+            worker.close();
         }
         closed
     }
@@ -502,6 +520,10 @@ impl Core {
     }
 }
 
+pub(crate) fn closed() -> Error {
+    failure(Code::ConnClosed, "the client was closed")
+}
+
 /// Reports something that has happened without being the result of a call.
 pub(crate) fn event(name: &'static str, route: &str, count: u64, error: Option<&Error>) {
     let error = error.map(tracing::field::display);
@@ -516,7 +538,7 @@ pub(crate) fn event(name: &'static str, route: &str, count: u64, error: Option<&
 }
 
 /// A connection to a broker that is opened again whenever it is lost, until the client is closed. A clone is the same
-/// client. It is closed in the background when no clone, lease, subscription or observer of it is left.
+/// client. It is closed in the background when no clone, lease, stream, observer or worker of it is left.
 ///
 /// Calls that are made while there is no session wait for the next one, at most for the request timeout. What belongs
 /// to a session ends with it: leases are lost, subscriptions of leases end.
@@ -525,6 +547,7 @@ pub struct Client {
     open: Arc<Open>,
     lease: LeaseClient,
     notice: NoticeClient,
+    rpc: RpcClient,
 }
 
 /// Closes the client when the last one who needs it is gone.
@@ -579,7 +602,8 @@ impl Client {
             listings: Arc::new(Semaphore::new(usize::try_from(SDK_LIST_PARALLEL_MAX).unwrap_or(usize::MAX))),
             publishing: tokio::sync::Mutex::default(),
             report: Mutex::default(),
-            subscriptions: watch::Sender::new(()),
+            tasks: watch::Sender::new(()),
+            workers: Mutex::default(),
             unknown_records: AtomicU64::new(0),
             late_replies: AtomicU64::new(0),
             ended: Once::new(),
@@ -608,7 +632,12 @@ impl Client {
         let ending = Arc::clone(&core);
         core.spawn(Arc::clone(&core).run(session), move || ending.finish());
         let open = Arc::new(Open(core));
-        Ok(Self { lease: LeaseClient(Arc::clone(&open)), notice: NoticeClient(Arc::clone(&open)), open })
+        Ok(Self {
+            lease: LeaseClient(Arc::clone(&open)),
+            notice: NoticeClient(Arc::clone(&open)),
+            rpc: RpcClient(Arc::clone(&open)),
+            open,
+        })
     }
 
     /// The operations on leases.
@@ -621,6 +650,12 @@ impl Client {
     #[must_use]
     pub fn notice(&self) -> &NoticeClient {
         &self.notice
+    }
+
+    /// The operations on calls.
+    #[must_use]
+    pub fn rpc(&self) -> &RpcClient {
+        &self.rpc
     }
 
     /// The current state.
@@ -659,11 +694,19 @@ impl Client {
         }
     }
 
-    /// Closes the client in order: nothing new begins, which fails with `conn.closed`; what is running is waited for,
-    /// but no acquire in line. When the call is given up, the client closes without waiting any longer.
+    /// Closes the client in order: its workers are drained; then nothing new begins, which fails with `conn.closed`;
+    /// what is running is waited for, but no acquire in line. When the call is given up, the client closes without
+    /// waiting any longer.
     pub async fn drain(&self) {
         let core = self.core();
         let _close = Finally(|| _ = core.closing.set(()));
+        let workers = lock(&core.workers).clone(); // first, because handlers may need the client
+        for worker in &workers {
+            worker.stop();
+        }
+        for worker in workers {
+            worker.done.wait().await;
+        }
         core.refuse();
         core.set_status(ConnState::Draining, None);
         let session = lock(&core.latest).clone();
@@ -676,9 +719,9 @@ impl Client {
         self.close().await;
     }
 
-    /// Releases every lease of the client, ends its subscriptions and its session, and waits for that, all within the
-    /// close timeout. It can be called again, and goes on when the call is given up; calls that are running fail with
-    /// `conn.closed`.
+    /// Releases every lease of the client, ends its subscriptions, its workers and its session, and waits for that, all
+    /// within the close timeout. It can be called again, and goes on when the call is given up; calls that are running
+    /// fail with `conn.closed`.
     pub async fn close(&self) {
         self.core().refuse();
         self.core().closing.set(());

@@ -3,10 +3,12 @@
 use std::fmt::{self, Display, Formatter};
 use std::sync::Arc;
 
-use crate::codec::Refusal;
+use crate::codec::{Refusal, cut_text};
+use crate::generated::bounds::ERROR_MESSAGE_MAX;
 use crate::generated::errors::{Class, Code, MEANINGS, Outcome, Retry, domain_class};
 use crate::generated::lease::LeaseSubscribeRequest;
 use crate::generated::names::{LeaseLostReason, SubscriptionLostReason};
+use crate::generated::session::CODED_STATUS;
 use crate::operation::Request;
 
 /// What a code or condition means.
@@ -250,6 +252,17 @@ pub(crate) fn refused(kind: u16, domain: &str, refusal: Refusal) -> Error {
         meaning.class = Class::ServerError; // it is the cause of one
     }
     Error::new(meaning, message).with(|details| details.from_broker = true)
+}
+
+pub(crate) fn number_of(code: Code) -> u32 {
+    MEANINGS.iter().find(|meaning| meaning.code == code).map_or(0, |meaning| meaning.number)
+}
+
+/// Writes a coded envelope, with as much of the text as fits.
+pub(crate) fn coded(code: Code, text: &str) -> Vec<u8> {
+    let text = cut_text(text, ERROR_MESSAGE_MAX);
+    let length = u32::try_from(text.len()).unwrap_or_default();
+    [&[CODED_STATUS], &number_of(code).to_be_bytes()[..], &length.to_be_bytes(), text.as_bytes()].concat()
 }
 
 /// Makes `auth.rejected` of the refusal of a token.

@@ -3,7 +3,7 @@
 use std::fmt::Debug;
 use std::time::Duration;
 
-use crate::{AcquireOptions, ConnectOptions, ListOptions, ObserveOptions, SubscribeOptions};
+use crate::{AcquireOptions, CallOptions, ConnectOptions, ListOptions, ObserveOptions, ServeOptions, SubscribeOptions};
 
 /// Prints a value, or each field of a struct.
 fn values(kind: &str, name: &str, value: &dyn Debug) {
@@ -28,6 +28,8 @@ pub fn print() {
     values("default", "ListOptions", &ListOptions::default());
     values("default", "SubscribeOptions", &SubscribeOptions::default());
     values("default", "ObserveOptions", &ObserveOptions::default());
+    values("default", "CallOptions", &CallOptions::default());
+    values("default", "ServeOptions", &ServeOptions::default());
     // These options hold a token and are not Debug. A default that is missing here is a difference from other SDKs.
     macro_rules! connect {
         ($($name:ident)*) => {

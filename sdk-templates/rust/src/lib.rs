@@ -3,6 +3,7 @@
 
 mod acquire;
 mod address;
+mod call;
 mod client;
 mod clock;
 #[allow(dead_code, reason = "it reads and writes all that a specification can have")]
@@ -28,7 +29,9 @@ mod stream;
 #[cfg(feature = "test-util")]
 pub mod testing;
 mod transport;
+mod worker;
 
+pub use call::{CallOptions, RpcClient};
 pub use client::{Client, ClientStats, ConnStatus};
 pub use error::Error;
 pub use generated::errors::{Class, Code, Outcome, Retry};
@@ -46,6 +49,7 @@ pub use options::ConnectOptions;
 pub use publish::{NoticeClient, NoticeRefusal};
 pub use selector::Selector;
 pub use stream::Updates;
+pub use worker::{RpcHandler, RpcRequest, RpcWorker, ServeOptions};
 
 /// Opens a client with the default options: [`ConnectOptions::connect`].
 ///

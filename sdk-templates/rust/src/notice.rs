@@ -162,7 +162,7 @@ impl Inbox {
     /// Keeps the subscription until its reader is dropped or the client ends, also with its runtime.
     fn start(self: Arc<Self>, core: &Arc<Core>, first: Registered, dropped: oneshot::Receiver<()>) {
         let (inbox, client, ending) = (Arc::clone(&self), Arc::clone(core), Arc::clone(core));
-        let running = core.subscriptions.subscribe();
+        let running = core.tasks.subscribe();
         let task = async move {
             let _running = running;
             tokio::select! {

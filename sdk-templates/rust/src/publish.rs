@@ -9,7 +9,7 @@ use crate::client::{Open, lock};
 use crate::codec::{Record, push_record};
 use crate::error::{Error, failure, invalid, refused, violation};
 use crate::generated::bounds::SDK_REFUSALS_MAX;
-use crate::generated::errors::{Code, Outcome};
+use crate::generated::errors::Code;
 use crate::generated::names::operation;
 use crate::generated::notice::NoticePublishRequest;
 use crate::generated::routes;
@@ -76,11 +76,7 @@ impl NoticeClient {
             if let Poll::Ready(sent) = poll_fn(|context| Poll::Ready(send.as_mut().poll(context))).await {
                 return sent;
             }
-            tokio::select! {
-                biased;
-                sent = core.clock().at_most(core.options.request_timeout, send) => sent.ok_or_else(late)?,
-                reason = core.closed.wait() => Err(reason),
-            }
+            core.in_time(send).await
         })
         .await
     }
@@ -98,20 +94,16 @@ impl NoticeClient {
         consume_budget().await; // a loop that never has to wait would keep other tasks from running
         loop {
             core.refused()?;
-            let session = core.session();
-            let room = session.as_ref().map(|session| session.fewer.notified());
-            if let Some(session) = &session
-                && session.publish(&mut message)?
-            {
-                return Ok(());
+            if let Some(session) = core.session() {
+                match session.publish(&mut message, &mut place).await {
+                    Err(error) if error.is_unsent() => continue,
+                    result => return result,
+                }
             }
             if place.is_none() {
                 place = Some(core.enqueue(message.len())?);
             }
-            match room {
-                Some(room) => room.await,
-                None => drop(core.next_session().await),
-            }
+            core.next_session().await;
         }
     }
 
@@ -147,8 +139,4 @@ fn encode(request: NoticePublishRequest) -> Result<Vec<u8>, Error> {
     let mut message = Vec::new();
     push_record(&mut message, NoticePublishRequest::TYPE, &request.encode().map_err(invalid)?);
     Ok(message)
-}
-
-fn late() -> Error {
-    failure(Code::RequestTimeout, "no session, or earlier notices are not confirmed").but(Outcome::Rejected)
 }

@@ -1,11 +1,14 @@
+pub(crate) mod rpc;
+
 use std::any::Any;
 use std::collections::{BTreeSet, HashMap};
 use std::future::pending;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use tokio::sync::{Notify, oneshot};
+use tokio::sync::{Notify, Semaphore, oneshot};
+use tokio::task::coop::unconstrained;
 
 use crate::acquire::Key;
 use crate::client::{Core, Place, lock};
@@ -24,9 +27,10 @@ use crate::generated::lease::{
 use crate::generated::names::{LeaseLostReason, SubscriptionLostReason, event};
 use crate::generated::notice::{NoticeLost, NoticeNotify, NoticePublishRequest, NoticeUnsubscribeRequest};
 use crate::generated::registry::{RECORDS, domain};
+use crate::generated::rpc::{RpcInvoke, RpcLifecycle, RpcResponse};
 use crate::generated::session::{
-    Cancel, Cancelled, ClientHello, Connect, Correlate, Correlated, Goaway, Ping, Pong, ServerHello, SubEnded,
-    capability, decode_refusal,
+    Cancel, Cancelled, ClientHello, Connect, Correlate, Correlated, Goaway, LifecycleHello, Ping, Pong, ServerHello,
+    SubEnded, capability, decode_refusal,
 };
 use crate::handle::Held;
 use crate::list::LeaseChange;
@@ -46,8 +50,12 @@ pub(crate) enum Follow {
     Watch(&'static Feed, String, u64),
     /// Nobody waits for the reply, and nothing holds the request back. It counts attempts.
     Unwatch(Unused, u32),
-    /// Any reply confirms so many bytes of publishes (N-10). Nothing holds the request back.
+    /// Any reply confirms so many bytes of the window (N-10). Nothing holds the request back.
     Barrier(u64),
+    /// Nothing holds the 300 of a worker back, so that its 301 cannot overtake it.
+    Enlist,
+    /// Any reply ends the registration of a worker with this label. Nothing holds the request back.
+    Withdraw(u64),
 }
 
 type Answer = Result<Vec<u8>, Error>;
@@ -77,14 +85,16 @@ fn lane(kind: u16) -> usize {
     usize::from([LeaseRenewRequest::TYPE, LeaseReleaseRequest::TYPE].contains(&kind))
 }
 
-/// The bytes that a session has published (N-12).
+/// The bytes that a session has sent without a label: publishes, calls and answers (N-12).
 #[derive(Clone, Copy, Default)]
 struct Window {
     sent: u64,
     confirmed: u64,
+    /// What was sent up to the last publish.
+    published: u64,
     /// A barrier is under way.
     asking: bool,
-    /// The session is being left, so that no barrier would follow another publish.
+    /// The session is being left, so that no barrier would follow another message.
     shut: bool,
 }
 
@@ -109,6 +119,7 @@ struct State {
     goaway: u32, // the code of it
     registrations: Registrations,
     window: Window,
+    rpc: rpc::Rpc,
     leases: HashMap<usize, Arc<Held>>, // by their place in memory
 }
 
@@ -118,12 +129,18 @@ pub(crate) struct Session {
     pub core: Arc<Core>,
     /// Identity of the broker process.
     pub lifetime: String,
+    capabilities: u32,
+    incarnation: u64,
+    /// Counts calls, for their ids.
+    called: AtomicU64,
+    /// Those that wait for the window take turns, so that a loop of sends cannot keep it for itself.
+    window_line: Semaphore,
     max_frame: usize,
     heartbeat: Duration, // 0: no silence ends the session
     state: Mutex<State>,
     /// There is something to write, or nothing follows any more.
     written: Notify,
-    /// Fewer requests are in flight, fewer publishes are unconfirmed, or the session has ended.
+    /// Fewer requests, calls or handlers are under way, less is unconfirmed, or the session has ended.
     pub fewer: Notify,
     /// The reader of a subscription should run before the next record is read.
     pub turn_needed: AtomicBool,
@@ -152,10 +169,14 @@ impl Session {
         outgoing.send(vec![first]).await?;
         let message = incoming.next().await?.ok_or_else(|| failure(Code::ConnLost, "the connection has ended"))?;
         let records = split(&message)?;
-        let lifecycle = greeted(records[0], token)?;
+        let (capabilities, lifecycle) = greeted(records[0], token)?;
         let session = Arc::new(Self {
             core: Arc::clone(core),
             lifetime: lifecycle.broker_lifetime_id.iter().map(|byte| format!("{byte:02x}")).collect(),
+            capabilities,
+            incarnation: lifecycle.session_incarnation,
+            called: AtomicU64::new(0),
+            window_line: Semaphore::new(1),
             max_frame: lifecycle.max_frame_bytes as usize,
             heartbeat: Duration::from_millis(lifecycle.heartbeat_ms.into()),
             state: Mutex::new(State { answered, ..State::default() }),
@@ -208,7 +229,7 @@ impl Session {
         push(&mut message, &Correlate { id: label })?;
         push_record(&mut message, kind, value);
         self.check_length(&message)?;
-        let at_once = matches!(follow, Follow::Unwatch(..) | Follow::Barrier(_));
+        let at_once = matches!(follow, Follow::Unwatch(..) | Follow::Barrier(_) | Follow::Enlist | Follow::Withdraw(_));
         let lane = lane(kind);
         let waits = !at_once && state.lanes[lane].in_flight >= self.core.options.in_flight;
         // The queue is bounded but for the requests that keep and free leases: they are no more than there are leases.
@@ -340,7 +361,12 @@ impl Session {
                 let unread = call.reply.is_none_or(|reply| reply.send(Ok(value.to_vec())).is_err());
                 return Ok(if unread { self.unwanted(state, &key, value) } else { Vec::new() });
             }
-            Follow::Plain => {}
+            Follow::Withdraw(label) => {
+                let worker = state.rpc.workers.remove(&label);
+                self.fewer.notify_waiters();
+                return Ok(vec![Box::new(move || drop(worker))]); // what its handler owns may need the lock
+            }
+            Follow::Plain | Follow::Enlist => {}
         }
         if let Some(reply) = call.reply {
             let _ = reply.send(Ok(value.to_vec()));
@@ -383,15 +409,7 @@ impl Session {
         follow: Follow,
         wait: Duration,
     ) -> Result<R::Reply, Error> {
-        let run = async {
-            let mut pending = self.start(request, follow)?;
-            let patience = wait.saturating_add(self.core.options.request_timeout);
-            let Some(answer) = self.core.clock().at_most(patience, &mut pending.answer).await else {
-                let late = failure(Code::RequestTimeout, "no answer in time");
-                return Err(if self.give_up(pending.label) { late } else { late.but(Outcome::Rejected) });
-            };
-            self.read_reply::<R>(answer.unwrap_or_else(|_| Err(stale())))
-        };
+        let run = async { self.start(request, follow)?.reply::<R>(wait).await };
         run.await.map_err(|error| error.named(R::NAME, request.subject()))
     }
 
@@ -407,34 +425,75 @@ impl Session {
         })
     }
 
-    /// Returns as soon as no call waits for an answer, renewals and acquires in line left out.
+    /// Returns as soon as no handler runs and no call waits for an answer, renewals and acquires in line left out.
     pub async fn quiet(&self) {
+        let waits = |call: &Call| call.in_flight && call.kind != LeaseRenewRequest::TYPE;
+        self.until(|state| !state.rpc.is_busy() && !state.calls.values().any(waits)).await;
+    }
+
+    /// Waits for something that `fewer` announces.
+    async fn until(&self, reached: impl Fn(&State) -> bool) {
         loop {
             let fewer = self.fewer.notified();
-            tokio::pin!(fewer);
-            fewer.as_mut().enable();
-            if !self.lock().calls.values().any(|call| call.in_flight && call.kind != LeaseRenewRequest::TYPE) {
+            if reached(&self.lock()) {
                 return;
             }
             fewer.await;
         }
     }
 
-    // Publishes.
+    // The window.
 
-    /// Takes a PUBLISH and sends it. False: not before `fewer` is notified.
-    pub fn publish(&self, message: &mut Vec<u8>) -> Result<bool, Error> {
+    /// Takes a PUBLISH and sends it, as soon as the window has room.
+    pub async fn publish(&self, message: &mut Vec<u8>, place: &mut Option<Place>) -> Result<(), Error> {
         self.check_length(message)?;
-        let state = &mut *self.lock();
-        let room = state.over.is_none() && !state.window.shut && state.window.unconfirmed() < SDK_PUBLISH_WINDOW_BYTES;
-        if room {
-            state.window.sent += message.len() as u64 + SDK_PUBLISH_OVERHEAD;
-            self.write_message(state, std::mem::take(message));
+        self.with_room(message.len(), place, |state| {
+            self.charge(state, std::mem::take(message));
+            state.window.published = state.window.sent;
+            Ok(())
+        })
+        .await
+    }
+
+    /// Calls `send` when the window has room, behind those that wait. Waiting takes a place in the queue.
+    async fn with_room<T>(
+        &self,
+        bytes: usize,
+        place: &mut Option<Place>,
+        send: impl FnOnce(&mut State) -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        let mut turn = None;
+        loop {
+            self.core.refused()?;
+            let fewer = self.fewer.notified();
+            {
+                let state = &mut *self.lock();
+                if state.over.is_some() || state.window.shut {
+                    return Err(stale());
+                }
+                if state.window.unconfirmed() >= SDK_PUBLISH_WINDOW_BYTES {
+                    self.barrier(state);
+                } else if turn.is_some() || self.window_line.available_permits() > 0 {
+                    return send(state);
+                }
+            }
+            if place.is_none() {
+                *place = Some(self.core.enqueue(bytes)?);
+            }
+            match turn {
+                None => turn = Some(unconstrained(self.window_line.acquire()).await),
+                Some(_) => fewer.await,
+            }
         }
+    }
+
+    /// Sends a message and counts it.
+    fn charge(&self, state: &mut State, message: Vec<u8>) {
+        state.window.sent += message.len() as u64 + SDK_PUBLISH_OVERHEAD;
+        self.write_message(state, message);
         if state.window.unconfirmed() >= SDK_PUBLISH_WINDOW_BYTES / 2 {
             self.barrier(state);
         }
-        Ok(room)
     }
 
     /// Sends a barrier, unless one is under way.
@@ -449,7 +508,11 @@ impl Session {
 
     /// Waits until all that was published so far is confirmed. False: the session has ended before.
     pub async fn confirm(&self) -> bool {
-        let sent = self.lock().window.sent;
+        let published = self.lock().window.published;
+        self.confirm_up_to(published).await
+    }
+
+    async fn confirm_up_to(&self, sent: u64) -> bool {
         loop {
             let fewer = self.fewer.notified();
             {
@@ -463,10 +526,11 @@ impl Session {
         }
     }
 
-    /// Takes no more publishes, and waits until those before are confirmed. A failure is left to the next flush.
-    pub async fn stop_publishing(&self) {
+    /// Lets nothing more into the window, and waits until it is confirmed. A failure is left to the next flush.
+    pub async fn shut_window(&self) {
         self.lock().window.shut = true;
-        self.confirm().await;
+        let sent = self.lock().window.sent;
+        self.confirm_up_to(sent).await;
     }
 
     // Registrations.
@@ -606,7 +670,7 @@ impl Session {
         }
         match kind {
             Ping::TYPE => {
-                // A peer that asks and never reads is left. Publishes have a bound of their own.
+                // A peer that asks and never reads is left. The window has a bound of its own.
                 if (state.unsent as u64).saturating_sub(state.window.unconfirmed())
                     > self.core.options.queue_bytes as u64
                 {
@@ -630,6 +694,9 @@ impl Session {
             NoticeNotify::TYPE => return Ok(self.pushed(state, domain::NOTICE, value, NoticeEvent::read)),
             NoticeLost::TYPE => return Ok(self.pushed(state, domain::NOTICE, value, |m| Ok(NoticeEvent::lost(&m)))),
             NoticePublishRequest::TYPE => lock(&self.core.report).refused(value)?,
+            RpcInvoke::TYPE => return self.invoked(state, value),
+            RpcResponse::TYPE => self.responded(state, value)?,
+            RpcLifecycle::TYPE => Self::signalled(state, value)?,
             _ if known.any(|record| record.form == Form::Push) => {
                 self.core.unknown_records.fetch_add(1, Ordering::Relaxed);
             }
@@ -733,7 +800,7 @@ impl Session {
             }
             let out = std::mem::take(&mut state.out);
             let State { unsent, window, .. } = *state;
-            lock(&self.core.report).unsure |= window.unconfirmed() > 0; // before a flush can see the end
+            lock(&self.core.report).unsure |= window.confirmed < window.published; // before a flush can see the end
             std::mem::replace(
                 &mut *state,
                 State { over: Some(reason.clone()), out, unsent, window, ..State::default() },
@@ -751,6 +818,7 @@ impl Session {
         }
         let why = if closed { SubscriptionLostReason::ClientClosed } else { SubscriptionLostReason::Disconnected };
         state.registrations.end_all(why, reason);
+        state.rpc.end(reason);
         for call in state.calls.into_values() {
             if let Some(reply) = call.reply {
                 let _ =
@@ -786,7 +854,9 @@ impl Session {
     pub fn work(&self) -> (usize, usize, usize, usize) {
         let state = self.lock();
         let (registrations, unread) = state.registrations.counts();
-        (state.calls.len(), usize::try_from(state.given_up).unwrap_or(usize::MAX), registrations, unread)
+        let (pending, registrations) =
+            (state.calls.len() + state.rpc.calls.len(), registrations + state.rpc.workers.len());
+        (pending, usize::try_from(state.given_up).unwrap_or(usize::MAX), registrations, unread)
     }
 }
 
@@ -817,7 +887,7 @@ fn split(message: &[u8]) -> Result<Vec<(u16, &[u8])>, Error> {
 }
 
 /// Reads the first record of the broker: a hello, or the reason why there is none (W-34).
-fn greeted((kind, value): (u16, &[u8]), token: &str) -> Result<crate::generated::session::LifecycleHello, Error> {
+fn greeted((kind, value): (u16, &[u8]), token: &str) -> Result<(u32, LifecycleHello), Error> {
     if kind == Goaway::TYPE {
         let Goaway { code, reason, .. } = decode(value)?;
         let refusal = Refusal { code: Some(code), message: hide(reason, token) };
@@ -828,7 +898,7 @@ fn greeted((kind, value): (u16, &[u8]), token: &str) -> Result<crate::generated:
     }
     let ServerHello { capabilities, lifecycle, .. } = decode(value)?;
     match lifecycle {
-        Some(lifecycle) if capabilities & WANTED == WANTED => Ok(lifecycle),
+        Some(lifecycle) if capabilities & WANTED == WANTED => Ok((capabilities, lifecycle)),
         _ => {
             let missing = capability::NAMES.iter().filter(|(_, bit)| WANTED & !capabilities & bit != 0);
             let names: Vec<&str> = missing.map(|&(name, _)| name).collect();
@@ -865,11 +935,24 @@ impl Drop for Connection {
 }
 
 /// A request that a caller waits for. Dropping it gives the request up.
-struct Pending {
+pub(crate) struct Pending {
     session: Arc<Session>,
-    label: u64,
+    pub label: u64,
     answer: oneshot::Receiver<Answer>,
     key: Option<Key>, // of an acquire
+}
+
+impl Pending {
+    /// Waits for the last reply, which the broker may hold back for so long.
+    pub async fn reply<R: Operation>(mut self, wait: Duration) -> Result<R::Reply, Error> {
+        let session = &self.session;
+        let patience = wait.saturating_add(session.core.options.request_timeout);
+        let Some(answer) = session.core.clock().at_most(patience, &mut self.answer).await else {
+            let late = failure(Code::RequestTimeout, "no answer in time");
+            return Err(if session.give_up(self.label) { late } else { late.but(Outcome::Rejected) });
+        };
+        session.read_reply::<R>(answer.unwrap_or_else(|_| Err(stale())))
+    }
 }
 
 impl Drop for Pending {

@@ -1,6 +1,7 @@
 //! What tests of programs use: a clock that moves by hand, a broker in memory, and the records of the protocol.
 
 mod broker;
+mod calls;
 mod leases;
 mod notices;
 

@@ -39,7 +39,8 @@ fn read(record: &[u8], up: bool) -> Result<Option<Vec<u8>>, (String, usize)> {
     let records = split_records(record, 1).map_err(|error| (class(error), error.offset))?;
     let (kind, value) = records[0];
     let header = record.len() - value.len();
-    let is_reply = !up && RECORDS.iter().any(|one| one.kind == kind && one.form == Form::Request);
+    let has = |form| RECORDS.iter().any(|one| one.kind == kind && one.form == form);
+    let is_reply = !up && has(Form::Request) && !has(Form::Push); // a push may have the number of a request
     if is_reply && decode_refusal(value).is_some() {
         return Ok(None);
     }

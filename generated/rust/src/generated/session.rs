@@ -54,6 +54,9 @@ pub mod capability {
     pub static NAMES: &[(&str, u32)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER)];
 }
 
+/// First byte of a coded envelope.
+pub const CODED_STATUS: u8 = 1;
+
 /// Reads a refusal in any of its forms (E-02). None when the value is none.
 pub fn decode_refusal(value: &[u8]) -> Option<Refusal> {
     read_refusal(value, &[(1, true), (1, false), (2, true)], bounds::ERROR_MESSAGE_MAX)

@@ -7,6 +7,7 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
 use tokio::sync::{Notify, mpsc, watch};
 
+use super::calls::Calls;
 use super::leases::{Leases, Peer};
 use super::notices::Notices;
 use crate::clock::{Clock, Once, random};
@@ -19,8 +20,8 @@ use crate::generated::session::{
 use crate::operation::Message;
 use crate::testing::ManualClock;
 
-/// A broker in memory for tests of programs. It serves leases and notices as the real one does, but knows no tokens and
-/// no bounds, and has the faults of a network at call. A clone is the same broker.
+/// A broker in memory for tests of programs. It serves leases, notices and calls as the real one does, but knows no
+/// tokens, bounds or deadlines of calls, and has the faults of a network at call. A clone is the same broker.
 #[derive(Clone)]
 pub struct TestBroker(Arc<Broker>);
 
@@ -48,6 +49,7 @@ struct State {
     lifetime: u128,
     leases: Leases,
     notices: Notices,
+    calls: Calls,
     links: Vec<Arc<Link>>,
     sweeping: bool,
 }
@@ -114,6 +116,7 @@ impl TestBroker {
         state.lifetime = lifetime();
         state.leases = Leases::default();
         state.notices = Notices::default();
+        state.calls = Calls::default();
         for link in state.links.drain(..) {
             link.cut.set(());
         }
@@ -255,13 +258,14 @@ impl Broker {
         state.links.retain(|one| !Arc::ptr_eq(one, &link));
         state.leases.leave(&link.peer);
         state.notices.leave(&link.peer);
+        state.calls.leave(&link.peer);
         drop(state);
         self.moved.notify_one();
     }
 
     /// Executes a transport message. An error is a message that no SDK sends.
     fn execute(&self, link: &Link, message: &[u8]) -> Result<(), CodecError> {
-        let State { lifetime, leases, notices, links, .. } = &mut *self.lock();
+        let State { lifetime, leases, notices, calls, links, .. } = &mut *self.lock();
         if !links.iter().any(|one| Arc::ptr_eq(&one.peer, &link.peer)) {
             return Ok(());
         }
@@ -278,7 +282,10 @@ impl Broker {
                         heartbeat_ms: u32::try_from(HEARTBEAT_MS).unwrap_or(u32::MAX),
                         spec_fingerprint: SPEC_FINGERPRINT,
                     };
-                    let capabilities = capability::CORRELATION | capability::LIFECYCLE | capability::LIVE_INVENTORY;
+                    let capabilities = capability::CORRELATION
+                        | capability::LIFECYCLE
+                        | capability::LIVE_INVENTORY
+                        | capability::RPC_CANCELLATION;
                     link.peer.push(&ServerHello { version: 1, capabilities, lifecycle: Some(lifecycle) });
                 }
                 Correlate::TYPE => label = Correlate::decode(value)?.id,
@@ -289,6 +296,7 @@ impl Broker {
                 }
                 Cancel::TYPE => leases.cancel(&link.peer, Cancel::decode(value)?.correlation_id),
                 _ if notices.execute(&link.peer, label, kind, value)? => label = 0,
+                _ if calls.execute(&link.peer, label, kind, value)? => label = 0,
                 _ => leases.execute(&link.peer, std::mem::take(&mut label), kind, value)?,
             }
         }

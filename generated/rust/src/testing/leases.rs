@@ -5,8 +5,9 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use crate::codec::{CodecError, Record, push_record};
+use crate::error::{coded, number_of};
 use crate::generated::bounds::{LEASE_LIST_PAGE_DEFAULT, LEASE_LIST_PAGE_MAX};
-use crate::generated::errors::{Code, MEANINGS};
+use crate::generated::errors::Code;
 use crate::generated::lease::{
     LeaseAcquireReply, LeaseAcquireRequest, LeaseChange, LeaseChangeHeld, LeaseChangeReleased, LeaseChanged,
     LeaseCursor, LeaseGrantKind, LeaseItem, LeaseListReply, LeaseListRequest, LeaseLivePage, LeaseQueryReply,
@@ -39,10 +40,6 @@ pub(super) fn record(kind: u16, value: &impl Record) -> Vec<u8> {
     message
 }
 
-pub(super) fn number_of(code: Code) -> u32 {
-    MEANINGS.iter().find(|meaning| meaning.code == code).map_or(0, |meaning| meaning.number)
-}
-
 /// A request that is to be answered: once, or a second time behind a wait in line.
 #[derive(Clone)]
 pub(super) struct Call {
@@ -63,8 +60,7 @@ impl Call {
     }
 
     fn refuse(&self, code: Code, text: &str) {
-        let length = u32::try_from(text.len()).unwrap_or_default();
-        self.send(&[&[1], &number_of(code).to_be_bytes()[..], &length.to_be_bytes(), text.as_bytes()].concat());
+        self.send(&coded(code, text));
     }
 }
 

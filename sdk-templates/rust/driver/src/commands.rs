@@ -2,17 +2,18 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 
 use fitzwire::{
-    AcquireOptions, Client, ConnectOptions, InventoryObserver, Lease, LeaseState, ListOptions, ObserveOptions,
-    SubscribeOptions,
+    AcquireOptions, CallOptions, Client, ConnectOptions, InventoryObserver, Lease, LeaseState, ListOptions,
+    ObserveOptions, ServeOptions, SubscribeOptions,
 };
 use serde_json::{Value, json};
 
 use crate::driver::{Call, Failure, Handle, Listing, Outcome, hello};
 use crate::streams::{Ahead, Items};
 use crate::values::{
-    describe_error, entry, from_hex, inventory_change, lease, lease_change, notice_event, notice_refusal,
+    describe_error, entry, from_hex, hex, inventory_change, lease, lease_change, notice_event, notice_refusal,
     observer_state, observer_status, read_vector, snapshot, status, whole_ms,
 };
+use crate::workers::Handlers;
 
 /// How many changes of a subscription are read ahead, so that a runner that reads none loses none to an overflow.
 const SUBSCRIPTION_AHEAD: usize = 1 << 12;
@@ -58,6 +59,7 @@ pub async fn run(command: &str, call: &Call) -> Outcome {
             Some(("list", act)) => list_command(act, call).await,
             Some(("sub", act)) => sub_command(act, call).await,
             Some(("notice", act)) => notice_command(act, call).await,
+            Some(("rpc", act)) => rpc_command(act, call).await,
             Some(("obs", act)) => observer_command(act, call).await,
             _ => unsupported(command),
         },
@@ -434,5 +436,38 @@ fn open_observer(call: &Call) -> Outcome {
             last = now;
         }
     });
+    Ok(Value::Null)
+}
+
+// Calls.
+
+async fn rpc_command(act: &str, call: &Call) -> Outcome {
+    let (route, body) = (call.word("route"), from_hex(&call.word("bytes"))?);
+    let request = call.number("request")?.unwrap_or_default();
+    let write = |frame: Vec<u8>| json!({ "bytes": hex(&frame) });
+    let worker = || match call.handle(&call.of)? {
+        Handle::Worker(worker, handlers) => Ok((worker, handlers)),
+        _ => mistake(call),
+    };
+    let mut options = CallOptions::default();
+    set!(call, options, ms "timeout_ms" => timeout,);
+    match act {
+        "call" => return Ok(write(client(call)?.rpc().call(route, body, options).await?)),
+        "stream" => keep_subscription(call, client(call)?.rpc().stream(route, body, options), write),
+        "serve" => {
+            let mut options = ServeOptions::default();
+            set!(call, options, number "concurrency" => concurrency,);
+            let handlers = Arc::<Handlers>::default();
+            let (shared, events) = (Arc::clone(&handlers), call.clone());
+            let handler = move |request| Arc::clone(&shared).handle(events.clone(), request);
+            let worker = client(call)?.rpc().serve(call.word("selector"), handler, options).await?;
+            call.keep(Handle::Worker(Arc::new(worker), handlers));
+        }
+        "send" => worker()?.1.send(request, body).await?,
+        "finish" => worker()?.1.finish(request, call, body)?,
+        "drain" => worker()?.0.drain().await,
+        "close" => worker()?.0.close(),
+        _ => return unsupported(act),
+    }
     Ok(Value::Null)
 }

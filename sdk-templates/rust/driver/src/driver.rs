@@ -3,7 +3,7 @@ use std::io::Write;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use fitzwire::{Client, Error, InventoryObserver, Lease, LeaseClient};
+use fitzwire::{Client, Error, InventoryObserver, Lease, LeaseClient, RpcWorker};
 use serde_json::{Map, Value, json};
 use tokio::sync::oneshot;
 
@@ -11,6 +11,7 @@ use crate::commands;
 use crate::streams::Ahead;
 use crate::time::Time;
 use crate::values::describe;
+use crate::workers::Handlers;
 
 /// A listing that is read page by page.
 #[derive(Clone)]
@@ -32,6 +33,7 @@ pub enum Handle {
     Listing(Arc<Mutex<Listing>>),
     Stream(Ahead),
     Observer(Arc<InventoryObserver>),
+    Worker(Arc<RpcWorker>, Arc<Handlers>),
 }
 
 /// Why a command has failed.
@@ -84,7 +86,7 @@ const KNOWN: &str = " url mode route selector cursor_of dir bytes fail token_fil
     client_key owner_id token tokens seed wait_for_broker manual_renew heed paused include_renewals id n in_flight \
     queue status_events page_size buffer change_buffer max_items queue_bytes max_frame reconcile_jitter connect_timeout_ms \
     request_timeout_ms close_timeout_ms ttl_ms wait_ms expected_ttl_ms reconcile_min_ms reconcile_max_ms wall_shift_ms \
-    to_ms method values ";
+    to_ms method values timeout_ms concurrency request crash ";
 
 impl Call {
     /// Returns a text, None when it is missing.
@@ -272,7 +274,7 @@ pub fn hello() -> Value {
         "language": "rust",
         "features": [
             "virtual", "real", "labels", "tcp", "ws", "lease", "scoped", "list", "sub", "obs", "vectors", "stats",
-            "rng", "wall", "token", "tokens", "tls", "method", "notice",
+            "rng", "wall", "token", "tokens", "tls", "method", "notice", "rpc",
         ],
     })
 }

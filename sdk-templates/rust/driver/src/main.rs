@@ -6,6 +6,7 @@ mod driver;
 mod streams;
 mod time;
 mod values;
+mod workers;
 
 use std::io::BufRead;
 use std::process::ExitCode;

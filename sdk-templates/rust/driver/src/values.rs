@@ -1,6 +1,6 @@
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use fitzwire::testing::{RECORDS, decode_refusal, push_record, split_records};
+use fitzwire::testing::{Form, RECORDS, decode_refusal, push_record, split_records};
 use fitzwire::{
     Class, ConnStatus, Inventory, InventoryChange, Lease, LeaseChange, LeaseEntry, NoticeEvent, NoticeRefusal,
     ObserverStatus,
@@ -172,7 +172,7 @@ pub fn notice_refusal(refusal: &NoticeRefusal) -> Value {
     json!({ "route": refusal.route, "code": refusal.code.as_str(), "count": refusal.count })
 }
 
-fn hex(bytes: &[u8]) -> String {
+pub fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
@@ -188,8 +188,8 @@ pub fn read_vector(bytes: &str, dir: &str) -> Outcome {
     let Some((kind, value)) = split_records(&raw, 1).ok().and_then(|records| records.first().copied()) else {
         return Ok(json!({ "verdict": "reject" }));
     };
-    let request = fitzwire::testing::Form::Request;
-    let reply = dir == "down" && RECORDS.iter().any(|one| one.kind == kind && one.form == request);
+    let has = |form| RECORDS.iter().any(|one| one.kind == kind && one.form == form);
+    let reply = dir == "down" && has(Form::Request) && !has(Form::Push); // a push may have the number of a request
     if reply && let Some(refusal) = decode_refusal(value) {
         return Ok(json!({ "verdict": "accept", "code": refusal.code, "text": refusal.message }));
     }

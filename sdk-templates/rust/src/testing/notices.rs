@@ -1,7 +1,8 @@
 use std::sync::Arc;
 
-use super::leases::{Call, Peer, number_of};
+use super::leases::{Call, Peer};
 use crate::codec::{CodecError, Record};
+use crate::error::number_of;
 use crate::generated::errors::Code;
 use crate::generated::notice::{
     NoticeNotify, NoticePublishRequest, NoticeSubscribeReply, NoticeSubscribeRequest, NoticeUnsubscribeReply,
@@ -13,7 +14,7 @@ use crate::generated::session::SubEnded;
 use crate::operation::Request;
 use crate::pattern::{Pattern, parse_route, parse_selector};
 
-const BAD_ROUTE: CodecError = CodecError { problem: "bad route", offset: 0 };
+pub(super) const BAD_ROUTE: CodecError = CodecError { problem: "bad route", offset: 0 };
 
 struct Registration {
     peer: Arc<Peer>,

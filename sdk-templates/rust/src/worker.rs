@@ -1,0 +1,329 @@
+use std::pin::Pin;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
+use tokio::task::coop::consume_budget;
+
+use crate::call::{RpcClient, read_failure};
+use crate::client::{Core, closed, event, lock};
+use crate::clock::Once;
+use crate::error::{Error, coded, failure, invalid};
+use crate::generated::bounds::{RPC_RESPONSE_BODY_MAX, RPC_WORKER_CREDIT_MAX};
+use crate::generated::defaults::{GAP_BACKOFF, RPC_CONCURRENCY};
+use crate::generated::errors::Code;
+use crate::generated::names::{event as name, operation};
+use crate::generated::rpc::{RpcInvoke, RpcSubscribeWorkerRequest, RpcWorkerExt};
+use crate::operation::Request;
+use crate::session::Session;
+use crate::session::rpc::Invocation;
+
+/// Serves one call, in a task of its own: any function like `|request| async move { Ok(request.body) }`.
+///
+/// What it returns, bytes or text, is the last frame of the answer. The text of its error reaches the caller as
+/// `rpc.backend_error`; a panic ends the call in the same way.
+///
+/// Its future is dropped when the call is cancelled or past its deadline, or the session or the worker ends. A handler
+/// that blocks its thread cannot be dropped: after `rpc_cancel_grace_ms` the broker closes the session, with its other
+/// calls and its leases (P-32).
+pub trait RpcHandler<F>: Fn(RpcRequest) -> F + Send + Sync + 'static {}
+
+impl<F, H: Fn(RpcRequest) -> F + Send + Sync + 'static> RpcHandler<F> for H {}
+
+/// A call as its handler sees it.
+#[derive(Clone)]
+pub struct RpcRequest {
+    /// What was called.
+    pub route: String,
+    /// What the caller has sent, unchanged.
+    pub body: Vec<u8>,
+    /// Time that was left when the broker passed the call on. None: the caller has set no limit.
+    pub budget: Option<Duration>,
+    invocation: Arc<Invocation>,
+}
+
+impl RpcRequest {
+    /// Sends a frame of the answer, bytes or text, ahead of the result. It waits while the broker is far behind, but
+    /// never for the caller (P-19). A send that fails or is given up has sent nothing; concurrent ones have no order.
+    ///
+    /// # Errors
+    ///
+    /// `config.invalid` for a body that is too large; `request.timeout` or `request.overload` when it cannot wait for
+    /// the broker; `handle.stale` when the handler is cancelled or has ended; `conn.closed`.
+    pub async fn send(&self, body: impl AsRef<[u8]>) -> Result<(), Error> {
+        consume_budget().await; // a loop that never has to wait could neither be cancelled nor let other tasks run
+        let sent = self.invocation.send(body.as_ref().to_vec());
+        sent.await.map_err(|error| error.named(operation::RPC_SEND, &self.route))
+    }
+}
+
+/// The options of a worker.
+#[derive(Clone, Debug)]
+pub struct ServeOptions {
+    concurrency: u32,
+}
+
+impl Default for ServeOptions {
+    fn default() -> Self {
+        Self { concurrency: RPC_CONCURRENCY }
+    }
+}
+
+impl ServeOptions {
+    /// Handlers that run at a time; further calls wait in the broker.
+    #[must_use]
+    pub fn concurrency(mut self, concurrency: u32) -> Self {
+        self.concurrency = concurrency;
+        self
+    }
+}
+
+/// Serves the calls of a pattern, in every session of its client, until it is drained or closed. Dropping it closes it.
+#[must_use = "a worker is closed when it is dropped"]
+pub struct RpcWorker {
+    worker: Arc<Worker>,
+    _client: RpcClient,
+}
+
+impl RpcWorker {
+    /// The text that is served.
+    #[must_use]
+    pub fn pattern(&self) -> &str {
+        &self.worker.request.pattern
+    }
+
+    /// Ends the worker in order: it gets no new calls, and those that it has are finished. When this is given up the
+    /// handlers go on until the worker is closed.
+    pub async fn drain(&self) {
+        self.worker.stop();
+        self.worker.done.wait().await;
+    }
+
+    /// Ends the worker at once: its handlers are cancelled, and their calls fail with `rpc.worker_not_found`. It can be
+    /// called again, and does not wait for the handlers.
+    pub fn close(&self) {
+        self.worker.close();
+    }
+}
+
+impl Drop for RpcWorker {
+    fn drop(&mut self) {
+        self.close();
+    }
+}
+
+impl RpcClient {
+    /// Registers a handler for the routes that match a pattern such as `rpc://acme/images/**`, and returns when the
+    /// broker has confirmed that. Calls are spread evenly over all workers that match, whatever their patterns. When it
+    /// fails or is given up, nothing stays registered.
+    ///
+    /// # Errors
+    ///
+    /// `config.invalid` for a bad pattern or option, or a pattern that the client serves already; or what the request
+    /// has failed with.
+    pub async fn serve<B, F>(
+        &self,
+        pattern: impl AsRef<str>,
+        handler: impl RpcHandler<F>,
+        options: ServeOptions,
+    ) -> Result<RpcWorker, Error>
+    where
+        B: Into<Vec<u8>>,
+        F: Future<Output = Result<B, Box<dyn std::error::Error + Send + Sync>>> + Send + 'static,
+    {
+        let (pattern, core, max_concurrent) = (pattern.as_ref(), self.0.core(), options.concurrency);
+        core.operation(operation::RPC_SERVE, pattern, async {
+            RpcSubscribeWorkerRequest::check(pattern).map_err(invalid)?;
+            if !(1..=RPC_WORKER_CREDIT_MAX).contains(&max_concurrent.into()) {
+                return Err(invalid(format!("a worker needs a concurrency from 1 to {RPC_WORKER_CREDIT_MAX}")));
+            }
+            let ext = Some(RpcWorkerExt { cancellation: true });
+            let worker = Arc::new(Worker {
+                core: Arc::clone(core),
+                request: RpcSubscribeWorkerRequest { pattern: pattern.to_owned(), max_concurrent, ext },
+                handler: Box::new(move |request| {
+                    let result = handler(request);
+                    Box::pin(async { result.await.map(Into::into).map_err(|error| error.to_string()) })
+                }),
+                places: Arc::new(Semaphore::new(max_concurrent as usize)),
+                latest: Mutex::default(),
+                stopped: Once::new(),
+                closed: Once::new(),
+                done: Once::new(),
+            });
+            let handle = RpcWorker { worker, _client: self.clone() };
+            handle.worker.start()?.await.map_err(|_| closed())??;
+            Ok(handle)
+        })
+        .await
+    }
+}
+
+/// The result of a handler, or the text of its error.
+type Handled = Result<Vec<u8>, String>;
+type Handling = Pin<Box<dyn Future<Output = Handled> + Send>>;
+
+/// The part of a worker that outlasts its registrations.
+pub(crate) struct Worker {
+    core: Arc<Core>,
+    pub request: RpcSubscribeWorkerRequest,
+    handler: Box<dyn Fn(RpcRequest) -> Handling + Send + Sync>,
+    /// For handlers, of whichever session.
+    places: Arc<Semaphore>,
+    /// The last registration and its label.
+    latest: Mutex<Option<(Arc<Session>, u64)>>,
+    /// Happens when it registers no more, behind its 301.
+    stopped: Once<()>,
+    /// Happens when its handlers are cancelled.
+    closed: Once<()>,
+    /// Happens when it has stopped and its last handler has ended.
+    pub done: Once<()>,
+}
+
+impl Worker {
+    /// Starts the task of the worker, and returns what waits for the first registration.
+    fn start(self: &Arc<Self>) -> Result<oneshot::Receiver<Result<(), Error>>, Error> {
+        let running = self.core.tasks.subscribe();
+        {
+            let mut workers = lock(&self.core.workers);
+            self.core.refused()?; // with the lock, or a close in another thread could miss the worker
+            if workers.iter().any(|one| one.request.pattern == self.request.pattern && !one.stopped.happened()) {
+                return Err(invalid("the client serves this pattern already"));
+            }
+            workers.push(Arc::clone(self));
+        }
+        let (first, registered) = oneshot::channel();
+        let (worker, ending) = (Arc::clone(self), Arc::clone(self));
+        let task = async move {
+            let _running = running;
+            tokio::select! {
+                biased;
+                () = worker.stopped.wait() => {}
+                () = worker.keep(first) => {}
+            }
+            if let Some((session, label)) = worker.stop() {
+                session.withdrawn(label).await;
+            }
+            let _ = worker.places.acquire_many(worker.request.max_concurrent).await;
+        };
+        self.core.spawn(task, move || {
+            lock(&ending.core.workers).retain(|one| !Arc::ptr_eq(one, &ending));
+            ending.done.set(());
+        });
+        Ok(registered)
+    }
+
+    /// Registers, and if that succeeds again in every new session (P-44, P-46).
+    async fn keep(self: &Arc<Self>, first: oneshot::Sender<Result<(), Error>>) {
+        let core = &self.core;
+        let result = loop {
+            let attempt = async {
+                let session = core.ready(0, Duration::ZERO).await?;
+                self.register(&session).await.map(|()| session)
+            };
+            match attempt.await {
+                Err(error) if error.is_unsent() => {}
+                result => break result,
+            }
+        };
+        let _ = first.send(result.clone().map(drop));
+        let Ok(mut session) = result else { return };
+        loop {
+            session.ended.wait().await;
+            for attempt in 0.. {
+                session = core.next_session().await;
+                let Err(error) = self.register(&session).await else { break };
+                event(name::RPC_RESTORE_FAILED, &self.request.pattern, 0, Some(&error));
+                core.clock().at_most(core.delay(GAP_BACKOFF, attempt), session.ended.wait()).await;
+            }
+        }
+    }
+
+    /// Sends 300 and waits for its reply. After a failure nothing stays registered.
+    async fn register(self: &Arc<Self>, session: &Arc<Session>) -> Result<(), Error> {
+        let pending = {
+            let mut latest = lock(&self.latest);
+            if self.stopped.happened() {
+                return Err(closed());
+            }
+            let pending = session.enlist(self)?;
+            *latest = Some((Arc::clone(session), pending.label));
+            pending
+        };
+        let label = pending.label;
+        let reply = pending.reply::<RpcSubscribeWorkerRequest>(Duration::ZERO).await;
+        reply.map(drop).inspect_err(|_| session.withdraw(label))
+    }
+
+    /// Lets no new call come, and returns the last registration.
+    pub fn stop(&self) -> Option<(Arc<Session>, u64)> {
+        let latest = lock(&self.latest);
+        if let Some((session, label)) = &*latest {
+            session.withdraw(*label);
+        }
+        self.stopped.set(());
+        latest.clone()
+    }
+
+    pub fn close(&self) {
+        self.stop();
+        self.closed.set(());
+    }
+
+    pub fn take_place(&self) -> Option<OwnedSemaphorePermit> {
+        Arc::clone(&self.places).try_acquire_owned().ok().filter(|_| !self.closed.happened())
+    }
+
+    /// Runs the handler for a call.
+    pub fn handle(self: &Arc<Self>, call: RpcInvoke, invocation: Arc<Invocation>, place: OwnedSemaphorePermit) {
+        let RpcInvoke { route, body, ext, .. } = call;
+        let budget = ext.map(|ext| Duration::from_millis(ext.budget.into()));
+        let request = RpcRequest { route: route.clone(), body, budget, invocation: Arc::clone(&invocation) };
+        let running = Running { worker: Arc::clone(self), invocation, route, place: Some(place), result: None };
+        self.core.runtime.spawn(running.run(request));
+    }
+}
+
+/// A handler that runs. Dropping it ends the call, so that this happens however the handler ends (P-45).
+struct Running {
+    worker: Arc<Worker>,
+    invocation: Arc<Invocation>,
+    route: String,
+    place: Option<OwnedSemaphorePermit>,
+    result: Option<Handled>,
+}
+
+impl Running {
+    async fn run(mut self, request: RpcRequest) {
+        self.result = tokio::select! {
+            biased;
+            () = self.invocation.over.wait() => None,
+            () = self.worker.closed.wait() => None,
+            result = async { (self.worker.handler)(request).await } => Some(result),
+        };
+    }
+
+    fn last_frames(&mut self) -> Vec<Vec<u8>> {
+        let cancelled =
+            self.invocation.over.happened() || self.worker.closed.happened() || self.worker.core.closed.happened();
+        let crash = || std::thread::panicking().then(|| Err("the handler crashed".to_owned()));
+        let problem = match self.result.take().or_else(crash).filter(|_| !cancelled) {
+            None => return vec![coded(Code::RpcWorkerNotFound, "the handler was cancelled")],
+            Some(Ok(body)) if body.len() as u64 > RPC_RESPONSE_BODY_MAX => {
+                format!("the result has {} bytes, and a frame at most {RPC_RESPONSE_BODY_MAX}", body.len())
+            }
+            Some(Ok(body)) if read_failure(&body).is_some() => return vec![body, Vec::new()],
+            Some(Ok(body)) => return vec![body],
+            Some(Err(problem)) => problem,
+        };
+        event(name::RPC_HANDLER_FAILED, &self.route, 0, Some(&failure(Code::RpcBackendError, &problem)));
+        vec![coded(Code::RpcBackendError, &problem)]
+    }
+}
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        let frames = self.last_frames();
+        self.invocation.finish(self.place.take(), frames);
+    }
+}
