@@ -222,12 +222,19 @@ func (f *file) capabilities() {
 // refusals writes the function that reads a refusal.
 func (f *file) refusals() {
 	var forms []string
+	coded := ""
 	for _, e := range f.Envelopes {
+		if coded == "" && e.Find("code") != nil {
+			coded = fmt.Sprint(e.Status.Status)
+		}
 		forms = append(forms, fmt.Sprintf("(%d, %t)", e.Status.Status, e.Find("code") != nil))
 	}
 	f.P("")
 	f.P("internal static class Refusals")
 	f.P("{")
+	f.P("    /// <summary>First byte of the common form with a code.</summary>")
+	f.P("    public const byte CodedStatus = %s;", coded)
+	f.P("")
 	f.P("    /// <summary>Reads a refusal in any of its forms (E-02). Null when the value is none.</summary>")
 	f.P("    public static Refusal? Read(ReadOnlyMemory<byte> value) =>")
 	f.P("        Refusal.Read(value.Span, [%s], %s);", strings.Join(forms, ", "), f.bound(f.Envelopes[0].Find("message").Bound))

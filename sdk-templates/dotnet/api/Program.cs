@@ -60,8 +60,9 @@ IEnumerable<(string Kind, string Name, object? Detail)> Declarations(Type type)
                 break;
             case MethodBase method when method.IsPublic || method.IsFamily:
                 bool accessor = method.Name.Split('_')[0] is "get" or "set" or "add" or "remove";
-                // Constructors, operators, overrides and what records bring along belong to the language.
+                // Constructors, operators, overrides and what records and delegates bring along belong to the language.
                 bool named = method is MethodInfo { IsPublic: true } info
+                    && !type.IsSubclassOf(typeof(Delegate))
                     && info.GetBaseDefinition().DeclaringType == info.DeclaringType
                     && (accessor || !(method.IsSpecialName || method.IsDefined(typeof(CompilerGeneratedAttribute))));
                 string own = accessor ? method.Name.Split('_', 2)[1] : method.Name;

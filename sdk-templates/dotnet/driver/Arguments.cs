@@ -37,8 +37,11 @@ internal sealed record Arguments
     public bool Heed { get; init; }
     public bool Paused { get; init; }
     public bool IncludeRenewals { get; init; }
+    public bool Crash { get; init; }
     public ulong Seed { get; init; }
     public long Id { get; init; }
+    public long Request { get; init; }
+    public int? Concurrency { get; init; }
     public int? N { get; init; }
     public int? InFlight { get; init; }
     public int? Queue { get; init; }
@@ -53,6 +56,7 @@ internal sealed record Arguments
     public double? ConnectTimeoutMs { get; init; }
     public double? RequestTimeoutMs { get; init; }
     public double? CloseTimeoutMs { get; init; }
+    public double? TimeoutMs { get; init; }
     public double? TtlMs { get; init; }
     public double? WaitMs { get; init; }
     public double? ExpectedTtlMs { get; init; }

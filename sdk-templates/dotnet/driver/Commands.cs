@@ -158,6 +158,21 @@ internal static class Commands
             Follow(call, await notices.SubscribeAsync(call.Args.Selector, Buffer(call), call.CancellationToken), Write);
         }),
 
+        ["rpc.call"] = async call => Write(await call.Handle<FitzClient>().Rpc.CallAsync(
+            call.Args.Route, Convert.FromHexString(call.Args.Bytes), Limit(call), call.CancellationToken)),
+        ["rpc.stream"] = Done(call =>
+        {
+            RpcClient rpc = call.Handle<FitzClient>().Rpc;
+            byte[] body = Convert.FromHexString(call.Args.Bytes);
+            Follow(call, closed => rpc.StreamAsync(call.Args.Route, body, Limit(call), closed), Write);
+        }),
+        ["rpc.serve"] = Done(Served.ServeAsync),
+        ["rpc.send"] = Done(call =>
+            Served.HandlerOf(call).Request.SendAsync(Convert.FromHexString(call.Args.Bytes), call.CancellationToken)),
+        ["rpc.finish"] = Done(call => Served.HandlerOf(call).End.SetResult(call.Args)),
+        ["rpc.drain"] = Done(call => call.Handle<Served>().Worker.DrainAsync(call.CancellationToken)),
+        ["rpc.close"] = Done(call => call.Handle<Served>().Worker.Close()),
+
         ["obs.open"] = Done(Observe),
         ["obs.ready"] = Done(call => call.Handle<InventoryObserver>().ReadyAsync(call.CancellationToken)),
         ["obs.refresh"] = Done(call => call.Handle<InventoryObserver>().RefreshAsync(call.CancellationToken)),
@@ -383,17 +398,20 @@ internal static class Commands
     private static SubscribeOptions? Buffer(Call call) => call.Args.Buffer is { } size ? new() { Buffer = size } : null;
 
     /// <summary>Keeps a subscription and reports its end.</summary>
-    private static void Follow<T>(Call call, IAsyncEnumerable<T> subscription, Func<T, JsonObject> write)
+    private static void Follow<T>(Call call, IAsyncEnumerable<T> subscription, Func<T, JsonObject> write) => Follow(
+        call,
+        closed =>
+        {
+            closed.Register(((IDisposable)subscription).Dispose);
+            return subscription;
+        },
+        write);
+
+    private static void Follow<T>(
+        Call call, Func<CancellationToken, IAsyncEnumerable<T>> source, Func<T, JsonObject> write)
     {
-        Ahead ahead = call.Keep(Ahead.Of(
-            SubscriptionAhead,
-            closed =>
-            {
-                closed.Register(((IDisposable)subscription).Dispose);
-                return subscription;
-            },
-            write,
-            error => call.Emit("sub.ended", Driver.Describe(error))));
+        Ahead ahead = call.Keep(
+            Ahead.Of(SubscriptionAhead, source, write, error => call.Emit("sub.ended", Driver.Describe(error))));
         if (!call.Args.Paused) ahead.Start();
     }
 
@@ -409,6 +427,13 @@ internal static class Commands
         var notice = (Notice)item;
         return new() { ["route"] = notice.Route, ["bytes"] = Convert.ToHexStringLower(notice.Body.Span) };
     }
+
+    // Calls.
+
+    private static CallOptions Limit(Call call) =>
+        new() { Timeout = call.Args.TimeoutMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null };
+
+    private static JsonObject Write(byte[] body) => new() { ["bytes"] = Convert.ToHexStringLower(body) };
 
     // Observers.
 

@@ -73,7 +73,7 @@ internal sealed class Driver
     {
         const string Features =
             "virtual real labels tcp ws lease scoped method list sub obs vectors stats rng wall token tokens tls"
-            + " notice";
+            + " notice rpc";
         return new()
         {
             ["ev"] = ev,

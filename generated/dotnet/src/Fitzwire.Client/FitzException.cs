@@ -76,6 +76,9 @@ public class FitzException : Exception
     /// <summary>Returns a copy for a request that was not sent.</summary>
     internal FitzException Rejected() => With(info => info with { Outcome = Outcome.Rejected });
 
+    /// <summary>Returns a copy for a request that was sent and not answered.</summary>
+    internal FitzException Unknown() => With(info => info with { Outcome = Outcome.Unknown });
+
     /// <summary>Returns a copy of the exception with other details.</summary>
     internal FitzException With(Func<ErrorInfo, ErrorInfo> change)
     {

@@ -33,6 +33,7 @@ internal sealed class Engine
         Loop = Options.Loop!;
         Clock = new(Loop, Options.TimeProvider == TimeProvider.System ? new MachineTime() : Options.TimeProvider);
         Keys = new(this);
+        Outbox = new(this);
         Publisher = new(this);
         Changed = new(Loop);
         _listed = new(Loop);
@@ -47,11 +48,16 @@ internal sealed class Engine
 
     public Keys Keys { get; }
 
+    public Outbox Outbox { get; }
+
     public Publisher Publisher { get; }
 
     public StatusFeed<ConnStatus> Status { get; }
 
     public HashSet<Observer> Observers { get; } = [];
+
+    /// <summary>Until their last handler has ended.</summary>
+    public HashSet<Worker> Workers { get; } = [];
 
     /// <summary>Ends when the client is closed.</summary>
     public Life Life { get; } = new();
@@ -166,9 +172,12 @@ internal sealed class Engine
         if (session.Over is null)
         {
             TimeSpan rest = TimeSpan.FromMilliseconds(announced.GraceMs) - use;
-            Task confirmed = session.Window.ConfirmAsync(rest); // the next flush reports a failure
+            TimeSpan end = Clock.Now + rest;
+            session.Rpc.Withdraw();
+            Task confirmed = session.Window.ConfirmPublishesAsync(rest); // the next flush reports a failure
             await Clock.AtMost(rest, Clock.First(session.Ended.Task, session.QuietAsync()));
             await confirmed;
+            await session.Window.ConfirmAsync(end - Clock.Now); // the results of the last handlers
         }
         return session.Over ?? reason;
     }
@@ -181,7 +190,7 @@ internal sealed class Engine
         Status.Put(new() { State = ConnState.Ready, Sessions = sessions, BrokerLifetime = session.Lifetime });
         Event(new(FitzTelemetry.ConnectedEvent, Count: sessions));
         Changed.Ring();
-        Publisher.Resume();
+        Outbox.Resume();
     }
 
     /// <summary>Opens a session after a failure, however many attempts it takes.</summary>
@@ -444,7 +453,7 @@ internal sealed class Engine
             Queued = Queued,
             Leases = session?.Leases.Count ?? 0,
             Acquiring = Acquiring,
-            Registrations = session?.Registrations.Count ?? 0,
+            Registrations = (session?.Registrations.Count + session?.Rpc.Workers.Count) ?? 0,
             Buffered = session?.Registrations.Unread ?? 0,
             Sessions = Status.Latest.Sessions,
             UnknownRecords = UnknownRecords,
@@ -457,20 +466,30 @@ internal sealed class Engine
     {
         _closed ??= Failures.Of(ErrorCodes.ConnClosed, "the client was closed");
         Changed.Ring();
-        Publisher.Resume();
+        Outbox.Resume();
         foreach (Observer observer in Observers.ToArray()) observer.Close();
+        foreach (Worker worker in Workers.ToArray()) worker.Close();
         return _closed;
     }
 
     /// <summary>Closes the client when no call waits for an answer any more.</summary>
     public async Task DrainAsync(CancellationToken cancellationToken)
     {
+        // Workers first, because their handlers may need the client.
+        var stop = new Life();
+        using IDisposable cancelled = cancellationToken.OnCancelled(Loop, () => stop.End());
+        using IDisposable closed = Life.Token.OnCancelled(Loop, () => stop.End());
+        while (Workers.Count > 0 && !stop.IsOver)
+        {
+            Task[] drained = [.. Workers.ToArray().Select(worker => worker.DrainAsync(stop.Token))];
+            foreach (Task one in drained) await one.Quietly();
+        }
         Refuse();
         SetStatus(ConnState.Draining);
         if (_latest is { Over: null } session)
         {
             Task quiet = Clock.First(session.QuietAsync(), session.Ended.Task);
-            await session.Window.ConfirmAsync(Options.RequestTimeout, cancellationToken).Quietly();
+            await session.Window.ConfirmPublishesAsync(Options.RequestTimeout, cancellationToken).Quietly();
             await Clock.OrCancelled(quiet, cancellationToken).Quietly();
         }
         await Clock.OrCancelled(CloseAsync(), cancellationToken);
@@ -484,7 +503,7 @@ internal sealed class Engine
         async Task EndAsync()
         {
             FitzException closed = Refuse();
-            // A broker that does not answer gets half of the close timeout for releases and notices.
+            // A broker that does not answer gets half of the close timeout for releases and the window.
             if (_latest is { } session)
             {
                 Task confirmed = session.Window.ConfirmAsync(Options.CloseTimeout / 2);

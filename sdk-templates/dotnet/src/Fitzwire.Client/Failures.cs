@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Fitzwire.Wire;
@@ -16,6 +17,16 @@ internal static partial class Failures
 
     /// <summary>Returns the number by which the broker names a code.</summary>
     public static uint? NumberOf(string code) => MeaningOf(code).Number;
+
+    /// <summary>Writes a refusal with a code, and with as much of any text as fits.</summary>
+    public static byte[] Coded(string code, string text)
+    {
+        var writer = new Writer();
+        writer.U8(Refusals.CodedStatus);
+        writer.U32(NumberOf(code)!.Value);
+        writer.Blob(Encoding.UTF8.GetBytes(Texts.Cut(text, Bounds.ErrorMessageMax)), Bounds.ErrorMessageMax);
+        return writer.Finish();
+    }
 
     private static Meaning MeaningOf(string code) => Errors.All.First(meaning => meaning.Code == code);
 

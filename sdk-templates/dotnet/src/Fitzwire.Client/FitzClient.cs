@@ -71,6 +71,7 @@ public class FitzClient : IAsyncDisposable, IDisposable
     private readonly Engine? _engine;
     private readonly LeaseClient? _lease;
     private readonly NoticeClient? _notice;
+    private readonly RpcClient? _rpc;
 
     /// <summary>For tests of programs, which override what they need.</summary>
     protected FitzClient()
@@ -89,6 +90,7 @@ public class FitzClient : IAsyncDisposable, IDisposable
         _engine = engine;
         _lease = new(engine);
         _notice = new(engine);
+        _rpc = new(engine);
     }
 
     private Engine Engine => _engine ?? throw new NotSupportedException("a client without a connection");
@@ -118,6 +120,9 @@ public class FitzClient : IAsyncDisposable, IDisposable
     /// <summary>The operations on notices.</summary>
     public virtual NoticeClient Notice => _notice ?? throw new NotSupportedException("a client without notices");
 
+    /// <summary>The operations on calls.</summary>
+    public virtual RpcClient Rpc => _rpc ?? throw new NotSupportedException("a client without calls");
+
     /// <summary>The current state.</summary>
     public virtual ConnStatus Status => Engine.Status.Latest;
 
@@ -134,15 +139,16 @@ public class FitzClient : IAsyncDisposable, IDisposable
     public virtual ClientStats GetStats() => Engine.Loop.Do(Engine.Stats);
 
     /// <summary>
-    /// Closes the client in order: nothing new begins, which fails with <see cref="ConnectionClosedException"/>; what
-    /// is running is waited for, but no acquire in line. When the caller cancels, what is still running is given up.
+    /// Closes the client in order: its workers are drained; then nothing new begins, which fails with
+    /// <see cref="ConnectionClosedException"/>; what is running is waited for, but no acquire in line. When the caller
+    /// cancels, what is still running is given up.
     /// </summary>
     public virtual Task DrainAsync(CancellationToken cancellationToken = default) =>
         Engine.Loop.CallAsync(() => Engine.DrainAsync(cancellationToken));
 
     /// <summary>
     /// Releases every lease of the client, ends its subscriptions and its session, and waits for that, all within the
-    /// close timeout. Calls that are running fail with <see cref="ConnectionClosedException"/>.
+    /// close timeout. Calls that are running fail with <see cref="ConnectionClosedException"/>; handlers are cancelled.
     /// </summary>
     public virtual async ValueTask DisposeAsync()
     {

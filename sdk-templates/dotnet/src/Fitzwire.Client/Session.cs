@@ -15,6 +15,9 @@ internal sealed record Request(ushort Type, ReadOnlyMemory<byte> Value)
     /// Takes the last reply before anything that came later is looked at, and whether the request was given up.
     /// </summary>
     public Action<ReadOnlyMemory<byte>, bool>? Arrived { get; init; }
+
+    /// <summary>Takes the label. A request with it waits for no other, so that nothing can overtake it.</summary>
+    public Action<ulong>? Labelled { get; init; }
 }
 
 /// <summary>A request on its way.</summary>
@@ -62,7 +65,7 @@ internal sealed class Session
     private const double Silence = (double)Bounds.SdkPeerTimeoutMs / Bounds.HeartbeatMs;
 
     /// <summary>
-    /// How many messages may wait to be written when a PING is answered: a peer that asks and never reads is left.
+    /// How many messages may wait to be written when the broker asks for one more: a peer that never reads is left.
     /// </summary>
     private const int BacklogMax = 4096;
 
@@ -102,6 +105,7 @@ internal sealed class Session
         Engine = engine;
         Registrations = new(this);
         Window = new(this);
+        Rpc = new(this);
         _transport = transport;
         _token = token;
         _clock = engine.Clock;
@@ -114,6 +118,8 @@ internal sealed class Session
     public Registrations Registrations { get; }
 
     public Window Window { get; }
+
+    public RpcSession Rpc { get; }
 
     public HashSet<Held> Leases { get; } = [];
 
@@ -129,11 +135,15 @@ internal sealed class Session
     /// <summary>Identity of the broker process.</summary>
     public string Lifetime { get; private set; } = "";
 
-    public int Pending => _pending.Count;
+    public int Pending => _pending.Count + Rpc.Calls.Count;
 
     public int GivenUp { get; private set; }
 
-    private LifecycleHello? Hello { get; set; }
+    public LifecycleHello? Hello { get; private set; }
+
+    public Capability Capabilities { get; private set; }
+
+    public bool IsBackedUp => _out.Count >= BacklogMax;
 
     /// <summary>
     /// Sends the first message, which holds CONNECT and directly behind it CLIENT_HELLO, and waits for the answer
@@ -167,7 +177,7 @@ internal sealed class Session
         using IDisposable cancelled = cancellationToken.OnCancelled(
             Engine.Loop, () => GiveUp(call, new OperationCanceledException(cancellationToken)));
         Lane lane = LaneOf(call);
-        if (Over is not null || lane.InFlight < _options.InFlight)
+        if (Over is not null || request.Labelled is not null || lane.InFlight < _options.InFlight)
         {
             Send(call);
         }
@@ -213,6 +223,7 @@ internal sealed class Session
         call.InFlight = call.Answer is not null;
         if (call.InFlight) LaneOf(call).InFlight++;
         _pending.Add(call.Label, call);
+        call.Request.Labelled?.Invoke(call.Label);
         Write(message);
     }
 
@@ -280,7 +291,7 @@ internal sealed class Session
         call.Answer?.TrySetResult(value);
     }
 
-    /// <summary>Completed as soon as no call waits for an answer, renewals and acquires in line left out.</summary>
+    /// <summary>Completed when no handler runs and no call waits, renewals and acquires in line left out.</summary>
     public Task QuietAsync()
     {
         Task quiet = (_quiet ??= new()).Task;
@@ -288,9 +299,9 @@ internal sealed class Session
         return quiet;
     }
 
-    private void Settle()
+    public void Settle()
     {
-        if (_quiet is null) return;
+        if (_quiet is null || Rpc.IsBusy) return;
         if (_pending.Values.Any(call => call.InFlight && call.Request.Type != Operations.LeaseRenew.Type)) return;
         _quiet.SetResult();
         _quiet = null;
@@ -445,7 +456,8 @@ internal sealed class Session
             throw Failures.Violation("the first record is neither a hello nor a refusal");
         }
         ServerHello hello = Decode(Messages.ServerHello, first.Value, "hello");
-        Capability missing = Wanted & ~(Capability)hello.Capabilities;
+        Capabilities = (Capability)hello.Capabilities;
+        Capability missing = Wanted & ~Capabilities;
         if (missing != 0)
         {
             throw Failures.Of(ErrorCodes.ConnUnsupported, $"the broker lacks {missing}, which this SDK needs");
@@ -470,7 +482,7 @@ internal sealed class Session
         else if (type == Messages.Ping.Type)
         {
             ulong nonce = Decode(Messages.Ping, value, "ping").Nonce;
-            if (_out.Count >= BacklogMax) throw Failures.Violation("pings whose answers are not read");
+            if (IsBackedUp) throw Failures.Violation("pings whose answers are not read");
             Write(Messages.Pong.Record(new() { Nonce = nonce }));
         }
         else if (type == Messages.Pong.Type)
@@ -491,6 +503,18 @@ internal sealed class Session
         else if (type == Operations.NoticePublish.Type)
         {
             Engine.Publisher.Refused(value);
+        }
+        else if (type == Messages.RpcInvoke.Type)
+        {
+            Rpc.Invoked(Decode(Messages.RpcInvoke, value, "a call"));
+        }
+        else if (type == Messages.RpcResponse.Type)
+        {
+            Rpc.Responded(Decode(Messages.RpcResponse, value, "a frame of an answer"));
+        }
+        else if (type == Messages.RpcLifecycle.Type)
+        {
+            Rpc.Signalled(Decode(Messages.RpcLifecycle, value, "a signal of a call"));
         }
         else if (kind == RecordClass.Push)
         {
@@ -610,8 +634,9 @@ internal sealed class Session
         _keeping.Line.Clear();
         _others.Line.Clear();
         GivenUp = 0;
+        if (reason is FitzException error) reason = error.Unknown();
+        Rpc.End(reason);
         Settle();
-        if (reason is FitzException error) reason = error.With(info => info with { Outcome = Outcome.Unknown });
         foreach (Call call in pending) call.Answer?.TrySetException(reason);
         foreach (Call call in line)
         {

@@ -43,6 +43,9 @@ internal enum Capability : uint
 
 internal static class Refusals
 {
+    /// <summary>First byte of the common form with a code.</summary>
+    public const byte CodedStatus = 1;
+
     /// <summary>Reads a refusal in any of its forms (E-02). Null when the value is none.</summary>
     public static Refusal? Read(ReadOnlyMemory<byte> value) =>
         Refusal.Read(value.Span, [(1, true), (1, false), (2, true)], Bounds.ErrorMessageMax);

@@ -7,8 +7,8 @@ using Fitzwire.Wire;
 namespace Fitzwire.Testing;
 
 /// <summary>
-/// A broker in memory for tests of programs. It serves leases and notices as the real one does,
-/// but knows no tokens and no bounds, and has the faults of a network at call.
+/// A broker in memory for tests of programs. It serves leases, notices and calls as the real one does,
+/// but knows no tokens, no bounds and no deadlines of calls, and has the faults of a network at call.
 /// </summary>
 /// <example>
 /// <code>
@@ -23,8 +23,8 @@ namespace Fitzwire.Testing;
 /// </example>
 public sealed class TestBroker
 {
-    private const Capability Capabilities =
-        Capability.Correlation | Capability.SessionMetadata | Capability.Lifecycle | Capability.LiveInventory;
+    private const Capability Capabilities = Capability.Correlation | Capability.SessionMetadata | Capability.Lifecycle
+        | Capability.LiveInventory | Capability.RpcCancellation;
 
     private readonly TimeProvider _time;
     private readonly Clock _clock;

@@ -43,6 +43,7 @@ internal sealed partial class TestDomains
         });
         On(Operations.LeaseList, List);
         ServeNotices();
+        ServeCalls();
     }
 
     /// <summary>A request that is to be answered: once, or a second time behind a wait in line.</summary>
@@ -56,14 +57,7 @@ internal sealed partial class TestDomains
 
         public void Reply(TReply value) => Send(Codec.Encode(value));
 
-        public void Refuse(string code, string text)
-        {
-            var writer = new Writer();
-            writer.U8(1);
-            writer.U32(Failures.NumberOf(code)!.Value);
-            writer.Text(text, Bounds.ErrorMessageMax);
-            Send(writer.Finish());
-        }
+        public void Refuse(string code, string text) => Send(Failures.Coded(code, text));
     }
 
     private sealed class Holding(ITestSession session, LeaseItem item, ulong token)
@@ -107,6 +101,7 @@ internal sealed partial class TestDomains
     private void On<TRequest, TReply>(Operation<TRequest, TReply> operation, Action<Asked<TReply>, TRequest> run) =>
         _requests.Add(operation.Type, (session, label, value) =>
         {
+            if (label == 0) throw new InvalidOperationException($"{operation.Name} without a label");
             TRequest request = operation.Request.Decode(value);
             operation.Check(operation.Subject(request));
             run(new(session, label, operation.Type, operation.Reply), request);
@@ -126,8 +121,7 @@ internal sealed partial class TestDomains
     public void Execute(ITestSession session, ulong label, ushort type, ReadOnlyMemory<byte> value)
     {
         bool known = _requests.TryGetValue(type, out Action<ITestSession, ulong, ReadOnlyMemory<byte>>? run);
-        bool unlabelled = label == 0 && type != Operations.NoticePublish.Type;
-        if (!known || unlabelled) throw new InvalidOperationException($"a record of type {type} with label {label}");
+        if (!known) throw new InvalidOperationException($"a record of type {type} with label {label}");
         run!(session, label, value);
     }
 
@@ -150,6 +144,7 @@ internal sealed partial class TestDomains
     /// <summary>Ends everything that belongs to a session (L-80).</summary>
     public void Leave(ITestSession session)
     {
+        LeaveCalls(session);
         foreach (Waiter waiter in _waiters.Where(waiter => waiter.Session == session).ToArray()) LeaveLine(waiter);
         _registrations.RemoveAll(other => other.Session == session);
         foreach ((ulong id, Listed listing) in _listings.ToArray())

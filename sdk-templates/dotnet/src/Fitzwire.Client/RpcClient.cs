@@ -1,0 +1,125 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>How to call.</summary>
+public sealed record CallOptions
+{
+    /// <summary>
+    /// Limits the whole call, and is the budget of its worker. Without it a call has the request timeout, and a stream
+    /// lasts while frames keep coming. The broker allows at most its <c>rpc_timeout_ms</c>.
+    /// </summary>
+    public TimeSpan? Timeout { get; init; }
+}
+
+/// <summary>How to serve.</summary>
+public sealed record ServeOptions
+{
+    /// <summary>Handlers that run at a time. Further calls wait in the broker.</summary>
+    public int Concurrency { get; init; } = Defaults.RpcConcurrency;
+}
+
+/// <summary>Calls workers and serves calls. A call goes to one worker, at most once.</summary>
+public partial class RpcClient
+{
+    private readonly Engine? _engine;
+
+    /// <summary>For tests of programs, which override what they need.</summary>
+    protected RpcClient()
+    {
+    }
+
+    internal RpcClient(Engine engine) => _engine = engine;
+
+    private Engine Engine => _engine ?? throw new NotSupportedException("calls without a client");
+
+    /// <summary>Returns the answer of one worker of the route, all its frames joined.</summary>
+    /// <remarks>
+    /// It fails with <c>rpc.route_not_registered</c> when there is no worker, and with <c>rpc.backend_error</c> when
+    /// the handler has failed. A call is never repeated: <see cref="FitzException.Outcome"/> says whether a worker may
+    /// have run it. The body is copied at once. When the caller cancels, the handler is cancelled too.
+    /// </remarks>
+    public virtual async Task<byte[]> CallAsync(
+        string route,
+        ReadOnlyMemory<byte> body,
+        CallOptions? options = null,
+        CancellationToken cancellationToken = default)
+    {
+        var call = new Outgoing(Engine, joined: true);
+        await call.RunAsync(route, body.ToArray(), options?.Timeout ?? Engine.Options.RequestTimeout, cancellationToken)
+            .ConfigureAwait(Loop.IsCurrent);
+        using var answer = new MemoryStream();
+        while (call.Take() is { } frame) answer.Write(frame);
+        return answer.ToArray();
+    }
+
+    /// <summary>Calls with a text as UTF-8.</summary>
+    public virtual Task<byte[]> CallAsync(
+        string route, string body, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        CallAsync(route, Encoding.UTF8.GetBytes(body), options, cancellationToken);
+
+    /// <summary>
+    /// Returns the frames of an answer as they come; a failure is thrown behind them. Every loop over the result is one
+    /// call, and leaving the loop cancels it.
+    /// </summary>
+    /// <remarks>
+    /// Nothing slows the worker down. A loop that falls far behind fails with <c>request.overload</c>, and the broker
+    /// closes a connection that is too slow for the frames, with all that depends on it (P-19).
+    /// </remarks>
+    public virtual IAsyncEnumerable<byte[]> StreamAsync(
+        string route,
+        ReadOnlyMemory<byte> body,
+        CallOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        FramesAsync(route, body.ToArray(), options?.Timeout, cancellationToken);
+
+    /// <summary>Returns the frames of the answer to a text as UTF-8.</summary>
+    public virtual IAsyncEnumerable<byte[]> StreamAsync(
+        string route, string body, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        StreamAsync(route, Encoding.UTF8.GetBytes(body), options, cancellationToken);
+
+    private async IAsyncEnumerable<byte[]> FramesAsync(
+        string route, byte[] body, TimeSpan? timeout, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var call = new Outgoing(Engine, joined: false);
+        Task running = call.RunAsync(route, body, timeout, cancellationToken);
+        try
+        {
+            while (await call.WaitAsync().ConfigureAwait(Loop.IsCurrent))
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                yield return call.Take()!;
+            }
+            await running.ConfigureAwait(Loop.IsCurrent);
+        }
+        finally
+        {
+            Engine.Loop.Do(() => call.Cancel(null));
+            await running.Quietly().ConfigureAwait(Loop.IsCurrent);
+        }
+    }
+
+    /// <summary>
+    /// Registers a handler for the routes that match a pattern such as <c>rpc://acme/images/**</c>, and returns when
+    /// the broker has confirmed that. Calls are spread evenly over all workers that match, whatever their patterns.
+    /// </summary>
+    /// <remarks>
+    /// A client serves a pattern once at a time. The token cancels the wait for the broker, not a worker that was
+    /// returned.
+    /// </remarks>
+    public virtual Task<RpcWorker> ServeAsync(
+        string pattern,
+        RpcHandler handler,
+        ServeOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        Engine.OperationAsync(FitzTelemetry.RpcServeOperation, pattern, async () =>
+        {
+            Check.Subject(Operations.RpcSubscribeWorker, pattern);
+            int places = Check.Number("Concurrency", (options ?? new()).Concurrency, 1, Bounds.RpcWorkerCreditMax);
+            var worker = new Worker(Engine, pattern, handler ?? throw Failures.Invalid("no handler"), places);
+            await worker.OpenAsync(cancellationToken);
+            return new RpcWorker(worker);
+        });
+}

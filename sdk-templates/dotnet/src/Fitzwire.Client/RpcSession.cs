@@ -1,0 +1,80 @@
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>The calls, workers and handlers of one session.</summary>
+internal sealed class RpcSession(Session session)
+{
+    private readonly HashSet<ulong> _withdrawn = []; // of the workers, those whose 301 is under way
+    private ulong _calls;
+
+    public Dictionary<string, Outgoing> Calls { get; } = [];
+
+    public Dictionary<string, Invocation> Invocations { get; } = [];
+
+    /// <summary>By the label of their 300, with which the ids of their calls begin (P-10).</summary>
+    public Dictionary<ulong, Worker> Workers { get; } = [];
+
+    public bool IsBusy => Calls.Count + Invocations.Count + _withdrawn.Count > 0;
+
+    /// <summary>Returns the failure that the body of a last frame stands for, if any (P-11).</summary>
+    public static Refusal? FailureOf(byte[] body)
+    {
+        if (body is not [Refusals.CodedStatus, ..] || Refusals.Read(body) is not { Code: { } } refusal) return null;
+        string? code = Errors.All.FirstOrDefault(meaning => meaning.Number == refusal.Code)?.Code;
+        return code?.Split('.')[0] == Operations.RpcCall.Domain ? refusal : null;
+    }
+
+    public string NextId() => $"{session.Hello!.SessionIncarnation:x16}{++_calls:x16}";
+
+    public void ThrowIfUnsupported()
+    {
+        if (session.Capabilities.HasFlag(Capability.RpcCancellation)) return;
+        throw Failures.Of(ErrorCodes.ConnUnsupported, "the broker serves no calls that can be cancelled");
+    }
+
+    public void Invoked(RpcInvoke call)
+    {
+        if (Invocations.ContainsKey(call.CallId)) throw Failures.Violation("a call with the id of one that runs");
+        var invocation = new Invocation(session, call);
+        Worker? worker = Workers.GetValueOrDefault(Convert.ToUInt64(call.CallId[..16], 16));
+        if (worker is { HasPlace: true }) invocation.Start(worker);
+        else if (session.IsBackedUp) throw Failures.Violation("calls whose refusals are not read");
+        else invocation.Fail(ErrorCodes.RpcBackpressure, "the worker takes no call now");
+    }
+
+    public void Responded(RpcResponse frame) => Calls.GetValueOrDefault(frame.CallId)?.Responded(frame);
+
+    /// <summary>What became of a cancellation is of no interest (P-41).</summary>
+    public void Signalled(RpcLifecycle message)
+    {
+        if (message.Signal is RpcSignalStop stop) Invocations.GetValueOrDefault(stop.CallId)?.Cancel();
+    }
+
+    /// <summary>Sends 301, once, for one worker or all. Calls may come until its reply.</summary>
+    public void Withdraw(Worker? only = null)
+    {
+        foreach ((ulong label, Worker worker) in Workers)
+        {
+            if (worker != (only ?? worker) || !_withdrawn.Add(label)) continue;
+            byte[] value = Session.Encode(Operations.RpcUnsubscribeWorker, new() { Pattern = worker.Pattern });
+            session.Post(new(Operations.RpcUnsubscribeWorker.Type, value) { Arrived = (_, _) => Forget(label) });
+        }
+    }
+
+    private void Forget(ulong label)
+    {
+        _withdrawn.Remove(label);
+        if (Workers.Remove(label, out Worker? worker)) worker.Settle();
+        session.Settle();
+    }
+
+    /// <summary>Ends together with the session (P-43).</summary>
+    public void End(Exception reason)
+    {
+        foreach (Outgoing call in Calls.Values.ToArray()) call.End(reason);
+        foreach (Invocation invocation in Invocations.Values) invocation.Cancel();
+        Invocations.Clear();
+        foreach (ulong label in Workers.Keys.ToArray()) Forget(label);
+    }
+}

@@ -1,0 +1,199 @@
+using System.Text;
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>
+/// Serves one call, on the thread pool. What it returns is the last frame of the answer. The message of what it throws
+/// reaches the caller as <c>rpc.backend_error</c>.
+/// </summary>
+/// <remarks>
+/// The token is cancelled when the call is cancelled or past its deadline, or the session or the worker ends. The
+/// handler must then end: after <c>rpc_cancel_grace_ms</c> the broker closes the session, with its other calls and its
+/// leases (P-32).
+/// </remarks>
+public delegate Task<ReadOnlyMemory<byte>> RpcHandler(RpcRequest request, CancellationToken cancellationToken);
+
+/// <summary>A call as its handler sees it. Tests of programs make one with a function that takes its frames.</summary>
+public sealed class RpcRequest(
+    string route, ReadOnlyMemory<byte> body, TimeSpan? budget, Func<ReadOnlyMemory<byte>, CancellationToken, Task> send)
+{
+    /// <summary>The concrete route.</summary>
+    public string Route => route;
+
+    /// <summary>The content, which may be kept.</summary>
+    public ReadOnlyMemory<byte> Body { get; } = body;
+
+    /// <summary>Time that was left when the broker passed the call on. Null: the caller has set no limit.</summary>
+    public TimeSpan? Budget => budget;
+
+    /// <summary>
+    /// Sends a frame of the answer ahead of the result. It waits while the broker is far behind, but never for the
+    /// caller (P-19).
+    /// </summary>
+    /// <remarks>
+    /// The body is copied at once, and frames are sent in the order of their calls. That of a call which fails or is
+    /// cancelled is not sent. It throws <see cref="OperationCanceledException"/> once the handler is cancelled or has
+    /// ended, so await it before the handler returns.
+    /// </remarks>
+    public Task SendAsync(ReadOnlyMemory<byte> body, CancellationToken cancellationToken = default) =>
+        send(body, cancellationToken);
+
+    /// <summary>Sends a text as UTF-8.</summary>
+    public Task SendAsync(string body, CancellationToken cancellationToken = default) =>
+        send(Encoding.UTF8.GetBytes(body), cancellationToken);
+}
+
+/// <summary>Serves the calls of a pattern, in every session of its client, until it is drained or closed.</summary>
+public class RpcWorker : IAsyncDisposable
+{
+    private readonly Worker? _worker;
+
+    /// <summary>For tests of programs, which override what they need.</summary>
+    protected RpcWorker()
+    {
+    }
+
+    internal RpcWorker(Worker worker) => _worker = worker;
+
+    /// <summary>What is served.</summary>
+    public virtual string Pattern => _worker?.Pattern ?? "";
+
+    /// <summary>
+    /// Ends the worker in order: it gets no new calls, and those that it has are finished. When the caller cancels, the
+    /// handlers go on until <see cref="Close"/>. A handler that awaits it waits for itself.
+    /// </summary>
+    public virtual Task DrainAsync(CancellationToken cancellationToken = default) =>
+        _worker?.Engine.Loop.CallAsync(() => _worker.DrainAsync(cancellationToken)) ?? Task.CompletedTask;
+
+    /// <summary>
+    /// Ends the worker at once: its handlers are cancelled, and their calls fail with <c>rpc.worker_not_found</c>. It
+    /// does not wait for the handlers.
+    /// </summary>
+    public virtual void Close() => _worker?.Engine.Loop.Do(_worker.Close);
+
+    /// <summary>Is <see cref="DrainAsync"/> without a limit.</summary>
+    public virtual ValueTask DisposeAsync()
+    {
+        GC.SuppressFinalize(this);
+        return new(DrainAsync());
+    }
+}
+
+/// <summary>Keeps a pattern registered, and knows the handlers that run for it (P-44, P-46).</summary>
+internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, int places)
+{
+    private readonly Life _serving = new();
+    private readonly Deferred _drained = new();
+    private Session? _session; // of the last 300
+    private bool _closed;
+
+    public Engine Engine => engine;
+
+    public string Pattern => pattern;
+
+    public RpcHandler Handler => handler;
+
+    /// <summary>Those of earlier sessions too.</summary>
+    public HashSet<Invocation> Running { get; } = [];
+
+    public bool HasPlace => !_closed && Running.Count < places;
+
+    public async Task OpenAsync(CancellationToken cancellationToken)
+    {
+        if (engine.Workers.Any(other => other.Pattern == pattern && !other._serving.IsOver))
+        {
+            throw Failures.Invalid("the client serves this pattern already");
+        }
+        engine.Workers.Add(this);
+        using IDisposable cancelled = cancellationToken.OnCancelled(engine.Loop, Close);
+        try
+        {
+            while (engine.Current is null) await engine.ReadyAsync(_serving.Token);
+            engine.ThrowIfClosed();
+            await RegisterAsync(engine.Current);
+            _serving.Token.ThrowIfCancellationRequested();
+        }
+        catch (Exception error)
+        {
+            Close();
+            cancellationToken.ThrowIfCancellationRequested();
+            if (error is OperationCanceledException) throw Failures.Of(ErrorCodes.ConnClosed, "the client was closed");
+            throw;
+        }
+        _ = KeepAsync().Quietly(); // it ends by being cancelled
+    }
+
+    private async Task RegisterAsync(Session session)
+    {
+        session.Rpc.ThrowIfUnsupported();
+        _session = session;
+        try
+        {
+            await session.ExchangeAsync(
+                Operations.RpcSubscribeWorker,
+                new() { Pattern = pattern, MaxConcurrent = (uint)places, Ext = new() { Cancellation = true } },
+                _serving.Token,
+                request => request with { Labelled = label => session.Rpc.Workers.Add(label, this) });
+        }
+        catch (FitzException error)
+        {
+            session.Rpc.Withdraw(this); // after a timeout it may yet succeed
+            throw error.With(info => info with { Operation = FitzTelemetry.RpcServeOperation });
+        }
+    }
+
+    private async Task KeepAsync()
+    {
+        Session? registered = _session;
+        for (int failures = 0; ;)
+        {
+            while (engine.Current is null || engine.Current == registered)
+            {
+                await engine.Changed.WaitAsync(_serving.Token);
+            }
+            try
+            {
+                await RegisterAsync(engine.Current);
+                (registered, failures) = (_session, 0);
+            }
+            catch (FitzException error)
+            {
+                engine.Event(new(FitzTelemetry.RpcRestoreFailedEvent, pattern, Error: error));
+                var waiter = new Deferred();
+                using IDisposable timer =
+                    engine.Clock.After(engine.Delay(Defaults.GapBackoff, failures++), () => waiter.TrySetResult());
+                await engine.Changed.WaitAsync(waiter, _serving.Token); // a new session ends the delay
+            }
+        }
+    }
+
+    /// <summary>Asks the broker for no more calls.</summary>
+    private void Stop()
+    {
+        _serving.End();
+        _session?.Rpc.Withdraw(this);
+        Settle();
+    }
+
+    public Task DrainAsync(CancellationToken cancellationToken)
+    {
+        Stop();
+        return engine.Clock.OrCancelled(_drained.Task, cancellationToken);
+    }
+
+    public void Close()
+    {
+        _closed = true;
+        Stop();
+        foreach (Invocation invocation in Running) invocation.Cancel();
+    }
+
+    /// <summary>Ends a worker that has stopped, when no handler runs and no call can be on its way.</summary>
+    public void Settle()
+    {
+        if (!_serving.IsOver || Running.Count > 0 || (_session?.Rpc.Workers.ContainsValue(this) ?? false)) return;
+        engine.Workers.Remove(this);
+        _drained.TrySetResult();
+    }
+}

@@ -1,0 +1,140 @@
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>The publishes, calls and frames of a client that wait for a session or for its window.</summary>
+internal sealed class Outbox(Engine engine)
+{
+    private readonly List<(Func<bool> TrySend, Deferred Sent)> _line = [];
+
+    /// <summary>
+    /// Tries to send something until that succeeds or throws, at most for that time and the request timeout. It
+    /// overtakes nothing that could be sent, because the line is resumed in the turn that makes room.
+    /// </summary>
+    public async Task SendAsync(int bytes, Func<bool> trySend, TimeSpan? most, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        if (trySend()) return;
+        using IDisposable place = engine.Enqueue(bytes);
+        var sent = new Deferred();
+        // The callbacks of a token may come long after it was cancelled.
+        (Func<bool>, Deferred) entry = (() => !cancellationToken.IsCancellationRequested && trySend(), sent);
+        _line.Add(entry);
+        TimeSpan timeout = engine.Options.RequestTimeout;
+        using IDisposable late = engine.Clock.After(most < timeout ? most.Value : timeout, () =>
+        {
+            string why = engine.Current is null ? "no session" : "earlier messages are not confirmed";
+            GiveUp(Failures.Of(ErrorCodes.RequestTimeout, why).Rejected());
+        });
+        using IDisposable cancelled = cancellationToken.OnCancelled(
+            engine.Loop, () => GiveUp(new OperationCanceledException(cancellationToken)));
+        await sent.Task;
+
+        void GiveUp(Exception reason)
+        {
+            if (_line.Remove(entry)) sent.SetException(reason);
+        }
+    }
+
+    /// <summary>Tries all that waits: frames go on in a session that is being left, and takes nothing else.</summary>
+    public void Resume() => _line.RemoveAll(entry =>
+    {
+        try
+        {
+            return entry.TrySend() && entry.Sent.TrySetResult();
+        }
+        catch (Exception error) when (error is FitzException or OperationCanceledException)
+        {
+            return entry.Sent.TrySetException(error);
+        }
+    });
+}
+
+/// <summary>
+/// Counts the bytes of the publishes, calls and frames of a session (N-12). Only a reply makes room, so that a sender
+/// that never pauses has to let the loop run.
+/// </summary>
+internal sealed class Window(Session session)
+{
+    private readonly Bell _moved = new(session.Engine.Loop);
+    private long _sent;
+    private long _published; // sent, up to the last publish
+    private long _confirmed;
+    private bool _asking; // a barrier is under way
+
+    public bool IsOver => session.Over is not null;
+
+    /// <summary>Makes a message and sends it, unless the window is full or has ended.</summary>
+    public bool TrySend(Func<byte[]> make)
+    {
+        if (IsOver || _sent - _confirmed >= Bounds.SdkPublishWindowBytes)
+        {
+            Ask();
+            return false;
+        }
+        byte[] message = make();
+        if (session.TooLong(message) is { } error) throw error;
+        Charge(message);
+        return true;
+    }
+
+    public bool TryPublish(byte[] message)
+    {
+        if (!TrySend(() => message)) return false;
+        _published = _sent;
+        return true;
+    }
+
+    /// <summary>Sends a message and counts it, with or without room.</summary>
+    public void Charge(byte[] message)
+    {
+        session.Write(message);
+        _sent += message.Length + Bounds.SdkPublishOverhead;
+        if (_sent - _confirmed >= Bounds.SdkPublishWindowBytes / 2) Ask();
+    }
+
+    /// <summary>Sends a barrier, unless one is under way (N-10). Any reply will do.</summary>
+    private void Ask()
+    {
+        if (_asking) return;
+        _asking = true;
+        long sent = _sent;
+        byte[] value = Session.Encode(Operations.NoticeUnsubscribe, new() { SubscriptionId = 0 });
+        session.Post(new(Operations.NoticeUnsubscribe.Type, value) { Arrived = Arrived });
+
+        void Arrived(ReadOnlyMemory<byte> reply, bool late)
+        {
+            (_confirmed, _asking) = (sent, false);
+            _moved.Ring();
+            session.Engine.Outbox.Resume();
+        }
+    }
+
+    /// <summary>Waits until all that was sent so far is confirmed. False: the time or the session is over.</summary>
+    public Task<bool> ConfirmAsync(TimeSpan most) => ConfirmAsync(_sent, most, default);
+
+    /// <summary>The same for publishes alone.</summary>
+    public Task<bool> ConfirmPublishesAsync(TimeSpan most, CancellationToken cancellationToken = default) =>
+        ConfirmAsync(_published, most, cancellationToken);
+
+    private async Task<bool> ConfirmAsync(long sent, TimeSpan most, CancellationToken cancellationToken)
+    {
+        Clock clock = session.Engine.Clock;
+        TimeSpan late = clock.Now + most;
+        while (_confirmed < sent)
+        {
+            if (IsOver || clock.Now >= late) return false;
+            Ask();
+            using IDisposable timer = clock.After(late - clock.Now, _moved.Ring);
+            await _moved.WaitAsync(cancellationToken);
+        }
+        return true;
+    }
+
+    /// <summary>Ends together with the session.</summary>
+    public void End()
+    {
+        if (_confirmed < _published) session.Engine.Publisher.Losses++;
+        _moved.Ring();
+    }
+}
