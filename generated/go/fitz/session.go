@@ -88,6 +88,7 @@ func (c *Client) openSession(t transport, token string) (*session, error) {
 		pending: map[uint64]*request{}, registrations: map[string]*registration{},
 		watched: map[registrationID]*registration{}, leases: map[*held]struct{}{}, answered: c.clock.Now(),
 		calls: map[uuid]*outgoing{}, workers: map[uint64]*enlistment{}, invocations: map[uuid]*RPCRequest{},
+		window: window{turn: make(chan struct{}, 1)},
 	}
 	connect, err := (&wire.Connect{Token: token}).AppendValue(nil)
 	if err != nil {
@@ -631,7 +632,7 @@ func (s *session) over(reason error) bool {
 	s.pending, s.givenUp, s.registrations, s.watched, s.leases = nil, 0, nil, nil, nil
 	s.endCalls()
 	s.settle()
-	s.client.notice.sessionEnded(s.window)
+	s.client.notice.sessionEnded(&s.window)
 	close(s.done)
 	s.mu.Unlock()
 	why, ended := LeaseLostReason(sdk.LeaseLostDisconnected), SubscriptionLostReason(sdk.SubscriptionLostDisconnected)

@@ -4,6 +4,7 @@ package fitz
 
 import (
 	"context"
+	"sync/atomic"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/sdk"
@@ -15,15 +16,19 @@ import (
 type window struct {
 	sent, confirmed int64
 	published       int64         // sent, behind the last publish
+	waiting         atomic.Int64  // senders; needs no lock
+	turn            chan struct{} // holds something for the first of them
 	shut            bool          // the session is being left
 	barrier         chan struct{} // closed when the barrier under way is answered; nil: there is none
 }
 
 // send sends a message as soon as the window has room, and then calls sent with the lock.
 func (s *session) send(ctx context.Context, message []byte, sent func()) error {
-	full, err := s.trySend(message, sent)
-	if full == nil {
-		return err
+	w := &s.window
+	if w.waiting.Load() == 0 { // else a loop of sends would starve those that wait
+		if full, err := s.trySend(message, sent); full == nil {
+			return err
+		}
 	}
 	leave, err := s.client.queue(len(message))
 	if err != nil {
@@ -32,17 +37,27 @@ func (s *session) send(ctx context.Context, message []byte, sent func()) error {
 	defer leave()
 	overdue, stop := after(s.client.clock, s.client.options.limits.RequestTimeout)
 	defer stop()
-	for ; full != nil; full, err = s.trySend(message, sent) {
+	w.waiting.Add(1)
+	defer w.waiting.Add(-1)
+	var full <-chan struct{}
+	for turn := w.turn; ; {
 		select {
+		case turn <- struct{}{}:
+			turn = nil
+			defer func() { <-w.turn }()
 		case <-full:
 		case <-s.done:
 		case <-ctx.Done():
-			return ctx.Err()
 		case <-overdue:
 			return local(sdk.CodeRequestTimeout, "earlier messages are not confirmed", nil).but(sdk.OutcomeRejected)
 		}
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if full, err = s.trySend(message, sent); full == nil {
+			return err
+		}
 	}
-	return err
 }
 
 // trySend sends a message, or returns the barrier to wait for.

@@ -243,11 +243,14 @@ export class Client implements AsyncDisposable {
     this.#setStatus({ state: 'draining', reason });
     const useMs = Math.floor((this.#random() * graceMs) / 2);
     await this.#until(session, useMs);
+    const end = this.clock.now() + graceMs - useMs;
+    if (this.workers.size > 0) {
+      // First, because handlers may need the session.
+      await this.#until(session, graceMs - useMs, Promise.all([...this.workers].map((worker) => worker.retire())));
+    }
     if (this.#current === session) this.#current = undefined;
     if (session.over === undefined) {
-      session.calls?.withdraw();
-      const finished = session.quiet().then(() => this.#confirm()); // for the frames that handlers send meanwhile
-      await this.#until(session, graceMs - useMs, Promise.all([finished, this.#confirm()]));
+      await this.#until(session, Math.max(end - this.clock.now(), 0), Promise.all([session.quiet(), this.#confirm()]));
     }
     return session.over ?? reason;
   }

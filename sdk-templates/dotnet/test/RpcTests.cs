@@ -186,7 +186,7 @@ public sealed class RpcTests : IAsyncDisposable
     });
 
     [Fact]
-    public Task AHandlerOfALostSessionKeepsItsPlace() => RunAsync(async () =>
+    public Task AStuckHandlerDelaysTheNextSessionOfItsWorker() => RunAsync(async () =>
     {
         RpcWorker worker = await ServeAsync(StubbornAsync);
         Task call = _caller.Rpc.CallAsync(Route, "");
@@ -198,13 +198,17 @@ public sealed class RpcTests : IAsyncDisposable
         await CancelledAsync(waiting);
         await FailsAsync(ErrorCodes.RpcWorkerNotFound, Outcome.Unknown, call);
         await _time.PassAsync(TimeSpan.FromSeconds(2));
-        await FailsAsync(ErrorCodes.RpcBackpressure, Outcome.Rejected, _caller.Rpc.CallAsync(Route, ""));
+        await FailsAsync(ErrorCodes.RpcRouteNotRegistered, Outcome.Rejected, _caller.Rpc.CallAsync(Route, ""));
+        await _time.PassAsync(TimeSpan.FromMilliseconds(Bounds.RpcCancelGraceMs));
+        Task next = _caller.Rpc.CallAsync(Route, "");
+        await _time.Loop.Idle();
         ValueTask drained = worker.DisposeAsync();
         await _time.Loop.Idle();
         await FailsAsync(ErrorCodes.RpcRouteNotRegistered, Outcome.Rejected, _caller.Rpc.CallAsync(Route, ""));
         Assert.False(drained.IsCompleted);
         _finish.SetResult();
         await drained;
+        await next;
     });
 
     [Fact]

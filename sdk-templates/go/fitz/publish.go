@@ -85,7 +85,7 @@ func (n *NoticeClient) Flush(ctx context.Context) (refusals []NoticeRefusal, err
 }
 
 // sessionEnded notes whether a session leaves unconfirmed publishes.
-func (n *NoticeClient) sessionEnded(w window) {
+func (n *NoticeClient) sessionEnded(w *window) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.unsure = n.unsure || w.confirmed < w.published

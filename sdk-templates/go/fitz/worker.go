@@ -47,17 +47,16 @@ type ServeOptions struct {
 // RPCWorker serves the calls of a pattern, in every session of its client, until it is drained or closed. All methods
 // may be called from any goroutine.
 type RPCWorker struct {
-	client   *Client
-	pattern  string
-	value    []byte // of its 300
-	handler  RPCHandler
-	credit   int
-	handlers sync.WaitGroup
-	life     context.Context // of the handlers
-	close    context.CancelFunc
-	serving  context.Context // ends when it takes no new calls
-	stop     context.CancelFunc
-	done     chan struct{} // closed when the last handler has ended after that
+	client  *Client
+	pattern string
+	value   []byte // of its 300
+	handler RPCHandler
+	credit  int
+	life    context.Context // of the handlers
+	close   context.CancelFunc
+	serving context.Context // ends when it takes no new calls
+	stop    context.CancelFunc
+	done    chan struct{} // closed when the last handler has ended after that
 
 	mu     sync.Mutex
 	latest *enlistment
@@ -225,7 +224,6 @@ func (w *RPCWorker) keep(s *session) {
 	}
 	e := w.leave()
 	<-e.idle
-	w.handlers.Wait()                                          // also those of earlier sessions
 	_ = e.session.confirm(w.life, &e.session.window.sent, nil) // the process may end now
 	w.close()
 	close(w.done)
@@ -340,7 +338,7 @@ func (s *session) invoked(value []byte) error {
 	e.running++
 	r.ctx, r.cancel = context.WithCancel(w.life)
 	s.invocations[r.id] = r
-	w.handlers.Go(func() { w.handle(e, r) })
+	go w.handle(e, r)
 	return nil
 }
 

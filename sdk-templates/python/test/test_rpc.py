@@ -6,7 +6,7 @@ import pytest
 from test_notice import world
 
 from fitzwire import FitzError, RpcRequest
-from fitzwire._gen.bounds import SDK_ANSWER_BYTES_MAX, SDK_FRAME_OVERHEAD, SDK_PUBLISH_WINDOW_BYTES
+from fitzwire._gen.bounds import RPC_CANCEL_GRACE_MS, SDK_ANSWER_BYTES_MAX, SDK_FRAME_OVERHEAD, SDK_PUBLISH_WINDOW_BYTES
 from fitzwire.testing import settle
 
 pytestmark = pytest.mark.asyncio
@@ -118,3 +118,15 @@ async def test_a_handler_that_outlives_its_session_keeps_its_place_and_close_wai
         with pytest.raises(FitzError, match="backpressure"):
             await other.rpc.call(ROUTE, "")
         clock.call_later(0.1, handler.may_end.set)
+
+
+async def test_a_stuck_handler_delays_the_next_session_of_its_worker_and_fails_no_call() -> None:
+    handler = Lingering()
+    async with world() as (clock, broker, client, other):
+        await client.rpc.serve(ROUTE, handler, concurrency=1)
+        began = clock.now()
+        clock.call_later(1, broker.cut)
+        calls = asyncio.gather(other.rpc.call(ROUTE, ""), other.rpc.call(ROUTE, "next"), return_exceptions=True)
+        _, following = await clock.until(calls)
+        handler.may_end.set()
+        assert following == b"next" and clock.now() - began > RPC_CANCEL_GRACE_MS / 1000

@@ -227,13 +227,14 @@ impl Core {
         if let Some(reason) = self.clock().at_most(used, session.ended.wait()).await {
             return reason;
         }
-        self.current.send_replace(None);
-        session.withdraw_all();
         let finished = async {
-            session.quiet().await; // first, because handlers need the window
+            session.finish_serving().await; // first, because handlers may need the session
+            self.current.send_replace(None);
+            session.quiet().await;
             session.shut_window().await;
         };
         self.clock().at_most(grace.saturating_sub(used), finished).await;
+        self.current.send_replace(None);
         if session.is_over() { session.ended.wait().await } else { reason }
     }
 

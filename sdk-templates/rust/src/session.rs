@@ -425,10 +425,10 @@ impl Session {
         })
     }
 
-    /// Returns as soon as no handler runs and no call waits for an answer, renewals and acquires in line left out.
+    /// Returns as soon as no call waits for an answer, renewals and acquires in line left out.
     pub async fn quiet(&self) {
         let waits = |call: &Call| call.in_flight && call.kind != LeaseRenewRequest::TYPE;
-        self.until(|state| !state.rpc.is_busy() && !state.calls.values().any(waits)).await;
+        self.until(|state| state.rpc.calls.is_empty() && !state.calls.values().any(waits)).await;
     }
 
     /// Waits for something that `fewer` announces.
@@ -529,6 +529,11 @@ impl Session {
     /// Lets nothing more into the window, and waits until it is confirmed. A failure is left to the next flush.
     pub async fn shut_window(&self) {
         self.lock().window.shut = true;
+        self.confirm_all().await;
+    }
+
+    /// Waits until all that was sent so far is confirmed, or the session has ended.
+    pub async fn confirm_all(&self) {
         let sent = self.lock().window.sent;
         self.confirm_up_to(sent).await;
     }

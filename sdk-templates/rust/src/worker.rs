@@ -9,7 +9,7 @@ use crate::call::{RpcClient, read_failure};
 use crate::client::{Core, closed, event, lock};
 use crate::clock::Once;
 use crate::error::{Error, coded, failure, invalid};
-use crate::generated::bounds::{RPC_RESPONSE_BODY_MAX, RPC_WORKER_CREDIT_MAX};
+use crate::generated::bounds::{RPC_CANCEL_GRACE_MS, RPC_RESPONSE_BODY_MAX, RPC_WORKER_CREDIT_MAX};
 use crate::generated::defaults::{GAP_BACKOFF, RPC_CONCURRENCY};
 use crate::generated::errors::Code;
 use crate::generated::names::{event as name, operation};
@@ -97,6 +97,9 @@ impl RpcWorker {
     pub async fn drain(&self) {
         self.worker.stop();
         self.worker.done.wait().await;
+        if let Some((session, _)) = self.worker.stop() {
+            session.confirm_all().await; // the process may end now
+        }
     }
 
     /// Ends the worker at once: its handlers are cancelled, and their calls fail with `rpc.worker_not_found`. It can be
@@ -145,7 +148,7 @@ impl RpcClient {
                     let result = handler(request);
                     Box::pin(async { result.await.map(Into::into).map_err(|error| error.to_string()) })
                 }),
-                places: Arc::new(Semaphore::new(max_concurrent as usize)),
+                places: Mutex::new(Arc::new(Semaphore::new(max_concurrent as usize))),
                 latest: Mutex::default(),
                 stopped: Once::new(),
                 closed: Once::new(),
@@ -168,8 +171,8 @@ pub(crate) struct Worker {
     core: Arc<Core>,
     pub request: RpcSubscribeWorkerRequest,
     handler: Box<dyn Fn(RpcRequest) -> Handling + Send + Sync>,
-    /// For handlers, of whichever session.
-    places: Arc<Semaphore>,
+    /// For the handlers of the latest session.
+    places: Mutex<Arc<Semaphore>>,
     /// The last registration and its label.
     latest: Mutex<Option<(Arc<Session>, u64)>>,
     /// Happens when it registers no more, behind its 301.
@@ -204,7 +207,7 @@ impl Worker {
             if let Some((session, label)) = worker.stop() {
                 session.withdrawn(label).await;
             }
-            let _ = worker.places.acquire_many(worker.request.max_concurrent).await;
+            worker.idle().await;
         };
         self.core.spawn(task, move || {
             lock(&ending.core.workers).retain(|one| !Arc::ptr_eq(one, &ending));
@@ -230,6 +233,9 @@ impl Worker {
         let Ok(mut session) = result else { return };
         loop {
             session.ended.wait().await;
+            // A handler that is stuck must not end the worker.
+            core.clock().at_most(Duration::from_millis(RPC_CANCEL_GRACE_MS), self.idle()).await;
+            *lock(&self.places) = Arc::new(Semaphore::new(self.request.max_concurrent as usize));
             for attempt in 0.. {
                 session = core.next_session().await;
                 let Err(error) = self.register(&session).await else { break };
@@ -237,6 +243,12 @@ impl Worker {
                 core.clock().at_most(core.delay(GAP_BACKOFF, attempt), session.ended.wait()).await;
             }
         }
+    }
+
+    /// Waits until no handler runs. None can begin meanwhile.
+    async fn idle(&self) {
+        let places = Arc::clone(&lock(&self.places));
+        let _ = places.acquire_many(self.request.max_concurrent).await;
     }
 
     /// Sends 300 and waits for its reply. After a failure nothing stays registered.
@@ -271,7 +283,7 @@ impl Worker {
     }
 
     pub fn take_place(&self) -> Option<OwnedSemaphorePermit> {
-        Arc::clone(&self.places).try_acquire_owned().ok().filter(|_| !self.closed.happened())
+        Arc::clone(&lock(&self.places)).try_acquire_owned().ok().filter(|_| !self.closed.happened())
     }
 
     /// Runs the handler for a call.

@@ -5,7 +5,7 @@ import { notice } from '@fitzwire/client/notice';
 import { rpc } from '@fitzwire/client/rpc';
 import { ManualClock, TestBroker } from '@fitzwire/client/testing';
 import { Deferred } from '../src/clock.js';
-import { sdkAnswerBytesMax, sdkFrameOverhead, sdkPublishWindowBytes } from '../src/gen/bounds.js';
+import { rpcCancelGraceMs, sdkAnswerBytesMax, sdkFrameOverhead, sdkPublishWindowBytes } from '../src/gen/bounds.js';
 
 const route = 'rpc://a/b';
 const large = new Uint8Array(sdkPublishWindowBytes / 16);
@@ -111,4 +111,16 @@ test('a handler that outlives its session keeps its place, and does not hold up 
   broker.cut();
   await Promise.all([lost, clock.pass(1000)]);
   await assert.rejects(far.call(route, ''), { code: 'rpc.backpressure' });
+});
+
+test('a handler that is stuck delays the next session of its worker, and fails no call', async (t) => {
+  const { clock, broker, near, far } = await world(t);
+  await near.serve(route, ({ body }) => (body.length > 0 ? body : new Promise(() => {})), { concurrency: 1 });
+  const stuck = assert.rejects(far.call(route, ''), { code: 'rpc.worker_not_found' });
+  const next = far.call(route, 'next');
+  await clock.pass(0);
+  const began = clock.now();
+  broker.cut();
+  await clock.until(Promise.all([stuck, next]));
+  assert(clock.now() - began >= rpcCancelGraceMs);
 });

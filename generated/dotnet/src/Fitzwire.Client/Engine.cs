@@ -170,18 +170,22 @@ internal sealed class Engine
         SetStatus(ConnState.Draining, reason);
         var use = TimeSpan.FromMilliseconds(Math.Floor(Options.Random() * announced.GraceMs / 2));
         await Clock.AtMost(use, session.Ended.Task);
+        TimeSpan end = Clock.Now + TimeSpan.FromMilliseconds(announced.GraceMs) - use;
+        session.Rpc.Withdraw();
+        foreach (Worker worker in Workers.ToArray()) // first, because handlers may need the session
+        {
+            await Clock.AtMost(Rest(), Clock.First(session.Ended.Task, worker.IdleAsync()));
+        }
         if (_current == session) _current = null;
         if (session.Over is null)
         {
-            TimeSpan rest = TimeSpan.FromMilliseconds(announced.GraceMs) - use;
-            TimeSpan end = Clock.Now + rest;
-            session.Rpc.Withdraw();
-            Task confirmed = session.Window.ConfirmPublishesAsync(rest); // the next flush reports a failure
-            await Clock.AtMost(rest, Clock.First(session.Ended.Task, session.QuietAsync()));
+            Task confirmed = session.Window.ConfirmAsync(Rest()); // the next flush reports a failure
+            await Clock.AtMost(Rest(), Clock.First(session.Ended.Task, session.QuietAsync()));
             await confirmed;
-            await session.Window.ConfirmAsync(end - Clock.Now); // the results of the last handlers
         }
         return session.Over ?? reason;
+
+        TimeSpan Rest() => TimeSpan.FromTicks(Math.Max((end - Clock.Now).Ticks, 0));
     }
 
     /// <summary>Makes a session the current one.</summary>

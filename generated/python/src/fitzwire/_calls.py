@@ -106,7 +106,6 @@ class Enlistment:
         del self._session.calls.enlisted[self._label]
         self.worker.enlistments.remove(self)
         self.worker.settle()
-        self._session.settle()
 
 
 class Calls:
@@ -123,7 +122,7 @@ class Calls:
     @property
     def busy(self) -> bool:
         """Whether a client that leaves the session has something to wait for (P-46)."""
-        return bool(self.outgoing or self.enlisted or self.invocations)
+        return bool(self.outgoing)
 
     def check_support(self) -> None:
         if not self._session.hello.capabilities & Capability.RPC_CANCELLATION:

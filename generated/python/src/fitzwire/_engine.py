@@ -155,12 +155,15 @@ class Engine:
         grace = goaway.grace_ms / 1000
         use = self.options.random() * grace / 2
         await first(self.clock, use, session.ended)
+        late = self.clock.now() + grace - use
+        session.calls.withdraw()
+        for worker in list(self.workers):  # first: handlers may need the session
+            if session.over is None:
+                await worker.idle(late)
         if self._current is session:
             self._current = None
         if session.over is None:
-            session.calls.withdraw()
-            late = self.clock.now() + grace - use
-            await first(self.clock, grace - use, session.ended, session.quiet())
+            await first(self.clock, max(late - self.clock.now(), 0), session.ended, session.quiet())
             await self.window.confirm(late)  # the next flush reports a failure
         return session.over or reason
 

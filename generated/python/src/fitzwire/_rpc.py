@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import sys
 from collections.abc import AsyncGenerator
 from math import ceil, inf
@@ -132,7 +131,7 @@ class RpcWorker:
 
         When this is cancelled, the handlers go on until `aclose`.
         """
-        await asyncio.shield(self._worker.drain())
+        await self._worker.finish()
 
     async def aclose(self) -> None:
         """Ends the worker at once: its handlers are cancelled, and their calls fail with `rpc.worker_not_found`.

@@ -47,7 +47,6 @@ internal sealed class Invocation(Session session, RpcInvoke call)
                 else Finish(RpcSession.FailureOf(result) is null ? [result] : [result, []]);
                 Cancel();
                 worker.Settle();
-                session.Settle();
             });
         }
     }

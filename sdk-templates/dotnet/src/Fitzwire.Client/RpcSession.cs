@@ -15,7 +15,7 @@ internal sealed class RpcSession(Session session)
     /// <summary>By the label of their 300, with which the ids of their calls begin (P-10).</summary>
     public Dictionary<ulong, Worker> Workers { get; } = [];
 
-    public bool IsBusy => Calls.Count + Invocations.Count + _withdrawn.Count > 0;
+    public bool IsBusy => Calls.Count > 0;
 
     /// <summary>Returns the failure that the body of a last frame stands for, if any (P-11).</summary>
     public static Refusal? FailureOf(byte[] body)
@@ -66,7 +66,6 @@ internal sealed class RpcSession(Session session)
     {
         _withdrawn.Remove(label);
         if (Workers.Remove(label, out Worker? worker)) worker.Settle();
-        session.Settle();
     }
 
     /// <summary>Ends together with the session (P-43).</summary>

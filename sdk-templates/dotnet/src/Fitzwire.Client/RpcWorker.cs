@@ -86,6 +86,7 @@ internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, 
     private readonly Life _serving = new();
     private readonly Deferred _drained = new();
     private Session? _session; // of the last 300
+    private Deferred? _idle;
     private bool _closed;
 
     public Engine Engine => engine;
@@ -94,7 +95,7 @@ internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, 
 
     public RpcHandler Handler => handler;
 
-    /// <summary>Those of earlier sessions too.</summary>
+    /// <summary>Those of the latest session.</summary>
     public HashSet<Invocation> Running { get; } = [];
 
     public bool HasPlace => !_closed && Running.Count < places;
@@ -152,6 +153,14 @@ internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, 
             {
                 await engine.Changed.WaitAsync(_serving.Token);
             }
+            if (Running.Count > 0)
+            {
+                var grace = TimeSpan.FromMilliseconds(Bounds.RpcCancelGraceMs);
+                await engine.Clock.AtMost(grace, IdleAsync(), _serving.Token);
+                Running.Clear(); // a handler that is stuck must not end the worker
+                Settle();
+                continue;
+            }
             try
             {
                 await RegisterAsync(engine.Current);
@@ -176,10 +185,21 @@ internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, 
         Settle();
     }
 
-    public Task DrainAsync(CancellationToken cancellationToken)
+    public async Task DrainAsync(CancellationToken cancellationToken)
     {
         Stop();
-        return engine.Clock.OrCancelled(_drained.Task, cancellationToken);
+        await engine.Clock.OrCancelled(_drained.Task, cancellationToken);
+        if (_session is null) return;
+        Task confirmed = _session.Window.ConfirmAsync(engine.Options.RequestTimeout); // the process may end now
+        await engine.Clock.OrCancelled(confirmed, cancellationToken);
+    }
+
+    /// <summary>Waits until no handler runs and no call can be on its way.</summary>
+    public Task IdleAsync()
+    {
+        Task idle = (_idle ??= new()).Task;
+        Settle();
+        return idle;
     }
 
     public void Close()
@@ -192,7 +212,10 @@ internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, 
     /// <summary>Ends a worker that has stopped, when no handler runs and no call can be on its way.</summary>
     public void Settle()
     {
-        if (!_serving.IsOver || Running.Count > 0 || (_session?.Rpc.Workers.ContainsValue(this) ?? false)) return;
+        if (Running.Count > 0 || (_session?.Rpc.Workers.ContainsValue(this) ?? false)) return;
+        _idle?.TrySetResult();
+        _idle = null;
+        if (!_serving.IsOver) return;
         engine.Workers.Remove(this);
         _drained.TrySetResult();
     }

@@ -128,7 +128,6 @@ class Invocation:
             session.end(error)  # it has ended, or would keep the credit for ever
         if self._waiting:
             self._window.wake()
-        session.settle()
 
 
 def failure_in(body: bytes) -> Refusal | None:

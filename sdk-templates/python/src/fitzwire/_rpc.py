@@ -1,6 +1,5 @@
 from __future__ import annotations
 
-import asyncio
 import sys
 from collections.abc import AsyncGenerator
 from math import ceil, inf
@@ -130,7 +129,7 @@ class RpcWorker:
 
         When this is cancelled, the handlers go on until `aclose`.
         """
-        await asyncio.shield(self._worker.drain())
+        await self._worker.finish()
 
     async def aclose(self) -> None:
         """Ends the worker at once: its handlers are cancelled, and their calls fail with `rpc.worker_not_found`.

@@ -6,10 +6,11 @@ from dataclasses import replace
 from typing import Final
 
 from ._calls import Enlistment
-from ._clock import first, sleep
+from ._clock import Bell, Seconds, first, sleep
 from ._engine import Engine
 from ._error import FitzError
 from ._failures import failure, invalid
+from ._gen.bounds import RPC_CANCEL_GRACE_MS
 from ._gen.defaults import GAP_BACKOFF
 from ._gen.names import OperationName
 from ._gen.rpc import RPC_SUBSCRIBE_WORKER, RpcSubscribeWorkerRequest, RpcWorkerExt
@@ -34,6 +35,7 @@ class Worker:
         self._running: set[Invocation] = set()
         self._keeping: asyncio.Task[None] | None = None
         self._drained: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self._fewer = Bell()
         self._serving = True
         self._closed = False
 
@@ -69,6 +71,10 @@ class Worker:
         while True:
             while (current := engine.current) is None or current is session:
                 await first(engine.clock, None, engine.moved.next)
+            if self._running:
+                await self.idle(engine.clock.now() + RPC_CANCEL_GRACE_MS / 1000)
+                self._running.clear()  # a handler that is stuck must not end the worker
+                continue
             try:
                 await self._register(current)
                 session, failures = current, 0
@@ -78,6 +84,18 @@ class Worker:
                 await sleep(engine.clock, engine.delay(GAP_BACKOFF, failures))
                 failures += 1
 
+    async def idle(self, late: Seconds) -> None:
+        """Waits until no handler runs and no call can come, at most until that instant."""
+        clock = self._engine.clock
+        while (self.enlistments or self._running) and not clock.reached(late):
+            await first(clock, late - clock.now(), self._fewer.next)
+
+    async def finish(self) -> None:
+        """Drains, and waits until the broker has the last frames, so that the process may end."""
+        engine = self._engine
+        await asyncio.shield(self.drain())
+        await engine.window.confirm(engine.clock.now() + engine.options.request_timeout)
+
     def _withdraw(self) -> None:
         for enlistment in self.enlistments:
             enlistment.withdraw()
@@ -86,7 +104,7 @@ class Worker:
         """Starts the handler for a call. False: there is no place."""
 
         def ended(task: asyncio.Task[bytes]) -> None:
-            self._running.remove(invocation)
+            self._running.discard(invocation)
             invocation.ended(task)
             self.settle()
 
@@ -98,6 +116,7 @@ class Worker:
 
     def settle(self) -> None:
         """Looks whether the worker is drained."""
+        self._fewer.ring()
         if not (self._serving or self.enlistments or self._running or self._drained.done()):
             self._engine.workers.remove(self)
             self._drained.set_result(None)

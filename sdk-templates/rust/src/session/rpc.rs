@@ -38,9 +38,9 @@ pub(super) struct Rpc {
 }
 
 impl Rpc {
-    /// Whether a call, a handler or a 301 is under way.
-    pub fn is_busy(&self) -> bool {
-        !self.calls.is_empty() || !self.handlers.is_empty() || self.workers.values().any(|one| one.withdrawn)
+    /// Whether a handler or a 301 is under way.
+    fn is_serving(&self) -> bool {
+        !self.handlers.is_empty() || self.workers.values().any(|one| one.withdrawn)
     }
 
     /// Ends the calls and handlers of a session that has ended (P-43).
@@ -242,12 +242,13 @@ impl Session {
         }
     }
 
-    /// Lets a session that is being left get no more calls.
-    pub fn withdraw_all(&self) {
+    /// Lets a session that is being left get no more calls, and waits for its handlers.
+    pub async fn finish_serving(&self) {
         let labels: Vec<u64> = self.lock().rpc.workers.keys().copied().collect();
         for label in labels {
             self.withdraw(label);
         }
+        self.until(|state| !state.rpc.is_serving()).await;
     }
 
     /// Waits until no call can come for a registration.

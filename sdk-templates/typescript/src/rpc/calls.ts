@@ -112,7 +112,7 @@ export class Calls {
 
   /** Whether a client that leaves the session has something to wait for (P-46). */
   get busy(): boolean {
-    return this.outgoing.size + this.enlisted.size + this.invocations.size > 0;
+    return this.outgoing.size > 0;
   }
 
   nextId(): string {
@@ -134,11 +134,6 @@ export class Calls {
     this.session.settle();
   }
 
-  /** Lets a session that is being left get no more calls. */
-  withdraw(): void {
-    for (const label of this.enlisted.keys()) void this.unsubscribe(label);
-  }
-
   /** Sends 301, once, and waits for its reply. Calls may come until then. */
   unsubscribe(label: string): Promise<void> | undefined {
     const enlistment = this.enlisted.get(label);
@@ -147,7 +142,6 @@ export class Calls {
       const arrived = (): void => {
         this.enlisted.delete(label);
         enlistment.withdrawn?.resolve();
-        this.session.settle();
       };
       const { type, request } = rpcUnsubscribeWorker;
       this.session.post({ type, value: request.encode({ pattern: enlistment.worker.pattern }), arrived });

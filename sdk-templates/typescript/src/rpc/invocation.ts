@@ -127,7 +127,6 @@ export class Invocation {
       session.end(error); // it has ended, or would keep the credit for ever
     }
     if (this.#waiting > 0) this.#window.wake();
-    session.settle();
   }
 }
 

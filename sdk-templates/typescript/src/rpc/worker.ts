@@ -1,6 +1,7 @@
 import type { CallOptions, Client } from '../client.js';
-import { onAbort, orAbort, sleep, underBoth } from '../clock.js';
+import { atMost, onAbort, orAbort, sleep, underBoth } from '../clock.js';
 import { failure, isUnsent } from '../failures.js';
+import { rpcCancelGraceMs } from '../gen/bounds.js';
 import { gapBackoff } from '../gen/defaults.js';
 import type { OperationName } from '../gen/names.js';
 import { rpcSubscribeWorker } from '../gen/rpc.js';
@@ -20,7 +21,6 @@ export class RpcWorker implements AsyncDisposable {
   readonly #serving: AbortController = new AbortController();
   readonly #running: Map<Invocation, Promise<void>> = new Map();
   #withdraw: (() => Promise<void> | undefined) | undefined; // the latest registration
-  #drained: Promise<void> | undefined;
   #closed = false;
 
   /** @internal */
@@ -72,6 +72,11 @@ export class RpcWorker implements AsyncDisposable {
           await client.changed(signal);
           signal.throwIfAborted();
         }
+        if (this.#running.size > 0) {
+          await atMost(client.clock, rpcCancelGraceMs, Promise.all(this.#running.values()), signal);
+          this.#running.clear(); // a handler that is stuck must not end the worker
+          continue;
+        }
         const next = client.usable;
         await this.#register(next, signal);
         session = next;
@@ -98,14 +103,19 @@ export class RpcWorker implements AsyncDisposable {
    * the handlers go on until `close`.
    */
   drain({ signal }: CallOptions = {}): Promise<void> {
-    this.#drained ??= this.#drain();
-    return orAbort(this.#drained, signal);
+    const confirmed = this.#drain().then(() => this.#client.window?.confirm('sent')); // the process may end now
+    return orAbort(confirmed, signal);
+  }
+
+  /** Takes no more calls in this session, and waits for the handlers. @internal */
+  async retire(): Promise<void> {
+    await this.#withdraw?.();
+    await Promise.all(this.#running.values());
   }
 
   async #drain(): Promise<void> {
     this.#serving.abort(failure('conn.closed', 'the client was closed')); // nothing else ends a serve that is under way
-    await this.#withdraw?.();
-    await Promise.all(this.#running.values());
+    await this.retire();
     this.#client.workers.delete(this);
   }
 
@@ -115,7 +125,7 @@ export class RpcWorker implements AsyncDisposable {
    */
   async close(): Promise<void> {
     this.#closed = true;
-    void this.drain();
+    void this.#drain();
     for (const invocation of this.#running.keys()) invocation.cancel();
   }
 
