@@ -12,6 +12,7 @@ import (
 	"github.com/fitzwire/fitz/fitztest"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 const service = "rpc://acme/service"
@@ -105,4 +106,25 @@ func TestStuckHandlerFailsNoOtherCall(t *testing.T) {
 			time.Sleep(stuck)
 		})
 	}
+}
+
+// N-12: a loop that keeps the window full lets a call pass that has waited.
+func TestWindowIsFirstInFirstOut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := fitztest.Start(t)
+		c := b.Connect()
+		b.Network().Delay(toClient(wire.TypeNoticeUnsubscribe), time.Second)
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		go func() {
+			for c.Notice().Publish(ctx, "notice://a", make([]byte, 60_000)) == nil {
+			}
+		}()
+		for range 5 {
+			synctest.Wait()
+			if _, err := c.RPC().Call(ctx, service, nil, &fitz.CallOptions{Timeout: 2500 * time.Millisecond}); !isCode(err, fitz.CodeRPCRouteNotRegistered) {
+				t.Error(err)
+			}
+		}
+	})
 }

@@ -8,7 +8,8 @@ auth: [anonymous]
 auth_reason: it is long, and what it shows is the same with a token
 needs: [obs]
 labels: [on]
-broker: {settings: {limits: {session_notify_frames_max: 4}}}
+# More than fit into a read that is under way when the link freezes, so that SUB_ENDED cannot pass with it.
+broker: {settings: {limits: {session_notify_frames_max: 32}}}
 vars:
   R: "lease://$REALM/renderers"
   S: "lease://$REALM/renderers/*"
