@@ -2235,7 +2235,265 @@
   edits:
   - file: generated/go/fitz/worker.go
     find: |-
-      <-e.idle
+      e := w.leave()
     put: |-
+      e := w.leave()
       if fault("rpc.no-drain") { w.close() }
-      <-e.idle
+
+- id: rpc.id-kept
+  side: broker
+  breaks: [P-01]
+  what: refuses the id of a call that has ended
+  killed_by: [RPC-PLAIN]
+  edits:
+  - file: broker/rpc/calls.go
+    find: |-
+      f.calls[name] != nil
+    put: |-
+      f.calls[name] != nil || fault("rpc.id-kept") && slices.Contains(f.party(s).finished, req.CallID)
+
+- id: rpc.success-frame
+  side: broker
+  breaks: [P-02]
+  what: confirms a call with a frame
+  killed_by: [RPC-PLAIN]
+  edits:
+  - file: broker/rpc/calls.go
+    find: |-
+      if code == 0 {
+    put: |-
+      if code == 0 {
+      if fault("rpc.success-frame") { answer(s, wire.TypeRPCResponse, encoded((&wire.RPCResponse{CallID: c.id}).AppendValue(nil))) }
+
+- id: rpc.waits-for-nobody
+  side: broker
+  breaks: [P-03, C-36]
+  what: lets a call without a worker wait
+  killed_by: [RPC-LEAVING, RPC-REFUSED]
+  edits:
+  - file: broker/rpc/dispatch.go
+    find: |-
+      len(f.matched) == 0
+    put: |-
+      len(f.matched) == 0 && !fault("rpc.waits-for-nobody")
+
+- id: rpc.terms-replaced
+  side: broker
+  breaks: [P-04]
+  what: takes the credit of a repeated registration
+  killed_by: [RPC-ROTATION]
+  edits:
+  - file: broker/rpc/domain.go
+    find: |-
+      f.Subscribe(s, call, sel)
+    put: |-
+      if fault("rpc.terms-replaced") { f.Remove(f.ByText(s.Number(), sel.Text())) }
+      f.Subscribe(s, call, sel)
+
+- id: rpc.no-line
+  side: broker
+  breaks: [P-06]
+  what: refuses a call that should wait
+  killed_by: [RPC-ROTATION]
+  edits:
+  - file: broker/rpc/dispatch.go
+    find: |-
+      if l != nil && int64
+    put: |-
+      if fault("rpc.no-line") || l != nil && int64
+
+- id: rpc.foreign-frames
+  side: broker
+  breaks: [P-09]
+  what: takes frames from the caller
+  killed_by: [RPC-FRAMES]
+  edits:
+  - file: broker/rpc/calls.go
+    find: |-
+      c := f.invocations[key{s.Number(), m.CallID}]
+    put: |-
+      c := f.invocations[key{s.Number(), m.CallID}]
+      if c == nil && fault("rpc.foreign-frames") { c = f.calls[key{s.Number(), m.CallID}] }
+
+- id: rpc.leaving-ends-calls
+  side: broker
+  breaks: [P-13]
+  what: ends running calls at a 301
+  killed_by: [RPC-LEAVING]
+  edits:
+  - file: broker/rpc/domain.go
+    find: |-
+      s.Reply(call, unsubscribed)
+    put: |-
+      if fault("rpc.leaving-ends-calls") { f.close(s) }
+      s.Reply(call, unsubscribed)
+
+- id: rpc.largest-cut
+  side: broker
+  breaks: [P-16]
+  what: cuts the largest frame
+  killed_by: [RPC-REFUSED]
+  edits:
+  - file: broker/rpc/calls.go
+    find: |-
+      c.sequence++
+    put: |-
+      c.sequence++
+      if fault("rpc.largest-cut") && len(m.Body) == bounds.RPCResponseBodyMax { m.Body = m.Body[1:] }
+
+- id: rpc.one-place-more
+  side: broker
+  breaks: [P-17]
+  what: lets one call more run or wait
+  killed_by: [RPC-BOUNDS]
+  edits:
+  - file: broker/rpc/domain.go
+    find: |-
+      n < limit;
+    put: |-
+      n < limit || n == limit && fault("rpc.one-place-more");
+
+- id: rpc.frames-lost
+  side: broker
+  breaks: [P-19]
+  what: drops frames for a caller without room
+  killed_by: [RPC-UNREAD]
+  edits:
+  - file: broker/rpc/domain.go
+    find: |-
+      == peer.Full
+    put: |-
+      == peer.Full && !fault("rpc.frames-lost")
+
+- id: rpc.idle-from-start
+  side: broker
+  breaks: [P-20]
+  what: counts the idle time from the start
+  killed_by: [RPC-IDLE]
+  edits:
+  - file: broker/rpc/calls.go
+    find: |-
+      c.deadline = f.now.Add(milliseconds(f.domain.limits.RPCTimeoutMs))
+    put: |-
+      if !fault("rpc.idle-from-start") { c.deadline = f.now.Add(milliseconds(f.domain.limits.RPCTimeoutMs)) }
+
+- id: rpc.no-deadline
+  side: broker
+  breaks: [P-23, P-24]
+  what: lets calls pass their deadline
+  killed_by: [RPC-IDLE]
+  edits:
+  - file: broker/rpc/calls.go
+    find: |-
+      f.expire(c)
+    put: |-
+      if !fault("rpc.no-deadline") { f.expire(c) }
+
+- id: rpc.signal-to-all
+  side: broker
+  breaks: [P-33]
+  what: signals a worker without cancellation
+  killed_by: [RPC-CANCEL]
+  edits:
+  - file: broker/rpc/calls.go
+    find: |-
+      !c.worker.cancellation
+    put: |-
+      !c.worker.cancellation && !fault("rpc.signal-to-all")
+
+- id: rpc.finished-unknown
+  side: broker
+  breaks: [P-34, P-35]
+  what: confuses finished calls with unknown ones
+  killed_by: [RPC-CANCEL]
+  edits:
+  - file: broker/rpc/calls.go
+    find: |-
+      slices.Contains(f.party(s).finished, m.CallID)
+    put: |-
+      slices.Contains(f.party(s).finished, m.CallID) != fault("rpc.finished-unknown")
+
+- id: rpc.signal-lost
+  side: broker
+  breaks: [P-36]
+  what: reports a signal that found no room as passed on
+  killed_by: [RPC-UNREAD]
+  edits:
+  - file: broker/rpc/calls.go
+    find: |-
+      != peer.Enqueued
+    put: |-
+      != peer.Enqueued && !fault("rpc.signal-lost")
+
+- id: rpc.malformed-closes
+  side: broker
+  breaks: [P-39]
+  what: closes a session for a malformed 303 or 304
+  killed_by: [RPC-FRAMES]
+  edits:
+  - file: broker/session/session.go
+    find: |-
+      s.hub.droppedRecord()
+    put: |-
+      if fault("rpc.malformed-closes") { return s.refuse(wire.CloseBadRecord) }
+      s.hub.droppedRecord()
+
+- id: rpc.failure-as-data
+  side: sdk
+  breaks: [P-11]
+  what: returns a failure as the answer
+  killed_by: [CALLS-CODES]
+  edits:
+  - file: generated/go/fitz/call.go
+    find: |-
+      m.Last && failed
+    put: |-
+      m.Last && failed && !fault("rpc.failure-as-data")
+
+- id: rpc.last-frame-only
+  side: sdk
+  breaks: [P-40]
+  what: returns only the last frame of an answer
+  killed_by: [CALLS-PLAIN]
+  edits:
+  - file: generated/go/fitz/call.go
+    find: |-
+      answer != nil
+    put: |-
+      answer != nil && !fault("rpc.last-frame-only")
+
+- id: rpc.holes
+  side: sdk
+  breaks: [P-42]
+  what: takes frames out of sequence
+  killed_by: [CALLS-LOST]
+  edits:
+  - file: generated/go/fitz/call.go
+    find: |-
+      m.Sequence != call.sequence
+    put: |-
+      m.Sequence != call.sequence && !fault("rpc.holes")
+
+- id: rpc.handlers-go-on
+  side: sdk
+  breaks: [P-43]
+  what: lets handlers outlast their session
+  killed_by: [WORKER-RESTORED]
+  edits:
+  - file: generated/go/fitz/call.go
+    find: |-
+      r.cancel()
+    put: |-
+      if !fault("rpc.handlers-go-on") { r.cancel() }
+
+- id: rpc.served-twice
+  side: sdk
+  breaks: [P-44]
+  what: serves a pattern twice
+  killed_by: [WORKER-PATTERNS]
+  edits:
+  - file: generated/go/fitz/worker.go
+    find: |-
+      ; taken {
+    put: |-
+      ; taken && !fault("rpc.served-twice") {

@@ -108,22 +108,25 @@ func TestStuckHandlerFailsNoOtherCall(t *testing.T) {
 	}
 }
 
-// N-12: a loop that keeps the window full lets a call pass that has waited.
+// N-12: those that wait for the window get it in their order.
 func TestWindowIsFirstInFirstOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
+		const senders = 40
 		b := fitztest.Start(t)
 		c := b.Connect()
-		b.Network().Delay(toClient(wire.TypeNoticeUnsubscribe), time.Second)
-		ctx, cancel := context.WithCancel(t.Context())
-		defer cancel()
-		go func() {
-			for c.Notice().Publish(ctx, "notice://a", make([]byte, 60_000)) == nil {
-			}
-		}()
-		for range 5 {
+		sub, err := b.Holder().Notice().Subscribe(t.Context(), "notice://a", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		barriers := b.Network().Hold(once(toClient(wire.TypeNoticeUnsubscribe)))
+		for i := range senders {
+			go func() { _ = c.Notice().Publish(t.Context(), "notice://a", make([]byte, 60_000+i)) }()
 			synctest.Wait()
-			if _, err := c.RPC().Call(ctx, service, nil, &fitz.CallOptions{Timeout: 2500 * time.Millisecond}); !isCode(err, fitz.CodeRPCRouteNotRegistered) {
-				t.Error(err)
+		}
+		barriers.Release()
+		for i := range senders {
+			if n, err := sub.Next(t.Context()); err != nil || len(n.Body) != 60_000+i {
+				t.Fatalf("notice %d has %d bytes, %v", i, len(n.Body), err)
 			}
 		}
 	})

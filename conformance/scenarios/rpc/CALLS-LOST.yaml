@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 id: CALLS-LOST
 title: calls end with their session and are not repeated; later ones wait for the next
-proves: [P-43]
+proves: [P-42, P-43]
 refuses: [P-42, P-43]
 subject: client
 time: virtual

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 id: RPC-FRAMES
 title: a frame out of sequence ends its call; bad, foreign and late frames are dropped
-proves: [P-07]
+proves: [P-07, P-09, P-39]
 refuses: [P-08, P-09, P-39]
 codes: [RPC_INVALID_SEQUENCE]
 subject: broker

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 id: RPC-REFUSED
 title: a call that cannot run gets one terminal frame
-proves: [P-16, P-21, C-36]
+proves: [P-03, P-16, P-21, C-36]
 refuses: [P-01, P-02, P-03, P-16, P-21, C-36, W-07]
 codes: [RPC_BACKEND_ERROR, RPC_DUPLICATE_CORRELATION, RPC_INVALID_ROUTE, RPC_ROUTE_NOT_REGISTERED, RPC_TIMEOUT]
 subject: broker
