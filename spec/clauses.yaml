@@ -680,7 +680,7 @@ clauses:
   P-42: {proof: [{scenario: rpc/CALLS-LOST}, {scenario: rpc/CALLS-PLAIN}, {test: fitztest TestAnswersAreBounded}]}
   P-43: {proof: [{scenario: rpc/CALLS-LOST}, {scenario: rpc/WORKER-RESTORED}]}
   P-44: {proof: [{scenario: rpc/WORKER-PATTERNS}, {scenario: rpc/WORKER-PLAIN}]}
-  P-45: {proof: [{scenario: rpc/WORKER-PLAIN}, {scenario: rpc/WORKER-WINDOW}, {test: fitztest TestHandlerThatEndsLate}]}
+  P-45: {proof: [{scenario: rpc/WORKER-SMALL-MESSAGES}, {scenario: rpc/WORKER-PLAIN}, {scenario: rpc/WORKER-WINDOW}, {test: fitztest TestHandlerThatEndsLate}]}
   P-46: {proof: [{scenario: rpc/WORKER-DRAIN}, {scenario: rpc/WORKER-GOAWAY}, {scenario: rpc/WORKER-RESTORED}]}
   # schedule.md
   H-01: {later: the schedule domain}

@@ -25,7 +25,9 @@ steps:
   - {do: notice.unsubscribe, on: p, args: {subscription_id: 0}}
   - {send: w, message: rpc.response, value: {call_id: $A, sequence: 0, last: false, body: $hi}}
   - {send: w, message: rpc.response, value: {call_id: $A, sequence: 2, last: false, body: $hi}}
-  - {expect: p, message: rpc.response, where: {call_id: $A, sequence: 0, code: RPC_INVALID_SEQUENCE}}
+  - {do: notice.unsubscribe, on: w, args: {subscription_id: 0}}
+  - {do: notice.unsubscribe, on: p, args: {subscription_id: 0}}
+  - count: {peer: p, dir: down, message: rpc.response, is: 1, where: {call_id: $A, sequence: 0, code: RPC_INVALID_SEQUENCE}}
   - {expect: w, message: rpc.invoke, save: {x: call_id}, where: {call_id: $B}}
   - {send: w, message: rpc.response, value: {call_id: $A, sequence: 1, last: true, body: $hi}}
   - {send: w, message: rpc.response, value: {call_id: $B, sequence: 0, last: true, body: $hi}}

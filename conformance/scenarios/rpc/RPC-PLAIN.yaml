@@ -15,10 +15,17 @@ steps:
       in: [p, w, p]
       var: caller
       steps:
+        - mark: round
         - {send: $caller, message: rpc.call, value: {call_id: $A, route: "$R/a/b", body: $hi}}
+        - {do: notice.unsubscribe, on: $caller, args: {subscription_id: 0}}
+        - {do: notice.unsubscribe, on: w, args: {subscription_id: 0}}
+        - count: {peer: w, dir: down, message: rpc.invoke, is: 1, since: round}
         - {expect: w, message: rpc.invoke, label: 0, where: {call_id: $A, route: $R/a/b, body: $hi, ext: {$absent: true}}}
         - {send: w, message: rpc.response, value: {call_id: $A, sequence: 0, last: false, body: $hi}}
         - {send: w, message: rpc.response, value: {call_id: $A, sequence: 1, last: true, body: {$bytes: ""}}}
+        - {do: notice.unsubscribe, on: w, args: {subscription_id: 0}}
+        - {do: notice.unsubscribe, on: $caller, args: {subscription_id: 0}}
+        - count: {peer: $caller, dir: down, message: rpc.response, is: 2, since: round}
         - {expect: $caller, message: rpc.response, where: {call_id: $A, sequence: 0, last: false, body: $hi}}
         - {expect: $caller, message: rpc.response, where: {call_id: $A, sequence: 1, last: true, body: {$len: 0}}}
   - {send: p, message: rpc.call, label: 7, value: {call_id: $B, route: $R, body: $hi}, when: {labels: on}}

@@ -11,6 +11,8 @@ steps:
   - peer: p
   - peer: w
   - {send: p, message: rpc.call, value: {call_id: $A, route: "$R/a", body: $hi}}
+  - {do: notice.unsubscribe, on: p, args: {subscription_id: 0}}
+  - count: {peer: p, dir: down, message: rpc.response, is: 1}
   - {expect: p, message: rpc.response, where: {call_id: $A, sequence: 0, code: RPC_ROUTE_NOT_REGISTERED}}
   - {do: rpc.subscribe_worker, on: w, args: {pattern: "$R/*", max_concurrent: 9, ext: {cancellation: true}}}
   - each: {in: ["$R/*", "lease://a/b/c", ""], var: bad, steps: [{send: p, message: rpc.call, value: {call_id: $A, route: "$bad", body: $hi}}, {expect: p, message: rpc.response, where: {call_id: $A, sequence: 0, code: RPC_INVALID_ROUTE}}]}
@@ -24,7 +26,8 @@ steps:
   - {expect: p, message: rpc.response, where: {call_id: $A, sequence: 0, code: RPC_DUPLICATE_CORRELATION}}
   - set: {largest: {$repeat: {text: x, times: $bound.rpc_response_body_max}}}
   - {send: w, message: rpc.response, value: {call_id: $x, sequence: 0, last: true, body: {$bytes: $largest}}}
-  - {expect: p, message: rpc.response, where: {call_id: $A, body: {$len: $bound.rpc_response_body_max}}}
+  - {expect: p, message: rpc.response, where: {call_id: $A, last: true}}
+  - count: {peer: p, dir: down, message: rpc.response, is: 1, where: {body: {$len: $bound.rpc_response_body_max}}}
   # The route has 12 bytes, and no worker.
   - each:
       in: [{less: -12, code: RPC_ROUTE_NOT_REGISTERED}, {less: -11, code: RPC_BACKEND_ERROR}]

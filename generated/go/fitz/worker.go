@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -251,7 +252,7 @@ func (w *RPCWorker) restore() *session {
 			return s
 		}
 		c.event(Event{Name: sdk.EventRPCRestoreFailed, Route: w.pattern, Err: err})
-		_ = sleep(w.serving, c.clock, c.delay(sdk.DefaultGapBackoff, attempt)) // awaitSession sees the end
+		_ = c.until(s, w.serving.Done(), c.delay(sdk.DefaultGapBackoff, attempt)) // awaitSession sees what has ended
 	}
 }
 
@@ -384,8 +385,8 @@ func (w *RPCWorker) ending(r *RPCRequest, result []byte, err error) [][]byte {
 	if r.ctx.Err() != nil {
 		return [][]byte{wire.AppendCoded(nil, wire.CodeRPCWorkerNotFound, "the handler was cancelled")}
 	}
-	if err == nil && len(result) > bounds.RPCResponseBodyMax {
-		err = fmt.Errorf("the result has %d bytes, and a frame at most %d", len(result), bounds.RPCResponseBodyMax)
+	if most := r.session.frameBodyMax(); err == nil && len(result) > most {
+		err = fmt.Errorf("the result has %d bytes, and a frame at most %d", len(result), most)
 	}
 	if err != nil {
 		w.client.event(Event{Name: sdk.EventRPCHandlerFailed, Route: r.Route, Err: err})
@@ -395,6 +396,13 @@ func (w *RPCWorker) ending(r *RPCRequest, result []byte, err error) [][]byte {
 		return [][]byte{result, nil}
 	}
 	return [][]byte{result}
+}
+
+// frameBodyMax is the largest body of a 303 that the broker of the session accepts.
+func (s *session) frameBodyMax() int {
+	head := codec.RecordHeaderSize(uint16(wire.TypeRPCResponse)) + wire.RPCResponseMinSize
+	largest := uint32(head + bounds.RPCResponseBodyMax)
+	return int(min(cmp.Or(s.hello.Lifecycle.MaxFrameBytes, largest), largest)) - head
 }
 
 // finish sends the last frames and 304 (P-38). The lock of the session is held.

@@ -11,7 +11,7 @@ use crate::call::{RpcClient, read_failure};
 use crate::client::{Core, closed, event, lock};
 use crate::clock::Once;
 use crate::error::{Error, coded, failure, invalid};
-use crate::generated::bounds::{RPC_CANCEL_GRACE_MS, RPC_RESPONSE_BODY_MAX, RPC_WORKER_CREDIT_MAX};
+use crate::generated::bounds::{RPC_CANCEL_GRACE_MS, RPC_WORKER_CREDIT_MAX};
 use crate::generated::defaults::{GAP_BACKOFF, RPC_CONCURRENCY};
 use crate::generated::errors::Code;
 use crate::generated::names::{event as name, operation};
@@ -321,10 +321,11 @@ impl Running {
         let cancelled =
             self.invocation.over.happened() || self.worker.closed.happened() || self.worker.core.closed.happened();
         let crash = || std::thread::panicking().then(|| Err("the handler crashed".to_owned()));
+        let most = self.invocation.body_max();
         let problem = match self.result.take().or_else(crash).filter(|_| !cancelled) {
             None => return vec![coded(Code::RpcWorkerNotFound, "the handler was cancelled")],
-            Some(Ok(body)) if body.len() as u64 > RPC_RESPONSE_BODY_MAX => {
-                format!("the result has {} bytes, and a frame at most {RPC_RESPONSE_BODY_MAX}", body.len())
+            Some(Ok(body)) if body.len() as u64 > most => {
+                format!("the result has {} bytes, and a frame at most {most}", body.len())
             }
             Some(Ok(body)) if read_failure(&body).is_some() => return vec![body, Vec::new()],
             Some(Ok(body)) => return vec![body],

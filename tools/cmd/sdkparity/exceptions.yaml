@@ -87,7 +87,7 @@
     typescript python: [notice.kind, notice_gap.kind]
 
 - why: In TypeScript a further domain is an import of its own, which a bundle without it leaves out.
-  only: {go python rust dotnet: [client.notice]}
+  only: {go python rust dotnet: [client.notice, client.rpc]}
 
 - why: A name for a type that other languages write out.
   only:

@@ -14,7 +14,7 @@ use crate::call::{late, read_failure};
 use crate::clock::Once;
 use crate::codec::{Record, push_record};
 use crate::error::{Error, coded, failure, invalid, violation};
-use crate::generated::bounds::{RPC_RUNNING_MAX, SDK_ANSWER_BYTES_MAX, SDK_FRAME_OVERHEAD};
+use crate::generated::bounds::{RPC_RESPONSE_BODY_MAX, RPC_RUNNING_MAX, SDK_ANSWER_BYTES_MAX, SDK_FRAME_OVERHEAD};
 use crate::generated::errors::{Code, Outcome};
 use crate::generated::rpc::{
     RpcCallRequest, RpcCallerReason, RpcCancel, RpcInvoke, RpcLifecycle, RpcNote, RpcNoteDone, RpcNoteGiveUp,
@@ -136,6 +136,14 @@ impl Invocation {
             () = self.over.wait() => Err(ended()),
             sent = self.session.core.in_time(sent) => sent,
         }
+    }
+
+    /// The largest body of a frame that the broker accepts.
+    pub fn body_max(&self) -> u64 {
+        let mut empty = Vec::new();
+        let _ = push(&mut empty, &RpcResponse { call_id: self.id, sequence: 0, last: true, body: Vec::new() });
+        let room = self.session.max_frame.checked_sub(empty.len()); // none: the broker names no bound
+        room.map_or(RPC_RESPONSE_BODY_MAX, |room| RPC_RESPONSE_BODY_MAX.min(room as u64))
     }
 
     /// Frees the place of a handler that has ended, and ends its call (P-45).
