@@ -105,7 +105,7 @@ async def test_a_call_that_is_given_up_behind_a_window_of_notices_is_never_sent(
         assert (await client.rpc.call(ROUTE, "next"), handler.calls) == (b"next", 1)
 
 
-async def test_a_handler_that_outlives_its_session_keeps_its_place_and_close_waits_for_it() -> None:
+async def test_a_handler_that_outlives_its_session_keeps_its_worker_away_and_close_waits_for_it() -> None:
     handler = Lingering()
     async with world() as (clock, broker, client, other):
         with pytest.raises(FitzError, match="route_not_registered"):
@@ -115,7 +115,7 @@ async def test_a_handler_that_outlives_its_session_keeps_its_place_and_close_wai
         with pytest.raises(FitzError, match="worker_not_found"):
             await clock.until(other.rpc.call(ROUTE, ""))
         await clock.pass_time(1)
-        with pytest.raises(FitzError, match="backpressure"):
+        with pytest.raises(FitzError, match="route_not_registered"):
             await other.rpc.call(ROUTE, "")
         clock.call_later(0.1, handler.may_end.set)
 

@@ -102,7 +102,7 @@ test('a call that is given up behind a window of notices is never sent', async (
   assert.equal(handled, 1);
 });
 
-test('a handler that outlives its session keeps its place, and does not hold up close', async (t) => {
+test('a handler that outlives its session keeps its worker away, and does not hold up close', async (t) => {
   const { clock, broker, near, far } = await world(t);
   await assert.rejects(far.call(route, ''), { code: 'rpc.route_not_registered' });
   await near.serve(route, () => new Promise<void>(() => {}), { concurrency: 1 });
@@ -110,7 +110,7 @@ test('a handler that outlives its session keeps its place, and does not hold up 
   await clock.pass(0);
   broker.cut();
   await Promise.all([lost, clock.pass(1000)]);
-  await assert.rejects(far.call(route, ''), { code: 'rpc.backpressure' });
+  await assert.rejects(far.call(route, ''), { code: 'rpc.route_not_registered' });
 });
 
 test('a handler that is stuck delays the next session of its worker, and fails no call', async (t) => {

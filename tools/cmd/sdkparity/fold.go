@@ -62,7 +62,7 @@ var idioms = []idiom{
 
 	// What other languages do with syntax or special methods: construct, print, count, iterate, cancel, match.
 	{"go", re(`^\w+\.(parse|string|error|log_value|zero|is|unwrap)$`), ""},
-	{"typescript", re(`^(\w+\.(parse|to_string|return)|\w+_options\.signal|call_options)$`), ""},
+	{"typescript", re(`^(\w+\.(parse|to_string|return)|\w+_options\.signal)$`), ""},
 	{"rust", re(`^\w+\.(new|as_str|is)$`), ""},
 	{"", re(`^(inventory|pager|(notice_)?subscription|updates)\.(len|size|count|empty|all|iter|next)$`), ""},
 	{"", re(`^selector\.text$`), ""},
