@@ -111,6 +111,9 @@ func (c *command) run(ctx context.Context) error {
 
 // read packs an SDK and returns the API of its packages.
 func (c *command) read(ctx context.Context, l *languages.Language) ([]line, error) {
+	if err := l.Prepare(ctx, ".", os.Stderr); err != nil { // a program that reads a package may be built with the driver
+		return nil, err
+	}
 	work, err := os.MkdirTemp("", "fitz-parity-")
 	if err != nil {
 		return nil, err
