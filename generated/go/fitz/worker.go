@@ -47,6 +47,11 @@ type ServeOptions struct {
 	Concurrency int // handlers that run at a time; further calls wait in the broker
 }
 
+// complete returns the options with the defaults filled in.
+func (o *ServeOptions) complete() ServeOptions {
+	return ServeOptions{cmp.Or(cmp.Or(o, &ServeOptions{}).Concurrency, sdk.DefaultRPCConcurrency)}
+}
+
 // RPCWorker serves the calls of a pattern, in every session of its client, until it is drained or closed. All methods
 // may be called from any goroutine.
 type RPCWorker struct {
@@ -89,7 +94,7 @@ func (r *RPCClient) Serve(
 		err = in(op.Name, pattern, err)
 		done(err)
 	}()
-	concurrency := cmp.Or(cmp.Or(o, &ServeOptions{}).Concurrency, sdk.DefaultRPCConcurrency)
+	concurrency := o.complete().Concurrency
 	if handler == nil || concurrency < 1 || concurrency > bounds.RPCWorkerCreditMax {
 		return nil, invalid(fmt.Errorf("a worker needs a handler and a concurrency from 1 to %d", bounds.RPCWorkerCreditMax))
 	}

@@ -87,7 +87,9 @@
     typescript python: [notice.kind, notice_gap.kind]
 
 - why: In TypeScript a further domain is an import of its own, which a bundle without it leaves out.
-  only: {go python rust dotnet: [client.notice, client.rpc]}
+  only: {go python rust dotnet: [client.notice]}
+  spelled:
+    typescript: {rpc: client.rpc}
 
 - why: A name for a type that other languages write out.
   only:

@@ -52,6 +52,7 @@ var idioms = []idiom{
 	{"go", re(`^parse_(\w+)$`), "$1.parse"},
 	{"", re(`^(client|connect_options)\.connect$`), "connect"},
 	{"", re(`^try_(\w+_options)`), "$1"},
+	{"python", re(`^stream_options\b`), "call_options"},
 	{"go", re(`^with_`), "connect_options."},
 	{"go", re(`^(option|limits|connect_options\.limits)\b`), "connect_options"},
 	{"", re(`^(node_connect_|client_|tls_)?options\b`), "connect_options"},
