@@ -131,3 +131,16 @@ func TestWindowIsFirstInFirstOut(t *testing.T) {
 		}
 	})
 }
+
+func TestHandlerClosesItsClient(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, closed := fitztest.Start(t).Connect(), make(chan error)
+		_, err := c.RPC().Serve(t.Context(), service, func(context.Context, *fitz.RPCRequest) ([]byte, error) {
+			closed <- c.Close()
+			return nil, nil
+		}, nil)
+		if _, lost := c.RPC().Call(t.Context(), service, nil, nil); err != nil || lost == nil || <-closed != nil {
+			t.Errorf("the client is %s; %v, %v", c.Status().State, err, lost)
+		}
+	})
+}

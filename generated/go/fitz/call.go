@@ -53,7 +53,7 @@ type outgoing struct {
 // Call returns the answer of one worker of the route, all its frames joined. The end of ctx cancels the call.
 //
 // It fails with rpc.route_not_registered when there is no worker, and with rpc.backend_error when the handler has
-// failed. A call is never repeated: OutcomeOf says whether a worker may have run it.
+// failed. A call is never repeated: a worker may have run it unless OutcomeOf is OutcomeRejected.
 func (r *RPCClient) Call(ctx context.Context, route string, body []byte, o *CallOptions) (answer []byte, err error) {
 	err = r.run(ctx, route, body, o, true, func(frame []byte) bool {
 		if answer != nil {

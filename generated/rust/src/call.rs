@@ -57,9 +57,21 @@ impl RpcClient {
         let core = self.0.core();
         let timeout = options.timeout.unwrap_or(core.options.request_timeout);
         let call = Call::new(core, route.as_ref(), Some(timeout));
-        call.run(body.as_ref().to_vec()).await?;
-        call.frames.end(None);
-        let (mut frames, mut answer) = (Updates::new(&call.frames, None), Vec::new());
+        let (queue, body, running) = (call.frames.clone(), body.as_ref().to_vec(), core.tasks.subscribe());
+        let (mut end, ended) = oneshot::channel();
+        // A task, because a future that is not polled would keep its turn at the window from all others.
+        let task = async move {
+            let _running = running;
+            tokio::select! {
+                biased;
+                () = end.closed() => {}
+                result = call.run(body) => drop(end.send(result)),
+            }
+        };
+        core.runtime.spawn(task.in_current_span());
+        ended.await.map_err(|_| closed().but(Outcome::Unknown))??;
+        queue.end(None);
+        let (mut frames, mut answer) = (Updates::new(&queue, None), Vec::new());
         while let Some(frame) = frames.next().await {
             answer.extend(frame?);
         }

@@ -229,7 +229,16 @@ func (w *RPCWorker) keep(s *session) {
 		}
 	}
 	e := w.leave()
-	<-e.idle
+	select {
+	case <-e.idle:
+	case <-w.client.life.Done(): // a handler that is stuck must not keep the client from closing
+		late, stop := after(w.client.clock, w.client.options.limits.CloseTimeout/4)
+		defer stop()
+		select {
+		case <-e.idle:
+		case <-late:
+		}
+	}
 	_ = e.session.confirm(w.life, &e.session.window.sent, nil) // the process may end now
 	w.close()
 	close(w.done)

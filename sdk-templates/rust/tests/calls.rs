@@ -182,3 +182,12 @@ async fn a_call_fails_when_its_worker_is_cut_off_or_closed() {
         assert_eq!(world.clock.pending(), 0);
     }
 }
+
+#[tokio::test]
+async fn calls_that_are_not_polled_hold_up_no_other() {
+    let world = World::new(|_| async { Ok(Vec::new()) }).await;
+    let body = "x".repeat(SIZE);
+    let mut calls: Vec<_> = (0..40).map(|_| Box::pin(world.call(&body))).collect();
+    assert!(calls.iter_mut().all(|call| call.now_or_never().is_none()));
+    world.clock.run(round_trip(&world.caller)).await;
+}

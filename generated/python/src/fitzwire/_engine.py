@@ -158,8 +158,7 @@ class Engine:
         late = self.clock.now() + grace - use
         session.calls.withdraw()
         for worker in list(self.workers):  # first: handlers may need the session
-            if session.over is None:
-                await worker.idle(late)
+            await worker.idle(late, session.ended)
         if self._current is session:
             self._current = None
         if session.over is None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from contextvars import copy_context
 from dataclasses import replace
-from typing import Final
+from typing import Any, Final
 
 from ._calls import Enlistment
 from ._clock import Bell, Seconds, first, sleep
@@ -74,7 +74,7 @@ class Worker:
             while (current := engine.current) is None or current is session:
                 await first(engine.clock, None, engine.moved.next)
             if self._running:
-                await self.idle(engine.clock.now() + RPC_CANCEL_GRACE_MS / 1000)
+                await self.idle(engine.clock.now() + RPC_CANCEL_GRACE_MS / 1000, engine.life)
                 self._running.clear()  # a handler that is stuck must not end the worker
                 continue
             try:
@@ -86,11 +86,11 @@ class Worker:
                 await sleep(engine.clock, engine.delay(GAP_BACKOFF, failures))
                 failures += 1
 
-    async def idle(self, late: Seconds) -> None:
-        """Waits until no handler runs and no call can come, at most until that instant."""
+    async def idle(self, late: Seconds, over: asyncio.Future[Any]) -> None:
+        """Waits until no handler runs and no call can come, at most until that instant or event."""
         clock = self._engine.clock
-        while (self.enlistments or self._running) and not clock.reached(late):
-            await first(clock, late - clock.now(), self._fewer.next)
+        while (self.enlistments or self._running) and not clock.reached(late) and not over.done():
+            await first(clock, late - clock.now(), self._fewer.next, over)
 
     async def finish(self) -> None:
         """Drains, and waits until the broker has the last frames, so that the process may end."""
