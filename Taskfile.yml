@@ -106,6 +106,8 @@ tasks:
     cmds:
       - task: conformance:mutants
       - task: sdk:one-edit
+      - go test -timeout 20m ./codegen ./conformance
+      - go test -race -short -timeout 20m ./tools/...
       - task: test:long
       - task: fleet
       - task: conformance:repeat
@@ -161,14 +163,15 @@ tasks:
     desc: What test:unit leaves out - tests that run whole programs, and those that are shorter or skip in a short run
     cmds:
       - |
-        programs=$(go list ./... | grep -E '{{.PROGRAMS}}')
+        programs=$(go list ./... | grep -E '{{.PROGRAMS}}' | grep -v '/conformance$')
         shortened=$(git grep -l 'testing.Short()' -- '*_test.go' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
-        go test -timeout 20m $programs $shortened
+        go test -timeout 20m -skip '^TestOtherDomainsInEveryLanguage$' $programs $shortened
+      - go test ./conformance -ginkgo.label-filter 'lease || vectors' # the task conformance has run every case
 
   test:race:
-    desc: The concurrent packages under the race detector
+    desc: The broker, the Go SDK and its test kit under the race detector
     cmds:
-      - go test -race -short -timeout 20m $(go list ./broker/... ./sdk-templates/... ./generated/go/... ./fitztest/... ./tools/... | grep -vE '{{.SEQUENTIAL}}')
+      - go test -race -short -timeout 20m $(go list ./broker/... ./sdk-templates/... ./generated/go/... ./fitztest/... | grep -vE '{{.SEQUENTIAL}}')
 
   test:long:
     desc: The random tests with more and longer runs, and everything that runs in real time
