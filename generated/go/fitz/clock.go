@@ -89,6 +89,13 @@ var processStart = time.Now()
 // monotonic is the clock of the Go runtime, which may stop while the machine is suspended.
 func monotonic() time.Duration { return time.Since(processStart) }
 
+// timeLeft returns the time until the deadline of ctx, if it has one. A context ends by the clock of the Go runtime,
+// whichever a client has.
+func timeLeft(ctx context.Context) (time.Duration, bool) {
+	deadline, ok := ctx.Deadline()
+	return time.Until(deadline), ok
+}
+
 // after returns a channel that is closed when d has passed, and a function that prevents it.
 func after(c Clock, d time.Duration) (passed <-chan struct{}, stop func() bool) {
 	ch := make(chan struct{})

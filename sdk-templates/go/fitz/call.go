@@ -131,8 +131,8 @@ func (c *Client) limit(
 		return nil, 0, nil, local(sdk.CodeConfigInvalid, "the timeout is negative", nil)
 	}
 	due, cancel = never, func() {}
-	if deadline, ok := ctx.Deadline(); ok {
-		due = c.clock.Now() + min(time.Until(deadline), never/2)
+	if left, ok := timeLeft(ctx); ok {
+		due = c.clock.Now() + min(left, never/2)
 	} else if needed && timeout == 0 {
 		timeout = c.options.limits.RequestTimeout
 	}
