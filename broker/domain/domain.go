@@ -8,7 +8,7 @@
 //	families.go       the families of a domain and the goroutine that serves them
 //	mailbox.go        the turn of one family, bounds of waiting commands
 //	registrations.go  SUBSCRIBE with its caps, and the ends of registrations
-//	listing.go        registrations for the admin interface
+//	listing.go        listings for the admin interface
 //	fanout.go         events that are pushed in slices and in order
 //	requests.go       refusals, metrics of requests
 //	wheel.go          deadlines

@@ -37,7 +37,7 @@ type Options[F Family] struct {
 // Families are the mailboxes of a domain. They are safe for concurrent use and start no goroutine: Run is the only one they need.
 type Families[F Family] struct {
 	options   Options[F]
-	listing   chan struct{} // held while ListRegistrations runs
+	listing   chan struct{} // held while an admin listing runs
 	stopped   atomic.Bool
 	mailboxes atomic.Pointer[map[uint32]*Mailbox[F]] // replaced under mu when a family appears
 

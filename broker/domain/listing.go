@@ -7,6 +7,16 @@ import (
 	"github.com/fitzwire/fitz/generated/go/pattern"
 )
 
+// BeginListing waits until no other listing of the admin interface runs in the domain. The error is that of ctx.
+func (d *Families[F]) BeginListing(ctx context.Context) (end func(), err error) {
+	select {
+	case d.listing <- struct{}{}:
+		return func() { <-d.listing }, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
 // registering is a family that embeds Registrations.
 type registering interface {
 	Family
@@ -19,12 +29,11 @@ type registering interface {
 func ListRegistrations[F registering, T any](
 	ctx context.Context, d *Families[F], number uint32, within pattern.Selector, yield func(T) bool, describe func(F, *Registration) T,
 ) error {
-	select {
-	case d.listing <- struct{}{}:
-		defer func() { <-d.listing }()
-	case <-ctx.Done():
-		return ctx.Err()
+	end, err := d.BeginListing(ctx)
+	if err != nil {
+		return err
 	}
+	defer end()
 	b := d.Find(number)
 	if b == nil {
 		return nil

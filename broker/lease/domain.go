@@ -46,8 +46,7 @@ type Domain struct {
 	clock clock.Clock
 	log   *slog.Logger
 
-	pages     sync.Pool     // *[]byte, memory of LIST replies
-	inventory chan struct{} // held while an admin listing runs
+	pages sync.Pool // *[]byte, memory of LIST replies
 }
 
 type mailbox = domain.Mailbox[*family]
@@ -65,7 +64,7 @@ func New(o Options) *Domain {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	d := &Domain{clock: o.Clock, log: o.Log, inventory: make(chan struct{}, 1)}
+	d := &Domain{clock: o.Clock, log: o.Log}
 	d.limits = o.Limits
 	d.metrics = newInstruments(o.Metrics)
 	d.snapshots = newSnapshots(&d.limits, o.Clock, d.metrics, o.Lifetime)
@@ -354,12 +353,11 @@ func (f *family) list(p peer.Session, call peer.Call, sel pattern.Selector, page
 // are those of the moment of the call. It holds the lock only to take a snapshot; yield may take its time. One listing runs at a
 // time; others wait for it. The error is that of ctx or ErrStopped.
 func (d *Domain) Inventory(ctx context.Context, number uint32, sel pattern.Selector, yield func(Item) bool) error {
-	select {
-	case d.inventory <- struct{}{}:
-		defer func() { <-d.inventory }()
-	case <-ctx.Done():
-		return ctx.Err()
+	end, err := d.BeginListing(ctx)
+	if err != nil {
+		return err
 	}
+	defer end()
 	b := d.Find(number)
 	switch {
 	case d.Stopped():

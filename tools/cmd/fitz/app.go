@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"github.com/alecthomas/kong"
+	"golang.org/x/term"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -177,6 +178,12 @@ func codeOf(err error) int {
 		return exitLost
 	}
 	return exitFailure
+}
+
+// terminal returns the standard output, and whether it is a terminal.
+func (a *app) terminal() (*os.File, bool) {
+	file, ok := a.stdout.(*os.File)
+	return file, ok && term.IsTerminal(int(file.Fd()))
 }
 
 // print writes one line at once, so that a reader behind a pipe sees it.

@@ -3,10 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
-	"os"
 	"unicode/utf8"
-
-	"golang.org/x/term"
 
 	"github.com/alecthomas/kong"
 )
@@ -40,10 +37,4 @@ func (a *app) printBody(object map[string]any, body []byte) error {
 		object["body_base64"] = body
 	}
 	return a.printJSON(a.stdout, object)
-}
-
-// onTerminal reports whether bodies would reach a terminal, which acts on control characters.
-func (a *app) onTerminal() bool {
-	file, ok := a.stdout.(*os.File)
-	return ok && term.IsTerminal(int(file.Fd()))
 }

@@ -188,7 +188,7 @@ type stage struct {
 
 func newStage(a *app, catalogue []string) *stage {
 	s := &stage{app: a, board: fleet.NewBoard(catalogue)}
-	if file, ok := a.stdout.(*os.File); ok && !a.json && term.IsTerminal(int(file.Fd())) {
+	if file, ok := a.terminal(); ok && !a.json {
 		s.screen = file
 		_, _ = file.WriteString(hideCursor + clearAll) // what fails here fails again when the screen is drawn
 	}

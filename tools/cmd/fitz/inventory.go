@@ -10,8 +10,6 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/term"
-
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/tools/internal/display"
@@ -174,7 +172,7 @@ func (c *watchCmd) watch(ctx context.Context, a *app) error {
 		return err
 	}
 	defer func() { _ = observer.Close() }()
-	if file, ok := a.stdout.(*os.File); ok && !a.json && term.IsTerminal(int(file.Fd())) {
+	if file, ok := a.terminal(); ok && !a.json {
 		return newScreen(file, c.Selector, observer).run(ctx)
 	}
 	return a.showChanges(ctx, observer)

@@ -92,7 +92,7 @@ func (c *subCmd) subscribe(ctx context.Context, a *app) error {
 		return err
 	}
 	fmt.Fprintln(a.stderr, "fitz: subscribed to "+display.Text(c.Pattern))
-	terminal := a.onTerminal()
+	_, terminal := a.terminal()
 	for shown := uint(0); c.Count == 0 || shown < c.Count; {
 		notice, err := sub.Next(ctx)
 		switch {

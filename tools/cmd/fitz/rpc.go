@@ -53,7 +53,7 @@ func (c *callCmd) call(ctx context.Context, a *app, body []byte) error {
 		return err
 	}
 	defer func() { _ = client.Close() }() // it holds nothing
-	terminal := a.onTerminal()
+	_, terminal := a.terminal()
 	for frame, err := range client.RPC().Stream(ctx, c.Route, body, &fitz.CallOptions{Timeout: c.Timeout}) {
 		if err != nil {
 			return byOutcome(err)

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/alecthomas/kong"
-	"golang.org/x/term"
 
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/fitz"
@@ -82,7 +81,7 @@ func (c *statusCmd) Run(a *app) error {
 // watch shows the state again and again. A broker that drains goes on being watched; one that cannot be reached ends it.
 func (c *statusCmd) watch(ctx context.Context, a *app, asker *asker) error {
 	show := a.printStatus
-	if file, ok := a.stdout.(*os.File); ok && !a.json && term.IsTerminal(int(file.Fd())) {
+	if file, ok := a.terminal(); ok && !a.json {
 		if _, err := file.WriteString(clearAll); err != nil {
 			return err
 		}
