@@ -22,10 +22,13 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/kv"
 	"github.com/fitzwire/fitz/broker/lease"
 	"github.com/fitzwire/fitz/broker/notice"
+	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/rpc"
 	"github.com/fitzwire/fitz/broker/session"
+	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -33,6 +36,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/metrics"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // Option changes what a broker is made of. The defaults are those of fitzd.
@@ -68,8 +72,11 @@ type Broker struct {
 	log    *slog.Logger
 	random io.Reader
 	// droppedLines counts lines of the log that were dropped; nil when nothing counts them.
-	droppedLines func() int64
+	droppedLines  func() int64
+	openDisk      func() (store.Engine, error)
+	storageFailed func(error)
 
+	durable
 	keys     keys
 	observed *observed
 	scraper  *scrape
@@ -91,14 +98,15 @@ type Broker struct {
 	stopDomain context.CancelFunc
 	lifetime   [16]byte // broker_lifetime_id
 	// connections is connections_max, or less where the system allows fewer descriptors.
-	connections int
-	started     clock.Instant
-	startedAt   time.Time
-	accepting   sync.WaitGroup // accept loops, HTTP servers and the domain
-	serving     gate           // sessions
-	ready       atomic.Bool
-	drained     sync.Once
-	closed      sync.Once
+	connections   int
+	started       clock.Instant
+	startedAt     time.Time
+	accepting     sync.WaitGroup // accept loops, HTTP servers and the domain
+	serving       gate           // sessions
+	administering gate           // requests of the admin interface
+	state         atomic.Value   // of adminapi.Status
+	drained       sync.Once
+	closed        sync.Once
 }
 
 // door is one open socket that clients come through.
@@ -126,7 +134,10 @@ func Start(ctx context.Context, c *config.Config, options ...Option) (*Broker, e
 		b.unbind()
 		return nil, err
 	}
-	b.serve()
+	if err := b.serve(); err != nil {
+		b.Close()
+		return nil, err
+	}
 	if c.AddressesFile != "" {
 		if err := writeAddresses(c.AddressesFile, b.addresses); err != nil {
 			b.Close()
@@ -140,8 +151,9 @@ func Start(ctx context.Context, c *config.Config, options ...Option) (*Broker, e
 func prepare(c *config.Config, options []Option) *Broker {
 	b := &Broker{
 		config: c, clock: clock.System(), log: slog.New(slog.DiscardHandler), random: rand.Reader, addresses: map[string]string{},
-		observed: newObserved(),
+		observed: newObserved(), storageFailed: func(err error) { panic(err) },
 	}
+	b.state.Store(adminapi.StatusStateStarting)
 	for _, option := range options {
 		option(b)
 	}
@@ -178,7 +190,8 @@ func (b *Broker) unbind() {
 func (b *Broker) assemble() error {
 	limits := b.config.Limits
 	options := session.Options{Limits: limits, Clock: b.clock, Family: settings.AnonymousFamily, Log: b.log}
-	for _, secret := range [][]byte{options.Lifetime[:], options.IncarnationKey[:]} {
+	var tokenSeed [32]byte
+	for _, secret := range [][]byte{options.Lifetime[:], options.IncarnationKey[:], tokenSeed[:]} {
 		if _, err := io.ReadFull(b.random, secret); err != nil {
 			return fmt.Errorf("random numbers: %w", err)
 		}
@@ -191,8 +204,10 @@ func (b *Broker) assemble() error {
 		Limits: limits, Clock: b.clock, Lifetime: options.Lifetime, Metrics: metrics.NewLease(b.observed.registry), Log: b.log})
 	b.notice = notice.New(limits, b.clock, metrics.NewNotice(b.observed.registry))
 	b.rpc = rpc.New(limits, b.clock, metrics.NewRPC(b.observed.registry))
-	b.domains = domain.List{b.notice, b.rpc, b.lease}
-	options.Domains = domains{dispatch.New(limits, dispatch.Handlers{Notice: b.notice, RPC: b.rpc, Lease: b.lease}), b.domains}
+	b.assembleDurable(tokenSeed)
+	b.domains = domain.List{b.kv, b.notice, b.rpc, b.stream, b.schedule, b.lease, b.queue}
+	options.Domains = domains{dispatch.New(limits, dispatch.Handlers{
+		KV: b.kv, Notice: b.notice, RPC: b.rpc, Stream: b.stream, Schedule: b.schedule, Lease: b.lease, Queue: b.queue}), b.domains}
 	b.slots = transport.NewSlots(b.connections)
 	b.adminSlots = transport.NewSlots(bounds.AdminConnectionsMax)
 	b.hub = session.NewHub(options)
@@ -208,10 +223,28 @@ type domains struct {
 	domain.List
 }
 
-// serve starts the goroutines of the broker.
-func (b *Broker) serve() {
+// Dispatch is that of the table, with the one tolerance that a layout cannot express (C-02).
+func (d domains) Dispatch(s peer.Session, call peer.Call, value []byte) dispatch.Outcome {
+	if call.Type == wire.TypeKVScan {
+		value = kv.NarrowLimit(value)
+	}
+	return d.Table.Dispatch(s, call, value)
+}
+
+// serve starts the goroutines of the broker. While the store is opened the admin interface answers, and clients wait in the backlog of their
+// listener: the start may still fail, and none is accepted only to be closed (W-37).
+func (b *Broker) serve() error {
 	ctx, cancel := context.WithCancel(context.Background())
 	b.stopDomain = cancel
+	listeners := b.secureDoors()
+	for i, d := range b.doors {
+		if d.config.Transport == config.TransportAdmin {
+			b.admins = append(b.admins, b.serveHTTP(listeners[i], b.admin(d)))
+		}
+	}
+	if err := b.openStore(); err != nil {
+		return err
+	}
 	for _, d := range b.domains {
 		b.accepting.Go(func() { d.Run(ctx) })
 	}
@@ -222,7 +255,7 @@ func (b *Broker) serve() {
 			}
 		})
 	}
-	listeners := b.secureDoors()
+	b.state.Store(adminapi.StatusStateReady)
 	for i, d := range b.doors {
 		listener := listeners[i]
 		door := session.Door{Hello: d.config.Hello, Name: d.config.Name}
@@ -234,19 +267,35 @@ func (b *Broker) serve() {
 			b.accepting.Go(func() { b.acceptTCP(listener, door) })
 		case config.TransportWebSocket:
 			b.servers = append(b.servers, b.serveHTTP(listener, b.webSocket(door)))
-		case config.TransportAdmin:
-			port := d.socket.Addr().(*net.TCPAddr).AddrPort().Port()
-			b.admins = append(b.admins, b.serveHTTP(listener, admin.Handler(admin.Options{
-				Ready: b.ready.Load, Metrics: b.scraper, Inventory: b.inventory, Subscriptions: b.notice.Subscriptions,
-				Workers: b.rpc.Workers, Port: port,
-				Token: b.keys.adminToken, AnyHost: !d.config.Loopback(), Status: b.Status, Refused: b.adminRefused})))
 		}
 	}
-	b.ready.Store(true)
 	for _, d := range b.doors {
 		b.log.Info("listening", "listener", d.config.Name, "transport", d.config.Transport, "address", d.socket.Addr().String(),
 			"auth", b.asks(d.config), "tls", d.config.TLS != nil)
 	}
+	return nil
+}
+
+func (b *Broker) ready() bool { return b.state.Load() == adminapi.StatusStateReady }
+
+// admin returns the admin interface of a listener. The store is not closed under one of its requests.
+func (b *Broker) admin(d door) http.Handler {
+	handler := admin.Handler(admin.Options{
+		Ready: b.ready, Metrics: b.scraper, Status: b.Status, Log: b.log, Refused: b.adminRefused,
+		Port: d.socket.Addr().(*net.TCPAddr).AddrPort().Port(), Token: b.keys.adminToken, AnyHost: !d.config.Loopback(),
+		Inventory: b.inventory, Subscriptions: b.notice.Subscriptions, Workers: b.rpc.Workers,
+		Data: admin.Data{
+			Backup: b.store.Backup, KVRoutes: b.kv.Routes, Streams: b.stream.Streams, DropRecords: b.stream.Drop, Schedules: b.schedule.Schedules,
+			Queues: b.queue.Queues, DeadLetters: b.queue.DeadLetters, RetryDead: b.queue.Retry, DropDead: b.queue.DropDead, Purge: b.queue.Purge,
+		},
+	})
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !b.administering.enter() {
+			panic(http.ErrAbortHandler) // its connection is closed already
+		}
+		defer b.administering.leave()
+		handler.ServeHTTP(w, r)
+	})
 }
 
 // secureDoors puts admission and TLS before every open socket. It is done before the first of them is served, because the admin interface
@@ -393,6 +442,8 @@ type Load struct {
 	Session session.Load
 	// Registrations are those of all domains.
 	Leases, Waiters, Registrations, Snapshots int
+	// What sessions have in the domains on the store.
+	Transactions, Reservations, Parked, AppendSessions int
 	// Preauth counts connections without a complete first record.
 	Preauth int
 }
@@ -403,7 +454,10 @@ func (b *Broker) Load() Load {
 	s := b.Status()
 	return Load{
 		Session: sessions, Leases: int(s.Leases.Held), Waiters: int(s.Leases.Waiters), Snapshots: int(s.Leases.Snapshots),
-		Registrations: int(s.Leases.Subscriptions + s.Notices.Subscriptions + s.RPC.Workers), Preauth: b.preauth.Len(),
+		Registrations: int(s.Leases.Subscriptions + s.Notices.Subscriptions + s.RPC.Workers +
+			s.KV.Subscriptions + s.Queue.Subscriptions + s.Stream.Subscriptions + s.Schedule.Subscriptions),
+		Transactions: int(s.KV.Transactions), Reservations: int(s.Queue.Reserved), Parked: int(s.Queue.Parked), AppendSessions: int(s.Stream.AppendSessions),
+		Preauth: b.preauth.Len(),
 	}
 }
 
@@ -413,7 +467,8 @@ func (b *Broker) look() (mark uint64, quiet bool) {
 		done, idle := d.Idle()
 		mark, quiet = mark+done, quiet && idle
 	}
-	return mark, quiet
+	done, idle := b.store.Idle()
+	return mark + done, quiet && idle
 }
 
 // settlePause is how long Settle waits between two looks.
@@ -460,7 +515,7 @@ func (b *Broker) Replace(ctx context.Context) { b.shutdown(ctx, session.Replacem
 
 func (b *Broker) shutdown(ctx context.Context, why session.Farewell) {
 	b.drained.Do(func() {
-		b.ready.Store(false)
+		b.state.Store(adminapi.StatusStateDraining)
 		for _, d := range b.doors {
 			if d.config.Transport != config.TransportAdmin {
 				_ = d.socket.Close() // accepting ends either way
@@ -493,6 +548,8 @@ func (b *Broker) finish() {
 			_ = server.Close()
 		}
 		b.accepting.Wait()
+		b.administering.close()
+		b.store.Close()
 		b.adminSlots.End()
 		b.log.Info("stopped")
 	})

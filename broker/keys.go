@@ -66,7 +66,7 @@ func (b *Broker) openAuthority() error {
 
 // placed puts the place before an error; an empty place is one that was not given.
 func placed(from string, err error) error {
-	if from == "" {
+	if from == "" || err == nil {
 		return err
 	}
 	return fmt.Errorf("%s: %w", from, err)

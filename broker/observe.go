@@ -88,11 +88,12 @@ func (s *scrape) Gather() ([]*dto.MetricFamily, error) {
 func (b *Broker) sample() {
 	m := b.observed.broker
 	m.Ready.Set(0)
-	if b.ready.Load() {
+	if b.ready() {
 		m.Ready.Set(1)
 	}
 	m.Connections.Set(float64(b.slots.Used()))
 	b.hub.Sample()
+	b.store.Sample()
 	for _, d := range b.domains {
 		d.Sample()
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/version"
@@ -13,9 +14,6 @@ import (
 // programName is the program that this package is the inside of.
 const programName = "fitzd"
 
-// milliTime is RFC 3339 with milliseconds, for UTC.
-const milliTime = "2006-01-02T15:04:05.000Z"
-
 // Status looks at the broker. The numbers are those of one look at each part, not of one instant.
 func (b *Broker) Status() adminapi.Status {
 	built := version.Of(programName, wire.SpecVersion, wire.SpecFingerprint)
@@ -23,15 +21,13 @@ func (b *Broker) Status() adminapi.Status {
 	s := adminapi.Status{
 		Program: built.Program, Version: built.Version, Commit: built.Commit, SpecFingerprint: built.Fingerprint,
 		Lifetime:      hex.EncodeToString(b.lifetime[:]),
-		StartedAt:     b.startedAt.UTC().Format(milliTime),
+		StartedAt:     b.startedAt.UTC().Format(domain.MilliTime),
 		UptimeSeconds: b.clock.Now().Sub(b.started).Round(time.Millisecond).Seconds(),
-		State:         adminapi.StatusStateDraining,
+		State:         b.state.Load().(string),
+		Storage:       b.store.Status(),
 		Sessions: adminapi.Sessions{
 			TCP: uint64(census.TCP), Websocket: uint64(census.WebSocket), Preauth: uint64(b.preauth.Len()), Paused: uint64(census.Paused)},
 		Listeners: make([]adminapi.Listener, 0, len(b.doors)),
-	}
-	if b.ready.Load() {
-		s.State = adminapi.StatusStateReady
 	}
 	for _, d := range b.doors {
 		s.Listeners = append(s.Listeners, adminapi.Listener{

@@ -4,9 +4,9 @@
 # that is not optional is in every answer.
 title: Fitz admin interface
 doc: >-
-  Health, metrics, state and inventory of one broker process, for people and tools that run it. Nothing can be changed here. Answers hold no
+  Health, metrics, state and inventory of one broker process, for people and tools that run it. Paths that change data or show its content always ask for the admin token. Answers hold no
   token, no secret and no fencing token; routes, patterns and owners are only in the listings. Every refusal has a failure as its body, also that of a
-  path which is not described here (404, path.unknown) and that of a method other than GET and HEAD (405, method.invalid).
+  path which is not described here (404, path.unknown) and that of a method that the path does not have (405, method.invalid).
 
 paths:
   healthz:
@@ -18,7 +18,7 @@ paths:
   readyz:
     path: /readyz
     open: true
-    doc: 200 while new sessions are taken, 503 from the first drain signal on.
+    doc: 200 while new sessions are taken, 503 until the store is open and from the first drain signal on.
     answers:
       - {status: 200, type: text, example: "ready\n", doc: New sessions are taken.}
       - {status: 503, type: text, example: "draining\n", doc: The broker drains or has not begun.}
@@ -52,6 +52,11 @@ paths:
             - {family: 1, sessions: 14, held: 1200, waiters: 7, subscriptions: 40, charged_bytes: 260000}
           notices: {subscriptions: 9, jobs: 0, families: [{family: 1, subscriptions: 9, jobs: 0, charged_bytes: 9500}]}
           rpc: {workers: 2, free_credit: 29, waiting: 0, running: 3}
+          storage: {kind: local, bytes: 52000000, files: 14, free_bytes: 80000000000, reserve_bytes: 1073741824}
+          kv: {transactions: 2, subscriptions: 5}
+          queue: {queues: 3, ready: 40, delayed: 2, reserved: 8, dead: 1, parked: 0, subscriptions: 0}
+          stream: {resources: 6, append_sessions: 1, subscriptions: 2, retention: ["stream://acme/**=age=72h"]}
+          schedule: {definitions: 4, subscriptions: 1}
           bounds:
             - {name: connections_max, used: 16, limit: 10000}
             - {name: inbound_total_bytes_max, used: 4096, limit: 134217728}
@@ -104,9 +109,139 @@ paths:
             - {pattern: "rpc://acme/builds/**", session_incarnation: "00f1e2d3c4b5a697", credit: 16, running: 3, cancellation: true}
           truncated: false
       - {status: 400, type: failure, doc: "The family or the limit is no number from 1 on, or the pattern is none.", example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+  backup:
+    path: /v1/backup
+    guarded: true
+    doc: One consistent copy of all durable data, for fitzd restore.
+    answers:
+      - {status: 200, type: binary, example: "fitz backup 1\n", doc: "The copy, which ends with its checksum."}
+      - {status: 503, type: failure, doc: The store is not open or takes no changes now., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  kv_routes:
+    path: /v1/kv/routes
+    doc: "Keyspaces of a family with their sizes, for which it reads them. One listing runs at a time; others wait for it."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
+      - {name: selector, type: string, required: true, example: "kv://acme/**", doc: "What to list."}
+      - {name: limit, type: u32, example: "100", doc: "Most items of the answer, from 1 on. All when not given: the answer is a stream."}
+    answers:
+      - status: 200
+        type: kv_routes
+        doc: "The items by route. A body that ends before its JSON does is not complete."
+        example: {routes: [{route: "kv://acme/config/web", keys: 12, bytes: 3400}], truncated: false}
+      - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 503, type: failure, doc: The store is not open or takes no changes now., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  queues:
+    path: /v1/queues
+    doc: "Queues of a family with their backlog. One listing runs at a time; others wait for it."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
+      - {name: selector, type: string, required: true, example: "queue://acme/**", doc: "What to list."}
+      - {name: limit, type: u32, example: "100", doc: "Most items of the answer, from 1 on. All when not given: the answer is a stream."}
+    answers:
+      - status: 200
+        type: queues
+        doc: "The items by route. A body that ends before its JSON does is not complete."
+        example: {queues: [{route: "queue://acme/jobs/mail", ready: 40, delayed: 2, reserved: 8, dead: 1, oldest_seconds: 12.5}], truncated: false}
+      - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 503, type: failure, doc: The store is not open or takes no changes now., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  dead_letters:
+    path: /v1/queues/dead
+    guarded: true
+    doc: "Dead letters with their bodies. One listing runs at a time; others wait for it."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
+      - {name: selector, type: string, required: true, example: "queue://acme/**", doc: "What to list."}
+      - {name: limit, type: u32, example: "100", doc: "Most items of the answer, from 1 on. All when not given: the answer is a stream."}
+    answers:
+      - status: 200
+        type: dead_letters
+        doc: "The items by route. A body that ends before its JSON does is not complete."
+        example: {messages: [{route: "queue://acme/jobs/mail", id: "7", attempts: 5, due_at: "2026-01-02T03:04:00.000Z", body: aGk=}], truncated: false}
+      - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 503, type: failure, doc: The store is not open or takes no changes now., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  dead_retry:
+    path: /v1/queues/dead/retry
+    guarded: true
+    changes: true
+    doc: "Makes dead letters ready again, with no attempts."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
+      - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
+      - {name: ids, type: string, required: true, example: "7,9", doc: "Ids of messages with commas between them, or all."}
+    answers:
+      - {status: 200, type: changed, doc: The change is flushed., example: {count: 3, bytes: 120}}
+      - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 503, type: failure, doc: The store is not open or takes no changes now., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  dead_drop:
+    path: /v1/queues/dead/drop
+    guarded: true
+    changes: true
+    doc: "Removes dead letters."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
+      - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
+      - {name: ids, type: string, required: true, example: "7,9", doc: "Ids of messages with commas between them, or all."}
+    answers:
+      - {status: 200, type: changed, doc: The change is flushed., example: {count: 3, bytes: 120}}
+      - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 503, type: failure, doc: The store is not open or takes no changes now., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  queue_purge:
+    path: /v1/queues/purge
+    guarded: true
+    changes: true
+    doc: "Removes every message of a queue, reserved ones too."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
+      - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
+    answers:
+      - {status: 200, type: changed, doc: The change is flushed., example: {count: 3, bytes: 120}}
+      - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 503, type: failure, doc: The store is not open or takes no changes now., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  streams:
+    path: /v1/streams
+    doc: "Streams of a family with their offsets. One listing runs at a time; others wait for it."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
+      - {name: selector, type: string, required: true, example: "stream://acme/**", doc: "What to list."}
+      - {name: limit, type: u32, example: "100", doc: "Most items of the answer, from 1 on. All when not given: the answer is a stream."}
+    answers:
+      - status: 200
+        type: streams
+        doc: "The items by route. A body that ends before its JSON does is not complete."
+        example: {streams: [{route: "stream://acme/orders/created", first: 0, next: 900, bytes: 48000, oldest_seconds: 3600}], truncated: false}
+      - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 503, type: failure, doc: The store is not open or takes no changes now., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  stream_drop:
+    path: /v1/streams/drop
+    guarded: true
+    changes: true
+    doc: "Removes records from the front of streams."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
+      - {name: selector, type: string, required: true, example: "stream://acme/**", doc: "The streams."}
+      - {name: before, type: string, required: true, example: "100", doc: "An offset of each resource, or a time in RFC 3339."}
+      - {name: dry_run, type: string, example: "true", doc: "With true, nothing is removed and the answer is what would be."}
+    answers:
+      - {status: 200, type: changed, doc: The change is flushed., example: {count: 3, bytes: 120}}
+      - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 503, type: failure, doc: The store is not open or takes no changes now., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  schedules:
+    path: /v1/schedules
+    doc: "Definitions of a family with their times. One listing runs at a time; others wait for it."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
+      - {name: selector, type: string, required: true, example: "schedule://acme/**", doc: "What to list."}
+      - {name: limit, type: u32, example: "100", doc: "Most items of the answer, from 1 on. All when not given: the answer is a stream."}
+    answers:
+      - status: 200
+        type: schedules
+        doc: "The items by route. A body that ends before its JSON does is not complete."
+        example: {schedules: [{route: "schedule://acme/ops/report/run", cron: "* * * * *", mode: broadcast, next_at: "2026-01-02T03:04:00.000Z"}], truncated: false}
+      - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 503, type: failure, doc: The store is not open or takes no changes now., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
 
 refusals:                           # what every path may answer before it is looked at, one with token: true only a path that is not open
-  - {status: 401, token: true, type: failure, doc: "An admin token is configured and the request has another one, or none.", example: {error: {code: token.invalid, message: the admin token is missing or wrong}}}
+  - {status: 401, token: true, type: failure, doc: "An admin token is configured or the path always asks for one, and the request has another one, or none.", example: {error: {code: token.invalid, message: the admin token is missing or wrong}}}
   - {status: 403, type: failure, doc: "The Host header does not name this machine and port. Not asked on a listener that other machines can reach.", example: {error: {code: host.invalid, message: the Host header must name this machine}}}
 
 types:
@@ -120,13 +255,18 @@ types:
       - {name: lifetime, type: string, pattern: "^[0-9a-f]{32}$", doc: "Id of this lifetime of the broker, as clients get it in SERVER_HELLO."}
       - {name: started_at, type: string, pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+Z$", doc: "Wall clock of the broker at its start, RFC 3339."}
       - {name: uptime_seconds, type: seconds, doc: Time since the start.}
-      - {name: state, type: string, values: [ready, draining], doc: "ready while new sessions are taken, draining from the first signal on."}
+      - {name: state, type: string, values: [starting, ready, draining], doc: "starting until the store is open, ready while new sessions are taken, draining from the first signal on."}
       - {name: listeners, type: list<listener>, doc: Every open address.}
       - {name: sessions, type: sessions, doc: Connections of clients.}
       - {name: leases, type: counts, doc: What the families hold in all.}
       - {name: families, type: list<family>, doc: "Families that have used leases, by their number."}
       - {name: notices, type: notices, doc: What the notice domain holds.}
       - {name: rpc, type: rpc, doc: What the RPC domain holds.}
+      - {name: storage, type: storage, doc: The store.}
+      - {name: kv, type: kv_status, doc: What that domain holds.}
+      - {name: queue, type: queue_status, doc: What that domain holds.}
+      - {name: stream, type: stream_status, doc: What that domain holds.}
+      - {name: schedule, type: schedule_status, doc: What that domain holds.}
       - {name: bounds, type: list<bound_use>, doc: Bounds of the process and how much of them is in use.}
   listener:
     doc: One open address.
@@ -223,6 +363,111 @@ types:
       - {name: credit, type: u32, doc: Calls that it takes at a time.}
       - {name: running, type: u32, doc: "Calls that it has, cancelled ones included."}
       - {name: cancellation, type: bool, doc: Whether it can be asked to stop a call.}
+  kv_routes:
+    doc: A listing.
+    fields:
+      - {name: routes, type: list<kv_route>, doc: "The items."}
+      - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
+  queues:
+    doc: A listing.
+    fields:
+      - {name: queues, type: list<queue>, doc: "The items."}
+      - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
+  dead_letters:
+    doc: A listing.
+    fields:
+      - {name: messages, type: list<dead_letter>, doc: "The items."}
+      - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
+  streams:
+    doc: A listing.
+    fields:
+      - {name: streams, type: list<stream>, doc: "The items."}
+      - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
+  schedules:
+    doc: A listing.
+    fields:
+      - {name: schedules, type: list<schedule>, doc: "The items."}
+      - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
+  kv_route:
+    doc: One keyspace.
+    fields:
+      - {name: route, type: string, doc: "Concrete route."}
+      - {name: keys, type: u64, doc: "Its keys."}
+      - {name: bytes, type: u64, doc: "Bytes of its keys and values."}
+  queue:
+    doc: One queue.
+    fields:
+      - {name: route, type: string, doc: "Concrete route."}
+      - {name: ready, type: u64, doc: "Messages that can be reserved."}
+      - {name: delayed, type: u64, doc: "Messages whose delay is not over."}
+      - {name: reserved, type: u64, doc: "Messages that are reserved."}
+      - {name: dead, type: u64, doc: "Dead letters."}
+      - {name: oldest_seconds, type: seconds, doc: "Time for which its first ready message has been due."}
+  dead_letter:
+    doc: One message that was set aside.
+    fields:
+      - {name: route, type: string, doc: "Concrete route."}
+      - {name: id, type: string, doc: "Its id in decimal digits."}
+      - {name: attempts, type: u32, doc: "Reservations that ended without COMPLETE."}
+      - {name: due_at, type: string, doc: "When it was first ready, RFC 3339."}
+      - {name: body, type: string, doc: "Its body in base64."}
+  stream:
+    doc: One resource.
+    fields:
+      - {name: route, type: string, doc: "Concrete route."}
+      - {name: first, type: u64, doc: "Offset of the oldest record that is kept."}
+      - {name: next, type: u64, doc: "Offset behind the last readable record."}
+      - {name: bytes, type: u64, doc: "Bytes of bodies, metadata and discriminators."}
+      - {name: oldest_seconds, type: seconds, doc: "Age of the oldest record."}
+  schedule:
+    doc: One definition.
+    fields:
+      - {name: route, type: string, doc: "Concrete route."}
+      - {name: cron, type: string, doc: "When it is due."}
+      - {name: mode, type: string, doc: "broadcast or single."}
+      - {name: next_at, type: string, doc: "Its next occurrence, RFC 3339."}
+      - {name: last_at, type: string, optional: true, doc: "Its last occurrence in this lifetime of the broker, RFC 3339."}
+  changed:
+    doc: What a change concerned.
+    fields:
+      - {name: count, type: u64, doc: "Messages or records."}
+      - {name: bytes, type: u64, doc: "Their bytes."}
+  storage:
+    doc: State of the store.
+    fields:
+      - {name: kind, type: string, doc: "local, memory, or none while it is not open."}
+      - {name: problem, type: string, optional: true, doc: "Why data cannot be added now."}
+      - {name: bytes, type: u64, doc: "Bytes that it takes."}
+      - {name: files, type: u64, doc: "Its files."}
+      - {name: free_bytes, type: u64, doc: "Free space of the file system."}
+      - {name: reserve_bytes, type: u64, doc: "Free space below which nothing is added."}
+  kv_status:
+    doc: What the KV domain holds.
+    fields:
+      - {name: transactions, type: u64, doc: "Open transactions."}
+      - {name: subscriptions, type: u64, doc: "Registrations."}
+  queue_status:
+    doc: What the queue domain holds.
+    fields:
+      - {name: queues, type: u64, doc: "Queues."}
+      - {name: ready, type: u64, doc: "Messages that can be reserved."}
+      - {name: delayed, type: u64, doc: "Messages whose delay is not over."}
+      - {name: reserved, type: u64, doc: "Messages that are reserved."}
+      - {name: dead, type: u64, doc: "Dead letters."}
+      - {name: parked, type: u64, doc: "RESERVE requests that wait."}
+      - {name: subscriptions, type: u64, doc: "Registrations."}
+  stream_status:
+    doc: What the stream domain holds.
+    fields:
+      - {name: resources, type: u64, doc: "Resources."}
+      - {name: append_sessions, type: u64, doc: "Open append sessions."}
+      - {name: subscriptions, type: u64, doc: "Registrations."}
+      - {name: retention, type: list<string>, doc: "Rules of the setting stream_retention."}
+  schedule_status:
+    doc: What the schedule domain holds.
+    fields:
+      - {name: definitions, type: u64, doc: "Definitions."}
+      - {name: subscriptions, type: u64, doc: "Registrations."}
   failure:
     doc: Body of every refusal.
     fields:

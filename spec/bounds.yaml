@@ -326,6 +326,10 @@ bounds:
     {default: 1024, unit: "events for hooks and logger", scope: "SDK client", chosen_by: local, operator_may_change: false, reaction: drop,
      beyond: "the event is dropped",
      because: "a slow logger must not delay what the client does"}
+  sdk_queue_failures_max:
+    {default: 4096, unit: "messages", scope: "SDK consumer", chosen_by: peer, reaction: evict,
+     beyond: "one is forgotten, and its delay begins anew",
+     because: "The wire has no count of attempts."}
   sdk_sub_buffer_max:
     {default: 1024, unit: "notifications", scope: "SDK subscription", chosen_by: peer, operator_may_change: true, reaction: drop,
      beyond: "sub.lost with dropped count; notices: the oldest is dropped and counted (N-14)",
@@ -530,6 +534,46 @@ bounds:
     {default: 256, unit: "bytes", scope: "segment of a registration", chosen_by: local, reaction: none,
      beyond: "—",
      because: "it only measures or schedules"}
+  storage_flush_ms:
+    {default: 100, unit: "ms", scope: "broker", chosen_by: local, operator_may_change: true, reaction: none,
+     beyond: "ST-03",
+     because: "What a crash can take of changes that were answered before their flush."}
+  storage_reserve_bytes:
+    {default: 1073741824, unit: "bytes free, at most a tenth of the file system", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse,
+     beyond: "what adds data is not accepted (ST-06)",
+     because: "The engine needs room to free room."}
+  storage_memory_bytes_max:
+    {default: 1073741824, unit: "bytes", scope: "storage memory", chosen_by: peer, operator_may_change: true, reaction: refuse,
+     beyond: "as a file system of that size (ST-06)",
+     because: "Without a disk nothing else bounds the data."}
+  storage_pending_bytes_max:
+    {default: 268435456, unit: "bytes accepted and not written", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse,
+     beyond: "changes are not accepted",
+     because: "A slow disk must not fill the memory."}
+  storage_waiting_max:
+    {default: 65536, unit: "requests that wait for the store", scope: "family and domain", chosen_by: peer, operator_may_change: true, reaction: refuse,
+     beyond: "not accepted",
+     because: "They outlast their sessions until their deadline."}
+  storage_cache_bytes:
+    {default: 67108864, unit: "bytes", scope: "broker", chosen_by: local, operator_may_change: true, reaction: evict,
+     beyond: "blocks are read from the disk again",
+     because: "Beside the cache of the system."}
+  storage_memtable_bytes:
+    {default: 33554432, unit: "bytes", scope: "broker", chosen_by: local, operator_may_change: true, reaction: none, least: 65536,
+     beyond: "written to a table file",
+     because: "A start reads up to four of them from the log."}
+  storage_open_files_max:
+    {default: 256, unit: "file descriptors", scope: "broker with a data directory", chosen_by: local, reaction: evict,
+     beyond: "files are opened again; reserved beside descriptors_reserved",
+     because: "Clients must not take the descriptors without which a write fails."}
+  storage_slice_max:
+    {default: 1024, unit: "deadlines, messages, definitions or records", scope: "one turn of a durable domain", chosen_by: peer, reaction: defer,
+     beyond: "continue in the next slice",
+     because: "Commands of the family wait for one slice at most."}
+  storage_fanout_jobs_max:
+    {default: 4096, unit: "unfinished events", scope: "family and domain", chosen_by: peer, reaction: pause,
+     beyond: "commands wait",
+     because: "Hints are not dropped, so what causes them is slowed down."}
   queue_body_max:
     {default: 65495, minus: [route], unit: "bytes", scope: "200", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
      beyond: "4006",
@@ -583,9 +627,25 @@ bounds:
      beyond: "4005",
      because: "the asker has a reply to carry the refusal"}
   queue_loss_window_ms:
-    {default: 100, unit: "ms", scope: "broker", chosen_by: local, operator_may_change: true, reaction: none,
+    {default: 0, least: 0, unit: "ms", scope: "broker", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "—",
-     because: "it only measures or schedules"}
+     because: "Producers cannot ask for a flush, and the queue is durable."}
+  queue_attempts_max:
+    {default: 0, unit: "reservations without COMPLETE, 0 for no limit", scope: "message", chosen_by: peer, operator_may_change: true, reaction: evict, least: 0,
+     beyond: "dead letter (Q-18)",
+     because: "Only an operator knows when work is hopeless."}
+  queue_idle_secs:
+    {default: 3600, unit: "s", scope: "empty queue", chosen_by: local, operator_may_change: true, reaction: evict,
+     beyond: "forgotten (Q-23)",
+     because: "Routes that were used once must not use up queues_per_family_max."}
+  queue_index_bytes_max:
+    {default: 1073741824, unit: "bytes incl. overhead", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
+     beyond: "4005",
+     because: "About four million messages."}
+  queue_overhead:
+    {default: 4096, unit: "bytes", scope: "accounting", chosen_by: local, reaction: none,
+     beyond: "—",
+     because: "What an empty queue takes in the index, beside its route."}
   kv_key_bytes_max:
     {default: 16384, unit: "bytes", scope: "key fields", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_INVALID_ROUTE],
      beyond: "1007",
@@ -622,6 +682,14 @@ bounds:
     {default: 300000, unit: "ms", scope: "transaction", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_TRANSACTION_NOT_FOUND],
      beyond: "rolled back, later 1001",
      because: "the asker has a reply to carry the refusal"}
+  kv_tx_total_bytes_max:
+    {default: 1073741824, unit: "bytes incl. overhead and routes", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY],
+     beyond: "1014",
+     because: "The bounds of one transaction multiply to a terabyte."}
+  kv_tx_age_ms:
+    {default: 300000, unit: "ms", scope: "read-only transaction", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_TRANSACTION_NOT_FOUND],
+     beyond: "ended, later 1001",
+     because: "It keeps old data from being freed."}
   rpc_worker_credit_max:
     {default: 1024, unit: "calls", scope: "registration", chosen_by: peer, reaction: refuse, codes: [RPC_INVALID_SUBSCRIPTION_PATTERN],
      beyond: "6012",
@@ -679,7 +747,7 @@ bounds:
      beyond: "close the worker session",
      because: "the peer broke the framing or does not read, so there is no place for an answer"}
   stream_record_bytes_max:
-    {default: 65403, minus: [route], unit: "bytes, body + metadata", scope: "601", chosen_by: peer, reaction: refuse, codes: [STREAM_RECORD_TOO_LARGE],
+    {default: 65403, unit: "bytes, route + body + metadata", scope: "601", chosen_by: peer, reaction: refuse, codes: [STREAM_RECORD_TOO_LARGE],
      beyond: "2013",
      because: "the asker has a reply to carry the refusal"}
   stream_opaque_data_max:
@@ -750,6 +818,14 @@ bounds:
     {default: 1000000, unit: "resources", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
      beyond: "2014",
      because: "the asker has a reply to carry the refusal"}
+  stream_batch_total_bytes_max:
+    {default: 1073741824, unit: "bytes incl. overhead and routes", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
+     beyond: "2014",
+     because: "The bounds of one append session multiply to 256 GiB."}
+  stream_retention_bytes_per_sec:
+    {default: 67108864, unit: "bytes removed in a second, incl. overhead", scope: "family", chosen_by: local, operator_may_change: true, reaction: defer,
+     beyond: "retention falls behind",
+     because: "It shares the disk with commits."}
   schedule_cron_bytes_max:
     {default: 256, unit: "bytes", scope: "700, 706", chosen_by: peer, reaction: refuse, codes: [SCHEDULE_INVALID_CRON],
      beyond: "7002",
@@ -774,7 +850,19 @@ bounds:
     {default: 100000, unit: "definitions", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [SCHEDULE_LIMIT],
      beyond: "7003",
      because: "the asker has a reply to carry the refusal"}
-  schedule_rotation_max:
-    {default: 65536, unit: "routes with a rotating start", scope: "family", chosen_by: peer, operator_may_change: true, reaction: evict,
-     beyond: "least recently used forgotten",
-     because: "the oldest has the least claim, and its loss is told or counted"}
+  schedule_family_bytes_max:
+    {default: 268435456, unit: "bytes incl. overhead", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [SCHEDULE_LIMIT],
+     beyond: "7003",
+     because: "Definitions are kept in memory."}
+  schedule_overhead:
+    {default: 512, unit: "bytes", scope: "accounting", chosen_by: local, reaction: none,
+     beyond: "—",
+     because: "What a definition takes in memory beside route, cron and payload."}
+  schedule_list_default:
+    {default: 100, unit: "entries", scope: "702, 707", chosen_by: local, reaction: none,
+     beyond: "—",
+     because: "The page of a request without a limit."}
+  schedule_claim_ahead_secs:
+    {default: 3600, unit: "s", scope: "start of the broker", chosen_by: local, reaction: none,
+     beyond: "the claim is ignored (H-07)",
+     because: "A clock that was far ahead must not silence schedules beyond a restart."}

@@ -34,6 +34,10 @@ settings:
   hello:              {type: hello, default: immediate, flag: hello, env: FITZ_HELLO, doc: "When SERVER_HELLO is sent: immediate, delayed(ms) or off."}
   insecure_anonymous: {type: bool, default: false, flag: insecure-anonymous, env: FITZ_INSECURE_ANONYMOUS, doc: Let anonymous listeners accept from other machines.}
   websocket_origins:  {type: list, flag: websocket-origin, env: FITZ_WEBSOCKET_ORIGINS, aliases: [FITZ_WS_ALLOWED_ORIGINS], doc: Origins from which a browser may connect.}
+  storage:            {type: enum, values: [local, memory], default: local, flag: storage, env: FITZ_STORAGE, aliases: [FITZ_STORAGE_MODE], doc: "Where KV, queues, streams and schedules are kept: in data_dir, or in memory until the process ends."}
+  data_dir:           {type: path, flag: data-dir, env: FITZ_DATA_DIR, aliases: [FITZ_STORAGE_PATH], doc: "Directory of the data. Without it, STATE_DIRECTORY of systemd, else ./fitz-data."}
+  stream_retention:   {type: text_map, flag: stream-retention, env: FITZ_STREAM_RETENTION, doc: "What each stream that a selector matches keeps, such as stream://acme/**=age=72h bytes=1000000. Without a rule it keeps everything."}
+  stream_error_form:  {type: enum, values: [auto, plain, coded], default: auto, flag: stream-error-form, env: FITZ_STREAM_ERROR_FORM, doc: "Form of stream errors for existing clients: auto is coded for labelled requests only."}
   log_level:          {type: enum, values: [debug, info, warn, error], default: info, flag: log-level, env: FITZ_LOG_LEVEL, doc: Least severe log record that is written.}
   log_format:         {type: enum, values: [text, json], default: text, flag: log-format, env: FITZ_LOG_FORMAT, doc: Form of log records.}
   limits:             {type: limits, flag: limit, env: FITZ_LIMITS, doc: "Bounds of bounds.yaml that an operator may change, NAME=VALUE."}
@@ -58,10 +62,8 @@ aliases:                            # environment names of the public broker, co
   FITZ_HTTP_PORT: {sets: http_port, doc: Port of the HTTP listener.}
   FITZ_TCP_PORT: {sets: tcp_port, doc: Port of the TCP listener.}
   FITZ_AUTH_REQUIRED: {sets: auth_required, doc: "true is the setting auth with token, false with anonymous."}
-  FITZ_STORAGE_MODE: {waits_for: durable domains, doc: Storage of the durable domains.}
-  FITZ_STORAGE_PATH: {waits_for: durable domains, doc: Folder of the durable domains.}
-  FITZ_KV_IDLE_TRANSACTION_TTL_SECS: {waits_for: the KV domain, doc: Idle time of a transaction.}
-  FITZ_QUEUE_LOSS_WINDOW_MS: {waits_for: the queue domain, doc: Loss window of the queue.}
+  FITZ_KV_IDLE_TRANSACTION_TTL_SECS: {sets: kv_tx_idle_ms, doc: "The limit of that name, in seconds."}
+  FITZ_QUEUE_LOSS_WINDOW_MS: {sets: queue_loss_window_ms, doc: The limit of that name.}
   FITZ_RPC_CANCELLATION_GRACE_MS: {sets: rpc_cancel_grace_ms, doc: The limit of that name.}
   FITZ_ASSUME_LOCAL_LOOPBACK_EDGE: {without_effect: true, doc: Accepted without effect.}
   FITZ_ADMIN_AUTH_MODE: {without_effect: true, doc: Accepted without effect.}

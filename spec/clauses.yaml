@@ -132,6 +132,16 @@ clauses:
   K-18: {later: the KV domain}
   K-19: {later: the KV domain}
   K-20: {later: the KV domain}
+  K-21: {later: its tests}
+  K-22: {later: its tests}
+  K-23: {later: its tests}
+  K-24: {later: its tests}
+  K-25: {later: its tests}
+  K-30: {later: its tests}
+  K-31: {later: its tests}
+  K-32: {later: its tests}
+  K-33: {later: its tests}
+  K-34: {later: its tests}
   # lease.md
   L-01: {proof: [{test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-GRANT}]}
   L-02: {proof: [{test: broker TestRestartIsAnEmptyUniverse}, {test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-TWO-BROKERS}]}
@@ -434,6 +444,16 @@ clauses:
   Q-18: {later: the queue domain}
   Q-19: {later: the queue domain}
   Q-20: {later: the queue domain}
+  Q-21: {later: its tests}
+  Q-22: {later: its tests}
+  Q-23: {later: its tests}
+  Q-24: {later: its tests}
+  Q-30: {later: its tests}
+  Q-31: {later: its tests}
+  Q-32: {later: its tests}
+  Q-33: {later: its tests}
+  Q-34: {later: its tests}
+  Q-35: {later: its tests}
   # routes.md
   R-01: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}, {test: sdk-templates/go/runtime/pattern TestInvalidRoutes}, {test: sdk-templates/go/runtime/pattern TestErrorOffsets}, {scenario: listing/LIST-REFUSES}]}
   R-02: {proof: [{test: sdk-templates/go/runtime/pattern TestRoutesAreComparedByteByByte}, {scenario: lease/LEASE-GRANT}]}
@@ -694,6 +714,18 @@ clauses:
   H-09: {later: the schedule domain}
   H-10: {later: the schedule domain}
   H-11: {later: the schedule domain}
+  H-12: {later: its tests}
+  H-13: {later: its tests}
+  H-20: {later: its tests}
+  # storage.md
+  ST-01: {later: its tests}
+  ST-02: {later: its tests}
+  ST-03: {later: its tests}
+  ST-04: {later: its tests}
+  ST-05: {later: its tests}
+  ST-06: {later: its tests}
+  ST-07: {later: its tests}
+  ST-08: {later: its tests}
   # stream.md
   S-01: {later: the stream domain}
   S-02: {later: the stream domain}
@@ -706,6 +738,7 @@ clauses:
   S-16: {later: the stream domain}
   S-17: {later: the stream domain}
   S-18: {later: the stream domain}
+  S-19: {later: its tests}
   S-20: {later: the stream domain}
   S-21: {later: the stream domain}
   S-22: {later: the stream domain}
@@ -719,6 +752,10 @@ clauses:
   S-30: {later: the stream domain}
   S-31: {later: the stream domain}
   S-32: {later: the stream domain}
+  S-33: {later: its tests}
+  S-34: {later: its tests}
+  S-35: {later: its tests}
+  S-36: {later: its tests}
   S-40: {later: the stream domain}
   S-41: {later: the stream domain}
   S-42: {later: the stream domain}
@@ -726,6 +763,9 @@ clauses:
   S-51: {later: the stream domain}
   S-52: {later: the stream domain}
   S-53: {later: the stream domain}
+  S-60: {later: its tests}
+  S-61: {later: its tests}
+  S-62: {later: its tests}
   # wire.md
   W-01: {proof: [{test: sdk-templates/go/runtime/codec TestRecordHeader}, {test: sdk-templates/go/runtime/codec TestCheckRecords}, {test: broker/session TestClosingRules}]}
   W-02: {proof: [{test: sdk-templates/go/runtime/codec TestRecordHeader}, {test: sdk-templates/go/runtime/codec TestRecordHeaderRefusesLongValues}, {test: broker TestLargestMessage}]}
@@ -761,6 +801,7 @@ clauses:
   W-44: {proof: [{test: sdk-templates/go/package/tests TestNoCrosstalk}, {scenario: client/WIRE-REPLIES-MIXED}]}
   W-45: {proof: [{test: broker/lease TestOrderOfFrames}, {test: broker/lease TestAcquireAppliesWhatIsDueFirst}, {test: broker/lease TestSlicedFanout}]}
   W-46: {proof: [{test: broker/lease TestSubscribeReplyComesFirst}]}
+  W-47: {later: its tests}
   W-50: {proof: [{test: broker/session TestClosingRules}, {test: broker/session TestFeaturesNeedTheHello}]}
   W-51: {proof: [{test: broker/session TestRefusalsBeforeTheDomainAreLabelled}, {test: broker/session TestLabelsInFlight}, {test: broker/lease TestDeferredRepliesPerLabel}]}
   W-52: {proof: [{test: broker/session TestLabelsOnControlRecordsAreDropped}, {test: broker/session TestLabelOnControlRecord}]}

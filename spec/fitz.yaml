@@ -22,3 +22,7 @@ files:
     - domains/lease.yaml
     - domains/notice.yaml
     - domains/rpc.yaml
+    - domains/kv.yaml
+    - domains/queue.yaml
+    - domains/stream.yaml
+    - domains/schedule.yaml

@@ -67,6 +67,68 @@ metrics:
     - {name: fitz_rpc_running_calls, type: gauge, doc: "Dispatched calls, cancelled ones included."}
     - {name: fitz_rpc_cancellations_total, type: counter, labels: [status], doc: "Calls that callers gave up, by what became of them."}
     - {name: fitz_rpc_frames_dropped_total, type: counter, doc: Frames of workers that belong to no call or to a cancelled one.}
+  storage:
+    - {name: fitz_storage_open, type: gauge, doc: "1 while the store is open."}
+    - {name: fitz_storage_flush_seconds, type: histogram, buckets: [0.0001, 0.0005, 0.001, 0.005, 0.02, 0.1, 0.5, 2, 10], doc: "Time of a write with its flush."}
+    - {name: fitz_storage_flush_batches, type: histogram, buckets: [1, 4, 16, 64, 256, 1024], doc: "Batches that one flush made durable."}
+    - {name: fitz_storage_writing_seconds, type: gauge, doc: "Time that the write under way has taken so far."}
+    - {name: fitz_storage_pending_bytes, type: gauge, doc: "Bytes that count for storage_pending_bytes_max."}
+    - {name: fitz_storage_bytes, type: gauge, doc: "Bytes that the store takes."}
+    - {name: fitz_storage_files, type: gauge, doc: "Files of the store."}
+    - {name: fitz_storage_free_bytes, type: gauge, doc: "Free space of the file system."}
+    - {name: fitz_storage_reserve_bytes, type: gauge, doc: "Free space below which nothing is added."}
+    - {name: fitz_storage_write_stalls_total, type: counter, doc: "Times that the engine made writes wait for its background work."}
+    - {name: fitz_storage_oldest_snapshot_seconds, type: gauge, doc: "Age of the oldest read-only transaction or backup, which keeps old data from being freed."}
+  kv:
+    - {name: fitz_kv_requests_total, type: counter, labels: [operation], doc: "Requests of the KV domain, also those that are refused."}
+    - {name: fitz_kv_failures_total, type: counter, labels: [operation, code], doc: "Requests that were refused, by code."}
+    - {name: fitz_kv_latency_seconds, type: histogram, labels: [operation], buckets: [0.00001, 0.00005, 0.0002, 0.001, 0.005, 0.02, 0.1], doc: "Time from the start of a request in the domain to the end of its turn, without the wait for a flush."}
+    - {name: fitz_kv_subscriptions, type: gauge, labels: [kind], doc: Registrations by kind exact or wildcard.}
+    - {name: fitz_kv_notify_dropped_total, type: counter, doc: NOTIFY frames that found no room or were taken out of a queue.}
+    - {name: fitz_kv_sub_ended_total, type: counter, doc: Registrations that the broker ended.}
+    - {name: fitz_kv_transactions, type: gauge, doc: "Open transactions."}
+    - {name: fitz_kv_transaction_bytes, type: gauge, doc: "Bytes that count for kv_tx_total_bytes_max."}
+    - {name: fitz_kv_rollbacks_total, type: counter, labels: [reason], doc: "Transactions that ended without a commit, by reason requested, idle, age, budget, refused or session."}
+  queue:
+    - {name: fitz_queue_requests_total, type: counter, labels: [operation], doc: "Requests of the queue domain, also those that are refused."}
+    - {name: fitz_queue_failures_total, type: counter, labels: [operation, code], doc: "Requests that were refused, by code."}
+    - {name: fitz_queue_latency_seconds, type: histogram, labels: [operation], buckets: [0.00001, 0.00005, 0.0002, 0.001, 0.005, 0.02, 0.1], doc: "Time from the start of a request in the domain to the end of its turn, without the wait for a flush."}
+    - {name: fitz_queue_subscriptions, type: gauge, labels: [kind], doc: Registrations by kind exact or wildcard.}
+    - {name: fitz_queue_notify_dropped_total, type: counter, doc: NOTIFY frames that found no room or were taken out of a queue.}
+    - {name: fitz_queue_sub_ended_total, type: counter, doc: Registrations that the broker ended.}
+    - {name: fitz_queue_queues, type: gauge, doc: "Queues."}
+    - {name: fitz_queue_messages, type: gauge, labels: [state], doc: "Messages by state ready, delayed, reserved or dead."}
+    - {name: fitz_queue_parked, type: gauge, doc: "RESERVE requests that wait for a message."}
+    - {name: fitz_queue_oldest_seconds, type: gauge, doc: "Longest time for which the first ready message of a queue has been due."}
+    - {name: fitz_queue_returned_total, type: counter, doc: "Reservations that ended without COMPLETE."}
+    - {name: fitz_queue_examined_total, type: counter, doc: "Messages looked at for RESERVE."}
+  stream:
+    - {name: fitz_stream_requests_total, type: counter, labels: [operation], doc: "Requests of the stream domain, also those that are refused."}
+    - {name: fitz_stream_failures_total, type: counter, labels: [operation, code], doc: "Requests that were refused, by code."}
+    - {name: fitz_stream_latency_seconds, type: histogram, labels: [operation], buckets: [0.00001, 0.00005, 0.0002, 0.001, 0.005, 0.02, 0.1], doc: "Time from the start of a request in the domain to the end of its turn, without the wait for a flush."}
+    - {name: fitz_stream_subscriptions, type: gauge, labels: [kind], doc: Registrations by kind exact or wildcard.}
+    - {name: fitz_stream_notify_dropped_total, type: counter, doc: NOTIFY frames that found no room or were taken out of a queue.}
+    - {name: fitz_stream_sub_ended_total, type: counter, doc: Registrations that the broker ended.}
+    - {name: fitz_stream_resources, type: gauge, doc: "Resources."}
+    - {name: fitz_stream_append_sessions, type: gauge, doc: "Open append sessions."}
+    - {name: fitz_stream_records_in_total, type: counter, doc: "Records committed."}
+    - {name: fitz_stream_bytes_in_total, type: counter, doc: "Bytes of records committed."}
+    - {name: fitz_stream_records_out_total, type: counter, doc: "Records returned by READ."}
+    - {name: fitz_stream_bytes_out_total, type: counter, doc: "Bytes of the items returned by READ."}
+    - {name: fitz_stream_examined_total, type: counter, doc: "Records and commits that READ looked at."}
+    - {name: fitz_stream_waiting_readers, type: gauge, doc: "Reads that wait for a flush."}
+    - {name: fitz_stream_removed_total, type: counter, doc: "Records removed by retention or by an operator."}
+    - {name: fitz_stream_retention_backlog, type: gauge, doc: "Resources with records that retention has yet to remove."}
+  schedule:
+    - {name: fitz_schedule_requests_total, type: counter, labels: [operation], doc: "Requests of the schedule domain, also those that are refused."}
+    - {name: fitz_schedule_failures_total, type: counter, labels: [operation, code], doc: "Requests that were refused, by code."}
+    - {name: fitz_schedule_latency_seconds, type: histogram, labels: [operation], buckets: [0.00001, 0.00005, 0.0002, 0.001, 0.005, 0.02, 0.1], doc: "Time from the start of a request in the domain to the end of its turn, without the wait for a flush."}
+    - {name: fitz_schedule_subscriptions, type: gauge, labels: [kind], doc: Registrations by kind exact or wildcard.}
+    - {name: fitz_schedule_notify_dropped_total, type: counter, doc: NOTIFY frames that found no room or were taken out of a queue.}
+    - {name: fitz_schedule_sub_ended_total, type: counter, doc: Registrations that the broker ended.}
+    - {name: fitz_schedule_definitions, type: gauge, doc: "Definitions."}
+    - {name: fitz_schedule_occurrences_total, type: counter, doc: "Occurrences, with or without a receiver."}
+    - {name: fitz_schedule_lag_seconds, type: histogram, buckets: [0.01, 0.1, 0.5, 1, 5, 30], doc: "Time from a minute to the end of its delivery in a family."}
   session:
     - {name: fitz_sessions, type: gauge, labels: [transport], doc: Open sessions.}
     - {name: fitz_sessions_retained, type: gauge, doc: Sessions whose connection the broker has closed and that hold leases until their clients must have noticed.}

@@ -45,6 +45,10 @@ defaults:
   token_backoff: {first: 1000, cap: 30000, factor: 2, unit: ms, jitter: equal, clause: A-05}
   gap_backoff: {first: 250, cap: 5000, factor: 2, unit: ms, jitter: equal, reset_after_ms: 60000, clause: OB-43}
   rpc_concurrency: {value: 16, unit: calls, clause: P-44}
+  contention_backoff: {first: 2, cap: 100, factor: 2, unit: ms, jitter: equal, clause: K-31}
+  redelivery_backoff: {first: 1000, cap: 300000, factor: 2, unit: ms, jitter: equal, clause: Q-34}
+  queue_reservation: {value: 30, unit: s, clause: Q-33}
+  queue_concurrency: {value: 1, unit: calls, clause: Q-32}
   observer_page: {value: 500, unit: items, clause: OB-12}
 
 states:
@@ -73,6 +77,24 @@ telemetry:                          # what traces, metrics and events are called
     rpc_call: {name: rpc.call, doc: "Call a worker, until the last frame of its answer."}
     rpc_serve: {name: rpc.serve, doc: Register a worker.}
     rpc_send: {name: rpc.send, doc: Send one frame of an answer.}
+    kv_view: {name: kv.view, doc: Run a read-only transaction.}
+    kv_update: {name: kv.update, doc: Run a read-write transaction.}
+    kv_subscribe: {name: kv.subscribe, doc: Register for hints of commits.}
+    queue_send: {name: queue.send, doc: Store a message.}
+    queue_receive: {name: queue.receive, doc: Reserve messages.}
+    queue_extend: {name: queue.extend, doc: Replace the expiry of a reservation.}
+    queue_complete: {name: queue.complete, doc: Remove a reserved message.}
+    queue_subscribe: {name: queue.subscribe, doc: Register for hints of queues.}
+    stream_append: {name: stream.append, doc: Store records in one commit.}
+    stream_read: {name: stream.read, doc: Ask for one page of records.}
+    stream_last: {name: stream.last, doc: Ask for the latest record.}
+    stream_info: {name: stream.info, doc: Ask for the offsets of a resource.}
+    stream_subscribe: {name: stream.subscribe, doc: Register for hints of commits.}
+    schedule_create: {name: schedule.create, doc: Store a definition.}
+    schedule_create_many: {name: schedule.create_many, doc: Store several definitions.}
+    schedule_cancel: {name: schedule.cancel, doc: Remove a definition.}
+    schedule_list: {name: schedule.list, doc: Ask for one page of definitions.}
+    schedule_subscribe: {name: schedule.subscribe, doc: Register for occurrences.}
   attributes:                       # of spans and of metrics; concrete routes and tokens are never one
     system: {name: messaging.system, doc: The system above.}
     operation: {name: messaging.operation.name, doc: Name of the operation.}
@@ -104,3 +126,5 @@ telemetry:                          # what traces, metrics and events are called
     observer_state: {name: fitz.observer.state, doc: An observer is in another state; the error is why.}
     rpc_handler_failed: {name: fitz.rpc.handler_failed, doc: A handler failed or crashed; the error is its own.}
     rpc_restore_failed: {name: fitz.rpc.restore_failed, doc: A worker could not register in a new session and tries again.}
+    queue_handler_failed: {name: fitz.queue.handler_failed, doc: A handler failed or crashed; the error is its own.}
+    queue_request_failed: {name: fitz.queue.request_failed, doc: A request of a consumer failed; a message that it concerns comes again.}

@@ -46,7 +46,7 @@ answer_forms:                      # errors.md section 5: the envelope of a refu
 capabilities:
   - {bit: 0, name: correlation, announced: true, doc: CORRELATE and CORRELATED.}
   - {bit: 1, name: session_metadata, announced: true, doc: SESSION_METADATA is accepted.}
-  - {bit: 2, name: kv_scan_exclusive, announced: false, waits_for: the KV domain, doc: Trailing start_exclusive on KV SCAN.}
+  - {bit: 2, name: kv_scan_exclusive, announced: true, doc: Trailing start_exclusive on KV SCAN.}
   - {bit: 3, name: rpc_cancellation, announced: true, doc: RPC cancellation and the RPC extensions.}
   - {bit: 16, name: lifecycle, announced: true, doc: "Lifetime, heartbeat, GOAWAY, SUB_ENDED and CANCEL."}
   - {bit: 17, name: live_inventory, announced: true, needs: lifecycle, doc: Changes of the held set come with their lease and a revision.}
@@ -99,6 +99,11 @@ fixed_texts:                       # errors.md section 6: message texts that are
   expired: {text: Expired, clause: L-41}
   fenced: {text: Fenced, clause: L-47}
   cancelled: {text: cancelled, clause: W-70}
+  range_order: {text: start must be less than end, clause: K-09}
+  invalid_token: {text: InvalidToken, clause: Q-21}
+  inflight_expired: {text: InflightExpired, clause: Q-21}
+  message_not_found: {text: NotFound, clause: Q-21}
+  queue_not_found: {text: QueueNotFound, clause: Q-23}
   token_not_accepted: {text: token not accepted, clause: A-07}
   token_expired: {text: token expired, clause: A-07}
   token_not_yet_valid: {text: token not yet valid, clause: A-07}

@@ -1,12 +1,12 @@
-// Package admin serves health, metrics and listings over HTTP, for people and tools on the same machine.
+// Package admin serves health, metrics, listings, backups and the changes of operators over HTTP, for people and tools on the same machine.
 package admin
 
 import (
 	"bufio"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"math"
 	"net"
@@ -15,7 +15,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
@@ -38,6 +37,9 @@ type Options struct {
 	Inventory     Lister[adminapi.Lease]
 	Subscriptions Lister[adminapi.NoticeSubscription]
 	Workers       Lister[adminapi.RPCWorker]
+	Data
+	// Log gets the changes and the backups.
+	Log *slog.Logger
 	// Status looks at the broker.
 	Status func() adminapi.Status
 	// Refused, when not nil, gets the reason when a request is refused before its path was looked at.
@@ -65,16 +67,19 @@ func Handler(o Options) http.Handler {
 			refuse(w, http.StatusForbidden, "host.invalid", "", "the Host header must name this machine")
 			return
 		}
-		if o.Token != nil && !open(r.URL.Path) && !authorized(r, o.Token()) {
+		page, path := pages[r.URL.Path], settings.AdminPaths[r.URL.Path]
+		if text := o.checkToken(r, path); text != "" {
 			refused(RefusedToken)
-			unauthorized(w)
+			unauthorized(w, text)
 			return
 		}
-		page := pages[r.URL.Path]
 		switch {
 		case page == nil: // a multiplexer would answer it, and the next one, in words of its own
 			refuse(w, http.StatusNotFound, "path.unknown", "", "there is no such path; /v1/status is one")
-		case r.Method != http.MethodGet && r.Method != http.MethodHead:
+		case path.Changes && r.Method != http.MethodPost:
+			w.Header().Set("Allow", "POST")
+			refuse(w, http.StatusMethodNotAllowed, "method.invalid", "", "this path changes data: the method must be POST")
+		case !path.Changes && r.Method != http.MethodGet && r.Method != http.MethodHead:
 			w.Header().Set("Allow", "GET, HEAD")
 			refuse(w, http.StatusMethodNotAllowed, "method.invalid", "", "nothing can be changed here: the method must be GET or HEAD")
 		default:
@@ -91,21 +96,23 @@ const (
 
 // pages are what the interface serves, by path. spec/admin.yaml describes them.
 func (o Options) pages() map[string]http.Handler {
-	return map[string]http.Handler{
+	pages := map[string]http.Handler{
 		settings.AdminPathHealthz: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { answer(w, http.StatusOK, "ok") }),
 		settings.AdminPathReadyz: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			if o.Ready() {
 				answer(w, http.StatusOK, "ready")
 				return
 			}
-			answer(w, http.StatusServiceUnavailable, "draining")
+			answer(w, http.StatusServiceUnavailable, o.Status().State)
 		}),
 		settings.AdminPathMetrics:             promhttp.HandlerFor(o.Metrics, promhttp.HandlerOpts{}),
 		settings.AdminPathStatus:              http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { answerJSON(w, http.StatusOK, o.Status()) }),
-		settings.AdminPathLeases:              listPage[adminapi.Lease]{"leases", "selector", &route.Lease, o.Inventory},
-		settings.AdminPathNoticeSubscriptions: listPage[adminapi.NoticeSubscription]{"subscriptions", "pattern", &route.Notice, o.Subscriptions},
-		settings.AdminPathRPCWorkers:          listPage[adminapi.RPCWorker]{"workers", "pattern", &route.RPC, o.Workers},
+		settings.AdminPathLeases:              listPage[adminapi.Lease]{"leases", "selector", inventoryUnavailable, &route.Lease, o.Inventory},
+		settings.AdminPathNoticeSubscriptions: listPage[adminapi.NoticeSubscription]{"subscriptions", "pattern", inventoryUnavailable, &route.Notice, o.Subscriptions},
+		settings.AdminPathRPCWorkers:          listPage[adminapi.RPCWorker]{"workers", "pattern", inventoryUnavailable, &route.RPC, o.Workers},
 	}
+	maps.Copy(pages, o.dataPages())
+	return pages
 }
 
 // Paths returns the paths that the interface serves, in no order.
@@ -146,10 +153,13 @@ func answerJSON(w http.ResponseWriter, status int, body any) {
 	_, _ = w.Write(append(plainjson.Escape(text), '\n')) // the client may be gone
 }
 
+const inventoryUnavailable = "inventory.unavailable"
+
 // listPage serves the items that a selector selects in a family.
 type listPage[T any] struct {
 	key       string // of the items in the answer
 	parameter string // that has the selector
+	failure   string // code of a listing that cannot begin
 	grammar   *pattern.Grammar
 	list      Lister[T]
 }
@@ -157,31 +167,27 @@ type listPage[T any] struct {
 // ServeHTTP streams the items: memory is bounded by one of them, and a client that reads slowly holds no lock.
 func (p listPage[T]) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
-	family, err := strconv.ParseUint(query.Get("family"), 10, 32)
-	if err != nil || family == 0 {
-		refuse(w, http.StatusBadRequest, "family.invalid", "", "family must be a number from 1 on")
-		return
-	}
+	family, wrong := positive(query, "family")
 	selector, err := p.grammar.ParseSelector(query.Get(p.parameter))
-	if err != nil {
-		reason := ""
-		var mistake *pattern.Error
-		if errors.As(err, &mistake) {
-			reason = mistake.Reason.String()
-		}
-		refuse(w, http.StatusBadRequest, p.parameter+".invalid", reason, err.Error())
+	if wrong == nil && err != nil {
+		wrong = &mistake{p.parameter, err}
+	}
+	stream := &listing{key: p.key, w: w, out: bufio.NewWriter(&steadyWriter{w: w}), limit: math.MaxUint64}
+	if wrong == nil && query.Has("limit") {
+		var limit uint32
+		limit, wrong = positive(query, "limit")
+		stream.limit = uint64(limit)
+	}
+	if wrong != nil {
+		wrong.refuse(w)
 		return
 	}
-	limit := uint64(math.MaxUint64)
-	if query.Has("limit") {
-		if limit, err = strconv.ParseUint(query.Get("limit"), 10, 32); err != nil || limit == 0 {
-			refuse(w, http.StatusBadRequest, "limit.invalid", "", "limit must be a number from 1 on")
-			return
+	if err := p.list(r.Context(), family, selector, func(item T) bool { return stream.add(item) }); err != nil && !stream.begun {
+		text := "inventory unavailable"
+		if p.failure == storageUnavailable {
+			text = err.Error()
 		}
-	}
-	stream := &listing{key: p.key, w: w, controller: http.NewResponseController(w), out: bufio.NewWriter(w), limit: limit}
-	if err := p.list(r.Context(), uint32(family), selector, func(item T) bool { return stream.add(item) }); err != nil && !stream.begun {
-		refuse(w, http.StatusServiceUnavailable, "inventory.unavailable", "", "inventory unavailable")
+		refuse(w, http.StatusServiceUnavailable, p.failure, "", text)
 		return
 	} else if err != nil {
 		panic(http.ErrAbortHandler) // the way of net/http to show the client that the body is not complete
@@ -189,19 +195,15 @@ func (p listPage[T]) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	stream.end()
 }
 
-// writeWindow is how long a client may take for one part of a listing.
-const writeWindow = 10 * time.Second
-
 // listing writes {key:[...],"truncated":...} while the items come.
 type listing struct {
-	key        string
-	w          http.ResponseWriter
-	controller *http.ResponseController
-	out        *bufio.Writer
-	begun      bool
-	written    uint64
-	limit      uint64
-	truncated  bool
+	key       string
+	w         http.ResponseWriter
+	out       *bufio.Writer
+	begun     bool
+	written   uint64
+	limit     uint64
+	truncated bool
 }
 
 func (l *listing) begin() {
@@ -228,9 +230,6 @@ func (l *listing) add(value any) bool {
 		_ = l.out.WriteByte(',')
 	}
 	l.written++
-	if l.out.Available() < len(item) {
-		_ = l.controller.SetWriteDeadline(time.Now().Add(writeWindow))
-	}
 	_, err = l.out.Write(item)
 	return err == nil
 }
@@ -238,6 +237,5 @@ func (l *listing) add(value any) bool {
 func (l *listing) end() {
 	l.begin()
 	_, _ = fmt.Fprintf(l.out, "],\"truncated\":%t}\n", l.truncated)
-	_ = l.controller.SetWriteDeadline(time.Now().Add(writeWindow))
 	_ = l.out.Flush()
 }

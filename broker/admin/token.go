@@ -16,9 +16,16 @@ const (
 	scheme       = "Bearer "
 )
 
-// open reports whether a path needs no token: what asks for health is often not able to send one, and there is nothing to learn.
-func open(path string) bool {
-	return path == settings.AdminPathHealthz || path == settings.AdminPathReadyz
+// checkToken returns why a request lacks the token that its path asks for, or the empty text.
+func (o Options) checkToken(r *http.Request, path settings.AdminPath) string {
+	switch {
+	case o.Token == nil && path.Guarded:
+		return "this path asks for the admin token, and the broker has none; start it with " + settings.SettingAdminToken.Env +
+			" or --" + settings.SettingAdminTokenFile.Flag
+	case o.Token != nil && !path.Open && !authorized(r, o.Token()):
+		return "the admin token is missing or wrong"
+	}
+	return ""
 }
 
 // authorized reports whether a request carries the token. It takes as long for a wrong token as for the right one, however much of it
@@ -33,7 +40,7 @@ func authorized(r *http.Request, token string) bool {
 }
 
 // unauthorized refuses a request without the token.
-func unauthorized(w http.ResponseWriter) {
+func unauthorized(w http.ResponseWriter, text string) {
 	w.Header().Set("WWW-Authenticate", challenge)
-	refuse(w, http.StatusUnauthorized, tokenInvalid, "", "the admin token is missing or wrong")
+	refuse(w, http.StatusUnauthorized, tokenInvalid, "", text)
 }

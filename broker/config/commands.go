@@ -24,8 +24,19 @@ type commands struct {
 	Serve       struct{}          `cmd:"" default:"1" help:"Run the broker. This is what happens without a command."`
 	Version     struct{}          `cmd:"" help:"Print version, commit and fingerprint of the specification."`
 	Healthcheck struct{}          `cmd:"" help:"Ask the broker that runs with this configuration for its health. Exit status 0: it answers; 1: it does not."`
+	Check       checkCommand      `cmd:"" help:"Check every checksum and every invariant of a data directory that no broker uses."`
+	Restore     restoreCommand    `cmd:"" help:"Make a new data directory of a file that fitz backup has written, and check it."`
 	Completion  completionCommand `cmd:"" help:"Print the completion script of a shell."`
 	Man         manCommand        `cmd:"" help:"Print a manual page."`
+}
+
+type checkCommand struct {
+	Dir string `arg:"" completes:"files" help:"The data directory."`
+}
+
+type restoreCommand struct {
+	File string `arg:"" completes:"files" help:"The backup, or - for standard input."`
+	Dir  string `arg:"" completes:"files" help:"A directory that holds no data."`
 }
 
 type completionCommand struct {
@@ -44,6 +55,10 @@ func (c *commands) perform(parser *kong.Kong, chosen string, out io.Writer) (Act
 		return Version, nil
 	case "healthcheck":
 		return Health, nil
+	case "check":
+		return CheckData, nil
+	case "restore":
+		return Restore, nil
 	case "completion":
 		return Help, cliref.Completion(out, parser.Model, c.Completion.Shell)
 	case "man":
@@ -78,8 +93,10 @@ func manual(program *kong.Application, section string) cliref.Page {
 		{Term: "SIGUSR1", Text: "The same for a broker whose place another one takes, where the system has this signal."}}},
 		cliref.Part{Heading: "EXIT STATUS", Items: []cliref.Item{
 			{Term: "0", Text: "The broker ended after a signal, or the command is done."},
-			{Term: "1", Text: "Something could not be done; of healthcheck: the broker does not answer."},
-			{Term: "2", Text: "The command line or the configuration has a mistake, or an address cannot be listened at. One line names each place."}}})
+			{Term: "1", Text: "Something could not be done; of healthcheck: the broker does not answer; of check and restore: the data is not whole."},
+			{Term: "2", Text: "The command line or the configuration has a mistake, an address cannot be listened at, or the data directory " +
+				"is damaged, in use or cannot be written. One line names each place."},
+			{Term: "3", Text: "A write to the data directory or a read from it has failed. The next start reads what is really there."}}})
 	return page
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/auth"
 	"github.com/fitzwire/fitz/broker/session"
+	"github.com/fitzwire/fitz/broker/stream"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
@@ -72,6 +73,11 @@ type Config struct {
 	AddressesFile              string // empty: none
 	LogLevel                   slog.Level
 	LogJSON                    bool
+	// Storage is local or memory. DataDirFrom is where the directory was named; empty for the default.
+	Storage, DataDir, DataDirFrom string
+	StreamRetention               stream.Rules
+	StreamErrorForm               string
+	Backup                        string // the file of Restore
 	// Warnings are things that have no effect in this build, one line each.
 	Warnings []string
 
@@ -85,12 +91,14 @@ type Action uint8
 
 // Actions of fitzd.
 const (
-	Serve   Action = iota
-	Help           // what was asked for was printed: the help text, a manual page, a completion script
-	Version        // print the version
-	Check          // the configuration is right; do not listen
-	Print          // print the configuration; do not listen
-	Health         // ask the broker that runs with this configuration for its health
+	Serve     Action = iota
+	Help             // what was asked for was printed: the help text, a manual page, a completion script
+	Version          // print the version
+	Check            // the configuration is right; do not listen
+	Print            // print the configuration; do not listen
+	Health           // ask the broker that runs with this configuration for its health
+	CheckData        // check DataDir, which the command line names
+	Restore          // make DataDir of Backup
 )
 
 // Problem is one mistake: where it is and what is wrong.
@@ -290,6 +298,7 @@ func (b *builder) build() {
 	}
 	b.origins()
 	b.aliases()
+	b.storage()
 	b.limits()
 	b.tokens()
 	b.adminToken()

@@ -77,14 +77,27 @@ func (b *builder) limits() {
 	if value, from := b.alias(aliasCancelGrace); value != "" {
 		apply(aliasCancelGrace, value, from)
 	}
+	if value, from := b.alias(aliasLossWindow); value != "" {
+		apply(aliasLossWindow, value, from)
+	}
+	if value, from := b.alias(aliasIdleSeconds); value != "" {
+		if n, err := decimal(value); err == nil && n > 0 {
+			value += "000"
+		}
+		apply(aliasIdleSeconds, value, from)
+	}
 	s := settings.SettingLimits
 	b.pairs(splitList(b.env(s.Env)), s.Env, apply)
 	b.pairs(splitList(strings.Join(b.flags.values[s.Flag], ",")), "--"+s.Flag, apply)
 	b.checkLimits(set)
 }
 
-// aliasCancelGrace is the limit that has an alias.
-const aliasCancelGrace = "rpc_cancel_grace_ms"
+// The limits that have an alias.
+const (
+	aliasCancelGrace = "rpc_cancel_grace_ms"
+	aliasLossWindow  = "queue_loss_window_ms"
+	aliasIdleSeconds = "kv_tx_idle_ms"
+)
 
 // longestMs is the longest time that fits a time.Duration.
 const longestMs = math.MaxInt64 / int64(time.Millisecond)

@@ -17,8 +17,9 @@ import (
 
 // flags are the flags that were given, by name.
 type flags struct {
-	values map[string][]string
-	action Action
+	values      map[string][]string
+	action      Action
+	dir, backup string // arguments of check and restore
 }
 
 // Flags that are no settings.
@@ -71,11 +72,12 @@ func parseFlags(args []string, out io.Writer) (*flags, error) {
 	if err != nil {
 		return nil, err
 	}
-	action, err := line.Elem().FieldByName(commandsField).Addr().Interface().(*commands).perform(parser, parsed.Command(), out)
+	given := line.Elem().FieldByName(commandsField).Addr().Interface().(*commands)
+	action, err := given.perform(parser, parsed.Command(), out)
 	if err != nil {
 		return nil, err
 	}
-	return collect(line.Elem(), action)
+	return collect(line.Elem(), &flags{action: action, dir: given.Check.Dir + given.Restore.Dir, backup: given.Restore.File})
 }
 
 // commandLine returns a struct type with one field for each flag, as kong wants it.
@@ -124,9 +126,9 @@ func commandLine() reflect.Type {
 	return reflect.StructOf(fields)
 }
 
-// collect reads the parsed command line back. action is what its command asks for, which is stronger than flags that ask for something.
-func collect(line reflect.Value, action Action) (*flags, error) {
-	f := &flags{values: map[string][]string{}, action: action}
+// collect reads the parsed command line back. f has what its command asks for, which is stronger than flags that ask for something.
+func collect(line reflect.Value, f *flags) (*flags, error) {
+	f.values = map[string][]string{}
 	asked := map[string]bool{}
 	for i := range line.NumField() {
 		name := line.Type().Field(i).Tag.Get("name")
@@ -147,7 +149,7 @@ func collect(line reflect.Value, action Action) (*flags, error) {
 		}
 	}
 	switch {
-	case action != Serve:
+	case f.action != Serve:
 	case asked[flagVersion]:
 		f.action = Version
 	case asked[flagPrint]:

@@ -29,9 +29,9 @@ type Family interface {
 type Options[F Family] struct {
 	Limits   *bounds.Limits
 	Clock    clock.Clock
-	Patience time.Duration         // how long a command may wait for its turn (E-10, E-11)
-	New      func(number uint32) F // makes the state of a family at its first command
-	Serve    func(b *Mailbox[F])   // does a bounded part of what is due, with the lock
+	Patience time.Duration                        // how long a command may wait for its turn (E-10, E-11)
+	New      func(number uint32, b *Mailbox[F]) F // makes the state of a family at its first command
+	Serve    func(b *Mailbox[F])                  // does a bounded part of what is due, with the lock
 }
 
 // Families are the mailboxes of a domain. They are safe for concurrent use and start no goroutine: Run is the only one they need.
@@ -70,7 +70,7 @@ func (d *Families[F]) Mailbox(number uint32) *Mailbox[F] {
 	b := &Mailbox[F]{families: d, armed: clock.Never}
 	b.resumed.L, b.admission.L = b, b
 	if !d.Stopped() {
-		b.Family = d.options.New(number)
+		b.Family = d.options.New(number, b)
 	}
 	grown := maps.Clone(*d.mailboxes.Load())
 	grown[number] = b
@@ -156,7 +156,7 @@ func (d *Families[F]) Idle() (mark uint64, idle bool) {
 	d.mu.Unlock()
 	for _, b := range d.All {
 		mark += b.turns
-		idle = idle && b.Waiting() == 0 && b.Family.Due() > d.options.Clock.Now()
+		idle = idle && b.Waiting() == 0 && b.outside.Load() == 0 && b.Family.Due() > d.options.Clock.Now()
 	}
 	return mark, idle
 }

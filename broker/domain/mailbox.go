@@ -21,6 +21,7 @@ type Mailbox[F Family] struct {
 	waiting  atomic.Int64  // commands
 	bytes    atomic.Int64  // of them, and what Charge adds
 	arrived  atomic.Uint64 // commands that ever waited for the lock
+	outside  atomic.Int64  // turns whose functions of Then have not all returned
 
 	sync.Mutex
 	Family    F         // nil after StopAll
@@ -29,6 +30,7 @@ type Mailbox[F Family] struct {
 	resumed   sync.Cond // the family is not paused any more, or a deadline passed
 	timer     clock.Timer
 	armed     clock.Instant // when timer calls at the latest, clock.Never when it is not set
+	then      []func()      // of this turn
 	turns     uint64        // that have ended
 
 	// Under the lock of families.
@@ -122,7 +124,26 @@ func (b *Mailbox[F]) Leave() {
 		}
 		b.schedule()
 	}
+	then := b.then
+	if then != nil {
+		b.then = nil
+		b.outside.Add(1)
+		defer b.outside.Add(-1)
+	}
 	b.Unlock()
+	for _, f := range then {
+		f()
+	}
+}
+
+// Then lets Leave call f without the lock: f may read from the store.
+func (b *Mailbox[F]) Then(f func()) { b.then = append(b.then, f) }
+
+// Do runs f in a turn that is never refused.
+func (b *Mailbox[F]) Do(f func()) {
+	b.Lock()
+	defer b.Leave()
+	f()
 }
 
 // schedule asks for the next turn. An idle family asks for none.

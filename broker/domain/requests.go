@@ -18,11 +18,13 @@ const typesPerDomain = 100
 // Requests counts the requests of a domain by operation. The children of the labels are looked up beforehand.
 type Requests struct {
 	failures   *prometheus.CounterVec
+	streamForm string // the setting stream_error_form
 	operations [typesPerDomain]*operation
 }
 
 type operation struct {
 	name     string
+	form     string
 	requests prometheus.Counter
 	latency  prometheus.Observer
 	failures atomic.Pointer[map[wire.Code]prometheus.Counter] // replaced when a code occurs for the first time
@@ -35,7 +37,7 @@ func NewRequests(number uint8, requests, failures *prometheus.CounterVec, latenc
 		typ := wire.MessageType(int(number)*typesPerDomain + i)
 		if info, _ := wire.LookupMessage(typ); info.Class == wire.Request {
 			_, name, _ := strings.Cut(typ.String(), ".")
-			r.operations[i] = &operation{name: name, requests: requests.WithLabelValues(name), latency: latency.WithLabelValues(name)}
+			r.operations[i] = &operation{name: name, form: info.Form, requests: requests.WithLabelValues(name), latency: latency.WithLabelValues(name)}
 			r.operations[i].failures.Store(&map[wire.Code]prometheus.Counter{})
 		}
 	}
@@ -63,8 +65,20 @@ func (r *Requests) Failed(t wire.MessageType, code wire.Code) {
 	counter.Inc()
 }
 
-// Refuse counts a refusal and enqueues it.
+// Refuse counts a refusal of the domain and enqueues it.
 func (r *Requests) Refuse(s peer.Session, call peer.Call, code wire.Code, text string) bool {
+	return r.refuse(s, call, code, text, false)
+}
+
+// refuse answers in the form of the operation (errors.md section 5).
+func (r *Requests) refuse(s peer.Session, call peer.Call, code wire.Code, text string, ingress bool) bool {
 	r.Failed(call.Type, code)
-	return s.Refuse(call, code, text)
+	switch form, labelled := r.operations[call.Type%typesPerDomain].form, call.Label != 0; {
+	case form != "plain" && form != "stream", s.Negotiated(), form == "plain" && ingress && labelled:
+		return s.Refuse(call, code, text)
+	case form == "stream" && (r.streamForm == "coded" || labelled && r.streamForm != "plain"):
+		return s.Reply(call, wire.AppendStreamCoded(nil, code, text))
+	default:
+		return s.Reply(call, wire.AppendPlain(nil, text))
+	}
 }

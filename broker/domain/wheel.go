@@ -1,6 +1,7 @@
 package domain
 
 import (
+	"iter"
 	"math/bits"
 	"time"
 
@@ -164,6 +165,15 @@ func (w *Wheel[T]) Pop(now clock.Instant, budget *int) (x T, ok bool) {
 	}
 	var none T
 	return none, false
+}
+
+// Expired yields what Pop returns within a budget.
+func (w *Wheel[T]) Expired(now clock.Instant, budget int) iter.Seq[T] {
+	return func(yield func(T) bool) {
+		for x, due := w.Pop(now, &budget); due && yield(x); {
+			x, due = w.Pop(now, &budget)
+		}
+	}
 }
 
 // Next returns when Pop should be called again, clock.Never while the wheel is empty. It may be too early, never too late.

@@ -74,7 +74,7 @@ func New(o Options) *Domain {
 	}
 	d.Families = domain.NewFamilies(domain.Options[*family]{
 		Limits: &d.limits, Clock: o.Clock, Patience: time.Duration(o.Limits.CommandDeadlineControlMs) * time.Millisecond,
-		New:   func(number uint32) *family { return newFamily(&d.shared, number) },
+		New:   func(number uint32, _ *domain.Mailbox[*family]) *family { return newFamily(&d.shared, number) },
 		Serve: d.serve,
 	})
 	d.pages.New = func() any { return new([]byte) }

@@ -108,6 +108,8 @@ func (h *harness) expect(want ...string) {
 
 // fakeSession records frames. A frame is rendered as "type[*] content[ #label]", with * for a deferred reply.
 type fakeSession struct {
+	peer.Session // nil, for what the domain does not call
+
 	h          *harness
 	name       string
 	number     uint64

@@ -45,7 +45,7 @@ func New(limits bounds.Limits, c clock.Clock, m *metrics.Notice) *Domain {
 	}
 	d.Families = domain.NewFamilies(domain.Options[*family]{
 		Limits: &d.limits, Clock: c, Patience: time.Duration(limits.CommandDeadlineControlMs) * time.Millisecond,
-		New:   func(uint32) *family { return newFamily(d) },
+		New:   func(uint32, *domain.Mailbox[*family]) *family { return newFamily(d) },
 		Serve: func(b *mailbox) { b.Family.serve(b) },
 	})
 	return d

@@ -12,6 +12,10 @@ type Call struct {
 	Type wire.MessageType
 	// Label is the correlation id of the request; 0 means that the request was not labelled.
 	Label uint64
+	// Ticket is not 0 for a call that Session.Hold has returned.
+	Ticket uint64
+	// Parked is set by Session.Park.
+	Parked bool
 }
 
 // NotifyResult describes what became of a push.
@@ -63,7 +67,7 @@ type Session interface {
 	// Reply enqueues a reply record of call, labelled when the call is. False: the session is closing and nothing was
 	// enqueued, so that the caller can undo what the reply would have promised (L-81).
 	Reply(call Call, value []byte) bool
-	// Refuse enqueues an error reply in the form of the operation (errors.md section 5). The message is cut to
+	// Refuse enqueues an error reply in the coded form. The message is cut to
 	// error_message_max. Same result as Reply.
 	Refuse(call Call, code wire.Code, message string) bool
 	// Wait marks the label of call as in flight beyond this request (a queued ACQUIRE, W-54). It is called before the reply
@@ -75,6 +79,13 @@ type Session interface {
 	Settle(call Call, value []byte) bool
 	// SettleRefusal is Settle with an error reply.
 	SettleRefusal(call Call, code wire.Code, message string) bool
+	// Hold keeps a request executing beyond its handler (W-81), until Reply or Refuse is called with the call that it returns. Later
+	// unlabelled replies of its type wait for that (W-47).
+	Hold(call Call) Call
+	// Park takes a held request out of the count of W-81, and returns the call for its reply.
+	Park(call Call) Call
+	// Congested reports whether the session ends, or has so many answers queued that it is not read (W-81).
+	Congested() bool
 	// Notify enqueues one push against the NOTIFY budget.
 	Notify(typ wire.MessageType, value []byte) NotifyResult
 	// Relay enqueues a call, one of its frames or a signal against the RPC budget.

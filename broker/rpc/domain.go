@@ -65,7 +65,7 @@ func New(limits bounds.Limits, c clock.Clock, m *metrics.RPC) *Domain {
 	}
 	d.Families = domain.NewFamilies(domain.Options[*family]{
 		Limits: &d.limits, Clock: c, Patience: milliseconds(limits.CommandDeadlineControlMs),
-		New:   func(uint32) *family { return newFamily(d) },
+		New:   func(uint32, *domain.Mailbox[*family]) *family { return newFamily(d) },
 		Serve: func(b *domain.Mailbox[*family]) { b.Family.turn(c.Now(), (*family).serve) },
 	})
 	return d

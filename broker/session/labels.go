@@ -7,8 +7,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// labels are the correlation ids of a session (wire.md sections 6 and 8). Domains answer while a request executes, so that only
-// the label of a waiting request is in flight any longer than that. Both tables are nil until they are needed: a session that
+// labels are the correlation ids of a session (wire.md sections 6 and 8). Only the label of a request that waits or is
+// held is in flight longer than its handler runs. Both tables are nil until they are needed: a session that
 // labels nothing that waits and cancels nothing has neither (invariant 12).
 type labels struct {
 	// waiting are the labels in flight beyond their request, and what they label (W-54).
@@ -61,11 +61,15 @@ func (s *Session) Wait(call peer.Call) bool {
 		s.endLocked(because(wire.CloseTooManyLabels))
 		return false
 	}
-	if s.labels.waiting == nil {
-		s.labels.waiting = make(map[uint64]peer.Call)
-	}
-	s.labels.waiting[call.Label] = call
+	s.labels.keep(call)
 	return true
+}
+
+func (l *labels) keep(call peer.Call) {
+	if l.waiting == nil {
+		l.waiting = make(map[uint64]peer.Call)
+	}
+	l.waiting[call.Label] = call
 }
 
 // answeredLocked notes that a reply of call is enqueued. It is the last one unless the label waits.
@@ -111,6 +115,8 @@ func (s *Session) cancel(value []byte) bool {
 	switch {
 	case waits && s.hub.domains.Cancel(s, call):
 		outcome = wire.CancelOutcomeCancelled
+	case waits && s.cancelLater(label):
+		return true
 	case waits || known:
 		outcome = wire.CancelOutcomeAlreadyCompleted
 	}

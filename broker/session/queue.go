@@ -457,8 +457,13 @@ func (s *Session) failLocked(err error) {
 	s.progress.Broadcast()
 }
 
-// pausedLocked is rule W-81 for answers.
+// pausedLocked is rule W-81.
 func (s *Session) pausedLocked() bool {
+	return s.congestedLocked() || s.held.executing >= s.hub.limits.SessionInFlightMax
+}
+
+// congestedLocked is rule W-81 for answers.
+func (s *Session) congestedLocked() bool {
 	held := s.out.held[answers]
 	return held.frames > s.hub.pause.frames || held.bytes > s.hub.pause.bytes
 }

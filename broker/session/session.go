@@ -60,6 +60,7 @@ type Session struct {
 	ending   bool
 	why      ending
 	labels   labels
+	held     held
 	watch    watch
 	// announced are the capabilities of the hello, once it is enqueued (W-50, W-60).
 	announced wire.Capabilities
@@ -140,10 +141,7 @@ func (s *Session) denied(domain string) bool {
 // Reply is part of peer.Session.
 func (s *Session) Reply(call peer.Call, value []byte) bool {
 	s.mu.Lock()
-	done := s.enqueueLocked(answers, call.Label, call.Type, value) == peer.Enqueued
-	if done {
-		s.answeredLocked(call)
-	}
+	done := s.replyLocked(call, value)
 	s.mu.Unlock()
 	s.hub.shed()
 	return done

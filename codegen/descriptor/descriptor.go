@@ -46,6 +46,11 @@ func (d *Domain) Full(name string) string {
 	return d.Name + "_" + name
 }
 
+// Requests returns one operation for each request of the domain: those that are no twins.
+func (d *Domain) Requests() []*Operation {
+	return slices.DeleteFunc(slices.Clone(d.Operations), func(op *Operation) bool { return op.Twin })
+}
+
 // Enum is an enumeration.
 type Enum struct {
 	*model.Enum

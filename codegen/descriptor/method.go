@@ -98,7 +98,7 @@ func (p *Protocol) checkMethods() error {
 func (op *Operation) checkMethod() error {
 	request := op.Request.Values()
 	switch {
-	case op.Reply == nil || op.Deferred != nil || op.Paged != nil || op.Registers != "" || op.Needs != "":
+	case op.Reply == nil || op.Deferred != nil || op.Parks || op.Twin || op.Paged != nil || op.Registers != "" || op.Needs != "":
 		return Errorf(op.Where("method"), "a printed method needs no capability, sends one request and ends with its reply")
 	case len(request) == 0 || request[0].Kind != Route:
 		return Errorf(op.Where("method"), "the request of a printed method begins with its route or selector")

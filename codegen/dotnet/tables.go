@@ -297,7 +297,7 @@ func (f *file) records() error {
 		f.P("        RecordCodec.Of(%s, %d, %t, %t, %s),", quoted(r.Domain.Name+"."+r.Name), number, toClient, isReply, codec)
 	}
 	for _, d := range f.Domains {
-		for _, op := range d.Operations {
+		for _, op := range d.Requests() {
 			name := "Operations." + source.Pascal(d.Full(op.Name))
 			row(op.Request, op.Number, false, false, name+".Request")
 			if op.Reply != nil {

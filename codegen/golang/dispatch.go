@@ -78,7 +78,7 @@ func (g dispatchGen) table() {
 	g.f.Func().Params(self("t", "Table")).Id("Dispatch").Params(sessionParam(), callParam(), jen.Id("value").Index().Byte()).Id("Outcome").BlockFunc(func(b *jen.Group) {
 		b.Switch(jen.Id("call").Dot("Type")).BlockFunc(func(s *jen.Group) {
 			for _, d := range g.served() {
-				for _, op := range d.Operations {
+				for _, op := range d.Requests() {
 					s.Case(jen.Qual(wirePath, g.typeNumber(op.Request))).Block(jen.If(jen.Id("t").Dot(g.exported(d.Name)).Op("!=").Nil()).Block(
 						jen.Return(jen.Id("t").Dot(g.method(d, op)).Call(jen.Id("s"), jen.Id("call"), jen.Id("value")))))
 				}
@@ -95,7 +95,7 @@ func (g dispatchGen) table() {
 	g.f.Func().Params(self("t", "Table")).Id("Cancel").Params(sessionParam(), callParam()).Bool().BlockFunc(func(b *jen.Group) {
 		b.Switch(jen.Id("call").Dot("Type")).BlockFunc(func(s *jen.Group) {
 			for _, d := range g.served() {
-				for _, op := range d.Operations {
+				for _, op := range d.Requests() {
 					if cancellable(op) {
 						s.Case(jen.Qual(wirePath, g.typeNumber(op.Request))).Block(
 							jen.Return(jen.Id("t").Dot(g.exported(d.Name)).Dot("Cancel").Call(jen.Id("s"), jen.Id("call"))))
@@ -130,8 +130,11 @@ func (g dispatchGen) domain(d *descriptor.Domain) {
 	g.f.Add(doc(fmt.Sprintf("%s handles the requests of the domain %s. Its methods answer through the session, at once or later. Route, selector and request alias the received "+
 		"value and are valid until the method returns.", g.handler(d), d.Name)))
 	g.f.Type().Id(g.handler(d)).InterfaceFunc(func(i *jen.Group) {
-		for _, op := range d.Operations {
+		for _, op := range d.Requests() {
 			i.Add(doc(descriptor.Sentence(g.exported(op.Name) + ": " + descriptor.Lower(op.Doc))))
+			if op.CheckedByHandler {
+				i.Add(doc("The request is well-formed; its routes, access and bounds are left to the handler."))
+			}
 			i.Id(g.exported(op.Name)).Params(g.handlerParams(d, op)...)
 			if op.AnsweredBy != "" {
 				name := "Refuse" + g.exported(op.Name)
@@ -151,7 +154,7 @@ func (g dispatchGen) domain(d *descriptor.Domain) {
 	})
 	g.f.Line()
 	g.everything(d)
-	for _, op := range d.Operations {
+	for _, op := range d.Requests() {
 		g.operation(d, op)
 	}
 	for _, r := range received(d) {
@@ -179,7 +182,9 @@ func (g dispatchGen) message(d *descriptor.Domain, r *descriptor.Record) {
 	g.f.Line()
 }
 
-func cancellable(op *descriptor.Operation) bool { return op.Deferred != nil && op.Deferred.Cancellable }
+func cancellable(op *descriptor.Operation) bool {
+	return op.Parks || op.Deferred != nil && op.Deferred.Cancellable
+}
 
 // routeField is the field whose text is classified before the handler is asked: the one that decides about permission, else the first. Nil
 // when there is none.
@@ -201,10 +206,14 @@ func routeField(op *descriptor.Operation) *descriptor.Field {
 
 func (g dispatchGen) handlerParams(d *descriptor.Domain, op *descriptor.Operation) []jen.Code {
 	params := []jen.Code{sessionParam(), callParam()}
+	request := jen.Id("req").Qual(wirePath, g.typeName(op.Request)+"View")
+	if op.CheckedByHandler {
+		return append(params, request, jen.Id("beyondBound").Error())
+	}
 	if f := routeField(op); f != nil {
 		params = append(params, jen.Id(f.Type).Qual(patternPath, descriptor.Capital(f.Type)))
 	}
-	return append(params, jen.Id("req").Qual(wirePath, g.typeName(op.Request)+"View"))
+	return append(params, request)
 }
 
 // operation writes the steps from the value of a request to its handler.
@@ -222,6 +231,11 @@ func (g dispatchGen) operation(d *descriptor.Domain, op *descriptor.Operation) {
 			jen.Return(jen.Id("Malformed")),
 		)
 		args := []jen.Code{jen.Id("s"), jen.Id("call")}
+		if op.CheckedByHandler {
+			b.Id("t").Dot(g.exported(d.Name)).Dot(g.exported(op.Name)).Call(append(args, jen.Id("req"), jen.Id("mistake"))...)
+			b.Return(jen.Id("Done"))
+			return
+		}
 		if f := routeField(op); f != nil {
 			g.classify(b, d, op, f)
 			args = append(args, jen.Id("target"))
@@ -290,7 +304,7 @@ func (g dispatchGen) authorize(b *jen.Group, d *descriptor.Domain, op *descripto
 
 // everything writes the selector of all routes of a domain, when an operation needs permission on it.
 func (g dispatchGen) everything(d *descriptor.Domain) {
-	for _, op := range d.Operations {
+	for _, op := range d.Requests() {
 		if op.Access == nil || op.Access.As != "everything" {
 			continue
 		}

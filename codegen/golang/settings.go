@@ -57,6 +57,25 @@ func (g settingsGen) constants() {
 		}
 	})
 	g.f.Line()
+	g.f.Add(doc("AdminPath describes how a path of the admin listener is asked."))
+	g.f.Type().Id("AdminPath").Struct(
+		jen.Id("Open").Bool().Comment("it needs no admin token"),
+		jen.Id("Guarded").Bool().Comment("it needs the admin token also where none is configured"),
+		jen.Id("Changes").Bool().Comment("it answers POST instead of GET"),
+	)
+	g.f.Line()
+	g.f.Add(doc("AdminPaths are all of them."))
+	g.f.Var().Id("AdminPaths").Op("=").Map(jen.String()).Id("AdminPath").ValuesFunc(func(v *jen.Group) {
+		for _, path := range g.Admin.Paths {
+			p := &pairs{}
+			p.flag("Open", path.Open)
+			p.flag("Guarded", path.Guarded)
+			p.flag("Changes", path.Changes)
+			v.Line().Lit(path.Path).Op(":").Values(p.line()...)
+		}
+		v.Line()
+	})
+	g.f.Line()
 }
 
 func (g settingsGen) listeners() {

@@ -22,6 +22,7 @@ type row struct {
 	needs       string
 	cancellable bool
 	lossy       bool
+	form        string
 }
 
 // numbers are the rows of which each is the first of its number: the same number may mean one thing to the broker and another to the client.
@@ -44,11 +45,11 @@ func (g printer) rows() []row {
 	var out []row
 	for r := range g.All() {
 		if op := r.Operation; r.Part == descriptor.RequestPart {
-			out = append(out, row{op.Number, g.typeNumber(r), r.Path, r.Domain.Name, "Request", true, op.Reply != nil || len(op.Errors) > 0, op.Needs, cancellable(op), false})
+			out = append(out, row{op.Number, g.typeNumber(r), r.Path, r.Domain.Name, "Request", true, op.Reply != nil || len(op.Errors) > 0, op.Needs, cancellable(op), false, op.Envelope})
 		}
 		if m := r.Message; m != nil {
 			out = append(out, row{m.Number, g.typeNumber(r), r.Path, r.Domain.Name, descriptor.Capital(m.Class),
-				m.Direction != "to_client", m.Direction != "to_broker", m.Needs, false, m.Overflow == "count"})
+				m.Direction != "to_client", m.Direction != "to_broker", m.Needs, false, m.Overflow == "count", ""})
 		}
 	}
 	slices.SortStableFunc(out, func(a, b row) int { return cmp.Compare(a.number, b.number) })
@@ -101,6 +102,7 @@ func (g printer) registry() {
 		jen.Id("Needs").Id("Capabilities").Comment("bit that must have been announced; 0 = none"),
 		jen.Id("Cancellable").Bool().Comment("the last reply of a request may come later, and CANCEL gives up the wait (wire.md section 8)"),
 		jen.Id("Lossy").Bool().Comment("a push whose loss does not end its registration"),
+		jen.Id("Form").String().Comment("of the refusals of a request (errors.md section 5)"),
 		jen.Id("Reserved").Bool().Comment("nothing may use the number yet (W-05)"),
 	)
 	g.f.Line()
@@ -144,6 +146,7 @@ func (g printer) registryRow(r row) []jen.Code {
 	}
 	p.flag("Cancellable", r.cancellable)
 	p.flag("Lossy", r.lossy)
+	p.text("Form", r.form)
 	return p.line()
 }
 

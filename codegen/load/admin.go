@@ -17,6 +17,8 @@ func (l *loader) admin() model.Admin {
 				Named:      named(k.str(), k, v),
 				Path:       v.get("path").str(),
 				Open:       v.get("open").boolean(),
+				Guarded:    v.get("guarded").boolean(),
+				Changes:    v.get("changes").boolean(),
 				Parameters: list(v.get("parameters"), adminParameter),
 				Answers:    list(v.get("answers"), adminAnswer),
 			}

@@ -24,7 +24,9 @@ func domain(file node) *model.Domain {
 		Messages: rows(file.get("messages"), message),
 		Reasons:  rows(file.get("reasons"), reasonTable),
 	}
-	d.Operations = rows(file.get("operations"), func(k, v node) *model.Operation { return operation(k, v, d.Mistakes) })
+	for _, op := range rows(file.get("operations"), func(k, v node) *model.Operation { return operation(k, v, d.Mistakes) }) {
+		d.Operations = append(d.Operations, withTwin(op, file.path("operations", op.Name))...)
+	}
 	resolveDefaults(d)
 	return d
 }
@@ -102,6 +104,9 @@ func operation(k, v node, domain model.Mistakes) *model.Operation {
 		Envelope:   v.get("envelope").str(),
 		Needs:      v.get("needs").str(),
 		Clauses:    v.get("clauses").strings(),
+
+		CheckedByHandler: v.get("checked_by_handler").boolean(),
+		Parks:            v.get("parks").boolean(),
 	}
 	if m := v.get("method"); m.exists() {
 		op.Method = &model.Method{Result: m.get("result").str()}
@@ -122,6 +127,17 @@ func operation(k, v node, domain model.Mistakes) *model.Operation {
 		op.Paged = &model.Paged{Pos: p.pos(), By: p.get("by").str(), Items: p.get("items").str(), Next: p.get("next").str()}
 	}
 	return op
+}
+
+// withTwin adds the operation that stands for the other reply of op, if it has one.
+func withTwin(op *model.Operation, v node) []*model.Operation {
+	other := v.get("other_reply")
+	if !other.exists() {
+		return []*model.Operation{op}
+	}
+	twin := *op
+	twin.Named, twin.Reply, twin.Twin = named(other.get("name").str(), other, other), list(other.get("fields"), field), true
+	return []*model.Operation{op, &twin}
 }
 
 func message(k, v node) *model.Message {
@@ -166,6 +182,7 @@ func field(v node) *model.Field {
 		Code:         v.get("code").str(),
 		Default:      v.get("default").number(),
 		Const:        v.get("const").number(),
+		Holds:        v.get("holds").str(),
 		Nonzero:      v.get("nonzero").boolean(),
 		Late:         v.get("late").boolean(),
 		Length:       v.get("length").str(),

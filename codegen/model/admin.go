@@ -10,11 +10,13 @@ type Admin struct {
 	Types    []*AdminType
 }
 
-// AdminPath is one path of the admin listener. It answers GET.
+// AdminPath is one path of the admin listener.
 type AdminPath struct {
 	Named
 	Path       string
 	Open       bool // it needs no admin token
+	Guarded    bool // it needs the admin token also where none is configured
+	Changes    bool // it answers POST instead of GET
 	Parameters []*AdminParameter
 	Answers    []*AdminAnswer
 }

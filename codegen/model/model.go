@@ -308,6 +308,10 @@ type Operation struct {
 	Envelope   string
 	Needs      string
 	Clauses    []string
+
+	CheckedByHandler bool // dispatch only decodes
+	Parks            bool // its only reply may come late, and CANCEL gives up the wait
+	Twin             bool // it is the operation before it with its other reply
 }
 
 // Method means that the method of an operation is printed in every SDK.
@@ -384,6 +388,7 @@ type Field struct {
 	Code         string // code of the refusal when it is not the malformed one
 	Default      *Number
 	Const        *Number
+	Holds        string // struct in its bytes
 	Nonzero      bool
 	Late         bool
 	Length       string // integer type of a length in front of a struct

@@ -22,7 +22,11 @@ const bearer = "adminToken"
 func (g pages) openAPI() object {
 	paths := object{}
 	for _, p := range g.Admin.Paths {
-		paths[p.Path] = object{"get": g.operation(p)}
+		method := "get"
+		if p.Changes {
+			method = "post"
+		}
+		paths[p.Path] = object{method: g.operation(p)}
 	}
 	schemas := object{}
 	for _, t := range g.Admin.Types {
@@ -59,6 +63,8 @@ func (g pages) operation(p *model.AdminPath) object {
 	op["security"] = []any{object{bearer: []any{}}, object{}} // without an admin token, none is asked for
 	if p.Open {
 		op["security"] = []any{}
+	} else if p.Guarded {
+		op["security"] = []any{object{bearer: []any{}}}
 	}
 	for _, a := range g.Admin.Refusals {
 		if !p.Open || !a.Token {
@@ -87,8 +93,8 @@ func adminParameter(q *model.AdminParameter) object {
 
 func adminResponse(a *model.AdminAnswer) object {
 	media, schema := "application/json", object{"$ref": "#/components/schemas/" + a.Type}
-	if a.Type == "text" {
-		media, schema = "text/plain", object{"type": "string"}
+	if raw := map[string]string{"text": "text/plain", "binary": "application/octet-stream"}[a.Type]; raw != "" {
+		media, schema = raw, object{"type": "string"}
 	}
 	return object{"description": markdown(a.Doc), "content": object{media: object{"schema": schema, "example": a.Example}}}
 }

@@ -289,6 +289,9 @@ func (g pages) operationFacts(op *descriptor.Operation) []string {
 	if op.Deferred != nil {
 		add("a second reply follows when %s is %s", codeSpan(op.Deferred.Field), codeSpans(op.Deferred.After, " or "))
 	}
+	if op.Parks {
+		add("the reply may come late")
+	}
 	if op.NoReply {
 		add("a success is not answered")
 	}

@@ -211,7 +211,7 @@ func (f *file) messages() error {
 		f.P("    RecordCodec(%s, %d, %s, %s, %s),", quoted(r.Domain.Name+"."+r.Name), number, quoted(dir), quoted(form), codec)
 	}
 	for _, d := range f.Domains {
-		for _, op := range d.Operations {
+		for _, op := range d.Requests() {
 			name := f.of(d, constant(d.Full(op.Name)))
 			row(op.Request, op.Number, "up", "request", name+".request")
 			if op.Reply != nil {

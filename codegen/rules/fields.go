@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
 	"math/big"
 	"slices"
@@ -31,7 +32,7 @@ var fieldRules = []Rule{
 
 func fieldTypes(c *checker) {
 	for _, p := range c.fields {
-		if t := element(p.Field); !known(p.domain, t) {
+		if t := cmp.Or(p.Holds, element(p.Field)); !known(p.domain, t) {
 			c.add(p.Where("type"), fmt.Sprintf("the type %s of the field %s does not exist", t, p.Name), "use a built-in type or one of the domain")
 		}
 	}

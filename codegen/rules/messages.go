@@ -36,7 +36,7 @@ func (c *checker) uses(toBroker bool) []use {
 	var out []use
 	for _, d := range c.spec.Domains {
 		for _, op := range d.Operations {
-			if toBroker || op.AnsweredBy == "" {
+			if !op.Twin && (toBroker || op.AnsweredBy == "") {
 				out = append(out, use{op.Number, d.Name + "." + op.Name, op.Where("message")})
 			}
 		}
@@ -279,7 +279,7 @@ func operationMistakes(c *checker) {
 func operationAccess(c *checker) {
 	c.eachOperation(func(_ *model.Domain, op *model.Operation) {
 		a := op.Access
-		if a == nil {
+		if a == nil || op.CheckedByHandler && a.On == "" {
 			return
 		}
 		if a.Level == "session" || a.As == "everything" {

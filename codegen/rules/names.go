@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -104,7 +105,9 @@ func domainScopes(d *model.Domain) []scope {
 	for _, op := range d.Operations {
 		n := op.Named
 		n.Name, n.Pos = op.SDKName, op.Where("sdk_name")
-		methods.names = append(methods.names, n)
+		if !op.Twin && n.Name != "delete" { // which every language allows for a method
+			methods.names = append(methods.names, n)
+		}
 	}
 	out := []scope{methods}
 	for _, e := range d.Enums {
@@ -242,7 +245,7 @@ func typeUnused(c *checker) {
 	used := map[string]bool{}
 	for _, p := range c.fields {
 		if p.domain != nil {
-			used[p.domain.Name+"."+element(p.Field)] = true
+			used[p.domain.Name+"."+cmp.Or(p.Holds, element(p.Field))] = true
 		}
 	}
 	for _, d := range c.spec.Domains {

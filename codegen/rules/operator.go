@@ -44,8 +44,8 @@ func metricNames(c *checker) {
 			c.add(where, fmt.Sprintf("the counter %s does not end with _total", m.Name), "put it at the end")
 		case m.Type != "counter" && total:
 			c.add(where, fmt.Sprintf("%s ends with _total and is a %s", m.Name, m.Type), "make it a counter or rename it")
-		case m.Type == "histogram" && !strings.HasSuffix(m.Name, "_seconds") && !strings.HasSuffix(m.Name, "_bytes"):
-			c.add(where, fmt.Sprintf("the histogram %s does not end with its unit", m.Name), "end it with _seconds or _bytes")
+		case m.Type == "histogram" && !strings.HasSuffix(m.Name, "_seconds") && !strings.HasSuffix(m.Name, "_bytes") && !strings.HasSuffix(m.Name, "_batches"):
+			c.add(where, fmt.Sprintf("the histogram %s does not end with its unit", m.Name), "end it with _seconds, _bytes or _batches")
 		}
 	})
 }
@@ -191,7 +191,7 @@ func adminTypes(c *checker) {
 
 func adminAnswers(c *checker, answers []*model.AdminAnswer) {
 	for _, a := range answers {
-		if a.Type != "text" && c.spec.Admin.Type(a.Type) == nil {
+		if a.Type != "text" && a.Type != "binary" && c.spec.Admin.Type(a.Type) == nil {
 			c.add(a.Pos, fmt.Sprintf("there is no type %s", a.Type), "add it to types, or answer text")
 		}
 	}

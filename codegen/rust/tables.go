@@ -277,6 +277,7 @@ func (f *file) registry() error {
 	}
 	for r := range f.All() {
 		switch {
+		case r.Operation != nil && r.Operation.Twin:
 		case r.Part == descriptor.RequestPart:
 			row(r, r.Operation.Number, true, "request")
 		case r.Part == descriptor.ReplyPart:

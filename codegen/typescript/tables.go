@@ -220,7 +220,7 @@ func (f *file) messages() error {
 		f.P("  { name: %s, type: %d, dir: %s, form: %s, codec: %s },", quoted(r.Domain.Name+"."+r.Name), number, quoted(dir), quoted(form), codec)
 	}
 	for _, d := range f.Domains {
-		for _, op := range d.Operations {
+		for _, op := range d.Requests() {
 			name := f.use(module(d), local(d.Full(op.Name)))
 			row(op.Request, op.Number, "up", "request", name+".request")
 			if op.Reply != nil {

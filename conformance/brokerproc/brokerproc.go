@@ -203,7 +203,7 @@ func (b *Broker) start(ctx context.Context) error {
 	}
 	line := b.arguments()
 	cmd := exec.Command(line[0], line[1:]...)
-	cmd.Env = append(environment(), b.options.Env...)
+	cmd.Env = slices.Concat(environment(), []string{dataDirEnv + "=" + filepath.Join(b.dir, "data")}, b.options.Env)
 	cmd.Stdout, cmd.Stderr = b.output, b.output
 	p, err := run(cmd)
 	if err != nil {
@@ -230,6 +230,9 @@ func (b *Broker) start(ctx context.Context) error {
 func environment() []string {
 	return slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "FITZ_") })
 }
+
+// dataDirEnv gives each broker a data directory of its own, which its restarts keep (compat.md section 6).
+const dataDirEnv = "FITZ_STORAGE_PATH"
 
 // lookPause is how long await waits between two looks.
 const lookPause = 500 * time.Microsecond

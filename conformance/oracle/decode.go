@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -86,8 +87,16 @@ func (s *Spec) decode(dir Direction, record []byte, naming bool) (Record, []Span
 	if m.reply {
 		r.status()
 	}
+	again := *r
 	value := r.layout(m.layout, "")
 	r.finish(m.layout.open, "")
+	if m.other != nil && r.mistake() != nil { // the request decides, but a record is read without it here
+		again.spans = slices.Clip(again.spans)
+		other := again.layout(m.other, "")
+		if again.finish(false, ""); again.mistake() == nil {
+			r, value = &again, other
+		}
+	}
 	if mistake := r.mistake(); mistake != nil && mistake.Structural() {
 		return rec, r.spans, mistake
 	}

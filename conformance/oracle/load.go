@@ -336,6 +336,9 @@ func (l *loader) operation(d *domain, name string, op, wire node) {
 	l.add(request)
 	if op.get("reply").str() != "none" {
 		reply := &message{domain: d, name: full, number: typ, form: Reply, down: true, reply: true, layout: l.layout(full, op.get("reply"), d), clauses: op.get("clauses").texts()}
+		if other := op.get("other_reply", "fields"); other.has() {
+			reply.other = l.layout(full, other, d)
+		}
 		l.add(reply)
 		if op.get("method").has() {
 			l.spec.methods = append(l.spec.methods, method{d.name + "." + cmp.Or(op.get("sdk_name").str(), name), request, reply, op.get("errors").texts()})

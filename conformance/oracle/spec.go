@@ -212,6 +212,7 @@ type message struct {
 	up       bool
 	down     bool
 	layout   *layout
+	other    *layout // of a reply that has two
 	mistakes mistakes
 	clauses  []string
 	reply    bool // success of an operation: a status is in front

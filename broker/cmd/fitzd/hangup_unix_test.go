@@ -15,7 +15,7 @@ import (
 func TestHangup(t *testing.T) {
 	addresses := filepath.Join(t.TempDir(), "addresses.json")
 	var stderr output
-	fitzd := exec.Command(os.Args[0], "--tcp", "127.0.0.1:0", "--http", "off", "--admin", "off", "--addresses-file", addresses)
+	fitzd := exec.Command(os.Args[0], "--tcp", "127.0.0.1:0", "--http", "off", "--admin", "off", "--storage", "memory", "--addresses-file", addresses)
 	fitzd.Env = append(os.Environ(), asProgram+"=1")
 	fitzd.Stderr = &stderr
 	if err := fitzd.Start(); err != nil {

@@ -113,7 +113,7 @@ func serving(t *testing.T, stderr *output, signals chan os.Signal, args ...strin
 	done := make(chan int, 1)
 	go func() {
 		var stdout output
-		done <- run(append([]string{"--tcp", "127.0.0.1:0", "--http", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--addresses-file", path}, args...),
+		done <- run(append([]string{"--tcp", "127.0.0.1:0", "--http", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--data-dir", filepath.Join(filepath.Dir(path), "data"), "--addresses-file", path}, args...),
 			noEnvironment, &stdout, stderr, signals)
 	}()
 	return published(t, path, stderr), done

@@ -38,7 +38,7 @@ func TestNobodyReadsTheLog(t *testing.T) {
 				t.Fatal(err)
 			}
 			addresses := filepath.Join(t.TempDir(), "addresses.json")
-			fitzd := exec.Command(os.Args[0], "--tcp", "127.0.0.1:0", "--http", "off", "--admin", "off", "--addresses-file", addresses)
+			fitzd := exec.Command(os.Args[0], "--tcp", "127.0.0.1:0", "--http", "off", "--admin", "off", "--storage", "memory", "--addresses-file", addresses)
 			fitzd.Env = append(os.Environ(), asProgram+"=1")
 			fitzd.Stdout, fitzd.Stderr = w, w
 			if err := fitzd.Start(); err != nil {

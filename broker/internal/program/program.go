@@ -10,6 +10,8 @@ import (
 	"os/signal"
 	"syscall"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -18,9 +20,10 @@ import (
 
 // Exit codes.
 const (
-	ExitDone   = 0
-	ExitFailed = 1
-	ExitConfig = 2 // a mistake in the configuration, or an address that cannot be listened at
+	ExitDone    = 0
+	ExitFailed  = 1
+	ExitConfig  = 2 // a mistake in the configuration, an address that cannot be listened at, or data that cannot be opened (ST-07)
+	ExitStorage = 3 // ST-05
 )
 
 // Program is a broker program.
@@ -28,6 +31,8 @@ type Program struct {
 	Name string
 	// Options are given to the broker on top of its configuration.
 	Options []broker.Option
+	// FS has the data directory; nil is the file system of the machine.
+	FS vfs.FS
 	// Started, when not nil, is called with the running broker; what it returns is called when the broker has ended.
 	Started func(b *broker.Broker) (ended func())
 	// Hurried, when not nil, is called when a second signal ends the grace of the first; what it returns is called when the broker has ended.
@@ -66,8 +71,18 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errors io.
 		return p.check(c, log, stderr)
 	case config.Health:
 		return p.healthcheck(c, stderr)
+	case config.CheckData:
+		err = checkData(c, p.directory(c, log, stderr), stdout)
+	case config.Restore:
+		err = restore(c, p.directory(c, log, stderr), stdout)
+	default:
+		return p.serve(c, log, stderr, signals, env(notifySocket))
 	}
-	return p.serve(c, log, stderr, signals, env(notifySocket))
+	if err != nil {
+		p.Complain(stderr, err)
+		return ExitFailed
+	}
+	return ExitDone
 }
 
 // Signals are those that end a broker program: SIGINT and SIGTERM, and SIGUSR1 where the system has it, which means that another broker
@@ -93,7 +108,8 @@ func (p *Program) check(c *config.Config, log *slog.Logger, stderr io.Writer) in
 func (p *Program) serve(c *config.Config, log *slog.Logger, stderr *output, signals <-chan os.Signal, manager string) int {
 	// By default a write to a standard error that is not read any more ends the program, and every lease with it.
 	signal.Ignore(syscall.SIGPIPE)
-	b, err := broker.Start(context.Background(), c, append([]broker.Option{broker.WithLog(log), broker.WithDroppedLines(stderr.droppedLines)}, p.Options...)...)
+	options := append(onDisk(p.directory(c, log, stderr)), broker.WithLog(log), broker.WithDroppedLines(stderr.droppedLines))
+	b, err := broker.Start(context.Background(), c, append(options, p.Options...)...)
 	if err != nil {
 		p.Complain(stderr, err)
 		return ExitConfig

@@ -17,7 +17,7 @@ internal sealed class RealBroker : IDisposable
         Run("go", Vectors.Root, "build", "-tags=testclock", "-o", program, $"./broker/cmd/{name}");
         string[] flags =
         [
-            "--tcp=127.0.0.1:0", "--http=off", "--admin=off", "--log-format=json", $"--addresses-file={addresses}",
+            "--tcp=127.0.0.1:0", "--http=off", "--admin=off", "--storage=memory", "--log-format=json", $"--addresses-file={addresses}",
             .. more,
         ];
         _process = Process.Start(new ProcessStartInfo(program, flags) { RedirectStandardError = true })!;

@@ -18,7 +18,7 @@ def fitzd(name: str = "fitzd", *flags: str) -> Generator[dict[str, str]]:
     with TemporaryDirectory() as folder:
         program, file = Path(folder, name), Path(folder, "addresses.json")
         subprocess.run(["go", "build", "-tags=testclock", "-o", program, f"./broker/cmd/{name}"], cwd=ROOT, check=True)
-        common = ["--admin=off", "--log-format=json", f"--addresses-file={file}"]
+        common = ["--admin=off", "--storage=memory", "--log-format=json", f"--addresses-file={file}"]
         with subprocess.Popen(
             [program, "--tcp=127.0.0.1:0", "--http=127.0.0.1:0", *common, *flags], stderr=subprocess.PIPE, text=True
         ) as process:

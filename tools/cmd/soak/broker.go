@@ -35,7 +35,7 @@ func startBroker(ctx context.Context) (*broker, error) {
 	defer os.RemoveAll(dir)
 	file := filepath.Join(dir, "addresses.json")
 	b := &broker{cmd: exec.Command(filepath.Join(filepath.Dir(self), "fitzd"),
-		"--tcp", anyPort, "--http", anyPort, "--admin", anyPort, "--addresses-file", file, "--log-level", "error")}
+		"--tcp", anyPort, "--http", anyPort, "--admin", anyPort, "--addresses-file", file, "--log-level", "error", "--storage", "memory")}
 	b.cmd.Stderr = os.Stderr
 	b.cmd.Env = []string{} // GOMEMLIMIT would level the heap goal, and so hide a leak
 	if err := b.cmd.Start(); err != nil {

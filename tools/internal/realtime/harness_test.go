@@ -48,7 +48,7 @@ func startFitzd(tb testing.TB) addresses {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	cmd := exec.Command(bin, "--tcp", "127.0.0.1:0", "--http", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--log-format", "json")
+	cmd := exec.Command(bin, "--tcp", "127.0.0.1:0", "--http", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--log-format", "json", "--storage", "memory")
 	log, err := cmd.StderrPipe()
 	if err != nil {
 		tb.Fatal(err)

@@ -26,7 +26,7 @@ impl Fitzd {
         let (program, addresses) = (folder.join("fitzd"), folder.join("addresses.json"));
         run(Command::new("go").current_dir(root).args(["build", "-o"]).arg(&program).arg("./broker/cmd/fitzd"));
         let mut child = Command::new(program)
-            .args(["--tcp=127.0.0.1:0", "--http=off", "--admin=off", "--log-format=json"])
+            .args(["--tcp=127.0.0.1:0", "--http=off", "--admin=off", "--storage=memory", "--log-format=json"])
             .arg(format!("--addresses-file={}", addresses.display()))
             .args(arguments)
             .current_dir(folder)

@@ -1,0 +1,181 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/route"
+	"github.com/fitzwire/fitz/generated/go/settings"
+)
+
+// Data is what the interface needs of the store and its domains.
+type Data struct {
+	// Backup returns an error without writing when the store is not open.
+	Backup      func(ctx context.Context, w io.Writer) error
+	KVRoutes    Lister[adminapi.KVRoute]
+	Queues      Lister[adminapi.Queue]
+	DeadLetters Lister[adminapi.DeadLetter]
+	Streams     Lister[adminapi.Stream]
+	Schedules   Lister[adminapi.Schedule]
+
+	RetryDead, DropDead DeadChange
+	Purge               func(ctx context.Context, family uint32, queue pattern.Route) (adminapi.Changed, error)
+	DropRecords         func(ctx context.Context, family uint32, sel pattern.Selector, offset uint64, at time.Time, dry bool) (adminapi.Changed, error)
+}
+
+// DeadChange changes the chosen dead letters of a queue.
+type DeadChange func(ctx context.Context, family uint32, queue pattern.Route, chosen func(id uint64) bool) (adminapi.Changed, error)
+
+// storageUnavailable is the code of what the store does not take.
+const storageUnavailable = "storage.unavailable"
+
+func (o Options) dataPages() map[string]http.Handler {
+	return map[string]http.Handler{
+		settings.AdminPathBackup:      http.HandlerFunc(o.backup),
+		settings.AdminPathKVRoutes:    listPage[adminapi.KVRoute]{"routes", "selector", storageUnavailable, &route.KV, o.KVRoutes},
+		settings.AdminPathQueues:      listPage[adminapi.Queue]{"queues", "selector", storageUnavailable, &route.Queue, o.Queues},
+		settings.AdminPathDeadLetters: listPage[adminapi.DeadLetter]{"messages", "selector", storageUnavailable, &route.Queue, o.DeadLetters},
+		settings.AdminPathStreams:     listPage[adminapi.Stream]{"streams", "selector", storageUnavailable, &route.Stream, o.Streams},
+		settings.AdminPathSchedules:   listPage[adminapi.Schedule]{"schedules", "selector", storageUnavailable, &route.Schedule, o.Schedules},
+		settings.AdminPathDeadRetry:   changePage{o.Log, o.RetryDead.run},
+		settings.AdminPathDeadDrop:    changePage{o.Log, o.DropDead.run},
+		settings.AdminPathQueuePurge:  changePage{o.Log, o.purge},
+		settings.AdminPathStreamDrop:  changePage{o.Log, o.dropRecords},
+	}
+}
+
+// mistake is a parameter that is missing or wrong.
+type mistake struct {
+	parameter string
+	error
+}
+
+func (m *mistake) refuse(w http.ResponseWriter) {
+	reason := ""
+	if e := (*pattern.Error)(nil); errors.As(m.error, &e) {
+		reason = e.Reason.String()
+	}
+	refuse(w, http.StatusBadRequest, m.parameter+".invalid", reason, m.Error())
+}
+
+// positive returns a parameter that is a number from 1 on.
+func positive(query url.Values, name string) (uint32, *mistake) {
+	n, err := strconv.ParseUint(query.Get(name), 10, 32)
+	if err != nil || n == 0 {
+		return 0, &mistake{name, fmt.Errorf("%s must be a number from 1 on", name)}
+	}
+	return uint32(n), nil
+}
+
+// changePage serves a change in a family, and logs it.
+type changePage struct {
+	log *slog.Logger
+	run func(ctx context.Context, family uint32, query url.Values) (adminapi.Changed, error)
+}
+
+func (p changePage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	query := r.URL.Query()
+	family, wrong := positive(query, "family")
+	if wrong != nil {
+		wrong.refuse(w)
+		return
+	}
+	changed, err := p.run(r.Context(), family, query)
+	extendWrite(w) // the change may have taken longer than the server allows a request
+	if errors.As(err, &wrong) {
+		wrong.refuse(w)
+		return
+	}
+	p.log.Info("admin change", "path", r.URL.Path, "query", query.Encode(), "count", changed.Count, "complete", err == nil, "remote", r.RemoteAddr)
+	if err != nil {
+		refuse(w, http.StatusServiceUnavailable, storageUnavailable, "", err.Error())
+		return
+	}
+	answerJSON(w, http.StatusOK, changed)
+}
+
+func (change DeadChange) run(ctx context.Context, family uint32, query url.Values) (adminapi.Changed, error) {
+	queue, err := route.Queue.ParseRoute(query.Get("route"))
+	if err != nil {
+		return adminapi.Changed{}, &mistake{"route", err}
+	}
+	all, ids := query.Get("ids") == "all", map[uint64]bool{}
+	for text := range strings.SplitSeq(query.Get("ids"), ",") {
+		id, err := strconv.ParseUint(text, 10, 64)
+		if err != nil && !all {
+			return adminapi.Changed{}, &mistake{"ids", errors.New("ids must be numbers with commas between them, or all")}
+		}
+		ids[id] = true
+	}
+	return change(ctx, family, queue, func(id uint64) bool { return all || ids[id] })
+}
+
+func (d Data) purge(ctx context.Context, family uint32, query url.Values) (adminapi.Changed, error) {
+	queue, err := route.Queue.ParseRoute(query.Get("route"))
+	if err != nil {
+		return adminapi.Changed{}, &mistake{"route", err}
+	}
+	return d.Purge(ctx, family, queue)
+}
+
+func (d Data) dropRecords(ctx context.Context, family uint32, query url.Values) (adminapi.Changed, error) {
+	sel, err := route.Stream.ParseSelector(query.Get("selector"))
+	if err != nil {
+		return adminapi.Changed{}, &mistake{"selector", err}
+	}
+	var at time.Time
+	offset, err := strconv.ParseUint(query.Get("before"), 10, 64)
+	if err != nil {
+		if at, err = time.Parse(time.RFC3339, query.Get("before")); err != nil {
+			return adminapi.Changed{}, &mistake{"before", errors.New("before must be an offset or a time such as 2026-01-02T15:04:05Z")}
+		}
+	}
+	dry := query.Get("dry_run")
+	if query.Has("dry_run") && dry != "true" && dry != "false" { // a slip must not remove records
+		return adminapi.Changed{}, &mistake{"dry_run", errors.New("dry_run must be true or false")}
+	}
+	return d.DropRecords(ctx, family, sel, offset, at, dry == "true")
+}
+
+func (o Options) backup(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Content-Type", "application/octet-stream")
+	out := &steadyWriter{w: w}
+	err := o.Backup(r.Context(), out)
+	if err != nil && out.bytes == 0 {
+		refuse(w, http.StatusServiceUnavailable, storageUnavailable, "", err.Error())
+		return
+	}
+	o.Log.Info("backup", "bytes", out.bytes, "complete", err == nil, "remote", r.RemoteAddr)
+	if err != nil {
+		panic(http.ErrAbortHandler)
+	}
+}
+
+// steadyWriter lets an answer take any time, while the client takes each part within writeWindow.
+type steadyWriter struct {
+	w     http.ResponseWriter
+	bytes int
+}
+
+func (s *steadyWriter) Write(p []byte) (int, error) {
+	extendWrite(s.w)
+	s.bytes += len(p)
+	return s.w.Write(p)
+}
+
+// writeWindow is how long a client may take for one part of an answer.
+const writeWindow = 10 * time.Second
+
+func extendWrite(w http.ResponseWriter) {
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeWindow)) // a writer without deadlines needs none
+}

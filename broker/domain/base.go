@@ -1,0 +1,250 @@
+package domain
+
+import (
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/subscription"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// Turns is what a family uses of its Mailbox.
+type Turns interface {
+	Do(f func())
+	Then(f func())
+}
+
+// Base is embedded in the families of a Durable. It has their registrations, the events on the way to those, and the requests that wait for
+// the store. It belongs to the lock of the mailbox, except for Shared, Number and Do.
+type Base struct {
+	*Shared
+	Turns
+	Registrations
+	Number uint32
+
+	index   *subscription.Index[peer.Session]
+	events  Fanout[event]
+	pending Queue[*Pending] // by deadline; the first is not answered
+}
+
+// event is one NOTIFY for the registrations with after < id <= upTo.
+type event struct {
+	route       pattern.Route
+	value       []byte // begins with the id of the registration
+	after, upTo uint64
+}
+
+func (b *Base) base() *Base { return b }
+
+func (b *Base) init(d *Shared, number uint32, turns Turns) {
+	b.Shared, b.Number, b.Turns, b.index = d, number, turns, subscription.New[peer.Session]()
+	b.Registrations = NewRegistrations(&d.common, registrar{b})
+}
+
+// Paused is part of Family.
+func (b *Base) Paused() bool { return b.events.Len() >= bounds.StorageFanoutJobsMax }
+
+// Due is the part of Family.Due that concerns the base.
+func (b *Base) Due() clock.Instant {
+	switch {
+	case b.events.Len() > 0:
+		return 0
+	case b.pending.Len() > 0:
+		return (*b.pending.First()).deadline
+	}
+	return clock.Never
+}
+
+func (b *Base) serve(now clock.Instant) {
+	b.events.Serve(int(b.Limits.FanoutSliceMax), b.tell)
+	for n := 0; n < bounds.StorageSliceMax && b.pending.Len() > 0 && (*b.pending.First()).deadline <= now; n++ {
+		p := *b.pending.First()
+		p.Take()
+		b.common.Requests.refuse(p.Session, p.Call, p.code, "the store has not answered in time", true)
+	}
+}
+
+// Notify pushes a message to every registration that matches a route, which it may keep (W-94, W-96).
+func (b *Base) Notify(r pattern.Route, message func() Message) {
+	if b.Len() == 0 {
+		return
+	}
+	var matches subscription.Matches[peer.Session]
+	if Match(b.index, &matches, r, 0, b.common.LastID()); matches.Next() == nil {
+		return
+	}
+	if b.events.Push(event{route: r, value: Encode(message()), upTo: b.common.LastID()}); b.events.Len() == 1 {
+		b.events.Serve(int(b.Limits.FanoutSliceMax), b.tell)
+	}
+}
+
+// Notifying reports whether pushes wait for a later slice.
+func (b *Base) Notifying() bool { return b.events.Len() > 0 }
+
+// NotifyOne pushes a message to the first matching registration with room, beginning behind the id last. It returns the id of that
+// registration, or last.
+func (b *Base) NotifyOne(r pattern.Route, last uint64, message func() Message) uint64 {
+	var matches subscription.Matches[peer.Session]
+	var value []byte
+	for _, ids := range [][2]uint64{{last, b.common.LastID()}, {0, last}} {
+		Match(b.index, &matches, r, ids[0], ids[1])
+		for to := matches.Next(); to != nil; to = matches.Next() {
+			if value == nil {
+				value = Encode(message())
+			}
+			if b.push(to, value) == peer.Enqueued {
+				return to.ID
+			}
+		}
+	}
+	return last
+}
+
+// Match is subscription.Index.Match for a route.
+func Match[T any](x *subscription.Index[T], m *subscription.Matches[T], r pattern.Route, after, upTo uint64) {
+	mask := r.Mask(0)
+	x.Match(m, mask.Segments[:mask.Depth], after, upTo)
+}
+
+func (b *Base) push(to *Registration, value []byte) peer.NotifyResult {
+	binary.BigEndian.PutUint64(value, to.ID)
+	result := to.Value.Notify(b.traits.Notify, value)
+	if result == peer.Full {
+		b.common.Dropped.Inc()
+	}
+	return result
+}
+
+// tell continues an event. What follows a push without room is W-83.
+func (b *Base) tell(e *event, budget int) (left int, finished bool) {
+	info, _ := wire.LookupMessage(b.traits.Notify)
+	var matches subscription.Matches[peer.Session]
+	for Match(b.index, &matches, e.route, e.after, e.upTo); budget > 0; budget-- {
+		to := matches.Next()
+		if to == nil {
+			return budget - 1, true
+		}
+		switch e.after = to.ID; {
+		case b.push(to, e.value) != peer.Full || info.Lossy:
+		case to.Value.Negotiated():
+			b.End(to, wire.CodeSubSlowConsumer, 1, wire.CloseSlowConsumer.Text)
+			Match(b.index, &matches, e.route, e.after, e.upTo)
+		default:
+			to.Value.Close(wire.CloseSlowConsumer)
+		}
+	}
+	return 0, false
+}
+
+// registrar implements Registrar. The number of registrations is their only bound.
+type registrar struct{ b *Base }
+
+func (registrar) Fits(peer.Session, pattern.Selector) (session, family bool) { return true, true }
+func (x registrar) Add(r *Registration)                                      { x.b.index.Add(r) }
+func (x registrar) Remove(r *Registration)                                   { x.b.index.Remove(r) }
+
+func (x registrar) Confirm(s peer.Session, call peer.Call, id uint64) bool {
+	return s.Reply(call, Encode(x.b.traits.Subscribed(id)))
+}
+
+// Submit hands a batch to the store. done runs in a turn of the family; within is that of store.Change.
+func (b *Base) Submit(batch store.Batch, within time.Duration, done func()) {
+	b.Store.Submit(store.Change{Batch: batch, Within: within, Done: func() { b.Do(done) }})
+}
+
+// AfterFlush starts a flush, and postpones a request until that is over.
+func (b *Base) AfterFlush(s peer.Session, call peer.Call, start func(call peer.Call)) {
+	if reason := b.Store.Refusal(store.Removing); reason != "" {
+		b.Decline(s, call, b.traits.NotAccepted, reason)
+		return
+	}
+	p := b.Postpone(s, call)
+	b.Store.Submit(store.Change{Flushed: func() {
+		b.Do(func() {
+			if p.Take() {
+				start(p.Call)
+			}
+		})
+	}})
+}
+
+// Waiting returns about how many requests wait for the store.
+func (b *Base) Waiting() int { return b.pending.Len() }
+
+// Pending is a request that waits for the store. At its deadline it is answered as E-11 describes.
+type Pending struct {
+	Session peer.Session
+	Call    peer.Call
+
+	base     *Base
+	deadline clock.Instant
+	code     wire.Code
+	taken    bool
+}
+
+// Hold returns a request whose change is about to be submitted.
+func (b *Base) Hold(s peer.Session, call peer.Call) *Pending { return b.hold(s, call, b.traits.Lost) }
+
+// Postpone returns a request that starts when the changes before it are done.
+func (b *Base) Postpone(s peer.Session, call peer.Call) *Pending {
+	return b.hold(s, call, b.traits.NotAccepted)
+}
+
+func (b *Base) hold(s peer.Session, call peer.Call, code wire.Code) *Pending {
+	p := &Pending{Session: s, Call: s.Hold(call), base: b, code: code, deadline: b.Clock.Now().Add(Ms(b.traits.DeadlineMs))}
+	b.pending.Push(p)
+	return p
+}
+
+// Taken reports whether the request is answered.
+func (p *Pending) Taken() bool { return p.taken }
+
+// Take reports whether the request is still to be answered, which the caller then does.
+func (p *Pending) Take() bool {
+	open := !p.taken
+	p.taken = true
+	for q := &p.base.pending; q.Len() > 0 && (*q.First()).taken; {
+		q.Pop()
+	}
+	return open
+}
+
+// Reply answers the request, unless its deadline has.
+func (p *Pending) Reply(value []byte) {
+	if p.Take() {
+		p.Session.Reply(p.Call, value)
+	}
+}
+
+// Line has postponed requests that wait for the same thing. The zero value is empty.
+type Line []postponed
+
+type postponed struct {
+	*Pending
+	start func(call peer.Call)
+}
+
+// Add puts a request at the end.
+func (l *Line) Add(p *Pending, start func(call peer.Call)) {
+	if len(*l) == cap(*l) { // however long the disk stalls, the line stays within storage_waiting_max
+		*l = slices.DeleteFunc(*l, func(other postponed) bool { return other.taken })
+	}
+	*l = append(*l, postponed{p, start})
+}
+
+// Start empties the line, and starts in order the requests whose deadline has not passed.
+func (l *Line) Start() {
+	waiting := *l
+	*l = nil
+	for _, p := range waiting {
+		if p.Take() {
+			p.start(p.Call)
+		}
+	}
+}

@@ -1,0 +1,59 @@
+package program
+
+import (
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"sync"
+
+	"github.com/fitzwire/fitz/broker"
+	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/store/disk"
+)
+
+// directory describes the data directory. A failure of it ends the process with one line in the log (ST-05).
+func (p *Program) directory(c *config.Config, log *slog.Logger, stderr *output) disk.Options {
+	var first sync.Mutex // others that fail wait for the exit
+	return disk.Options{Dir: c.DataDir, Limits: &c.Limits, FS: p.FS, Fail: func(err error) {
+		first.Lock()
+		log.Error("the store has failed", "dir", c.DataDir, "error", err)
+		stderr.close()
+		os.Exit(ExitStorage)
+	}}
+}
+
+// onDisk returns the options of a broker that uses the directory.
+func onDisk(dir disk.Options) []broker.Option {
+	return []broker.Option{broker.WithStorageFailure(dir.Fail), broker.WithDisk(func() (store.Engine, error) { return disk.Open(dir) })}
+}
+
+// checkData is fitzd check.
+func checkData(c *config.Config, dir disk.Options, stdout io.Writer) error {
+	engine, err := disk.Check(dir)
+	if err != nil {
+		return err
+	}
+	if err := broker.CheckData(c, engine, stdout, broker.WithStorageFailure(dir.Fail)); err != nil {
+		return fmt.Errorf("%s: %w", dir.Dir, err)
+	}
+	_, err = fmt.Fprintf(stdout, "%s is whole\n", dir.Dir)
+	return err
+}
+
+// restore is fitzd restore.
+func restore(c *config.Config, dir disk.Options, stdout io.Writer) error {
+	from := os.Stdin
+	if c.Backup != "-" {
+		var err error
+		if from, err = os.Open(c.Backup); err != nil {
+			return err
+		}
+		defer from.Close()
+	}
+	if err := disk.Restore(dir, from); err != nil {
+		return fmt.Errorf("%s is not restored: %w", c.Backup, err)
+	}
+	return checkData(c, dir, stdout)
+}

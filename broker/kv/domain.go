@@ -1,0 +1,236 @@
+// Package kv is the KV domain of the broker: transactions over ordered keys, with one writer for each route (kv.md).
+//
+// The family knows which transactions are open. The content of a transaction belongs to the goroutine of its session, which reads the store
+// without the lock of the family.
+package kv
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/codec"
+	"github.com/fitzwire/fitz/generated/go/metrics"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/route"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// Domain implements domain.Stored and dispatch.KVHandler.
+type Domain struct {
+	*domain.Durable[*family]
+	metrics *metrics.KV
+	bytes   atomic.Int64 // K-24
+}
+
+// New returns a domain without transactions.
+func New(env domain.Env, m *metrics.KV) *Domain {
+	d := &Domain{metrics: m}
+	d.Durable = domain.NewDurable(env, domain.Traits{
+		Notify: wire.TypeKVNotify, Subscribed: func(id uint64) domain.Message { return &wire.KVSubscribeReply{SubscriptionID: id} },
+		Cap: wire.CodeKVSubscriptionLimit, NotAccepted: wire.CodeKVBusy, Lost: wire.CodeKVBackendError, DeadlineMs: env.Limits.CommandDeadlineKVMs,
+		RequestsTotal: m.RequestsTotal, FailuresTotal: m.FailuresTotal, Latency: m.LatencySeconds,
+		Subscriptions: m.Subscriptions, Dropped: m.NotifyDroppedTotal, Ended: m.SubEndedTotal,
+	}, func() *family {
+		return &family{domain: d, sessions: map[uint64]map[uint64]*transaction{}, writers: map[string]*transaction{}}
+	})
+	for _, reason := range []string{requested, idle, aged, overBudget, refused, sessionEnded} {
+		m.RollbacksTotal.WithLabelValues(reason)
+	}
+	return d
+}
+
+// Begin checks the access that its mode needs.
+func (d *Domain) Begin(s peer.Session, call peer.Call, req wire.KVBeginRequestView, _ error) {
+	r, err := route.KV.ParseRoute(string(req.Route))
+	level := wire.AccessRead
+	if req.Mode == wire.KVTxModeReadWrite {
+		level = wire.AccessWrite
+	}
+	switch {
+	case err != nil:
+		d.Refuse(s, call, "", wire.CodeKVInvalidRoute, err.Error())
+	case !s.AuthorizeRoute(level, r):
+		d.Refuse(s, call, "", wire.CodeKVUnauthorized, wire.TextPermissionDenied)
+	case len(r.Canonical()) > bounds.RouteBytesMax: // NOTIFY has the scheme
+		d.Refuse(s, call, "", wire.CodeKVInvalidRoute, "too_long: with its scheme the route exceeds route_bytes_max")
+	default:
+		t := &transaction{session: s, route: r, readOnly: level == wire.AccessRead, persistence: req.Persistence}
+		d.Execute(s, call, store.Reading, len(req.Route), func(f *family, _ clock.Instant) { f.begin(t, call) })
+	}
+}
+
+// use makes the first two checks of K-23, and calls operation without the lock. The transaction does not expire meanwhile.
+func (d *Domain) use(s peer.Session, call peer.Call, id uint64, routeText []byte, operation func(*transaction)) {
+	var found *transaction
+	d.Execute(s, call, store.Reading, len(routeText), func(f *family, now clock.Instant) {
+		switch t := f.find(s.Number(), id, now); {
+		case t == nil:
+			d.Decline(s, call, wire.CodeKVTransactionNotFound, "the session has no such transaction")
+		case !t.hasRoute(codec.Alias(routeText)):
+			d.Decline(s, call, wire.CodeKVInvalidRoute, "the route is not that of the transaction")
+		default:
+			found, t.idleAt = t, now.Add(domain.Ms(d.Limits.KVTxIdleMs))
+			t.inUse.Store(true)
+		}
+	})
+	if found != nil {
+		operation(found)
+		found.inUse.Store(false)
+	}
+}
+
+// Commit is K-01, K-17 and K-22.
+func (d *Domain) Commit(s peer.Session, call peer.Call, req wire.KVCommitRequestView, _ error) {
+	d.use(s, call, req.Tx, req.Route, func(t *transaction) {
+		if req.HasExt {
+			t.persistence = req.Ext.Persistence
+		}
+		batch, reason := t.batch(), d.Store.Refusal(t.need)
+		t.family.Do(func() {
+			if reason != "" {
+				t.family.rollBack(t, refused)
+				d.Decline(s, call, wire.CodeKVBusy, reason)
+				return
+			}
+			t.family.commit(t, call, batch)
+		})
+	})
+}
+
+// Rollback is K-22.
+func (d *Domain) Rollback(s peer.Session, call peer.Call, req wire.KVRollbackRequestView, _ error) {
+	d.use(s, call, req.Tx, req.Route, func(t *transaction) {
+		t.family.Do(func() { t.family.rollBack(t, requested) })
+		s.Reply(call, domain.Success)
+	})
+}
+
+// Get is K-03, K-04 and K-08.
+func (d *Domain) Get(s peer.Session, call peer.Call, req wire.KVGetRequestView, beyondBound error) {
+	d.use(s, call, req.Tx, req.Route, func(t *transaction) {
+		if beyondBound != nil {
+			d.DeclineBound(s, call, beyondBound)
+			return
+		}
+		value, found := t.get(t.key(req.Key))
+		s.Reply(call, domain.Encode(&wire.KVGetReply{HasValue: found, Value: value}))
+	})
+}
+
+// Scan is K-10 to K-12.
+func (d *Domain) Scan(s peer.Session, call peer.Call, req wire.KVScanRequestView, beyondBound error) {
+	d.use(s, call, req.Tx, req.Route, func(t *transaction) {
+		if beyondBound != nil {
+			d.DeclineBound(s, call, beyondBound)
+			return
+		}
+		s.Reply(call, domain.Encode(t.page(&req)))
+	})
+}
+
+// Put is K-07.
+func (d *Domain) Put(s peer.Session, call peer.Call, req wire.KVPutRequestView, beyondBound error) {
+	d.use(s, call, req.Tx, req.Route, func(t *transaction) { t.mutate(call, store.Set, req.Key, req.Value, beyondBound) })
+}
+
+// Insert is K-08.
+func (d *Domain) Insert(s peer.Session, call peer.Call, req wire.KVInsertRequestView, beyondBound error) {
+	d.use(s, call, req.Tx, req.Route, func(t *transaction) { t.mutate(call, store.Set, req.Key, req.Value, beyondBound) })
+}
+
+// Delete is K-08.
+func (d *Domain) Delete(s peer.Session, call peer.Call, req wire.KVDeleteRequestView, beyondBound error) {
+	d.use(s, call, req.Tx, req.Route, func(t *transaction) { t.mutate(call, store.Delete, req.Key, nil, beyondBound) })
+}
+
+// DeleteRange is K-09.
+func (d *Domain) DeleteRange(s peer.Session, call peer.Call, req wire.KVDeleteRangeRequestView, beyondBound error) {
+	d.use(s, call, req.Tx, req.Route, func(t *transaction) { t.mutate(call, store.DeleteRange, req.Start, req.End, beyondBound) })
+}
+
+// Subscribe is W-91 to W-93.
+func (d *Domain) Subscribe(s peer.Session, call peer.Call, sel pattern.Selector, _ wire.KVSubscribeRequestView) {
+	d.Register(s, call, sel)
+}
+
+// Unsubscribe is W-95.
+func (d *Domain) Unsubscribe(s peer.Session, call peer.Call, sel pattern.Selector, _ wire.KVUnsubscribeRequestView) {
+	d.Unregister(s, call, sel)
+}
+
+// Load is part of domain.Stored. Nothing is kept in memory.
+func (d *Domain) Load() error { return nil }
+
+// Check is part of domain.Stored.
+func (d *Domain) Check() (string, error) {
+	keys := 0
+	err := d.Store.Each(store.KVPairs, func(k store.Key, value []byte) bool {
+		keys++
+		_, valid := domain.RouteOf(&route.KV, k.Name)
+		return valid && len(k.Name)+len(k.Suffix)+len(value) <= bounds.KVValueBytesMax
+	})
+	return fmt.Sprintf("kv: %d keys", keys), err
+}
+
+// Status is part of domain.Domain.
+func (d *Domain) Status(s *adminapi.Status) {
+	for _, b := range d.All {
+		s.KV.Transactions += uint64(b.Family.open)
+		s.KV.Subscriptions += uint64(b.Family.Len())
+	}
+}
+
+// Sample is part of domain.Domain.
+func (d *Domain) Sample() {
+	var s adminapi.Status
+	d.Status(&s)
+	d.metrics.Transactions.Set(float64(s.KV.Transactions))
+	d.metrics.TransactionBytes.Set(float64(d.bytes.Load()))
+}
+
+// Routes lists keyspaces for the admin interface.
+func (d *Domain) Routes(ctx context.Context, number uint32, sel pattern.Selector, yield func(adminapi.KVRoute) bool) error {
+	if err := d.Available(store.Reading); err != nil {
+		return err
+	}
+	end, err := d.BeginListing(ctx)
+	if err != nil {
+		return err
+	}
+	defer end()
+	snapshot := d.Store.FlushedSnapshot()
+	defer snapshot.Close()
+	for path := nextPath(snapshot, number, ""); path != "" && ctx.Err() == nil; path = nextPath(snapshot, number, path) {
+		r, _ := domain.RouteOf(&route.KV, path)
+		if !sel.Matches(r) {
+			continue
+		}
+		item, prefix := adminapi.KVRoute{Route: r.Text()}, store.KVPairs.Key(number, path, nil)
+		for key, value := range snapshot.Scan(prefix, store.KVPairs.End(number, path), false) {
+			if ctx.Err() != nil {
+				return ctx.Err()
+			}
+			item.Keys++
+			item.Bytes += uint64(len(key) - len(prefix) + len(value))
+		}
+		if !yield(item) {
+			break
+		}
+	}
+	return ctx.Err()
+}
+
+// nextPath returns the path of the keyspace behind another, or the empty text.
+func nextPath(snapshot *store.Snapshot, family uint32, after string) string {
+	for key := range snapshot.Scan(store.KVPairs.End(family, after), store.KVPairs.End(family, "\xff"), false) {
+		return store.Split(key).Name
+	}
+	return ""
+}

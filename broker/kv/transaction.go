@@ -1,0 +1,158 @@
+package kv
+
+import (
+	"bytes"
+	"sync/atomic"
+
+	"github.com/tidwall/btree"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/codec"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+type transaction struct {
+	family    *family
+	session   peer.Session
+	id        uint64
+	route     pattern.Route
+	readOnly  bool
+	snapshot  *store.Snapshot // of a read-only one
+	committed store.Reader
+
+	// Under the lock of the family.
+	links                    domain.WheelLinks[*transaction]
+	idleAt, agedAt, sparedTo clock.Instant
+	committing               bool
+	behind                   domain.Line // BEGIN requests that wait for its COMMIT
+
+	// Of the session while inUse is set. Keys are those of the store.
+	inUse            atomic.Bool
+	persistence      wire.KVPersistence
+	cleared          btree.Map[string, string]   // deleted ranges, which do not touch: the end by the start
+	writes           btree.Map[string, store.Op] // over them
+	need             store.Need
+	mutations, bytes int64 // K-16
+	charged          int64 // K-24
+}
+
+func (t *transaction) Links() *domain.WheelLinks[*transaction] { return &t.links }
+func (t *transaction) Due() clock.Instant                      { return max(min(t.idleAt, t.agedAt), t.sparedTo) }
+
+// hasRoute is K-06.
+func (t *transaction) hasRoute(text string) bool {
+	return text == t.route.Path() || text == t.route.Canonical()
+}
+
+func (t *transaction) key(key []byte) []byte {
+	return store.KVPairs.Key(t.family.Number, t.route.Path(), key)
+}
+
+func (t *transaction) get(key []byte) (value []byte, found bool) {
+	if op, written := t.writes.Get(codec.Alias(key)); written {
+		return op.Value, op.Verb == store.Set
+	}
+	if _, _, inside := t.clearedAround(key); inside {
+		return nil, false
+	}
+	return t.committed.Get(key)
+}
+
+func (t *transaction) has(key []byte) bool {
+	_, found := t.get(t.key(key))
+	return found
+}
+
+// clearedAround returns the deleted range that contains a key.
+func (t *transaction) clearedAround(key []byte) (low, high string, inside bool) {
+	t.cleared.Descend(codec.Alias(key), func(start, end string) bool {
+		low, high, inside = start, end, codec.Alias(key) < end
+		return false
+	})
+	return low, high, inside
+}
+
+// mutate makes the last four checks of K-23, and executes 104 to 107. value is the end of a range.
+func (t *transaction) mutate(call peer.Call, verb store.Verb, key, value []byte, beyondBound error) {
+	f, s := t.family, t.session
+	size := int64(len(key) + len(value) + bounds.KVMutationOverhead)
+	switch {
+	case t.readOnly:
+		f.Decline(s, call, wire.CodeKVWriteInReadonly, "the transaction is read-only")
+	case beyondBound != nil:
+		f.DeclineBound(s, call, beyondBound)
+	case verb == store.DeleteRange && bytes.Compare(key, value) >= 0:
+		f.Decline(s, call, wire.CodeKVInvalidRoute, wire.TextRangeOrder)
+	case call.Type == wire.TypeKVInsert && t.has(key):
+		f.Decline(s, call, wire.CodeKVKeyExists, "the key is present")
+	case t.mutations >= f.Limits.KVTxMutationsMax || t.bytes+size > f.Limits.KVTxBytesMax:
+		f.Do(func() { f.rollBack(t, overBudget) })
+		f.Decline(s, call, wire.CodeKVTransactionAborted, "the transaction exceeds kv_tx_mutations_max or kv_tx_bytes_max and is rolled back")
+	default:
+		if reason := t.admit(verb, size); reason != "" {
+			f.Decline(s, call, wire.CodeKVBusy, reason)
+			return
+		}
+		if key = t.key(key); verb == store.DeleteRange {
+			t.clear(string(key), string(t.key(value)))
+		} else {
+			t.writes.Set(codec.Alias(key), store.Op{Verb: verb, Key: key, Value: bytes.Clone(value)})
+		}
+		s.Reply(call, domain.Success)
+	}
+}
+
+// admit counts a mutation, or returns why the broker has no room for it (ST-06, K-24).
+func (t *transaction) admit(verb store.Verb, size int64) (reason string) {
+	d, need, charge := t.family.domain, store.Removing, size+int64(len(t.route.Path()))
+	switch verb {
+	case store.Set:
+		need = store.Adding
+	case store.DeleteRange:
+		charge += int64(len(t.route.Path()))
+	}
+	if reason := d.Store.Refusal(need); reason != "" {
+		return reason
+	}
+	if d.bytes.Add(charge) > d.Limits.KVTxTotalBytesMax {
+		d.bytes.Add(-charge)
+		return "open transactions have reached kv_tx_total_bytes_max"
+	}
+	t.need, t.mutations, t.bytes, t.charged = max(t.need, need), t.mutations+1, t.bytes+size, t.charged+charge
+	return ""
+}
+
+// clear deletes a range: the writes in it go, and it is joined with the ranges that it touches.
+func (t *transaction) clear(low, high string) {
+	for it := t.writes.Iter(); it.Seek(low) && it.Key() < high; it = t.writes.Iter() {
+		t.writes.Delete(it.Key())
+	}
+	var joined []string
+	t.cleared.Descend(high, func(start, end string) bool {
+		if end < low {
+			return false
+		}
+		low, high, joined = min(low, start), max(high, end), append(joined, start)
+		return true
+	})
+	for _, start := range joined {
+		t.cleared.Delete(start)
+	}
+	t.cleared.Set(low, high)
+}
+
+func (t *transaction) batch() store.Batch {
+	batch := make(store.Batch, 0, t.cleared.Len()+t.writes.Len())
+	for low, high := range t.cleared.Scan {
+		batch.DeleteRange([]byte(low), []byte(high))
+	}
+	for _, op := range t.writes.Scan {
+		batch = append(batch, op)
+	}
+	return batch
+}

@@ -1,0 +1,207 @@
+package queue
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/subscription"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// request is a RESERVE that is held in its session.
+type request struct {
+	deadline
+	filed      subscription.Registration[*request] // among the parked ones, with its selector
+	client     *client
+	call       peer.Call
+	time, wait time.Duration
+	batch      int
+	after      *message // the last ENQUEUE of its session that it must see (ST-04)
+}
+
+func (r *request) routed() bool { return r.filed.Selector.Wildcard() }
+
+func unlabelled(r *request) bool { return r.call.Label == 0 }
+
+// The reply without messages, and the bytes of a message beside its route and body.
+var (
+	nothing      = domain.Encode(&wire.QueueReserveReply{})
+	messageFrame = len(domain.Encode(&wire.QueueReservedMessage{}))
+	routedFrame  = len(domain.Encode(&wire.QueueRoutedMessage{}))
+)
+
+func (f *family) reserve(r *request) {
+	for q, m := range r.client.storing {
+		if r.filed.Selector.Matches(q.route) && (r.after == nil || m.id > r.after.id) {
+			r.after = m
+		}
+	}
+	r.client.behind = append(r.client.behind, r)
+	f.advance(r.client)
+}
+
+// advance examines the requests of a session that nothing keeps behind any more.
+func (f *family) advance(c *client) {
+	blocked := slices.ContainsFunc(c.parked, unlabelled)
+	c.behind = slices.DeleteFunc(c.behind, func(r *request) bool {
+		waits := r.after != nil && r.after.state == storing || unlabelled(r) && blocked
+		if !waits {
+			f.examine(r)
+		}
+		blocked = blocked || unlabelled(r) && (waits || r.call.Parked)
+		return !waits
+	})
+}
+
+func (f *family) examine(r *request) {
+	s, sel := r.client.session, r.filed.Selector
+	switch {
+	case r.routed() && f.matching(sel.Masks()) > f.Limits.QueueWildcardQueuesMax:
+		f.Decline(s, r.call, wire.CodeQueueBadRequest, "the selector matches more than queue_wildcard_queues_max queues")
+	case f.credit(r.client) == 0:
+		f.Decline(s, r.call, wire.CodeQueueFull, "queue_reservations_per_session_max is reached")
+	case f.nextReady(sel) != nil:
+		f.grant(r, nil)
+	case r.wait == 0:
+		s.Reply(r.call, nothing)
+	case int64(len(r.client.parked)) >= f.Limits.QueueParkedPerSessionMax:
+		f.Decline(s, r.call, wire.CodeQueueFull, "queue_parked_per_session_max is reached")
+	case f.parkedOn[sel.Path()] >= f.Limits.QueueWaitersPerQueueMax:
+		f.Decline(s, r.call, wire.CodeQueueFull, "queue_waiters_per_queue_max is reached")
+	default:
+		f.park(r)
+	}
+}
+
+// credit returns how many more messages a session may reserve.
+func (f *family) credit(c *client) int {
+	return int(f.Limits.QueueReservationsPerSessionMax) - len(c.reserved)
+}
+
+// grant reserves messages of one queue, or for nil of all that match, each once in a round.
+func (f *family) grant(r *request, only *queue) {
+	var taken []*message
+	var items []wire.QueueRoutedMessage
+	room, expiry := bounds.ReplyValueMax-len(nothing), f.Clock.Now().Add(r.time)
+	for range min(r.batch, f.credit(r.client)) {
+		q := only
+		if q == nil {
+			q = f.nextReady(r.filed.Selector)
+		}
+		if q == nil || q.ready.Len() == 0 {
+			break
+		}
+		_, m, _ := q.ready.Min()
+		f.domain.metrics.ExaminedTotal.Inc()
+		if room -= r.size(m); room < 0 {
+			break
+		}
+		m.session, m.token, m.at = r.client.session.Number(), f.tokens.Uint64(), expiry
+		if f.move(m, reserved); r.routed() && q.ready.Len() > 0 {
+			q.leaveGroups()
+			q.joinGroups()
+		}
+		taken, items = append(taken, m), append(items, wire.QueueRoutedMessage{ConcreteRoute: q.route.Text(), MessageID: m.id, Token: m.token})
+	}
+	f.Then(func() { f.deliver(r, taken, items) })
+}
+
+// size returns the bytes of a message in the reply.
+func (r *request) size(m *message) int {
+	if r.routed() {
+		return routedFrame + len(m.queue.route.Text()) + int(m.size)
+	}
+	return messageFrame + int(m.size)
+}
+
+// deliver reads the bodies and answers, without the lock. A session that takes no reply is ending, and Drop follows.
+func (f *family) deliver(r *request, taken []*message, items []wire.QueueRoutedMessage) {
+	var routed wire.QueueReserveRoutedReply
+	var plain wire.QueueReserveReply
+	for i, item := range items {
+		var found bool
+		if item.Body, found = f.Store.Get(taken[i].bodyKey()); !found {
+			continue // purged, or expired and completed by another, while the disk was slow
+		}
+		if r.routed() {
+			routed.Messages = append(routed.Messages, item)
+		} else {
+			plain.Messages = append(plain.Messages, wire.QueueReservedMessage{MessageID: item.MessageID, Token: item.Token, Body: item.Body})
+		}
+	}
+	if r.routed() {
+		r.client.session.Reply(r.call, domain.Encode(&routed))
+	} else {
+		r.client.session.Reply(r.call, domain.Encode(&plain))
+	}
+}
+
+func (f *family) park(r *request) {
+	f.sequence++
+	r.call, r.filed.ID, r.at = r.client.session.Park(r.call), f.sequence, f.Clock.Now().Add(r.wait)
+	r.client.parked = append(r.client.parked, r)
+	f.parked.Add(&r.filed)
+	f.wheel.Add(r)
+	if !r.routed() {
+		f.parkedOn[r.filed.Selector.Path()]++
+	}
+}
+
+func (f *family) unpark(r *request) {
+	r.client.parked = slices.DeleteFunc(r.client.parked, func(other *request) bool { return other == r })
+	f.parked.Remove(&r.filed)
+	f.wheel.Remove(r)
+	if unlabelled(r) && len(r.client.behind) > 0 {
+		f.Then(func() { f.Do(func() { f.advance(r.client) }) }) // in a turn of its own, behind the requests that were parked before
+	}
+	if path := r.filed.Selector.Path(); f.parkedOn[path] > 1 {
+		f.parkedOn[path]--
+	} else if delete(f.parkedOn, path); !r.routed() {
+		if q, known := f.queues.Get(path); known {
+			f.used(q)
+		}
+	}
+}
+
+// serveParked gives the ready messages of a queue to parked requests, first in, first out.
+func (f *family) serveParked(q *queue) {
+	var matches subscription.Matches[*request]
+	for after := uint64(0); q.ready.Len() > 0; {
+		domain.Match(f.parked, &matches, q.route, after, math.MaxUint64)
+		next := matches.Next()
+		if next == nil {
+			return
+		}
+		if r := next.Value; f.credit(r.client) > 0 && !r.client.session.Congested() {
+			f.unpark(r)
+			f.grant(r, q)
+		}
+		after = next.ID
+	}
+}
+
+// expire is Q-14.
+func (r *request) expire(f *family) {
+	f.unpark(r)
+	r.client.session.Reply(r.call, nothing)
+}
+
+func (f *family) cancel(c *client, label uint64) bool {
+	named := func(r *request) bool { return r.call.Label == label }
+	var r *request
+	if at := slices.IndexFunc(c.parked, named); at >= 0 {
+		r = c.parked[at]
+		f.unpark(r)
+	} else if at := slices.IndexFunc(c.behind, named); at >= 0 {
+		r = c.behind[at]
+		c.behind = slices.Delete(c.behind, at, at+1)
+	} else {
+		return false
+	}
+	f.Decline(c.session, r.call, wire.CodeRequestCancelled, wire.TextCancelled)
+	return true
+}

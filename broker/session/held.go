@@ -1,0 +1,128 @@
+package session
+
+import (
+	"slices"
+
+	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// held are the requests of a session whose first reply comes after their handler has returned. Its tables are nil until they are needed
+// (invariant 12), and bounded by session_in_flight_max and queue_parked_per_session_max.
+type held struct {
+	tickets   uint64
+	executing int64 // what counts for session_in_flight_max
+	// lines have the unlabelled requests of a type from the oldest one without a reply on (W-41, W-47).
+	lines map[wire.MessageType][]place
+	// cancels are the labels whose CANCELLED follows their reply (W-73).
+	cancels map[uint64]bool
+}
+
+// place is one request in a line.
+type place struct {
+	ticket uint64
+	reply  []byte // nil until it is known
+}
+
+// Hold is part of peer.Session. admit has seen to it that the label has room.
+func (s *Session) Hold(call peer.Call) peer.Call {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.holdLocked(call)
+}
+
+func (s *Session) holdLocked(call peer.Call) peer.Call {
+	h := &s.held
+	if call.Ticket != 0 {
+		return call
+	}
+	h.tickets++
+	h.executing++
+	call.Ticket = h.tickets
+	if call.Label != 0 {
+		s.labels.keep(call)
+		return call
+	}
+	if h.lines == nil {
+		h.lines = map[wire.MessageType][]place{}
+	}
+	h.lines[call.Type] = append(h.lines[call.Type], place{ticket: call.Ticket})
+	return call
+}
+
+// Park is part of peer.Session.
+func (s *Session) Park(call peer.Call) peer.Call {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.held.executing--
+	s.progress.Broadcast()
+	call.Parked = true
+	return call
+}
+
+// Congested is part of peer.Session.
+func (s *Session) Congested() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.ending || s.congestedLocked()
+}
+
+// replyLocked enqueues a first reply, or keeps it for its place in line. False: the session ends.
+func (s *Session) replyLocked(call peer.Call, value []byte) bool {
+	if call.Ticket == 0 && (call.Label != 0 || len(s.held.lines[call.Type]) == 0) {
+		s.enqueueLocked(answers, call.Label, call.Type, value)
+		s.answeredLocked(call)
+		return !s.ending
+	}
+	if call = s.holdLocked(call); call.Parked {
+		s.held.executing++
+	}
+	if call.Label == 0 {
+		s.replyInLineLocked(call, value)
+	} else {
+		s.replyByLabelLocked(call, value)
+	}
+	s.progress.Broadcast()
+	return !s.ending
+}
+
+func (s *Session) replyInLineLocked(call peer.Call, value []byte) {
+	line := s.held.lines[call.Type]
+	at := slices.IndexFunc(line, func(p place) bool { return p.ticket == call.Ticket })
+	line[at].reply = slices.Clone(value)
+	for ; len(line) > 0 && line[0].reply != nil; line = line[1:] {
+		s.enqueueLocked(answers, 0, call.Type, line[0].reply)
+		line[0].reply = nil
+		s.held.executing--
+	}
+	s.held.lines[call.Type] = line
+}
+
+func (s *Session) replyByLabelLocked(call peer.Call, value []byte) {
+	s.enqueueLocked(answers, call.Label, call.Type, value)
+	s.settledLocked(call)
+	s.held.executing--
+	if s.held.cancels[call.Label] {
+		delete(s.held.cancels, call.Label)
+		s.held.executing--
+		cancelled, _ := (&wire.Cancelled{CorrelationID: call.Label, Outcome: wire.CancelOutcomeAlreadyCompleted}).AppendValue(nil) // no label is 0
+		s.enqueueLocked(answers, 0, wire.TypeCancelled, cancelled)
+	}
+}
+
+// cancelLater leaves the answer of a CANCEL to the reply of a held request (W-73, W-79). False: that is enqueued.
+func (s *Session) cancelLater(label uint64) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.labels.waiting[label].Ticket == 0 {
+		return false
+	}
+	if s.held.cancels == nil {
+		s.held.cancels = map[uint64]bool{}
+	}
+	if !s.held.cancels[label] {
+		s.held.cancels[label] = true
+		s.held.executing++
+	}
+	return true
+}

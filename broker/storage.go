@@ -1,0 +1,89 @@
+package broker
+
+import (
+	"errors"
+	"io"
+
+	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/kv"
+	"github.com/fitzwire/fitz/broker/queue"
+	"github.com/fitzwire/fitz/broker/schedule"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/stream"
+	"github.com/fitzwire/fitz/generated/go/metrics"
+)
+
+// WithDisk sets what opens the data directory when the setting storage is local. Without it the data is in memory whatever the setting, so
+// that tests and the test kit neither link the engine nor leave files.
+func WithDisk(open func() (store.Engine, error)) Option { return func(b *Broker) { b.openDisk = open } }
+
+// WithStorageFailure sets what ends the process when the store fails (ST-05). It must not return. Without it the broker panics.
+func WithStorageFailure(fail func(error)) Option { return func(b *Broker) { b.storageFailed = fail } }
+
+// durable is the store with the domains on it.
+type durable struct {
+	store    *store.Store
+	kv       *kv.Domain
+	queue    *queue.Domain
+	stream   *stream.Domain
+	schedule *schedule.Domain
+}
+
+// assembleDurable makes domains that refuse every request until openStore has succeeded.
+func (b *Broker) assembleDurable(tokenSeed [32]byte) {
+	c, registry := b.config, b.observed.registry
+	b.store = store.New(&c.Limits, b.clock, metrics.NewStorage(registry), b.storageFailed)
+	env := domain.Env{Limits: &c.Limits, Clock: b.clock, Store: b.store}
+	b.kv = kv.New(env, metrics.NewKV(registry))
+	b.queue = queue.New(env, metrics.NewQueue(registry), tokenSeed)
+	b.stream = stream.New(env, metrics.NewStream(registry), c.StreamRetention, c.StreamErrorForm)
+	b.schedule = schedule.New(env, metrics.NewSchedule(registry))
+}
+
+func (d *durable) open(e store.Engine) error {
+	return d.store.Open(e, d.kv, d.queue, d.stream, d.schedule)
+}
+
+func (b *Broker) onDisk() bool { return b.openDisk != nil && b.config.Storage == config.StorageLocal }
+
+// openStore is ST-07 and ST-08.
+func (b *Broker) openStore() error {
+	c := b.config
+	if !b.onDisk() {
+		return b.open(store.Memory(uint64(c.Limits.StorageMemoryBytesMax)))
+	}
+	engine, err := b.openDisk()
+	if errors.Is(err, store.ErrUnwritable) && c.DataDirFrom == "" {
+		b.log.Warn("KV, queues, streams and schedules are refused", "error", err)
+		b.store.Refuse(err.Error())
+		return nil
+	}
+	if err == nil {
+		err = placed(c.DataDir, b.open(engine))
+	}
+	if err == nil {
+		b.log.Info("store opened", "dir", c.DataDir)
+	}
+	return placed(c.DataDirFrom, err)
+}
+
+// CheckData checks every invariant of every domain in an engine, and closes it. It writes a line for each domain.
+func CheckData(c *config.Config, engine store.Engine, out io.Writer, options ...Option) error {
+	b := prepare(c, options)
+	b.assembleDurable([32]byte{})
+	defer b.store.Close()
+	if err := b.open(engine); err != nil {
+		return err
+	}
+	for _, d := range []domain.Stored{b.kv, b.queue, b.stream, b.schedule} {
+		summary, err := d.Check()
+		if err == nil {
+			_, err = io.WriteString(out, summary+"\n")
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

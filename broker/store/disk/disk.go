@@ -1,0 +1,157 @@
+// Package disk is the engine of the store for a directory, on Pebble. Only the broker programs import it.
+//
+//	DIR/VERSION  the format, and how many writes were flushed (witness.go)
+//	DIR/db/      the files of Pebble
+package disk
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/fitzwire/fitz/broker/store"
+)
+
+// Range deletions make reads slow while they are in the memtable, and deleted data takes space until they have left it. So it is written
+// out after that many of them, or that time.
+const (
+	rangesMax    = 256
+	reclaimDelay = time.Second
+)
+
+// engine implements store.Engine.
+type engine struct {
+	source
+	Options
+	db      *pebble.DB
+	lock    *pebble.Lock
+	witness *witness
+	writes  uint64 // calls of Apply in the life of the directory
+	ranges  int
+	stalls  atomic.Uint64
+	running atomic.Bool // errors are not returned by the start any more
+
+	reclaim    *time.Timer
+	reclaiming sync.Mutex // held from Reclaim until its timer has done
+}
+
+func (e *engine) Apply(batches []store.Batch, flush bool) error {
+	b := e.db.NewBatch()
+	e.writes++
+	err := b.Merge(tallyKey, tally{1, e.writes}.encode(), nil)
+	for _, batch := range batches {
+		for _, op := range batch {
+			switch op.Verb {
+			case store.Set:
+				err = errors.Join(err, b.Set(op.Key, op.Value, nil))
+			case store.Delete:
+				err = errors.Join(err, b.Delete(op.Key, nil))
+			case store.DeleteRange:
+				e.ranges++
+				err = errors.Join(err, b.DeleteRange(op.Key, op.Value, nil))
+			}
+		}
+	}
+	if err == nil {
+		err = e.commit(b, flush)
+	}
+	if err == nil && flush && e.witness != nil {
+		err = e.witness.write(e.writes)
+	}
+	if err == nil && e.ranges >= rangesMax {
+		e.ranges = 0
+		_, err = e.db.AsyncFlush()
+	}
+	return err
+}
+
+func (e *engine) commit(b *pebble.Batch, flush bool) (err error) {
+	defer recovered(&err)
+	return errors.Join(b.Commit(&pebble.WriteOptions{Sync: flush}), b.Close())
+}
+
+// recovered makes an error of a panic, which is how Pebble reports some failures of the disk and some damage.
+func recovered(err *error) {
+	if cause := recover(); cause != nil {
+		*err = fmt.Errorf("%v", cause)
+	}
+}
+
+func (e *engine) Snapshot() store.Source { return source{e.db.NewSnapshot()} }
+
+// Space reports no free bytes for a file system that does not answer: that is no failed write, and ends no lease.
+func (e *engine) Space() (free, total uint64) {
+	usage, err := e.FS.GetDiskUsage(e.Dir)
+	if err != nil {
+		return 0, math.MaxUint64
+	}
+	return usage.AvailBytes, usage.TotalBytes
+}
+
+func (e *engine) Reclaim() {
+	if !e.reclaiming.TryLock() {
+		return
+	}
+	e.reclaim = time.AfterFunc(reclaimDelay, func() {
+		defer e.reclaiming.Unlock()
+		if _, err := e.db.AsyncFlush(); err != nil {
+			e.Fail(err)
+		}
+	})
+}
+
+func (e *engine) Stats() store.Stats {
+	m := e.db.Metrics()
+	return store.Stats{Kind: "local", Bytes: m.DiskSpaceUsage(), Files: uint64(m.Total().TablesCount + m.WAL.Files), Stalls: e.stalls.Load()}
+}
+
+func (e *engine) Close() (err error) {
+	if e.reclaim != nil && !e.reclaim.Stop() {
+		e.reclaiming.Lock()
+	}
+	if e.db != nil {
+		err = e.db.Close()
+	}
+	if e.witness != nil {
+		err = errors.Join(err, e.witness.Sync(), e.witness.Close())
+	}
+	return errors.Join(err, e.lock.Close())
+}
+
+// source implements store.Source.
+type source struct{ pebble.Reader }
+
+func (s source) Get(key []byte) ([]byte, bool, error) {
+	value, closer, err := s.Reader.Get(key)
+	if errors.Is(err, pebble.ErrNotFound) {
+		return nil, false, nil
+	} else if err != nil {
+		return nil, false, err
+	}
+	value = bytes.Clone(value)
+	return value, true, closer.Close()
+}
+
+func (s source) Scan(low, high []byte, reverse bool, yield func(key, value []byte) bool) error {
+	it, err := s.NewIter(&pebble.IterOptions{LowerBound: low, UpperBound: high})
+	if err != nil {
+		return err
+	}
+	first, next := it.First, it.Next
+	if reverse {
+		first, next = it.Last, it.Prev
+	}
+	for more := first(); more; more = next() {
+		var value []byte
+		if value, err = it.ValueAndErr(); err != nil || !yield(it.Key(), value) {
+			break
+		}
+	}
+	return errors.Join(err, it.Close())
+}

@@ -1,0 +1,100 @@
+package disk
+
+import (
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/fitzwire/fitz/broker/store"
+)
+
+// Pebble takes damage near the end of its log or of its list of files for a write that a crash has torn, and opens without what follows.
+// ST-07 forbids that. So every write is counted in the data, which shows a hole, and the number of flushed writes is noted beside the data,
+// which shows a missing end.
+
+// format is the version of the directory: of this package and of the tables of package store.
+const format = 1
+
+// witness is the file VERSION. It is overwritten after each flush, within one sector, and not flushed itself: a power cut can leave an
+// older number, never a newer one.
+type witness struct{ vfs.File }
+
+func witnessText(flushed uint64) []byte {
+	text := fmt.Appendf(nil, "fitz data %d\nflushed %020d\n", format, flushed)
+	return fmt.Appendf(text, "crc32 %08x\n", crc32.ChecksumIEEE(text))
+}
+
+func (w *witness) write(flushed uint64) error {
+	_, err := w.WriteAt(witnessText(flushed), 0)
+	return err
+}
+
+func readWitness(files vfs.FS, name string) (flushed uint64, err error) {
+	f, err := files.Open(name)
+	if err != nil {
+		return 0, err
+	}
+	text, err := io.ReadAll(io.LimitReader(f, 1<<10))
+	if err = errors.Join(err, f.Close()); err != nil {
+		return 0, err
+	}
+	version := format
+	_, _ = fmt.Sscanf(string(text), "fitz data %d\nflushed %d\n", &version, &flushed) // the comparison below finds what fails
+	switch {
+	case version != format:
+		return 0, fmt.Errorf("%s: the data has format %d, and this fitzd reads format %d; run the fitzd that wrote it, or restore a backup", name, version, format)
+	case string(text) != string(witnessText(flushed)):
+		return 0, damaged(name, errors.New("wrong checksum"))
+	}
+	return flushed, nil
+}
+
+// createWitness makes the file appear whole.
+func createWitness(files vfs.FS, name string, flushed uint64) error {
+	f, err := files.Create(name+".new", vfs.WriteCategoryUnspecified)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(witnessText(flushed))
+	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	return errors.Join(files.Rename(name+".new", name), syncDir(files, files.PathDir(name)))
+}
+
+func syncDir(files vfs.FS, name string) error {
+	dir, err := files.OpenDir(name)
+	if err != nil {
+		return err
+	}
+	return errors.Join(dir.Sync(), dir.Close())
+}
+
+var tallyKey = []byte{0}
+
+// tally is how many writes are present, and the number of the last. It implements pebble.ValueMerger.
+type tally struct{ count, last uint64 }
+
+func (t tally) encode() []byte { return store.AppendNumbers(nil, t.count, t.last) }
+
+func (t *tally) MergeNewer(value []byte) error {
+	var other tally
+	if _, ok := store.ReadNumbers(value, &other.count, &other.last); !ok {
+		return store.Damage(tallyKey)
+	}
+	t.count, t.last = t.count+other.count, max(t.last, other.last)
+	return nil
+}
+
+func (t *tally) MergeOlder(value []byte) error { return t.MergeNewer(value) }
+
+func (t *tally) Finish(bool) ([]byte, io.Closer, error) { return t.encode(), nil, nil }
+
+var merger = &pebble.Merger{Name: "fitz.tally", Merge: func(_, value []byte) (pebble.ValueMerger, error) {
+	t := &tally{}
+	return t, t.MergeNewer(value)
+}}

@@ -1,0 +1,159 @@
+package store
+
+import (
+	"encoding/binary"
+	"errors"
+	"strings"
+)
+
+// ErrUnwritable is the error of a directory that holds no data and cannot be created.
+var ErrUnwritable = errors.New("the data directory cannot be created")
+
+// Engine keeps ordered keys. It is safe for concurrent use, but Apply is called by one goroutine. Every error is final (ST-05).
+type Engine interface {
+	Source
+	// Apply makes the batches readable, all or none. With flush it returns when they and all before them survive a loss of power.
+	Apply(batches []Batch, flush bool) error
+	// Snapshot returns the present moment.
+	Snapshot() Source
+	// Space returns the free bytes and the size of what holds the data.
+	Space() (free, total uint64)
+	// Reclaim begins to free the space of what was deleted.
+	Reclaim()
+	Stats() Stats
+}
+
+// Source is an engine or one moment of it.
+type Source interface {
+	// Get returns a value that the caller may keep and must not change.
+	Get(key []byte) (value []byte, found bool, err error)
+	// Scan yields the pairs with low <= key < high. They are valid until yield returns.
+	Scan(low, high []byte, reverse bool, yield func(key, value []byte) bool) error
+	Close() error
+}
+
+// Stats describe an engine.
+type Stats struct {
+	Kind                 string // value of the setting storage
+	Bytes, Files, Stalls uint64
+}
+
+// Verb is what an Op does.
+type Verb uint8
+
+// The verbs.
+const (
+	Set Verb = iota
+	Delete
+	DeleteRange // Value is the key behind the last one
+)
+
+// Op is one step of a batch.
+type Op struct {
+	Verb       Verb
+	Key, Value []byte
+}
+
+// Batch is one durable change. It owns the bytes that it is given.
+type Batch []Op
+
+// Set sets the value of a key.
+func (b *Batch) Set(key, value []byte) { *b = append(*b, Op{Set, key, value}) }
+
+// Delete removes a key.
+func (b *Batch) Delete(key []byte) { *b = append(*b, Op{Delete, key, nil}) }
+
+// DeleteRange removes the keys with low <= key < high.
+func (b *Batch) DeleteRange(low, high []byte) { *b = append(*b, Op{DeleteRange, low, high}) }
+
+// Overhead is about the memory that a pair takes beside its bytes.
+const Overhead = 96
+
+func (b Batch) size() int64 {
+	n := Overhead
+	for _, op := range b {
+		n += len(op.Key) + len(op.Value) + Overhead
+	}
+	return int64(n)
+}
+
+// Table is the first byte of a key. A key goes on with its family, a name, a zero byte, which no route contains, and a suffix. A change
+// of a layout needs a new version of the directory and of the backup.
+type Table byte
+
+// The tables. The byte 0 belongs to the engine.
+const (
+	KVPairs        Table = 'k' // path, key: value
+	QueueBodies    Table = 'b' // id: body
+	QueueMessages  Table = 'q' // path, id: due, size, attempts, dead
+	QueueIDs       Table = 'i' // the largest id that may be in use
+	StreamHeads    Table = 'h' // path: first, next, bytes, oldest
+	StreamRecords  Table = 'r' // path, offset: record
+	StreamCommits  Table = 'x' // scope, its offset of the last record: where the records are
+	Schedules      Table = 's' // path: the value of CREATE
+	ScheduleClaims Table = 'c' // the last minute
+)
+
+const nameOffset = 5 // behind table and family
+
+// Key returns a key in memory of its own.
+func (t Table) Key(family uint32, name string, suffix []byte) []byte {
+	key := append(make([]byte, 0, nameOffset+len(name)+1+len(suffix)), byte(t))
+	return append(append(append(binary.BigEndian.AppendUint32(key, family), name...), 0), suffix...)
+}
+
+// At returns the key whose suffix is a number. Such keys have the order of their numbers.
+func (t Table) At(family uint32, name string, n uint64) []byte {
+	var suffix [8]byte
+	return t.Key(family, name, binary.BigEndian.AppendUint64(suffix[:0], n))
+}
+
+// End returns the key behind all keys of a name.
+func (t Table) End(family uint32, name string) []byte {
+	key := t.Key(family, name, nil)
+	key[len(key)-1]++
+	return key
+}
+
+// Key is a key in its parts.
+type Key struct {
+	Family       uint32 // 0, which no family has, when the key is malformed
+	Name, Suffix string
+}
+
+// Split takes a key apart.
+func Split(key []byte) Key {
+	name, suffix, ok := strings.Cut(string(key[min(nameOffset, len(key)):]), "\x00")
+	if !ok {
+		return Key{}
+	}
+	return Key{binary.BigEndian.Uint32(key[1:]), name, suffix}
+}
+
+// Number returns the number of a key that At has made.
+func (k Key) Number() (n uint64, ok bool) {
+	if len(k.Suffix) != 8 {
+		return 0, false
+	}
+	return binary.BigEndian.Uint64([]byte(k.Suffix)), true
+}
+
+// AppendNumbers appends numbers to a value.
+func AppendNumbers(value []byte, numbers ...uint64) []byte {
+	for _, n := range numbers {
+		value = binary.AppendUvarint(value, n)
+	}
+	return value
+}
+
+// ReadNumbers reads what AppendNumbers has written, and returns the bytes behind it.
+func ReadNumbers(value []byte, numbers ...*uint64) (rest []byte, ok bool) {
+	for _, n := range numbers {
+		var size int
+		if *n, size = binary.Uvarint(value); size <= 0 {
+			return nil, false
+		}
+		value = value[size:]
+	}
+	return value, true
+}

@@ -1,0 +1,94 @@
+package store
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"math"
+
+	"github.com/fitzwire/fitz/internal/backup"
+)
+
+// Reader reads the store or one moment of it. It may wait for the disk, so its caller holds no lock. It can show a change before the Done
+// of that: a domain keeps readers away from such keys (ST-04).
+type Reader struct {
+	source Source
+	store  *Store
+}
+
+// Get returns the value of a key, which must not be changed.
+func (r Reader) Get(key []byte) (value []byte, found bool) {
+	value, found, err := r.source.Get(key)
+	r.store.Fail(err)
+	return value, found
+}
+
+// Scan yields the pairs with low <= key < high, each valid until the next.
+func (r Reader) Scan(low, high []byte, reverse bool) iter.Seq2[[]byte, []byte] {
+	return func(yield func(key, value []byte) bool) {
+		if bytes.Compare(low, high) < 0 {
+			r.store.Fail(r.source.Scan(low, high, reverse, yield))
+		}
+	}
+}
+
+// Each calls take for the pairs of a table. The error names the first that take finds wrong.
+func (r Reader) Each(t Table, take func(k Key, value []byte) (right bool)) error {
+	for key, value := range r.Scan([]byte{byte(t)}, []byte{byte(t) + 1}, false) {
+		if k := Split(key); k.Family == 0 || !take(k, value) {
+			return Damage(key)
+		}
+	}
+	return nil
+}
+
+// Damage is the error of a pair that breaks an invariant of its domain.
+func Damage(key []byte) error {
+	return fmt.Errorf("the entry %.200q is missing or contradicts others; restore a backup with fitzd restore", key)
+}
+
+// Snapshot is one moment of the store. It keeps the data that changes until it is closed.
+type Snapshot struct{ Reader }
+
+// Snapshot returns the present moment.
+func (s *Store) Snapshot() *Snapshot {
+	snapshot := &Snapshot{Reader{s.engine.Snapshot(), s}}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.snapshots[snapshot] = s.clock.Now()
+	return snapshot
+}
+
+// Close ends a snapshot that is not read any more.
+func (s *Snapshot) Close() {
+	s.store.Fail(s.source.Close())
+	s.store.mu.Lock()
+	defer s.store.mu.Unlock()
+	delete(s.store.snapshots, s)
+}
+
+// FlushedSnapshot waits for a moment at which everything is flushed, and returns it.
+func (s *Store) FlushedSnapshot() *Snapshot {
+	taken := make(chan *Snapshot, 1)
+	s.Submit(Change{Done: func() { taken <- s.Snapshot() }})
+	return <-taken
+}
+
+// Backup writes all data of one moment. One runs at a time, because each keeps old data from being freed; others wait until ctx ends.
+func (s *Store) Backup(ctx context.Context, w io.Writer) error {
+	if reason := s.Refusal(Reading); reason != "" {
+		return errors.New(reason)
+	}
+	select {
+	case s.copying <- struct{}{}:
+		defer func() { <-s.copying }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	snapshot := s.FlushedSnapshot()
+	defer snapshot.Close()
+	return backup.Write(w, snapshot.Scan([]byte{1}, []byte{math.MaxUint8}, false))
+}

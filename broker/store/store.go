@@ -1,0 +1,315 @@
+// Package store puts the durable changes of a broker into one order, and makes many of them durable with one flush (storage.md).
+//
+// A domain submits a change during the turn of its family and goes on. One goroutine hands all that has gathered to the engine, and calls
+// back in the same order. Package disk has the engine for a directory.
+package store
+
+import (
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/metrics"
+)
+
+// Change is a batch with what follows from it. Without a batch it only waits for the changes before it. Its functions may be nil; they are
+// called by the goroutine of the store and must not wait for it.
+type Change struct {
+	Batch Batch
+	// Within is the time in which it is flushed after Done, at most storage_flush_ms. With 0, Done follows the flush.
+	Within  time.Duration
+	Done    func() // it can be read
+	Flushed func() // after Done
+}
+
+// Buffered is the longest Change.Within.
+const Buffered = time.Duration(clock.Never)
+
+// Need is what a request asks of the store.
+type Need uint8
+
+// The needs. Each includes those before it.
+const (
+	Reading Need = iota
+	Removing
+	Adding
+)
+
+// spaceAge is for how long, and spaceBytes for how many written bytes, a look at the free space holds.
+const (
+	spaceAge   = 100 * time.Millisecond
+	spaceBytes = 1 << 20
+)
+
+// Store is safe for concurrent use. Nothing may be read or submitted unless Refusal allows it.
+type Store struct {
+	Reader
+	limits  *bounds.Limits
+	clock   clock.Clock
+	metrics *metrics.Storage
+	fail    func(error)
+	engine  Engine
+
+	closed        atomic.Pointer[string] // why nothing is accepted; nil while it serves
+	pending       atomic.Int64           // bytes
+	free, reserve atomic.Uint64
+	measured      atomic.Int64 // clock.Instant
+	flusher       sync.WaitGroup
+	copying       chan struct{} // held while a backup is written
+
+	mu        sync.Mutex
+	work      sync.Cond
+	changes   []Change
+	submitted uint64        // number of the last change in the one order
+	done      uint64        // and of the last whose Done has returned
+	writing   clock.Instant // since when; clock.Never between writes
+	ending    bool
+	snapshots map[*Snapshot]clock.Instant
+	stalls    uint64 // that the metric has
+
+	// Of the flusher.
+	unflushed  int      // batches
+	flushed    []func() // that wait for the next flush
+	unmeasured int64    // bytes
+	timer      clock.Timer
+	flushAt    clock.Instant
+}
+
+// New returns a store that is not open. fail gets every error of the engine and must not return (ST-05).
+func New(limits *bounds.Limits, c clock.Clock, m *metrics.Storage, fail func(error)) *Store {
+	s := &Store{limits: limits, clock: c, metrics: m, fail: fail, writing: clock.Never, flushAt: clock.Never, snapshots: map[*Snapshot]clock.Instant{}}
+	s.work.L, s.copying = &s.mu, make(chan struct{}, 1)
+	s.Refuse("the store is being opened")
+	return s
+}
+
+// Refuse sets the reason for which nothing is accepted.
+func (s *Store) Refuse(reason string) {
+	reason = "storage unavailable: " + reason
+	s.closed.Store(&reason)
+}
+
+// Loader is a domain with data in the store.
+type Loader interface {
+	// Load reads what the domain keeps in memory, before the first request.
+	Load() error
+}
+
+// Open takes over an engine, and accepts requests when the domains are loaded. Close must follow either way.
+func (s *Store) Open(e Engine, domains ...Loader) error {
+	s.engine, s.Reader = e, Reader{e, s}
+	s.measure()
+	s.flusher.Go(s.run)
+	for _, d := range domains {
+		if err := d.Load(); err != nil {
+			return err
+		}
+	}
+	s.closed.Store(nil)
+	return nil
+}
+
+// Fail ends the process for an error that is not nil (ST-05).
+func (s *Store) Fail(err error) {
+	if err != nil {
+		s.fail(err)
+		panic(err)
+	}
+}
+
+// Refusal returns why a request is not accepted now, or the empty text. For Adding it may ask the file system, so the caller holds no lock.
+func (s *Store) Refusal(need Need) string {
+	switch reason := s.closed.Load(); {
+	case reason != nil:
+		return *reason
+	case need >= Removing && s.pending.Load() > s.limits.StoragePendingBytesMax:
+		return "storage behind: storage_pending_bytes_max is reached"
+	case need == Adding && s.full():
+		return "storage full: less than storage_reserve_bytes is free"
+	}
+	return ""
+}
+
+// full is ST-06.
+func (s *Store) full() bool {
+	if now, last := s.clock.Now(), s.measured.Load(); now.Sub(clock.Instant(last)) >= spaceAge && s.measured.CompareAndSwap(last, int64(now)) {
+		s.measure()
+	}
+	return s.free.Load() < s.reserve.Load()+uint64(s.pending.Load())
+}
+
+func (s *Store) measure() {
+	free, total := s.engine.Space()
+	s.free.Store(free)
+	s.reserve.Store(min(uint64(s.limits.StorageReserveBytes), total/10))
+}
+
+// Submit gives a change the next place in the one order (ST-02). It does not wait.
+func (s *Store) Submit(c Change) {
+	s.pending.Add(c.Batch.size())
+	s.mu.Lock()
+	s.changes = append(s.changes, c)
+	s.submitted++
+	s.mu.Unlock()
+	s.work.Signal()
+}
+
+// Flush returns when all that was submitted is flushed. It is for operators, not for the turn of a family.
+func (s *Store) Flush() {
+	done := make(chan struct{})
+	s.Submit(Change{Flushed: func() { close(done) }})
+	<-done
+}
+
+// run is the flusher.
+func (s *Store) run() {
+	var group []Change
+	for {
+		if len(group) > 1 {
+			runtime.Gosched() // sessions that are about to submit share the next flush
+		}
+		s.mu.Lock()
+		s.done += uint64(len(group))
+		s.writing = clock.Never
+		for len(s.changes) == 0 && !s.ending {
+			s.work.Wait()
+		}
+		group, s.changes, s.writing = s.changes, group[:0], s.clock.Now()
+		ending := s.ending
+		s.mu.Unlock()
+		s.write(group, ending)
+		if len(group) == 0 {
+			return
+		}
+		clear(group)
+	}
+}
+
+// write applies a group of changes, flushes if one of them needs it, and calls back.
+func (s *Store) write(group []Change, flush bool) {
+	within, bytes := time.Duration(s.limits.StorageFlushMs)*time.Millisecond, int64(0)
+	batches := make([]Batch, 0, len(group))
+	for _, c := range group {
+		within, bytes = min(within, c.Within), bytes+c.Batch.size()
+		if len(c.Batch) > 0 {
+			batches = append(batches, c.Batch)
+		}
+		if c.Flushed != nil {
+			s.flushed = append(s.flushed, c.Flushed)
+		}
+	}
+	s.apply(batches, flush || within == 0)
+	s.flushWithin(within)
+	s.account(bytes)
+	for _, c := range group {
+		if c.Done != nil {
+			c.Done()
+		}
+	}
+	if s.unflushed == 0 {
+		for _, f := range s.flushed {
+			f()
+		}
+		s.flushed = nil
+	}
+}
+
+func (s *Store) apply(batches []Batch, flush bool) {
+	s.unflushed += len(batches)
+	if flush = flush && s.unflushed > 0; !flush && len(batches) == 0 {
+		return
+	}
+	began := s.clock.Now()
+	s.Fail(s.engine.Apply(batches, flush))
+	if flush {
+		s.metrics.FlushSeconds.Observe(s.clock.Now().Sub(began).Seconds())
+		s.metrics.FlushBatches.Observe(float64(s.unflushed))
+		s.unflushed = 0
+	}
+}
+
+// flushWithin sets the timer for what is not flushed. Half of the time is left to the disk.
+func (s *Store) flushWithin(d time.Duration) {
+	at := s.clock.Now().Add(d / 2)
+	if s.unflushed > 0 && at >= s.flushAt {
+		return
+	}
+	if s.flushAt != clock.Never {
+		s.timer.Stop()
+		s.flushAt = clock.Never
+	}
+	if s.unflushed > 0 {
+		s.flushAt, s.timer = at, s.clock.AfterFunc(d/2, func() { s.Submit(Change{}) })
+	}
+}
+
+// account notes bytes as written.
+func (s *Store) account(bytes int64) {
+	if s.unmeasured += bytes; s.unmeasured >= spaceBytes || s.free.Load() < s.reserve.Load()+spaceBytes {
+		s.unmeasured = 0
+		if s.measure(); s.free.Load() < s.reserve.Load() {
+			s.engine.Reclaim()
+		}
+	}
+	s.pending.Add(-bytes)
+}
+
+// Idle is as domain.Domain.Idle.
+func (s *Store) Idle() (mark uint64, idle bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.submitted, s.done == s.submitted
+}
+
+// Close flushes and closes the engine. Nothing reads any more.
+func (s *Store) Close() {
+	s.Refuse("the broker ends")
+	s.mu.Lock()
+	s.ending = true
+	s.mu.Unlock()
+	s.work.Signal()
+	s.flusher.Wait()
+	for snapshot := range s.snapshots { // of transactions whose sessions were not closed
+		snapshot.Close()
+	}
+	if s.engine != nil {
+		s.Fail(s.engine.Close())
+	}
+}
+
+// Status describes the store.
+func (s *Store) Status() adminapi.Storage {
+	if reason := s.Refusal(Reading); reason != "" {
+		return adminapi.Storage{Kind: "none", Problem: reason}
+	}
+	stats, problem := s.engine.Stats(), s.Refusal(Adding)
+	return adminapi.Storage{Kind: stats.Kind, Problem: problem, Bytes: stats.Bytes, Files: stats.Files, FreeBytes: s.free.Load(), ReserveBytes: s.reserve.Load()}
+}
+
+// Sample brings the metrics up to date.
+func (s *Store) Sample() {
+	if s.Refusal(Reading) != "" {
+		return
+	}
+	m, status, stalls, now := s.metrics, s.Status(), s.engine.Stats().Stalls, s.clock.Now()
+	m.Open.Set(1)
+	m.Bytes.Set(float64(status.Bytes))
+	m.Files.Set(float64(status.Files))
+	m.FreeBytes.Set(float64(status.FreeBytes))
+	m.ReserveBytes.Set(float64(status.ReserveBytes))
+	m.PendingBytes.Set(float64(s.pending.Load()))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	m.WriteStallsTotal.Add(float64(stalls - s.stalls))
+	s.stalls = stalls
+	m.WritingSeconds.Set(now.Sub(min(now, s.writing)).Seconds())
+	oldest := now
+	for _, taken := range s.snapshots {
+		oldest = min(oldest, taken)
+	}
+	m.OldestSnapshotSeconds.Set(now.Sub(oldest).Seconds())
+}

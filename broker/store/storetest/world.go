@@ -1,0 +1,274 @@
+// Package storetest runs the domains on the store without a network: in virtual time, on a disk that a test can stall and whose power it
+// can cut.
+package storetest
+
+import (
+	"math/rand/v2"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/kv"
+	"github.com/fitzwire/fitz/broker/queue"
+	"github.com/fitzwire/fitz/broker/schedule"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/store/disk"
+	"github.com/fitzwire/fitz/broker/stream"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/dispatch"
+	"github.com/fitzwire/fitz/generated/go/metrics"
+)
+
+// Start is the wall time at which a world begins.
+var Start = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+
+// Options describe a world. The zero value has the default limits and a crashable disk.
+type Options struct {
+	Limits    func(*bounds.Limits)
+	Retention stream.Rules
+	Memory    bool   // the engine of the setting storage memory, which has no power to cut
+	Seed      uint64 // of what a power cut keeps
+}
+
+// World is one broker lifetime after another. Restart and PowerCut replace its fields.
+type World struct {
+	Limits   bounds.Limits
+	Clock    *clock.Manual
+	Store    *store.Store
+	KV       *kv.Domain
+	Queue    *queue.Domain
+	Stream   *stream.Domain
+	Schedule *schedule.Domain
+
+	tb       testing.TB
+	options  Options
+	random   *rand.Rand
+	registry *prometheus.Registry
+	table    *dispatch.Table
+	gate     *gate
+	power    *power
+	sessions atomic.Uint64
+}
+
+// New starts a world, which ends with the test or with Close.
+func New(tb testing.TB, o Options) *World {
+	w := &World{tb: tb, options: o, Limits: bounds.Default(), random: rand.New(rand.NewPCG(o.Seed, 0))}
+	w.Limits.StorageMemtableBytes, w.Limits.StorageCacheBytes = 1<<16, 1<<20 // so that short histories have table files
+	if o.Limits != nil {
+		o.Limits(&w.Limits)
+	}
+	w.open(vfs.NewCrashableMem(), Start)
+	tb.Cleanup(w.Close)
+	return w
+}
+
+func (w *World) open(files *vfs.MemFS, wall time.Time) {
+	w.tb.Helper()
+	fail := func(err error) { panic(err) }
+	w.power = &power{files: files, keep: vfs.CrashCloneCfg{UnsyncedDataPercent: w.random.IntN(101), RNG: rand.New(rand.NewPCG(w.random.Uint64(), 0))}}
+	w.gate = &gate{Engine: store.Memory(uint64(w.Limits.StorageMemoryBytesMax))}
+	w.gate.opened.L = &w.gate.mu
+	if !w.options.Memory {
+		var err error
+		if w.gate.Engine, err = disk.Open(disk.Options{Dir: "data", Limits: &w.Limits, FS: errorfs.Wrap(files, w.power), Fail: fail}); err != nil {
+			w.tb.Fatalf("seed %d: %v", w.options.Seed, err)
+		}
+	}
+	w.Clock, w.registry = clock.NewManual(wall), prometheus.NewRegistry()
+	w.Store = store.New(&w.Limits, w.Clock, metrics.NewStorage(w.registry), fail)
+	env := domain.Env{Limits: &w.Limits, Clock: w.Clock, Store: w.Store}
+	w.KV = kv.New(env, metrics.NewKV(w.registry))
+	w.Queue = queue.New(env, metrics.NewQueue(w.registry), [32]byte{byte(w.random.Uint32())})
+	w.Stream = stream.New(env, metrics.NewStream(w.registry), w.options.Retention, "auto")
+	w.Schedule = schedule.New(env, metrics.NewSchedule(w.registry))
+	w.table = dispatch.New(w.Limits, dispatch.Handlers{KV: w.KV, Queue: w.Queue, Stream: w.Stream, Schedule: w.Schedule})
+	if err := w.Store.Open(w.gate, w.domains()...); err != nil {
+		w.tb.Fatalf("seed %d: %v", w.options.Seed, err)
+	}
+}
+
+func (w *World) domains() []store.Loader { return []store.Loader{w.KV, w.Stream, w.Schedule, w.Queue} }
+
+type served interface {
+	domain.Stored
+	ServeTurn() bool
+}
+
+// Close ends the present lifetime in order.
+func (w *World) Close() {
+	if w.Store != nil {
+		w.gate.stall(false)
+		w.Store.Close()
+		w.Store = nil
+	}
+}
+
+// Restart ends the lifetime in order, and begins the next after that time. Older sessions must not be used any more.
+func (w *World) Restart(after time.Duration) {
+	w.tb.Helper()
+	w.Close()
+	w.open(w.power.files, w.Clock.Wall().Add(after))
+}
+
+// CutAfter lets the power fail in front of that operation of the file system from now, counted from 1. The lifetime goes on until PowerCut,
+// but nothing more reaches the disk or a session.
+func (w *World) CutAfter(operations int) { w.power.left.Store(int64(operations)) }
+
+// Dark reports whether the power has failed.
+func (w *World) Dark() bool { return w.power.dark.Load() }
+
+// PowerCut cuts the power, if CutAfter has not, and begins the next lifetime after that time. A random part of what was not flushed is kept.
+func (w *World) PowerCut(after time.Duration) {
+	w.tb.Helper()
+	w.power.cut()
+	w.Close()
+	w.open(w.power.survivor, w.Clock.Wall().Add(after))
+}
+
+// Stall lets every write wait until Resume.
+func (w *World) Stall() { w.gate.stall(true) }
+
+// Resume ends Stall, and settles.
+func (w *World) Resume() {
+	w.gate.stall(false)
+	w.Settle()
+}
+
+// Fill sets whether the disk reports no free space (ST-06). The store notices it after a tenth of a second.
+func (w *World) Fill(full bool) { w.gate.full.Store(full) }
+
+// Settle returns when nothing is left to do at the present time, but for a write that is stalled.
+func (w *World) Settle() {
+	for {
+		before, idle := w.Store.Idle()
+		quiet := idle || w.gate.holds()
+		for _, d := range w.domains() {
+			for d.(served).ServeTurn() {
+				quiet = false
+			}
+		}
+		if after, _ := w.Store.Idle(); quiet && after == before {
+			return
+		}
+		runtime.Gosched()
+	}
+}
+
+// Advance moves the time from one timer to the next, and settles at each.
+func (w *World) Advance(d time.Duration) {
+	for w.Settle(); d > 0; w.Settle() {
+		step, pending := w.Clock.Next()
+		if !pending || step > d {
+			step = d
+		}
+		w.Clock.Advance(step)
+		d -= step
+	}
+}
+
+// Check fails the test unless the data keeps the invariants of every domain, as fitzd check does. It flushes, so no write may be stalled.
+func (w *World) Check() {
+	w.tb.Helper()
+	w.Settle()
+	w.Store.Flush()
+	w.Settle()
+	for _, d := range w.domains() {
+		if _, err := d.(served).Check(); err != nil {
+			w.tb.Fatalf("seed %d: %v", w.options.Seed, err)
+		}
+	}
+}
+
+// Metric returns the sum of the series of a counter or gauge, or the count of a histogram.
+func (w *World) Metric(name string) (sum float64) {
+	w.tb.Helper()
+	w.Store.Sample()
+	for _, d := range w.domains() {
+		d.(served).Sample()
+	}
+	families, err := w.registry.Gather()
+	for _, f := range families {
+		if f.GetName() == name {
+			for _, m := range f.Metric {
+				sum += m.GetCounter().GetValue() + m.GetGauge().GetValue() + float64(m.GetHistogram().GetSampleCount())
+			}
+			return sum
+		}
+	}
+	w.tb.Fatalf("no metric %s (%v)", name, err)
+	return 0
+}
+
+// gate is an engine whose writes can be stalled.
+type gate struct {
+	store.Engine
+	mu               sync.Mutex
+	opened           sync.Cond
+	stalled, holding bool
+	full             atomic.Bool
+}
+
+// Space is that of a large disk, which is empty or full.
+func (g *gate) Space() (free, total uint64) {
+	if total = 1 << 40; g.full.Load() {
+		return 0, total
+	}
+	return total, total
+}
+
+func (g *gate) Apply(batches []store.Batch, flush bool) error {
+	g.mu.Lock()
+	for g.holding = true; g.stalled; {
+		g.opened.Wait()
+	}
+	g.holding = false
+	g.mu.Unlock()
+	return g.Engine.Apply(batches, flush)
+}
+
+func (g *gate) stall(stalled bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.stalled = stalled
+	g.opened.Broadcast()
+}
+
+func (g *gate) holds() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.stalled && g.holding
+}
+
+// power counts the operations of a file system. It implements errorfs.Injector, and injects no error.
+type power struct {
+	files, survivor *vfs.MemFS
+	keep            vfs.CrashCloneCfg
+	left            atomic.Int64
+	dark            atomic.Bool
+	once            sync.Once
+}
+
+func (p *power) String() string { return "power" }
+
+func (p *power) MaybeError(op errorfs.Op) error {
+	if op.Kind.ReadOrWrite() == errorfs.OpIsWrite && p.left.Add(-1) == 0 {
+		p.cut()
+	}
+	return nil
+}
+
+// cut darkens the sessions first, so that what they have received was sent before the copy.
+func (p *power) cut() {
+	p.once.Do(func() {
+		p.dark.Store(true)
+		p.survivor = p.files.CrashClone(p.keep)
+	})
+}

@@ -1,0 +1,130 @@
+// Package stream is the stream domain of the broker: append-only logs that are read by resource, area or realm, or as a whole (stream.md).
+//
+// A record is stored once, under its resource. Each commit has a reference on the three wider axes. The family keeps only where each log
+// begins and ends; records never change, so a page is read from the store without its lock.
+package stream
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/metrics"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// Domain implements domain.Stored and dispatch.StreamHandler.
+type Domain struct {
+	*domain.Durable[*family]
+	metrics *metrics.Stream
+	rules   Rules
+	bytes   atomic.Int64 // S-36
+}
+
+// New returns a domain without resources. errorForm is the setting stream_error_form.
+func New(env domain.Env, m *metrics.Stream, rules Rules, errorForm string) *Domain {
+	d := &Domain{metrics: m, rules: rules}
+	d.Durable = domain.NewDurable(env, domain.Traits{
+		Notify: wire.TypeStreamNotify, Subscribed: func(id uint64) domain.Message { return &wire.StreamSubscribeReply{SubscriptionID: id} },
+		Cap: wire.CodeStreamSubscriptionLimit, NotAccepted: wire.CodeStreamBusy, Lost: wire.CodeStreamBackendError,
+		DeadlineMs: env.Limits.CommandDeadlineStreamMs, StreamErrorForm: errorForm,
+		RequestsTotal: m.RequestsTotal, FailuresTotal: m.FailuresTotal, Latency: m.LatencySeconds,
+		Subscriptions: m.Subscriptions, Dropped: m.NotifyDroppedTotal, Ended: m.SubEndedTotal,
+	}, func() *family {
+		return &family{domain: d, scopes: map[string]*scope{}, sessions: map[uint64]map[uint64]*appender{}, writers: map[string]*appender{}}
+	})
+	return d
+}
+
+// Begin is S-10, S-19 and S-35.
+func (d *Domain) Begin(s peer.Session, call peer.Call, r pattern.Route, req wire.StreamBeginRequestView) {
+	a := &appender{session: s, route: r.Clone()}
+	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, _ clock.Instant) { f.begin(a, call) })
+}
+
+// use runs an operation of an append session in its turn (S-15).
+func (d *Domain) use(s peer.Session, call peer.Call, need store.Need, id uint64, bytes int, operation func(*family, *appender)) {
+	d.Execute(s, call, need, bytes, func(f *family, now clock.Instant) {
+		a := f.sessions[s.Number()][id]
+		if a == nil || a.idleAt <= now {
+			d.Decline(s, call, wire.CodeStreamSessionNotFound, "the session has no such append session")
+			return
+		}
+		a.idleAt = now.Add(domain.Ms(d.Limits.StreamSessionIdleMs))
+		operation(f, a)
+	})
+}
+
+// Append is S-11 to S-13, S-16 and S-36.
+func (d *Domain) Append(s peer.Session, call peer.Call, req wire.StreamAppendRequestView) {
+	value := newRecord(req.Discriminator, req.Metadata, req.Body)
+	d.use(s, call, store.Adding, req.AppendSession, len(value), func(f *family, a *appender) { f.append(a, call, req.ExpectedOffset, value) })
+}
+
+// Commit is S-14 and S-17.
+func (d *Domain) Commit(s peer.Session, call peer.Call, req wire.StreamCommitRequestView) {
+	d.use(s, call, store.Adding, req.AppendSession, 0, func(f *family, a *appender) { f.commit(a, call, req.Sync) })
+}
+
+// Rollback is S-15.
+func (d *Domain) Rollback(s peer.Session, call peer.Call, req wire.StreamRollbackRequestView) {
+	d.use(s, call, store.Reading, req.AppendSession, 0, func(f *family, a *appender) {
+		f.end(a)
+		s.Reply(call, domain.Success)
+	})
+}
+
+// Subscribe is W-91 to W-93.
+func (d *Domain) Subscribe(s peer.Session, call peer.Call, sel pattern.Selector, _ wire.StreamSubscribeRequestView) {
+	d.Register(s, call, sel)
+}
+
+// Unsubscribe is W-95.
+func (d *Domain) Unsubscribe(s peer.Session, call peer.Call, sel pattern.Selector, _ wire.StreamUnsubscribeRequestView) {
+	d.Unregister(s, call, sel)
+}
+
+// Status is part of domain.Domain.
+func (d *Domain) Status(s *adminapi.Status) {
+	s.Stream.Retention = make([]string, len(d.rules))
+	for i, rule := range d.rules {
+		s.Stream.Retention[i] = rule.String()
+	}
+	for _, b := range d.All {
+		s.Stream.Resources += uint64(b.Family.resources.Len())
+		s.Stream.AppendSessions += uint64(b.Family.idle.Len())
+		s.Stream.Subscriptions += uint64(b.Family.Len())
+	}
+}
+
+// Sample is part of domain.Domain.
+func (d *Domain) Sample() {
+	var resources, sessions, readers, backlog int
+	for _, b := range d.All {
+		f := b.Family
+		resources, sessions, readers, backlog = resources+f.resources.Len(), sessions+f.idle.Len(), readers+f.readers.Len(), backlog+f.backlog.Len()
+	}
+	d.metrics.Resources.Set(float64(resources))
+	d.metrics.AppendSessions.Set(float64(sessions))
+	d.metrics.WaitingReaders.Set(float64(readers))
+	d.metrics.RetentionBacklog.Set(float64(backlog))
+}
+
+func resourcesOf(f *family) domain.Ordered[*resource] { return &f.resources }
+
+// Streams lists resources for the admin interface.
+func (d *Domain) Streams(ctx context.Context, number uint32, sel pattern.Selector, yield func(adminapi.Stream) bool) error {
+	return domain.ListTable(ctx, d.Durable, number, yield, resourcesOf, func(r *resource) (adminapi.Stream, bool) {
+		item := adminapi.Stream{Route: r.route.Text(), First: r.first, Next: r.readable, Bytes: r.bytes - r.unflushed}
+		if r.first < r.readable {
+			item.OldestSeconds = max(d.Clock.Wall().Sub(time.UnixMilli(int64(r.oldestMs))), 0).Round(time.Millisecond).Seconds()
+		}
+		return item, r.readable > 0 && sel.Matches(r.route)
+	})
+}

@@ -1,0 +1,230 @@
+package stream
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/route"
+)
+
+// Rule is one entry of the setting stream_retention (S-34). A limit of 0 is none.
+type Rule struct {
+	Selector pattern.Selector
+	Age      time.Duration
+	Bytes    uint64
+}
+
+// ParseRule reads a selector and what it keeps, such as "age=72h bytes=1000000".
+func ParseRule(selector, keeps string) (rule Rule, err error) {
+	if rule.Selector, err = route.Stream.ParseSelector(selector); err != nil {
+		return rule, err
+	}
+	for word := range strings.FieldsSeq(keeps) {
+		switch name, value, _ := strings.Cut(word, "="); {
+		case name == "age" && rule.Age == 0:
+			if rule.Age, err = time.ParseDuration(value); err != nil || rule.Age < time.Second {
+				return rule, fmt.Errorf("age %q is not a time from 1s on, such as 90m or 72h", value)
+			}
+		case name == "bytes" && rule.Bytes == 0:
+			if rule.Bytes, err = strconv.ParseUint(value, 10, 63); err != nil || rule.Bytes == 0 {
+				return rule, fmt.Errorf("bytes %q is not a number from 1 on", value)
+			}
+		default:
+			return rule, fmt.Errorf("%q is not age=TIME or bytes=NUMBER, each at most once", word)
+		}
+	}
+	if rule.Age == 0 && rule.Bytes == 0 {
+		return rule, errors.New("the rule needs age=TIME, bytes=NUMBER or both")
+	}
+	return rule, nil
+}
+
+// String returns the rule as the setting has it.
+func (r Rule) String() string {
+	var keeps []string
+	if r.Age > 0 {
+		keeps = append(keeps, "age="+r.Age.String())
+	}
+	if r.Bytes > 0 {
+		keeps = append(keeps, fmt.Sprint("bytes=", r.Bytes))
+	}
+	return r.Selector.Text() + "=" + strings.Join(keeps, " ")
+}
+
+// horizon returns the Unix time in milliseconds in front of which records are expired.
+func (r Rule) horizon(now time.Time) uint64 {
+	if r.Age == 0 {
+		return 0
+	}
+	return uint64(max(now.Add(-r.Age).UnixMilli()+1, 0))
+}
+
+// Rules are the setting stream_retention.
+type Rules []Rule
+
+// of returns the least age and the least bytes of the rules that match.
+func (rules Rules) of(r pattern.Route) (least Rule) {
+	for _, rule := range rules {
+		if !rule.Selector.Matches(r) {
+			continue
+		}
+		if rule.Age > 0 && (least.Age == 0 || rule.Age < least.Age) {
+			least.Age = rule.Age
+		}
+		if rule.Bytes > 0 && (least.Bytes == 0 || rule.Bytes < least.Bytes) {
+			least.Bytes = rule.Bytes
+		}
+	}
+	return least
+}
+
+// excess returns the bytes of flushed records that a rule does not keep.
+func (r *resource) excess(rule Rule) uint64 {
+	if bytes := r.bytes - r.unflushed; rule.Bytes > 0 && bytes > rule.Bytes {
+		return bytes - rule.Bytes
+	}
+	return 0
+}
+
+// plan files a resource under the time at which retention has something to remove from it.
+func (f *family) plan(r *resource) {
+	if len(f.domain.rules) == 0 || r.inBacklog {
+		return
+	}
+	f.aging.Remove(r)
+	switch rule, now := f.domain.rules.of(r.route), f.Clock.Now(); {
+	case r.excess(rule) > 0:
+		r.expiry = now
+	case rule.Age > 0 && r.first < r.readable:
+		r.expiry = now.Add(max(time.UnixMilli(int64(r.oldestMs)).Add(rule.Age).Sub(f.Clock.Wall()), 0))
+	default:
+		return
+	}
+	f.aging.Add(r)
+}
+
+// retain begins the next cut of retention, when stream_retention_bytes_per_sec allows it.
+func (f *family) retain(now clock.Instant) {
+	for r := range f.aging.Expired(now, bounds.StorageSliceMax) {
+		r.inBacklog = true
+		f.backlog.Push(r)
+	}
+	if f.backlog.Len() == 0 || f.cutAt > now {
+		return
+	}
+	r := *f.backlog.First()
+	rule := f.domain.rules.of(r.route)
+	c := &cut{resource: r, from: r.first, end: r.readable, horizon: rule.horizon(f.Clock.Wall()), excess: r.excess(rule)}
+	f.cutAt = clock.Never
+	f.Then(func() {
+		c.read(f)
+		f.apply(c, func() {
+			work := c.bytes + (c.to-c.from+1)*store.Overhead
+			f.cutAt = now.Add(time.Duration(work) * time.Second / time.Duration(f.Limits.StreamRetentionBytesPerSec))
+			f.backlog.Pop()
+			if c.more {
+				f.backlog.Push(r)
+			} else {
+				r.inBacklog = false
+				f.plan(r)
+			}
+		})
+	})
+}
+
+// cut removes records from the front of a resource: those in front of an offset or a time, and enough for a number of bytes.
+type cut struct {
+	resource                *resource
+	from, end               uint64 // offsets that it may remove
+	before, horizon, excess uint64
+
+	to, bytes, oldestMs uint64 // what read has found
+	more                bool   // the slice has ended before the cut
+	batch               store.Batch
+}
+
+// cutBytesMax bounds the bytes that one slice of a cut reads.
+const cutBytesMax = bounds.StreamBatchBytesMax
+
+// rangeFrom is the number of records from which they are removed as a range. That frees the disk sooner, but many ranges slow down reads.
+const rangeFrom = 64
+
+// read finds one slice of the cut, without the lock.
+func (c *cut) read(f *family) {
+	r := c.resource
+	c.to = c.from
+	for key, value := range f.Store.Scan(r.key(f, c.from), r.key(f, c.end), false) {
+		rec := record(value)
+		at := rec.offsets(key)
+		c.oldestMs = rec.createdMs()
+		goes := at[inResource] < c.before || c.oldestMs < c.horizon || c.bytes < c.excess
+		if c.more = goes && (c.to-c.from >= bounds.StorageSliceMax || c.bytes >= cutBytesMax); c.more || !goes {
+			break
+		}
+		c.to, c.bytes = at[inResource]+1, c.bytes+rec.size()
+		for a := range inResource * axis(rec[endsCommit]) {
+			c.batch.Delete(reference{last: at, path: r.route.Path()}.key(f.Number, a))
+		}
+	}
+	if c.to-c.from >= rangeFrom {
+		c.batch.DeleteRange(r.key(f, c.from), r.key(f, c.to))
+		return
+	}
+	for offset := c.from; offset < c.to; offset++ {
+		c.batch.Delete(r.key(f, offset))
+	}
+}
+
+// apply takes a turn and removes what read has found. done runs in a later turn, when that is written. If another cut has come between,
+// nothing is removed and the cut has more to do.
+func (f *family) apply(c *cut, done func()) {
+	f.Do(func() {
+		switch r := c.resource; {
+		case r.first != c.from:
+			c.to, c.bytes, c.more, c.batch = c.from, 0, true, nil
+		case c.from < c.end:
+			r.first, r.bytes, r.oldestMs = c.to, r.bytes-c.bytes, c.oldestMs
+			f.domain.metrics.RemovedTotal.Add(float64(c.to - c.from))
+			if len(c.batch) > 0 {
+				r.save(f, &c.batch)
+			}
+		}
+		f.Submit(c.batch, store.Buffered, done)
+	})
+}
+
+// Drop removes the flushed records in front of an offset or a time from the resources that match, for the admin interface. With dry it only
+// counts them.
+func (d *Domain) Drop(ctx context.Context, number uint32, sel pattern.Selector, offset uint64, at time.Time, dry bool) (total adminapi.Changed, err error) {
+	each := func(r *resource) bool {
+		f := d.Find(number).Family
+		for from, more := uint64(0), true; more && ctx.Err() == nil; {
+			c := &cut{resource: r, before: offset, horizon: uint64(max(at.UnixMilli(), 0))}
+			f.Do(func() { c.from, c.end = max(from, r.first), r.readable })
+			if c.read(f); !dry {
+				written := make(chan struct{})
+				f.apply(c, func() { close(written) })
+				<-written
+			}
+			total.Count, total.Bytes, from, more = total.Count+c.to-c.from, total.Bytes+c.bytes, c.to, c.more
+		}
+		return true
+	}
+	if err := d.Available(store.Removing); err != nil {
+		return total, err
+	}
+	d.Store.Flush() // what was answered before counts
+	err = domain.ListTable(ctx, d.Durable, number, each, resourcesOf, func(r *resource) (*resource, bool) { return r, sel.Matches(r.route) })
+	d.Store.Flush()
+	return total, err
+}
