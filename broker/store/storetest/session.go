@@ -89,6 +89,15 @@ func (r *Request) Answered() bool {
 // Done is closed when the reply has come.
 func (r *Request) Done() <-chan struct{} { return r.answered }
 
+// Wait is Result when the reply has come or the power has failed. It does not settle, so that several goroutines can use a world.
+func (r *Request) Wait(reply Decoder) wire.Code {
+	select {
+	case <-r.answered:
+	case <-r.session.power.darkened:
+	}
+	return r.Result(reply)
+}
+
 // Lost is the result of a request whose reply a power cut has taken. No message has this code.
 const Lost = ^wire.Code(0)
 
@@ -97,10 +106,10 @@ const Lost = ^wire.Code(0)
 func (r *Request) Result(reply Decoder) wire.Code {
 	tb := r.session.world.tb
 	tb.Helper()
-	switch {
-	case !r.Answered() && r.session.power.dark.Load():
+	switch answered := r.Answered(); {
+	case !answered && r.session.power.dark.Load():
 		return Lost
-	case !r.Answered():
+	case !answered:
 		tb.Fatalf("%v is not answered", r.call.Type)
 	case r.code == 0 && reply != nil:
 		if err := reply.DecodeValue(r.value); err != nil {

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
-	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/fitzwire/fitz/broker/clock"
@@ -36,6 +35,7 @@ type Options struct {
 	Retention stream.Rules
 	Memory    bool   // the engine of the setting storage memory, which has no power to cut
 	Seed      uint64 // of what a power cut keeps
+	CutStart  int    // as World.CutStart, for the first lifetime
 }
 
 // World is one broker lifetime after another. Restart and PowerCut replace its fields.
@@ -74,11 +74,14 @@ func (w *World) open(files *vfs.MemFS, wall time.Time) {
 	w.tb.Helper()
 	fail := func(err error) { panic(err) }
 	w.power = &power{files: files, keep: vfs.CrashCloneCfg{UnsyncedDataPercent: w.random.IntN(101), RNG: rand.New(rand.NewPCG(w.random.Uint64(), 0))}}
+	w.power.darkened = make(chan struct{})
+	w.CutAfter(w.options.CutStart)
+	w.options.CutStart = 0
 	w.gate = &gate{Engine: store.Memory(uint64(w.Limits.StorageMemoryBytesMax))}
 	w.gate.opened.L = &w.gate.mu
 	if !w.options.Memory {
 		var err error
-		if w.gate.Engine, err = disk.Open(disk.Options{Dir: "data", Limits: &w.Limits, FS: errorfs.Wrap(files, w.power), Fail: fail}); err != nil {
+		if w.gate.Engine, err = disk.Open(disk.Options{Dir: "data", Limits: &w.Limits, FS: Watch(files, w.power.count), Fail: fail}); err != nil {
 			w.tb.Fatalf("seed %d: %v", w.options.Seed, err)
 		}
 	}
@@ -122,15 +125,21 @@ func (w *World) Restart(after time.Duration) {
 // but nothing more reaches the disk or a session.
 func (w *World) CutAfter(operations int) { w.power.left.Store(int64(operations)) }
 
+// CutStart is CutAfter for the next lifetime, counted from before its directory is opened.
+func (w *World) CutStart(operations int) { w.options.CutStart = operations }
+
 // Dark reports whether the power has failed.
 func (w *World) Dark() bool { return w.power.dark.Load() }
 
 // PowerCut cuts the power, if CutAfter has not, and begins the next lifetime after that time. A random part of what was not flushed is kept.
-func (w *World) PowerCut(after time.Duration) {
+// It returns the file of the operation that CutAfter has hit, or the empty text.
+func (w *World) PowerCut(after time.Duration) (file string) {
 	w.tb.Helper()
-	w.power.cut()
+	w.power.cut("")
 	w.Close()
+	file = w.power.file
 	w.open(w.power.survivor, w.Clock.Wall().Add(after))
+	return file
 }
 
 // Stall lets every write wait until Resume.
@@ -245,30 +254,4 @@ func (g *gate) holds() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.stalled && g.holding
-}
-
-// power counts the operations of a file system. It implements errorfs.Injector, and injects no error.
-type power struct {
-	files, survivor *vfs.MemFS
-	keep            vfs.CrashCloneCfg
-	left            atomic.Int64
-	dark            atomic.Bool
-	once            sync.Once
-}
-
-func (p *power) String() string { return "power" }
-
-func (p *power) MaybeError(op errorfs.Op) error {
-	if op.Kind.ReadOrWrite() == errorfs.OpIsWrite && p.left.Add(-1) == 0 {
-		p.cut()
-	}
-	return nil
-}
-
-// cut darkens the sessions first, so that what they have received was sent before the copy.
-func (p *power) cut() {
-	p.once.Do(func() {
-		p.dark.Store(true)
-		p.survivor = p.files.CrashClone(p.keep)
-	})
 }
