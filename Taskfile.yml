@@ -106,7 +106,7 @@ tasks:
     cmds:
       - task: conformance:mutants
       - task: sdk:one-edit
-      - go test -timeout 20m ./codegen ./conformance
+      - go test -timeout 20m ./conformance
       - go test -race -short -timeout 20m ./tools/...
       - task: test:long
       - task: fleet
@@ -165,7 +165,7 @@ tasks:
       - |
         programs=$(go list ./... | grep -E '{{.PROGRAMS}}' | grep -v '/conformance$')
         shortened=$(git grep -l 'testing.Short()' -- '*_test.go' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
-        go test -timeout 20m -skip '^TestOtherDomainsInEveryLanguage$' $programs $shortened
+        go test -timeout 20m $programs $shortened
       - go test ./conformance -ginkgo.label-filter 'lease || vectors' # the task conformance has run every case
 
   test:race:

@@ -11,6 +11,7 @@ import (
 	"mime"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -21,8 +22,10 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"github.com/santhosh-tekuri/jsonschema/v5"
 
+	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/broker/admin"
 	"github.com/fitzwire/fitz/broker/internal/rawclient"
+	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/settings"
@@ -72,11 +75,19 @@ func readDescription(t *testing.T) *described {
 	return d
 }
 
+// methodOf returns the method of a path as the description has it.
+func methodOf(path string) string {
+	if settings.AdminPaths[path].Changes {
+		return "post"
+	}
+	return "get"
+}
+
 // schema is that of one answer.
 func (d *described) schema(path, status, media string) *jsonschema.Schema {
 	d.t.Helper()
 	escape := strings.NewReplacer("~", "~0", "/", "~1").Replace
-	s, err := d.compiler.Compile(descriptionURL + "#/paths/" + escape(path) + "/get/responses/" + status + "/content/" + escape(media) + "/schema")
+	s, err := d.compiler.Compile(descriptionURL + "#/paths/" + escape(path) + "/" + methodOf(path) + "/responses/" + status + "/content/" + escape(media) + "/schema")
 	if err != nil {
 		d.t.Fatalf("%s %s: %v", path, status, err)
 	}
@@ -96,7 +107,7 @@ func (d *described) check(path string, response *http.Response, exact bool) {
 	if err != nil {
 		d.t.Fatalf("%s %s: %v", path, status, err)
 	}
-	content, ok := d.document.Paths[path]["get"].Responses[status].Content[media]
+	content, ok := d.document.Paths[path][methodOf(path)].Responses[status].Content[media]
 	if !ok {
 		d.t.Errorf("%s answers %s as %s, which is not described: %s", path, status, media, body)
 		return
@@ -193,11 +204,12 @@ func TestOpenAPI(t *testing.T) {
 	d.checkElsewhere(at)
 	d.checkDraining(b.Shutdown, at, client)
 	d.checkAlone()
+	d.checkData()
 	for path, operations := range d.document.Paths {
 		if len(operations) != 1 {
-			t.Errorf("%s: only GET is served", path)
+			t.Errorf("%s: only one method is served", path)
 		}
-		for status := range operations["get"].Responses {
+		for status := range operations[methodOf(path)].Responses {
 			if !d.seen[path+" "+status] {
 				t.Errorf("%s never answered %s", path, status)
 			}
@@ -290,6 +302,9 @@ func (d *described) checkElsewhere(at string) {
 		check(http.MethodGet, path, http.StatusNotFound, "path.unknown")
 	}
 	for _, path := range admin.Paths() {
+		if settings.AdminPaths[path].Guarded {
+			continue // checkData has the token
+		}
 		for _, method := range []string{http.MethodPost, http.MethodDelete, http.MethodOptions} {
 			check(method, path, http.StatusMethodNotAllowed, "method.invalid")
 		}
@@ -344,11 +359,92 @@ func (d *described) checkAlone() {
 	}
 	d.check(settings.AdminPathLeases, record(admin.Options{}, settings.AdminPathLeases+"?family=1&selector=lease://**"), true)
 	for path, operations := range d.document.Paths {
-		if len(operations["get"].Security) == 0 {
+		if len(operations[methodOf(path)].Security) == 0 {
 			continue // asks for no token
 		}
 		d.check(path, record(admin.Options{Token: func() string { return "right" }}, path), true)
 	}
+}
+
+// dataPaths are those of the store and its domains.
+var dataPaths = []string{
+	settings.AdminPathBackup, settings.AdminPathKVRoutes, settings.AdminPathQueues, settings.AdminPathDeadLetters, settings.AdminPathStreams,
+	settings.AdminPathSchedules, settings.AdminPathDeadRetry, settings.AdminPathDeadDrop, settings.AdminPathQueuePurge, settings.AdminPathStreamDrop,
+}
+
+// checkData asks each of them with the examples of its parameters: a broker with one of everything, and one without a store.
+func (d *described) checkData() {
+	t, token := d.t, strings.Repeat("t", 32)
+	t.Helper()
+	c := load(t, "--tcp", "127.0.0.1:0", "--http", "off", "--admin", "127.0.0.1:0", "--limit", "queue_attempts_max=1")
+	c.AdminToken = token
+	run := func(options ...broker.Option) *broker.Broker {
+		b, err := broker.Start(context.Background(), c, options...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(b.Close)
+		return b
+	}
+	ask := func(b *broker.Broker, method, path string, query url.Values, status int) *http.Response {
+		request, err := http.NewRequest(strings.ToUpper(method), "http://"+b.Addresses()[settings.ListenerAdmin.Name]+path+"?"+query.Encode(), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		request.Header.Set("Authorization", "Bearer "+token)
+		response, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Do(request)
+		if err != nil || response.StatusCode != status {
+			t.Fatalf("%s %s %v: %v, %v; want %d", method, path, query, response, err, status)
+		}
+		return response
+	}
+	filled, without := run(), run(broker.WithDisk(func() (store.Engine, error) { return nil, store.ErrUnwritable }))
+	storeOneOfEach(t, filled)
+	for _, path := range dataPaths {
+		method, query := methodOf(path), url.Values{}
+		for _, p := range d.document.Paths[path][method].Parameters {
+			query.Set(p.Name, fmt.Sprint(p.Example))
+		}
+		d.check(path, ask(filled, method, path, query, http.StatusOK), false)
+		d.check(path, ask(without, method, path, query, http.StatusServiceUnavailable), false)
+		_ = ask(filled, map[string]string{"get": "post", "post": "get"}[method], path, query, http.StatusMethodNotAllowed).Body.Close()
+		if len(query) > 0 {
+			d.check(path, ask(filled, method, path, nil, http.StatusBadRequest), true)
+		}
+		for name := range query {
+			wrong := maps.Clone(query)
+			wrong.Set(name, "wrong")
+			_ = ask(filled, method, path, wrong, http.StatusBadRequest).Body.Close()
+		}
+	}
+}
+
+// storeOneOfEach stores a key, a dead letter, a record and a definition.
+func storeOneOfEach(t *testing.T, b *broker.Broker) {
+	t.Helper()
+	client := rawclient.Dial(t, rawclient.TCP, address(b, rawclient.TCP))
+	client.Connect()
+	client.Negotiate()
+	const keys, first = "kv://acme/a/b", 1 // the first id of a family
+	for _, r := range []struct {
+		typ   wire.MessageType
+		value wire.Value
+	}{
+		{wire.TypeKVBegin, &wire.KVBeginRequest{Route: keys, Mode: wire.KVTxModeReadWrite}},
+		{wire.TypeKVPut, &wire.KVPutRequest{Tx: first, Route: keys}},
+		{wire.TypeKVCommit, &wire.KVCommitRequest{Tx: first, Route: keys}},
+		{wire.TypeStreamBegin, &wire.StreamBeginRequest{Route: "stream://acme/a/b"}},
+		{wire.TypeStreamAppend, &wire.StreamAppendRequest{AppendSession: first}},
+		{wire.TypeStreamCommit, &wire.StreamCommitRequest{AppendSession: first, Sync: true}},
+		{wire.TypeScheduleCreate, &wire.ScheduleCreateRequest{Route: "schedule://acme/a/b/c", Cron: "0 0 29 2 *"}},
+		{wire.TypeQueueEnqueue, &wire.QueueEnqueueRequest{Route: "queue://acme/a/b"}},
+		{wire.TypeQueueReserve, &wire.QueueReserveRequest{Selector: "queue://acme/a/b", Reservation: 60}},
+	} {
+		client.Request(1, r.typ, r.value)
+		client.Expect(1, r.typ)
+	}
+	_ = client.Conn.Close()
+	eventually(t, "a dead letter", func() bool { return b.Status().Queue.Dead == 1 })
 }
 
 // scrapeNothing has no metrics.

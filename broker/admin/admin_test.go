@@ -141,7 +141,7 @@ func TestLimitedListing(t *testing.T) {
 	}
 }
 
-// Nothing can be changed here.
+// Without an admin token nothing can be changed, and no content of the store is shown.
 func TestOnlyReading(t *testing.T) {
 	url := serve(t, inventory(0, nil))
 	for _, path := range admin.Paths() {
@@ -150,7 +150,11 @@ func TestOnlyReading(t *testing.T) {
 			t.Fatal(err)
 		}
 		_ = response.Body.Close()
-		if response.StatusCode != http.StatusMethodNotAllowed {
+		want := http.StatusMethodNotAllowed
+		if p := settings.AdminPaths[path]; p.Guarded || p.Changes {
+			want = http.StatusUnauthorized
+		}
+		if response.StatusCode != want {
 			t.Errorf("POST %s: %d", path, response.StatusCode)
 		}
 	}

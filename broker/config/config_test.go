@@ -85,7 +85,9 @@ func TestListFlagsSplitAsTheirVariables(t *testing.T) {
 		if !isList {
 			continue
 		}
-		tried[s.Type] = true
+		if tried[s.Type] = true; s.Name == settings.SettingStreamRetention.Name {
+			value = "stream://a/**=age=1h bytes=9, stream://**=age=2h"
+		}
 		first, second, _ := strings.Cut(value, ", ")
 		var printed []string
 		for _, source := range []struct {
@@ -153,13 +155,8 @@ func TestAliases(t *testing.T) {
 		t.Errorf("origins %v", c.Origins)
 	}
 	warnings := strings.Join(c.Warnings, "\n")
-	for _, name := range []string{"FITZ_STORAGE_MODE", "FITZ_JWT_HMAC_SECRET has no effect: no listener asks for tokens"} {
-		if !strings.Contains(warnings, name) {
-			t.Errorf("no warning about %s: %s", name, warnings)
-		}
-	}
-	if strings.Contains(warnings, "LOOPBACK_EDGE") || strings.Contains(warnings, "hush") {
-		t.Errorf("warnings: %s", warnings)
+	if warnings != "FITZ_JWT_HMAC_SECRET has no effect: no listener asks for tokens" || c.Storage != "memory" {
+		t.Errorf("storage %s, warnings: %s", c.Storage, warnings)
 	}
 	// An address that was given keeps its host.
 	c = load(t, []string{"--tcp", "127.0.0.1:1"}, map[string]string{"FITZ_BIND_ADDR": "::1", "FITZ_TCP_PORT": "2"})

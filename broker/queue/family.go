@@ -2,7 +2,7 @@ package queue
 
 import (
 	"crypto/sha256"
-	"math/rand/v2"
+	"encoding/binary"
 
 	"github.com/tidwall/btree"
 
@@ -26,9 +26,9 @@ type family struct {
 	parkedOn   map[string]int64 // requests without a wildcard, by path
 	aroused    []*queue         // in which messages have become ready in this step
 	wheel      domain.Wheel[timed]
-	tokens     *rand.ChaCha8
-	sequence   uint64 // orders parked requests, and queues in their groups
-	indexBytes int64
+	secret     [sha256.Size]byte // from which tokens are drawn
+	sequence   uint64            // orders parked requests, and queues in their groups
+	indexBytes int64
 }
 
 // newFamily is called for one family at a time.
@@ -36,8 +36,14 @@ func (d *Domain) newFamily() *family {
 	d.seed = sha256.Sum256(d.seed[:])
 	return &family{
 		domain: d, groups: map[pattern.Mask]*group{}, clients: map[uint64]*client{}, parked: subscription.New[*request](),
-		parkedOn: map[string]int64{}, tokens: rand.NewChaCha8(d.seed),
+		parkedOn: map[string]int64{}, secret: sha256.Sum256(append(d.seed[:], 0)),
 	}
+}
+
+// token returns one that nobody can guess from others.
+func (f *family) token() uint64 {
+	f.secret = sha256.Sum256(f.secret[:])
+	return binary.BigEndian.Uint64(f.secret[:])
 }
 
 // timed is a message, a queue or a parked request.

@@ -6,17 +6,12 @@ import (
 
 	"github.com/fitzwire/fitz/codegen/load"
 	"github.com/fitzwire/fitz/codegen/model"
-	"github.com/fitzwire/fitz/codegen/overlay"
 )
 
-// otherDomains is the specification with a sketch of every other domain.
-func otherDomains(t *testing.T) *model.Spec {
+// project returns the specification of Fitz.
+func project(t *testing.T) *model.Spec {
 	t.Helper()
-	fsys, err := overlay.Lay(load.Disk(), "../../spec", "../testdata/other-domains")
-	if err != nil {
-		t.Fatal(err)
-	}
-	spec, list, err := load.FS(fsys, "../../spec/fitz.yaml")
+	spec, list, err := load.FS(load.Disk(), "../../spec/fitz.yaml")
 	if err != nil || len(list) > 0 {
 		t.Fatalf("%v\n%v", err, list)
 	}
@@ -25,7 +20,7 @@ func otherDomains(t *testing.T) *model.Spec {
 
 // A printer finds everything that a field is made of, and the example of a value fits its sizes.
 func TestEverythingIsResolved(t *testing.T) {
-	p, err := New(otherDomains(t))
+	p, err := New(project(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,8 +61,8 @@ func TestEverythingIsResolved(t *testing.T) {
 			t.Errorf("the refusal %s is %+v", e.Name, e)
 		}
 	}
-	// status and version, length, count of the items, offset, flag of another, flag
-	if r := p.Operation("stream", "read").Reply; r.Smallest != 2+4+4+8+1+1 {
+	// status and version, length, count of the items, offset, flags of two others, flag
+	if r := p.Operation("stream", "read").Reply; r.Smallest != 2+4+4+8+2+1 {
 		t.Errorf("%s takes at least %d bytes", r.Path, r.Smallest)
 	}
 	if op := p.Operation("lease", "acquire"); op == nil || op.Wait == nil || op.Wait.Name != "wait" || len(op.Errors) == 0 {
@@ -81,7 +76,7 @@ func TestDeferredOperationNeedsOneWaitingTime(t *testing.T) {
 		"0 fields": func(op *model.Operation) { field(op, "wait").Unit = "" },
 		"2 fields": func(op *model.Operation) { field(op, "ttl").Presence.Kind = model.Tail },
 	} {
-		spec := otherDomains(t)
+		spec := project(t)
 		change(spec.Domain("lease").Operation("acquire"))
 		if _, err := New(spec); err == nil || !strings.Contains(err.Error(), "lease.yaml:") || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s: %v", name, err)

@@ -11,7 +11,6 @@ import (
 	"github.com/fitzwire/fitz/codegen/load"
 	"github.com/fitzwire/fitz/codegen/model"
 	"github.com/fitzwire/fitz/codegen/output"
-	"github.com/fitzwire/fitz/codegen/overlay"
 )
 
 // sdkFile returns a generated file of the Go SDK.
@@ -31,11 +30,7 @@ func printedFile(t *testing.T, files []output.File, name string) string {
 
 // Every request of every domain has a function, which checks its route and is documented, without a change by hand.
 func TestSDKHasEveryOperation(t *testing.T) {
-	fsys, err := overlay.Lay(load.Disk(), "../../spec", "../testdata/other-domains")
-	if err != nil {
-		t.Fatal(err)
-	}
-	spec, list, err := load.FS(fsys, "../../spec/fitz.yaml")
+	spec, list, err := load.FS(load.Disk(), "../../spec/fitz.yaml")
 	if err != nil || len(list) > 0 || len(spec.Domains) != 8 {
 		t.Fatalf("%v\n%v", err, list)
 	}

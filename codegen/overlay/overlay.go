@@ -152,10 +152,3 @@ type file struct {
 
 func (f *file) Stat() (fs.FileInfo, error) { return f.info, nil }
 func (f *file) Close() error               { return nil }
-
-// Lay returns a file system in which the files of a folder lie over those of dir: a fixture that changes a specification holds only what
-// differs.
-func Lay(base fs.FS, dir, folder string) (*FS, error) {
-	o := New(base)
-	return o, o.PutDir(dir, base, folder)
-}

@@ -10,13 +10,9 @@ import (
 
 	"github.com/fitzwire/fitz/codegen/load"
 	"github.com/fitzwire/fitz/codegen/model"
-	"github.com/fitzwire/fitz/codegen/overlay"
 )
 
 const specDir = "../../spec"
-
-// otherDomains holds a sketch of every other domain.
-const otherDomains = "../testdata/other-domains"
 
 // The specification of the project has no finding.
 func TestProject(t *testing.T) {
@@ -30,44 +26,6 @@ func TestProject(t *testing.T) {
 	}
 	if list = append(list, more...); len(list) > 0 {
 		t.Errorf("findings:\n%s", list)
-	}
-}
-
-// The language can say what the other six domains need: a sketch of each has no finding.
-func TestOtherDomains(t *testing.T) {
-	fsys, err := overlay.Lay(load.Disk(), specDir, otherDomains)
-	if err != nil {
-		t.Fatal(err)
-	}
-	spec, list, err := load.FS(fsys, specDir+"/fitz.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	more, err := Check(fsys, spec)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if list = append(list, more...); len(list) > 0 {
-		t.Errorf("findings:\n%s", list)
-	}
-	if len(spec.Domains) != 8 {
-		t.Fatalf("%d domains", len(spec.Domains))
-	}
-	forms := map[string]bool{}
-	presences := map[model.PresenceKind]bool{}
-	for _, d := range spec.Domains {
-		for _, f := range d.AllFields() {
-			forms[f.Form], presences[f.Presence.Kind] = true, true
-		}
-	}
-	if !forms["flagged"] || !presences[model.TailFlagged] || len(spec.Domain("stream").Unions) == 0 {
-		t.Errorf("forms %v, presences %v", forms, presences)
-	}
-	if op := spec.Domain("notice").Operation("publish"); !op.NoReply {
-		t.Error("PUBLISH has a reply")
-	}
-	if op := spec.Domain("rpc").Operation("call"); op.AnsweredBy != "response" || !spec.Form(op.Envelope).Carried {
-		t.Errorf("RPC request: %+v", op)
 	}
 }
 
@@ -96,10 +54,8 @@ func TestEditorsFindTheSchema(t *testing.T) {
 		}
 		return nil
 	}
-	for _, dir := range []string{specDir, otherDomains} {
-		if err := filepath.WalkDir(dir, check); err != nil {
-			t.Fatal(err)
-		}
+	if err := filepath.WalkDir(specDir, check); err != nil {
+		t.Fatal(err)
 	}
 }
 

@@ -9,18 +9,13 @@ import (
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/load"
 	"github.com/fitzwire/fitz/codegen/model"
-	"github.com/fitzwire/fitz/codegen/overlay"
 	"github.com/fitzwire/fitz/codegen/source"
 )
 
-// allDomains is the specification with a sketch of every other domain.
-func allDomains(t *testing.T) *model.Spec {
+// project returns the specification of Fitz.
+func project(t *testing.T) *model.Spec {
 	t.Helper()
-	fsys, err := overlay.Lay(load.Disk(), "../../spec", "../testdata/other-domains")
-	if err != nil {
-		t.Fatal(err)
-	}
-	spec, list, err := load.FS(fsys, "../../spec/fitz.yaml")
+	spec, list, err := load.FS(load.Disk(), "../../spec/fitz.yaml")
 	if err != nil || len(list) > 0 || len(spec.Domains) != 8 {
 		t.Fatalf("%v\n%v", err, list)
 	}
@@ -44,7 +39,7 @@ func printed(t *testing.T, spec *model.Spec) (string, error) {
 
 // Every request of every domain has a typed operation, without a change by hand.
 func TestEveryRequestHasAnOperation(t *testing.T) {
-	spec := allDomains(t)
+	spec := project(t)
 	text, err := printed(t, spec)
 	if err != nil {
 		t.Fatal(err)
@@ -76,7 +71,7 @@ func TestNames(t *testing.T) {
 
 // A name that is reserved in TypeScript is still the name of the property.
 func TestReservedName(t *testing.T) {
-	spec := allDomains(t)
+	spec := project(t)
 	spec.Domain("lease").Struct("lease_cursor").Fields[0].Name = "new"
 	text, err := printed(t, spec)
 	if err != nil || !strings.Contains(text, "const new_ = r.u64();") || !strings.Contains(text, "return { new: new_, offset };") {
@@ -93,7 +88,7 @@ func TestFindings(t *testing.T) {
 		"needs a class LeaseLost":             func(s *model.Spec) { s.Class("LeaseLost").Name = "LeaseGone" },
 		"ConnectionLost comes before its par": func(s *model.Spec) { s.Class("ConnectionError").Name = "Other" },
 	} {
-		spec := allDomains(t)
+		spec := project(t)
 		change(spec)
 		if _, err := printed(t, spec); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), ".yaml:") {
 			t.Errorf("%s: %v", want, err)

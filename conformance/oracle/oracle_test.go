@@ -5,12 +5,10 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
-	"path"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
-	"testing/fstest"
 
 	"github.com/fitzwire/fitz/internal/reference"
 )
@@ -23,26 +21,8 @@ func project(t testing.TB) *Spec {
 	return loaded(t, os.DirFS(specDir))
 }
 
-// allDomains is the specification with a sketch of every other domain.
-func allDomains(t testing.TB) *Spec {
-	t.Helper()
-	files := fstest.MapFS{}
-	for _, dir := range []string{specDir, "../../codegen/testdata/other-domains"} {
-		from := os.DirFS(dir)
-		err := fs.WalkDir(from, ".", func(name string, d fs.DirEntry, err error) error {
-			if err != nil || d.IsDir() || path.Ext(name) != ".yaml" {
-				return err
-			}
-			content, err := fs.ReadFile(from, name)
-			files[name] = &fstest.MapFile{Data: content}
-			return err
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	return loaded(t, files)
-}
+// allDomains returns the specification of Fitz.
+func allDomains(t testing.TB) *Spec { return loaded(t, os.DirFS(specDir)) }
 
 func loaded(t testing.TB, files fs.FS) *Spec {
 	t.Helper()

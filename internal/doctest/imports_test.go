@@ -223,7 +223,10 @@ func TestForbiddenImportsAreFound(t *testing.T) {
 }
 
 // Packages of the broker that start nothing, wait for nothing and look at no clock but the one they are given.
-var synchronous = []string{"broker/domain", "broker/lease", "broker/notice", "broker/peer", "broker/rpc", "broker/subscription"}
+var synchronous = []string{
+	"broker/domain", "broker/kv", "broker/lease", "broker/notice", "broker/peer", "broker/queue", "broker/rpc", "broker/schedule", "broker/stream",
+	"broker/subscription",
+}
 
 // What a synchronous package may not use, by package. An empty list means all of it.
 var asynchronous = map[string][]string{

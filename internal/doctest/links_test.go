@@ -26,7 +26,7 @@ func pages(tree fs.FS) (names []string, err error) {
 		switch {
 		case err != nil:
 			return err
-		case slices.Contains(skippedFolders, name), installed(entry):
+		case entry.IsDir() && slices.Contains(skippedFolders, name), installed(entry):
 			return fs.SkipDir
 		case !entry.IsDir() && strings.HasSuffix(name, ".md"):
 			names = append(names, name)

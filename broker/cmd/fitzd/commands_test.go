@@ -22,7 +22,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
 
-var fitzdCommands = []string{"completion", "healthcheck", "man", "serve", "version"}
+var fitzdCommands = []string{"check", "completion", "healthcheck", "man", "restore", "serve", "version"}
 
 // everyFlag are the flags of the settings and the few others, from the tables that the command line is made of.
 func everyFlag() []string {
@@ -233,7 +233,7 @@ func TestServiceManagerIsTold(t *testing.T) {
 	signals <- syscall.SIGTERM // it ends as soon as it has started
 	var stdout, stderr output
 	go func() {
-		ended <- run([]string{"--tcp", "127.0.0.1:0", "--http", "off", "--admin", "off"}, env, &stdout, &stderr, signals)
+		ended <- run([]string{"--tcp", "127.0.0.1:0", "--http", "off", "--admin", "off", "--storage", "memory"}, env, &stdout, &stderr, signals)
 		if conn, err := net.Dial("unixgram", socket); err == nil { // so that nobody waits for what it did not tell
 			_, _ = conn.Write([]byte("ended"))
 			_ = conn.Close()

@@ -3,7 +3,6 @@ package wiretest
 import (
 	"bytes"
 	"encoding/hex"
-	"flag"
 	"os"
 	"strings"
 	"testing"
@@ -13,7 +12,7 @@ import (
 )
 
 // messagesDoc is the document whose examples are tested; another one when the tests run over another tree.
-var messagesDoc = flag.String("messages", "../../../generated/docs/messages.md", "document with examples")
+const messagesDoc = "../../../generated/docs/messages.md"
 
 // documented is one example of messages.md.
 type documented struct {
@@ -24,7 +23,7 @@ type documented struct {
 // examples reads the examples of messages.md by the name of their layout.
 func examples(t *testing.T) map[string]documented {
 	t.Helper()
-	text, err := os.ReadFile(*messagesDoc)
+	text, err := os.ReadFile(messagesDoc)
 	if err != nil {
 		t.Fatal(err)
 	}

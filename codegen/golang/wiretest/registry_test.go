@@ -71,7 +71,7 @@ func TestSetLimits(t *testing.T) {
 		if err := limits.Set(b.Name, b.Least); b.OperatorMayChange && err != nil {
 			t.Error(err)
 		}
-		if b.Least == 0 && b.OperatorMayChange && b.Name != "heartbeat_ms" { // W-66
+		if b.Least == 0 && b.OperatorMayChange && !slices.Contains([]string{"heartbeat_ms", "queue_loss_window_ms", "queue_attempts_max"}, b.Name) { // W-66, Q-17, Q-18
 			t.Errorf("%s can be 0", b.Name)
 		}
 	}
@@ -159,7 +159,7 @@ func TestGrammars(t *testing.T) {
 // Clauses: D-6.
 func TestCapabilities(t *testing.T) {
 	c := wire.AnnouncedCapabilities | 1<<19
-	if got := strings.Join(c.Names(), " "); got != "correlation session_metadata rpc_cancellation lifecycle live_inventory bit 19" {
+	if got := strings.Join(c.Names(), " "); got != "correlation session_metadata kv_scan_exclusive rpc_cancellation lifecycle live_inventory bit 19" {
 		t.Error(got)
 	}
 	if !c.Has(wire.CapLifecycle|wire.CapCorrelation) || c.Has(wire.CapLifecycle|wire.CapTransfer) {

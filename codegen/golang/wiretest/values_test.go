@@ -127,6 +127,8 @@ func (b *builder) number(f *codec.LayoutField, path string) uint64 {
 		return 1
 	case f.Type == codec.TypeBool:
 		return uint64(rapid.IntRange(0, 1).Draw(b.t, path))
+	case f.Closed && f.Presence == codec.Tail:
+		return rapid.SampledFrom(f.Names).Filter(func(n codec.Name) bool { return n.Number != 0 }).Draw(b.t, path).Number
 	case f.Closed:
 		return rapid.SampledFrom(f.Names).Draw(b.t, path).Number
 	}

@@ -19,6 +19,7 @@ type said struct {
 	value   wire.Value
 	refusal *wire.Refusal
 	form    func(dst []byte, r wire.Refusal) []byte // of refusal
+	tail    []byte                                  // that an encoder leaves out behind value
 	raw     []byte                                  // of types that this specification does not define
 }
 
@@ -53,7 +54,7 @@ var vectors = map[string][][]said{
 	"V-08": {{{typ: wire.TypeCancel, value: &wire.Cancel{CorrelationID: 7}}}, {{typ: wire.TypeCancelled, value: &wire.Cancelled{CorrelationID: 7, Outcome: wire.CancelOutcomeCancelled}}}},
 	"V-09": {{{typ: wire.TypeCorrelate, value: &wire.Correlate{ID: 9}}, {typ: wire.TypeLeaseQuery, value: &wire.LeaseQueryRequest{Route: aRoute}}}},
 	"V-10": {{{typ: wire.TypeCorrelated, value: &wire.Correlated{ID: 9}}, {typ: wire.TypeLeaseQuery, value: &wire.LeaseQueryReply{}}}},
-	"V-11": {{{typ: 100, raw: []byte("\x00\x00\x00\x0akv://r/a/k\x01\x00")}}},
+	"V-11": {{{typ: wire.TypeKVBegin, value: &wire.KVBeginRequest{Route: "kv://r/a/k", Mode: wire.KVTxModeReadWrite}, tail: []byte{0}}}},
 	"V-12": {{refused(100, coded, wire.Refusal{Code: wire.CodeKVIsolationConflict, Message: "busy", HasCode: true})}},
 	"V-13": {{{typ: wire.TypeNoticeSubscribe, value: &wire.NoticeSubscribeReply{SubscriptionID: 5}}}},
 	"V-14": {{{typ: 255, raw: []byte{}}}},
@@ -174,7 +175,7 @@ func checkRecord(t *testing.T, value []byte, want said) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return encoded
+	return append(encoded, want.tail...)
 }
 
 // Each byte of each vector is named once, by the annotator.

@@ -102,6 +102,17 @@ operations:
     reply: [{name: lit, type: bool, doc: Whether there is light.}]
     envelope: coded
     errors: [DOOR_FULL, DOOR_DENIED, DOOR_BAD]
+  linger:
+    message: 218
+    doc: Wait for a visitor.
+    access: {level: session}
+    checked_by_handler: true
+    parks: true
+    request: []
+    reply: [{name: visitor, type: bytes, holds: place, bound: name_max, doc: Where the visitor is.}]
+    other_reply: {name: linger_long, doc: Wait for several., fields: [{name: visitors, type: u32, doc: How many.}]}
+    errors: [DOOR_FULL, DOOR_BAD]
+    envelope: coded
 messages:
   moved:
     message: 204
