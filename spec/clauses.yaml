@@ -830,11 +830,11 @@ clauses:
   W-77: {proof: [{test: broker/session TestCancelWaiting}, {test: broker/lease TestCancelOneOfSeveral}]}
   W-78: {proof: [{test: broker/session TestCancelLosesAgainstGrant}, {test: broker/lease TestCancelComesAfterWhatIsDue}]}
   W-79: {proof: [{test: broker/session TestCancelMemoryIsARing}, {test: broker/session TestCancelCompleted}, {test: broker/session TestLabelsOnControlRecordsAreDropped}]}
-  W-80: {proof: [{test: broker/session TestDeferredRepliesHaveNoBudget}]}
+  W-80: {proof: [{test: broker/session TestDeferredRepliesHaveNoBudget}, {test: broker/session TestLateRepliesHaveNoBudget}]}
   W-81: {proof: [{test: broker/session TestReadPause}, {test: broker/session TestReadPauseBytes}, {test: broker/session TestInboundTotal}, {test: broker/session TestReceiveBufferIsGivenBack}, {test: broker TestSiege}]}
   W-82: {proof: [{test: broker/session TestWriteTimeout}, {test: broker/session TestSlowReaderIsNotCut}, {test: broker/session TestOutboundTotal}, {test: broker/session TestPushesGoBeforeSessions}, {scenario: session/W-82-REGISTRATIONS}, {test: broker/transport TestWritesOverTLSGoOnAfterDeadlines}]}
   W-83: {proof: [{test: broker/lease TestSlowConsumer}, {test: broker/session TestNotifyBudget}, {scenario: subscription/SUB-OVERFLOW}]}
-  W-84: {proof: [{test: broker/session TestSlowSessionStillReads}, {test: broker TestSiege}]}
+  W-84: {proof: [{test: broker/session TestSlowSessionStillReads}, {test: broker TestSiege}, {test: broker/session TestResume}]}
   W-90: {proof: [{test: broker/lease TestRegistrationsEndWithTheSession}, {scenario: subscription/SUB-SESSION}]}
   W-91: {proof: [{test: broker/lease TestUnsubscribe}, {test: broker/lease TestRegistrationCaps}, {scenario: subscription/SUB-IDENTITY}]}
   W-92: {proof: [{test: broker/lease TestRegistrationCaps}, {test: broker/lease TestRegistrationBounds}, {test: broker/lease TestSlowConsumer}, {scenario: subscription/SUB-UNSUBSCRIBE}]}

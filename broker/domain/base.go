@@ -31,6 +31,7 @@ type Base struct {
 	index   *subscription.Index[peer.Session]
 	events  Fanout[event]
 	pending Queue[*Pending] // by deadline; the first is not answered
+	readers int
 }
 
 // event is one NOTIFY for the registrations with after < id <= upTo.
@@ -158,21 +159,27 @@ func (b *Base) Submit(batch store.Batch, within time.Duration, done func()) {
 	b.Store.Submit(store.Change{Batch: batch, Within: within, Done: func() { b.Do(done) }})
 }
 
-// AfterFlush starts a flush, and postpones a request until that is over.
-func (b *Base) AfterFlush(s peer.Session, call peer.Call, start func(call peer.Call)) {
+// AfterFlush starts a flush, and postpones a read until that is over. read runs without the lock on a goroutine of its session, so that
+// neither the store nor other sessions wait for it.
+func (b *Base) AfterFlush(s peer.Session, call peer.Call, read func(call peer.Call)) {
 	if reason := b.Store.Refusal(store.Removing); reason != "" {
 		b.Decline(s, call, b.traits.NotAccepted, reason)
 		return
 	}
 	p := b.Postpone(s, call)
-	b.Store.Submit(store.Change{Flushed: func() {
-		b.Do(func() {
-			if p.Take() {
-				start(p.Call)
-			}
-		})
-	}})
+	p.read = read
+	b.readers++
+	b.Store.Submit(store.Change{Flushed: func() { b.Do(p.resume) }})
 }
+
+func (p *Pending) resume() {
+	if read := p.read; p.Take() {
+		p.base.Then(func() { p.Session.Resume(func() { read(p.Call) }) })
+	}
+}
+
+// Readers returns how many requests of AfterFlush wait.
+func (b *Base) Readers() int { return b.readers }
 
 // Waiting returns about how many requests wait for the store.
 func (b *Base) Waiting() int { return b.pending.Len() }
@@ -186,6 +193,7 @@ type Pending struct {
 	deadline clock.Instant
 	code     wire.Code
 	taken    bool
+	read     func(call peer.Call) // of AfterFlush; a stalled store does not keep it beyond the deadline
 }
 
 // Hold returns a request whose change is about to be submitted.
@@ -209,6 +217,10 @@ func (p *Pending) Taken() bool { return p.taken }
 func (p *Pending) Take() bool {
 	open := !p.taken
 	p.taken = true
+	if p.read != nil {
+		p.read = nil
+		p.base.readers--
+	}
 	for q := &p.base.pending; q.Len() > 0 && (*q.First()).taken; {
 		q.Pop()
 	}

@@ -115,7 +115,7 @@ func (d *Domain) list(s peer.Session, call peer.Call, page func(*family) domain.
 	d.Execute(s, call, store.Reading, 0, func(f *family, _ clock.Instant) {
 		answer := func(call peer.Call) { s.Reply(call, domain.Encode(page(f))) }
 		if len(f.accepted) > 0 {
-			f.AfterFlush(s, call, answer)
+			f.AfterFlush(s, call, func(call peer.Call) { f.Do(func() { answer(call) }) })
 		} else {
 			answer(call)
 		}

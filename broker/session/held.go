@@ -16,6 +16,8 @@ type held struct {
 	lines map[wire.MessageType][]place
 	// cancels are the labels whose CANCELLED follows their reply (W-73).
 	cancels map[uint64]bool
+	// resumed is what Resume was given and has not returned. A goroutine runs while there is any.
+	resumed []func()
 }
 
 // place is one request in a line.
@@ -60,6 +62,40 @@ func (s *Session) Park(call peer.Call) peer.Call {
 	return call
 }
 
+// Resume is part of peer.Session.
+func (s *Session) Resume(work func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ending {
+		return
+	}
+	if s.held.resumed = append(s.held.resumed, work); len(s.held.resumed) == 1 {
+		go s.runResumed()
+	}
+}
+
+func (s *Session) runResumed() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for h := &s.held; len(h.resumed) > 0 && !s.ending; h.resumed = slices.Delete(h.resumed, 0, 1) {
+		work := h.resumed[0]
+		s.mu.Unlock()
+		work()
+		s.mu.Lock()
+	}
+	s.held.resumed = nil
+	s.progress.Broadcast()
+}
+
+// awaitResumed returns when no work of an ending session runs any more, so that none reads a store that is closed.
+func (s *Session) awaitResumed() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for len(s.held.resumed) > 0 {
+		s.progress.Wait()
+	}
+}
+
 // Congested is part of peer.Session.
 func (s *Session) Congested() bool {
 	s.mu.Lock()
@@ -91,7 +127,7 @@ func (s *Session) replyInLineLocked(call peer.Call, value []byte) {
 	at := slices.IndexFunc(line, func(p place) bool { return p.ticket == call.Ticket })
 	line[at].reply = slices.Clone(value)
 	for ; len(line) > 0 && line[0].reply != nil; line = line[1:] {
-		s.enqueueLocked(answers, 0, call.Type, line[0].reply)
+		s.enqueueLocked(late, 0, call.Type, line[0].reply)
 		line[0].reply = nil
 		s.held.executing--
 	}
@@ -99,14 +135,14 @@ func (s *Session) replyInLineLocked(call peer.Call, value []byte) {
 }
 
 func (s *Session) replyByLabelLocked(call peer.Call, value []byte) {
-	s.enqueueLocked(answers, call.Label, call.Type, value)
+	s.enqueueLocked(late, call.Label, call.Type, value)
 	s.settledLocked(call)
 	s.held.executing--
 	if s.held.cancels[call.Label] {
 		delete(s.held.cancels, call.Label)
 		s.held.executing--
 		cancelled, _ := (&wire.Cancelled{CorrelationID: call.Label, Outcome: wire.CancelOutcomeAlreadyCompleted}).AppendValue(nil) // no label is 0
-		s.enqueueLocked(answers, 0, wire.TypeCancelled, cancelled)
+		s.enqueueLocked(late, 0, wire.TypeCancelled, cancelled)
 	}
 }
 

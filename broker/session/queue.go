@@ -22,6 +22,7 @@ const (
 	notify                // pushes
 	rpc                   // calls, their frames and their lifecycle
 	deferred              // deferred ACQUIRE replies and SUB_ENDED, which have no budget of their own (W-80)
+	late                  // replies of held requests: they pause reading as answers do, and have no budget either (W-80)
 	shares
 )
 
@@ -465,6 +466,7 @@ func (s *Session) pausedLocked() bool {
 // congestedLocked is rule W-81 for answers.
 func (s *Session) congestedLocked() bool {
 	held := s.out.held[answers]
+	held.add(s.out.held[late])
 	return held.frames > s.hub.pause.frames || held.bytes > s.hub.pause.bytes
 }
 

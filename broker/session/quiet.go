@@ -46,6 +46,8 @@ func (s *Session) idle() (idle, stalled bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
+	case len(s.held.resumed) > 0:
+		return false, s.out.stalled
 	case s.out.stalled && s.ending:
 		return s.dropped.Load(), true
 	case s.out.stalled:

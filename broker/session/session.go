@@ -387,6 +387,7 @@ func (s *Session) finish() {
 	} else {
 		s.hub.domains.CloseSession(s)
 	}
+	s.awaitResumed()
 	s.dropped.Store(true)
 	orderly := s.lastWrites(why)
 	s.finished.Store(true)

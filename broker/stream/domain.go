@@ -108,7 +108,7 @@ func (d *Domain) Sample() {
 	var resources, sessions, readers, backlog int
 	for _, b := range d.All {
 		f := b.Family
-		resources, sessions, readers, backlog = resources+f.resources.Len(), sessions+f.idle.Len(), readers+f.readers.Len(), backlog+f.backlog.Len()
+		resources, sessions, readers, backlog = resources+f.resources.Len(), sessions+f.idle.Len(), readers+f.Readers(), backlog+f.backlog.Len()
 	}
 	d.metrics.Resources.Set(float64(resources))
 	d.metrics.AppendSessions.Set(float64(sessions))

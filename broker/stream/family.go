@@ -30,7 +30,6 @@ type family struct {
 	lastID   uint64
 	fresh    int // open ones whose resource does not exist yet
 
-	readers domain.Queue[*reader]   // that wait for a flush, in its order
 	merging domain.Queue[*resource] // by the end of their time of S-50
 
 	aging   domain.Wheel[*resource] // by when retention has something to remove
@@ -285,9 +284,6 @@ func (f *family) Due() clock.Instant {
 	if f.backlog.Len() > 0 {
 		due = min(due, f.cutAt)
 	}
-	if f.readerDue() {
-		return 0
-	}
 	return due
 }
 
@@ -299,7 +295,6 @@ func (f *family) Serve(now clock.Instant) {
 	for n := 0; n < bounds.StorageSliceMax && !f.Notifying() && f.merging.Len() > 0 && (*f.merging.First()).hint.due <= now; n++ {
 		f.announce(f.merging.Pop())
 	}
-	f.serveReaders()
 	f.retain(now)
 }
 

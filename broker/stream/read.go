@@ -18,39 +18,13 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// reader is a request that waits for a flush.
-type reader struct {
-	request *domain.Pending
-	answer  func() domain.Message
-	flushed bool
-}
-
-// whenFlushed answers a read without the lock, after a flush if it has seen records that are not flushed (S-33). That is not left to the
-// goroutine of the store, whose next flush would wait for the read.
+// whenFlushed answers a read without the lock, after a flush if it has seen records that are not flushed (S-33).
 func (f *family) whenFlushed(s peer.Session, call peer.Call, unflushed bool, answer func() domain.Message) {
-	switch reason := f.Store.Refusal(store.Removing); {
-	case !unflushed:
-		f.Then(func() { s.Reply(call, domain.Encode(answer())) })
-	case reason != "":
-		f.Decline(s, call, wire.CodeStreamBusy, reason)
-	default:
-		r := &reader{request: f.Postpone(s, call), answer: answer}
-		f.readers.Push(r)
-		f.Store.Submit(store.Change{Flushed: func() { f.Do(func() { r.flushed = true }) }})
-	}
-}
-
-func (f *family) readerDue() bool {
-	return f.readers.Len() > 0 && ((*f.readers.First()).flushed || (*f.readers.First()).request.Taken())
-}
-
-// serveReaders answers one reader in a turn.
-func (f *family) serveReaders() {
-	for f.readerDue() {
-		if r := f.readers.Pop(); r.request.Take() {
-			f.Then(func() { r.request.Session.Reply(r.request.Call, domain.Encode(r.answer())) })
-			return
-		}
+	read := func(call peer.Call) { s.Reply(call, domain.Encode(answer())) }
+	if unflushed {
+		f.AfterFlush(s, call, read)
+	} else {
+		f.Then(func() { read(call) })
 	}
 }
 
