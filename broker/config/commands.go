@@ -81,9 +81,9 @@ func completing(s settings.Setting) string {
 // manual is the manual page of a section.
 func manual(program *kong.Application, section string) cliref.Page {
 	page := cliref.Page{Name: programName, Section: 8, Title: "Fitz", Version: "Fitz " + wire.SpecVersion,
-		Summary: "lease broker", See: []string{"fitz(1)", "fitzd.yaml(5)"}}
+		Summary: "the Fitz broker", See: []string{"fitz(1)", "fitzd.yaml(5)"}}
 	if section == "5" {
-		page.Name, page.Section, page.Summary, page.See = programName+".yaml", 5, "configuration of the lease broker", []string{"fitzd(8)"}
+		page.Name, page.Section, page.Summary, page.See = programName+".yaml", 5, "configuration of the Fitz broker", []string{"fitzd(8)"}
 		page.Parts = fileParts()
 		return page
 	}

@@ -1,4 +1,4 @@
-// Command fitzd is the lease broker.
+// Command fitzd is the Fitz broker.
 package main
 
 import (
