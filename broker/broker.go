@@ -444,6 +444,8 @@ type Load struct {
 	Leases, Waiters, Registrations, Snapshots int
 	// What sessions have in the domains on the store.
 	Transactions, Reservations, Parked, AppendSessions int
+	// Changes counts what was submitted to the store since the start.
+	Changes uint64
 	// Preauth counts connections without a complete first record.
 	Preauth int
 }
@@ -452,12 +454,13 @@ type Load struct {
 func (b *Broker) Load() Load {
 	sessions, _, _ := b.hub.Look()
 	s := b.Status()
+	changes, _ := b.store.Idle()
 	return Load{
 		Session: sessions, Leases: int(s.Leases.Held), Waiters: int(s.Leases.Waiters), Snapshots: int(s.Leases.Snapshots),
 		Registrations: int(s.Leases.Subscriptions + s.Notices.Subscriptions + s.RPC.Workers +
 			s.KV.Subscriptions + s.Queue.Subscriptions + s.Stream.Subscriptions + s.Schedule.Subscriptions),
 		Transactions: int(s.KV.Transactions), Reservations: int(s.Queue.Reserved), Parked: int(s.Queue.Parked), AppendSessions: int(s.Stream.AppendSessions),
-		Preauth: b.preauth.Len(),
+		Preauth: b.preauth.Len(), Changes: changes,
 	}
 }
 

@@ -9,6 +9,9 @@
 //
 // The command of fitzd also gets a configuration file with listeners that want tokens, beside those that do not, and with what it must
 // know to verify them (Options.Tokens).
+//
+// Every broker has a data directory of its own, which its restarts keep. The environment names it, as compat.md section 6 has it. With a
+// control port the time of day goes on over a restart too: the command gets it as --wall, or as {wall}.
 package brokerproc
 
 import (
@@ -49,6 +52,8 @@ type Options struct {
 	Env []string
 	// Control asks for a control port.
 	Control bool
+	// Memory asks the broker to keep its data in memory, which spares it the flushes of a start.
+	Memory bool
 	// Tokens is the part of the configuration file of fitzd about tokens, as lines of YAML, beside the listeners. Empty: there are no listeners
 	// that want tokens. It has no effect on a command with placeholders.
 	Tokens string
@@ -83,7 +88,11 @@ type Broker struct {
 	control *Control
 	started time.Duration
 	starts  int
+	wall    time.Time // at which the next process with a control port begins
 }
+
+// FirstWall is the time of day at which a broker with a control port begins.
+var FirstWall = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // Attach returns a broker that runs elsewhere. addresses are by the names TCP and HTTP, either may be missing.
 func Attach(addresses map[string]string) *Broker { return &Broker{addresses: addresses} }
@@ -99,7 +108,7 @@ func Start(ctx context.Context, o Options) (*Broker, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &Broker{options: o, dir: dir, output: newTail(orDefault(o.OutputMax, 256<<10))}
+	b := &Broker{options: o, dir: dir, wall: FirstWall, output: newTail(orDefault(o.OutputMax, 256<<10))}
 	for attempt := 1; ; attempt++ {
 		if b.chosen, err = b.choose(); err == nil {
 			b.addresses = maps.Clone(b.chosen)
@@ -147,7 +156,8 @@ func (b *Broker) choose() (map[string]string, error) {
 
 // arguments returns the command line.
 func (b *Broker) arguments() []string {
-	replace := []string{"{addresses}", b.addressesFile()}
+	wall := b.wall.Format(time.RFC3339Nano)
+	replace := []string{"{addresses}", b.addressesFile(), "{wall}", wall}
 	for name, address := range b.addresses {
 		replace = append(replace, "{"+name+"}", address)
 	}
@@ -166,6 +176,9 @@ func (b *Broker) arguments() []string {
 			}
 		}
 		line = append(line, "--addresses-file", b.addressesFile())
+		if !b.wall.Equal(FirstWall) {
+			line = append(line, "--wall", wall)
+		}
 		if b.options.Tokens != "" {
 			line = append(line, "--config", b.configFile())
 		}
@@ -203,7 +216,7 @@ func (b *Broker) start(ctx context.Context) error {
 	}
 	line := b.arguments()
 	cmd := exec.Command(line[0], line[1:]...)
-	cmd.Env = slices.Concat(environment(), []string{dataDirEnv + "=" + filepath.Join(b.dir, "data")}, b.options.Env)
+	cmd.Env = slices.Concat(environment(), []string{b.storage()}, b.options.Env)
 	cmd.Stdout, cmd.Stderr = b.output, b.output
 	p, err := run(cmd)
 	if err != nil {
@@ -231,8 +244,13 @@ func environment() []string {
 	return slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "FITZ_") })
 }
 
-// dataDirEnv gives each broker a data directory of its own, which its restarts keep (compat.md section 6).
-const dataDirEnv = "FITZ_STORAGE_PATH"
+// storage returns the entry of the environment that decides where the data is.
+func (b *Broker) storage() string {
+	if b.options.Memory {
+		return "FITZ_STORAGE_MODE=memory"
+	}
+	return "FITZ_STORAGE_PATH=" + filepath.Join(b.dir, "data")
+}
 
 // lookPause is how long await waits between two looks.
 const lookPause = 500 * time.Microsecond
@@ -437,13 +455,23 @@ func (b *Broker) gone() {
 	b.process.kill()
 	b.process = nil
 	if b.control != nil {
+		b.wall = *b.control.wall.Load() // Dial has asked for it
 		b.control.Close()
 		b.control = nil
 	}
 }
 
+// Pass moves the time of day at which a stopped broker with a control port begins again. It has no effect on one that has a process.
+func (b *Broker) Pass(d time.Duration) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.process == nil {
+		b.wall = b.wall.Add(d)
+	}
+}
+
 // Restart starts the broker again at the same addresses, after Stop or Kill; a process that still runs is killed first. It is another
-// broker lifetime, without memory of the one before.
+// broker lifetime, which has only the data directory of the one before.
 func (b *Broker) Restart(ctx context.Context) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()

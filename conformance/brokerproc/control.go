@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -26,6 +27,7 @@ type Control struct {
 	once sync.Once
 	mu   sync.Mutex
 	last uint64
+	wall atomic.Pointer[time.Time] // of the last answer that had it; it moves only on command
 }
 
 // Dial connects to a control port.
@@ -146,31 +148,36 @@ func (n *Now) UnmarshalJSON(text []byte) error {
 	return err
 }
 
+// timed sends a command whose answer is the time.
+func (c *Control) timed(ctx context.Context, name string, arguments map[string]any) (now Now, err error) {
+	if err = c.do(ctx, name, arguments, &now); err == nil {
+		c.wall.Store(&now.Wall)
+	}
+	return now, err
+}
+
 // Advance moves the time by d, in whole milliseconds. When it returns, everything that has become due is executed, in the order of
 // the instants, and every frame of it is handed to its socket.
 func (c *Control) Advance(ctx context.Context, d time.Duration) (Now, error) {
-	var now Now
 	if d%time.Millisecond != 0 {
-		return now, fmt.Errorf("control port: advance: %v is not a whole number of milliseconds", d)
+		return Now{}, fmt.Errorf("control port: advance: %v is not a whole number of milliseconds", d)
 	}
-	err := c.do(ctx, "advance", map[string]any{"ms": d.Milliseconds()}, &now)
-	return now, err
+	return c.timed(ctx, "advance", map[string]any{"ms": d.Milliseconds()})
 }
 
 // Now returns the time.
-func (c *Control) Now(ctx context.Context) (now Now, err error) {
-	err = c.do(ctx, "now", nil, &now)
-	return now, err
-}
+func (c *Control) Now(ctx context.Context) (Now, error) { return c.timed(ctx, "now", nil) }
 
-// SetWall sets the time of day, which must change nothing.
+// SetWall sets the time of day, which moves no timer.
 func (c *Control) SetWall(ctx context.Context, at time.Time) error {
-	return c.do(ctx, "wall", map[string]any{"set": at.Format(time.RFC3339Nano)}, nil)
+	_, err := c.timed(ctx, "wall", map[string]any{"set": at.Format(time.RFC3339Nano)})
+	return err
 }
 
-// ShiftWall moves the time of day, which must change nothing.
+// ShiftWall moves the time of day, which moves no timer.
 func (c *Control) ShiftWall(ctx context.Context, by time.Duration) error {
-	return c.do(ctx, "wall", map[string]any{"shift_ms": by.Milliseconds()}, nil)
+	_, err := c.timed(ctx, "wall", map[string]any{"shift_ms": by.Milliseconds()})
+	return err
 }
 
 // Settle waits until the broker has nothing to do: every record that it has read is executed and every frame is handed to its socket.
@@ -230,12 +237,18 @@ type Stats struct {
 	Snapshots     int   `json:"snapshots"`
 	Timers        int   `json:"timers"`
 	OutboundBytes int64 `json:"outbound_bytes"`
+
+	Transactions   int    `json:"transactions"`
+	Reservations   int    `json:"reservations"`
+	Parked         int    `json:"parked"` // RESERVE requests
+	AppendSessions int    `json:"append_sessions"`
+	Changes        uint64 `json:"changes"` // that the store has taken since the start
 }
 
 // Left reports what is left when every client has gone; empty when nothing is. Timers do not count: one that finds nothing to do when it
-// fires may stay set.
+// fires may stay set. Nor do changes of the store, which outlast their clients.
 func (s Stats) Left() string {
-	s.Timers = 0
+	s.Timers, s.Changes = 0, 0
 	if s == (Stats{}) {
 		return ""
 	}

@@ -65,6 +65,7 @@ func (x *exec) advance(ctx context.Context, side string, d time.Duration) error 
 	if side == "driver" {
 		return x.advanceDriver(ctx, d, "all")
 	}
+	x.pass(d)
 	err := x.controls(func(c *brokerproc.Control) error {
 		_, err := c.Advance(ctx, d)
 		return err
@@ -73,6 +74,13 @@ func (x *exec) advance(ctx context.Context, side string, d time.Duration) error 
 		return err
 	}
 	return x.settle(ctx, "all")
+}
+
+// pass moves the time of day of the brokers that are stopped.
+func (x *exec) pass(d time.Duration) {
+	for _, b := range x.brokers {
+		b.Pass(d)
+	}
 }
 
 // advanceDriver moves the time of the driver instant by instant. Everything that an instant makes a client send is answered, as far as it is
@@ -196,7 +204,9 @@ func (x *exec) doWall(ctx context.Context, s *scenario.Step) error {
 	if !x.virtual() {
 		return mistaken("wall needs time: virtual")
 	}
-	return x.controls(func(c *brokerproc.Control) error { return c.ShiftWall(ctx, time.Duration(ms)*time.Millisecond) })
+	by := time.Duration(ms) * time.Millisecond
+	x.pass(by)
+	return x.controls(func(c *brokerproc.Control) error { return c.ShiftWall(ctx, by) })
 }
 
 // Broker processes.

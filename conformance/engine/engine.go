@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math/rand/v2"
 	"os"
 	"path"
 	"path/filepath"
@@ -112,6 +113,7 @@ type Engine struct {
 	forms   map[string]oracle.Form
 	number  sync.Mutex // guards cases
 	cases   uint64
+	realms  string // beginning of the name of every realm
 }
 
 // New checks a configuration.
@@ -142,7 +144,10 @@ func New(c Config) (*Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &Engine{Config: c, catalog: catalog, flags: flags, dev: dev, forms: map[string]oracle.Form{}}
+	e := &Engine{Config: c, catalog: catalog, flags: flags, dev: dev, forms: map[string]oracle.Form{}, realms: "r"}
+	if c.Broker.Addresses != nil { // it still has the data of earlier runs, also of those with the same seed
+		e.realms += strconv.FormatUint(uint64(rand.Uint32()), 36) + "x"
+	}
 	for _, m := range c.Spec.Messages() {
 		e.forms[m.Name] = m.Forms[0]
 	}

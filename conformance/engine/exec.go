@@ -92,6 +92,7 @@ type exec struct {
 	driver  *driver.Driver // nil when the scenario needs none
 	limits  driver.Limits
 	brokers map[string]*brokerproc.Broker
+	stored  bool // a broker has data, which listings and global reads of another case would find
 
 	mu          sync.Mutex // guards everything below; background steps run beside others
 	vars        map[string]any

@@ -400,13 +400,26 @@ func (x *exec) recordAs(v map[string]any) (oracle.Record, error) {
 	}
 	fields, _ := v["value"].(map[string]any)
 	r.Value = wire(fields)
+	if digits, ok := v["append"].(string); ok {
+		return x.appended(r, digits)
+	}
 	return r, nil
+}
+
+// appended returns the bytes of a record with further ones in its value.
+func (x *exec) appended(r oracle.Record, digits string) (oracle.Record, error) {
+	more, err1 := hex.DecodeString(strings.ReplaceAll(digits, " ", ""))
+	record, err2 := x.spec.EncodeAny(r.Message, r.Form, r.Value)
+	if err := errors.Join(err1, err2); err != nil {
+		return r, mistaken("%v", err)
+	}
+	return oracle.Record{Label: r.Label, Bytes: x.spec.Append(record, more)}, nil
 }
 
 // params is the parameters of a step that make a record.
 func recordOf(s *scenario.Step) map[string]any {
 	m := map[string]any{}
-	for _, key := range []string{"message", "form", "value", "label"} {
+	for _, key := range []string{"message", "form", "value", "label", "append"} {
 		if s.Has(key) {
 			m[key] = s.Value(key)
 		}
@@ -572,7 +585,7 @@ func (x *exec) asData(v any, into any) error {
 	if err != nil {
 		return mistaken("%v", err)
 	}
-	text, err := json.Marshal(expanded)
+	text, err := json.Marshal(scripted(expanded))
 	if err != nil {
 		return mistaken("%v", err)
 	}

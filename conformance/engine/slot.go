@@ -46,8 +46,8 @@ type slot struct {
 	virtual []kept                    // with a control port, the one that was used last in front; at most keptMax
 }
 
-// kept is a broker that a case has left as it found it: its control port reports that it holds nothing. Another case with the same settings
-// gets it, in which it is some time later.
+// kept is a broker that a case has left as it found it: its control port reports that it holds nothing and has stored nothing. Another
+// case with the same settings gets it, in which it is some time later.
 type kept struct {
 	settings string
 	broker   *brokerproc.Broker
@@ -73,7 +73,7 @@ func (s *slot) run(ctx context.Context, cell Cell, begin time.Time) Case {
 		engine: s.engine, cell: cell, seed: c.Seed, prefix: fmt.Sprintf("k%d_", n), spec: s.engine.Spec, started: started,
 		brokers: map[string]*brokerproc.Broker{},
 		vars: map[string]any{
-			scenario.VarRealm: fmt.Sprintf("r%d", n), scenario.VarTransport: cell.Transport, scenario.VarLabels: cell.Labels,
+			scenario.VarRealm: fmt.Sprint(s.engine.realms, n), scenario.VarTransport: cell.Transport, scenario.VarLabels: cell.Labels,
 			scenario.VarSeed: c.Seed, scenario.VarAuth: cell.Auth,
 		},
 		fakes: map[string]*fakebroker.Broker{}, links: map[string]*link{}, peers: map[string]*rawpeer.Peer{}, clients: map[string]bool{},
@@ -286,6 +286,8 @@ func (s *slot) getBroker(ctx context.Context, sc *scenario.Scenario, name string
 	o := brokerproc.Options{Command: b.Real, Args: s.engine.arguments(settings), Env: b.Env, Tokens: s.engine.configure(settings)}
 	virtual := sc.Time == scenario.Virtual
 	shared := shareable(sc)
+	// Only a restart shows where the data is. The broker that most cases with real time share starts once, and is as operators run it.
+	o.Memory = !stops(sc.Steps) && (virtual || !shared)
 	switch {
 	case shared && virtual:
 		if broker := s.reuse(ctx, settingsOf(o.Args)); broker != nil {
@@ -312,9 +314,6 @@ func (s *slot) getBroker(ctx context.Context, sc *scenario.Scenario, name string
 
 func settingsOf(arguments []string) string { return strings.Join(arguments, "\x00") }
 
-// firstWall is the time of day at which every case with virtual time begins, in a broker that was kept too. fitzd-test starts with it.
-var firstWall = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
-
 // renew lets a case begin at a whole second, as in a broker that has just begun: a broker may deal with deadlines at ticks that it counts
 // from its start, and what is due at the end of an advance is then due at a tick.
 func renew(ctx context.Context, c *brokerproc.Control) error {
@@ -327,7 +326,7 @@ func renew(ctx context.Context, c *brokerproc.Control) error {
 			return err
 		}
 	}
-	return c.SetWall(ctx, firstWall)
+	return c.SetWall(ctx, brokerproc.FirstWall)
 }
 
 // reuse takes a broker with these settings out of those that are kept, nil when there is none.
@@ -398,9 +397,11 @@ func (x *exec) clean(ctx context.Context) error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(x.brokers)) {
 		if c := x.brokers[name].Control(); c != nil && !x.resting[name] {
-			if err := cleanBroker(ctx, name, c); err != nil {
+			stats, err := cleanBroker(ctx, name, c)
+			if err != nil {
 				return err
 			}
+			x.stored = x.stored || stats.Changes > 0
 		}
 	}
 	return nil
@@ -445,23 +446,23 @@ func leftOf(stats map[string]any) string {
 }
 
 // cleanBroker waits until a broker whose clients have gone holds nothing.
-func cleanBroker(ctx context.Context, name string, c *brokerproc.Control) error {
+func cleanBroker(ctx context.Context, name string, c *brokerproc.Control) (brokerproc.Stats, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience/2)
 	defer cancel()
 	left := ""
 	for {
 		if err := c.Settle(ctx); err != nil {
-			return brokerLeft(name, left, err)
+			return brokerproc.Stats{}, brokerLeft(name, left, err)
 		}
 		stats, err := c.Stats(ctx)
 		if err != nil {
-			return brokerLeft(name, left, err)
+			return stats, brokerLeft(name, left, err)
 		}
 		if left = stats.Left(); left == "" {
-			return nil
+			return stats, nil
 		}
 		if ctx.Err() != nil {
-			return brokerLeft(name, left, ctx.Err())
+			return stats, brokerLeft(name, left, ctx.Err())
 		}
 	}
 }
@@ -480,7 +481,7 @@ func (s *slot) after(x *exec, c *Case) {
 		if b == s.shared && (keep || s.engine.Broker.Addresses != nil) {
 			continue
 		}
-		if keep && x.virtual() && shareable(x.cell.Scenario) {
+		if keep && x.virtual() && shareable(x.cell.Scenario) && !x.stored {
 			s.keep(settingsOf(b.Args()), b)
 			continue
 		}

@@ -2,10 +2,13 @@ package engine
 
 import (
 	"encoding/base64"
+	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"strconv"
 	"strings"
 
+	"github.com/fitzwire/fitz/conformance/fakebroker"
 	"github.com/fitzwire/fitz/conformance/oracle"
 	"github.com/fitzwire/fitz/conformance/scenario"
 	"github.com/fitzwire/fitz/conformance/trace"
@@ -24,10 +27,16 @@ func decoded(spec codec, dir oracle.Direction, r oracle.Record) map[string]any {
 	for _, span := range spec.Annotate(dir, r.Bytes) {
 		digits, name, named := strings.Cut(span.Text, " ")
 		number, err := strconv.ParseUint(digits, 10, 64)
-		if !named || err != nil || strings.ContainsAny(span.Path, "[]") {
+		if !named || err != nil {
 			continue
 		}
-		give(fields, strings.Split(span.Path, "."), number, name)
+		give(fields, dotted.Replace(span.Path), number, name)
+	}
+	if text, ok := fields["json"].(string); ok { // S-51
+		var object map[string]any
+		if json.Unmarshal([]byte(text), &object) == nil {
+			fields["json"] = object
+		}
 	}
 	if body, ok := fields["body"].([]byte); ok && fields["last"] == true {
 		if refusal, ok := spec.Carried(body); ok { // P-11
@@ -42,17 +51,18 @@ func decoded(spec codec, dir oracle.Direction, r oracle.Record) map[string]any {
 	return fields
 }
 
+// dotted makes the path of a scenario of that of a span: items.2.reason of items[2].reason.
+var dotted = strings.NewReplacer("[", ".", "]", "")
+
 // give puts a name beside the number at a path, when that number is there.
-func give(fields map[string]any, path []string, number uint64, name string) {
-	for len(path) > 1 {
-		inner, ok := fields[path[0]].(map[string]any)
-		if !ok {
-			return
-		}
-		fields, path = inner, path[1:]
+func give(fields map[string]any, path string, number uint64, name string) {
+	if at := strings.LastIndex(path, "."); at >= 0 {
+		inner, _ := scenario.Find(fields, path[:at])
+		fields, _ = inner.(map[string]any)
+		path = path[at+1:]
 	}
-	if have, ok := fields[path[0]].(uint64); ok && have == number {
-		fields[path[0]] = scenario.Named{Number: number, Name: name}
+	if have, ok := fields[path].(uint64); ok && have == number {
+		fields[path] = scenario.Named{Number: number, Name: name}
 	}
 }
 
@@ -125,6 +135,29 @@ func told(v any) any {
 		if v > 1<<53 || v < -(1<<53) {
 			return strconv.FormatInt(v, 10)
 		}
+	}
+	return v
+}
+
+// scripted makes a value for a scripted broker, which takes it through JSON.
+func scripted(v any) any {
+	switch v := v.(type) {
+	case map[string]any:
+		m := make(map[string]any, len(v))
+		for key, member := range v {
+			m[key] = scripted(member)
+		}
+		return m
+	case []any:
+		list := make([]any, len(v))
+		for i, member := range v {
+			list[i] = scripted(member)
+		}
+		return list
+	case []byte:
+		return map[string]any{fakebroker.Hex: hex.EncodeToString(v)}
+	case scenario.Named:
+		return v.Number
 	}
 	return v
 }

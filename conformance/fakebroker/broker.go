@@ -4,6 +4,7 @@ package fakebroker
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"maps"
@@ -374,10 +375,16 @@ func (s *session) receive(r Received) {
 	}
 }
 
-// wanted reports whether the fields of a frame have values. Numbers are compared by value.
+// wanted reports whether the fields of a frame have values. Numbers are compared by value, bytes also with text.
 func wanted(where map[string]any, value oracle.Value) bool {
 	for name, want := range where {
 		got, ok := value[name]
+		if data, isBytes := got.([]byte); isBytes {
+			if want == string(data) {
+				continue
+			}
+			got = map[string]any{Hex: hex.EncodeToString(data)}
+		}
 		if !ok || !reflect.DeepEqual(got, want) && fmt.Sprint(got) != fmt.Sprint(want) {
 			return false
 		}

@@ -144,7 +144,10 @@ func (c *composer) form(r *Record) (oracle.Form, error) {
 	return "", fmt.Errorf("%s is not sent to clients", r.Message)
 }
 
-// fill replaces what a value takes of a request.
+// Hex is the key of a mapping that represents bytes in a value of a script: {"$hex": "00ff"}.
+const Hex = "$hex"
+
+// fill replaces what a value takes of a request, and makes its bytes.
 func fill(v any, request oracle.Value) (any, error) {
 	switch inner := v.(type) {
 	case string:
@@ -152,6 +155,9 @@ func fill(v any, request oracle.Value) (any, error) {
 			return lookUp(request, path)
 		}
 	case map[string]any:
+		if digits, ok := inner[Hex].(string); ok {
+			return unhex(digits)
+		}
 		out := map[string]any{}
 		for name, member := range inner {
 			filled, err := fill(member, request)

@@ -95,6 +95,7 @@ func (s *Spec) decode(dir Direction, record []byte, naming bool) (Record, []Span
 		other := again.layout(m.other, "")
 		if again.finish(false, ""); again.mistake() == nil {
 			r, value = &again, other
+			value[Variant] = m.other.name
 		}
 	}
 	if mistake := r.mistake(); mistake != nil && mistake.Structural() {

@@ -11,8 +11,8 @@ import (
 )
 
 // Encode makes one record, header and value, in the canonical form: fields at the end that are absent or hold their default are left out. Beside
-// the types that Value names it takes whole numbers of any Go type and in decimal text, names of enumeration values, Go maps for structs, and hex
-// for uuid. A refusal without an envelope is coded when it has a code and plain otherwise. The error is a *Mistake: of class CannotEncode, or the
+// the types that Value names it takes whole numbers of any Go type and in decimal text, names of enumeration values, Go maps for structs, also for
+// bytes that hold one, and hex for uuid. A refusal without an envelope is coded when it has a code and plain otherwise. The error is a *Mistake: of class CannotEncode, or the
 // one that a reader would find.
 func (s *Spec) Encode(message string, form Form, v Value) ([]byte, error) {
 	record, m, err := s.encode(message, form, v)
@@ -43,6 +43,12 @@ func (s *Spec) EncodeAny(message string, form Form, v Value) ([]byte, error) {
 func (s *Spec) Label(dir Direction, label uint64, record []byte) []byte {
 	m := s.wire.label[dir]
 	return append(s.record(m.number, binary.BigEndian.AppendUint64(nil, label)), record...)
+}
+
+// Append returns a record with further bytes at the end of its value.
+func (s *Spec) Append(record, more []byte) []byte {
+	h, _ := s.header(record)
+	return s.record(h.number, slices.Concat(record[h.size:], more))
 }
 
 func cannot(field, what string) *Mistake {
@@ -145,7 +151,11 @@ func (b *builder) message(m *message, form Form, v Value) (*tree, *Mistake) {
 	if m.reply {
 		root.kids = append(root.kids, &tree{path: "status", role: statusRole, data: []byte{byte(s.wire.success)}})
 	}
-	b.layout(root, m.layout, v, "")
+	l := m.layout
+	if m.other != nil && v[Variant] == m.other.name {
+		l = m.other
+	}
+	b.layout(root, l, v, "")
 	if b.mistake != nil {
 		b.mistake.Field = m.name + "." + b.mistake.Field
 	}
@@ -350,6 +360,11 @@ func (b *builder) content(into *tree, f *field, path string, v any) {
 	data, ok := octets(v)
 	if text, isText := v.(string); isText {
 		data, ok = []byte(text), true
+	}
+	if inner, isStruct := asValue(v); isStruct && f.holds != nil {
+		held := &tree{kids: []*tree{}}
+		b.layout(held, f.holds, inner, path+".")
+		data, ok = held.bytes(), true
 	}
 	if !ok {
 		b.cannot(path, fmt.Sprintf("%T is no %s", v, f.typ))

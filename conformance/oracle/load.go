@@ -337,7 +337,7 @@ func (l *loader) operation(d *domain, name string, op, wire node) {
 	if op.get("reply").str() != "none" {
 		reply := &message{domain: d, name: full, number: typ, form: Reply, down: true, reply: true, layout: l.layout(full, op.get("reply"), d), clauses: op.get("clauses").texts()}
 		if other := op.get("other_reply", "fields"); other.has() {
-			reply.other = l.layout(full, other, d)
+			reply.other = l.layout(op.get("other_reply", "name").str(), other, d)
 		}
 		l.add(reply)
 		if op.get("method").has() {
@@ -383,6 +383,7 @@ func (l *loader) field(n node, d *domain, before *layout) *field {
 		nonzero: n.get("nonzero").yes(), code: n.get("code").str(), format: n.get("format").str(), length: widths[n.get("length").str()],
 		open: n.get("later_bytes").str() == "ignored", secret: n.get("role").str() == "secret", clamps: n.get("above").str() == "clamp", cuts: n.get("above").str() == "cut",
 	}
+	f.holds = d.structs[n.get("holds").str()]
 	f.text, f.unit = n.get("text").str(), n.get("unit").str()
 	l.typed(f, f.typ, n, d)
 	f.form = map[string]listForm{"flagged": flaggedList, "until_end": untilEnd}[n.get("form").str()]

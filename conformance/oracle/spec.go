@@ -37,6 +37,7 @@ const (
 //	struct                    Value
 //	union                     Value with the name of its variant under the key Variant
 //
+// A reply with the second of its two layouts has the name of that under the key Variant too.
 // A field that is not on the wire has no key. A refusal has the keys "envelope" (name of wire.yaml), "message" and, unless it is plain, "code".
 type Value map[string]any
 
@@ -176,6 +177,7 @@ type field struct {
 	pattern     bool
 	enum        *enum
 	part        *layout
+	holds       *layout // the content of bytes, which a reader leaves to the receiver
 	union       *union
 	elem        *field
 	form        listForm

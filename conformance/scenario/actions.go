@@ -195,6 +195,7 @@ var actions = []action{
 		may("form", aForm, "form of the record (default the one that its message has)"),
 		may("value", aMap, "its fields"),
 		may("label", aNumber, "label in front of it"),
+		may("append", aHex, "further bytes at the end of its value"),
 		may("records", aRecords, "several records in one transport message"),
 		may("hex", aHex, "bytes of one transport message, as they are"),
 		may("raw", aFlag, "hex is put on the stream as it is, without a frame"),
@@ -340,7 +341,7 @@ var actions = []action{
 	{name: "resume_broker", target: toName, doc: "Lets a paused broker go on."},
 	{name: "drain_broker", target: toName, doc: "Asks a broker to shut down in order (SIGTERM)."},
 
-	{name: "broker_stats", target: toName, doc: "Checks what a broker holds, by its control port: sessions, leases, waiters, registrations, snapshots, timers, …", params: []param{
+	{name: "broker_stats", target: toName, doc: "Checks what a broker holds, by its control port: sessions, leases, waiters, registrations, transactions, reservations, parked, append_sessions, …", params: []param{
 		need("is", aMap, "matcher"),
 	}},
 	{name: "broker_holds", target: toName, doc: "Checks the leases that a broker holds, sorted by route, by its control port.", params: []param{

@@ -8,8 +8,6 @@ import (
 	"strings"
 
 	"gopkg.in/yaml.v3"
-
-	"github.com/fitzwire/fitz/conformance/oracle"
 )
 
 // Variables that every scenario has. bound.NAME is a bound of the specification.
@@ -291,7 +289,7 @@ func (c *checker) matchers(pos Pos, v any) {
 }
 
 func (c *checker) operator(pos Pos, key string, operand any) {
-	if !strings.HasPrefix(key, "$") || key == oracle.Variant {
+	if !isOperator(key) {
 		return
 	}
 	known := append(Operators(), opSum, opRepeat, opHex, opText, opRange)

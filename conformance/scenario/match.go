@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/fitzwire/fitz/conformance/oracle"
 )
 
 // Mismatch is one place where a value is not what a matcher wants.
@@ -75,7 +77,7 @@ func (m *matching) mapping(path string, want map[string]any, got any, present bo
 	exact := false
 	plainKeys := 0
 	for _, key := range keys(want) {
-		if !strings.HasPrefix(key, "$") {
+		if !isOperator(key) {
 			plainKeys++
 			continue
 		}
@@ -106,13 +108,16 @@ func (m *matching) mapping(path string, want map[string]any, got any, present bo
 
 func (m *matching) members(path string, want, got map[string]any) {
 	for _, key := range keys(want) {
-		if strings.HasPrefix(key, "$") {
+		if isOperator(key) {
 			continue
 		}
 		v, present := got[key]
 		m.value(join(path, key), want[key], v, present && v != nil)
 	}
 }
+
+// isOperator reports whether a key of a matcher is no key of the value.
+func isOperator(key string) bool { return strings.HasPrefix(key, "$") && key != oracle.Variant }
 
 func join(path, key string) string {
 	if path == "" {
@@ -304,13 +309,14 @@ func smaller(a, b any) bool {
 }
 
 // Equal compares two plain values. Numbers are equal by value, also when one of them is written as text of decimal digits, as a driver
-// writes u64; bytes are equal to their base64 text, as a driver writes them. nil is equal to nothing but nil.
+// writes u64; bytes are equal to their base64 text, as a driver writes them, and bytes of a frame to their own text too. nil is equal to
+// nothing but nil.
 func Equal(want, got any) bool {
 	if b, ok := want.([]byte); ok {
 		return equalBytes(b, got)
 	}
 	if b, ok := got.([]byte); ok {
-		return equalBytes(b, want)
+		return equalBytes(b, want) || want == string(b)
 	}
 	switch want := want.(type) {
 	case string:

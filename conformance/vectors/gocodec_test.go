@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
+	"fmt"
 	"reflect"
 	"slices"
 	"strconv"
@@ -110,7 +111,9 @@ func goValue(t testing.TB, m wire.MessageLayout, info wire.MessageInfo, value []
 		return goMistake(m, err, header, "")
 	}
 	if m.Part == wire.Ask {
-		if a, bad := goRoutes(m, info, view, value, header); bad {
+		if path, err := goRoutes(route.ByScheme[info.Domain], m.Layout, reflect.ValueOf(owned).Elem(), ""); err != nil {
+			a := rejected(oracle.BadRoute, header+offsetOf(m.Layout, value, path))
+			a.Reason = reasonOf(err)
 			return a
 		}
 	}
@@ -143,32 +146,26 @@ func textReason(field []byte) string {
 	return pattern.InvalidUTF8.String()
 }
 
-// goRoutes parses the routes and selectors of a request, as dispatch does before it looks at mistakes of size.
-func goRoutes(m wire.MessageLayout, info wire.MessageInfo, view wire.View, value []byte, header int) (Answer, bool) {
-	grammar := route.ByScheme[info.Domain]
-	fields := reflect.ValueOf(view).Elem()
-	for i := range m.Layout.Fields {
-		f := &m.Layout.Fields[i]
-		if f.Type != codec.TypeRoute && f.Type != codec.TypeSelector {
-			continue
-		}
-		text := goField(fields, f.Name).Bytes()
-		var err error
-		if f.Type == codec.TypeRoute {
-			_, err = grammar.ParseRoute(string(text))
-		} else {
-			_, err = grammar.ParseSelector(string(text))
+// goRoutes parses the routes and selectors of a request, as dispatch and handlers do before they look at mistakes of size. It returns the
+// path of the first that is bad.
+func goRoutes(grammar *pattern.Grammar, l *codec.Layout, fields reflect.Value, prefix string) (path string, err error) {
+	for _, f := range l.Fields {
+		path = prefix + f.Name
+		switch inner := goField(fields, f.Name); f.Type {
+		case codec.TypeRoute:
+			_, err = grammar.ParseRoute(inner.String())
+		case codec.TypeSelector:
+			_, err = grammar.ParseSelector(inner.String())
+		case codec.TypeList:
+			for i := 0; i < inner.Len() && err == nil; i++ {
+				path, err = goRoutes(grammar, f.Elem.Part, inner.Index(i), fmt.Sprintf("%s%s[%d].", prefix, f.Name, i))
+			}
 		}
 		if err != nil {
-			a := rejected(oracle.BadRoute, header+offsetOf(m.Layout, value, f.Name))
-			a.Reason, _, _ = strings.Cut(err.Error(), ":")
-			if reason, ok := err.(*pattern.Error); ok {
-				a.Reason = reason.Reason.String()
-			}
-			return a, true
+			return path, err
 		}
 	}
-	return Answer{}, false
+	return "", nil
 }
 
 // offsetOf is where a field of a value begins.

@@ -12,14 +12,15 @@
 //	command                    answer
 //	advance {ms}               now_ns, wall, fired   moves the time; see below
 //	now                        now_ns, wall
-//	wall {set} or {shift_ms}   now_ns, wall          sets the time of day (RFC 3339), which must change nothing
+//	wall {set} or {shift_ms}   now_ns, wall          sets the time of day (RFC 3339), which moves no timer
 //	settle                     now_ns, wall          waits until the broker has nothing to do
 //	next                       now_ns, wall, timers, next_ns
 //	                                                 timers that are set and the time until the earliest; next_ns is absent without one
 //	held {selector, family}    leases, more          what is held, without tokens; at most 10000, more means that there are others;
 //	                                                 default: all leases of the anonymous family
 //	stats                      what the broker holds: sessions, lingering, stalled, preauth, leases, waiters, registrations, snapshots,
-//	                           timers, outbound_bytes
+//	                           timers, outbound_bytes, transactions, reservations, parked, append_sessions; and changes, which is 0
+//	                           while nothing was given to the store
 //	seed                       seed                  of the lifetime id and the incarnation key, as a decimal string
 //
 // advance fires the timers that become due in the order of their instants, those that are set on the way included. After each
@@ -390,6 +391,12 @@ type Stats struct {
 	Snapshots     int   `json:"snapshots"`
 	Timers        int   `json:"timers"`
 	OutboundBytes int64 `json:"outbound_bytes"`
+
+	Transactions   int    `json:"transactions"`
+	Reservations   int    `json:"reservations"`
+	Parked         int    `json:"parked"` // RESERVE requests
+	AppendSessions int    `json:"append_sessions"`
+	Changes        uint64 `json:"changes"` // that the store has taken since the start
 }
 
 func (s *Server) stats() Stats {
@@ -398,5 +405,7 @@ func (s *Server) stats() Stats {
 		Sessions: load.Session.Sessions, Lingering: load.Session.Lingering, Stalled: load.Session.Stalled, Preauth: load.Preauth,
 		Leases: load.Leases, Waiters: load.Waiters, Registrations: load.Registrations,
 		Snapshots: load.Snapshots, Timers: s.clock.Pending(), OutboundBytes: load.Session.OutboundBytes,
+		Transactions: load.Transactions, Reservations: load.Reservations, Parked: load.Parked, AppendSessions: load.AppendSessions,
+		Changes: load.Changes,
 	}
 }

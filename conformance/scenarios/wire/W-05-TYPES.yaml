@@ -10,11 +10,11 @@ vars:
   n: 0
 steps:
   - each:
-      # unassigned, to the client, reserved, of capabilities that are not announced, of domains that are not built
+      # unassigned, to the client, reserved, of capabilities that are not announced
       in: ["00 0000", "06 0000", "c9 0000", "ff0194 0000", "ff00ff 0000", "ffffff 0000",
            "03 0008 0000000000000001", "04 0006 0001 00000000", "f3 0000", "f4 0000", "f6 0009 000000000000000100", "ff0199 0000",
            "fa 0000", "fe 0000", "ff01e0 0000", "ff01e1 0000", "ff01f3 0000", "ff03b6 0000",
-           "64 0000", "ff0258 0000"]
+           "70 0000", "6f 0000", "ff0262 0000", "ff02c1 0000"]
       var: bytes
       steps:
         - set: {n: {$sum: [$n, 1]}}

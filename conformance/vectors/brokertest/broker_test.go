@@ -3,6 +3,7 @@ package brokertest
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"net/http"
@@ -173,12 +174,24 @@ func check(w *wire, v vectors.Vector) {
 	if v.Message == "session.correlate" && v.Verdict == oracle.Accept {
 		message = append(bytes.Clone(message), w.record("session.ping", oracle.Value{"nonce": 1})...) // a label in front of nothing is a mistake of its own
 	}
+	if strings.HasPrefix(v.Message, "kv.") && v.Name == "KV_INVALID_ROUTE" && v.Message != "kv.begin" {
+		tx := w.do("kv.begin", oracle.Value{"route": keyspace, "mode": "read_write"})["tx"].(uint64)
+		defer w.do("kv.rollback", oracle.Value{"tx": tx, "route": keyspace})
+		message = bytes.Clone(message) // an unknown transaction would be reported before a bad route (K-23)
+		copy(message[kvHeader:], binary.BigEndian.AppendUint64(nil, tx))
+	}
+	if v.Message == "queue.reserve" && v.Verdict == oracle.Accept { // it may be parked
+		message = append(w.s.Label(oracle.Up, 1, message), w.record("session.cancel", oracle.Value{"correlation_id": 1})...)
+	}
 	w.send(message)
 	if isConnect && v.Verdict == oracle.Accept {
 		w.outcomeOfConnect()
 		return
 	}
 	records, closed := w.outcome(v.Reaction != oracle.Close)
+	if closed == nil && len(records) == 0 && v.Form == oracle.Request && v.Message != "notice.publish" && v.Reaction != oracle.Drop {
+		records, closed = w.read() // an answer that waits for a flush does not hold back the barrier (W-47)
+	}
 	for i, rec := range records {
 		if body, _ := rec.Value["body"].([]byte); rec.Message == "rpc.response" { // no worker answers here
 			records[i].Value, _ = w.s.Carried(body)
@@ -205,6 +218,27 @@ func check(w *wire, v vectors.Vector) {
 			t.Errorf("got %s", text)
 		}
 	}
+}
+
+// keyspace is the route of the vectors of KV, and kvHeader the bytes in front of their transaction.
+const (
+	keyspace = "kv://r/a/k"
+	kvHeader = 3
+)
+
+// do sends a request that must succeed and returns its reply.
+func (w *wire) do(name string, v oracle.Value) oracle.Value {
+	w.t.Helper()
+	record, err := w.s.Encode(name, oracle.Request, v)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	w.send(record)
+	records, closed := w.read()
+	if closed != nil || records[0].Form != oracle.Reply {
+		w.t.Fatalf("%s: %s, closed %v", name, said(records), closed)
+	}
+	return records[0].Value
 }
 
 // outcomeOfConnect expects the hello.
@@ -241,7 +275,7 @@ func refused(records []oracle.Record, v vectors.Vector) bool {
 func malformed(records []oracle.Record, v vectors.Vector) string {
 	for _, rec := range records {
 		code, _ := rec.Value["code"].(uint64)
-		if rec.Form == oracle.Refusal && slices.Contains([]uint64{3001, 3002, 5008, 5010, 5012, 6010, 6011, 6012}, code) {
+		if rec.Form == oracle.Refusal && slices.Contains([]uint64{1002, 1007, 1012, 2010, 3001, 3002, 4006, 4010, 5008, 5010, 5012, 6010, 6011, 6012, 7004, 7006, 7008}, code) {
 			return said(records)
 		}
 	}
