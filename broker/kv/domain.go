@@ -74,7 +74,7 @@ func (d *Domain) use(s peer.Session, call peer.Call, id uint64, routeText []byte
 		case t == nil:
 			d.Decline(s, call, wire.CodeKVTransactionNotFound, "the session has no such transaction")
 		case !t.hasRoute(codec.Alias(routeText)):
-			d.Decline(s, call, wire.CodeKVInvalidRoute, "the route is not that of the transaction")
+			d.Decline(s, call, wire.CodeKVInvalidRoute, otherRoute(routeText))
 		default:
 			found, t.idleAt = t, now.Add(domain.Ms(d.Limits.KVTxIdleMs))
 			t.inUse.Store(true)
@@ -84,6 +84,14 @@ func (d *Domain) use(s peer.Session, call peer.Call, id uint64, routeText []byte
 		operation(found)
 		found.inUse.Store(false)
 	}
+}
+
+// otherRoute returns why a text is not the route of a transaction. A bad route has its reason in front (errors.md section 6).
+func otherRoute(text []byte) string {
+	if _, err := route.KV.ParseRoute(string(text)); err != nil {
+		return err.Error()
+	}
+	return "the route is not that of the transaction"
 }
 
 // Commit is K-01, K-17 and K-22.

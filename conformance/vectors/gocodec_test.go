@@ -111,7 +111,7 @@ func goValue(t testing.TB, m wire.MessageLayout, info wire.MessageInfo, value []
 		return goMistake(m, err, header, "")
 	}
 	if m.Part == wire.Ask {
-		if path, err := goRoutes(route.ByScheme[info.Domain], m.Layout, reflect.ValueOf(owned).Elem(), ""); err != nil {
+		if path, err := goRoutes(route.ByScheme[info.Domain], m.Layout, reflect.ValueOf(view).Elem(), ""); err != nil {
 			a := rejected(oracle.BadRoute, header+offsetOf(m.Layout, value, path))
 			a.Reason = reasonOf(err)
 			return a
@@ -153,12 +153,13 @@ func goRoutes(grammar *pattern.Grammar, l *codec.Layout, fields reflect.Value, p
 		path = prefix + f.Name
 		switch inner := goField(fields, f.Name); f.Type {
 		case codec.TypeRoute:
-			_, err = grammar.ParseRoute(inner.String())
+			_, err = grammar.ParseRoute(string(inner.Bytes()))
 		case codec.TypeSelector:
-			_, err = grammar.ParseSelector(inner.String())
+			_, err = grammar.ParseSelector(string(inner.Bytes()))
 		case codec.TypeList:
-			for i := 0; i < inner.Len() && err == nil; i++ {
-				path, err = goRoutes(grammar, f.Elem.Part, inner.Index(i), fmt.Sprintf("%s%s[%d].", prefix, f.Name, i))
+			members := slices.Collect(inner.MethodByName("All").Call(nil)[0].Seq())
+			for i := 0; i < len(members) && err == nil; i++ {
+				path, err = goRoutes(grammar, f.Elem.Part, members[i], fmt.Sprintf("%s%s[%d].", prefix, f.Name, i))
 			}
 		}
 		if err != nil {

@@ -271,11 +271,11 @@ func refused(records []oracle.Record, v vectors.Vector) bool {
 }
 
 // malformed is the refusal that calls an accepted vector malformed, "" when there is none. Refusals for other reasons, such as a lease that is
-// not held, belong to the domain.
+// not held, belong to the domain. So does 7004, which is also the code of H-01 and H-03.
 func malformed(records []oracle.Record, v vectors.Vector) string {
 	for _, rec := range records {
 		code, _ := rec.Value["code"].(uint64)
-		if rec.Form == oracle.Refusal && slices.Contains([]uint64{1002, 1007, 1012, 2010, 3001, 3002, 4006, 4010, 5008, 5010, 5012, 6010, 6011, 6012, 7004, 7006, 7008}, code) {
+		if rec.Form == oracle.Refusal && slices.Contains([]uint64{1002, 1007, 1012, 2010, 3001, 3002, 4006, 4010, 5008, 5010, 5012, 6010, 6011, 6012, 7006, 7008}, code) {
 			return said(records)
 		}
 	}
