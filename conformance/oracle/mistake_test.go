@@ -52,8 +52,8 @@ func TestMistakes(t *testing.T) {
 		{"metadata too long is dropped", Up, "05LL 00000081" + strings.Repeat("78", 129), OverBound, 3, Drop, "", "service_name"},
 		{"metadata malformed is dropped", Up, "05LL 00", Truncated, 3, Drop, "", "service_name"},
 		{"mode with a code of its own", Up, "64LL 0000000a 6b763a2f2f722f612f6b 02", BadEnum, 17, Refuse, "KV_INVALID_MODE", "mode"},
-		{"filter with a code of its own", Up, "ff025cLL 0000000e 73747265616d3a2f2f722f612f6b 0000000000000000 0000000000000001 00 01 00000002 00f0", BadConstant, 46, Refuse, "STREAM_FILTER_INVALID_PAYLOAD", "filter.marker"},
-		{"no such condition", Up, "ff025cLL 0000000e 73747265616d3a2f2f722f612f6b 0000000000000000 0000000000000001 00 01 0000000b 00f1 00000001 01 00000000", BadEnum, 51, Refuse, "STREAM_FILTER_INVALID_PAYLOAD", "filter.conditions[0]"},
+		{"filter with a code of its own", Up, "ff025cLL 0000000e 73747265616d3a2f2f722f612f6b 0000000000000000 0000000000000001 00 01 00004001" + strings.Repeat("00", 16385), OverBound, 41, Refuse, "STREAM_FILTER_INVALID_PAYLOAD", "filter"},
+		{"no such variant", Down, "ff025cLL 00 00 00000017 00000001 0000000e 73747265616d3a2f2f722f612f6b 03", BadEnum, 33, Violate, "protocol.violation", "page.items[0].content"},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {

@@ -107,7 +107,7 @@ func TestEveryFieldIsShown(t *testing.T) {
 
 // possibleMistakes are the mistakes that a field can have, seen without the code that makes vectors.
 func possibleMistakes(f *field, m *message) map[Class]bool {
-	oneByteTail := (f.presence == tail || f.presence == tailFlagged) && f.kind == boolKind
+	oneByteTail := (f.presence == tail || f.presence == tailFlagged) && f.smallest() == 1
 	return map[Class]bool{
 		Truncated:   f.presence != rest && !oneByteTail && f.width != 1 || f.kind == textKind && f.presence != rest,
 		BadFlag:     f.presence == flagged || f.presence == tailFlagged || f.kind == boolKind,
