@@ -818,6 +818,10 @@ bounds:
     {default: 1000000, unit: "resources", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
      beyond: "2014",
      because: "the asker has a reply to carry the refusal"}
+  stream_family_bytes_max:
+    {default: 268435456, unit: "bytes of the routes of its resources", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
+     beyond: "2014",
+     because: "The route of every resource is kept in memory, and those of streams_per_family_max may take 4 GB."}
   stream_batch_total_bytes_max:
     {default: 1073741824, unit: "bytes incl. overhead and routes", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
      beyond: "2014",

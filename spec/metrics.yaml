@@ -114,7 +114,7 @@ metrics:
     - {name: fitz_stream_records_in_total, type: counter, doc: "Records committed."}
     - {name: fitz_stream_bytes_in_total, type: counter, doc: "Bytes of records committed."}
     - {name: fitz_stream_records_out_total, type: counter, doc: "Records returned by READ."}
-    - {name: fitz_stream_bytes_out_total, type: counter, doc: "Bytes of the items returned by READ."}
+    - {name: fitz_stream_bytes_out_total, type: counter, doc: "Bytes of records returned by READ."}
     - {name: fitz_stream_examined_total, type: counter, doc: "Records and commits that READ looked at."}
     - {name: fitz_stream_waiting_readers, type: gauge, doc: "Reads that wait for a flush."}
     - {name: fitz_stream_removed_total, type: counter, doc: "Records removed by retention or by an operator."}

@@ -51,8 +51,11 @@ type Message interface {
 }
 
 // Encode returns the value of a message that the broker has kept within its bounds.
-func Encode(m Message) []byte {
-	value, err := m.AppendValue(make([]byte, 0, 32))
+func Encode(m Message) []byte { return Append(make([]byte, 0, 32), m) }
+
+// Append is Encode behind other bytes.
+func Append(dst []byte, m Message) []byte {
+	value, err := m.AppendValue(dst)
 	if err != nil {
 		panic("domain: a message does not fit its own bounds: " + err.Error())
 	}

@@ -87,7 +87,7 @@ const (
 	QueueBodies    Table = 'b' // id: body
 	QueueMessages  Table = 'q' // path, id: due, size, attempts, dead
 	QueueIDs       Table = 'i' // the largest id that may be in use
-	StreamHeads    Table = 'h' // path: first, next, bytes, oldest
+	StreamHeads    Table = 'h' // path: next, first, bytes, oldest, newest
 	StreamRecords  Table = 'r' // path, offset: record
 	StreamCommits  Table = 'x' // scope, its offset of the last record: where the records are
 	Schedules      Table = 's' // path: the value of CREATE

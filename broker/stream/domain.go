@@ -36,9 +36,7 @@ func New(env domain.Env, m *metrics.Stream, rules Rules, errorForm string) *Doma
 		DeadlineMs: env.Limits.CommandDeadlineStreamMs, StreamErrorForm: errorForm,
 		RequestsTotal: m.RequestsTotal, FailuresTotal: m.FailuresTotal, Latency: m.LatencySeconds,
 		Subscriptions: m.Subscriptions, Dropped: m.NotifyDroppedTotal, Ended: m.SubEndedTotal,
-	}, func() *family {
-		return &family{domain: d, scopes: map[string]*scope{}, sessions: map[uint64]map[uint64]*appender{}, writers: map[string]*appender{}}
-	})
+	}, func() *family { return newFamily(d) })
 	return d
 }
 

@@ -24,17 +24,27 @@ type family struct {
 	resources btree.Map[string, *resource] // by path
 	scopes    map[string]*scope            // by axis.name
 
-	sessions map[uint64]map[uint64]*appender // by number of the session, and id
-	writers  map[string]*appender            // by path, until their COMMIT is done
-	idle     domain.Wheel[*appender]         // the open ones
-	lastID   uint64
-	fresh    int // open ones whose resource does not exist yet
+	sessions   map[uint64]map[uint64]*appender // by number of the session, and id
+	writers    map[string]*appender            // by path, until their COMMIT is done
+	idle       domain.Wheel[*appender]         // the open ones
+	lastID     uint64
+	fresh      int   // open ones whose resource does not exist yet
+	routeBytes int64 // of the resources and of those sessions
 
 	merging domain.Queue[*resource] // by the end of their time of S-50
 
-	aging   domain.Wheel[*resource] // by when retention has something to remove
-	backlog domain.Queue[*resource] // of which it has now
-	cutAt   clock.Instant           // when its budget allows the next cut; clock.Never while one is read
+	aging   *btree.BTreeG[*resource] // by when their first record expires
+	lookAt  clock.Instant            // when that is compared with the time of day
+	backlog domain.Queue[*resource]  // from which retention has something to remove
+	cutAt   clock.Instant            // when its budget allows the next cut; clock.Never while one is read
+	cutting uint64                   // work of its cuts that are not written yet
+}
+
+func newFamily(d *Domain) *family {
+	return &family{
+		domain: d, scopes: map[string]*scope{}, sessions: map[uint64]map[uint64]*appender{}, writers: map[string]*appender{},
+		aging: btree.NewBTreeGOptions(expiresFirst, btree.Options{NoLocks: true}), lookAt: clock.Never,
+	}
 }
 
 // scope is an area, a realm or the family.
@@ -50,13 +60,9 @@ type resource struct {
 	scopes              [inResource]*scope
 	hint                *hint // nil in a quiet time
 
-	links     domain.WheelLinks[*resource]
-	expiry    clock.Instant
+	expiry    int64 // Unix second under which it is in aging, or 0
 	inBacklog bool
 }
-
-func (r *resource) Links() *domain.WheelLinks[*resource] { return &r.links }
-func (r *resource) Due() clock.Instant                   { return r.expiry }
 
 func (r *resource) key(f *family, offset uint64) []byte {
 	return store.StreamRecords.At(f.Number, r.route.Path(), offset)
@@ -76,6 +82,7 @@ func (f *family) create(route pattern.Route) *resource {
 		r.scopes[a] = f.scopes[name]
 	}
 	f.resources.Set(route.Path(), r)
+	f.routeBytes += int64(len(route.Text()))
 	return r
 }
 
@@ -111,6 +118,8 @@ func (f *family) begin(a *appender, call peer.Call) {
 		f.Decline(s, call, wire.CodeStreamBusy, "too many open append sessions")
 	case a.resource == nil && int64(f.resources.Len()+f.fresh) >= f.Limits.StreamsPerFamilyMax:
 		f.Decline(s, call, wire.CodeStreamBusy, "streams_per_family_max is reached")
+	case a.resource == nil && f.routeBytes+int64(len(a.route.Text())) > f.Limits.StreamFamilyBytesMax:
+		f.Decline(s, call, wire.CodeStreamBusy, "stream_family_bytes_max is reached")
 	default:
 		f.open(a, call)
 	}
@@ -122,6 +131,7 @@ func (f *family) open(a *appender, call peer.Call) {
 	a.id, a.idleAt = f.lastID, f.Clock.Now().Add(domain.Ms(f.Limits.StreamSessionIdleMs))
 	if a.resource == nil {
 		f.fresh++
+		f.routeBytes += int64(len(a.route.Text()))
 	} else {
 		a.next = a.resource.next[inResource]
 	}
@@ -201,15 +211,16 @@ func (f *family) number(r *resource, a *appender) reference {
 		at[axis] = s.next
 		s.next += uint64(len(a.records))
 	}
+	if r.first == at[inResource] {
+		r.oldestMs, r.newestMs = ms, ms
+	}
+	r.newestMs = max(r.newestMs, ms)
 	c := reference{count: uint64(len(a.records)), path: r.route.Path()}
 	for i, op := range a.records {
 		c.last = at.plus(uint64(i))
-		record(op.Value).stamp(c.last, ms)
+		record(op.Value).stamp(c.last, ms, r.newestMs)
 	}
 	a.records[c.count-1].Value[endsCommit] = 1
-	if r.first == at[inResource] {
-		r.oldestMs = ms
-	}
 	r.next, r.bytes, r.unflushed = c.last.plus(1), r.bytes+a.bytes, r.unflushed+a.bytes
 	return c
 }
@@ -223,18 +234,14 @@ func (f *family) publish(r *resource, c reference, bytes uint64) {
 	f.domain.metrics.RecordsInTotal.Add(float64(c.count))
 	f.domain.metrics.BytesInTotal.Add(float64(bytes))
 	f.plan(r)
-	if f.Len() == 0 {
-		return
-	}
-	quiet := r.hint == nil
-	if quiet {
-		r.hint = &hint{}
-	}
-	if r.hint.count == 0 {
-		r.hint.first = c.last.plus(1 - c.count)
-	}
-	if r.hint.last, r.hint.count = c.last, r.hint.count+c.count; quiet {
+	switch first := c.last.plus(1 - c.count); {
+	case r.hint == nil && f.Len() > 0:
+		r.hint = &hint{first: first, last: c.last, count: c.count}
 		f.announce(r)
+	case r.hint != nil && r.hint.count == 0:
+		r.hint.first, r.hint.last, r.hint.count = first, c.last, c.count
+	case r.hint != nil:
+		r.hint.last, r.hint.count = c.last, r.hint.count+c.count
 	}
 }
 
@@ -269,6 +276,7 @@ func (f *family) end(a *appender) {
 	f.domain.bytes.Add(-a.charged)
 	if a.resource == nil {
 		f.fresh--
+		f.routeBytes -= int64(len(a.route.Text()))
 	}
 	if !a.committing {
 		delete(f.writers, a.route.Path())
@@ -277,11 +285,11 @@ func (f *family) end(a *appender) {
 
 // Due is part of domain.Family.
 func (f *family) Due() clock.Instant {
-	due := min(f.Base.Due(), f.idle.Next(), f.aging.Next())
+	due := min(f.Base.Due(), f.idle.Next(), f.lookAt)
 	if f.merging.Len() > 0 {
 		due = min(due, (*f.merging.First()).hint.due)
 	}
-	if f.backlog.Len() > 0 {
+	if f.mayCut() {
 		due = min(due, f.cutAt)
 	}
 	return due
@@ -292,9 +300,10 @@ func (f *family) Serve(now clock.Instant) {
 	for a := range f.idle.Expired(now, bounds.StorageSliceMax) {
 		f.end(a)
 	}
-	for n := 0; n < bounds.StorageSliceMax && !f.Notifying() && f.merging.Len() > 0 && (*f.merging.First()).hint.due <= now; n++ {
+	for n := 0; n < bounds.StorageSliceMax && !f.Paused() && f.merging.Len() > 0 && (*f.merging.First()).hint.due <= now; n++ {
 		f.announce(f.merging.Pop())
 	}
+	f.age(now)
 	f.retain(now)
 }
 

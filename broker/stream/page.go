@@ -1,10 +1,11 @@
 package stream
 
 import (
-	"slices"
+	"sync"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/codec"
@@ -19,21 +20,33 @@ type page struct {
 	mask            pattern.Mask
 	axis            axis
 	scope           *scope // nil on the axis of a resource
-	filter          filter
+	filterBytes     []byte // nil without clauses; a page that waits does not keep the larger decoded form
 	from, frontier  uint64
 	first           uint64 // of the resource
 	limit, maxBytes uint64
 
+	filter  filter
 	route   pattern.Route // of the records at hand
 	horizon uint64        // in front of which they are expired
 	endsAt  clock.Instant
 
-	items           []wire.StreamGlobalPageItem
-	last            offsets // of the last examined record
-	next            uint64  // on the axis
-	bytes, returned uint64
-	examined        int64
+	*buffers
+	last     offsets // of the last examined record
+	next     uint64  // on the axis
+	bytes    uint64  // that the items take at most
+	examined int64
+
+	records, recordBytes uint64 // that are returned
 }
+
+// buffers are the memory of one page after another.
+type buffers struct {
+	items         []wire.StreamGlobalPageItem
+	narrowed      []wire.StreamPageItem
+	copies, value []byte // the records of the items, and the reply
+}
+
+var spare = sync.Pool{New: func() any { return new(buffers) }}
 
 // Bytes in a reply: of a page without items, and of an item beside its route, body and metadata. Outside the global scope they are fewer.
 var (
@@ -44,71 +57,109 @@ var (
 	rangeFrame = len(domain.Encode(&wire.StreamGlobalPageItem{Content: wire.StreamGlobalItemContent{Kind: wire.StreamGlobalItemContentKindSkippedRange}}))
 )
 
-// read is S-21 to S-24. It runs without the lock.
-func (p *page) read() domain.Message {
-	f := p.family
-	p.endsAt = f.Clock.Now().Add(domain.Ms(f.Limits.StreamReadSliceMs))
+// answer runs without the lock.
+func (p *page) answer(s peer.Session, call peer.Call) {
+	p.buffers = spare.Get().(*buffers)
+	defer spare.Put(p.buffers)
+	p.items, p.narrowed, p.copies = p.items[:0], p.narrowed[:0], p.copies[:0]
 	if p.limit > 0 && p.from < p.frontier {
-		ended := false
-		if p.axis == inResource {
-			ended = !p.readRecords(p.route, max(p.from, p.first), p.frontier)
-		} else {
-			ended = !p.readCommits()
-		}
-		if !ended {
-			p.next = p.frontier // what lies between is gone
-		}
+		p.read()
 	}
-	m := f.domain.metrics
+	m := p.family.domain.metrics
 	m.ExaminedTotal.Add(float64(p.examined))
-	m.RecordsOutTotal.Add(float64(p.returned))
-	m.BytesOutTotal.Add(float64(p.bytes))
-	return p.reply()
+	m.RecordsOutTotal.Add(float64(p.records))
+	m.BytesOutTotal.Add(float64(p.recordBytes))
+	p.value = domain.Append(p.value[:0], p.reply())
+	s.Reply(call, p.value)
 }
+
+// read is S-21.
+func (p *page) read() {
+	p.endsAt = p.family.Clock.Now().Add(domain.Ms(p.family.Limits.StreamReadSliceMs))
+	if p.filterBytes != nil {
+		_ = p.filter.DecodeValue(p.filterBytes) // checkFilter has accepted it
+	}
+	var room bool
+	if p.axis == inResource {
+		room = p.readRecords(max(p.from, p.first), p.frontier)
+	} else {
+		room = p.readCommits()
+	}
+	if room {
+		p.next = p.frontier // what lies between is gone
+	}
+}
+
+// runMax is the number of records from which no further commit joins a run.
+const runMax = 256
 
 // readCommits follows the references of a wider axis. False: the page is full.
 func (p *page) readCommits() bool {
-	f, floor := p.family, p.scope.floor.Load()
-	name, front := p.axis.name(p.mask.String()), p.from <= floor
+	var run reference // commits of one resource in a row, which one scan reads
+	for c := range p.references {
+		c.count = min(c.count, c.last[p.axis]+1-p.from)
+		if run.count > 0 && run.count < runMax && c.path == run.path {
+			run.last, run.count = c.last, run.count+c.count
+			continue
+		}
+		if !p.readRun(run) {
+			return false
+		}
+		if c.path != p.route.Path() {
+			var valid bool
+			if p.route, valid = domain.RouteOf(&route.Stream, c.path); !valid {
+				p.family.Store.Fail(store.Damage(store.StreamHeads.Key(p.family.Number, c.path, nil)))
+			}
+		}
+		if run = c; !p.mask.Matches(p.route) {
+			if run.count = 0; !p.examine() {
+				return false
+			}
+			p.pass(c.last)
+		}
+	}
+	return p.readRun(run)
+}
+
+// references yields the commits of the scope between from and the frontier. The engine steps over removed ones one by one, so it notes
+// for later readers where the first is.
+func (p *page) references(yield func(reference) bool) {
+	f, name, floor := p.family, p.axis.name(p.mask.String()), p.scope.floor.Load()
+	front := p.from <= floor && floor < p.frontier
+	var c reference
 	for key, value := range f.Store.Scan(store.StreamCommits.At(f.Number, name, max(p.from, floor)), store.StreamCommits.At(f.Number, name, p.frontier), false) {
-		var c reference
-		decoded := c.decode(value)
-		r, valid := domain.RouteOf(&route.Stream, c.path)
-		if !decoded || !valid {
+		if !c.decode(value) {
 			f.Store.Fail(store.Damage(key))
 		}
-		if front { // the engine steps over removed references one by one, which no later reader has to wait for
+		if front {
 			p.scope.floor.Store(c.last[p.axis])
 			front = false
 		}
-		if end := c.last[inResource] + 1; p.mask.Matches(r) {
-			if !p.readRecords(r, end-min(c.count, c.last[p.axis]+1-p.from), end) {
-				return false
-			}
-		} else if !p.examine() {
-			return false
+		if !yield(c) {
+			return
 		}
-		p.pass(c.last)
 	}
 	if front {
 		p.scope.floor.Store(p.frontier)
 	}
-	return true
 }
 
-// readRecords reads the records of a resource with low <= offset < high. False: the page is full.
-func (p *page) readRecords(r pattern.Route, low, high uint64) bool {
-	f := p.family
-	if p.route = r; len(f.domain.rules) > 0 {
-		p.horizon = f.domain.rules.of(r).horizon(f.Clock.Wall())
-	}
-	lowKey := store.StreamRecords.At(f.Number, r.Path(), low)
+func (p *page) readRun(run reference) bool {
+	end := run.last[inResource] + 1
+	return run.count == 0 || p.readRecords(end-run.count, end)
+}
+
+// readRecords reads the records of the route at hand with low <= offset < high. False: the page is full.
+func (p *page) readRecords(low, high uint64) bool {
+	f, path := p.family, p.route.Path()
+	p.horizon = f.domain.horizon(p.route)
+	lowKey := store.StreamRecords.At(f.Number, path, low)
 	if low+1 == high {
 		value, found := f.Store.Get(lowKey)
-		return !found || p.add(lowKey, value)
+		return !found || p.add(lowKey, f.stored(lowKey, value))
 	}
-	for key, value := range f.Store.Scan(lowKey, store.StreamRecords.At(f.Number, r.Path(), high), false) {
-		if !p.add(key, value) {
+	for key, value := range f.Store.Scan(lowKey, store.StreamRecords.At(f.Number, path, high), false) {
+		if !p.add(key, f.stored(key, value)) {
 			return false
 		}
 	}
@@ -147,7 +198,7 @@ func (p *page) add(key []byte, rec record) bool {
 	}
 	at := rec.offsets(key)
 	switch discriminator, metadata, body := rec.parts(); {
-	case rec.createdMs() < p.horizon: // S-29
+	case rec.before(p.horizon): // S-29
 	case !p.filter.holds(codec.Alias(discriminator)):
 		if !p.skip(at[p.axis]) {
 			return false
@@ -155,9 +206,9 @@ func (p *page) add(key []byte, rec record) bool {
 	case !p.fits(recordFrame + len(metadata) + len(body)):
 		return false
 	default:
-		p.returned++
+		p.records, p.recordBytes, p.copies = p.records+1, p.recordBytes+rec.size(), append(p.copies, rec...)
 		p.items = append(p.items, wire.StreamGlobalPageItem{ConcreteRoute: p.route.Text(), Content: wire.StreamGlobalItemContent{
-			Stored: wire.StreamGlobalItemContentStored{Entry: entry(at, slices.Clone(rec))}}})
+			Stored: wire.StreamGlobalItemContentStored{Entry: entry(at, p.copies[len(p.copies)-len(rec):])}}})
 	}
 	p.pass(at)
 	return true
@@ -201,24 +252,24 @@ func narrow(e wire.StreamGlobalEntry) wire.StreamEntry {
 // reply adds the cursor (S-23, S-24, S-30).
 func (p *page) reply() domain.Message {
 	has := func(a axis) bool { return p.examined > 0 || a == p.axis && p.next > 0 }
+	more := p.limit > 0 && p.next < p.frontier
 	p.last[p.axis] = max(p.next, 1) - 1
 	if p.axis == global {
 		return &wire.StreamReadGlobalReply{Page: wire.StreamGlobalPage{
 			Items: p.items, LastResource: p.last[inResource], LastArea: p.last[inArea], LastRealm: p.last[inRealm], LastGlobal: p.last[global],
-			HasLastArea: has(inArea), HasLastRealm: has(inRealm), HasLastGlobal: has(global) && p.limit > 0, HasMore: p.next < p.frontier,
+			HasLastArea: has(inArea), HasLastRealm: has(inRealm), HasLastGlobal: has(global) && p.limit > 0, HasMore: more,
 			Fingerprint: p.fingerprint(), HasFingerprint: true, Watermark: p.frontier, HasWatermark: true,
 		}}
 	}
-	items := make([]wire.StreamPageItem, len(p.items))
 	for i := range p.items {
 		c := &p.items[i].Content
-		items[i] = wire.StreamPageItem{ConcreteRoute: p.items[i].ConcreteRoute, Content: wire.StreamItemContent{
+		p.narrowed = append(p.narrowed, wire.StreamPageItem{ConcreteRoute: p.items[i].ConcreteRoute, Content: wire.StreamItemContent{
 			Kind: wire.StreamItemContentKind(c.Kind), Stored: wire.StreamItemContentStored{Entry: narrow(c.Stored.Entry)},
 			Skipped: wire.StreamItemContentSkipped(c.Skipped), SkippedRange: wire.StreamItemContentSkippedRange(c.SkippedRange),
-		}}
+		}})
 	}
 	return &wire.StreamReadReply{Page: wire.StreamPage{
-		Items: items, LastResource: p.last[inResource], LastArea: p.last[inArea], LastRealm: p.last[inRealm],
-		HasLastArea: has(inArea), HasLastRealm: has(inRealm), HasMore: p.next < p.frontier,
+		Items: p.narrowed, LastResource: p.last[inResource], LastArea: p.last[inArea], LastRealm: p.last[inRealm],
+		HasLastArea: has(inArea), HasLastRealm: has(inRealm), HasMore: more,
 	}}
 }

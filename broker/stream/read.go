@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"math/bits"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -18,9 +19,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// whenFlushed answers a read without the lock, after a flush if it has seen records that are not flushed (S-33).
-func (f *family) whenFlushed(s peer.Session, call peer.Call, unflushed bool, answer func() domain.Message) {
-	read := func(call peer.Call) { s.Reply(call, domain.Encode(answer())) }
+// whenFlushed runs a read without the lock, after a flush if it has seen records that are not flushed (S-33).
+func (f *family) whenFlushed(s peer.Session, call peer.Call, unflushed bool, read func(call peer.Call)) {
 	if unflushed {
 		f.AfterFlush(s, call, read)
 	} else {
@@ -36,9 +36,13 @@ func (d *Domain) Read(s peer.Session, call peer.Call, sel pattern.Selector, req 
 		p.maxBytes = ^uint64(0)
 	}
 	if req.HasFilter {
-		if code, text := p.filter.decode(req.Filter); text != "" {
+		clauses, code, text := checkFilter(req.Filter)
+		if code != 0 {
 			d.Refuse(s, call, "", code, text)
 			return
+		}
+		if clauses > 0 {
+			p.filterBytes = slices.Clone(req.Filter)
 		}
 	}
 	d.Execute(s, call, store.Reading, len(req.Selector)+len(req.Filter), func(f *family, _ clock.Instant) {
@@ -50,7 +54,7 @@ func (d *Domain) Read(s peer.Session, call peer.Call, sel pattern.Selector, req 
 				return
 			}
 		}
-		f.whenFlushed(s, call, p.frontier > readable, p.read)
+		f.whenFlushed(s, call, p.frontier > readable, func(call peer.Call) { p.answer(s, call) })
 	})
 }
 
@@ -71,7 +75,7 @@ func (p *page) locate(f *family) (readable uint64) {
 // fingerprint binds a continuation to its read (S-26). It holds no secret: a client can ask for every position anyway.
 func (p *page) fingerprint() uint64 {
 	text := store.AppendNumbers(nil, uint64(p.family.Number), p.next, p.frontier)
-	sum := sha256.Sum256(slices.Concat(text, []byte(p.mask.String()), domain.Encode(&p.filter.StreamConditions)))
+	sum := sha256.Sum256(slices.Concat(text, []byte(p.mask.String()), p.filterBytes))
 	return binary.BigEndian.Uint64(sum[:])
 }
 
@@ -80,15 +84,16 @@ type filter struct{ wire.StreamConditions }
 // filterMarker is what every filter begins with.
 var filterMarker = domain.Encode(&wire.StreamConditions{})[:2]
 
-// decode is S-31.
-func (f *filter) decode(value []byte) (wire.Code, string) {
+// checkFilter is S-31.
+func checkFilter(value []byte) (clauses int, code wire.Code, text string) {
 	if len(value) >= len(filterMarker) && !bytes.HasPrefix(value, filterMarker) {
-		return wire.CodeStreamFilterUnsupportedVersion, "the filter has an unknown marker"
+		return 0, wire.CodeStreamFilterUnsupportedVersion, "the filter has an unknown marker"
 	}
-	if err := f.DecodeValue(value); err != nil {
-		return wire.CodeStreamFilterInvalidPayload, "filter: " + codec.AsError(err).Text()
+	var view wire.StreamConditionsView
+	if err := view.DecodeValue(value); err != nil {
+		return 0, wire.CodeStreamFilterInvalidPayload, "filter: " + codec.AsError(err).Text()
 	}
-	return 0, ""
+	return view.Clauses.Len(), 0, ""
 }
 
 // holds is S-25.
@@ -121,24 +126,34 @@ func (d *Domain) inspect(s peer.Session, call peer.Call, sel pattern.Selector, a
 	}
 	d.Execute(s, call, store.Reading, len(sel.Text()), func(f *family, _ clock.Instant) {
 		if r, known := f.resources.Get(sel.Path()); known {
-			f.whenFlushed(s, call, r.next[inResource] > r.readable, answer(f, r))
+			reply := answer(f, r)
+			f.whenFlushed(s, call, r.next[inResource] > r.readable, func(call peer.Call) { s.Reply(call, domain.Encode(reply())) })
 		} else {
 			s.Reply(call, domain.Success)
 		}
 	})
 }
 
+// readable returns a record unless it is gone or expired (S-29). It runs without the lock.
+func (f *family) readable(r *resource, offset uint64) (rec record, at offsets, ok bool) {
+	key := r.key(f, offset)
+	rec, found := f.Store.Get(key)
+	if !found || f.stored(key, rec).before(f.domain.horizon(r.route)) {
+		return nil, at, false
+	}
+	return rec, rec.offsets(key), true
+}
+
 // Last is S-40 and S-41.
 func (d *Domain) Last(s peer.Session, call peer.Call, sel pattern.Selector, _ wire.StreamLastRequestView) {
 	d.inspect(s, call, sel, func(f *family, r *resource) func() domain.Message {
-		key, kept := r.key(f, r.next[inResource]-1), r.first < r.next[inResource]
+		first, last := r.first, r.next[inResource]-1
 		return func() domain.Message {
-			value, found := f.Store.Get(key)
-			rec := record(value)
-			if !kept || !found || rec.createdMs() < d.rules.of(r.route).horizon(d.Clock.Wall()) {
+			rec, at, ok := f.readable(r, last)
+			if !ok || last < first {
 				return &wire.StreamLastReply{}
 			}
-			return &wire.StreamLastReply{HasEntry: true, Entry: narrow(entry(rec.offsets(key), rec))}
+			return &wire.StreamLastReply{HasEntry: true, Entry: narrow(entry(at, rec))}
 		}
 	})
 }
@@ -146,13 +161,21 @@ func (d *Domain) Last(s peer.Session, call peer.Call, sel pattern.Selector, _ wi
 // GetMetadata is S-40 to S-42.
 func (d *Domain) GetMetadata(s peer.Session, call peer.Call, sel pattern.Selector, _ wire.StreamGetMetadataRequestView) {
 	d.inspect(s, call, sel, func(f *family, r *resource) func() domain.Message {
-		next, age := r.next[inResource], d.rules.of(r.route).Age
-		reply := &wire.StreamGetMetadataReply{HasMetadata: true, Metadata: wire.StreamMetadata{
-			First: r.first, HasFirst: r.first < next, Last: next - 1, HasLast: true, RecordCount: next - r.first,
-			MaxBatchEvents: uint64(d.Limits.StreamBatchEventsMax), MaxBatchBytes: uint64(d.Limits.StreamBatchBytesMax),
-			TTLSeconds: uint64(age / time.Second), HasTTLSeconds: age > 0,
-			AreaWatermark: max(r.scopes[inArea].readable, r.next[inArea]), RealmWatermark: max(r.scopes[inRealm].readable, r.next[inRealm]),
-		}}
-		return func() domain.Message { return reply }
+		h, age := r.head, d.rules.of(r.route).Age
+		area, realm := max(r.scopes[inArea].readable, h.next[inArea]), max(r.scopes[inRealm].readable, h.next[inRealm])
+		return func() domain.Message {
+			first, next := h.first, h.next[inResource]
+			if h.oldestMs < d.horizon(r.route) { // retention has yet to remove what no READ returns any more
+				first += uint64(sort.Search(int(next-first), func(i int) bool {
+					_, _, ok := f.readable(r, h.first+uint64(i))
+					return ok
+				}))
+			}
+			return &wire.StreamGetMetadataReply{HasMetadata: true, Metadata: wire.StreamMetadata{
+				First: first, HasFirst: first < next, Last: next - 1, HasLast: true, RecordCount: next - first,
+				MaxBatchEvents: uint64(d.Limits.StreamBatchEventsMax), MaxBatchBytes: uint64(d.Limits.StreamBatchBytesMax),
+				TTLSeconds: uint64(age / time.Second), HasTTLSeconds: age > 0, AreaWatermark: area, RealmWatermark: realm,
+			}}
+		}
 	})
 }

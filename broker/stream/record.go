@@ -2,7 +2,6 @@ package stream
 
 import (
 	"encoding/binary"
-	"fmt"
 	"strings"
 
 	"github.com/fitzwire/fitz/broker/domain"
@@ -33,11 +32,13 @@ func (o offsets) plus(n uint64) offsets {
 
 // name returns what the routes of a scope begin with.
 func (a axis) name(path string) string {
-	end := 0
-	for range a {
-		end += strings.IndexByte(path[end:]+"/", '/') + 1
+	if a == global {
+		return ""
 	}
-	return path[:max(end-1, 0)]
+	for range inResource - a {
+		path = path[:strings.LastIndexByte(path, '/')]
+	}
+	return path
 }
 
 // record is a value of store.StreamRecords: a header, the discriminator, the metadata and the body. The header has a fixed size, so that
@@ -47,7 +48,8 @@ type record []byte
 // The parts of the header. It begins with the offsets on the three wider axes.
 const (
 	createdAt         = 8 * int(inResource) // u64, Unix ms
-	discriminatorSize = createdAt + 8       // u16
+	agesFrom          = createdAt + 8       // the same, but never before that of the record in front of it, whatever the clock does (S-29)
+	discriminatorSize = agesFrom + 8        // u16
 	metadataSize      = discriminatorSize + 2
 	endsCommit        = metadataSize + 2 // 1 in the record to which the references point
 	headerSize        = endsCommit + 1
@@ -60,11 +62,12 @@ func newRecord(discriminator, metadata, body []byte) record {
 	return append(append(append(r, discriminator...), metadata...), body...)
 }
 
-func (r record) stamp(at offsets, ms uint64) {
+func (r record) stamp(at offsets, createdMs, agesFromMs uint64) {
 	for a := range inResource {
 		binary.BigEndian.PutUint64(r[8*a:], at[a])
 	}
-	binary.BigEndian.PutUint64(r[createdAt:], ms)
+	binary.BigEndian.PutUint64(r[createdAt:], createdMs)
+	binary.BigEndian.PutUint64(r[agesFrom:], agesFromMs)
 }
 
 // offsets returns those of the record with that key.
@@ -77,6 +80,11 @@ func (r record) offsets(key []byte) (at offsets) {
 }
 
 func (r record) createdMs() uint64 { return binary.BigEndian.Uint64(r[createdAt:]) }
+
+// before reports whether the record and all in front of it are older than a Unix time in milliseconds.
+func (r record) before(ms uint64) bool { return r.agesFromMs() < ms }
+
+func (r record) agesFromMs() uint64 { return binary.BigEndian.Uint64(r[agesFrom:]) }
 
 // size returns the bytes that count for a batch and for retention.
 func (r record) size() uint64 { return uint64(len(r) - headerSize) }
@@ -99,6 +107,14 @@ func (r record) whole() bool {
 	return body <= len(r)
 }
 
+// stored returns a value of the store as a record. Damage ends the process (ST-05).
+func (f *family) stored(key []byte, rec record) record {
+	if !rec.whole() {
+		f.Store.Fail(store.Damage(key))
+	}
+	return rec
+}
+
 // reference is a value of store.StreamCommits. Its key has the offset of the last record, so that the first key from an offset on is that of
 // the commit with the offset.
 type reference struct {
@@ -117,24 +133,26 @@ func (c reference) encode() []byte {
 
 func (c *reference) decode(value []byte) bool {
 	path, ok := store.ReadNumbers(value, &c.last[global], &c.last[inRealm], &c.last[inArea], &c.last[inResource], &c.count)
-	c.path = string(path)
+	if c.path != string(path) {
+		c.path = string(path)
+	}
 	return ok && c.count > 0
 }
 
 // head is a value of store.StreamHeads. It stays when all records are gone, so that no offset is used again (S-18, S-34).
 type head struct {
-	next         offsets // behind its last record
-	first, bytes uint64  // of the records that are kept
-	oldestMs     uint64  // not later than the time of the first
+	next               offsets // behind its last record
+	first, bytes       uint64  // of the records that are kept
+	oldestMs, newestMs uint64  // from which the first and the last of them age; oldestMs may be too early
 }
 
 func (h *head) encode() []byte {
-	return store.AppendNumbers(store.AppendNumbers(make([]byte, 0, 32), h.next[:]...), h.first, h.bytes, h.oldestMs)
+	return store.AppendNumbers(store.AppendNumbers(make([]byte, 0, 48), h.next[:]...), h.first, h.bytes, h.oldestMs, h.newestMs)
 }
 
 func (h *head) decode(value []byte) bool {
-	_, ok := store.ReadNumbers(value, &h.next[global], &h.next[inRealm], &h.next[inArea], &h.next[inResource], &h.first, &h.bytes, &h.oldestMs)
-	return ok && h.first <= h.next[inResource]
+	rest, ok := store.ReadNumbers(value, &h.next[global], &h.next[inRealm], &h.next[inArea], &h.next[inResource], &h.first, &h.bytes, &h.oldestMs, &h.newestMs)
+	return ok && len(rest) == 0 && h.next[inResource] > 0 && h.first <= h.next[inResource]
 }
 
 // Load is part of domain.Stored.
@@ -142,7 +160,7 @@ func (d *Domain) Load() error {
 	return d.Store.Each(store.StreamHeads, func(k store.Key, value []byte) bool {
 		var h head
 		r, valid := domain.RouteOf(&route.Stream, k.Name)
-		if !valid || !h.decode(value) {
+		if !valid || k.Suffix != "" || !h.decode(value) {
 			return false
 		}
 		b := d.Mailbox(k.Family)
@@ -159,90 +177,4 @@ func (f *family) load(r pattern.Route, h head) {
 		s.readable = s.next
 	}
 	f.plan(res)
-}
-
-// Check is part of domain.Stored. It proves S-18: every scope has as many offsets as its resources have, its commits do not overlap, and
-// each commit has consecutive records and its three references.
-func (d *Domain) Check() (string, error) {
-	var resources, records, commits uint64
-	for number, b := range d.All {
-		given := map[*scope]uint64{}
-		for _, r := range b.Family.resources.Scan {
-			n, err := b.Family.check(r)
-			if err != nil {
-				return "", err
-			}
-			resources, records, commits = resources+1, records+r.readable-r.first, commits+n
-			for _, s := range r.scopes {
-				given[s] += r.readable
-			}
-		}
-		for name, s := range b.Family.scopes {
-			if given[s] != s.next {
-				return "", store.Damage(store.StreamCommits.Key(number, name, nil))
-			}
-		}
-	}
-	summary := fmt.Sprintf("stream: %d records in %d resources", records, resources)
-	// What the walks above have not met belongs to no resource.
-	if err := d.Store.Each(store.StreamRecords, func(k store.Key, _ []byte) bool { return d.keeps(k) }); err != nil {
-		return "", err
-	}
-	return summary, d.checkReferences(commits * uint64(inResource))
-}
-
-// keeps reports whether a key is that of a record between the ends of its resource.
-func (d *Domain) keeps(k store.Key) bool {
-	r, known := d.Mailbox(k.Family).Family.resources.Get(k.Name)
-	offset, ok := k.Number()
-	return known && ok && r.first <= offset && offset < r.readable
-}
-
-// check walks the records of a resource, and returns the number of its commits.
-func (f *family) check(r *resource) (commits uint64, err error) {
-	var want offsets // of the next record
-	var bytes, open uint64
-	want[inResource] = r.first
-	for key, value := range f.Store.Scan(r.key(f, r.first), r.key(f, r.readable), false) {
-		rec := record(value)
-		if !rec.whole() {
-			return 0, store.Damage(key)
-		}
-		at := rec.offsets(key)
-		if at[inResource] != want[inResource] || open > 0 && at != want {
-			return 0, store.Damage(r.key(f, want[inResource]))
-		}
-		if want, bytes, open = at.plus(1), bytes+rec.size(), open+1; rec[endsCommit] == 0 {
-			continue
-		}
-		for a := range inResource {
-			var c reference
-			key := reference{last: at, path: r.route.Path()}.key(f.Number, a)
-			value, _ := f.Store.Get(key)
-			if !c.decode(value) || c.last != at || c.path != r.route.Path() || c.count < open || c.count > open && commits > 0 {
-				return 0, store.Damage(key)
-			}
-		}
-		commits, open = commits+1, 0
-	}
-	if open > 0 || bytes != r.bytes || r.first < r.readable && want != r.next {
-		return 0, store.Damage(store.StreamHeads.Key(f.Number, r.route.Path(), nil))
-	}
-	return commits, nil
-}
-
-func (d *Domain) checkReferences(expected uint64) error {
-	var before store.Key
-	var next, found uint64
-	err := d.Store.Each(store.StreamCommits, func(k store.Key, value []byte) bool {
-		if k.Family != before.Family || k.Name != before.Name {
-			before, next = k, 0
-		}
-		var c reference
-		last, ok := k.Number()
-		apart := ok && c.decode(value) && last+1 >= next+c.count
-		next, found = last+1, found+1
-		return apart && found <= expected
-	})
-	return err
 }

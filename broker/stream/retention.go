@@ -61,12 +61,13 @@ func (r Rule) String() string {
 	return r.Selector.Text() + "=" + strings.Join(keeps, " ")
 }
 
-// horizon returns the Unix time in milliseconds in front of which records are expired.
-func (r Rule) horizon(now time.Time) uint64 {
-	if r.Age == 0 {
+// horizon returns the Unix time in milliseconds in front of which the records of a route are expired.
+func (d *Domain) horizon(r pattern.Route) uint64 {
+	age := d.rules.of(r).Age
+	if age == 0 {
 		return 0
 	}
-	return uint64(max(now.Add(-r.Age).UnixMilli()+1, 0))
+	return uint64(max(d.Clock.Wall().Add(-age).UnixMilli()+1, 0))
 }
 
 // Rules are the setting stream_retention.
@@ -96,50 +97,81 @@ func (r *resource) excess(rule Rule) uint64 {
 	return 0
 }
 
-// plan files a resource under the time at which retention has something to remove from it.
+// plan puts a resource into the backlog, or files it under the second in which its first record expires. Whole seconds let one cut remove
+// many records, and no reader sees those that wait for it (S-29).
 func (f *family) plan(r *resource) {
-	if len(f.domain.rules) == 0 || r.inBacklog {
+	if r.inBacklog {
 		return
 	}
-	f.aging.Remove(r)
-	switch rule, now := f.domain.rules.of(r.route), f.Clock.Now(); {
-	case r.excess(rule) > 0:
-		r.expiry = now
-	case rule.Age > 0 && r.first < r.readable:
-		r.expiry = now.Add(max(time.UnixMilli(int64(r.oldestMs)).Add(rule.Age).Sub(f.Clock.Wall()), 0))
-	default:
+	rule := f.domain.rules.of(r.route)
+	if r.excess(rule) > 0 {
+		f.enlist(r)
 		return
 	}
-	f.aging.Add(r)
+	if rule.Age == 0 || r.first == r.readable {
+		return
+	}
+	if expiry := time.UnixMilli(int64(r.oldestMs)).Add(rule.Age).Add(time.Second - 1).Unix(); expiry != r.expiry {
+		f.aging.Delete(r)
+		r.expiry, f.lookAt = expiry, 0
+		f.aging.Set(r)
+	}
 }
+
+func expiresFirst(a, b *resource) bool {
+	return a.expiry < b.expiry || a.expiry == b.expiry && a.route.Path() < b.route.Path()
+}
+
+func (f *family) enlist(r *resource) {
+	f.aging.Delete(r)
+	r.expiry, r.inBacklog = 0, true
+	f.backlog.Push(r)
+}
+
+// stepNoticedAfter is the longest time for which a family trusts that the time of day has not stepped.
+const stepNoticedAfter = time.Minute
+
+// age moves a slice of the resources with expired records into the backlog.
+func (f *family) age(now clock.Instant) {
+	f.lookAt = clock.Never
+	for n := 0; f.aging.Len() > 0; n++ {
+		r, _ := f.aging.Min()
+		if wait := time.Unix(r.expiry, 0).Sub(f.Clock.Wall()); wait > 0 || n == bounds.StorageSliceMax {
+			f.lookAt = now.Add(min(max(wait, 0), stepNoticedAfter))
+			return
+		}
+		f.enlist(r)
+	}
+}
+
+// mayCut reports whether retention has something to remove, and is not too far ahead of the disk.
+func (f *family) mayCut() bool { return f.backlog.Len() > 0 && f.cutting < cutBytesMax }
 
 // retain begins the next cut of retention, when stream_retention_bytes_per_sec allows it.
 func (f *family) retain(now clock.Instant) {
-	for r := range f.aging.Expired(now, bounds.StorageSliceMax) {
-		r.inBacklog = true
-		f.backlog.Push(r)
-	}
-	if f.backlog.Len() == 0 || f.cutAt > now {
+	if !f.mayCut() || f.cutAt > now {
 		return
 	}
 	r := *f.backlog.First()
-	rule := f.domain.rules.of(r.route)
-	c := &cut{resource: r, from: r.first, end: r.readable, horizon: rule.horizon(f.Clock.Wall()), excess: r.excess(rule)}
+	c := &cut{resource: r, from: r.first, end: r.readable, horizon: f.domain.horizon(r.route), excess: r.excess(f.domain.rules.of(r.route))}
 	f.cutAt = clock.Never
 	f.Then(func() {
 		c.read(f)
-		f.apply(c, func() {
-			work := c.bytes + (c.to-c.from+1)*store.Overhead
-			f.cutAt = now.Add(time.Duration(work) * time.Second / time.Duration(f.Limits.StreamRetentionBytesPerSec))
-			f.backlog.Pop()
-			if c.more {
-				f.backlog.Push(r)
-			} else {
-				r.inBacklog = false
-				f.plan(r)
-			}
-		})
+		f.Do(func() { f.retained(c, now) })
 	})
+}
+
+// retained applies a cut of retention, and charges it to the budget.
+func (f *family) retained(c *cut, began clock.Instant) {
+	r := f.backlog.Pop()
+	work := c.bytes + (c.to-c.from+1)*uint64(store.Overhead+len(r.route.Path()))
+	f.cutAt = began.Add(time.Duration(work) * time.Second / time.Duration(f.Limits.StreamRetentionBytesPerSec))
+	f.cutting += work
+	f.apply(c, func() { f.cutting -= work })
+	if r.inBacklog = c.more; c.more {
+		f.backlog.Push(r)
+	}
+	f.plan(r)
 }
 
 // cut removes records from the front of a resource: those in front of an offset or a time, and enough for a number of bytes.
@@ -164,10 +196,10 @@ func (c *cut) read(f *family) {
 	r := c.resource
 	c.to = c.from
 	for key, value := range f.Store.Scan(r.key(f, c.from), r.key(f, c.end), false) {
-		rec := record(value)
+		rec := f.stored(key, value)
 		at := rec.offsets(key)
-		c.oldestMs = rec.createdMs()
-		goes := at[inResource] < c.before || c.oldestMs < c.horizon || c.bytes < c.excess
+		c.oldestMs = rec.agesFromMs()
+		goes := at[inResource] < c.before || rec.before(c.horizon) || c.bytes < c.excess
 		if c.more = goes && (c.to-c.from >= bounds.StorageSliceMax || c.bytes >= cutBytesMax); c.more || !goes {
 			break
 		}
@@ -185,22 +217,20 @@ func (c *cut) read(f *family) {
 	}
 }
 
-// apply takes a turn and removes what read has found. done runs in a later turn, when that is written. If another cut has come between,
-// nothing is removed and the cut has more to do.
+// apply removes what read has found. done runs in a later turn, when that is written. If another cut has come between, nothing is removed
+// and the cut has more to do.
 func (f *family) apply(c *cut, done func()) {
-	f.Do(func() {
-		switch r := c.resource; {
-		case r.first != c.from:
-			c.to, c.bytes, c.more, c.batch = c.from, 0, true, nil
-		case c.from < c.end:
-			r.first, r.bytes, r.oldestMs = c.to, r.bytes-c.bytes, c.oldestMs
-			f.domain.metrics.RemovedTotal.Add(float64(c.to - c.from))
-			if len(c.batch) > 0 {
-				r.save(f, &c.batch)
-			}
+	switch r := c.resource; {
+	case r.first != c.from:
+		c.to, c.bytes, c.more, c.batch = c.from, 0, true, nil
+	case c.from < c.end:
+		r.first, r.bytes, r.oldestMs = c.to, r.bytes-c.bytes, c.oldestMs
+		f.domain.metrics.RemovedTotal.Add(float64(c.to - c.from))
+		if len(c.batch) > 0 {
+			r.save(f, &c.batch)
 		}
-		f.Submit(c.batch, store.Buffered, done)
-	})
+	}
+	f.Submit(c.batch, store.Buffered, done)
 }
 
 // Drop removes the flushed records in front of an offset or a time from the resources that match, for the admin interface. With dry it only
@@ -213,7 +243,7 @@ func (d *Domain) Drop(ctx context.Context, number uint32, sel pattern.Selector, 
 			f.Do(func() { c.from, c.end = max(from, r.first), r.readable })
 			if c.read(f); !dry {
 				written := make(chan struct{})
-				f.apply(c, func() { close(written) })
+				f.Do(func() { f.apply(c, func() { close(written) }) })
 				<-written
 			}
 			total.Count, total.Bytes, from, more = total.Count+c.to-c.from, total.Bytes+c.bytes, c.to, c.more

@@ -1,0 +1,117 @@
+package stream
+
+import (
+	"fmt"
+
+	"github.com/fitzwire/fitz/broker/store"
+)
+
+// Check is part of domain.Stored. It proves S-18: every scope has as many offsets as its resources have, its commits do not overlap, and
+// each commit has consecutive records and its three references.
+func (d *Domain) Check() (string, error) {
+	var resources, records uint64
+	for number, b := range d.All {
+		given := map[*scope]uint64{}
+		for _, r := range b.Family.resources.Scan {
+			if err := b.Family.check(r); err != nil {
+				return "", err
+			}
+			resources, records = resources+1, records+r.readable-r.first
+			for _, s := range r.scopes {
+				given[s] += r.readable
+			}
+		}
+		for name, s := range b.Family.scopes {
+			if given[s] != s.next {
+				return "", store.Damage(store.StreamCommits.Key(number, name, nil))
+			}
+		}
+	}
+	// What the walks above have not met belongs to no resource.
+	if err := d.Store.Each(store.StreamRecords, d.keeps); err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("stream: %d records in %d resources", records, resources), d.checkReferences()
+}
+
+// keeps reports whether a key is that of a record between the ends of its resource.
+func (d *Domain) keeps(k store.Key, _ []byte) bool {
+	r, known := d.Mailbox(k.Family).Family.resources.Get(k.Name)
+	offset, ok := k.Number()
+	return known && ok && r.first <= offset && offset < r.readable
+}
+
+// check walks the records of a resource.
+func (f *family) check(r *resource) error {
+	want, ms := offsets{inResource: r.first}, r.oldestMs // of the next record: exactly within a commit, else at least
+	var size, open uint64
+	for key, value := range f.Store.Scan(r.key(f, r.first), r.key(f, r.readable), false) {
+		rec := record(value)
+		if !rec.whole() || rec.before(ms) {
+			return store.Damage(key)
+		}
+		at := rec.offsets(key)
+		if at[inResource] != want[inResource] || open > 0 && at != want || at[inArea] < want[inArea] || at[inRealm] < want[inRealm] || at[global] < want[global] {
+			return store.Damage(r.key(f, want[inResource]))
+		}
+		want, ms, size, open = at.plus(1), rec.agesFromMs(), size+rec.size(), open+1
+		if rec[endsCommit] == 0 {
+			continue
+		}
+		if err := f.checkCommit(r, at, open); err != nil {
+			return err
+		}
+		open = 0
+	}
+	if want[inResource] != r.readable {
+		return store.Damage(r.key(f, want[inResource]))
+	}
+	if open > 0 || size != r.bytes || r.first < r.readable && (want != r.next || ms != r.newestMs) {
+		return store.Damage(store.StreamHeads.Key(f.Number, r.route.Path(), nil))
+	}
+	return nil
+}
+
+// checkCommit looks for the references of a commit of which that many records are kept. Only the first commit can have lost some.
+func (f *family) checkCommit(r *resource, last offsets, kept uint64) error {
+	most := kept
+	if last[inResource]+1-kept == r.first {
+		most += r.first
+	}
+	for a := range inResource {
+		var c reference
+		key := reference{last: last, path: r.route.Path()}.key(f.Number, a)
+		if value, _ := f.Store.Get(key); !c.decode(value) || c.last != last || c.path != r.route.Path() || c.count < kept || c.count > most {
+			return store.Damage(key)
+		}
+	}
+	return nil
+}
+
+// checkReferences finds references that overlap, and those that do not lead to the end of a commit.
+func (d *Domain) checkReferences() error {
+	var before store.Key
+	var next uint64
+	return d.Store.Each(store.StreamCommits, func(k store.Key, value []byte) bool {
+		if k.Family != before.Family || k.Name != before.Name {
+			before, next = k, 0
+		}
+		var c reference
+		last, ok := k.Number()
+		if !ok || !c.decode(value) || last+1 < next+c.count {
+			return false
+		}
+		next = last + 1
+		key := store.StreamRecords.At(k.Family, c.path, c.last[inResource])
+		rec, found := d.Store.Get(key)
+		if !found || rec[endsCommit] == 0 || record(rec).offsets(key) != c.last {
+			return false
+		}
+		for a := range inResource {
+			if a.name(c.path) == k.Name {
+				return c.last[a] == last
+			}
+		}
+		return false
+	})
+}
