@@ -14,6 +14,7 @@ import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -30,7 +31,8 @@ func (f *family) whenFlushed(s peer.Session, call peer.Call, unflushed bool, rea
 
 // Read is S-20 to S-33.
 func (d *Domain) Read(s peer.Session, call peer.Call, sel pattern.Selector, req wire.StreamReadRequestView) {
-	p := &page{mask: sel.Clone().Masks()[0], from: req.FromOffset, next: req.FromOffset, limit: req.Limit, maxBytes: req.MaxBytes}
+	p := &page{mask: sel.Clone().Masks()[0], from: req.FromOffset, next: req.FromOffset, maxBytes: req.MaxBytes}
+	p.limit = min(req.Limit, bounds.StreamReadItemsMax)
 	p.axis = min(axis(bits.TrailingZeros8(p.mask.Wild)), inResource)
 	if !req.HasMaxBytes {
 		p.maxBytes = ^uint64(0)

@@ -142,6 +142,9 @@ func (w *World) PowerCut(after time.Duration) (file string) {
 	return file
 }
 
+// Retain sets the rules of stream retention for the next lifetime.
+func (w *World) Retain(rules stream.Rules) { w.options.Retention = rules }
+
 // Stall lets every write wait until Resume.
 func (w *World) Stall() { w.gate.stall(true) }
 
@@ -223,6 +226,7 @@ type gate struct {
 	opened           sync.Cond
 	stalled, holding bool
 	full             atomic.Bool
+	onRead           atomic.Pointer[func(key []byte)]
 }
 
 // Space is that of a large disk, which is empty or full.
