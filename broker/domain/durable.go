@@ -119,10 +119,10 @@ func NewDurable[F DurableFamily](env Env, t Traits, newFamily func() F) *Durable
 }
 
 // Execute runs a command of that many bytes in the turn of its family, or refuses it as not accepted.
-func (d *Durable[F]) Execute(s peer.Session, call peer.Call, need store.Need, bytes int, command func(f F, now clock.Instant)) {
+func (d *Durable[F]) Execute(s peer.Session, call peer.Call, need store.Need, bytes int, command func(f F, now clock.Instant)) (accepted bool) {
 	if reason := d.Store.Refusal(need); reason != "" {
 		d.Refuse(s, call, "", d.traits.NotAccepted, reason)
-		return
+		return false
 	}
 	b := d.Mailbox(s.Family())
 	came, now, accepted := b.Enter(bytes)
@@ -134,10 +134,11 @@ func (d *Durable[F]) Execute(s peer.Session, call peer.Call, need store.Need, by
 	}
 	if !accepted {
 		d.Refuse(s, call, "", d.traits.NotAccepted, TextNotAccepted)
-		return
+		return false
 	}
 	d.common.Requests.Requested(call.Type)
 	d.common.Requests.Answered(call.Type, d.Clock.Now().Sub(came))
+	return true
 }
 
 // Refuse implements dispatch.Refuser: it answers a request in place of Execute.

@@ -69,7 +69,7 @@ func (d *Domain) Begin(s peer.Session, call peer.Call, req wire.KVBeginRequestVi
 // use makes the first two checks of K-23, and calls operation without the lock. The transaction does not expire meanwhile.
 func (d *Domain) use(s peer.Session, call peer.Call, id uint64, routeText []byte, operation func(*transaction)) {
 	var found *transaction
-	d.Execute(s, call, store.Reading, len(routeText), func(f *family, now clock.Instant) {
+	accepted := d.Execute(s, call, store.Reading, len(routeText), func(f *family, now clock.Instant) {
 		switch t := f.find(s.Number(), id, now); {
 		case t == nil:
 			d.Decline(s, call, wire.CodeKVTransactionNotFound, "the session has no such transaction")
@@ -83,6 +83,8 @@ func (d *Domain) use(s peer.Session, call peer.Call, id uint64, routeText []byte
 	if found != nil {
 		operation(found)
 		found.inUse.Store(false)
+	} else if !accepted && (call.Type == wire.TypeKVCommit || call.Type == wire.TypeKVRollback) {
+		d.abandon(s, id)
 	}
 }
 
@@ -92,6 +94,16 @@ func otherRoute(text []byte) string {
 		return err.Error()
 	}
 	return "the route is not that of the transaction"
+}
+
+// abandon ends a transaction whose COMMIT or ROLLBACK was not accepted: its client sends nothing more for it (K-17).
+func (d *Domain) abandon(s peer.Session, id uint64) {
+	b := d.Mailbox(s.Family())
+	b.Do(func() {
+		if t := b.Family.sessions[s.Number()][id]; t != nil {
+			b.Family.rollBack(t, refused)
+		}
+	})
 }
 
 // Commit is K-01, K-17 and K-22.

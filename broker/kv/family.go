@@ -68,7 +68,7 @@ func (f *family) add(t *transaction) {
 // find returns an open transaction of a session, or nil (K-05).
 func (f *family) find(session, id uint64, now clock.Instant) *transaction {
 	t := f.sessions[session][id]
-	if t != nil && t.Due() <= now {
+	if t != nil && min(t.idleAt, t.agedAt) <= now {
 		f.expire(t)
 		return nil
 	}
@@ -102,7 +102,10 @@ func (f *family) rollBack(t *transaction, reason string) {
 }
 
 func (f *family) end(t *transaction) {
-	delete(f.sessions[t.session.Number()], t.id)
+	open := f.sessions[t.session.Number()]
+	if delete(open, t.id); len(open) == 0 {
+		delete(f.sessions, t.session.Number()) // not left to Drop, which may have run while the BEGIN waited
+	}
 	f.wheel.Remove(t)
 	f.open--
 	f.domain.bytes.Add(-t.charged)
@@ -142,5 +145,4 @@ func (f *family) Drop(session uint64) {
 	for _, t := range f.sessions[session] {
 		f.rollBack(t, sessionEnded)
 	}
-	delete(f.sessions, session)
 }

@@ -44,6 +44,7 @@ type domain struct {
 	refusals []bool                               // results of replies that were tried while a session closed
 	onQuery  func(s peer.Session, call peer.Call) // called before a QUERY is answered
 	reply    []byte                               // value of QUERY replies
+	held     chan<- peer.Call                     // when set, it gets QUERY requests, which are held
 	calls    int
 }
 
@@ -70,8 +71,12 @@ func (d *domain) Acquire(s peer.Session, call peer.Call, _ pattern.Route, req wi
 func (d *domain) Query(s peer.Session, call peer.Call, _ pattern.Route, _ wire.LeaseQueryRequestView) {
 	d.mu.Lock()
 	d.calls++
-	onQuery, reply := d.onQuery, d.reply
+	onQuery, reply, held := d.onQuery, d.reply, d.held
 	d.mu.Unlock()
+	if held != nil {
+		held <- s.Hold(call)
+		return
+	}
 	if onQuery != nil {
 		onQuery(s, call)
 	}

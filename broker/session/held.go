@@ -14,6 +14,7 @@ type held struct {
 	executing int64 // what counts for session_in_flight_max
 	// lines have the unlabelled requests of a type from the oldest one without a reply on (W-41, W-47).
 	lines map[wire.MessageType][]place
+	bytes int64 // of the replies in them, which count for outbound_total_bytes_max
 	// cancels are the labels whose CANCELLED follows their reply (W-73).
 	cancels map[uint64]bool
 	// resumed is what Resume was given and has not returned. A goroutine runs while there is any.
@@ -123,15 +124,32 @@ func (s *Session) replyLocked(call peer.Call, value []byte) bool {
 }
 
 func (s *Session) replyInLineLocked(call peer.Call, value []byte) {
+	if s.ending {
+		return
+	}
 	line := s.held.lines[call.Type]
 	at := slices.IndexFunc(line, func(p place) bool { return p.ticket == call.Ticket })
 	line[at].reply = slices.Clone(value)
-	for ; len(line) > 0 && line[0].reply != nil; line = line[1:] {
-		s.enqueueLocked(late, 0, call.Type, line[0].reply)
-		line[0].reply = nil
+	s.chargeLinesLocked(int64(len(value)))
+	for !s.ending && len(line) > 0 && line[0].reply != nil {
+		reply := line[0].reply
+		line[0].reply, line = nil, line[1:]
+		s.held.lines[call.Type] = line
 		s.held.executing--
+		s.chargeLinesLocked(-int64(len(reply)))
+		s.enqueueLocked(late, 0, call.Type, reply)
 	}
-	s.held.lines[call.Type] = line
+}
+
+func (s *Session) chargeLinesLocked(n int64) {
+	s.held.bytes += n
+	s.chargeLocked(n)
+}
+
+// dropLinesLocked frees the replies that wait in a session that ends.
+func (s *Session) dropLinesLocked() {
+	s.chargeLinesLocked(-s.held.bytes)
+	s.held.lines = nil
 }
 
 func (s *Session) replyByLabelLocked(call peer.Call, value []byte) {

@@ -71,7 +71,7 @@ type Session struct {
 
 	negotiated atomic.Bool
 	live       atomic.Bool  // live inventory was asked for
-	backlog    atomic.Int64 // bytes of queue buffers
+	backlog    atomic.Int64 // bytes of queue buffers, and of replies that wait in line
 	lastRead   atomic.Int64 // clock.Instant of the last received bytes
 	begun      atomic.Int64 // clock.Instant of the first byte of a message that is not complete, 0 when there is none
 	paused     atomic.Bool  // the broker does not read
@@ -237,6 +237,7 @@ func (s *Session) endLocked(why ending) {
 	why.abrupt = why.abrupt || s.unansweredLocked(why.reason)
 	s.ending, s.why = true, why
 	s.closing.Store(true)
+	s.dropLinesLocked()
 	if why.reason == wire.CloseSlowConsumer || why.abrupt {
 		s.discardLocked()
 	}

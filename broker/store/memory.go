@@ -2,6 +2,8 @@ package store
 
 import (
 	"bytes"
+	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/tidwall/btree"
@@ -9,7 +11,7 @@ import (
 
 // Memory returns an engine that keeps about size bytes in memory (ST-08).
 func Memory(size uint64) Engine {
-	less := func(a, b *Op) bool { return bytes.Compare(a.Key, b.Key) < 0 }
+	less := func(a, b *pair) bool { return bytes.Compare(a.Key, b.Key) < 0 }
 	m := &memory{size: size, tree: btree.NewBTreeGOptions(less, btree.Options{NoLocks: true})}
 	m.readable.Store(m.tree.Copy())
 	return m
@@ -17,17 +19,31 @@ func Memory(size uint64) Engine {
 
 type memory struct {
 	moment
-	tree *btree.BTreeG[*Op] // of Apply
 	size uint64
-	used atomic.Int64
+	used atomic.Int64 // also by pairs that only snapshots have
+
+	mu        sync.Mutex
+	tree      *btree.BTreeG[*pair]
+	writes    uint64
+	snapshots []*memorySnapshot // the oldest first
 }
+
+type pair struct {
+	Key, Value []byte
+	write      uint64 // that has set it
+}
+
+func (p *pair) size() int64 { return int64(len(p.Key) + len(p.Value) + Overhead) }
 
 // moment reads copies of the tree, which share what has not changed.
 type moment struct {
-	readable atomic.Pointer[btree.BTreeG[*Op]]
+	readable atomic.Pointer[btree.BTreeG[*pair]]
 }
 
 func (m *memory) Apply(batches []Batch, _ bool) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.writes++
 	for _, b := range batches {
 		for _, op := range b {
 			m.apply(op)
@@ -38,32 +54,63 @@ func (m *memory) Apply(batches []Batch, _ bool) error {
 }
 
 func (m *memory) apply(op Op) {
-	size := func(op *Op, present bool) int64 {
-		if !present {
-			return 0
+	removed := func(p *pair, present bool) {
+		if present {
+			m.release(p, m.snapshots)
 		}
-		return int64(len(op.Key) + len(op.Value) + Overhead)
 	}
-	switch op.Verb {
+	switch p := (&pair{op.Key, op.Value, m.writes}); op.Verb {
 	case Set:
-		m.used.Add(size(&op, true) - size(m.tree.Set(&op)))
+		m.used.Add(p.size())
+		removed(m.tree.Set(p))
 	case Delete:
-		m.used.Add(-size(m.tree.Delete(&op)))
+		removed(m.tree.Delete(p))
 	case DeleteRange:
-		m.tree.Copy().Ascend(&op, func(pair *Op) bool {
-			inside := bytes.Compare(pair.Key, op.Value) < 0
+		m.tree.Copy().Ascend(p, func(p *pair) bool {
+			inside := bytes.Compare(p.Key, op.Value) < 0
 			if inside {
-				m.used.Add(-size(m.tree.Delete(pair)))
+				removed(m.tree.Delete(p))
 			}
 			return inside
 		})
 	}
 }
 
+// release frees the space of a pair, or leaves that to the newest of the snapshots if it has the pair.
+func (m *memory) release(p *pair, snapshots []*memorySnapshot) {
+	if n := len(snapshots); n > 0 && p.write <= snapshots[n-1].writes {
+		snapshots[n-1].kept = append(snapshots[n-1].kept, p)
+	} else {
+		m.used.Add(-p.size())
+	}
+}
+
+type memorySnapshot struct {
+	moment
+	of     *memory
+	writes uint64
+	kept   []*pair // that no newer snapshot has
+}
+
 func (m *memory) Snapshot() Source {
-	var now moment
-	now.readable.Store(m.readable.Load())
-	return &now
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	s := &memorySnapshot{of: m, writes: m.writes}
+	s.readable.Store(m.readable.Load())
+	m.snapshots = append(m.snapshots, s)
+	return s
+}
+
+func (s *memorySnapshot) Close() error {
+	m := s.of
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	at := slices.Index(m.snapshots, s)
+	for _, p := range s.kept {
+		m.release(p, m.snapshots[:at])
+	}
+	m.snapshots = slices.Delete(m.snapshots, at, at+1)
+	return nil
 }
 
 func (m *memory) Space() (free, total uint64) {
@@ -75,19 +122,19 @@ func (m *memory) Reclaim() {} // Apply has done it
 func (m *memory) Stats() Stats { return Stats{Kind: "memory", Bytes: uint64(m.used.Load())} }
 
 func (m *moment) Get(key []byte) ([]byte, bool, error) {
-	if pair, found := m.readable.Load().Get(&Op{Key: key}); found {
-		return pair.Value, true, nil
+	if p, found := m.readable.Load().Get(&pair{Key: key}); found {
+		return p.Value, true, nil
 	}
 	return nil, false, nil
 }
 
 func (m *moment) Scan(low, high []byte, reverse bool, yield func(key, value []byte) bool) error {
 	if reverse {
-		m.readable.Load().Descend(&Op{Key: high}, func(p *Op) bool {
+		m.readable.Load().Descend(&pair{Key: high}, func(p *pair) bool {
 			return bytes.Equal(p.Key, high) || bytes.Compare(p.Key, low) >= 0 && yield(p.Key, p.Value)
 		})
 	} else {
-		m.readable.Load().Ascend(&Op{Key: low}, func(p *Op) bool { return bytes.Compare(p.Key, high) < 0 && yield(p.Key, p.Value) })
+		m.readable.Load().Ascend(&pair{Key: low}, func(p *pair) bool { return bytes.Compare(p.Key, high) < 0 && yield(p.Key, p.Value) })
 	}
 	return nil
 }
