@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -34,24 +35,34 @@ func (o *Options) witnessFile() string { return o.FS.PathJoin(o.Dir, "VERSION") 
 func Open(o Options) (store.Engine, error) {
 	return own(o, true, func(e *engine) error {
 		exists, err := e.verify()
-		if err == nil && e.db != nil {
-			err, e.db = e.db.Close(), nil
-		}
-		if err == nil {
-			err = e.open(false)
-		}
-		if err == nil && !exists {
-			err = createWitness(e.FS, e.witnessFile(), 0)
-		}
 		if err != nil {
 			return err
 		}
-		f, err := e.FS.OpenReadWrite(e.witnessFile(), vfs.WriteCategoryUnspecified)
-		if err == nil {
-			e.witness = &witness{f}
+		if err := e.openForWriting(exists); err != nil {
+			return refused(err)
 		}
-		return err
+		return nil
 	})
+}
+
+func (e *engine) openForWriting(served bool) (err error) {
+	if e.db != nil {
+		err, e.db = e.db.Close(), nil
+	}
+	if err == nil {
+		err = e.open(false)
+	}
+	if err == nil && !served {
+		err = createWitness(e.FS, e.witnessFile(), 0)
+	}
+	if err != nil {
+		return err
+	}
+	f, err := e.FS.OpenReadWrite(e.witnessFile(), vfs.WriteCategoryUnspecified)
+	if err == nil {
+		e.witness = &witness{f}
+	}
+	return err
 }
 
 // Check opens a directory for reading only, when every checksum is right.
@@ -123,13 +134,10 @@ func own(o Options, create bool, start func(*engine) error) (_ store.Engine, err
 		return nil, fmt.Errorf("%s is no data directory: %w", o.Dir, err)
 	}
 	if err := makeDir(o.FS, o.dbDir()); err != nil {
-		if _, unseen := o.FS.Stat(o.witnessFile()); unseen == nil || errors.Is(unseen, fs.ErrPermission) && exists(o.FS, o.Dir) {
-			return nil, fmt.Errorf("%w; run fitzd as the owner of %s", err, o.Dir) // there may be data
-		}
-		return nil, fmt.Errorf("%w: %w; name another with --data-dir", store.ErrUnwritable, err)
+		return nil, e.unwritable(err)
 	}
 	if e.lock, err = pebble.LockDirectory(o.dbDir(), o.FS); errors.As(err, new(*fs.PathError)) {
-		return nil, fmt.Errorf("%w; let fitzd write there, or name another directory with --data-dir", err)
+		return nil, e.unwritable(err)
 	} else if err != nil {
 		return nil, fmt.Errorf("%s: another process owns the data; stop it, or use another --data-dir or --storage memory", o.FS.PathJoin(o.dbDir(), "LOCK"))
 	}
@@ -139,6 +147,15 @@ func own(o Options, create bool, start func(*engine) error) (_ store.Engine, err
 	}
 	e.running.Store(true)
 	return e, nil
+}
+
+// unwritable returns the error of a directory in which nothing can be created.
+func (e *engine) unwritable(cause error) error {
+	_, unseen := e.FS.Stat(e.witnessFile())
+	if unseen == nil || errors.Is(unseen, fs.ErrPermission) && exists(e.FS, e.Dir) || len(e.files(".sst", ".log")) > 0 { // there may be data
+		return refused(cause)
+	}
+	return fmt.Errorf("%w: %w; name another with --data-dir", store.ErrUnwritable, cause)
 }
 
 func exists(files vfs.FS, name string) bool {
@@ -179,7 +196,7 @@ func (e *engine) verify() (served bool, err error) {
 	}
 	switch e.writes = max(flushed, present.last); {
 	case err != nil:
-		return served, damaged(e.dbDir(), err)
+		return served, damaged(e.suspects(err), err)
 	case present.count < e.writes:
 		return served, damaged(strings.Join(e.files("MANIFEST-", ".log"), " or "), fmt.Errorf("%d of %d writes are missing", e.writes-present.count, e.writes))
 	case !served && e.writes > 0:
@@ -188,9 +205,17 @@ func (e *engine) verify() (served bool, err error) {
 	return served, nil
 }
 
+// suspects returns the files in which the cause of an error of Pebble can be.
+func (e *engine) suspects(err error) string {
+	if info := pebble.ExtractDataCorruptionInfo(err); info != nil {
+		return info.Path
+	}
+	return cmp.Or(strings.Join(e.files("MANIFEST-", "OPTIONS-", ".log"), " or "), e.dbDir())
+}
+
 // files returns the files of Pebble whose names begin or end with one of the texts.
 func (e *engine) files(texts ...string) (paths []string) {
-	names, _ := e.FS.List(e.dbDir()) // Pebble has listed them before
+	names, _ := e.FS.List(e.dbDir()) // a directory that cannot be listed has none that could be named
 	slices.Sort(names)
 	for _, name := range names {
 		if slices.ContainsFunc(texts, func(t string) bool { return strings.HasPrefix(name, t) || strings.HasSuffix(name, t) }) {
@@ -200,7 +225,16 @@ func (e *engine) files(texts ...string) (paths []string) {
 	return paths
 }
 
+// refused returns the error of an operation that the system has refused.
+func refused(cause error) error {
+	return fmt.Errorf("%w; run fitzd as the owner of the data directory, on a disk that can be written and has room", cause)
+}
+
+// damaged returns the error of a file that is not as it was written. One that cannot be read may be whole, and needs no backup.
 func damaged(file string, cause error) error {
+	if errors.As(cause, new(*fs.PathError)) && !errors.Is(cause, fs.ErrNotExist) {
+		return refused(cause)
+	}
 	return fmt.Errorf("%s is damaged: %s; move the data directory away and restore a backup with fitzd restore", file, strings.Join(strings.Fields(cause.Error()), " "))
 }
 
@@ -217,7 +251,7 @@ const memtables = 4
 func (e *engine) tuning(readOnly bool) *pebble.Options {
 	memtable := min(e.Limits.StorageMemtableBytes, 1<<30) // Pebble addresses it with 32 bits
 	o := &pebble.Options{
-		FS: e.FS, Lock: e.lock, ReadOnly: readOnly, Merger: merger, Logger: logger{e},
+		FS: ordered{e.FS}, Lock: e.lock, ReadOnly: readOnly, Merger: merger, Logger: logger{e},
 		FormatMajorVersion: pebble.FormatTableFormatV6,              // with a checksum of the footer
 		CacheSize:          e.Limits.StorageCacheBytes + 2*memtable, // memtables are charged to it
 		MemTableSize:       uint64(memtable), MemTableStopWritesThreshold: memtables,
@@ -225,7 +259,7 @@ func (e *engine) tuning(readOnly bool) *pebble.Options {
 		FlushDelayDeleteRange: reclaimDelay, MaxOpenFiles: bounds.StorageOpenFilesMax, DisableTableStats: readOnly,
 		EventListener: &pebble.EventListener{
 			WriteStallBegin: func(pebble.WriteStallBeginInfo) { e.stalls.Add(1) },
-			BackgroundError: e.Fail,
+			BackgroundError: e.backgroundError,
 			DataCorruption: func(info pebble.DataCorruptionInfo) {
 				if e.running.Load() {
 					e.Fail(damaged(info.Path, info.Details))
@@ -236,6 +270,26 @@ func (e *engine) tuning(readOnly bool) *pebble.Options {
 	o.Levels[0].FilterPolicy = bloom.FilterPolicy(10)
 	o.EnsureDefaults()
 	return o
+}
+
+func (e *engine) backgroundError(err error) {
+	if info := pebble.ExtractDataCorruptionInfo(err); info != nil {
+		err = damaged(info.Path, info.Details)
+	}
+	e.Fail(err)
+}
+
+// ordered flushes the directory before a marker is created in it. Pebble flushes it only afterwards, so that a power cut could keep the
+// marker and take the list of files that it names.
+type ordered struct{ vfs.FS }
+
+func (o ordered) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	if strings.HasPrefix(o.PathBase(name), "marker.") {
+		if err := syncDir(o, o.PathDir(name)); err != nil {
+			return nil, err
+		}
+	}
+	return o.FS.Create(name, category)
 }
 
 // logger implements pebble.Logger. What matters of the other messages also comes as an event or an error.

@@ -36,11 +36,11 @@ func (w *witness) write(flushed uint64) error {
 func readWitness(files vfs.FS, name string) (flushed uint64, err error) {
 	f, err := files.Open(name)
 	if err != nil {
-		return 0, err
+		return 0, refused(err)
 	}
 	text, err := io.ReadAll(io.LimitReader(f, 1<<10))
 	if err = errors.Join(err, f.Close()); err != nil {
-		return 0, err
+		return 0, refused(err)
 	}
 	version := format
 	_, _ = fmt.Sscanf(string(text), "fitz data %d\nflushed %d\n", &version, &flushed) // the comparison below finds what fails

@@ -1,0 +1,188 @@
+package store_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/store/storetest"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+const kvRoute = "kv://r/a/k"
+
+// client is a session whose requests must have the expected result.
+type client struct {
+	*testing.T
+	*storetest.Session
+}
+
+func (c client) expect(want wire.Code, typ wire.MessageType, request domain.Message, reply storetest.Decoder) {
+	c.Helper()
+	if got := c.Call(typ, request, reply); got != want {
+		c.Fatalf("%v has the result %v, want %v", typ, got, want)
+	}
+}
+
+func (c client) begin(mode wire.KVTxMode) uint64 {
+	c.Helper()
+	var reply wire.KVBeginReply
+	c.expect(0, wire.TypeKVBegin, &wire.KVBeginRequest{Route: kvRoute, Mode: mode}, &reply)
+	return reply.Tx
+}
+
+func put(tx uint64, size int) *wire.KVPutRequest {
+	return &wire.KVPutRequest{Tx: tx, Route: kvRoute, Key: []byte("k"), Value: make([]byte, size)}
+}
+
+func commit(tx uint64) *wire.KVCommitRequest { return &wire.KVCommitRequest{Tx: tx, Route: kvRoute} }
+
+func enqueue(size int) *wire.QueueEnqueueRequest {
+	return &wire.QueueEnqueueRequest{Route: queueRoute, Body: make([]byte, size)}
+}
+
+func expectMetric(t *testing.T, w *storetest.World, name string, want float64) {
+	t.Helper()
+	if got := w.Metric(name); got != want {
+		t.Fatalf("%s is %v, want %v", name, got, want)
+	}
+}
+
+// ST-03: what gathers during one flush shares the next.
+func TestOneFlushForManyChanges(t *testing.T) {
+	w := storetest.New(t, storetest.Options{})
+	client{t, w.Session()}.expect(0, wire.TypeQueueEnqueue, enqueue(1), nil)
+	before := w.Metric("fitz_storage_flush_seconds")
+	w.Stall()
+	var requests []*storetest.Request
+	for range 64 {
+		requests = append(requests, w.Session().Send(wire.TypeQueueEnqueue, enqueue(1)))
+		w.Settle()
+	}
+	w.Advance(2 * time.Second)
+	expectMetric(t, w, "fitz_storage_writing_seconds", 2)
+	w.Resume()
+	for _, r := range requests {
+		if code := r.Result(nil); code != 0 {
+			t.Fatal(code)
+		}
+	}
+	expectMetric(t, w, "fitz_storage_flush_seconds", before+2)
+	expectMetric(t, w, "fitz_storage_pending_bytes", 0)
+	expectMetric(t, w, "fitz_storage_writing_seconds", 0)
+}
+
+// ST-03: later changes do not put off the flush of a buffered one, and an idle store flushes nothing.
+func TestBufferedChangesAreFlushedInTime(t *testing.T) {
+	w := storetest.New(t, storetest.Options{})
+	c := client{t, w.Session()}
+	for range 5 {
+		expectMetric(t, w, "fitz_storage_flush_seconds", 0)
+		tx := c.begin(wire.KVTxModeReadWrite)
+		c.expect(0, wire.TypeKVPut, put(tx, 1), nil)
+		c.expect(0, wire.TypeKVCommit, commit(tx), nil)
+		w.Advance(domain.Ms(w.Limits.StorageFlushMs) / 10)
+	}
+	expectMetric(t, w, "fitz_storage_flush_seconds", 1)
+	w.Advance(time.Hour)
+	expectMetric(t, w, "fitz_storage_flush_seconds", 1)
+}
+
+// ST-06 for every domain.
+func TestReserve(t *testing.T) {
+	w := storetest.New(t, storetest.Options{})
+	c, definition := client{t, w.Session()}, &wire.ScheduleCreateRequest{Route: schedules + "x", Cron: "0 12 * * *"}
+	c.expect(0, wire.TypeQueueEnqueue, enqueue(1), nil)
+	c.expect(0, wire.TypeScheduleCreate, definition, nil)
+	tx := c.begin(wire.KVTxModeReadWrite)
+	c.expect(0, wire.TypeKVPut, put(tx, 1), nil)
+	var begun wire.StreamBeginReply
+	c.expect(0, wire.TypeStreamBegin, &wire.StreamBeginRequest{Route: streamRoute}, &begun)
+	w.Fill(true)
+	w.Advance(time.Second)
+
+	c.expect(wire.CodeKVBusy, wire.TypeKVCommit, commit(tx), nil)
+	c.expect(wire.CodeKVTransactionNotFound, wire.TypeKVCommit, commit(tx), nil) // K-17
+	tx = c.begin(wire.KVTxModeReadWrite)
+	c.expect(wire.CodeKVBusy, wire.TypeKVPut, put(tx, 1), nil)
+	c.expect(wire.CodeKVBusy, wire.TypeKVInsert, put(tx, 1), nil)
+	c.expect(wire.CodeQueueFull, wire.TypeQueueEnqueue, enqueue(1), nil)
+	c.expect(wire.CodeStreamBusy, wire.TypeStreamAppend, &wire.StreamAppendRequest{AppendSession: begun.AppendSession}, nil)
+	c.expect(wire.CodeScheduleBackendError, wire.TypeScheduleCreate, definition, nil)
+	if w.Store.Status().Problem == "" {
+		t.Error("the status has no problem")
+	}
+
+	c.expect(0, wire.TypeKVGet, &wire.KVGetRequest{Tx: tx, Route: kvRoute}, nil)
+	c.expect(0, wire.TypeKVDelete, &wire.KVDeleteRequest{Tx: tx, Route: kvRoute}, nil)
+	c.expect(0, wire.TypeKVDeleteRange, &wire.KVDeleteRangeRequest{Tx: tx, Route: kvRoute, End: []byte("z")}, nil)
+	c.expect(0, wire.TypeKVCommit, commit(tx), nil)
+	var work wire.QueueReserveReply
+	c.expect(0, wire.TypeQueueReserve, reserveAll(queueRoute), &work)
+	c.expect(0, wire.TypeQueueComplete, &wire.QueueCompleteRequest{Route: queueRoute, MessageID: work.Messages[0].MessageID, Token: work.Messages[0].Token}, nil)
+	c.expect(0, wire.TypeStreamRead, &wire.StreamReadRequest{Selector: streamRoute, Limit: 1}, nil)
+	c.expect(0, wire.TypeScheduleCancel, &wire.ScheduleCancelRequest{Route: definition.Route}, nil)
+
+	w.Fill(false)
+	w.Advance(time.Second)
+	c.expect(0, wire.TypeQueueEnqueue, enqueue(1), nil)
+}
+
+// What waits for a stalled disk is bounded in bytes and in number.
+func TestWhatWaitsIsBounded(t *testing.T) {
+	for name, limit := range map[string]func(*bounds.Limits){
+		"storage_pending_bytes_max": func(l *bounds.Limits) { l.StoragePendingBytesMax = 25_000 },
+		"storage_waiting_max":       func(l *bounds.Limits) { l.StorageWaitingMax = 3 },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := storetest.New(t, storetest.Options{Limits: limit})
+			c := client{t, w.Session()}
+			w.Stall()
+			for range 3 {
+				if c.Send(wire.TypeQueueEnqueue, enqueue(10_000)).Answered() {
+					t.Fatal("a request within the bound is answered")
+				}
+			}
+			c.expect(wire.CodeQueueFull, wire.TypeQueueEnqueue, enqueue(1), nil)
+			w.Resume()
+			c.expect(0, wire.TypeQueueEnqueue, enqueue(1), nil)
+		})
+	}
+}
+
+// ST-08, K-25: storage_memory_bytes_max also bounds the old values that read-only transactions keep, and they keep only those that they see.
+func TestMemoryCountsWhatSnapshotsKeep(t *testing.T) {
+	const size = 10_000
+	w := storetest.New(t, storetest.Options{Memory: true})
+	c := client{t, w.Session()}
+	overwrite := func() {
+		t.Helper()
+		tx := c.begin(wire.KVTxModeReadWrite)
+		c.expect(0, wire.TypeKVPut, put(tx, size), nil)
+		c.expect(0, wire.TypeKVCommit, commit(tx), nil)
+	}
+	expectValues := func(n int) {
+		t.Helper()
+		if got := w.Store.Status().Bytes / size; got != uint64(n) {
+			t.Fatalf("%d values are counted, want %d", got, n)
+		}
+	}
+	overwrite()
+	oldest := c.begin(wire.KVTxModeReadOnly)
+	for range 20 {
+		tx := c.begin(wire.KVTxModeReadOnly)
+		overwrite()
+		c.expect(0, wire.TypeKVCommit, commit(tx), nil)
+		expectValues(2)
+	}
+	for range 7 {
+		c.begin(wire.KVTxModeReadOnly)
+		overwrite()
+	}
+	expectValues(9)
+	c.expect(0, wire.TypeKVCommit, commit(oldest), nil)
+	expectValues(8)
+	c.End()
+	expectValues(1)
+}
