@@ -96,7 +96,8 @@ func (d *Domain) create(s peer.Session, call peer.Call, entries []wire.ScheduleE
 			code, err = wire.CodeScheduleParseError, errors.New("a route occurs twice in the batch")
 		}
 		if err != nil {
-			d.Refuse(s, call, "", code, err.Error())
+			// An error of the domain, which keeps its plain form with a label (errors.md section 5).
+			d.Execute(s, call, store.Reading, 0, func(f *family, _ clock.Instant) { f.Decline(s, call, code, err.Error()) })
 			return
 		}
 		changes[def.route.Path()], bytes = &change{def}, bytes+def.size()
@@ -124,7 +125,7 @@ func (d *Domain) list(s peer.Session, call peer.Call, page func(*family) domain.
 
 // List is H-04.
 func (d *Domain) List(s peer.Session, call peer.Call, req wire.ScheduleListRequestView) {
-	limit := req.Limit
+	limit := min(req.Limit, bounds.ScheduleListPageMax)
 	if !req.HasLimit {
 		limit = bounds.ScheduleListDefault
 	} else if limit == 0 {
@@ -142,7 +143,7 @@ func (d *Domain) List(s peer.Session, call peer.Call, req wire.ScheduleListReque
 
 // ListV2 is H-05.
 func (d *Domain) ListV2(s peer.Session, call peer.Call, req wire.ScheduleListV2RequestView) {
-	prefix, from, limit := fmt.Sprintf("schedule-list-v1:%d:", s.Family()), "", req.Limit
+	prefix, from, limit := fmt.Sprintf("schedule-list-v1:%d:", s.Family()), "", min(req.Limit, bounds.ScheduleListPageMax)
 	if last, ours := strings.CutPrefix(string(req.Continuation), prefix+route.Schedule.Scheme+"://"); ours {
 		from = last + "\x00"
 	}
