@@ -53,37 +53,37 @@ clauses:
   A-43: {proof: [{test: broker TestFamiliesNeverMeet}, {test: broker/auth TestClauseA23}]}
   A-44: {proof: [{test: internal/doctest TestDisclosure}, {test: internal/doctest TestSharedText}]}
   # compat.md
-  C-01: {later: the KV domain}
-  C-02: {later: the KV domain}
-  C-03: {later: the KV domain}
-  C-04: {later: the queue domain}
+  C-01: {proof: [{scenario: kv/KV-CHECKS}]}
+  C-02: {proof: [{scenario: kv/KV-SCAN}]}
+  C-03: {proof: [{scenario: kv/KV-CHECKS}, {scenario: kv/KV-NOTIFY}]}
+  C-04: {proof: [{scenario: queue/QUEUE-ORDER}]}
   C-05: {proof: [{scenario: compat/C-05-NO-WAIT}]}
-  C-06: {later: the stream domain}
+  C-06: {proof: [{scenario: stream/STREAM-SCOPES}]}
   C-07: {proof: [{scenario: compat/C-07-EMPTY-OWNER}, {scenario: client/HANDLE-OWNER}]}
-  C-08: {later: the stream domain}
-  C-09: {later: the queue domain}
+  C-08: {proof: [{scenario: stream/STREAM-APPEND}]}
+  C-09: {proof: [{scenario: queue/QUEUE-PLAIN}, {scenario: stream/STREAM-PLAIN}, {scenario: schedule/SCHEDULE-PLAIN}]}
   C-10: {proof: [{scenario: compat/C-10-GENERATION-A}, {scenario: session/W-31-ANY-FIRST-RECORD}, {scenario: compat/HELLO-OFF}]}
   C-11: {proof: [{scenario: compat/C-11-SEVERAL-RECORDS}, {scenario: compat/C-10-GENERATION-A}]}
   C-12: {proof: [{scenario: compat/C-12-ANY-TOKEN}]}
   C-20: {proof: [{scenario: wire/W-13-LARGEST-REPLY}]}
   C-21: {proof: [{test: broker/session TestMessagesAreWrittenWhole}]}
   C-22: {proof: [{scenario: compat/C-11-SEVERAL-RECORDS}, {scenario: wire/W-12-ONE-RECORD}]}
-  C-23: {proof: [{scenario: session/W-40-ORDER}, {scenario: session/W-42-DEFERRED}]}
+  C-23: {proof: [{scenario: session/W-40-ORDER}, {scenario: session/W-42-DEFERRED}, {scenario: queue/QUEUE-UNLABELLED}, {scenario: storage/STORAGE-PIPELINE}]}
   C-24: {proof: [{scenario: session/W-42-DEFERRED}]}
   C-25: {proof: [{scenario: session/W-34-REFUSED-CONNECT}, {test: broker/session TestRefusedConnectClosesAtOnce}]}
   C-26: {proof: [{scenario: session/W-30-CONNECT-TIMEOUT}, {test: broker TestFleetComesBack}, {scenario: session/W-37-DRAIN}, {scenario: session/W-38-BACKLOG}]}
   C-27: {later: runs of the existing clients}
   C-28: {proof: [{scenario: compat/C-28-PING}, {scenario: wire/W-23-FRAGMENTS}]}
-  C-29: {proof: [{scenario: compat/C-33-IDS}, {scenario: compat/C-10-GENERATION-A}]}
-  C-30: {later: the stream domain}
+  C-29: {proof: [{scenario: compat/C-33-IDS}, {scenario: compat/C-10-GENERATION-A}, {scenario: kv/KV-TRANSACTIONS}, {scenario: stream/STREAM-PLAIN}]}
+  C-30: {proof: [{scenario: stream/STREAM-PLAIN}]}
   C-31: {proof: [{scenario: compat/C-33-IDS}]}
   C-32: {proof: [{scenario: session/W-45-FRAME-ORDER}]}
-  C-33: {proof: [{scenario: compat/C-33-IDS}]}
-  C-34: {later: the queue domain}
+  C-33: {proof: [{scenario: compat/C-33-IDS}, {scenario: queue/QUEUE-ORDER}]}
+  C-34: {proof: [{scenario: queue/QUEUE-NOTIFY}]}
   C-35: {proof: [{test: broker/auth TestClausesA13AndA14}]}
   C-36: {proof: [{scenario: rpc/RPC-REFUSED}]}
   C-37: {proof: [{scenario: compat/C-05-NO-WAIT}]}
-  C-38: {later: the queue domain}
+  C-38: {proof: [{scenario: queue/QUEUE-BOUNDS}]}
   C-39: {proof: [{scenario: compat/C-39-PATHS}, {test: broker TestAddressesFileAndLocalhost}]}
   C-40: {proof: [{scenario: client/HANDLE-WHOLE-SECONDS}, {scenario: client/CLIENT-CONNECT}, {scenario: client/HANDLE-OWNER}]}
   C-50: {later: runs of the existing clients}
@@ -94,7 +94,7 @@ clauses:
   C-55: {later: runs of the existing clients}
   C-56: {later: runs of the existing clients}
   C-57: {later: runs of the existing clients}
-  C-58: {later: the stream domain}
+  C-58: {proof: [{scenario: stream/STREAM-PLAIN}]}
   C-70: {later: runs of the existing clients}
   C-71: {later: runs of the existing clients}
   C-72: {later: runs of the existing clients}
@@ -112,31 +112,31 @@ clauses:
   E-11: {later: the KV domain}
   E-12: {proof: [{test: broker/lease TestStop}, {test: broker/lease TestStopBesideAPage}]}
   # kv.md
-  K-01: {later: the KV domain}
-  K-02: {later: the KV domain}
-  K-03: {later: the KV domain}
-  K-04: {later: the KV domain}
-  K-05: {later: the KV domain}
-  K-06: {later: the KV domain}
-  K-07: {later: the KV domain}
-  K-08: {later: the KV domain}
-  K-09: {later: the KV domain}
-  K-10: {later: the KV domain}
-  K-11: {later: the KV domain}
-  K-12: {later: the KV domain}
-  K-13: {later: the KV domain}
-  K-14: {later: the KV domain}
-  K-15: {later: the KV domain}
-  K-16: {later: the KV domain}
+  K-01: {proof: [{scenario: kv/KV-CHECKS}, {scenario: kv/KV-DENIED}, {scenario: storage/STORAGE-KILL}]}
+  K-02: {proof: [{scenario: kv/KV-TRANSACTIONS}]}
+  K-03: {proof: [{scenario: kv/KV-TRANSACTIONS}]}
+  K-04: {proof: [{scenario: kv/KV-SCAN}, {scenario: kv/KV-TRANSACTIONS}]}
+  K-05: {proof: [{scenario: kv/KV-CHECKS}]}
+  K-06: {proof: [{scenario: kv/KV-CHECKS}]}
+  K-07: {proof: [{scenario: kv/KV-SIZES}]}
+  K-08: {proof: [{scenario: kv/KV-TRANSACTIONS}]}
+  K-09: {proof: [{scenario: kv/KV-CHECKS}, {scenario: kv/KV-SCAN}]}
+  K-10: {proof: [{scenario: kv/KV-SCAN}]}
+  K-11: {proof: [{scenario: kv/KV-SCAN}, {scenario: kv/KV-SIZES}]}
+  K-12: {proof: [{scenario: kv/KV-SCAN}]}
+  K-13: {proof: [{scenario: kv/KV-SCAN}]}
+  K-14: {proof: [{scenario: kv/KV-ENDS}]}
+  K-15: {proof: [{scenario: kv/KV-BOUNDS}]}
+  K-16: {proof: [{scenario: kv/KV-BOUNDS}]}
   K-17: {later: the KV domain}
-  K-18: {later: the KV domain}
-  K-19: {later: the KV domain}
-  K-20: {later: the KV domain}
-  K-21: {later: its tests}
-  K-22: {later: its tests}
-  K-23: {later: its tests}
-  K-24: {later: its tests}
-  K-25: {later: its tests}
+  K-18: {proof: [{scenario: storage/STORAGE-KILL}]}
+  K-19: {proof: [{scenario: kv/KV-NOTIFY}]}
+  K-20: {proof: [{scenario: kv/KV-DENIED}, {scenario: kv/KV-TRANSACTIONS}]}
+  K-21: {proof: [{scenario: storage/STORAGE-PIPELINE}]}
+  K-22: {proof: [{scenario: kv/KV-NOTIFY}, {scenario: kv/KV-TRANSACTIONS}]}
+  K-23: {proof: [{scenario: kv/KV-BOUNDS}, {scenario: kv/KV-CHECKS}]}
+  K-24: {proof: [{scenario: kv/KV-BOUNDS}]}
+  K-25: {proof: [{scenario: kv/KV-ENDS}]}
   K-30: {later: its tests}
   K-31: {later: its tests}
   K-32: {later: its tests}
@@ -424,30 +424,30 @@ clauses:
   OBS-094: {proof: [{scenario: observer/OBS-094}]}
   OBS-095: {proof: [{scenario: observer/OBS-095}]}
   # queue.md
-  Q-01: {later: the queue domain}
-  Q-02: {later: the queue domain}
-  Q-03: {later: the queue domain}
-  Q-04: {later: the queue domain}
-  Q-05: {later: the queue domain}
-  Q-06: {later: the queue domain}
-  Q-07: {later: the queue domain}
-  Q-08: {later: the queue domain}
-  Q-09: {later: the queue domain}
-  Q-10: {later: the queue domain}
-  Q-11: {later: the queue domain}
-  Q-12: {later: the queue domain}
-  Q-13: {later: the queue domain}
-  Q-14: {later: the queue domain}
+  Q-01: {proof: [{scenario: queue/QUEUE-ORDER}]}
+  Q-02: {proof: [{scenario: queue/QUEUE-VALUES}]}
+  Q-03: {proof: [{scenario: queue/QUEUE-NOTIFY}, {scenario: queue/QUEUE-PARKED}, {scenario: queue/QUEUE-VALUES}]}
+  Q-04: {proof: [{scenario: queue/QUEUE-VALUES}]}
+  Q-05: {proof: [{scenario: queue/QUEUE-ORDER}, {scenario: queue/QUEUE-VALUES}]}
+  Q-06: {proof: [{scenario: queue/QUEUE-PARKED}]}
+  Q-07: {proof: [{scenario: queue/QUEUE-ORDER}]}
+  Q-08: {proof: [{scenario: queue/QUEUE-EXPIRY}, {scenario: queue/QUEUE-ORDER}]}
+  Q-09: {proof: [{scenario: queue/QUEUE-EXPIRY}]}
+  Q-10: {proof: [{scenario: queue/QUEUE-EXPIRY}]}
+  Q-11: {proof: [{scenario: queue/QUEUE-VALUES}]}
+  Q-12: {proof: [{scenario: queue/QUEUE-WILDCARD}]}
+  Q-13: {proof: [{scenario: queue/QUEUE-PARKED}]}
+  Q-14: {proof: [{scenario: queue/QUEUE-PARKED}]}
   Q-15: {later: the queue domain}
-  Q-16: {later: the queue domain}
-  Q-17: {later: the queue domain}
-  Q-18: {later: the queue domain}
-  Q-19: {later: the queue domain}
+  Q-16: {proof: [{scenario: queue/QUEUE-BOUNDS}]}
+  Q-17: {proof: [{scenario: queue/QUEUE-RESTART}]}
+  Q-18: {proof: [{scenario: queue/QUEUE-DEAD}]}
+  Q-19: {proof: [{scenario: queue/QUEUE-NOTIFY}]}
   Q-20: {later: the queue domain}
-  Q-21: {later: its tests}
-  Q-22: {later: its tests}
-  Q-23: {later: its tests}
-  Q-24: {later: its tests}
+  Q-21: {proof: [{scenario: queue/QUEUE-EXPIRY}]}
+  Q-22: {proof: [{scenario: queue/QUEUE-RESTART}]}
+  Q-23: {proof: [{scenario: queue/QUEUE-BOUNDS}]}
+  Q-24: {proof: [{scenario: queue/QUEUE-INDEX}]}
   Q-30: {later: its tests}
   Q-31: {later: its tests}
   Q-32: {later: its tests}
@@ -703,66 +703,66 @@ clauses:
   P-45: {proof: [{scenario: rpc/WORKER-SMALL-MESSAGES}, {scenario: rpc/WORKER-PLAIN}, {scenario: rpc/WORKER-WINDOW}, {test: fitztest TestHandlerThatEndsLate}]}
   P-46: {proof: [{scenario: rpc/WORKER-DRAIN}, {scenario: rpc/WORKER-GOAWAY}, {scenario: rpc/WORKER-RESTORED}]}
   # schedule.md
-  H-01: {later: the schedule domain}
-  H-02: {later: the schedule domain}
-  H-03: {later: the schedule domain}
-  H-04: {later: the schedule domain}
-  H-05: {later: the schedule domain}
-  H-06: {later: the schedule domain}
-  H-07: {later: the schedule domain}
-  H-08: {later: the schedule domain}
-  H-09: {later: the schedule domain}
-  H-10: {later: the schedule domain}
-  H-11: {later: the schedule domain}
-  H-12: {later: its tests}
-  H-13: {later: its tests}
+  H-01: {proof: [{scenario: schedule/SCHEDULE-DEFINE}]}
+  H-02: {proof: [{scenario: schedule/SCHEDULE-DEFINE}, {scenario: schedule/SCHEDULE-DELIVERY}]}
+  H-03: {proof: [{scenario: schedule/SCHEDULE-DEFINE}, {scenario: schedule/SCHEDULE-DENIED}]}
+  H-04: {proof: [{scenario: schedule/SCHEDULE-LIST}]}
+  H-05: {proof: [{scenario: schedule/SCHEDULE-LIST}]}
+  H-06: {proof: [{scenario: schedule/SCHEDULE-CRON}]}
+  H-07: {proof: [{scenario: schedule/SCHEDULE-CLOCK}]}
+  H-08: {proof: [{scenario: schedule/SCHEDULE-CRON}, {scenario: schedule/SCHEDULE-DELIVERY}]}
+  H-09: {proof: [{scenario: schedule/SCHEDULE-DELIVERY}, {scenario: schedule/SCHEDULE-NO-ROOM}]}
+  H-10: {proof: [{scenario: schedule/SCHEDULE-DELIVERY}, {scenario: schedule/SCHEDULE-NO-ROOM}]}
+  H-11: {proof: [{scenario: schedule/SCHEDULE-DELIVERY}]}
+  H-12: {proof: [{scenario: schedule/SCHEDULE-CLOCK}]}
+  H-13: {proof: [{scenario: schedule/SCHEDULE-DEFINE}]}
   H-20: {later: its tests}
   # storage.md
-  ST-01: {later: its tests}
-  ST-02: {later: its tests}
-  ST-03: {later: its tests}
-  ST-04: {later: its tests}
+  ST-01: {proof: [{scenario: queue/QUEUE-RESTART}, {scenario: stream/STREAM-RESTART}, {scenario: schedule/SCHEDULE-CLOCK}, {scenario: storage/STORAGE-KILL}]}
+  ST-02: {proof: [{scenario: storage/STORAGE-KILL}]}
+  ST-03: {proof: [{scenario: queue/QUEUE-RESTART}, {scenario: stream/STREAM-RESTART}, {scenario: storage/STORAGE-KILL}]}
+  ST-04: {proof: [{scenario: storage/STORAGE-PIPELINE}]}
   ST-05: {later: its tests}
-  ST-06: {later: its tests}
+  ST-06: {proof: [{scenario: storage/STORAGE-FULL}]}
   ST-07: {later: its tests}
-  ST-08: {later: its tests}
+  ST-08: {proof: [{scenario: storage/STORAGE-MEMORY}]}
   # stream.md
-  S-01: {later: the stream domain}
-  S-02: {later: the stream domain}
-  S-10: {later: the stream domain}
-  S-11: {later: the stream domain}
-  S-12: {later: the stream domain}
-  S-13: {later: the stream domain}
-  S-14: {later: the stream domain}
-  S-15: {later: the stream domain}
-  S-16: {later: the stream domain}
-  S-17: {later: the stream domain}
-  S-18: {later: the stream domain}
-  S-19: {later: its tests}
-  S-20: {later: the stream domain}
-  S-21: {later: the stream domain}
-  S-22: {later: the stream domain}
-  S-23: {later: the stream domain}
-  S-24: {later: the stream domain}
-  S-25: {later: the stream domain}
-  S-26: {later: the stream domain}
-  S-27: {later: the stream domain}
-  S-28: {later: the stream domain}
-  S-29: {later: the stream domain}
-  S-30: {later: the stream domain}
-  S-31: {later: the stream domain}
-  S-32: {later: the stream domain}
-  S-33: {later: its tests}
-  S-34: {later: its tests}
-  S-35: {later: its tests}
-  S-36: {later: its tests}
-  S-40: {later: the stream domain}
-  S-41: {later: the stream domain}
-  S-42: {later: the stream domain}
-  S-50: {later: the stream domain}
-  S-51: {later: the stream domain}
-  S-52: {later: the stream domain}
-  S-53: {later: the stream domain}
+  S-01: {proof: [{scenario: stream/STREAM-SCOPES}]}
+  S-02: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-GLOBAL}, {scenario: stream/STREAM-NOTIFY}, {scenario: stream/STREAM-SCOPES}]}
+  S-10: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-BOUNDS}]}
+  S-11: {proof: [{scenario: stream/STREAM-APPEND}]}
+  S-12: {proof: [{scenario: stream/STREAM-BOUNDS}]}
+  S-13: {proof: [{scenario: stream/STREAM-BOUNDS}]}
+  S-14: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-NOTIFY}, {scenario: stream/STREAM-SCOPES}, {scenario: storage/STORAGE-FULL}]}
+  S-15: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-BOUNDS}]}
+  S-16: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-FILTER}]}
+  S-17: {proof: [{scenario: stream/STREAM-RESTART}]}
+  S-18: {proof: [{scenario: stream/STREAM-RESTART}, {scenario: stream/STREAM-SCOPES}]}
+  S-19: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-PLAIN}, {scenario: storage/STORAGE-PIPELINE}]}
+  S-20: {proof: [{scenario: stream/STREAM-SCOPES}]}
+  S-21: {proof: [{scenario: stream/STREAM-PAGES}]}
+  S-22: {proof: [{scenario: stream/STREAM-SCOPES}]}
+  S-23: {proof: [{scenario: stream/STREAM-PAGES}, {scenario: stream/STREAM-SCOPES}]}
+  S-24: {proof: [{scenario: stream/STREAM-GLOBAL}, {scenario: stream/STREAM-PAGES}, {scenario: stream/STREAM-SCOPES}]}
+  S-25: {proof: [{scenario: stream/STREAM-FILTER}]}
+  S-26: {proof: [{scenario: stream/STREAM-GLOBAL}]}
+  S-27: {proof: [{scenario: stream/STREAM-SCOPES}]}
+  S-28: {proof: [{scenario: stream/STREAM-SCOPES}]}
+  S-29: {proof: [{scenario: stream/STREAM-RETENTION}]}
+  S-30: {proof: [{scenario: stream/STREAM-PAGES}]}
+  S-31: {proof: [{scenario: stream/STREAM-FILTER}]}
+  S-32: {proof: [{scenario: stream/STREAM-FILTER}, {scenario: stream/STREAM-PLAIN}]}
+  S-33: {proof: [{scenario: stream/STREAM-NOTIFY}, {scenario: stream/STREAM-RESTART}, {scenario: storage/STORAGE-PIPELINE}]}
+  S-34: {proof: [{scenario: stream/STREAM-RETENTION}]}
+  S-35: {proof: [{scenario: stream/STREAM-APPEND}]}
+  S-36: {proof: [{scenario: stream/STREAM-BOUNDS}]}
+  S-40: {proof: [{scenario: stream/STREAM-APPEND}]}
+  S-41: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-SCOPES}]}
+  S-42: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-BOUNDS}]}
+  S-50: {proof: [{scenario: stream/STREAM-NOTIFY}]}
+  S-51: {proof: [{scenario: stream/STREAM-NOTIFY}]}
+  S-52: {proof: [{scenario: stream/STREAM-NOTIFY}]}
+  S-53: {proof: [{scenario: stream/STREAM-NOTIFY}]}
   S-60: {later: its tests}
   S-61: {later: its tests}
   S-62: {later: its tests}
@@ -797,11 +797,11 @@ clauses:
   W-40: {proof: [{test: broker TestPipelinedRequestsKeepTheirOrder}]}
   W-41: {proof: [{test: broker TestPipelinedRequestsKeepTheirOrder}]}
   W-42: {proof: [{test: broker/session TestUnlabelledWaiting}, {test: broker/lease TestWaitersAreServedInOrder}]}
-  W-43: {later: the queue domain}
+  W-43: {proof: [{scenario: queue/QUEUE-UNLABELLED}]}
   W-44: {proof: [{test: sdk-templates/go/package/tests TestNoCrosstalk}, {scenario: client/WIRE-REPLIES-MIXED}]}
   W-45: {proof: [{test: broker/lease TestOrderOfFrames}, {test: broker/lease TestAcquireAppliesWhatIsDueFirst}, {test: broker/lease TestSlicedFanout}]}
   W-46: {proof: [{test: broker/lease TestSubscribeReplyComesFirst}]}
-  W-47: {later: its tests}
+  W-47: {proof: [{scenario: storage/STORAGE-PIPELINE}]}
   W-50: {proof: [{test: broker/session TestClosingRules}, {test: broker/session TestFeaturesNeedTheHello}]}
   W-51: {proof: [{test: broker/session TestRefusalsBeforeTheDomainAreLabelled}, {test: broker/session TestLabelsInFlight}, {test: broker/lease TestDeferredRepliesPerLabel}]}
   W-52: {proof: [{test: broker/session TestLabelsOnControlRecordsAreDropped}, {test: broker/session TestLabelOnControlRecord}]}
@@ -822,7 +822,7 @@ clauses:
   W-68: {proof: [{test: broker/lease TestSlowConsumer}, {test: broker/session TestNotifyBudget}, {test: broker/lease TestLostNotificationsEndRegistrations}]}
   W-70: {proof: [{test: broker/lease TestCancelOneOfSeveral}]}
   W-71: {proof: [{test: broker/lease TestCancelTheLast}, {test: broker TestCancelWaitingAcquire}]}
-  W-72: {later: the queue domain}
+  W-72: {proof: [{scenario: queue/QUEUE-PARKED}]}
   W-73: {proof: [{test: broker/session TestCancelCompleted}, {test: broker/session TestCancelLosesAgainstGrant}]}
   W-74: {proof: [{test: broker/session TestCancelCompleted}]}
   W-75: {proof: [{test: broker/session TestCancelCompleted}]}

@@ -90,7 +90,7 @@ func definitions() object {
 		}},
 		"name":       object{"type": "string", "minLength": 1, "pattern": `^([A-Za-z_][A-Za-z0-9_]*)?(\$\{?[A-Za-z_][A-Za-z0-9_.]*\}?)?$`, "description": "A name: letters, digits and _; it may be or end in a variable: $row.peer, w$i."},
 		"text":       object{"type": "string", "description": "Text."},
-		"command":    object{"type": "string", "pattern": `^[a-z_]+(\.[a-z_]+)*$`, "description": "Words of small letters with dots between them: lease.acquire."},
+		"command":    object{"type": "string", "pattern": `^[a-z_]+(\.[a-z_][a-z0-9_]*)*$`, "description": "Words of small letters with dots between them: lease.acquire."},
 		"message":    object{"anyOf": []any{ref("command"), variable}, "description": "Name of a message, or a variable that holds one."},
 		"number":     number("A whole number from 0 on, or a variable.", 0),
 		"positive":   number("A whole number from 1 on, or a variable.", 1),
