@@ -31,9 +31,11 @@ tasks:
       - bin/fitz-up {{.CLI_ARGS}}
 
   gen:
-    desc: Generate everything under generated/ from spec/
+    desc: Generate everything under generated/ from spec/, and the script of the live page
     cmds:
       - go run ./codegen/cmd/fitzgen gen {{.CLI_ARGS}}
+      - task: page:npm
+        vars: {SCRIPT: gen, WHAT: the script of the live page}
 
   gen:notices:
     desc: Write THIRD_PARTY_NOTICES.md from the modules in use
@@ -82,9 +84,11 @@ tasks:
       - go run ./codegen/cmd/fitzgen check
 
   check:drift:
-    desc: generated/ is what the generator makes
+    desc: generated/ and the script of the live page are what gen makes
     cmds:
       - go run ./codegen/cmd/fitzgen drift
+      - task: page:npm
+        vars: {SCRIPT: drift, WHAT: drift of the script of the live page}
 
   check:selftest:
     desc: Remove the subject of each named check in a copy and expect the check to fail
@@ -92,9 +96,9 @@ tasks:
       - go run ./codegen/cmd/fitzgen selftest
 
   test:
-    desc: What a person runs before every commit, in minutes - build, format, rules, drift, unit and property tests, the conformance suite, a small fleet, for Go and every other language whose SDK was changed
+    desc: What a person runs before every commit, in minutes - build, format, rules, drift, unit and property tests, the conformance suite, a small fleet, for Go and every other language whose SDK was changed; the live page
     cmds:
-      - go run ./tools/cmd/parts -task {{.TASK_EXE}} build check:format check:spec check:drift test:unit 'sdk:*' conformance fleet:small
+      - go run ./tools/cmd/parts -task {{.TASK_EXE}} build check:format check:spec check:drift test:unit 'sdk:*' conformance fleet:small page:test
 
   test:ci:
     desc: What CI runs behind it - lint, other platforms, race detector, selftests, tests of programs, seeded faults of the change, every fuzz target
@@ -151,6 +155,43 @@ tasks:
     desc: The packages of the SDK of one language into bin/ - pack:typescript
     cmds:
       - go run ./tools/cmd/sdktest --pack bin {{index .MATCH 0}}
+
+  page:test:
+    desc: Types and lint of the live page, and its tests in headless Chromium
+    deps: [page:programs]
+    cmds:
+      - task: page:npm
+        vars: {SCRIPT: test, WHAT: the tests of the live page, NEEDS: chromium}
+
+  page:trace:
+    desc: What the live page costs Chromium with 10,000 rows and 100 changes per second
+    deps: [page:programs]
+    cmds:
+      - task: page:npm
+        vars: {SCRIPT: trace, WHAT: the trace of the live page, NEEDS: chromium}
+
+  page:programs:
+    internal: true
+    cmds:
+      - go build -ldflags "{{.LDFLAGS}}" -o bin/ ./broker/cmd/fitzd ./tools/cmd/fitz
+
+  # Runs a script of the package of the page. Where a program is missing that is left out, and with CI=true a failure.
+  page:npm:
+    internal: true
+    dir: broker/page
+    cmds:
+      - |
+        for program in node npm {{.NEEDS}}; do
+          if ! command -v "$program" >/dev/null; then
+            echo "left out: {{.WHAT}}: $program not found"
+            if [ "$CI" = true ]; then exit 1; fi
+            exit 0
+          fi
+        done
+        if [ ! -f node_modules/.package-lock.json ] || [ package-lock.json -nt node_modules/.package-lock.json ]; then
+          npm ci --loglevel error --no-audit --no-fund --ignore-scripts >/dev/null
+        fi
+        npm run --silent {{.SCRIPT}}
 
   check:reference:
     desc: The reference pages of the TypeScript SDK are made without a warning

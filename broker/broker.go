@@ -284,6 +284,7 @@ func (b *Broker) admin(d door) http.Handler {
 		Ready: b.ready, Metrics: b.scraper, Status: b.Status, Log: b.log, Refused: b.adminRefused,
 		Port: d.socket.Addr().(*net.TCPAddr).AddrPort().Port(), Token: b.keys.adminToken, AnyHost: !d.config.Loopback(),
 		Inventory: b.inventory, Subscriptions: b.notice.Subscriptions, Workers: b.rpc.Workers,
+		Page: b.page(d.config),
 		Data: admin.Data{
 			Backup: b.store.Backup, KVRoutes: b.kv.Routes, Streams: b.stream.Streams, DropRecords: b.stream.Drop, Schedules: b.schedule.Schedules,
 			Queues: b.queue.Queues, DeadLetters: b.queue.DeadLetters, RetryDead: b.queue.Retry, DropDead: b.queue.DropDead, Purge: b.queue.Purge,
@@ -375,20 +376,25 @@ type acceptedKey struct{}
 // webSocket answers health checks and makes sessions of upgrades, at every other path (W-20). Paths are compared as they are: a
 // multiplexer would redirect those that it can shorten.
 func (b *Broker) webSocket(door session.Door) http.Handler {
-	upgrader := &transport.Upgrader{Origins: b.config.Origins, MaxMessage: int(b.config.Limits.FrameRecvMax), Inbound: b.inbound}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == settings.AdminPathHealthz {
 			_, _ = io.WriteString(w, "ok\n") // the client may be gone
 			return
 		}
-		conn, err := upgrader.Upgrade(w, r)
-		if err != nil {
-			b.upgradeRefused(r, err)
-			return // answered
-		}
-		accepted := r.Context().Value(acceptedKey{}).(*transport.Accepted)
-		b.session(conn, accepted.Entry, door)
+		b.upgrade(w, r, b.config.Origins, door)
 	})
+}
+
+// upgrade makes a session of a request from one of the origins, or answers it with a refusal.
+func (b *Broker) upgrade(w http.ResponseWriter, r *http.Request, origins []string, door session.Door) {
+	upgrader := transport.Upgrader{Origins: origins, MaxMessage: int(b.config.Limits.FrameRecvMax), Inbound: b.inbound}
+	conn, err := upgrader.Upgrade(w, r)
+	if err != nil {
+		b.upgradeRefused(r, err)
+		return
+	}
+	accepted := r.Context().Value(acceptedKey{}).(*transport.Accepted)
+	b.session(conn, accepted.Entry, door)
 }
 
 // serveHTTP serves a listener until its server is closed.

@@ -201,6 +201,7 @@ func TestOpenAPI(t *testing.T) {
 	for _, path := range admin.Paths() {
 		d.check(path, asked(t, at, path, "fitz.example:4192"), true) // 403
 	}
+	d.checkPage(b)
 	d.checkElsewhere(at)
 	d.checkDraining(b.Shutdown, at, client)
 	d.checkAlone()
@@ -215,6 +216,18 @@ func TestOpenAPI(t *testing.T) {
 			}
 		}
 	}
+}
+
+// checkPage asks for the paths of the live page.
+func (d *described) checkPage(b *broker.Broker) {
+	d.t.Helper()
+	for _, path := range []string{
+		settings.AdminPathPage, settings.AdminPathPageScript, settings.AdminPathPageStyle, settings.AdminPathPageIcon, settings.AdminPathPageSession,
+	} {
+		d.check(path, asked(d.t, adminAddress(b), path, ""), false)
+	}
+	d.check(settings.AdminPathPageAccess, asked(d.t, adminAddress(b), settings.AdminPathPageAccess, ""), true)
+	d.seen[fmt.Sprint(settings.AdminPathPageSession, " ", pageHandshake(d.t, b).StatusCode)] = true // it has no body
 }
 
 // checkMetrics expects the lines of the example, in their order, among those of a broker with three leases.
@@ -298,7 +311,7 @@ func (d *described) checkElsewhere(at string) {
 			d.t.Errorf("%d with %s is not described", status, code)
 		}
 	}
-	for _, path := range []string{"/", "/nothing", settings.AdminPathStatus + "/", "/" + settings.AdminPathMetrics, settings.AdminPathHealthz + "/../metrics"} {
+	for _, path := range []string{"/index.html", "/nothing", settings.AdminPathStatus + "/", "/" + settings.AdminPathMetrics, settings.AdminPathHealthz + "/../metrics"} {
 		check(http.MethodGet, path, http.StatusNotFound, "path.unknown")
 	}
 	for _, path := range admin.Paths() {
@@ -332,6 +345,7 @@ func (d *described) checkDraining(shutdown func(context.Context), at string, cli
 	client.Expect(0, wire.TypeGoaway)
 	d.check(settings.AdminPathReadyz, asked(d.t, at, settings.AdminPathReadyz, ""), true)
 	d.check(settings.AdminPathHealthz, asked(d.t, at, settings.AdminPathHealthz, ""), true)
+	d.check(settings.AdminPathPageSession, asked(d.t, at, settings.AdminPathPageSession, ""), true)
 	var status adminapi.Status
 	response := asked(d.t, at, settings.AdminPathStatus, "")
 	err := json.NewDecoder(response.Body).Decode(&status)

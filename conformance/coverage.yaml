@@ -52,6 +52,8 @@ inside:
   - clauses: [LC-04, A-21]
     lacks: [accepting]
     reason: "a row of misuse, or of what is missing; cursors and families that are used well are under L-63, L-68 and A-20"
+  - clauses: [A-39]
+    reason: "about the admin listener of fitzd, which the suite does not ask of a broker; tests of the broker and of the page prove it"
   - clauses: [A-18, A-19, A-23, A-36, A-41, W-39, R-36]
     lacks: [rejecting]
     reason: "says what is accepted, shown or kept apart, so that nothing is refused; no fault is seeded that does otherwise"

@@ -239,6 +239,44 @@ paths:
         example: {schedules: [{route: "schedule://acme/ops/report/run", cron: "* * * * *", mode: broadcast, next_at: "2026-01-02T03:04:00.000Z"}], truncated: false}
       - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
       - {status: 503, type: failure, doc: The store is not open or takes no changes now., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  page:
+    path: /
+    open: true
+    doc: The live page. Its files hold no data of the broker.
+    answers:
+      - {status: 200, type: html, example: "<!doctype html>\n", doc: The document.}
+  page_script:
+    path: /page.js
+    open: true
+    doc: Script of the live page, with the TypeScript SDK.
+    answers:
+      - {status: 200, type: javascript, example: "// Code generated", doc: The script.}
+  page_style:
+    path: /page.css
+    open: true
+    doc: Style sheet of the live page.
+    answers:
+      - {status: 200, type: css, example: ":root {", doc: The style sheet.}
+  page_icon:
+    path: /icon.svg
+    open: true
+    doc: Icon of the live page.
+    answers:
+      - {status: 200, type: svg, example: "<svg", doc: The icon.}
+  page_access:
+    path: /v1/page
+    doc: What the live page needs for a session.
+    answers:
+      - {status: 200, type: page_access, doc: It does not change while the broker runs., example: {auth: anonymous, anonymous_family: 1}}
+  page_session:
+    path: /ws
+    doc: >-
+      WebSocket of the live page: a session that can only read, with the authentication of the WebSocket listeners (A-39). An Origin header that is not that of the page is refused (403, origin.invalid). A browser cannot send the
+      admin token in a header. It offers two subprotocols instead, bearer and the token in base64url without padding, of which the broker chooses the first.
+    answers:
+      - {status: 101, type: empty, example: "", doc: The connection is a session from now on.}
+      - {status: 400, type: text, example: "WebSocket protocol violation\n", doc: The request is no WebSocket handshake.}
+      - {status: 503, type: failure, doc: "The broker is not ready, is at connections_max, or gives the page no session.", example: {error: {code: session.unavailable, message: the broker takes no new sessions}}}
 
 refusals:                           # what every path may answer before it is looked at, one with token: true only a path that is not open
   - {status: 401, token: true, type: failure, doc: "An admin token is configured or the path always asks for one, and the request has another one, or none.", example: {error: {code: token.invalid, message: the admin token is missing or wrong}}}
@@ -468,6 +506,12 @@ types:
     fields:
       - {name: definitions, type: u64, doc: "Definitions."}
       - {name: subscriptions, type: u64, doc: "Registrations."}
+  page_access:
+    doc: How the live page gets a session.
+    fields:
+      - {name: auth, type: string, values: [anonymous, token, none], doc: "Whether its CONNECT must have the token of a client; none when it gets no session."}
+      - {name: problem, type: string, optional: true, doc: Why it gets none.}
+      - {name: anonymous_family, type: u32, doc: Family of anonymous sessions.}
   failure:
     doc: Body of every refusal.
     fields:

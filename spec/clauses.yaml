@@ -47,6 +47,7 @@ clauses:
   A-36: {proof: [{test: broker/auth TestClauseA36}, {test: broker/session TestAnonymousListenersTakeAnyToken}]}
   A-37: {proof: [{scenario: auth/A-37-CONTAINED}, {test: broker/auth TestClauseA37}, {test: broker/auth TestIndexAgreesWithEveryGrantAlone}, {test: broker/auth TestGrantsAreNeverUnited}, {test: broker/auth TestContainmentNeverWidens}, {test: sdk-templates/go/runtime/pattern TestContainments}, {test: sdk-templates/go/runtime/pattern TestEveryPatternOfDepth3}]}
   A-38: {proof: [{test: broker/session TestDenials}, {test: broker/session TestClauseW39}]}
+  A-39: {proof: [{test: broker TestPageIsReadOnly}, {test: broker TestPageWithTokens}, {test: broker TestPageHostAndOrigin}, {test: broker TestPageWithAdminToken}, {test: broker TestPageFollowsTheWebSocketListeners}, {test: broker TestPageWithClientCertificates}, {test: broker TestPagesCountAsClients}, {test: broker TestPageDrains}]}
   A-40: {proof: [{scenario: auth/A-40-WILDCARD-REALM}, {test: broker TestCrossRealmGrant}]}
   A-41: {proof: [{test: broker TestCrossRealmGrant}]}
   A-42: {proof: [{test: broker TestCrossRealmGrant}]}

@@ -14,7 +14,7 @@ metrics:
     - {name: fitz_unread_resets_total, type: counter, doc: "Closed connections that were reset because their peer did not take what it was sent or did not close."}
     - {name: fitz_log_dropped_lines_total, type: counter, doc: "Lines of the log that were dropped because its reader was gone or too slow."}
     - {name: fitz_upgrade_refusals_total, type: counter, labels: [reason], doc: "HTTP requests at WebSocket listeners that became no session, by reason origin or handshake."}
-    - {name: fitz_admin_refusals_total, type: counter, labels: [reason], doc: "Requests that the admin interface refused before it looked at their path, by reason host or token."}
+    - {name: fitz_admin_refusals_total, type: counter, labels: [reason], doc: "Requests that the admin interface refused before it looked at their path, by reason host, origin or token."}
   lease:
     - {name: fitz_lease_requests_total, type: counter, labels: [operation], doc: "Requests of the lease domain, also those that are refused as malformed, for their route or selector, for want of a permission or by a bound."}
     - {name: fitz_lease_failures_total, type: counter, labels: [operation, code], doc: "Requests that were refused, by the code of the answer."}

@@ -1,4 +1,4 @@
-// Package admin serves health, metrics, listings, backups and the changes of operators over HTTP, for people and tools on the same machine.
+// Package admin serves health, metrics, listings, the live page, backups and the changes of operators over HTTP, for people and tools on the same machine.
 package admin
 
 import (
@@ -38,6 +38,7 @@ type Options struct {
 	Subscriptions Lister[adminapi.NoticeSubscription]
 	Workers       Lister[adminapi.RPCWorker]
 	Data
+	Page
 	// Log gets the changes and the backups.
 	Log *slog.Logger
 	// Status looks at the broker.
@@ -67,6 +68,11 @@ func Handler(o Options) http.Handler {
 			refuse(w, http.StatusForbidden, "host.invalid", "", "the Host header must name this machine")
 			return
 		}
+		if r.URL.Path == settings.AdminPathPageSession && !sameOrigin(r) {
+			refused(RefusedOrigin)
+			refuse(w, http.StatusForbidden, "origin.invalid", "", "the Origin header must be that of the live page")
+			return
+		}
 		page, path := pages[r.URL.Path], settings.AdminPaths[r.URL.Path]
 		if text := o.checkToken(r, path); text != "" {
 			refused(RefusedToken)
@@ -90,8 +96,9 @@ func Handler(o Options) http.Handler {
 
 // Reasons for which a request is refused before its path is looked at.
 const (
-	RefusedHost  = "host"
-	RefusedToken = "token"
+	RefusedHost   = "host"
+	RefusedOrigin = "origin"
+	RefusedToken  = "token"
 )
 
 // pages are what the interface serves, by path. spec/admin.yaml describes them.
@@ -112,6 +119,7 @@ func (o Options) pages() map[string]http.Handler {
 		settings.AdminPathRPCWorkers:          listPage[adminapi.RPCWorker]{"workers", "pattern", inventoryUnavailable, &route.RPC, o.Workers},
 	}
 	maps.Copy(pages, o.dataPages())
+	maps.Copy(pages, o.livePages())
 	return pages
 }
 

@@ -3,6 +3,7 @@ package admin
 import (
 	"crypto/sha256"
 	"crypto/subtle"
+	"encoding/base64"
 	"net/http"
 	"strings"
 
@@ -31,12 +32,34 @@ func (o Options) checkToken(r *http.Request, path settings.AdminPath) string {
 // authorized reports whether a request carries the token. It takes as long for a wrong token as for the right one, however much of it
 // is right.
 func authorized(r *http.Request, token string) bool {
+	given, ok := bearerToken(r)
+	if !ok && r.URL.Path == settings.AdminPathPageSession {
+		given, ok = offeredToken(r)
+	}
+	a, b := sha256.Sum256([]byte(given)), sha256.Sum256([]byte(token))
+	return ok && subtle.ConstantTimeCompare(a[:], b[:]) == 1
+}
+
+// bearerToken returns the token of the Authorization header.
+func bearerToken(r *http.Request) (string, bool) {
 	given := r.Header.Values("Authorization")
 	if len(given) != 1 || len(given[0]) < len(scheme) || !strings.EqualFold(given[0][:len(scheme)], scheme) {
-		return false
+		return "", false
 	}
-	a, b := sha256.Sum256([]byte(given[0][len(scheme):])), sha256.Sum256([]byte(token))
-	return subtle.ConstantTimeCompare(a[:], b[:]) == 1
+	return given[0][len(scheme):], true
+}
+
+// Subprotocols are the only header of a WebSocket that a page can choose. The token follows tokenProtocol.
+const (
+	protocolHeader = "Sec-WebSocket-Protocol"
+	tokenProtocol  = "bearer"
+)
+
+// offeredToken returns the token among the subprotocols of a handshake.
+func offeredToken(r *http.Request) (string, bool) {
+	name, encoded, _ := strings.Cut(r.Header.Get(protocolHeader), ",")
+	token, err := base64.RawURLEncoding.DecodeString(strings.TrimSpace(encoded))
+	return string(token), name == tokenProtocol && err == nil
 }
 
 // unauthorized refuses a request without the token.

@@ -53,6 +53,8 @@ func needed(level wire.AccessLevel) rights {
 type Access struct {
 	family uint32
 	tables [len(grammars)]table
+	// readOnly takes from the grants what ReadOnly describes.
+	readOnly bool
 }
 
 // everything holds the grants of A-36.
@@ -83,6 +85,19 @@ func NewAccess(family uint32, grants []Grant) *Access {
 	return a
 }
 
+// ReadOnly returns what is left of an access for a session that must change nothing. Nothing is left of schedules: a subscriber
+// takes occurrences of the mode single from the others (H-09).
+func (a *Access) ReadOnly() *Access {
+	left := *a
+	left.readOnly = true
+	return &left
+}
+
+// withholds reports whether a level is refused in a domain, whatever the grants.
+func (a *Access) withholds(level wire.AccessLevel, d domain) bool {
+	return a == nil || a.readOnly && (level != wire.AccessRead || grammars[d] == &route.Schedule)
+}
+
 // Family is the isolation key of the session, 0 when it has none.
 func (a *Access) Family() uint32 {
 	if a == nil {
@@ -94,13 +109,13 @@ func (a *Access) Family() uint32 {
 // Allows reports whether one single grant with that level contains everything that sel can match.
 func (a *Access) Allows(level wire.AccessLevel, sel pattern.Selector) bool {
 	d, known := domainOf(sel.Scheme())
-	return a != nil && known && a.tables[d].contains(needed(level), sel)
+	return known && !a.withholds(level, d) && a.tables[d].contains(needed(level), sel)
 }
 
 // AllowsRoute is Allows for one concrete route. It allocates nothing.
 func (a *Access) AllowsRoute(level wire.AccessLevel, r pattern.Route) bool {
 	d, known := domainOf(r.Scheme())
-	return a != nil && known && a.tables[d].matches(needed(level), grammars[d].Depth, r)
+	return known && !a.withholds(level, d) && a.tables[d].matches(needed(level), grammars[d].Depth, r)
 }
 
 // table holds the grants of one domain, so that a check costs a few look-ups whatever the number of grants. At fixed depth grants are

@@ -34,8 +34,18 @@ type Door struct {
 	// Authority verifies the token of CONNECT, which must be the first record (W-31). nil: the listener is anonymous, and tokens are not
 	// examined.
 	Authority *auth.Authority
+	// ReadOnly leaves sessions only the permissions that change nothing.
+	ReadOnly bool
 	// Name is that of the listener, for logs.
 	Name string
+}
+
+// grant gives the session an access, as far as its door allows.
+func (s *Session) grant(access *auth.Access) {
+	if s.door.ReadOnly {
+		access = access.ReadOnly()
+	}
+	s.access.Store(access)
 }
 
 // control executes the control records that a client may send (W-05). CORRELATE is not among them: it belongs to the record
@@ -105,7 +115,7 @@ func (s *Session) authenticate(token []byte, negotiates bool) bool {
 	if err != nil {
 		return s.refuseToken(err.(*auth.Refusal).Reason, negotiates)
 	}
-	s.access.Store(access)
+	s.grant(access)
 	s.conn.SetMaxMessage(int(s.hub.limits.FrameRecvMax))
 	return true
 }

@@ -162,7 +162,7 @@ func (h *Hub) Open(conn transport.Conn, entry *transport.Entry, door Door) *Sess
 // until then (W-10).
 func (h *Hub) admit(s *Session) {
 	if s.door.Authority == nil {
-		s.access.Store(h.anonymous)
+		s.grant(h.anonymous)
 		return
 	}
 	s.conn.SetMaxMessage(min(bounds.PreauthFrameMax, int(h.limits.FrameRecvMax)))

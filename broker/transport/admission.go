@@ -74,6 +74,23 @@ func (s *Slots) take(l *Listener) bool {
 	if l.closed && s.used >= s.max {
 		return false
 	}
+	s.use()
+	return true
+}
+
+// tryTake gets a slot without waiting. False: none is free.
+func (s *Slots) tryTake() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.used >= s.max {
+		return false
+	}
+	s.use()
+	return true
+}
+
+// use counts one more connection. The lock is held.
+func (s *Slots) use() {
 	s.used++
 	if s.used >= s.max {
 		for other := range s.accepting {
@@ -83,7 +100,6 @@ func (s *Slots) take(l *Listener) bool {
 			s.Full()
 		}
 	}
-	return true
 }
 
 // stopped notes that l does not wait in Accept any more.
@@ -388,7 +404,8 @@ type Accepted struct {
 	stream *stream  // below TLS
 	raw    net.Conn // below that
 	slots  *Slots
-	once   sync.Once
+	mu     sync.Mutex // held while the connection is closed or moved
+	closed bool
 	err    error
 	heard  func(begin []byte) // gets what comes first, once; may be nil
 	limit  clock.Timer        // closes the connection while it is not a session yet; nil when nothing does
@@ -485,7 +502,7 @@ func (a *Accepted) Reset() {
 // CloseUnread ends the sending side behind what was sent. The peer has close_unread_ms to take that; then the connection is reset, and only
 // then its slot is free.
 func (a *Accepted) CloseUnread() {
-	a.once.Do(func() {
+	a.once(func() {
 		a.Entry.Leave()
 		if half, ok := a.raw.(interface{ CloseWrite() error }); ok && half.CloseWrite() == nil && a.slots.awaitReader(a) {
 			return
@@ -518,9 +535,49 @@ func (a *Accepted) await() bool {
 	return false
 }
 
+// once calls the first function that closes the connection, and no other.
+func (a *Accepted) once(closing func()) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if !a.closed {
+		a.closed = true
+		closing()
+	}
+}
+
+// Move makes the connection count for other slots and another set, as if it was accepted now. It is called before the connection is a
+// session. False: no slot is free, or the connection is closed; it then counts where it did.
+func (a *Accepted) Move(slots *Slots, preauth *Preauth) bool {
+	a.mu.Lock()
+	if a.closed || !slots.tryTake() {
+		a.mu.Unlock()
+		return false
+	}
+	a.Entry.Leave()
+	a.Entry.Release()
+	a.enter(slots, preauth)
+	a.mu.Unlock()
+	a.makeRoom()
+	return true
+}
+
+// enter notes the slot that was taken for the connection, and puts it into the set.
+func (a *Accepted) enter(slots *Slots, preauth *Preauth) {
+	a.slots = slots
+	a.Entry = preauth.Add(a.raw.RemoteAddr(), a.Reset)
+	a.Entry.slots = slots
+}
+
+// makeRoom lets a connection without a first record give way when the last slot is taken.
+func (a *Accepted) makeRoom() {
+	if a.slots.full() {
+		a.Entry.set.makeRoom(a.slots)
+	}
+}
+
 // end closes the connection with a function, once.
 func (a *Accepted) end(closing func() error) {
-	a.once.Do(func() {
+	a.once(func() {
 		a.err = closing()
 		a.Entry.Leave()
 		a.Entry.Release()
@@ -627,7 +684,7 @@ func (l *Listener) admit(nc net.Conn) (net.Conn, error) {
 		_ = tcp.SetKeepAlive(true)
 	}
 	below := &stream{Conn: nc}
-	a := &Accepted{Conn: below, stream: below, raw: nc, slots: l.slots}
+	a := &Accepted{Conn: below, stream: below, raw: nc}
 	a.abrupt()
 	switch {
 	case l.secure != nil:
@@ -639,11 +696,8 @@ func (l *Listener) admit(nc net.Conn) (net.Conn, error) {
 			}
 		}
 	}
-	a.Entry = l.preauth.Add(nc.RemoteAddr(), a.Reset)
-	a.Entry.slots = l.slots
-	if l.slots.full() {
-		l.preauth.makeRoom(l.slots)
-	}
+	a.enter(l.slots, l.preauth)
+	a.makeRoom()
 	return a, nil
 }
 

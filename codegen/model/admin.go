@@ -29,7 +29,13 @@ type AdminParameter struct {
 	Example  string
 }
 
-// AdminAnswer is one answer. Its type is text or the name of a type.
+// AdminMedia are the types of answers that are no JSON, with their media types. An empty answer has none.
+var AdminMedia = map[string]string{
+	"text": "text/plain", "binary": "application/octet-stream", "empty": "",
+	"html": "text/html", "javascript": "text/javascript", "css": "text/css", "svg": "image/svg+xml",
+}
+
+// AdminAnswer is one answer. Its type is one of AdminMedia or the name of a type.
 type AdminAnswer struct {
 	Pos     Pos
 	Status  int

@@ -93,8 +93,11 @@ func adminParameter(q *model.AdminParameter) object {
 
 func adminResponse(a *model.AdminAnswer) object {
 	media, schema := "application/json", object{"$ref": "#/components/schemas/" + a.Type}
-	if raw := map[string]string{"text": "text/plain", "binary": "application/octet-stream"}[a.Type]; raw != "" {
+	if raw, ok := model.AdminMedia[a.Type]; ok {
 		media, schema = raw, object{"type": "string"}
+	}
+	if media == "" {
+		return object{"description": markdown(a.Doc)}
 	}
 	return object{"description": markdown(a.Doc), "content": object{media: object{"schema": schema, "example": a.Example}}}
 }

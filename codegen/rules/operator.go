@@ -191,7 +191,7 @@ func adminTypes(c *checker) {
 
 func adminAnswers(c *checker, answers []*model.AdminAnswer) {
 	for _, a := range answers {
-		if a.Type != "text" && a.Type != "binary" && c.spec.Admin.Type(a.Type) == nil {
+		if _, raw := model.AdminMedia[a.Type]; !raw && c.spec.Admin.Type(a.Type) == nil {
 			c.add(a.Pos, fmt.Sprintf("there is no type %s", a.Type), "add it to types, or answer text")
 		}
 	}

@@ -272,17 +272,18 @@ func (s *stack) fitzName() string { return filepath.Join(filepath.Base(s.bin), "
 func (s *stack) describe() {
 	fmt.Fprintf(s.out, `
 The broker runs.
+  live page  http://%s/
   TCP        fitz://%s
   WebSocket  ws://%s/ws
   admin      http://%s   (/healthz /readyz /metrics /v1/leases?family=1&selector=lease://**)
 
 A fleet shares the leases lease://demo/fleet/... These of its workers are processes of their own:
-`, s.at.TCP, s.at.HTTP, s.at.Admin)
+`, s.at.Admin, s.at.TCP, s.at.HTTP, s.at.Admin)
 	for _, w := range s.workers {
 		fmt.Fprintf(s.out, "  %-6s process %d\n", w.name, w.pid())
 	}
 	fmt.Fprintf(s.out, `
-Look at it from another terminal:
+Look at it on the live page, or from another terminal:
   export FITZ_URL=fitz://%[1]s
   %[2]s demo --workers 0      # the fleet as a table
   %[2]s demo --worker         # one more worker

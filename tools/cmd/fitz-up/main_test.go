@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -138,6 +139,10 @@ func (s *session) end() {
 func TestUp(t *testing.T) {
 	t.Parallel()
 	s := startUp(t)
+	page, err := http.Get(s.find(`live page +(http://\S+)`))
+	if err != nil || page.Body.Close() != nil || !strings.HasPrefix(page.Header.Get("Content-Type"), "text/html") {
+		t.Fatalf("the live page: %v, %v", page, err)
+	}
 	address := s.find(`TCP +(fitz://\S+)`)
 	worker := s.find(`^  ada +process (\d+)$`)
 	broker := s.find(`kill -9 (\d+) .*broker dies`)

@@ -1,0 +1,63 @@
+package broker
+
+import (
+	"errors"
+	"net/http"
+	"slices"
+
+	"github.com/fitzwire/fitz/broker/admin"
+	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/session"
+	"github.com/fitzwire/fitz/broker/transport"
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/settings"
+)
+
+// page returns how the live page of an admin listener gets its sessions.
+func (b *Broker) page(l config.Listener) admin.Page {
+	access := b.pageAccess(l)
+	door := session.Door{Name: l.Name, ReadOnly: true}
+	if access.Auth == adminapi.PageAccessAuthToken {
+		door.Authority = b.keys.authority
+	}
+	return admin.Page{Access: access, Upgrade: func(w http.ResponseWriter, r *http.Request) error {
+		accepted := r.Context().Value(acceptedKey{}).(*transport.Accepted)
+		switch {
+		case access.Auth == adminapi.PageAccessAuthNone:
+			return errors.New(access.Problem)
+		case !b.ready():
+			return errors.New("the broker takes no new sessions")
+		case !accepted.Move(b.slots, b.preauth): // open pages must not take the connections of health checks
+			return errors.New("the broker is at connections_max")
+		}
+		b.upgrade(w, r, r.Header.Values("Origin"), door) // the admin interface has checked it
+		return nil
+	}}
+}
+
+// pageAccess returns the authentication of the strictest WebSocket listener, so that the page is never the easier way in.
+func (b *Broker) pageAccess(l config.Listener) adminapi.PageAccess {
+	access := adminapi.PageAccess{Auth: adminapi.PageAccessAuthNone, AnonymousFamily: settings.AnonymousFamily}
+	exists := func(has func(config.Listener) bool) bool {
+		return slices.ContainsFunc(b.doors, func(d door) bool { return d.config.Transport == config.TransportWebSocket && has(d.config) })
+	}
+	switch {
+	case !exists(func(config.Listener) bool { return true }):
+		access.Problem = "the broker has no WebSocket listener"
+	case exists(func(ws config.Listener) bool { return requiredCA(ws) != "" && requiredCA(ws) != requiredCA(l) }):
+		access.Problem = "a WebSocket listener requires client certificates that the admin listener does not require"
+	case exists(func(ws config.Listener) bool { return ws.Auth == config.AuthToken }):
+		access.Auth = adminapi.PageAccessAuthToken
+	default:
+		access.Auth = adminapi.PageAccessAuthAnonymous
+	}
+	return access
+}
+
+// requiredCA returns the file whose certificates must have signed that of a client, or the empty text.
+func requiredCA(l config.Listener) string {
+	if l.TLS == nil || l.TLS.ClientAuth != config.ClientAuthRequired {
+		return ""
+	}
+	return l.TLS.ClientCAFile
+}

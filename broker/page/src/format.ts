@@ -1,0 +1,40 @@
+import { FitzError } from 'sdk/browser.js';
+
+/** Escapes what is not visible as itself, so that a name cannot hide or reorder the text around it (L-10). */
+export function printable(text: string): string {
+  return text.replace(/(?! )[\p{C}\p{Z}]/gu, (character) => `\\u{${character.codePointAt(0)?.toString(16)}}`);
+}
+
+const numbers = new Intl.NumberFormat('en', { maximumFractionDigits: 1 });
+
+export function count(n: number): string {
+  return numbers.format(n);
+}
+
+export function size(bytes: number): string {
+  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
+  const power = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), units.length - 1);
+  return `${count(bytes / 1024 ** power)} ${units[power]}`;
+}
+
+/** Returns a time in its largest unit of which it has two. */
+export function duration(seconds: number): string {
+  const units = { d: 86_400, h: 3600, min: 60 };
+  const [unit, length] = Object.entries(units).find(([, length]) => seconds >= 2 * length) ?? ['s', 1];
+  return `${Math.floor(seconds / length)} ${unit}`;
+}
+
+const times = new Intl.DateTimeFormat('en', { timeStyle: 'medium', hourCycle: 'h23' });
+const days = new Intl.DateTimeFormat('en', { month: 'short', day: 'numeric' });
+const dayMs = 86_400_000;
+
+/** Returns the local time of an instant, or its day when that would be ambiguous. */
+export function instant(ms: number): string {
+  return (Date.now() - ms < dayMs ? times : days).format(ms);
+}
+
+/** Returns the text of an error. */
+export function explain(error: unknown): string {
+  if (error instanceof FitzError) return printable(error.text || error.code);
+  return printable(error instanceof Error ? error.message : String(error));
+}

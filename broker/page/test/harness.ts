@@ -1,0 +1,201 @@
+// Real programs and a real browser for the tests. They run in broker/page, after the task has built fitzd and fitz.
+import assert from 'node:assert/strict';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { setTimeout } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
+import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
+import { type Client, type ConnectOptions, connect, type Lease } from 'sdk/browser.js';
+import { queueEnqueue } from 'sdk/gen/queue.js';
+import { streamAppend, streamBegin, streamCommit } from 'sdk/gen/stream.js';
+
+/** Far beyond what a loaded machine needs. */
+const patienceMs = 60_000;
+
+/** Starts the Chromium on PATH. */
+export function launch(): Promise<Browser> {
+  const executablePath = execFileSync('sh', ['-c', 'command -v chromium'], { encoding: 'utf8' }).trim();
+  return chromium.launch({ executablePath, chromiumSandbox: process.getuid?.() !== 0 }); // it has none for root
+}
+
+/** Asks another process until it has what is expected. */
+export async function eventually<T>(look: () => Promise<T>, expected: T | RegExp): Promise<void> {
+  const end = Date.now() + patienceMs;
+  for (;;) {
+    const got = await look();
+    if (expected instanceof RegExp ? expected.test(String(got)) : isDeepStrictEqual(got, expected)) return;
+    if (Date.now() > end) assert.deepEqual(got, expected);
+    await setTimeout(25);
+  }
+}
+
+async function kill(child: ChildProcess): Promise<void> {
+  if (child.kill('SIGKILL')) await once(child, 'exit');
+}
+
+/** A broker with its clients and pages, which all end with it. */
+export class World {
+  readonly #folder = mkdtempSync(join(tmpdir(), 'fitz-page-'));
+  readonly #ends: (() => Promise<unknown>)[] = [];
+  /** What no page may do: throw, break its policy, or send anything but a GET to its own origin. */
+  readonly #offences: string[] = [];
+  #addresses = { tcp: '127.0.0.1:0', http: '127.0.0.1:0', admin: '127.0.0.1:0' };
+  #environment: Record<string, string> = {};
+  #broker: ChildProcess | undefined;
+
+  /** Starts the broker, at the addresses that it had before. */
+  async start(environment = this.#environment): Promise<void> {
+    this.#environment = environment;
+    const file = join(this.#folder, 'addresses.json');
+    const { tcp, http, admin } = this.#addresses;
+    const env = { FITZ_TCP: tcp, FITZ_HTTP: http, FITZ_ADMIN: admin, ...environment };
+    const flags = ['--storage=memory', '--log-format=json', `--addresses-file=${file}`];
+    const broker = spawn('../../bin/fitzd', flags, { env, stdio: ['ignore', 'ignore', 'pipe'] });
+    this.#broker = broker;
+    const seen: string[] = [];
+    for await (const line of createInterface({ input: broker.stderr })) {
+      seen.push(line);
+      if (!line.includes('"msg":"started"')) continue;
+      broker.stderr.resume();
+      this.#addresses = JSON.parse(readFileSync(file, 'utf8'));
+      return;
+    }
+    throw new Error(`fitzd has ended: ${seen.join('\n')}`);
+  }
+
+  async kill(): Promise<void> {
+    if (this.#broker) await kill(this.#broker);
+  }
+
+  get origin(): string {
+    return `http://${this.#addresses.admin}`;
+  }
+
+  /** Starts the command line tool, and returns what kills it. */
+  fitz(...args: string[]): () => Promise<void> {
+    const child = spawn('../../bin/fitz', [...args, '--url', `fitz://${this.#addresses.tcp}`], { stdio: 'ignore' });
+    this.#ends.push(() => kill(child));
+    return () => kill(child);
+  }
+
+  /** Returns a token that the broker accepts. */
+  mint(family: string, permission: string): string {
+    const args = ['token', 'mint', '--family', family, '--permission', permission];
+    return execFileSync('../../bin/fitz', args, { env: this.#environment, encoding: 'utf8' }).trim();
+  }
+
+  async client(options: ConnectOptions = {}): Promise<Client> {
+    const client = await connect(`ws://${this.#addresses.http}`, { requestTimeoutMs: patienceMs, ...options });
+    this.#ends.push(() => client.close());
+    return client;
+  }
+
+  /** Opens the page in a browser context of its own. */
+  async open(browser: Browser, link = '', options: BrowserContextOptions = {}): Promise<Page> {
+    const permissions = ['clipboard-read', 'clipboard-write'];
+    const context = await browser.newContext({ viewport: { width: 1440, height: 900 }, permissions, ...options });
+    this.#ends.push(() => context.close());
+    context.setDefaultTimeout(patienceMs);
+    const page = await context.newPage();
+    page.on('pageerror', (error) => this.#offences.push(String(error.stack)));
+    page.on(
+      'console',
+      (line) => /Content.Security.Policy|Trusted/.test(line.text()) && this.#offences.push(line.text()),
+    );
+    page.on('request', (request) => {
+      if (request.method() !== 'GET' || !request.url().startsWith(`${this.origin}/`))
+        this.#offences.push(request.url());
+    });
+    await page.goto(`${this.origin}/${link}`);
+    return page;
+  }
+
+  async end(): Promise<void> {
+    await this.kill(); // first, so that no client has leases to release
+    await Promise.all(this.#ends.map((end) => end()));
+    rmSync(this.#folder, { recursive: true });
+    assert.deepEqual(this.#offences, []);
+  }
+}
+
+/** So long that the time left stays "23 h" throughout a test. */
+const ttlMs = 23.9 * 3_600_000;
+
+export function hold(client: Client, route: string): Promise<Lease> {
+  return client.lease.acquire(route, { ttlMs });
+}
+
+/** Returns the route of one of many leases. Their order is that of their numbers. */
+export function numbered(n: number): string {
+  return `lease://acme/area-${String(Math.floor(n / 1000)).padStart(2, '0')}/${String(n).padStart(5, '0')}`;
+}
+
+/** Has the clients hold so many numbered leases in turn. */
+export async function holdMany(clients: readonly Client[], count: number): Promise<Lease[]> {
+  const leases: Lease[] = [];
+  while (leases.length < count) {
+    const batch = Array.from({ length: Math.min(250, count - leases.length) }, (_, i) => leases.length + i);
+    leases.push(...(await Promise.all(batch.map((n) => hold(clients[n % clients.length] as Client, numbered(n))))));
+  }
+  return leases;
+}
+
+export async function enqueue(client: Client, route: string): Promise<void> {
+  await client.exchange(queueEnqueue, { route, body: new Uint8Array(1) });
+}
+
+export async function append(client: Client, route: string, offset: number): Promise<void> {
+  const { appendSession } = await client.exchange(streamBegin, { route });
+  await client.exchange(streamAppend, { appendSession, expectedOffset: BigInt(offset), body: new Uint8Array(100) });
+  await client.exchange(streamCommit, { appendSession, sync: true });
+}
+
+/** Returns the cells of some columns for each row that a grid has elements for. */
+export function rows(page: Page, card: string, ...columns: string[]): Promise<string[]> {
+  return page
+    .locator(`${card} [role=row]:has([role=gridcell])`)
+    .evaluateAll(
+      (all, names) =>
+        all.map((row) => names.map((name) => row.querySelector(`:scope > .${name}`)?.textContent).join(' ')),
+      columns,
+    );
+}
+
+/** Returns a number above the tables of the open tab. */
+export function figure(page: Page, title: string): Promise<string> {
+  return page.locator(`section:not([hidden]) dt:text-is("${title}") + dd`).innerText();
+}
+
+/** The changes of the document within an element. */
+export interface Writes {
+  /** Routes of the rows that were added, removed, moved or written. */
+  readonly rows: string[];
+  /** All changes. */
+  readonly count: number;
+}
+
+/** Begins to count changes, and returns what takes those since the last time. The browser counts, and not the page. */
+export async function countWrites(page: Page, within: string): Promise<() => Promise<Writes>> {
+  const counter = await page.locator(within).evaluateHandle((root) => {
+    const seen = { rows: new Set<string>(), count: 0 };
+    new MutationObserver((records) => {
+      seen.count += records.length;
+      for (const node of records.flatMap((record) => [record.target, ...record.addedNodes, ...record.removedNodes])) {
+        const row = (node instanceof Element ? node : node.parentElement)?.closest('[role=row]');
+        if (row) seen.rows.add(row.querySelector('.route')?.textContent ?? '');
+      }
+    }).observe(root, { subtree: true, childList: true, attributes: true, characterData: true });
+    return seen;
+  });
+  return () =>
+    counter.evaluate((seen) => {
+      const taken = { rows: [...seen.rows].sort(), count: seen.count };
+      seen.rows.clear();
+      seen.count = 0;
+      return taken;
+    });
+}
