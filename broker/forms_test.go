@@ -41,7 +41,7 @@ func durableForms(t *testing.T) (forms map[wire.MessageType]string, malformed []
 			}
 		}
 	}
-	if len(forms) != 32 {
+	if len(forms) != 33 {
 		t.Fatalf("%d requests: %v", len(forms), forms)
 	}
 	return forms, malformed

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -84,8 +85,11 @@ type changePage struct {
 }
 
 func (p changePage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	query := r.URL.Query()
+	query, err := url.ParseQuery(r.URL.RawQuery)
 	family, wrong := positive(query, "family")
+	if err != nil { // the part that cannot be read may be the one that limits the change
+		wrong = &mistake{"query", err}
+	}
 	if wrong != nil {
 		wrong.refuse(w)
 		return
@@ -129,6 +133,11 @@ func (d Data) purge(ctx context.Context, family uint32, query url.Values) (admin
 }
 
 func (d Data) dropRecords(ctx context.Context, family uint32, query url.Values) (adminapi.Changed, error) {
+	for name, values := range query { // a slip in dry_run must not remove records
+		if len(values) > 1 || !slices.Contains([]string{"family", "selector", "before", "dry_run"}, name) {
+			return adminapi.Changed{}, &mistake{"query", fmt.Errorf("the parameter %q is unknown or given twice", name)}
+		}
+	}
 	sel, err := route.Stream.ParseSelector(query.Get("selector"))
 	if err != nil {
 		return adminapi.Changed{}, &mistake{"selector", err}
@@ -141,7 +150,7 @@ func (d Data) dropRecords(ctx context.Context, family uint32, query url.Values) 
 		}
 	}
 	dry := query.Get("dry_run")
-	if query.Has("dry_run") && dry != "true" && dry != "false" { // a slip must not remove records
+	if query.Has("dry_run") && dry != "true" && dry != "false" {
 		return adminapi.Changed{}, &mistake{"dry_run", errors.New("dry_run must be true or false")}
 	}
 	return d.DropRecords(ctx, family, sel, offset, at, dry == "true")

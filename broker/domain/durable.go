@@ -152,6 +152,12 @@ func (d *Shared) Decline(s peer.Session, call peer.Call, code wire.Code, text st
 	d.common.Requests.Refuse(s, call, code, text)
 }
 
+// Reject is Decline in place of Execute, for a mistake that needs no state to be found. Its form is not that of Refuse (errors.md section 5).
+func (d *Shared) Reject(s peer.Session, call peer.Call, code wire.Code, text string) {
+	d.common.Requests.Requested(call.Type)
+	d.Decline(s, call, code, text)
+}
+
 // DeclineBound is Decline for the mistake that dispatch has left to a handler.
 func (d *Shared) DeclineBound(s peer.Session, call peer.Call, beyondBound error) {
 	e := codec.AsError(beyondBound)

@@ -82,7 +82,7 @@ func (d *Domain) CreateBatch(s peer.Session, call peer.Call, req wire.ScheduleCr
 	case beyondBound != nil:
 		d.RefuseBound(s, call, beyondBound)
 	case req.Entries.Len() == 0:
-		d.Refuse(s, call, "", wire.CodeScheduleParseError, "the batch is empty")
+		d.Reject(s, call, wire.CodeScheduleParseError, "the batch is empty")
 	default:
 		d.create(s, call, req.Entries.Owned())
 	}
@@ -96,8 +96,7 @@ func (d *Domain) create(s peer.Session, call peer.Call, entries []wire.ScheduleE
 			code, err = wire.CodeScheduleParseError, errors.New("a route occurs twice in the batch")
 		}
 		if err != nil {
-			// An error of the domain, which keeps its plain form with a label (errors.md section 5).
-			d.Execute(s, call, store.Reading, 0, func(f *family, _ clock.Instant) { f.Decline(s, call, code, err.Error()) })
+			d.Reject(s, call, code, err.Error())
 			return
 		}
 		changes[def.route.Path()], bytes = &change{def}, bytes+def.size()

@@ -529,21 +529,29 @@ func newModel(t testing.TB, seed uint64, counts map[string]int) *model {
 // comes back with another record.
 func TestModel(t *testing.T) {
 	counts := map[string]int{}
-	for seed := *firstSeed; counts["crashes"] < *crashes; seed++ {
-		passed := t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { // whose end frees the world
-			m := newModel(t, seed, counts)
-			for range crashesPerHistory {
-				m.live()
-				m.crash()
-				counts["crashes"]++
-			}
-		})
-		if !passed {
-			t.Fatalf("again: go test ./broker/stream -run TestModel -seed %d -crashes %d", seed, crashesPerHistory)
+	seed := *firstSeed
+	defer func() {
+		if counts["crashes"] < *crashes {
+			t.Errorf("again: go test ./broker/stream -run TestModel -seed %d -crashes %d", seed, crashesPerHistory)
 		}
+	}()
+	for ; counts["crashes"] < *crashes; seed++ {
+		m := newModel(unkept{t}, seed, counts)
+		for life := range uint64(crashesPerHistory) {
+			m.Rand = rand.New(rand.NewPCG(seed, life+1)) // so that a replay follows the run although the engine has chosen another moment
+			m.live()
+			m.crash()
+		}
+		m.Close()
+		counts["crashes"] += crashesPerHistory
 	}
-	fmt.Println("TestModel:", counts)
+	t.Log(counts)
 }
+
+// unkept is a test that does not keep thousands of worlds until its end.
+type unkept struct{ testing.TB }
+
+func (unkept) Cleanup(func()) {}
 
 // S-01: every selector of the reference reads what a naive reader finds, and its registration gets the hints of those resources.
 func TestSelectorsOfTheReference(t *testing.T) {

@@ -98,7 +98,7 @@ func (p *page) readCommits() bool {
 	var run reference // commits of one resource in a row, which one scan reads
 	for c := range p.references {
 		c.count = min(c.count, c.last[p.axis]+1-p.from)
-		if run.count > 0 && run.count < runMax && c.path == run.path {
+		if run.count > 0 && run.count < min(runMax, p.limit) && c.path == run.path {
 			run.last, run.count = c.last, run.count+c.count
 			continue
 		}

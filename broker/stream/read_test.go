@@ -480,7 +480,7 @@ func TestLongFilteredRead(t *testing.T) {
 		if t.Logf("%s: %d records in %d pages of at most %d pairs", selector, *records, pages, largest); largest > most || !strings.Contains(p.String(), "found") {
 			t.Errorf("the last page is %s", p)
 		}
-		if n := w.reads(func() { w.read(from(selector, uint64(*records/2)).limit(1)) }); n > 4 {
+		if n := w.reads(func() { w.read(from(selector, uint64(*records/2)).limit(1)) }); n > 5 { // two records, and their references and the next
 			t.Errorf("%s: %d pairs for one record", selector, n)
 		}
 	}
