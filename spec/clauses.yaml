@@ -62,7 +62,7 @@ clauses:
   C-06: {proof: [{scenario: stream/STREAM-SCOPES}]}
   C-07: {proof: [{scenario: compat/C-07-EMPTY-OWNER}, {scenario: client/HANDLE-OWNER}]}
   C-08: {proof: [{scenario: stream/STREAM-APPEND}]}
-  C-09: {proof: [{scenario: queue/QUEUE-PLAIN}, {scenario: stream/STREAM-PLAIN}, {scenario: schedule/SCHEDULE-PLAIN}]}
+  C-09: {proof: [{scenario: queue/QUEUE-PLAIN}, {scenario: stream/STREAM-PLAIN}, {scenario: schedule/SCHEDULE-PLAIN}, {test: broker TestErrorFormsOfDurableDomains}]}
   C-10: {proof: [{scenario: compat/C-10-GENERATION-A}, {scenario: session/W-31-ANY-FIRST-RECORD}, {scenario: compat/HELLO-OFF}]}
   C-11: {proof: [{scenario: compat/C-11-SEVERAL-RECORDS}, {scenario: compat/C-10-GENERATION-A}]}
   C-12: {proof: [{scenario: compat/C-12-ANY-TOKEN}]}
@@ -95,7 +95,7 @@ clauses:
   C-55: {later: runs of the existing clients}
   C-56: {later: runs of the existing clients}
   C-57: {later: runs of the existing clients}
-  C-58: {proof: [{scenario: stream/STREAM-PLAIN}]}
+  C-58: {proof: [{scenario: stream/STREAM-PLAIN}, {test: broker TestErrorFormsOfDurableDomains}]}
   C-70: {later: runs of the existing clients}
   C-71: {later: runs of the existing clients}
   C-72: {later: runs of the existing clients}
@@ -110,7 +110,7 @@ clauses:
   E-04: {proof: [{test: codegen/golang/wiretest TestCodes}, {test: codegen/golang/wiretest TestRefusals}, {scenario: client/ERROR-LAYOUTS}]}
   E-05: {proof: [{test: codegen/golang/wiretest TestRefusals}, {scenario: client/ERROR-LAYOUTS}]}
   E-10: {proof: [{test: broker/lease TestCommandDeadline}, {test: broker/lease TestPausedFamily}]}
-  E-11: {later: the KV domain}
+  E-11: {proof: [{test: broker/stream TestDeadlinesOnAStalledDisk}]}
   E-12: {proof: [{test: broker/lease TestStop}, {test: broker/lease TestStopBesideAPage}]}
   # kv.md
   K-01: {proof: [{scenario: kv/KV-CHECKS}, {scenario: kv/KV-DENIED}, {scenario: storage/STORAGE-KILL}]}
@@ -728,42 +728,42 @@ clauses:
   ST-07: {later: its tests}
   ST-08: {proof: [{scenario: storage/STORAGE-MEMORY}]}
   # stream.md
-  S-01: {proof: [{scenario: stream/STREAM-SCOPES}]}
-  S-02: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-GLOBAL}, {scenario: stream/STREAM-NOTIFY}, {scenario: stream/STREAM-SCOPES}]}
-  S-10: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-BOUNDS}]}
-  S-11: {proof: [{scenario: stream/STREAM-APPEND}]}
-  S-12: {proof: [{scenario: stream/STREAM-BOUNDS}]}
-  S-13: {proof: [{scenario: stream/STREAM-BOUNDS}]}
-  S-14: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-NOTIFY}, {scenario: stream/STREAM-SCOPES}, {scenario: storage/STORAGE-FULL}]}
-  S-15: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-BOUNDS}]}
-  S-16: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-FILTER}]}
-  S-17: {proof: [{scenario: stream/STREAM-RESTART}]}
-  S-18: {proof: [{scenario: stream/STREAM-RESTART}, {scenario: stream/STREAM-SCOPES}]}
-  S-19: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-PLAIN}, {scenario: storage/STORAGE-PIPELINE}]}
-  S-20: {proof: [{scenario: stream/STREAM-SCOPES}]}
-  S-21: {proof: [{scenario: stream/STREAM-PAGES}]}
-  S-22: {proof: [{scenario: stream/STREAM-SCOPES}]}
-  S-23: {proof: [{scenario: stream/STREAM-PAGES}, {scenario: stream/STREAM-SCOPES}]}
-  S-24: {proof: [{scenario: stream/STREAM-GLOBAL}, {scenario: stream/STREAM-PAGES}, {scenario: stream/STREAM-SCOPES}]}
-  S-25: {proof: [{scenario: stream/STREAM-FILTER}]}
-  S-26: {proof: [{scenario: stream/STREAM-GLOBAL}]}
-  S-27: {proof: [{scenario: stream/STREAM-SCOPES}]}
-  S-28: {proof: [{scenario: stream/STREAM-SCOPES}]}
-  S-29: {proof: [{scenario: stream/STREAM-RETENTION}]}
-  S-30: {proof: [{scenario: stream/STREAM-PAGES}]}
-  S-31: {proof: [{scenario: stream/STREAM-FILTER}]}
-  S-32: {proof: [{scenario: stream/STREAM-FILTER}, {scenario: stream/STREAM-PLAIN}]}
-  S-33: {proof: [{scenario: stream/STREAM-NOTIFY}, {scenario: stream/STREAM-RESTART}, {scenario: storage/STORAGE-PIPELINE}]}
-  S-34: {proof: [{scenario: stream/STREAM-RETENTION}]}
-  S-35: {proof: [{scenario: stream/STREAM-APPEND}]}
-  S-36: {proof: [{scenario: stream/STREAM-BOUNDS}]}
-  S-40: {proof: [{scenario: stream/STREAM-APPEND}]}
-  S-41: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-SCOPES}]}
-  S-42: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-BOUNDS}]}
-  S-50: {proof: [{scenario: stream/STREAM-NOTIFY}]}
-  S-51: {proof: [{scenario: stream/STREAM-NOTIFY}]}
-  S-52: {proof: [{scenario: stream/STREAM-NOTIFY}]}
-  S-53: {proof: [{scenario: stream/STREAM-NOTIFY}]}
+  S-01: {proof: [{scenario: stream/STREAM-SCOPES}, {test: broker/stream TestSelectorsOfTheReference}, {test: broker/stream TestSelectorsThatAreRefused}]}
+  S-02: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-GLOBAL}, {scenario: stream/STREAM-NOTIFY}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestAliases}, {test: broker TestStreamPermissions}]}
+  S-10: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-BOUNDS}, {test: broker/stream TestOneWriterForEachResource}, {test: broker/stream TestBoundsOfAppendSessions}, {test: broker/stream TestBoundsOfResources}]}
+  S-11: {proof: [{scenario: stream/STREAM-APPEND}, {test: broker/stream TestExpectedOffset}]}
+  S-12: {proof: [{scenario: stream/STREAM-BOUNDS}, {test: broker/stream TestLargestRecord}]}
+  S-13: {proof: [{scenario: stream/STREAM-BOUNDS}, {test: broker/stream TestBoundsOfACommit}]}
+  S-14: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-NOTIFY}, {scenario: stream/STREAM-SCOPES}, {scenario: storage/STORAGE-FULL}, {test: broker/stream TestCommitAssignsOffsets}, {test: broker/stream TestRefusedCommitLeavesItsSession}, {test: broker/stream TestNoResourceWithoutRecords}, {test: broker/stream TestModel}]}
+  S-15: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-BOUNDS}, {test: broker/stream TestAppendSessionEnds}]}
+  S-16: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-FILTER}, {test: broker/stream TestEmptyIsAbsent}]}
+  S-17: {proof: [{scenario: stream/STREAM-RESTART}, {test: broker/stream TestSyncFollowsTheFlush}, {test: broker/stream TestModel}]}
+  S-18: {proof: [{scenario: stream/STREAM-RESTART}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestModel}, {test: broker/stream TestCheckFindsDamage}]}
+  S-19: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-PLAIN}, {scenario: storage/STORAGE-PIPELINE}, {test: broker/stream TestBeginWaitsForCommit}, {test: broker TestStreamOfAnExistingClient}]}
+  S-20: {proof: [{scenario: stream/STREAM-SCOPES}, {test: broker/stream TestPagesEnd}]}
+  S-21: {proof: [{scenario: stream/STREAM-PAGES}, {test: broker/stream TestPagesEnd}, {test: broker/stream TestLimitAboveTheLargestPage}, {test: broker/stream TestPageAtTheLargestReply}, {test: broker/stream TestSliceEndsAPage}, {test: broker/stream TestLongFilteredRead}]}
+  S-22: {proof: [{scenario: stream/STREAM-SCOPES}, {test: broker/stream TestCursor}, {test: broker/stream TestModel}]}
+  S-23: {proof: [{scenario: stream/STREAM-PAGES}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestCursor}, {test: broker/stream TestPagesOverWhatIsGone}]}
+  S-24: {proof: [{scenario: stream/STREAM-GLOBAL}, {scenario: stream/STREAM-PAGES}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestCursor}, {test: broker/stream TestRouteFilter}, {test: broker/stream TestModel}]}
+  S-25: {proof: [{scenario: stream/STREAM-FILTER}, {test: broker/stream TestRecordFilters}, {test: broker/stream TestRouteFilter}]}
+  S-26: {proof: [{scenario: stream/STREAM-GLOBAL}, {test: broker/stream TestContinuation}, {test: broker/stream TestWrongContinuation}]}
+  S-27: {proof: [{scenario: stream/STREAM-SCOPES}, {test: broker/stream TestWrongContinuation}]}
+  S-28: {proof: [{scenario: stream/STREAM-SCOPES}, {test: broker/stream TestCursor}]}
+  S-29: {proof: [{scenario: stream/STREAM-RETENTION}, {test: broker/stream TestRetentionByAge}, {test: broker/stream TestRetentionAfterARestart}, {test: broker/stream TestRetentionWithAClockThatSteps}]}
+  S-30: {proof: [{scenario: stream/STREAM-PAGES}, {test: broker/stream TestCursor}]}
+  S-31: {proof: [{scenario: stream/STREAM-FILTER}, {test: broker/stream TestBadFilters}, {test: broker/stream FuzzFilter}]}
+  S-32: {proof: [{scenario: stream/STREAM-FILTER}, {scenario: stream/STREAM-PLAIN}, {test: broker TestErrorFormsOfDurableDomains}]}
+  S-33: {proof: [{scenario: stream/STREAM-NOTIFY}, {scenario: stream/STREAM-RESTART}, {scenario: storage/STORAGE-PIPELINE}, {test: broker/stream TestReadsWaitForTheFlush}, {test: broker/stream TestHintsFollowTheFlush}, {test: broker/stream TestModel}]}
+  S-34: {proof: [{scenario: stream/STREAM-RETENTION}, {test: broker/stream TestRetentionByAge}, {test: broker/stream TestRetentionByBytes}, {test: broker/stream TestRetentionBudget}, {test: broker/stream TestRetentionFreesTheDisk}, {test: broker/config TestStreamRetention}, {test: broker TestOperatingStreams}]}
+  S-35: {proof: [{scenario: stream/STREAM-APPEND}, {test: broker/stream TestIngestMetadata}]}
+  S-36: {proof: [{scenario: stream/STREAM-BOUNDS}, {test: broker/stream TestBytesOfAllAppendSessions}]}
+  S-40: {proof: [{scenario: stream/STREAM-APPEND}, {test: broker/stream TestLastAndMetadata}]}
+  S-41: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestLastAndMetadata}, {test: broker TestStreamPermissions}]}
+  S-42: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-BOUNDS}, {test: broker/stream TestLastAndMetadata}]}
+  S-50: {proof: [{scenario: stream/STREAM-NOTIFY}, {test: broker/stream TestHintsAreMerged}, {test: broker/stream TestHintsFollowTheFlush}]}
+  S-51: {proof: [{scenario: stream/STREAM-NOTIFY}, {test: broker/stream TestHintsAreMerged}, {test: broker/stream TestHintsAcrossARegistration}]}
+  S-52: {proof: [{scenario: stream/STREAM-NOTIFY}, {test: broker/stream TestHintsAreMerged}]}
+  S-53: {proof: [{scenario: stream/STREAM-NOTIFY}, {test: broker TestStreamOfAnExistingClient}]}
   S-60: {later: its tests}
   S-61: {later: its tests}
   S-62: {later: its tests}
@@ -795,7 +795,7 @@ clauses:
   W-37: {proof: [{test: broker/session TestDrain}, {test: broker TestShutdown}, {test: broker/cmd/fitzd TestSignals}, {test: broker/session TestDrainForReplacement}, {test: broker TestDrainLosesNothing}, {test: broker/cmd/fitzd TestReplacementSignal}, {test: broker/session TestFirstMessageDuringADrain}]}
   W-38: {proof: [{test: broker TestFleetComesBack}, {test: broker TestSilentPeersGiveWayToOthers}, {test: broker TestUnreadConnectionsAreReset}, {test: broker/transport TestNothingIsAcceptedAtTheBound}, {test: broker TestConnectionsMax}, {test: broker TestPreauthLimits}, {test: broker TestTLSHandshakesGiveWay}, {test: broker TestSiegeOfEveryKind}]}
   W-39: {proof: [{scenario: auth/W-39-EXPIRED-LATER}, {test: broker/session TestClauseW39}]}
-  W-40: {proof: [{test: broker TestPipelinedRequestsKeepTheirOrder}]}
+  W-40: {proof: [{test: broker TestPipelinedRequestsKeepTheirOrder}, {test: broker TestRequestsBehindAWaitingOne}]}
   W-41: {proof: [{test: broker TestPipelinedRequestsKeepTheirOrder}]}
   W-42: {proof: [{test: broker/session TestUnlabelledWaiting}, {test: broker/lease TestWaitersAreServedInOrder}]}
   W-43: {proof: [{scenario: queue/QUEUE-UNLABELLED}]}
@@ -832,10 +832,10 @@ clauses:
   W-78: {proof: [{test: broker/session TestCancelLosesAgainstGrant}, {test: broker/lease TestCancelComesAfterWhatIsDue}]}
   W-79: {proof: [{test: broker/session TestCancelMemoryIsARing}, {test: broker/session TestCancelCompleted}, {test: broker/session TestLabelsOnControlRecordsAreDropped}]}
   W-80: {proof: [{test: broker/session TestDeferredRepliesHaveNoBudget}, {test: broker/session TestLateRepliesHaveNoBudget}]}
-  W-81: {proof: [{test: broker/session TestReadPause}, {test: broker/session TestReadPauseBytes}, {test: broker/session TestInboundTotal}, {test: broker/session TestReceiveBufferIsGivenBack}, {test: broker TestSiege}]}
+  W-81: {proof: [{test: broker/session TestReadPause}, {test: broker/session TestReadPauseBytes}, {test: broker/session TestInboundTotal}, {test: broker/session TestReceiveBufferIsGivenBack}, {test: broker TestSiege}, {test: broker TestWaitingRequestsDoNotCutTheirClient}]}
   W-82: {proof: [{test: broker/session TestWriteTimeout}, {test: broker/session TestSlowReaderIsNotCut}, {test: broker/session TestOutboundTotal}, {test: broker/session TestPushesGoBeforeSessions}, {scenario: session/W-82-REGISTRATIONS}, {test: broker/transport TestWritesOverTLSGoOnAfterDeadlines}]}
   W-83: {proof: [{test: broker/lease TestSlowConsumer}, {test: broker/session TestNotifyBudget}, {scenario: subscription/SUB-OVERFLOW}]}
-  W-84: {proof: [{test: broker/session TestSlowSessionStillReads}, {test: broker TestSiege}, {test: broker/session TestResume}]}
+  W-84: {proof: [{test: broker/session TestSlowSessionStillReads}, {test: broker TestSiege}, {test: broker/session TestResume}, {test: broker TestSlowReadHoldsUpNobody}]}
   W-90: {proof: [{test: broker/lease TestRegistrationsEndWithTheSession}, {scenario: subscription/SUB-SESSION}]}
   W-91: {proof: [{test: broker/lease TestUnsubscribe}, {test: broker/lease TestRegistrationCaps}, {scenario: subscription/SUB-IDENTITY}]}
   W-92: {proof: [{test: broker/lease TestRegistrationCaps}, {test: broker/lease TestRegistrationBounds}, {test: broker/lease TestSlowConsumer}, {scenario: subscription/SUB-UNSUBSCRIBE}]}
