@@ -135,7 +135,8 @@ func Start(ctx context.Context, c *config.Config, options ...Option) (*Broker, e
 		return nil, err
 	}
 	if err := b.serve(); err != nil {
-		b.Close()
+		b.unbind()
+		b.finish()
 		return nil, err
 	}
 	if c.AddressesFile != "" {
@@ -560,7 +561,9 @@ func (b *Broker) finish() {
 		b.administering.close()
 		b.store.Close()
 		b.adminSlots.End()
-		b.log.Info("stopped")
+		if b.state.Load() != adminapi.StatusStateStarting { // a start that fails logs only its reason (ST-07)
+			b.log.Info("stopped")
+		}
 	})
 }
 

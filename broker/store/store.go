@@ -39,6 +39,9 @@ const (
 	Adding
 )
 
+// ReserveShare is the part of a file system that its reserve takes at most (ST-06).
+const ReserveShare = 10
+
 // spaceAge is for how long, and spaceBytes for how many written bytes, a look at the free space holds.
 const (
 	spaceAge   = 100 * time.Millisecond
@@ -145,7 +148,7 @@ func (s *Store) full() bool {
 func (s *Store) measure() {
 	free, total := s.engine.Space()
 	s.free.Store(free)
-	s.reserve.Store(min(uint64(s.limits.StorageReserveBytes), total/10))
+	s.reserve.Store(min(uint64(s.limits.StorageReserveBytes), total/ReserveShare))
 }
 
 // Submit gives a change the next place in the one order (ST-02). It does not wait.

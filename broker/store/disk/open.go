@@ -248,10 +248,20 @@ func (e *engine) open(readOnly bool) (err error) {
 // memtables is how many may wait to be written out before writes stall.
 const memtables = 4
 
+// Logs, flushes and compactions need room for about reserveUnits memtables. The reserve of a small disk has less (ST-06), so there
+// memtables, files and levels shrink with it.
+const (
+	reserveUnits = 32
+	smallestUnit = 1 << 16
+	largestUnit  = 1 << 30 // Pebble addresses a memtable with 32 bits
+)
+
 func (e *engine) tuning(readOnly bool) *pebble.Options {
-	memtable := min(e.Limits.StorageMemtableBytes, 1<<30) // Pebble addresses it with 32 bits
+	_, total := e.Space()
+	unit := int64(min(max(total/store.ReserveShare/reserveUnits, smallestUnit), largestUnit))
+	memtable := min(e.Limits.StorageMemtableBytes, unit)
 	o := &pebble.Options{
-		FS: ordered{e.FS}, Lock: e.lock, ReadOnly: readOnly, Merger: merger, Logger: logger{e},
+		FS: guarded{e.FS, e.Fail}, Lock: e.lock, ReadOnly: readOnly, Merger: merger, Logger: logger{e},
 		FormatMajorVersion: pebble.FormatTableFormatV6,              // with a checksum of the footer
 		CacheSize:          e.Limits.StorageCacheBytes + 2*memtable, // memtables are charged to it
 		MemTableSize:       uint64(memtable), MemTableStopWritesThreshold: memtables,
@@ -268,6 +278,8 @@ func (e *engine) tuning(readOnly bool) *pebble.Options {
 		},
 	}
 	o.Levels[0].FilterPolicy = bloom.FilterPolicy(10)
+	o.TargetFileSizes[0] = min(unit/4, 2<<20)
+	o.LBaseMaxBytes, o.MaxManifestFileSize = min(2*unit, 64<<20), min(unit, 16<<20)
 	o.EnsureDefaults()
 	return o
 }
@@ -277,19 +289,6 @@ func (e *engine) backgroundError(err error) {
 		err = damaged(info.Path, info.Details)
 	}
 	e.Fail(err)
-}
-
-// ordered flushes the directory before a marker is created in it. Pebble flushes it only afterwards, so that a power cut could keep the
-// marker and take the list of files that it names.
-type ordered struct{ vfs.FS }
-
-func (o ordered) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
-	if strings.HasPrefix(o.PathBase(name), "marker.") {
-		if err := syncDir(o, o.PathDir(name)); err != nil {
-			return nil, err
-		}
-	}
-	return o.FS.Create(name, category)
 }
 
 // logger implements pebble.Logger. What matters of the other messages also comes as an event or an error.
