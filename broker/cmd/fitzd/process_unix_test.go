@@ -69,7 +69,7 @@ func (f fault) files() vfs.FS {
 		return storetest.Watch(vfs.Default, func(op errorfs.Op) error { return &fs.PathError{Op: "open", Path: op.Path, Err: syscall.EROFS} })
 	case f.Size > 0:
 		return storetest.Watch(small, func(op errorfs.Op) error {
-			if op.Kind == errorfs.OpFileWrite && small.free() == 0 {
+			if op.Kind == errorfs.OpCreate && small.free() == 0 { // files are small, and a look at each write is slow
 				return syscall.ENOSPC
 			}
 			return nil
