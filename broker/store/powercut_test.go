@@ -71,7 +71,7 @@ func eachSeed(t *testing.T, test func(tb testing.TB, seed uint64)) int64 {
 			return uint64(n), n < int64(*seeds)
 		}
 	}
-	for range runtime.GOMAXPROCS(0) {
+	for range 3 * runtime.GOMAXPROCS(0) { // one that waits for its store finds other work for its core
 		workers.Go(func() {
 			for n, ok := more(); ok && !t.Failed(); n, ok = more() {
 				(&seeded{TB: t, seed: n}).run(test)
@@ -90,7 +90,7 @@ func TestPowerCut(t *testing.T) {
 	counts := map[string]int{}
 	n := eachSeed(t, func(tb testing.TB, seed uint64) {
 		m := &model{TB: tb, Rand: rand.New(rand.NewPCG(seed, 0))}
-		cutStart := func() int { return pick(m, []int{0, 0, 1 + m.IntN(50)}) }
+		cutStart := func() int { return pick(m, []int{0, 0, 0, 0, 0, 1 + m.IntN(50)}) }
 		m.world = storetest.New(tb, storetest.Options{Seed: seed, CutStart: cutStart(), Limits: func(l *bounds.Limits) {
 			modelLimits(l)
 			l.QueueLossWindowMs = pick(m, []int64{0, 50})
@@ -107,20 +107,21 @@ func TestPowerCut(t *testing.T) {
 			m.begin(found)
 			m.world.Check()
 		}
-		for life := range uint64(2) {
-			m.Rand = rand.New(rand.NewPCG(seed, life+1)) // so that a replay follows the run although another part has survived
-			if life == 0 {
-				m.world.CutStart(cutStart())
-			}
-			operations, starting := 1+m.IntN(150), m.world.Dark()
+		for life := uint64(1); ; life++ {
+			m.Rand = rand.New(rand.NewPCG(seed, life)) // so that a replay follows the run although another part has survived
+			operations, starting, next, last := 1+m.IntN(120), m.world.Dark(), cutStart(), !m.oneIn(5)
+			m.world.CutStart(next)
 			m.untilDark(func() {
 				recovered()
 				m.world.CutAfter(operations)
-				for range 150 {
+				for range 120 {
 					m.step()
 				}
 			})
 			count("cuts at "+kindOf(m.world.PowerCut(time.Second), starting), 1)
+			if last && next == 0 {
+				break
+			}
 		}
 		recovered()
 	})
