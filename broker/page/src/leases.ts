@@ -177,7 +177,10 @@ export class LeasesTab extends Tab {
     const { client } = this.connection;
     if (client === undefined) return this.state('wait', 'waiting', 'There is no session yet.');
     const observer = client.lease.observe(selector, { includeRenewals: true });
-    signal.addEventListener('abort', () => observer.close());
+    signal.addEventListener('abort', () => {
+      this.#current = false;
+      observer.close();
+    });
     await Promise.all([
       this.#followChanges(observer, signal),
       this.#followStatus(observer, signal),

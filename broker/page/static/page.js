@@ -5051,7 +5051,10 @@ var LeasesTab = class extends Tab {
     const { client } = this.connection;
     if (client === void 0) return this.state("wait", "waiting", "There is no session yet.");
     const observer = client.lease.observe(selector, { includeRenewals: true });
-    signal.addEventListener("abort", () => observer.close());
+    signal.addEventListener("abort", () => {
+      this.#current = false;
+      observer.close();
+    });
     await Promise.all([
       this.#followChanges(observer, signal),
       this.#followStatus(observer, signal),
