@@ -158,7 +158,8 @@ type bucket[T any] struct {
 // registered holds registrations in order of their ids. A removed one leaves an entry without registration; the last entry always has one.
 type registered[T any] struct {
 	entries []entry[T]
-	dead    int
+	dead    int32
+	front   int32 // dead entries before the first live one, which no match looks at
 }
 
 func newBucket[T any](m *pattern.Mask) *bucket[T] {
@@ -199,7 +200,7 @@ func (b *registered[T]) add(r *Registration[T]) {
 		return
 	}
 	at, _ := slices.BinarySearchFunc(b.entries, r.ID, compareID)
-	b.entries = slices.Insert(b.entries, at, e)
+	b.entries, b.front = slices.Insert(b.entries, at, e), min(b.front, int32(at))
 }
 
 // remove takes r out. Its cost is amortised by compaction: at most half of the entries are dead.
@@ -214,7 +215,11 @@ func (b *registered[T]) remove(r *Registration[T]) bool {
 		b.entries = b.entries[:n-1]
 		b.dead--
 	}
-	if live := len(b.entries) - b.dead; live > 0 && (2*b.dead > len(b.entries) || 4*live < cap(b.entries)) {
+	b.front = min(b.front, int32(len(b.entries)))
+	for int(b.front) < len(b.entries) && b.entries[b.front].registration == nil {
+		b.front++
+	}
+	if live := len(b.entries) - int(b.dead); live > 0 && (2*int(b.dead) > len(b.entries) || 4*live < cap(b.entries)) {
 		b.compact(live)
 	}
 	return true
@@ -228,7 +233,7 @@ func (b *registered[T]) compact(live int) {
 			kept = append(kept, e)
 		}
 	}
-	b.entries, b.dead = kept, 0
+	b.entries, b.dead, b.front = kept, 0, 0
 }
 
 // holds reports whether the mask of the bucket has these literals at its literal positions. No segment contains a slash.

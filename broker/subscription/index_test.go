@@ -62,13 +62,16 @@ func (x *Index[T]) check(t testing.TB) {
 				continue
 			}
 			found++
-			if len(b.entries) == 0 || b.entries[len(b.entries)-1].registration == nil || 2*b.dead > len(b.entries) {
+			if len(b.entries) == 0 || b.entries[len(b.entries)-1].registration == nil || 2*int(b.dead) > len(b.entries) {
 				t.Fatalf("bucket of %d entries, %d dead", len(b.entries), b.dead)
+			}
+			if first := slices.IndexFunc(b.entries, func(e entry[T]) bool { return e.registration != nil }); first != int(b.front) {
+				t.Fatalf("the first live entry is %d, not %d", first, b.front)
 			}
 			if !slices.IsSortedFunc(b.entries, func(a, c entry[T]) int { return compareID(a, c.id) }) {
 				t.Fatal("bucket out of order")
 			}
-			if live := len(b.entries) - b.dead; cap(b.entries) > 8*live {
+			if live := len(b.entries) - int(b.dead); cap(b.entries) > 8*live {
 				t.Fatalf("bucket keeps room for %d, %d live", cap(b.entries), live)
 			}
 		}

@@ -57,7 +57,7 @@ func (x *Index[T]) Match(m *Matches[T], segments []string, after, upTo uint64) {
 
 // enter adds the entries of b behind the id after.
 func (m *Matches[T]) enter(b *bucket[T], after uint64) {
-	entries := b.entries
+	entries := b.entries[b.front:]
 	if after > 0 && entries[0].id <= after {
 		at, found := slices.BinarySearchFunc(entries, after, compareID)
 		if found {
