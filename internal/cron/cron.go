@@ -45,13 +45,21 @@ func Parse(text string) (s Schedule, err error) {
 			s[i] |= values
 		}
 	}
-	// A leap year has every date, and each of its months every weekday.
-	for t := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC); t.Year() == 2000; t = t.AddDate(0, 0, 1) {
-		if s.matchesDate(t) {
-			return s, nil
+	if !s.possible() {
+		return s, errors.New("none of the months has one of the days")
+	}
+	return s, nil
+}
+
+// possible is the rule of 400 years, after which the calendar repeats: a leap year has every date, and each of its months every weekday.
+func (s Schedule) possible() bool {
+	for m := fields[month].low; m <= fields[month].high; m++ {
+		lastDay := time.Date(2000, time.Month(m+1), 0, 0, 0, 0, 0, time.UTC).Day()
+		if s.has(month, m) && (s.restricted(weekday) || bits.TrailingZeros64(s[day]) <= lastDay) {
+			return true
 		}
 	}
-	return s, errors.New("none of the months has one of the days")
+	return false
 }
 
 func (f field) parse(item string) (values uint64, err error) {
@@ -111,6 +119,9 @@ func (s Schedule) Next(t time.Time) time.Time {
 	for t = t.UTC().Truncate(time.Minute).Add(time.Minute); ; {
 		step := time.Minute
 		switch {
+		case !s.has(month, int(t.Month())):
+			t = time.Date(t.Year(), t.Month()+1, 1, 0, 0, 0, 0, time.UTC)
+			continue
 		case !s.matchesDate(t):
 			step = 24 * time.Hour
 		case !s.has(hour, t.Hour()):
