@@ -220,6 +220,7 @@ tasks:
       - go test -count 1 -timeout 60m -run '^TestLinearizable$' ./broker/lease -histories {{.HISTORIES | default "100000"}}
       - go test -count 1 -timeout 60m -run '^TestModel$' ./broker/rpc -histories {{.HISTORIES | default "100000"}}
       - go test -count 1 -timeout 120m -run '^(TestModel|TestLongFilteredRead)$' -v ./broker/stream -crashes {{.CRASHES | default "100000"}} -records 10000000
+      - go test -count 1 -timeout 60m ./broker/queue ./broker/schedule ./internal/cron -full
       - FITZ_SCHEDULES={{.SCHEDULES | default "10000"}} go test -count 1 -timeout 60m ./sdk-templates/go/fitz
       - FITZ_SCHEDULES={{.SCHEDULES | default "10000"}} FITZ_REQUESTS=100000 FITZ_FUZZ_SECONDS=600 go run ./tools/cmd/sdktest all
       - FITZ_REQUESTS={{.REQUESTS | default "1000000"}} go test -count 1 -timeout 60m -run '^TestNoCrosstalk' ./sdk-templates/go/package/tests

@@ -526,6 +526,7 @@ func (b *Broker) Replace(ctx context.Context) { b.shutdown(ctx, session.Replacem
 func (b *Broker) shutdown(ctx context.Context, why session.Farewell) {
 	b.drained.Do(func() {
 		b.state.Store(adminapi.StatusStateDraining)
+		b.queue.Drain()
 		for _, d := range b.doors {
 			if d.config.Transport != config.TransportAdmin {
 				_ = d.socket.Close() // accepting ends either way

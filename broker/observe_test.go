@@ -210,7 +210,7 @@ func TestNothingLeaks(t *testing.T) {
 }
 
 // sum is that of all series of a metric.
-func sum(t *testing.T, b *broker.Broker, name string) float64 {
+func sum(t testing.TB, b *broker.Broker, name string) float64 {
 	t.Helper()
 	families, err := b.Registry().Gather()
 	if err != nil {

@@ -645,7 +645,11 @@ bounds:
   queue_overhead:
     {default: 4096, unit: "bytes", scope: "accounting", chosen_by: local, reaction: none,
      beyond: "—",
-     because: "What an empty queue takes in the index, beside its route."}
+     because: "What an empty queue takes in the index, beside four times its route."}
+  queue_parked_retry_ms:
+    {default: 50, unit: "ms", scope: "session whose parked requests were skipped", chosen_by: local, reaction: none,
+     beyond: "—",
+     because: "it only measures or schedules"}
   kv_key_bytes_max:
     {default: 16384, unit: "bytes", scope: "key fields", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_INVALID_ROUTE],
      beyond: "1007",
@@ -866,6 +870,14 @@ bounds:
     {default: 100, unit: "entries", scope: "702, 707", chosen_by: local, reaction: none,
      beyond: "—",
      because: "The page of a request without a limit."}
+  schedule_burst_bytes_max:
+    {default: 262144, unit: "bytes of definitions", scope: "occurrences that are delivered at once", chosen_by: local, reaction: none,
+     beyond: "continue with the next burst (H-08)",
+     because: "A sixteenth of the NOTIFY budget of a session, as storage_slice_max is of its frames."}
+  schedule_spread_ms:
+    {default: 750, unit: "ms", scope: "bursts of one minute", chosen_by: local, reaction: none,
+     beyond: "—",
+     because: "The rest of the second of H-08 is for the flush of the claim and the last burst."}
   schedule_claim_ahead_secs:
     {default: 3600, unit: "s", scope: "start of the broker", chosen_by: local, reaction: none,
      beyond: "the claim is ignored (H-07)",

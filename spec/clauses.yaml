@@ -425,30 +425,30 @@ clauses:
   OBS-094: {proof: [{scenario: observer/OBS-094}]}
   OBS-095: {proof: [{scenario: observer/OBS-095}]}
   # queue.md
-  Q-01: {proof: [{scenario: queue/QUEUE-ORDER}]}
-  Q-02: {proof: [{scenario: queue/QUEUE-VALUES}]}
-  Q-03: {proof: [{scenario: queue/QUEUE-NOTIFY}, {scenario: queue/QUEUE-PARKED}, {scenario: queue/QUEUE-VALUES}]}
-  Q-04: {proof: [{scenario: queue/QUEUE-VALUES}]}
-  Q-05: {proof: [{scenario: queue/QUEUE-ORDER}, {scenario: queue/QUEUE-VALUES}]}
-  Q-06: {proof: [{scenario: queue/QUEUE-PARKED}]}
-  Q-07: {proof: [{scenario: queue/QUEUE-ORDER}]}
-  Q-08: {proof: [{scenario: queue/QUEUE-EXPIRY}, {scenario: queue/QUEUE-ORDER}]}
-  Q-09: {proof: [{scenario: queue/QUEUE-EXPIRY}]}
-  Q-10: {proof: [{scenario: queue/QUEUE-EXPIRY}]}
-  Q-11: {proof: [{scenario: queue/QUEUE-VALUES}]}
-  Q-12: {proof: [{scenario: queue/QUEUE-WILDCARD}]}
-  Q-13: {proof: [{scenario: queue/QUEUE-PARKED}]}
-  Q-14: {proof: [{scenario: queue/QUEUE-PARKED}]}
-  Q-15: {later: the queue domain}
-  Q-16: {proof: [{scenario: queue/QUEUE-BOUNDS}]}
-  Q-17: {proof: [{scenario: queue/QUEUE-RESTART}]}
-  Q-18: {proof: [{scenario: queue/QUEUE-DEAD}]}
-  Q-19: {proof: [{scenario: queue/QUEUE-NOTIFY}]}
-  Q-20: {later: the queue domain}
-  Q-21: {proof: [{scenario: queue/QUEUE-EXPIRY}]}
-  Q-22: {proof: [{scenario: queue/QUEUE-RESTART}]}
-  Q-23: {proof: [{scenario: queue/QUEUE-BOUNDS}]}
-  Q-24: {proof: [{scenario: queue/QUEUE-INDEX}]}
+  Q-01: {proof: [{test: broker/queue TestIdsAndTokens}, {scenario: queue/QUEUE-ORDER}]}
+  Q-02: {proof: [{test: broker/queue TestLargestBodyFitsEveryReply}, {scenario: queue/QUEUE-VALUES}]}
+  Q-03: {proof: [{test: broker/queue TestDelay}, {test: broker/queue TestDelayAcrossARestart}, {test: broker/queue TestManyDelaysInOneSecond}, {scenario: queue/QUEUE-NOTIFY}, {scenario: queue/QUEUE-PARKED}, {scenario: queue/QUEUE-VALUES}]}
+  Q-04: {proof: [{test: broker/queue TestBoundsOfAReserve}, {scenario: queue/QUEUE-VALUES}]}
+  Q-05: {proof: [{test: broker/queue TestBoundsOfAReserve}, {scenario: queue/QUEUE-ORDER}, {scenario: queue/QUEUE-VALUES}]}
+  Q-06: {proof: [{test: broker/queue TestWaitEndsAtItsDeadline}, {scenario: queue/QUEUE-PARKED}]}
+  Q-07: {proof: [{test: broker/queue TestOrderAndEndsOfReservations}, {test: broker/queue TestModel}, {scenario: queue/QUEUE-ORDER}]}
+  Q-08: {proof: [{test: broker/queue TestOrderAndEndsOfReservations}, {test: broker/queue TestModel}, {scenario: queue/QUEUE-EXPIRY}, {scenario: queue/QUEUE-ORDER}]}
+  Q-09: {proof: [{test: broker/queue TestExtendReplacesTheExpiry}, {scenario: queue/QUEUE-EXPIRY}]}
+  Q-10: {proof: [{test: broker/queue TestExpiryComesBeforeEveryOperation}, {test: broker/queue TestConsumerThatHoldsEverything}, {scenario: queue/QUEUE-EXPIRY}]}
+  Q-11: {proof: [{test: broker/queue TestWhatDoesNotFitStaysReady}, {scenario: queue/QUEUE-VALUES}]}
+  Q-12: {proof: [{test: broker/queue TestWildcardTakesFromEachQueueInTurn}, {test: broker/queue TestWildcardQueuesMax}, {test: broker/queue TestWildcardIsFairOverManyQueues}, {scenario: queue/QUEUE-WILDCARD}]}
+  Q-13: {proof: [{test: broker/queue TestModel}, {test: broker/queue TestParkedAreServedInOrder}, {test: broker/queue TestBoundsOfParked}, {test: broker/queue TestSkippedRequestIsServedWhenItsSessionHasRoom}, {test: broker/queue TestManyParkedSessions}, {test: broker TestParkedRequestOfAStoppedReader}, {scenario: queue/QUEUE-PARKED}]}
+  Q-14: {proof: [{test: broker/queue TestWaitEndsAtItsDeadline}, {test: broker/queue TestCancelAndCloseEndAWait}, {scenario: queue/QUEUE-PARKED}]}
+  Q-15: {proof: [{test: broker/queue TestReplyThatIsNotTakenReturnsItsMessages}]}
+  Q-16: {proof: [{test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestReservationsOfASessionAreBounded}, {test: broker/queue TestRefusedEnqueueCreatesNoQueue}, {scenario: queue/QUEUE-BOUNDS}]}
+  Q-17: {proof: [{test: broker/queue TestModel}, {test: broker/queue TestSuccessFollowsTheFlush}, {test: broker/queue TestLossWindow}, {scenario: queue/QUEUE-RESTART}]}
+  Q-18: {proof: [{test: broker/queue TestDeadLetters}, {test: broker/queue TestEndOfTheBrokerIsNoAttempt}, {test: broker TestOperatorChangesAQueue}, {scenario: queue/QUEUE-DEAD}]}
+  Q-19: {proof: [{test: broker/queue TestNotify}, {test: broker TestBurstOfEnqueueAndReserve}, {scenario: queue/QUEUE-NOTIFY}]}
+  Q-20: {proof: [{test: broker/queue TestUnavailableStore}, {test: broker/queue TestMissingBodyEndsTheProcess}]}
+  Q-21: {proof: [{test: broker/queue TestCodesOfExtendAndComplete}, {scenario: queue/QUEUE-EXPIRY}]}
+  Q-22: {proof: [{test: broker/queue TestIdsAndTokens}, {test: broker/queue TestIdOfALostMessageIsNotUsedAgain}, {test: broker/queue TestModel}, {scenario: queue/QUEUE-RESTART}]}
+  Q-23: {proof: [{test: broker/queue TestIdleQueueIsForgotten}, {scenario: queue/QUEUE-BOUNDS}]}
+  Q-24: {proof: [{test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestMemoryIsWithinItsCharge}, {scenario: queue/QUEUE-INDEX}]}
   Q-30: {later: its tests}
   Q-31: {later: its tests}
   Q-32: {later: its tests}
@@ -704,19 +704,19 @@ clauses:
   P-45: {proof: [{scenario: rpc/WORKER-SMALL-MESSAGES}, {scenario: rpc/WORKER-PLAIN}, {scenario: rpc/WORKER-WINDOW}, {test: fitztest TestHandlerThatEndsLate}]}
   P-46: {proof: [{scenario: rpc/WORKER-DRAIN}, {scenario: rpc/WORKER-GOAWAY}, {scenario: rpc/WORKER-RESTORED}]}
   # schedule.md
-  H-01: {proof: [{scenario: schedule/SCHEDULE-DEFINE}]}
-  H-02: {proof: [{scenario: schedule/SCHEDULE-DEFINE}, {scenario: schedule/SCHEDULE-DELIVERY}]}
-  H-03: {proof: [{scenario: schedule/SCHEDULE-DEFINE}, {scenario: schedule/SCHEDULE-DENIED}]}
-  H-04: {proof: [{scenario: schedule/SCHEDULE-LIST}]}
-  H-05: {proof: [{scenario: schedule/SCHEDULE-LIST}]}
-  H-06: {proof: [{scenario: schedule/SCHEDULE-CRON}]}
-  H-07: {proof: [{scenario: schedule/SCHEDULE-CLOCK}]}
-  H-08: {proof: [{scenario: schedule/SCHEDULE-CRON}, {scenario: schedule/SCHEDULE-DELIVERY}]}
-  H-09: {proof: [{scenario: schedule/SCHEDULE-DELIVERY}, {scenario: schedule/SCHEDULE-NO-ROOM}]}
-  H-10: {proof: [{scenario: schedule/SCHEDULE-DELIVERY}, {scenario: schedule/SCHEDULE-NO-ROOM}]}
-  H-11: {proof: [{scenario: schedule/SCHEDULE-DELIVERY}]}
-  H-12: {proof: [{scenario: schedule/SCHEDULE-CLOCK}]}
-  H-13: {proof: [{scenario: schedule/SCHEDULE-DEFINE}]}
+  H-01: {proof: [{test: broker/schedule TestMistakesOfADefinition}, {test: broker/schedule TestCreateReplaces}, {test: broker/schedule TestBoundsOfAFamily}, {scenario: schedule/SCHEDULE-DEFINE}]}
+  H-02: {proof: [{test: broker/schedule TestCancel}, {scenario: schedule/SCHEDULE-DEFINE}, {scenario: schedule/SCHEDULE-DELIVERY}]}
+  H-03: {proof: [{test: broker/schedule TestBatch}, {scenario: schedule/SCHEDULE-DEFINE}, {scenario: schedule/SCHEDULE-DENIED}]}
+  H-04: {proof: [{test: broker/schedule TestListByOffset}, {scenario: schedule/SCHEDULE-LIST}]}
+  H-05: {proof: [{test: broker/schedule TestListByContinuation}, {test: broker/schedule TestPagesOfLargeEntries}, {scenario: schedule/SCHEDULE-LIST}]}
+  H-06: {proof: [{test: broker/schedule TestMistakesOfADefinition}, {test: broker/schedule TestFiresOnTheMinuteOfUTC}, {test: internal/cron TestEveryMinuteOfEightYears}, {test: internal/cron TestFourHundredYears}, {test: internal/cron FuzzParse}, {scenario: schedule/SCHEDULE-CRON}]}
+  H-07: {proof: [{test: broker/schedule TestMinuteIsClaimedBeforeItIsDelivered}, {test: broker/schedule TestClaimFarAheadIsIgnored}, {test: broker/schedule TestPowerCutsAroundAMinute}, {scenario: schedule/SCHEDULE-CLOCK}]}
+  H-08: {proof: [{test: broker TestLargeMinuteReachesASubscriber}, {test: broker/schedule TestFiresOnTheMinuteOfUTC}, {test: broker/schedule TestMinuteIsSpread}, {scenario: schedule/SCHEDULE-CRON}, {scenario: schedule/SCHEDULE-DELIVERY}]}
+  H-09: {proof: [{test: broker/schedule TestBroadcast}, {test: broker/schedule TestSingle}, {scenario: schedule/SCHEDULE-DELIVERY}, {scenario: schedule/SCHEDULE-NO-ROOM}]}
+  H-10: {proof: [{test: broker/schedule TestSingle}, {scenario: schedule/SCHEDULE-DELIVERY}, {scenario: schedule/SCHEDULE-NO-ROOM}]}
+  H-11: {proof: [{test: broker/schedule TestSelectors}, {scenario: schedule/SCHEDULE-DELIVERY}]}
+  H-12: {proof: [{test: broker/schedule TestClockSteps}, {test: broker/schedule TestChangesDuringARound}, {scenario: schedule/SCHEDULE-CLOCK}]}
+  H-13: {proof: [{test: broker/schedule TestBoundsOfAFamily}, {test: broker/schedule TestMemoryIsWithinItsCharge}, {scenario: schedule/SCHEDULE-DEFINE}]}
   H-20: {later: its tests}
   # storage.md
   ST-01: {proof: [{scenario: queue/QUEUE-RESTART}, {scenario: stream/STREAM-RESTART}, {scenario: schedule/SCHEDULE-CLOCK}, {scenario: storage/STORAGE-KILL}]}
@@ -798,7 +798,7 @@ clauses:
   W-40: {proof: [{test: broker TestPipelinedRequestsKeepTheirOrder}, {test: broker TestRequestsBehindAWaitingOne}]}
   W-41: {proof: [{test: broker TestPipelinedRequestsKeepTheirOrder}]}
   W-42: {proof: [{test: broker/session TestUnlabelledWaiting}, {test: broker/lease TestWaitersAreServedInOrder}]}
-  W-43: {proof: [{scenario: queue/QUEUE-UNLABELLED}]}
+  W-43: {proof: [{test: broker/queue TestUnlabelledWaitsBehindParked}, {scenario: queue/QUEUE-UNLABELLED}]}
   W-44: {proof: [{test: sdk-templates/go/package/tests TestNoCrosstalk}, {scenario: client/WIRE-REPLIES-MIXED}]}
   W-45: {proof: [{test: broker/lease TestOrderOfFrames}, {test: broker/lease TestAcquireAppliesWhatIsDueFirst}, {test: broker/lease TestSlicedFanout}]}
   W-46: {proof: [{test: broker/lease TestSubscribeReplyComesFirst}]}

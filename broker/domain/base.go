@@ -18,7 +18,11 @@ import (
 type Turns interface {
 	Do(f func())
 	Then(f func())
+	Turn() uint64
 }
+
+// TextStoreLate is the message of a request whose deadline has passed (E-11).
+const TextStoreLate = "the store has not answered in time"
 
 // Base is embedded in the families of a Durable. It has their registrations, the events on the way to those, and the requests that wait for
 // the store. It belongs to the lock of the mailbox, except for Shared, Number and Do.
@@ -32,6 +36,8 @@ type Base struct {
 	events  Fanout[event]
 	pending Queue[*Pending] // by deadline; the first is not answered
 	readers int
+	turn    uint64 // in which budget was given
+	budget  int    // pushes that are left of it
 }
 
 // event is one NOTIFY for the registrations with after < id <= upTo.
@@ -39,6 +45,8 @@ type event struct {
 	route       pattern.Route
 	value       []byte // begins with the id of the registration
 	after, upTo uint64
+	receiver    *uint64 // of NotifyOne
+	wraps       bool    // it goes on with the registrations up to that
 }
 
 func (b *Base) base() *Base { return b }
@@ -62,50 +70,46 @@ func (b *Base) Due() clock.Instant {
 	return clock.Never
 }
 
+// fanOut goes on with the events. A turn has one slice for all of them (W-96).
+func (b *Base) fanOut() {
+	if turn := b.Turn(); turn != b.turn {
+		b.turn, b.budget = turn, int(b.Limits.FanoutSliceMax)
+	}
+	b.budget = b.events.Serve(b.budget, b.tell)
+}
+
 func (b *Base) serve(now clock.Instant) {
-	b.events.Serve(int(b.Limits.FanoutSliceMax), b.tell)
+	b.fanOut()
 	for n := 0; n < bounds.StorageSliceMax && b.pending.Len() > 0 && (*b.pending.First()).deadline <= now; n++ {
 		p := *b.pending.First()
 		p.Take()
-		b.common.Requests.refuse(p.Session, p.Call, p.code, "the store has not answered in time", true)
+		b.common.Requests.refuse(p.Session, p.Call, p.code, TextStoreLate, true)
 	}
 }
 
 // Notify pushes a message to every registration that matches a route, which it may keep (W-94, W-96).
-func (b *Base) Notify(r pattern.Route, message func() Message) {
+func (b *Base) Notify(r pattern.Route, message func() Message) { b.begin(event{route: r}, message) }
+
+// NotifyOne is Notify for the first of them with room, beginning behind the id of the last receiver, which it then replaces.
+func (b *Base) NotifyOne(r pattern.Route, receiver *uint64, message func() Message) {
+	b.begin(event{route: r, after: *receiver, receiver: receiver, wraps: true}, message)
+}
+
+func (b *Base) begin(e event, message func() Message) {
 	if b.Len() == 0 {
 		return
 	}
 	var matches subscription.Matches[peer.Session]
-	if Match(b.index, &matches, r, 0, b.common.LastID()); matches.Next() == nil {
+	if Match(b.index, &matches, e.route, 0, b.common.LastID()); matches.Next() == nil {
 		return
 	}
-	if b.events.Push(event{route: r, value: Encode(message()), upTo: b.common.LastID()}); b.events.Len() == 1 {
-		b.events.Serve(int(b.Limits.FanoutSliceMax), b.tell)
-	}
+	e.value, e.upTo = Encode(message()), b.common.LastID()
+	b.events.Push(e)
+	b.fanOut()
 }
 
 // Notifying reports whether pushes wait for a later slice.
 func (b *Base) Notifying() bool { return b.events.Len() > 0 }
-
-// NotifyOne pushes a message to the first matching registration with room, beginning behind the id last. It returns the id of that
-// registration, or last.
-func (b *Base) NotifyOne(r pattern.Route, last uint64, message func() Message) uint64 {
-	var matches subscription.Matches[peer.Session]
-	var value []byte
-	for _, ids := range [][2]uint64{{last, b.common.LastID()}, {0, last}} {
-		Match(b.index, &matches, r, ids[0], ids[1])
-		for to := matches.Next(); to != nil; to = matches.Next() {
-			if value == nil {
-				value = Encode(message())
-			}
-			if b.push(to, value) == peer.Enqueued {
-				return to.ID
-			}
-		}
-	}
-	return last
-}
 
 // Match is subscription.Index.Match for a route.
 func Match[T any](x *subscription.Index[T], m *subscription.Matches[T], r pattern.Route, after, upTo uint64) {
@@ -128,11 +132,19 @@ func (b *Base) tell(e *event, budget int) (left int, finished bool) {
 	var matches subscription.Matches[peer.Session]
 	for Match(b.index, &matches, e.route, e.after, e.upTo); budget > 0; budget-- {
 		to := matches.Next()
+		if to == nil && e.wraps {
+			e.after, e.upTo, e.wraps = 0, *e.receiver, false
+			return b.tell(e, budget)
+		}
 		if to == nil {
 			return budget - 1, true
 		}
-		switch e.after = to.ID; {
-		case b.push(to, e.value) != peer.Full || info.Lossy:
+		e.after = to.ID
+		switch result := b.push(to, e.value); {
+		case result == peer.Enqueued && e.receiver != nil:
+			*e.receiver = to.ID
+			return budget - 1, true
+		case result != peer.Full || info.Lossy:
 		case to.Value.Negotiated():
 			b.End(to, wire.CodeSubSlowConsumer, 1, wire.CloseSlowConsumer.Text)
 			Match(b.index, &matches, e.route, e.after, e.upTo)

@@ -12,6 +12,7 @@
 //	fanout.go         events that are pushed in slices and in order
 //	requests.go       refusals, metrics of requests
 //	wheel.go          deadlines
+//	table.go          values by path
 //	durable.go        what the domains on the store share
 //	base.go           and their families: hints, requests that wait for the store
 package domain

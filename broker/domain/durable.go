@@ -209,8 +209,9 @@ func (d *Shared) Available(need store.Need) error {
 
 // Slices works through a family for an operator. slice runs in a turn and reports whether more is left; yield gets its items without the lock.
 func Slices[F DurableFamily, T any](ctx context.Context, d *Durable[F], number uint32, yield func(T) bool, slice func(F) (items []T, more bool)) error {
+	err := d.Available(store.Reading) // first, because a family that is not found may not be loaded yet
 	b := d.Find(number)
-	if err := d.Available(store.Reading); err != nil || b == nil {
+	if err != nil || b == nil {
 		return err
 	}
 	end, err := d.BeginListing(ctx)
@@ -244,19 +245,26 @@ func ListTable[F DurableFamily, V, T any](
 ) error {
 	from := ""
 	return Slices(ctx, d, number, yield, func(f F) (items []T, more bool) {
-		seen := 0
-		table(f).Ascend(from, func(path string, v V) bool {
-			if from, more = path, seen == bounds.StorageSliceMax; more {
-				return false
-			}
-			seen++
+		from, more = TableSlice(table(f), from, func(v V) {
 			if item, listed := describe(v); listed {
 				items = append(items, item)
 			}
-			return true
 		})
 		return items, more
 	})
+}
+
+// TableSlice visits one slice of a table from a path on, and returns where the next begins.
+func TableSlice[V any](table Ordered[V], from string, visit func(V)) (next string, more bool) {
+	seen := 0
+	table.Ascend(from, func(path string, v V) bool {
+		if next, more = path, seen == bounds.StorageSliceMax; !more {
+			seen++
+			visit(v)
+		}
+		return !more
+	})
+	return next, more
 }
 
 // RouteOf returns the route of a path from the store.

@@ -5,13 +5,14 @@ package domain
 type Fanout[J any] struct{ Queue[J] }
 
 // Serve goes on for one slice of that many targets (W-96). tell pushes an event to at most budget targets, and
-// returns what is left of the budget and whether the event is finished.
-func (f *Fanout[J]) Serve(budget int, tell func(job *J, budget int) (left int, finished bool)) {
+// returns what is left of the budget and whether the event is finished. Serve returns the rest of the budget.
+func (f *Fanout[J]) Serve(budget int, tell func(job *J, budget int) (left int, finished bool)) (left int) {
 	for finished := true; finished && budget > 0 && f.Len() > 0; {
 		if budget, finished = tell(f.First(), budget); finished {
 			f.Pop()
 		}
 	}
+	return budget
 }
 
 // Queue is a first-in-first-out queue. The zero value is empty, and an empty one holds no memory.

@@ -136,6 +136,9 @@ func (b *Mailbox[F]) Leave() {
 	}
 }
 
+// Turn returns the number of the present turn, counted from 1.
+func (b *Mailbox[F]) Turn() uint64 { return b.turns + 1 }
+
 // Then lets Leave call f without the lock: f may read from the store.
 func (b *Mailbox[F]) Then(f func()) { b.then = append(b.then, f) }
 

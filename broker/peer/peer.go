@@ -87,7 +87,7 @@ type Session interface {
 	// Resume runs the rest of a held request on a goroutine of the session, after what it was given before: the time that it takes is not
 	// that of other sessions (W-84). A session that ends runs nothing more.
 	Resume(work func())
-	// Congested reports whether the session ends, or has so many answers queued that it is not read (W-81).
+	// Congested reports whether the session ends, or has so many answers queued that it is not read (W-81), or as many left to Resume.
 	Congested() bool
 	// Notify enqueues one push against the NOTIFY budget.
 	Notify(typ wire.MessageType, value []byte) NotifyResult

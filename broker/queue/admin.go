@@ -14,42 +14,52 @@ import (
 )
 
 func (q *queue) describe(now time.Time) adminapi.Queue {
-	item := adminapi.Queue{Route: q.route.Text(), Ready: q.counts[ready], Delayed: q.counts[delayed], Reserved: q.inflight(), Dead: q.counts[dead]}
+	item := adminapi.Queue{Route: q.route.Text(), Ready: q.counts[ready], Delayed: q.counts[delayed], Reserved: q.counts.inflight(), Dead: q.counts[dead]}
 	if _, first, ok := q.ready.Min(); ok {
 		item.OldestSeconds = float64(max(now.UnixMilli()-first.dueMs, 0)) / 1000
 	}
 	return item
 }
 
-func (d *Domain) census() (s adminapi.QueueStatus, oldest float64) {
-	now := d.Clock.Wall()
+// Status is part of domain.Domain.
+func (d *Domain) Status(status *adminapi.Status) {
+	s := &status.Queue
 	for _, b := range d.All {
-		s.Parked += uint64(b.Family.parked.Len())
-		s.Subscriptions += uint64(b.Family.Len())
-		for _, q := range b.Family.queues.Scan {
-			item := q.describe(now)
-			s.Queues, s.Ready, s.Delayed, s.Reserved, s.Dead = s.Queues+1, s.Ready+item.Ready, s.Delayed+item.Delayed, s.Reserved+item.Reserved, s.Dead+item.Dead
-			oldest = max(oldest, item.OldestSeconds)
-		}
+		f := b.Family
+		s.Queues, s.Parked, s.Subscriptions = s.Queues+uint64(f.queues.Len()), s.Parked+f.parked, s.Subscriptions+uint64(f.Len())
+		s.Ready, s.Delayed = s.Ready+f.counts[ready], s.Delayed+f.counts[delayed]
+		s.Reserved, s.Dead = s.Reserved+f.counts.inflight(), s.Dead+f.counts[dead]
 	}
-	return s, oldest
 }
 
-// Status is part of domain.Domain.
-func (d *Domain) Status(s *adminapi.Status) { s.Queue, _ = d.census() }
+// oldest returns the largest age of a first ready message. Others get the lock of a family between two slices of its queues.
+func (d *Domain) oldest() (age float64) {
+	now := d.Clock.Wall()
+	for _, b := range d.All {
+		for from, more := "", b.Family.counts[ready] > 0; more; {
+			from, more = domain.TableSlice(queuesOf(b.Family), from, func(q *queue) { age = max(age, q.describe(now).OldestSeconds) })
+			b.Unlock()
+			b.Lock()
+			b.Yield()
+		}
+	}
+	return age
+}
 
 // Sample is part of domain.Domain.
 func (d *Domain) Sample() {
-	s, oldest := d.census()
+	var status adminapi.Status
+	d.Status(&status)
+	s := status.Queue
 	d.metrics.Queues.Set(float64(s.Queues))
 	d.metrics.Parked.Set(float64(s.Parked))
-	d.metrics.OldestSeconds.Set(oldest)
+	d.metrics.OldestSeconds.Set(d.oldest())
 	for state, n := range map[string]uint64{"ready": s.Ready, "delayed": s.Delayed, "reserved": s.Reserved, "dead": s.Dead} {
 		d.metrics.Messages.WithLabelValues(state).Set(float64(n))
 	}
 }
 
-func queuesOf(f *family) domain.Ordered[*queue] { return &f.queues }
+func queuesOf(f *family) domain.Ordered[*queue] { return f.queues }
 
 // Queues lists queues for the admin interface.
 func (d *Domain) Queues(ctx context.Context, number uint32, sel pattern.Selector, yield func(adminapi.Queue) bool) error {
@@ -61,82 +71,110 @@ func (d *Domain) Queues(ctx context.Context, number uint32, sel pattern.Selector
 // DeadLetters lists dead letters for the admin interface.
 func (d *Domain) DeadLetters(ctx context.Context, number uint32, sel pattern.Selector, yield func(adminapi.DeadLetter) bool) error {
 	each := func(q *queue) bool {
-		for m := q.deadFrom(0); m.id != 0; m = q.deadFrom(m.id + 1) {
-			if body, found := d.Store.Get(m.bodyKey()); found && !yield(adminapi.DeadLetter{
-				Route: q.route.Text(), ID: strconv.FormatUint(m.id, 10), Attempts: m.attempts,
-				DueAt: time.UnixMilli(m.dueMs).UTC().Format(domain.MilliTime), Body: base64.StdEncoding.EncodeToString(body),
-			}) {
+		for m, item := q.deadFrom(0); m != nil; m, item = q.deadFrom(m.id + 1) {
+			body, found := m.body()
+			if item.Body = base64.StdEncoding.EncodeToString(body); ctx.Err() != nil || found && !yield(item) {
 				return false
 			}
 		}
 		return true
 	}
-	return domain.ListTable(ctx, d.Durable, number, each, queuesOf, func(q *queue) (*queue, bool) { return q, sel.Matches(q.route) })
+	return domain.ListTable(ctx, d.Durable, number, each, queuesOf, func(q *queue) (*queue, bool) {
+		return q, q.dead.Len() > 0 && sel.Matches(q.route)
+	})
 }
 
-// deadFrom takes a turn and returns a copy of the first dead letter from an id on, or the zero message.
-func (q *queue) deadFrom(id uint64) (m message) {
+// deadFrom takes a turn and describes the first dead letter from an id on, if there is one.
+func (q *queue) deadFrom(id uint64) (m *message, item adminapi.DeadLetter) {
 	q.family.Do(func() {
 		if it := q.dead.Iter(); it.Seek(id) {
-			m = *it.Value()
+			m = it.Value()
+			item = adminapi.DeadLetter{
+				Route: q.route.Text(), ID: strconv.FormatUint(m.id, 10), Attempts: m.attempts,
+				DueAt: time.UnixMilli(m.dueMs).UTC().Format(domain.MilliTime),
+			}
 		}
 	})
-	return m
+	return m, item
 }
+
+// operation is what an operator does to messages of a queue.
+type operation struct {
+	table  func(*queue) *messages
+	chosen func(id uint64) bool
+	to     state // ready or gone
+}
+
+func deadOf(q *queue) *messages { return &q.dead }
 
 // Retry makes the chosen dead letters of a queue ready again.
 func (d *Domain) Retry(ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool) (adminapi.Changed, error) {
-	return d.change(ctx, number, r, ready, func(m *message) bool { return m.state == dead && chosen(m.id) })
+	return d.change(ctx, number, r, operation{deadOf, chosen, ready})
 }
 
 // DropDead removes them.
 func (d *Domain) DropDead(ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool) (adminapi.Changed, error) {
-	return d.change(ctx, number, r, gone, func(m *message) bool { return m.state == dead && chosen(m.id) })
+	return d.change(ctx, number, r, operation{deadOf, chosen, gone})
 }
 
 // Purge removes the messages of a queue.
 func (d *Domain) Purge(ctx context.Context, number uint32, r pattern.Route) (adminapi.Changed, error) {
-	return d.change(ctx, number, r, gone, func(m *message) bool { return m.state != storing && m.state != completing })
+	return d.change(ctx, number, r, operation{func(q *queue) *messages { return &q.messages }, func(uint64) bool { return true }, gone})
 }
 
-// change moves the chosen messages of those that a queue has now, in slices with a flush behind each.
-func (d *Domain) change(ctx context.Context, number uint32, r pattern.Route, to state, chosen func(*message) bool) (total adminapi.Changed, err error) {
+// change applies an operation to the messages that a queue has now, in slices with a flush behind each. One runs at a time.
+func (d *Domain) change(ctx context.Context, number uint32, r pattern.Route, o operation) (total adminapi.Changed, err error) {
 	var from, last uint64
-	flush := func(store.Batch) bool { d.Store.Flush(); return true }
-	err = domain.Slices(ctx, d.Durable, number, flush, func(f *family) (_ []store.Batch, more bool) {
+	count := func(slice []*message) bool {
+		d.Store.Flush()
+		for _, m := range slice {
+			total.Count, total.Bytes = total.Count+1, total.Bytes+uint64(m.size)
+		}
+		return true
+	}
+	err = domain.Slices(ctx, d.Durable, number, count, func(f *family) (_ [][]*message, more bool) {
 		q, known := f.queues.Get(r.Path())
 		if !known {
 			return nil, false
 		}
 		if from == 0 {
-			last, _, _ = q.messages.Max()
+			last, _, _ = o.table(q).Max()
 		}
-		var batch store.Batch
-		for range bounds.StorageSliceMax {
-			it := q.messages.Iter()
-			if more = it.Seek(from) && it.Key() <= last; !more {
-				break
+		var slice []*message
+		it := o.table(q).Iter()
+		more = it.Seek(from) && it.Key() <= last
+		for seen := 0; more && seen < bounds.StorageSliceMax; seen++ {
+			if m := it.Value(); m.state != storing && !m.erased && o.chosen(m.id) {
+				slice = append(slice, m)
 			}
-			m := it.Value()
-			if from = m.id + 1; chosen(m) {
-				total.Count, total.Bytes = total.Count+1, total.Bytes+uint64(m.size)
-				f.force(m, to, &batch)
-			}
+			from = it.Key() + 1
+			more = it.Next() && it.Key() <= last
 		}
-		f.Store.Submit(store.Change{Batch: batch})
-		f.announce()
-		return []store.Batch{batch}, more
+		f.force(slice, o.to)
+		return [][]*message{slice}, more
 	})
 	return total, err
 }
 
-// force removes a message, or makes it ready without attempts.
-func (f *family) force(m *message, to state, batch *store.Batch) {
-	if f.move(m, to); to == gone {
-		m.erase(batch)
-		return
+// force removes messages, or makes them ready without attempts. Until that is flushed they are what they were (ST-04).
+func (f *family) force(slice []*message, to state) {
+	var batch store.Batch
+	for _, m := range slice {
+		if to == gone {
+			m.erase(&batch)
+		} else {
+			m.attempts = 0
+			m.save(&batch, ready, 0)
+		}
 	}
-	m.attempts = 0
-	m.save(batch, to)
-	f.arouse(m.queue)
+	f.Submit(batch, 0, func() {
+		for _, m := range slice {
+			if to == ready {
+				f.release(m)
+			} else if m.state != completing {
+				f.move(m, gone)
+			}
+		}
+		f.announce()
+	})
 }

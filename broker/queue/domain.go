@@ -1,13 +1,14 @@
 // Package queue is the queue domain of the broker: durable work that is delivered at least once (queue.md).
 //
-// Order, state and times of all messages are in memory. Bodies are in the store, and are read by their id when the turn that reserved
-// them has ended.
+// Order, state and times of all messages are in memory. Bodies are in the store, and are read by their id on a goroutine of the session
+// that gets them.
 package queue
 
 import (
 	"bytes"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
@@ -26,6 +27,8 @@ type Domain struct {
 	*domain.Durable[*family]
 	metrics *metrics.Queue
 	seed    [32]byte // of tokens
+
+	draining atomic.Bool
 
 	ids             sync.Mutex
 	lastID, idLimit uint64
@@ -69,7 +72,7 @@ func (d *Domain) Enqueue(s peer.Session, call peer.Call, r pattern.Route, req wi
 	body := bytes.Clone(req.Body)
 	d.Execute(s, call, store.Adding, len(req.Route)+len(body), func(f *family, now clock.Instant) {
 		f.Serve(now)
-		f.enqueue(s, call, r, body, seconds(req.Delay))
+		f.enqueue(s, call, r, body, req.Delay)
 	})
 }
 
@@ -77,7 +80,11 @@ func (d *Domain) Enqueue(s peer.Session, call peer.Call, r pattern.Route, req wi
 func (d *Domain) Reserve(s peer.Session, call peer.Call, sel pattern.Selector, req wire.QueueReserveRequestView) {
 	r := &request{time: seconds(req.Reservation), batch: max(int(req.Batch), 1), wait: seconds(min(req.Wait, bounds.QueueWaitSecsMax))}
 	r.filed.Selector, r.filed.Value = sel.Clone(), r
-	d.Execute(s, call, store.Reading, len(req.Selector), func(f *family, now clock.Instant) {
+	need := store.Reading
+	if d.Limits.QueueAttemptsMax > 0 { // the end of each reservation may be a change
+		need = store.Removing
+	}
+	d.Execute(s, call, need, len(req.Selector), func(f *family, now clock.Instant) {
 		f.Serve(now)
 		r.client, r.call = f.client(s), s.Hold(call)
 		f.reserve(r)
@@ -121,6 +128,9 @@ func (d *Domain) Unsubscribe(s peer.Session, call peer.Call, sel pattern.Selecto
 	d.Unregister(s, call, sel)
 }
 
+// Drain announces the end of the broker. Sessions that end from now on are not held against their messages.
+func (d *Domain) Drain() { d.draining.Store(true) }
+
 // Load is part of domain.Stored.
 func (d *Domain) Load() error {
 	err := d.Store.Each(store.QueueIDs, func(_ store.Key, value []byte) bool {
@@ -133,20 +143,17 @@ func (d *Domain) Load() error {
 	d.lastID = d.idLimit
 	now, wall := d.Clock.Now(), d.Clock.Wall()
 	return d.Store.Each(store.QueueMessages, func(k store.Key, value []byte) (right bool) {
-		m, state, right := decode(k, value)
+		m, right := decode(k, value, now, wall)
 		if !right || m.id > d.idLimit {
 			return false
 		}
-		if m.at = now.Add(time.UnixMilli(m.dueMs).Sub(wall)); state == delayed && m.at <= now {
-			state = ready
-		}
 		b := d.Mailbox(k.Family)
-		b.Do(func() { right = b.Family.load(k.Name, m, state) })
+		b.Do(func() { right = b.Family.load(k.Name, m) })
 		return right
 	})
 }
 
-func (f *family) load(path string, m *message, s state) bool {
+func (f *family) load(path string, m *message) bool {
 	q, known := f.queues.Get(path)
 	if !known {
 		r, valid := domain.RouteOf(&route.Queue, path)
@@ -155,8 +162,9 @@ func (f *family) load(path string, m *message, s state) bool {
 		}
 		q = f.create(r)
 	}
+	stored := m.state
 	f.add(q, m)
-	f.move(m, s)
+	f.move(m, stored)
 	return true
 }
 
@@ -164,7 +172,7 @@ func (f *family) load(path string, m *message, s state) bool {
 func (d *Domain) Check() (string, error) {
 	messages := map[uint64]*message{}
 	for _, b := range d.All {
-		for _, q := range b.Family.queues.Scan {
+		for _, q := range b.Family.queues.All {
 			for id, m := range q.messages.Scan {
 				if messages[id] != nil {
 					return "", store.Damage(m.key())

@@ -8,7 +8,6 @@ import (
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
-	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/subscription"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
@@ -19,12 +18,16 @@ import (
 type family struct {
 	domain.Base
 	domain     *Domain
-	queues     btree.Map[string, *queue] // by path
+	queues     *domain.Table[*queue]
 	groups     map[pattern.Mask]*group
-	clients    map[uint64]*client // by number of the session
-	parked     *subscription.Index[*request]
-	parkedOn   map[string]int64 // requests without a wildcard, by path
-	aroused    []*queue         // in which messages have become ready in this step
+	clients    map[uint64]*client            // by number of the session
+	line       *subscription.Index[*request] // parked requests, but for those that are skipped
+	parked     uint64                        // with those
+	counts     census
+	moves      uint64                // of messages, by which the work of a turn is bounded
+	parkedOn   map[string]int64      // requests without a wildcard, by path
+	aroused    []*queue              // in which messages have become ready in this step
+	busy       domain.Queue[*client] // with work that is left to a later step
 	wheel      domain.Wheel[timed]
 	secret     [sha256.Size]byte // from which tokens are drawn
 	sequence   uint64            // orders parked requests, and queues in their groups
@@ -35,8 +38,8 @@ type family struct {
 func (d *Domain) newFamily() *family {
 	d.seed = sha256.Sum256(d.seed[:])
 	return &family{
-		domain: d, groups: map[pattern.Mask]*group{}, clients: map[uint64]*client{}, parked: subscription.New[*request](),
-		parkedOn: map[string]int64{}, secret: sha256.Sum256(append(d.seed[:], 0)),
+		domain: d, queues: domain.NewTable[*queue](), groups: map[pattern.Mask]*group{}, clients: map[uint64]*client{},
+		line: subscription.New[*request](), parkedOn: map[string]int64{}, secret: sha256.Sum256(append(d.seed[:], 0)),
 	}
 }
 
@@ -46,7 +49,7 @@ func (f *family) token() uint64 {
 	return binary.BigEndian.Uint64(f.secret[:])
 }
 
-// timed is a message, a queue or a parked request.
+// timed is a message, a queue, a request or a client.
 type timed interface {
 	Due() clock.Instant
 	Links() *domain.WheelLinks[timed]
@@ -62,21 +65,28 @@ type deadline struct {
 func (d *deadline) Due() clock.Instant               { return d.at }
 func (d *deadline) Links() *domain.WheelLinks[timed] { return &d.links }
 
+// messages are in the order of their ids, which is that of ENQUEUE.
+type messages = btree.Map[uint64, *message]
+
+// census counts messages by state.
+type census [states]uint64
+
+func (c *census) inflight() uint64 { return c[reserved] + c[completing] }
+
 type queue struct {
 	deadline
 	family                *family
 	route                 pattern.Route
-	messages, ready, dead btree.Map[uint64, *message] // by id, which is their order
-	counts                [states]uint64
+	messages, ready, dead messages
+	counts                census
 	bytes                 int64
 	members               [groupsPerQueue]member
 	joined                uint64 // when, by family.sequence
 	aroused               bool
 }
 
-func (q *queue) inflight() uint64 { return q.counts[reserved] + q.counts[completing] }
-
-func queueCharge(r pattern.Route) int64 { return bounds.QueueOverhead + int64(len(r.Text())) }
+// queueCharge counts the route of a queue, and each segment again for the groups that have it as a literal.
+func queueCharge(r pattern.Route) int64 { return bounds.QueueOverhead + 4*int64(len(r.Text())) }
 
 func (f *family) create(r pattern.Route) *queue {
 	q := &queue{family: f, route: r}
@@ -118,7 +128,7 @@ func (f *family) announce() {
 		q.aroused = false
 		if f.serveParked(q); q.ready.Len() > 0 {
 			f.Notify(q.route, func() domain.Message {
-				return &wire.QueueNotify{ConcreteRoute: q.route.Text(), Ready: q.counts[ready], Delayed: q.counts[delayed], Inflight: q.inflight()}
+				return &wire.QueueNotify{ConcreteRoute: q.route.Text(), Ready: q.counts[ready], Delayed: q.counts[delayed], Inflight: q.counts.inflight()}
 			})
 		}
 	}
@@ -127,49 +137,25 @@ func (f *family) announce() {
 }
 
 // Due is part of domain.Family.
-func (f *family) Due() clock.Instant { return min(f.Base.Due(), f.wheel.Next()) }
+func (f *family) Due() clock.Instant {
+	if f.busy.Len() > 0 {
+		return 0
+	}
+	return min(f.Base.Due(), f.wheel.Next())
+}
 
-// Serve is part of domain.DurableFamily. Every operation begins with it.
+// Serve is part of domain.DurableFamily. Every operation begins with it. While the family is paused nothing expires, so that
+// deadlines cannot pile up more events than commands can.
 func (f *family) Serve(now clock.Instant) {
-	if f.wheel.Next() > now {
+	if f.Due() > now || f.Paused() {
 		return
 	}
 	for x := range f.wheel.Expired(now, bounds.StorageSliceMax) {
 		x.expire(f)
 	}
 	f.announce()
-}
-
-// client is what a session has in the domain.
-type client struct {
-	session  peer.Session
-	reserved map[*message]struct{}
-	storing  map[*queue]*message // its last ENQUEUE that is not done
-	parked   []*request
-	behind   []*request // not examined yet, in their order (W-40, W-43)
-}
-
-func (f *family) client(s peer.Session) *client {
-	c := f.clients[s.Number()]
-	if c == nil {
-		c = &client{session: s, reserved: map[*message]struct{}{}, storing: map[*queue]*message{}}
-		f.clients[s.Number()] = c
+	end := f.moves + bounds.StorageSliceMax
+	for n := 0; n < bounds.StorageSliceMax && f.moves < end && f.busy.Len() > 0; n++ {
+		f.attend(f.busy.Pop())
 	}
-	return c
-}
-
-// Drop is part of domain.DurableFamily.
-func (f *family) Drop(session uint64) {
-	c := f.clients[session]
-	if c == nil {
-		return
-	}
-	for c.behind = nil; len(c.parked) > 0; {
-		f.unpark(c.parked[0])
-	}
-	for m := range c.reserved {
-		f.takeBack(m)
-	}
-	delete(f.clients, session)
-	f.announce()
 }

@@ -1,6 +1,10 @@
 package queue
 
-import "github.com/fitzwire/fitz/generated/go/pattern"
+import (
+	"strings"
+
+	"github.com/fitzwire/fitz/generated/go/pattern"
+)
 
 // groupsPerQueue is the number of masks with a wildcard that match a route of depth 3.
 const groupsPerQueue = 1<<3 - 1
@@ -27,11 +31,19 @@ func (q *queue) enrol() {
 		if g == nil {
 			g = &group{}
 			g.ready.next, g.ready.prev = &g.ready, &g.ready
-			q.family.groups[q.mask(i)] = g
+			q.family.groups[owned(q.mask(i))] = g
 		}
 		g.queues++
 		q.members[i] = member{group: g, queue: q}
 	}
+}
+
+// owned returns a mask that does not keep the route that it was made of: a group can outlast the queue that began it.
+func owned(m pattern.Mask) pattern.Mask {
+	for i, segment := range m.Segments {
+		m.Segments[i] = strings.Clone(segment)
+	}
+	return m
 }
 
 // withdraw undoes enrol.
@@ -81,7 +93,7 @@ func (f *family) nextReady(sel pattern.Selector) (next *queue) {
 	return next
 }
 
-// matching counts the queues that match one of the masks, by inclusion and exclusion.
+// matching counts the queues that match one of the masks, by inclusion and exclusion. A selector of depth 3 has at most three masks.
 func (f *family) matching(masks []pattern.Mask) (n int64) {
 	for i, mask := range masks {
 		if g := f.groups[mask]; g != nil {

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"math"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
@@ -34,6 +35,7 @@ type message struct {
 	session, token uint64 // of its last reservation
 	size, attempts uint32
 	state          state
+	erased         bool // its removal is submitted, and nothing more of it may be
 }
 
 func (m *message) charge() int64 { return int64(m.size) + bounds.QueueMessageOverhead }
@@ -45,20 +47,44 @@ func (m *message) key() []byte {
 func (m *message) bodyKey() []byte { return store.QueueBodies.At(m.queue.family.Number, "", m.id) }
 
 // save adds to a batch what a start needs of the message.
-func (m *message) save(batch *store.Batch, s state) {
-	batch.Set(m.key(), store.AppendNumbers(make([]byte, 0, 16), uint64(m.dueMs), uint64(m.size), uint64(m.attempts), uint64(s)))
+func (m *message) save(batch *store.Batch, s state, delaySecs uint64) {
+	batch.Set(m.key(), store.AppendNumbers(make([]byte, 0, 16), uint64(m.dueMs), uint64(m.size), uint64(m.attempts), uint64(s), delaySecs))
 }
 
 func (m *message) erase(batch *store.Batch) {
+	m.erased = true
 	batch.Delete(m.key())
 	batch.Delete(m.bodyKey())
 }
 
-func decode(k store.Key, value []byte) (m *message, s state, ok bool) {
-	var due, size, attempts, stored uint64
+// decode returns a message in the state that it has at a start. A clock that was set back does not make it wait longer than its delay.
+func decode(k store.Key, value []byte, now clock.Instant, wall time.Time) (m *message, ok bool) {
+	var due, size, attempts, stored, delaySecs uint64
 	id, _ := k.Number()
-	_, ok = store.ReadNumbers(value, &due, &size, &attempts, &stored)
-	return &message{id: id, dueMs: int64(due), size: uint32(size), attempts: uint32(attempts)}, state(stored), ok && id != 0 && stored <= uint64(dead)
+	rest, ok := store.ReadNumbers(value, &due, &size, &attempts, &stored, &delaySecs)
+	if !ok || len(rest) > 0 || id == 0 || size > bounds.RecordValueMax || attempts > math.MaxUint32 || stored > uint64(dead) {
+		return nil, false
+	}
+	m = &message{id: id, dueMs: int64(due), size: uint32(size), attempts: uint32(attempts), state: state(stored)}
+	if m.state == delayed {
+		if m.at = now.Add(min(time.UnixMilli(m.dueMs).Sub(wall), seconds(delaySecs))); m.at <= now {
+			m.state = ready
+		}
+	}
+	return m, true
+}
+
+// body reads the body without the lock. False: the message was removed meanwhile. Any other body that is missing is damage (ST-05).
+func (m *message) body() (body []byte, found bool) {
+	f := m.queue.family
+	if body, found = f.Store.Get(m.bodyKey()); found {
+		return body, true
+	}
+	erased := false
+	if f.Do(func() { erased = m.erased }); !erased {
+		f.Store.Fail(store.Damage(m.bodyKey()))
+	}
+	return nil, false
 }
 
 // add puts a message into a queue as storing.
@@ -66,6 +92,7 @@ func (f *family) add(q *queue, m *message) {
 	m.queue, m.state = q, storing
 	q.messages.Load(m.id, m)
 	q.counts[storing]++
+	f.counts[storing]++
 	q.bytes += m.charge()
 	f.indexBytes += bounds.QueueMessageOverhead
 }
@@ -82,10 +109,20 @@ func (f *family) move(m *message, to state) {
 	case dead:
 		q.dead.Delete(m.id)
 	case reserved:
-		delete(f.clients[m.session].reserved, m)
+		c := f.clients[m.session]
+		if c.reserved.Delete(m.id); c.skipped && f.credit(c) == 1 {
+			f.visit(c)
+		}
+	}
+	if m.state < completing && to >= completing { // an ENQUEUE that takes the room is flushed behind the COMPLETE (W-40)
+		q.bytes -= m.charge()
+		f.indexBytes -= bounds.QueueMessageOverhead
 	}
 	q.counts[m.state]--
+	f.counts[m.state]--
 	q.counts[to]++
+	f.counts[to]++
+	f.moves++
 	switch m.state = to; to {
 	case ready:
 		if q.ready.Load(m.id, m); q.ready.Len() == 1 {
@@ -97,11 +134,9 @@ func (f *family) move(m *message, to state) {
 		f.wheel.Add(m)
 	case reserved:
 		f.wheel.Add(m)
-		f.clients[m.session].reserved[m] = struct{}{}
+		f.clients[m.session].reserved.Load(m.id, m)
 	case gone:
 		q.messages.Delete(m.id)
-		q.bytes -= m.charge()
-		f.indexBytes -= bounds.QueueMessageOverhead
 		f.used(q)
 	}
 }
@@ -116,14 +151,14 @@ func (m *message) expire(f *family) {
 	if m.state == delayed {
 		f.release(m)
 	} else {
-		f.takeBack(m)
+		f.takeBack(m, true)
 	}
 }
 
 // takeBack ends a reservation without COMPLETE.
-func (f *family) takeBack(m *message) {
+func (f *family) takeBack(m *message, attempted bool) {
 	f.domain.metrics.ReturnedTotal.Inc()
-	if f.Limits.QueueAttemptsMax == 0 {
+	if !attempted || m.erased || f.Limits.QueueAttemptsMax == 0 {
 		f.release(m)
 		return
 	}
@@ -133,12 +168,13 @@ func (f *family) takeBack(m *message) {
 		f.release(m)
 	}
 	var batch store.Batch
-	m.save(&batch, m.state)
+	m.save(&batch, m.state, 0)
 	f.Store.Submit(store.Change{Batch: batch, Within: store.Buffered})
 }
 
-func (f *family) enqueue(s peer.Session, call peer.Call, r pattern.Route, body []byte, delay time.Duration) {
-	m := &message{size: uint32(len(body)), dueMs: f.Clock.Wall().Add(delay).UnixMilli()}
+func (f *family) enqueue(s peer.Session, call peer.Call, r pattern.Route, body []byte, delaySecs uint64) {
+	delay := seconds(delaySecs)
+	m := &message{size: uint32(len(body)), dueMs: f.Clock.Wall().Add(delay).Add(time.Millisecond - 1).UnixMilli()} // never early
 	q, known := f.queues.Get(r.Path())
 	if bound := f.full(q, r, m); bound != "" {
 		f.Decline(s, call, wire.CodeQueueFull, bound+" is reached")
@@ -154,14 +190,16 @@ func (f *family) enqueue(s peer.Session, call peer.Call, r pattern.Route, body [
 		first = delayed
 	}
 	batch := make(store.Batch, 0, 2)
-	m.save(&batch, first)
+	m.save(&batch, first, delaySecs)
 	batch.Set(m.bodyKey(), body)
 	c, request := f.client(s), f.Hold(s, call)
 	c.storing[q] = m
 	f.Submit(batch, domain.Ms(f.Limits.QueueLossWindowMs), func() {
 		request.Reply(domain.Encode(&wire.QueueEnqueueReply{MessageID: m.id}))
-		if f.move(m, first); first == ready {
-			f.arouse(q)
+		if m.at > f.Clock.Now() {
+			f.move(m, delayed)
+		} else {
+			f.release(m)
 			f.announce()
 		}
 		if c.storing[q] == m {
@@ -182,7 +220,7 @@ func (f *family) full(q *queue, r pattern.Route, m *message) (bound string) {
 	switch {
 	case q == nil && int64(f.queues.Len()) >= f.Limits.QueuesPerFamilyMax:
 		return "queues_per_family_max"
-	case q != nil && int64(q.messages.Len()) >= f.Limits.QueueDepthMax:
+	case q != nil && int64(q.messages.Len())-int64(q.counts[completing]) >= f.Limits.QueueDepthMax:
 		return "queue_depth_max"
 	case bytes > f.Limits.QueueBytesMax:
 		return "queue_bytes_max"

@@ -21,7 +21,10 @@ type request struct {
 	time, wait time.Duration
 	batch      int
 	after      *message // the last ENQUEUE of its session that it must see (ST-04)
+	waited     bool     // it has outlasted its command
 }
+
+func (r *request) awaitsStore() bool { return r.after != nil && r.after.state == storing }
 
 func (r *request) routed() bool { return r.filed.Selector.Wildcard() }
 
@@ -40,16 +43,26 @@ func (f *family) reserve(r *request) {
 			r.after = m
 		}
 	}
+	if r.after != nil {
+		r.at = f.Clock.Now().Add(domain.Ms(f.Limits.CommandDeadlineQueueMs))
+		f.wheel.Add(r)
+	}
 	r.client.behind = append(r.client.behind, r)
 	f.advance(r.client)
+	r.waited = true
 }
 
-// advance examines the requests of a session that nothing keeps behind any more.
+// advance examines the requests of a session that nothing keeps behind any more, until they have taken a slice of messages.
 func (f *family) advance(c *client) {
-	blocked := slices.ContainsFunc(c.parked, unlabelled)
+	blocked, end := slices.ContainsFunc(c.parked, unlabelled), f.moves+bounds.StorageSliceMax
 	c.behind = slices.DeleteFunc(c.behind, func(r *request) bool {
-		waits := r.after != nil && r.after.state == storing || unlabelled(r) && blocked
+		if f.moves >= end {
+			f.visit(c)
+			return false
+		}
+		waits := r.awaitsStore() || unlabelled(r) && blocked
 		if !waits {
+			f.wheel.Remove(r)
 			f.examine(r)
 		}
 		blocked = blocked || unlabelled(r) && (waits || r.call.Parked)
@@ -77,11 +90,6 @@ func (f *family) examine(r *request) {
 	}
 }
 
-// credit returns how many more messages a session may reserve.
-func (f *family) credit(c *client) int {
-	return int(f.Limits.QueueReservationsPerSessionMax) - len(c.reserved)
-}
-
 // grant reserves messages of one queue, or for nil of all that match, each once in a round.
 func (f *family) grant(r *request, only *queue) {
 	var taken []*message
@@ -107,7 +115,12 @@ func (f *family) grant(r *request, only *queue) {
 		}
 		taken, items = append(taken, m), append(items, wire.QueueRoutedMessage{ConcreteRoute: q.route.Text(), MessageID: m.id, Token: m.token})
 	}
-	f.Then(func() { f.deliver(r, taken, items) })
+	deliver := func() { f.deliver(r, taken, items) }
+	if r.waited { // this may be the goroutine of the store, of the domain or of another session
+		f.Then(func() { r.client.session.Resume(deliver) })
+	} else {
+		f.Then(deliver)
+	}
 }
 
 // size returns the bytes of a message in the reply.
@@ -118,13 +131,13 @@ func (r *request) size(m *message) int {
 	return messageFrame + int(m.size)
 }
 
-// deliver reads the bodies and answers, without the lock. A session that takes no reply is ending, and Drop follows.
+// deliver reads the bodies and answers, without the lock.
 func (f *family) deliver(r *request, taken []*message, items []wire.QueueRoutedMessage) {
 	var routed wire.QueueReserveRoutedReply
 	var plain wire.QueueReserveReply
 	for i, item := range items {
 		var found bool
-		if item.Body, found = f.Store.Get(taken[i].bodyKey()); !found {
+		if item.Body, found = taken[i].body(); !found {
 			continue // purged, or expired and completed by another, while the disk was slow
 		}
 		if r.routed() {
@@ -133,18 +146,32 @@ func (f *family) deliver(r *request, taken []*message, items []wire.QueueRoutedM
 			plain.Messages = append(plain.Messages, wire.QueueReservedMessage{MessageID: item.MessageID, Token: item.Token, Body: item.Body})
 		}
 	}
+	var reply domain.Message = &plain
 	if r.routed() {
-		r.client.session.Reply(r.call, domain.Encode(&routed))
-	} else {
-		r.client.session.Reply(r.call, domain.Encode(&plain))
+		reply = &routed
 	}
+	if !r.client.session.Reply(r.call, domain.Encode(reply)) {
+		f.Do(func() { f.undo(taken, items) })
+	}
+}
+
+// undo returns the reservations of a reply that was not taken.
+func (f *family) undo(taken []*message, items []wire.QueueRoutedMessage) {
+	for i, m := range taken {
+		if m.state == reserved && m.token == items[i].Token {
+			f.takeBack(m, false)
+		}
+	}
+	f.announce()
 }
 
 func (f *family) park(r *request) {
 	f.sequence++
 	r.call, r.filed.ID, r.at = r.client.session.Park(r.call), f.sequence, f.Clock.Now().Add(r.wait)
 	r.client.parked = append(r.client.parked, r)
-	f.parked.Add(&r.filed)
+	if f.parked++; !r.client.skipped {
+		f.line.Add(&r.filed)
+	}
 	f.wheel.Add(r)
 	if !r.routed() {
 		f.parkedOn[r.filed.Selector.Path()]++
@@ -153,10 +180,11 @@ func (f *family) park(r *request) {
 
 func (f *family) unpark(r *request) {
 	r.client.parked = slices.DeleteFunc(r.client.parked, func(other *request) bool { return other == r })
-	f.parked.Remove(&r.filed)
+	f.parked--
+	f.line.Remove(&r.filed)
 	f.wheel.Remove(r)
 	if unlabelled(r) && len(r.client.behind) > 0 {
-		f.Then(func() { f.Do(func() { f.advance(r.client) }) }) // in a turn of its own, behind the requests that were parked before
+		f.visit(r.client) // in a step of its own, behind the requests that were parked before
 	}
 	if path := r.filed.Selector.Path(); f.parkedOn[path] > 1 {
 		f.parkedOn[path]--
@@ -170,24 +198,37 @@ func (f *family) unpark(r *request) {
 // serveParked gives the ready messages of a queue to parked requests, first in, first out.
 func (f *family) serveParked(q *queue) {
 	var matches subscription.Matches[*request]
-	for after := uint64(0); q.ready.Len() > 0; {
-		domain.Match(f.parked, &matches, q.route, after, math.MaxUint64)
+	for q.ready.Len() > 0 {
+		domain.Match(f.line, &matches, q.route, 0, math.MaxUint64)
 		next := matches.Next()
 		if next == nil {
 			return
 		}
-		if r := next.Value; f.credit(r.client) > 0 && !r.client.session.Congested() {
+		if r := next.Value; f.hasRoom(r.client) {
 			f.unpark(r)
 			f.grant(r, q)
+		} else {
+			f.skip(r.client)
 		}
-		after = next.ID
 	}
 }
 
-// expire is Q-14.
+// withdraw removes a request that is not examined yet.
+func (f *family) withdraw(r *request) {
+	r.client.behind = slices.DeleteFunc(r.client.behind, func(other *request) bool { return other == r })
+	f.wheel.Remove(r)
+	f.visit(r.client)
+}
+
+// expire is Q-14, and E-11 for a request that waits for the store.
 func (r *request) expire(f *family) {
-	f.unpark(r)
-	r.client.session.Reply(r.call, nothing)
+	if r.call.Parked {
+		f.unpark(r)
+		r.client.session.Reply(r.call, nothing)
+	} else if r.awaitsStore() {
+		f.withdraw(r)
+		f.Decline(r.client.session, r.call, wire.CodeQueueFull, domain.TextStoreLate)
+	}
 }
 
 func (f *family) cancel(c *client, label uint64) bool {
@@ -198,7 +239,7 @@ func (f *family) cancel(c *client, label uint64) bool {
 		f.unpark(r)
 	} else if at := slices.IndexFunc(c.behind, named); at >= 0 {
 		r = c.behind[at]
-		c.behind = slices.Delete(c.behind, at, at+1)
+		f.withdraw(r)
 	} else {
 		return false
 	}

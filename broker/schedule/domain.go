@@ -39,7 +39,9 @@ func New(env domain.Env, m *metrics.Schedule) *Domain {
 		DeadlineMs:    env.Limits.CommandDeadlineControlMs,
 		RequestsTotal: m.RequestsTotal, FailuresTotal: m.FailuresTotal, Latency: m.LatencySeconds,
 		Subscriptions: m.Subscriptions, Dropped: m.NotifyDroppedTotal, Ended: m.SubEndedTotal,
-	}, func() *family { return &family{metrics: m, accepted: map[string]*change{}} })
+	}, func() *family {
+		return &family{metrics: m, definitions: domain.NewTable[*definition](), accepted: map[string]*change{}}
+	})
 	return d
 }
 
@@ -133,7 +135,7 @@ func (d *Domain) List(s peer.Session, call peer.Call, req wire.ScheduleListReque
 	d.list(s, call, func(f *family) domain.Message {
 		reply := &wire.ScheduleListReply{Total: uint64(f.definitions.Len())}
 		if req.Offset < reply.Total {
-			from, _, _ := f.definitions.GetAt(int(req.Offset))
+			from := f.definitions.PathAt(int(req.Offset))
 			reply.Entries, _ = f.page(from, limit, len(domain.Encode(reply)), false)
 		}
 		return reply
@@ -236,7 +238,7 @@ func (d *Domain) Schedules(ctx context.Context, number uint32, sel pattern.Selec
 	}
 	table := func(f *family) domain.Ordered[*definition] {
 		served = f.served
-		return &f.definitions
+		return f.definitions
 	}
 	return domain.ListTable(ctx, d.Durable, number, describe, table, func(def *definition) (definition, bool) { return *def, sel.Matches(def.route) })
 }

@@ -3,8 +3,6 @@ package schedule
 import (
 	"time"
 
-	"github.com/tidwall/btree"
-
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
@@ -48,9 +46,9 @@ type change struct{ *definition }
 type family struct {
 	domain.Base
 	metrics      *metrics.Schedule
-	definitions  btree.Map[string, *definition] // by path, as they are flushed (ST-04)
-	accepted     map[string]*change             // the last of a path that is not flushed
-	count, bytes int64                          // with those
+	definitions  *domain.Table[*definition] // as they are flushed (ST-04)
+	accepted     map[string]*change         // the last of a path that is not flushed
+	count, bytes int64                      // with those
 
 	served minute        // the last whose round has begun (H-12)
 	round  *round        // nil when that has ended
@@ -61,6 +59,15 @@ type family struct {
 type round struct {
 	from              string // path
 	claiming, claimed bool
+	began             clock.Instant // when it was claimed
+	walked            int64         // charges of the definitions before from
+	count, bytes      int           // of the occurrences of this burst
+	resumeAt          clock.Instant // with the next one
+}
+
+// burstIsOver reports whether more occurrences at once would ask too much of the NOTIFY budget of a session.
+func (r *round) burstIsOver() bool {
+	return r.count >= bounds.StorageSliceMax || r.bytes >= bounds.ScheduleBurstBytesMax
 }
 
 // latest returns the definition of a path after all accepted changes, or nil.
@@ -143,7 +150,7 @@ func (f *family) page(from string, limit uint64, frame int, continued bool) (ent
 func (f *family) Due() clock.Instant {
 	switch {
 	case f.round != nil && !f.round.claiming:
-		return 0
+		return min(f.Base.Due(), f.round.resumeAt)
 	case f.round == nil && f.definitions.Len() > 0:
 		return min(f.Base.Due(), f.lookAt)
 	}
@@ -164,7 +171,7 @@ func (f *family) Serve(now clock.Instant) {
 		}
 		f.served, f.round = present, &round{}
 	}
-	if !f.round.claiming && !f.Notifying() && f.walk() {
+	if !f.round.claiming && f.round.resumeAt <= now && !f.Notifying() && f.walk() {
 		if f.round.claimed {
 			f.metrics.LagSeconds.Observe(f.Clock.Wall().Sub(f.served.start()).Seconds())
 		}
@@ -177,29 +184,48 @@ func (f *family) walk() (ended bool) {
 	r, start, seen := f.round, f.served.start(), 0
 	ended = true
 	f.definitions.Ascend(r.from, func(path string, def *definition) bool {
-		due := def.since < f.served && def.when.Matches(start)
-		if r.from, seen = path, seen+1; seen > bounds.StorageSliceMax || f.Notifying() || due && !r.claimed {
-			ended, r.claiming = false, due && !r.claimed
-		} else if due {
-			f.deliver(def)
+		r.from, seen = path, seen+1
+		switch due := def.since < f.served && def.when.Matches(start); {
+		case seen > bounds.StorageSliceMax || f.Notifying():
+		case due && !r.claimed:
+			f.claim(r)
+		case due && r.burstIsOver():
+			f.pause(r)
+		default:
+			if r.walked += def.charge(); due {
+				f.deliver(def)
+			}
+			return true
 		}
-		return ended
+		ended = false
+		return false
 	})
-	if r.claiming { // H-07
-		var batch store.Batch
-		batch.Set(store.ScheduleClaims.Key(f.Number, "", nil), store.AppendNumbers(nil, uint64(f.served)))
-		f.Submit(batch, 0, func() { r.claiming, r.claimed = false, true })
-	}
 	return ended
+}
+
+// claim stops the round until its minute is flushed (H-07).
+func (f *family) claim(r *round) {
+	var batch store.Batch
+	batch.Set(store.ScheduleClaims.Key(f.Number, "", nil), store.AppendNumbers(nil, uint64(f.served)))
+	r.claiming = true
+	f.Submit(batch, 0, func() { r.claiming, r.claimed, r.began = false, true, f.Clock.Now() })
+}
+
+// pause spreads the bursts of a round over schedule_spread_ms (H-08). The walk is faster than any reader, and to wait for a session without
+// room instead would let it hold up the others (W-84).
+func (f *family) pause(r *round) {
+	part := float64(r.walked) / float64(max(f.bytes, r.walked))
+	r.count, r.bytes, r.resumeAt = 0, 0, r.began.Add(time.Duration(part*float64(bounds.ScheduleSpreadMs*time.Millisecond)))
 }
 
 // deliver is H-09 and H-10.
 func (f *family) deliver(def *definition) {
 	def.last = f.served
+	f.round.count, f.round.bytes = f.round.count+1, f.round.bytes+def.size()
 	f.metrics.OccurrencesTotal.Inc()
 	message := func() domain.Message { return &wire.ScheduleNotify{ConcreteRoute: def.Route, Payload: def.Payload} }
 	if def.Mode == wire.ScheduleDeliveryModeSingle {
-		def.receiver = f.NotifyOne(def.route, def.receiver, message)
+		f.NotifyOne(def.route, &def.receiver, message)
 	} else {
 		f.Notify(def.route, message)
 	}

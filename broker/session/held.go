@@ -101,7 +101,7 @@ func (s *Session) awaitResumed() {
 func (s *Session) Congested() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.ending || s.congestedLocked()
+	return s.ending || s.congestedLocked() || int64(len(s.held.resumed)) > s.hub.pause.frames
 }
 
 // replyLocked enqueues a first reply, or keeps it for its place in line. False: the session ends.

@@ -85,7 +85,7 @@ type Table byte
 const (
 	KVPairs        Table = 'k' // path, key: value
 	QueueBodies    Table = 'b' // id: body
-	QueueMessages  Table = 'q' // path, id: due, size, attempts, dead
+	QueueMessages  Table = 'q' // path, id: due, size, attempts, state, delay
 	QueueIDs       Table = 'i' // the largest id that may be in use
 	StreamHeads    Table = 'h' // path: next, first, bytes, oldest, newest
 	StreamRecords  Table = 'r' // path, offset: record

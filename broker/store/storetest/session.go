@@ -18,6 +18,8 @@ type Session struct {
 	// FamilyNumber is 1 at first. With Full no push finds room, and the session is congested. With Unlabelled requests have no label.
 	FamilyNumber     uint32
 	Full, Unlabelled bool
+	// With Slow what Resume is given waits for CatchUp.
+	Slow bool
 
 	world  *World
 	power  *power
@@ -29,6 +31,7 @@ type Session struct {
 	pushes   [][]byte
 	ended    []uint64
 	closed   bool
+	resumed  []func()
 }
 
 // Session returns a new session.
@@ -137,11 +140,20 @@ func (s *Session) Ended() []uint64 {
 	return slices.Clone(s.ended)
 }
 
+// CatchUp runs what Slow has kept waiting.
+func (s *Session) CatchUp() {
+	s.mu.Lock()
+	resumed := s.resumed
+	s.resumed = nil
+	s.mu.Unlock()
+	for _, work := range resumed {
+		work()
+	}
+}
+
 // End ends the session.
 func (s *Session) End() {
-	s.mu.Lock()
-	s.closed = true
-	s.mu.Unlock()
+	s.Close(wire.CloseGoingAway)
 	for _, d := range s.world.domains() {
 		d.(served).CloseSession(s)
 	}
@@ -155,12 +167,28 @@ func (s *Session) Negotiated() bool                                    { return 
 func (s *Session) Authorize(wire.AccessLevel, pattern.Selector) bool   { return true }
 func (s *Session) AuthorizeRoute(wire.AccessLevel, pattern.Route) bool { return true }
 func (s *Session) Hold(call peer.Call) peer.Call                       { return call }
-func (s *Session) Resume(work func())                                  { work() }
 func (s *Session) Congested() bool                                     { return s.Full }
 func (s *Session) Reply(call peer.Call, value []byte) bool             { return s.answer(call, 0, value) }
 
 func (s *Session) Refuse(call peer.Call, code wire.Code, _ string) bool {
 	return s.answer(call, code, nil)
+}
+
+// Close lets the session take nothing more. The domains learn of it by End.
+func (s *Session) Close(wire.CloseReason) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.closed = true
+}
+
+func (s *Session) Resume(work func()) {
+	if !s.Slow {
+		work()
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.resumed = append(s.resumed, work)
 }
 
 func (s *Session) Park(call peer.Call) peer.Call {

@@ -148,6 +148,9 @@ func (w *World) Retain(rules stream.Rules) { w.options.Retention = rules }
 // Stall lets every write wait until Resume.
 func (w *World) Stall() { w.gate.stall(true) }
 
+// Unstall ends Stall, and gives the domains no turn.
+func (w *World) Unstall() { w.gate.stall(false) }
+
 // Resume ends Stall, and settles.
 func (w *World) Resume() {
 	w.gate.stall(false)

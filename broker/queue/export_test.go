@@ -1,0 +1,17 @@
+package queue
+
+// LooksAtParked returns how many entries of the index of parked requests were looked at.
+func (d *Domain) LooksAtParked() (n uint64) {
+	for _, b := range d.All {
+		n += b.Family.line.Work().Examined
+	}
+	return n
+}
+
+// Clients returns of how many sessions something is kept.
+func (d *Domain) Clients() (n int) {
+	for _, b := range d.All {
+		n += len(b.Family.clients)
+	}
+	return n
+}
