@@ -71,7 +71,7 @@ func eachSeed(t *testing.T, test func(tb testing.TB, seed uint64)) int64 {
 			return uint64(n), n < int64(*seeds)
 		}
 	}
-	for range 3 * runtime.GOMAXPROCS(0) { // one that waits for its store finds other work for its core
+	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
 			for n, ok := more(); ok && !t.Failed(); n, ok = more() {
 				(&seeded{TB: t, seed: n}).run(test)
