@@ -4,7 +4,7 @@
 #
 # Without keys of tokens the broker does not start, because everybody who reaches the container would be served. For tokens whose claim "tid" is acme:
 #
-#   docker run -p 4191:4191 -p 4190:4190 -v ./hmac_secret:/run/secrets/hmac_secret:ro \
+#   docker run -p 4191:4191 -p 4190:4190 -v fitz:/var/lib/fitz -v ./hmac_secret:/run/secrets/hmac_secret:ro \
 #     -e FITZ_HMAC_SECRET_FILE=/run/secrets/hmac_secret -e FITZ_FAMILY_MAP=acme=1 fitz
 #
 # --stop-timeout has to be above drain_grace_ms, 25 s, or the sessions have no time to move.
@@ -17,18 +17,23 @@ WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-RUN go run ./tools/cmd/fitz-release build --target "$TARGETOS/$TARGETARCH" --commit "$COMMIT" --out /out
+RUN go run ./tools/cmd/fitz-release build --target "$TARGETOS/$TARGETARCH" --commit "$COMMIT" --out /out && mkdir /out/state
 
 FROM scratch
 ARG COMMIT=unknown
 LABEL org.opencontainers.image.title="fitzd" \
-      org.opencontainers.image.description="Fitz lease broker" \
+      org.opencontainers.image.description="Fitz broker" \
       org.opencontainers.image.licenses="Apache-2.0" \
       org.opencontainers.image.revision="$COMMIT"
 # Certificate authorities, for key sets that are fetched by https.
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-certificates.crt
 COPY LICENSE NOTICE THIRD_PARTY_NOTICES.md /licenses/
 COPY --from=build /out/fitzd /out/fitz /usr/bin/
+# The data is in fitz-data of the working directory. It is not named, so that a container that cannot write there still serves leases, notices and
+# calls. With FITZ_DATA_DIR=/var/lib/fitz/fitz-data such a container does not start.
+COPY --from=build --chown=65532:65532 /out/state /var/lib/fitz
+VOLUME /var/lib/fitz
+WORKDIR /var/lib/fitz
 # Clients come from outside of the container, so they need tokens. The admin listener is for the container itself; metrics for others need
 # FITZ_ADMIN=:4192 and FITZ_ADMIN_TOKEN_FILE.
 ENV PATH=/usr/bin \

@@ -113,6 +113,7 @@ tasks:
       - go test -timeout 20m ./conformance
       - go test -race -short -timeout 20m ./tools/...
       - task: test:long
+      - go test -count 1 -timeout 60m -run '^TestPowerCut$' -v ./broker/store -seed-time 30m
       - task: fleet
       - task: conformance:repeat
       - task: test:fuzz
@@ -219,6 +220,9 @@ tasks:
     cmds:
       - go test -count 1 -timeout 60m -run '^TestLinearizable$' ./broker/lease -histories {{.HISTORIES | default "100000"}}
       - go test -count 1 -timeout 60m -run '^TestModel$' ./broker/rpc -histories {{.HISTORIES | default "100000"}}
+      - go test -count 1 -timeout 60m -run '^(TestLinearizable|TestModelInMemory|TestFlippedBit)$' -v ./broker/store -seeds {{.SEEDS | default "20000"}}
+      - go test -count 1 -timeout 60m -run '^TestScanWhileOthersWrite$' ./broker/kv -keys 1000000
+      - go test -count 1 -timeout 120m -run '^TestKilled$' -v ./broker/cmd/fitzd -kills {{.KILLS | default "1000"}}
       - go test -count 1 -timeout 120m -run '^(TestModel|TestLongFilteredRead)$' -v ./broker/stream -crashes {{.CRASHES | default "100000"}} -records 10000000
       - go test -count 1 -timeout 60m ./broker/queue ./broker/schedule ./internal/cron -full
       - FITZ_SCHEDULES={{.SCHEDULES | default "10000"}} go test -count 1 -timeout 60m ./sdk-templates/go/fitz

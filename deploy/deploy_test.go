@@ -72,7 +72,7 @@ func TestCommentsOfTheSampleAreRight(t *testing.T) {
 		}
 		lines = append(lines, line)
 	}
-	for _, want := range []string{"auth", "hmac_secret_file", "tls_cert", "admin_token_file", "limits"} {
+	for _, want := range []string{"auth", "hmac_secret_file", "tls_cert", "admin_token_file", "stream_retention", "limits"} {
 		if !slices.Contains(hidden, want) {
 			t.Errorf("the sample does not show %s", want)
 		}
@@ -144,6 +144,25 @@ func TestUnitLeavesRoomForTheBroker(t *testing.T) {
 	}
 }
 
+// The broker finds the directory that the unit makes, and is started again unless its start was refused (ST-05, ST-07).
+func TestUnitKeepsDataAndRestarts(t *testing.T) {
+	u := unit(t)
+	dir := "/var/lib/" + only(t, u["StateDirectory"], "StateDirectory")
+	if c, _, err := load([]string{"--config", sampleFile}, map[string]string{"STATE_DIRECTORY": dir}); err != nil || c.DataDir != dir || c.Storage != config.StorageLocal {
+		t.Errorf("%+v, %v", c, err)
+	}
+	for name, want := range map[string]string{
+		"Restart": "on-failure", "RestartPreventExitStatus": "2", "StartLimitIntervalSec": "0", "Environment": "GOTRACEBACK=crash", "StateDirectoryMode": "0700",
+	} {
+		if got := only(t, u[name], name); got != want {
+			t.Errorf("%s=%s, want %q", name, got, want)
+		}
+	}
+	if len(u["SuccessExitStatus"]) > 0 {
+		t.Error("a failure counts as a success")
+	}
+}
+
 // The unit starts fitzd with flags that it has.
 func TestUnitStartsFitzd(t *testing.T) {
 	words := strings.Fields(only(t, unit(t)["ExecStart"], "ExecStart"))
@@ -202,7 +221,7 @@ func dockerfile(t *testing.T) [][]instruction {
 			continue
 		case "FROM":
 			stages = append(stages, nil)
-		case "ARG", "COPY", "ENTRYPOINT", "ENV", "EXPOSE", "HEALTHCHECK", "LABEL", "RUN", "STOPSIGNAL", "USER", "WORKDIR":
+		case "ARG", "COPY", "ENTRYPOINT", "ENV", "EXPOSE", "HEALTHCHECK", "LABEL", "RUN", "STOPSIGNAL", "USER", "VOLUME", "WORKDIR":
 		default:
 			t.Fatalf("unknown instruction %q", line)
 		}
@@ -283,7 +302,8 @@ func TestImageCopiesWhatIsThere(t *testing.T) {
 			words := strings.Fields(i.rest)
 			if words[0] == "--from=build" {
 				for _, name := range words[1 : len(words)-1] {
-					if name != "/etc/ssl/certs/ca-certificates.crt" && !isProgram(strings.TrimPrefix(name, "/out/")) {
+					made := name == "/etc/ssl/certs/ca-certificates.crt" || strings.Contains(read(t, root+"/Dockerfile"), "mkdir "+name+"\n")
+					if !made && !strings.HasPrefix(name, "--") && !isProgram(strings.TrimPrefix(name, "/out/")) {
 						t.Errorf("the first stage does not make %s", name)
 					}
 				}
@@ -350,6 +370,24 @@ func TestImageIsSafeUnlessToldOtherwise(t *testing.T) {
 	}
 	if len(c.Listeners) != len(settings.Listeners) {
 		t.Errorf("%d listeners", len(c.Listeners))
+	}
+}
+
+// The data directory is in a volume that belongs to the user of the image. It is not named, so that a container without it starts (ST-08).
+func TestImageHasAPlaceForData(t *testing.T) {
+	final, env := dockerfile(t)[1], environment(t)
+	withKeys(env)
+	c, _, err := load(nil, env)
+	if err != nil {
+		t.Fatal(err)
+	}
+	volume := the(t, final, "VOLUME")
+	if dir := path.Join(the(t, final, "WORKDIR"), c.DataDir); path.Dir(dir) != volume || c.DataDirFrom != "" {
+		t.Errorf("the data is in %s (%s), the volume is %s", dir, c.DataDirFrom, volume)
+	}
+	first := slices.IndexFunc(final, func(i instruction) bool { return strings.HasSuffix(i.rest, volume) })
+	if i := final[first]; i.word != "COPY" || !strings.Contains(i.rest, "--chown="+the(t, final, "USER")+" ") {
+		t.Errorf("%s %s makes %s for another user", i.word, i.rest, volume)
 	}
 }
 

@@ -18,7 +18,12 @@ log_format: json
 # tls_cert: /run/credentials/fitzd.service/fitz_tls_cert.pem
 # tls_key: /run/credentials/fitzd.service/fitz_tls_key.pem
 
-# Metrics for other machines need a token.
+# KV, queues, streams and schedules are kept in /var/lib/fitz, which the service gets from systemd. A stream keeps everything unless a rule matches it.
+#
+# storage: local
+# stream_retention: {"stream://acme/**": age=72h bytes=1000000000}
+
+# Metrics for other machines need a token. So do backups, dead letters and whatever changes data, also on this machine.
 #
 # admin: "0.0.0.0:4192"
 # admin_token_file: /run/credentials/fitzd.service/fitz_admin_token
@@ -28,3 +33,4 @@ log_format: json
 #
 # limits:
 #   connections_max: 10000
+#   queue_attempts_max: 10

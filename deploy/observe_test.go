@@ -233,7 +233,8 @@ func TestDashboard(t *testing.T) {
 			t.Errorf("there is no metric %s to leave out", name)
 		}
 	}
-	want := []string{"Broker", "Sessions", "Leases", "Lateness of expiry", "Queue depths", "Refusals", "Slow consumers", "Memory and garbage collection", "TLS and reload", "Notices", "Calls"}
+	want := []string{"Broker", "Sessions", "Leases", "Lateness of expiry", "Queue depths", "Refusals", "Slow consumers", "Memory and garbage collection", "TLS and reload", "Notices", "Calls",
+		"Store", "KV", "Queues", "Streams", "Schedules"}
 	if !slices.Equal(rows, want) {
 		t.Errorf("rows %v", rows)
 	}

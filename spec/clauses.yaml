@@ -110,34 +110,34 @@ clauses:
   E-04: {proof: [{test: codegen/golang/wiretest TestCodes}, {test: codegen/golang/wiretest TestRefusals}, {scenario: client/ERROR-LAYOUTS}]}
   E-05: {proof: [{test: codegen/golang/wiretest TestRefusals}, {scenario: client/ERROR-LAYOUTS}]}
   E-10: {proof: [{test: broker/lease TestCommandDeadline}, {test: broker/lease TestPausedFamily}]}
-  E-11: {proof: [{test: broker/stream TestDeadlinesOnAStalledDisk}]}
+  E-11: {proof: [{test: broker/stream TestDeadlinesOnAStalledDisk}, {test: broker/kv TestDeadline}, {test: broker/cmd/fitzd TestSlowFlush}]}
   E-12: {proof: [{test: broker/lease TestStop}, {test: broker/lease TestStopBesideAPage}]}
   # kv.md
-  K-01: {proof: [{scenario: kv/KV-CHECKS}, {scenario: kv/KV-DENIED}, {scenario: storage/STORAGE-KILL}]}
-  K-02: {proof: [{scenario: kv/KV-TRANSACTIONS}]}
-  K-03: {proof: [{scenario: kv/KV-TRANSACTIONS}]}
-  K-04: {proof: [{scenario: kv/KV-SCAN}, {scenario: kv/KV-TRANSACTIONS}]}
-  K-05: {proof: [{scenario: kv/KV-CHECKS}]}
-  K-06: {proof: [{scenario: kv/KV-CHECKS}]}
-  K-07: {proof: [{scenario: kv/KV-SIZES}]}
-  K-08: {proof: [{scenario: kv/KV-TRANSACTIONS}]}
-  K-09: {proof: [{scenario: kv/KV-CHECKS}, {scenario: kv/KV-SCAN}]}
-  K-10: {proof: [{scenario: kv/KV-SCAN}]}
-  K-11: {proof: [{scenario: kv/KV-SCAN}, {scenario: kv/KV-SIZES}]}
-  K-12: {proof: [{scenario: kv/KV-SCAN}]}
-  K-13: {proof: [{scenario: kv/KV-SCAN}]}
-  K-14: {proof: [{scenario: kv/KV-ENDS}]}
-  K-15: {proof: [{scenario: kv/KV-BOUNDS}]}
-  K-16: {proof: [{scenario: kv/KV-BOUNDS}]}
-  K-17: {later: the KV domain}
-  K-18: {proof: [{scenario: storage/STORAGE-KILL}]}
-  K-19: {proof: [{scenario: kv/KV-NOTIFY}]}
-  K-20: {proof: [{scenario: kv/KV-DENIED}, {scenario: kv/KV-TRANSACTIONS}]}
-  K-21: {proof: [{scenario: storage/STORAGE-PIPELINE}]}
-  K-22: {proof: [{scenario: kv/KV-NOTIFY}, {scenario: kv/KV-TRANSACTIONS}]}
-  K-23: {proof: [{scenario: kv/KV-BOUNDS}, {scenario: kv/KV-CHECKS}]}
-  K-24: {proof: [{scenario: kv/KV-BOUNDS}]}
-  K-25: {proof: [{scenario: kv/KV-ENDS}]}
+  K-01: {proof: [{scenario: kv/KV-CHECKS}, {scenario: kv/KV-DENIED}, {scenario: storage/STORAGE-KILL}, {test: broker/kv TestPersistence}]}
+  K-02: {proof: [{scenario: kv/KV-TRANSACTIONS}, {test: broker/kv TestIsolation}]}
+  K-03: {proof: [{scenario: kv/KV-TRANSACTIONS}, {test: broker/kv TestIsolation}, {test: broker/kv TestScanWhileOthersWrite}]}
+  K-04: {proof: [{scenario: kv/KV-SCAN}, {scenario: kv/KV-TRANSACTIONS}, {test: broker/kv TestIsolation}, {test: broker/kv TestScanBounds}]}
+  K-05: {proof: [{scenario: kv/KV-CHECKS}, {test: broker/kv TestIsolation}]}
+  K-06: {proof: [{scenario: kv/KV-CHECKS}, {test: broker/kv TestIsolation}]}
+  K-07: {proof: [{scenario: kv/KV-SIZES}, {test: broker/kv TestSizes}]}
+  K-08: {proof: [{scenario: kv/KV-TRANSACTIONS}, {test: broker/kv TestOrderOfChecks}]}
+  K-09: {proof: [{scenario: kv/KV-CHECKS}, {scenario: kv/KV-SCAN}, {test: broker/kv TestOrderOfChecks}, {test: broker/kv TestScanBounds}]}
+  K-10: {proof: [{scenario: kv/KV-SCAN}, {test: broker/kv TestScanBounds}]}
+  K-11: {proof: [{scenario: kv/KV-SCAN}, {scenario: kv/KV-SIZES}, {test: broker/kv TestScanBounds}, {test: broker/kv TestSizes}]}
+  K-12: {proof: [{scenario: kv/KV-SCAN}, {test: broker/kv TestScanWhileOthersWrite}]}
+  K-13: {proof: [{scenario: kv/KV-SCAN}, {test: broker/kv TestNarrowLimit}]}
+  K-14: {proof: [{scenario: kv/KV-ENDS}, {test: broker/kv TestIdleAndAge}, {test: broker/kv TestSessionEndsWhileItsBeginWaits}]}
+  K-15: {proof: [{scenario: kv/KV-BOUNDS}, {test: broker/kv TestTransactionsLeftOpen}]}
+  K-16: {proof: [{scenario: kv/KV-BOUNDS}, {test: broker/kv TestBudget}]}
+  K-17: {proof: [{test: broker/kv TestDeadline}, {test: broker/kv TestEndThatIsNotAccepted}]}
+  K-18: {proof: [{scenario: storage/STORAGE-KILL}, {test: broker/kv TestPersistence}, {test: broker/store TestPowerCut}]}
+  K-19: {proof: [{scenario: kv/KV-NOTIFY}, {test: broker/kv TestNotify}]}
+  K-20: {proof: [{scenario: kv/KV-DENIED}, {scenario: kv/KV-TRANSACTIONS}, {test: broker/kv TestIsolation}]}
+  K-21: {proof: [{scenario: storage/STORAGE-PIPELINE}, {test: broker/kv TestBeginWaitsForTheCommit}, {test: broker/kv TestSessionEndsWhileItsBeginWaits}]}
+  K-22: {proof: [{scenario: kv/KV-NOTIFY}, {scenario: kv/KV-TRANSACTIONS}, {test: broker/kv TestIsolation}, {test: broker/kv TestNotify}]}
+  K-23: {proof: [{scenario: kv/KV-BOUNDS}, {scenario: kv/KV-CHECKS}, {test: broker/kv TestOrderOfChecks}]}
+  K-24: {proof: [{scenario: kv/KV-BOUNDS}, {test: broker/kv TestTotalBytes}]}
+  K-25: {proof: [{scenario: kv/KV-ENDS}, {test: broker/kv TestIdleAndAge}, {test: broker/kv TestAgePassesDuringAnOperation}]}
   K-30: {later: its tests}
   K-31: {later: its tests}
   K-32: {later: its tests}
@@ -719,14 +719,14 @@ clauses:
   H-13: {proof: [{test: broker/schedule TestBoundsOfAFamily}, {test: broker/schedule TestMemoryIsWithinItsCharge}, {scenario: schedule/SCHEDULE-DEFINE}]}
   H-20: {later: its tests}
   # storage.md
-  ST-01: {proof: [{scenario: queue/QUEUE-RESTART}, {scenario: stream/STREAM-RESTART}, {scenario: schedule/SCHEDULE-CLOCK}, {scenario: storage/STORAGE-KILL}]}
-  ST-02: {proof: [{scenario: storage/STORAGE-KILL}]}
-  ST-03: {proof: [{scenario: queue/QUEUE-RESTART}, {scenario: stream/STREAM-RESTART}, {scenario: storage/STORAGE-KILL}]}
-  ST-04: {proof: [{scenario: storage/STORAGE-PIPELINE}]}
-  ST-05: {later: its tests}
-  ST-06: {proof: [{scenario: storage/STORAGE-FULL}]}
-  ST-07: {later: its tests}
-  ST-08: {proof: [{scenario: storage/STORAGE-MEMORY}]}
+  ST-01: {proof: [{scenario: queue/QUEUE-RESTART}, {scenario: stream/STREAM-RESTART}, {scenario: schedule/SCHEDULE-CLOCK}, {scenario: storage/STORAGE-KILL}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}]}
+  ST-02: {proof: [{scenario: storage/STORAGE-KILL}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}]}
+  ST-03: {proof: [{scenario: queue/QUEUE-RESTART}, {scenario: stream/STREAM-RESTART}, {scenario: storage/STORAGE-KILL}, {test: broker/store TestPowerCut}, {test: broker/store TestBufferedChangesAreFlushedInTime}, {test: broker/cmd/fitzd TestKilled}]}
+  ST-04: {proof: [{scenario: storage/STORAGE-PIPELINE}, {test: broker/store TestLinearizable}, {test: broker/kv TestBeginWaitsForTheCommit}]}
+  ST-05: {proof: [{test: broker/cmd/fitzd TestFailingDisk}, {test: broker/store TestFlippedBit}]}
+  ST-06: {proof: [{scenario: storage/STORAGE-FULL}, {test: broker/store TestReserve}, {test: broker/cmd/fitzd TestDiskFillsAndRecovers}]}
+  ST-07: {proof: [{test: broker/cmd/fitzd TestOneOwner}, {test: broker/store TestFlippedBit}, {test: broker/store TestMissingFile}, {test: broker/store TestOtherVersion}]}
+  ST-08: {proof: [{scenario: storage/STORAGE-MEMORY}, {test: broker/store TestModelInMemory}, {test: broker/cmd/fitzd TestNoWritableDirectory}, {test: broker/config TestStorageSettings}]}
   # stream.md
   S-01: {proof: [{scenario: stream/STREAM-SCOPES}, {test: broker/stream TestSelectorsOfTheReference}, {test: broker/stream TestSelectorsThatAreRefused}]}
   S-02: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-GLOBAL}, {scenario: stream/STREAM-NOTIFY}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestAliases}, {test: broker TestStreamPermissions}]}
@@ -795,14 +795,14 @@ clauses:
   W-37: {proof: [{test: broker/session TestDrain}, {test: broker TestShutdown}, {test: broker/cmd/fitzd TestSignals}, {test: broker/session TestDrainForReplacement}, {test: broker TestDrainLosesNothing}, {test: broker/cmd/fitzd TestReplacementSignal}, {test: broker/session TestFirstMessageDuringADrain}]}
   W-38: {proof: [{test: broker TestFleetComesBack}, {test: broker TestSilentPeersGiveWayToOthers}, {test: broker TestUnreadConnectionsAreReset}, {test: broker/transport TestNothingIsAcceptedAtTheBound}, {test: broker TestConnectionsMax}, {test: broker TestPreauthLimits}, {test: broker TestTLSHandshakesGiveWay}, {test: broker TestSiegeOfEveryKind}]}
   W-39: {proof: [{scenario: auth/W-39-EXPIRED-LATER}, {test: broker/session TestClauseW39}]}
-  W-40: {proof: [{test: broker TestPipelinedRequestsKeepTheirOrder}, {test: broker TestRequestsBehindAWaitingOne}]}
-  W-41: {proof: [{test: broker TestPipelinedRequestsKeepTheirOrder}]}
+  W-40: {proof: [{test: broker TestPipelinedRequestsKeepTheirOrder}, {test: broker TestRequestsBehindAWaitingOne}, {test: broker/kv TestBeginWaitsForTheCommit}]}
+  W-41: {proof: [{test: broker TestPipelinedRequestsKeepTheirOrder}, {test: broker/session TestHeldReplyKeepsItsPlace}]}
   W-42: {proof: [{test: broker/session TestUnlabelledWaiting}, {test: broker/lease TestWaitersAreServedInOrder}]}
   W-43: {proof: [{test: broker/queue TestUnlabelledWaitsBehindParked}, {scenario: queue/QUEUE-UNLABELLED}]}
   W-44: {proof: [{test: sdk-templates/go/package/tests TestNoCrosstalk}, {scenario: client/WIRE-REPLIES-MIXED}]}
   W-45: {proof: [{test: broker/lease TestOrderOfFrames}, {test: broker/lease TestAcquireAppliesWhatIsDueFirst}, {test: broker/lease TestSlicedFanout}]}
   W-46: {proof: [{test: broker/lease TestSubscribeReplyComesFirst}]}
-  W-47: {proof: [{scenario: storage/STORAGE-PIPELINE}]}
+  W-47: {proof: [{scenario: storage/STORAGE-PIPELINE}, {test: broker/session TestHeldReplyKeepsItsPlace}, {test: broker/session TestRepliesInLineAreCharged}, {test: broker/cmd/fitzd TestSlowFlush}]}
   W-50: {proof: [{test: broker/session TestClosingRules}, {test: broker/session TestFeaturesNeedTheHello}]}
   W-51: {proof: [{test: broker/session TestRefusalsBeforeTheDomainAreLabelled}, {test: broker/session TestLabelsInFlight}, {test: broker/lease TestDeferredRepliesPerLabel}]}
   W-52: {proof: [{test: broker/session TestLabelsOnControlRecordsAreDropped}, {test: broker/session TestLabelOnControlRecord}]}
@@ -824,15 +824,15 @@ clauses:
   W-70: {proof: [{test: broker/lease TestCancelOneOfSeveral}]}
   W-71: {proof: [{test: broker/lease TestCancelTheLast}, {test: broker TestCancelWaitingAcquire}]}
   W-72: {proof: [{scenario: queue/QUEUE-PARKED}]}
-  W-73: {proof: [{test: broker/session TestCancelCompleted}, {test: broker/session TestCancelLosesAgainstGrant}]}
+  W-73: {proof: [{test: broker/session TestCancelCompleted}, {test: broker/session TestCancelLosesAgainstGrant}, {test: broker/session TestCancelOfAHeldRequest}]}
   W-74: {proof: [{test: broker/session TestCancelCompleted}]}
   W-75: {proof: [{test: broker/session TestCancelCompleted}]}
   W-76: {proof: [{test: broker/lease TestCancelComesAfterWhatIsDue}, {test: broker/lease TestCancelTheLast}, {test: broker/session TestCancelLosesAgainstGrant}]}
   W-77: {proof: [{test: broker/session TestCancelWaiting}, {test: broker/lease TestCancelOneOfSeveral}]}
   W-78: {proof: [{test: broker/session TestCancelLosesAgainstGrant}, {test: broker/lease TestCancelComesAfterWhatIsDue}]}
-  W-79: {proof: [{test: broker/session TestCancelMemoryIsARing}, {test: broker/session TestCancelCompleted}, {test: broker/session TestLabelsOnControlRecordsAreDropped}]}
+  W-79: {proof: [{test: broker/session TestCancelMemoryIsARing}, {test: broker/session TestCancelCompleted}, {test: broker/session TestLabelsOnControlRecordsAreDropped}, {test: broker/session TestCancelOfAHeldRequest}, {test: broker/session TestHeldRequestsPauseReading}]}
   W-80: {proof: [{test: broker/session TestDeferredRepliesHaveNoBudget}, {test: broker/session TestLateRepliesHaveNoBudget}]}
-  W-81: {proof: [{test: broker/session TestReadPause}, {test: broker/session TestReadPauseBytes}, {test: broker/session TestInboundTotal}, {test: broker/session TestReceiveBufferIsGivenBack}, {test: broker TestSiege}, {test: broker TestWaitingRequestsDoNotCutTheirClient}]}
+  W-81: {proof: [{test: broker/session TestReadPause}, {test: broker/session TestReadPauseBytes}, {test: broker/session TestInboundTotal}, {test: broker/session TestReceiveBufferIsGivenBack}, {test: broker TestSiege}, {test: broker TestWaitingRequestsDoNotCutTheirClient}, {test: broker/session TestHeldRequestsPauseReading}, {test: broker/cmd/fitzd TestClientStopsReadingAScan}]}
   W-82: {proof: [{test: broker/session TestWriteTimeout}, {test: broker/session TestSlowReaderIsNotCut}, {test: broker/session TestOutboundTotal}, {test: broker/session TestPushesGoBeforeSessions}, {scenario: session/W-82-REGISTRATIONS}, {test: broker/transport TestWritesOverTLSGoOnAfterDeadlines}]}
   W-83: {proof: [{test: broker/lease TestSlowConsumer}, {test: broker/session TestNotifyBudget}, {scenario: subscription/SUB-OVERFLOW}]}
   W-84: {proof: [{test: broker/session TestSlowSessionStillReads}, {test: broker TestSiege}, {test: broker/session TestResume}, {test: broker TestSlowReadHoldsUpNobody}]}

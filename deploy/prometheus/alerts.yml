@@ -187,3 +187,99 @@ groups:
         annotations:
           summary: "Calls at {{ $labels.instance }} wait for credit"
           description: Their workers are all busy, stuck or gone. /v1/rpc/workers?family=N&pattern=rpc://** shows whose credit is used up; add workers or raise their concurrency.
+
+      - alert: FitzStoreNotOpen
+        expr: fitz_storage_open == 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} refuses KV, queues, streams and schedules"
+          description: >-
+            It has found no directory that it can write, or is still reading its data. /v1/status has the reason. A broker that is meant for leases, notices and calls
+            alone runs with --storage memory.
+
+      - alert: FitzStorageReserveReached
+        expr: fitz_storage_free_bytes < fitz_storage_reserve_bytes
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} takes no more data"
+          description: >-
+            Whatever adds data is refused; reading and removing go on. Enlarge the file system, or purge queues, drop records and delete keys. An old snapshot keeps
+            what was removed. Never remove a file of the data directory.
+
+      - alert: FitzStorageNearReserve
+        expr: fitz_storage_free_bytes < 2 * fitz_storage_reserve_bytes
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has little room left for data"
+          description: >-
+            At storage_reserve_bytes it refuses whatever adds data. Look for streams without retention, queues without consumers and other users of the file system.
+
+      - alert: FitzFlushSlow
+        expr: histogram_quantile(0.99, sum by (le, job, instance) (rate(fitz_storage_flush_seconds_bucket[5m]))) > 0.1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} flushes slowly"
+          description: >-
+            One in a hundred flushes takes more than 100 ms. Every durable write waits that long, and storage_flush_ms no longer holds. Look at the load and the
+            throughput limit of the disk.
+
+      - alert: FitzDiskHangs
+        expr: fitz_storage_writing_seconds > 10
+        labels: {severity: page}
+        annotations:
+          summary: "A write of {{ $labels.instance }} does not return"
+          description: >-
+            No change is answered meanwhile, and requests end at their deadlines with an unknown outcome. Leases, notices and calls go on. Look at the log of the
+            kernel, and at the connection to the volume.
+
+      - alert: FitzWriteStalls
+        expr: increase(fitz_storage_write_stalls_total[10m]) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Writes of {{ $labels.instance }} wait for compactions"
+          description: >-
+            Data comes faster than the disk can sort it. A larger storage_memtable_bytes takes up bursts; a lasting load needs a faster disk.
+
+      - alert: FitzQueueMessageOld
+        expr: fitz_queue_oldest_seconds > 900
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A message at {{ $labels.instance }} has waited for a quarter of an hour"
+          description: >-
+            Its consumers are gone or too few, or it fails again and again. /v1/queues?family=N&selector=queue://** has the age for each queue; queue_attempts_max sets
+            failing messages aside.
+
+      - alert: FitzDeadLetters
+        expr: fitz_queue_messages{state="dead"} > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has dead letters"
+          description: >-
+            Messages have failed queue_attempts_max times. They stay, and count for the bounds of their queue, until an operator returns or drops them with fitz queue dead.
+
+      - alert: FitzSchedulesLate
+        expr: histogram_quantile(0.99, sum by (le, job, instance) (rate(fitz_schedule_lag_seconds_bucket[10m]))) > 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} delivers schedules late"
+          description: >-
+            A minute takes more than a second to deliver. It is claimed on the disk first, so look at the time of a flush, then at CPU and at how many definitions share
+            the minute.
+
+      - alert: FitzRetentionBehind
+        expr: min_over_time(fitz_stream_retention_backlog[30m]) > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Retention at {{ $labels.instance }} does not catch up"
+          description: >-
+            Streams have held more than their rules allow for half an hour, and the disk fills. Look at write stalls, and at /v1/streams?family=N&selector=stream://** for
+            the streams that grow.

@@ -8,9 +8,11 @@ maintainer: The Fitz Authors
 section: net
 priority: optional
 description: |
-  lease broker and its command line
+  broker for coordinating services, and its command line
   Fitz coordinates fleets of workers through leases: one live holder, a time to
-  live, a fencing token, waiters served first in, first out.
+  live, a fencing token, waiters served first in, first out. It also has
+  notices, calls, and on its disk a key-value store, queues, streams and
+  schedules. Their data in /var/lib/fitz stays when the package is purged.
 # The scripts only call systemd. They never start the broker, and never restart one that runs: its leases would be gone.
 scripts:
   postinstall: reload.sh
