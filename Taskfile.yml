@@ -128,7 +128,7 @@ tasks:
       - go -C tools/peers vet ./...
       - go -C tools/peers test ./...
       - task: bench:peers
-        vars: {CLI_ARGS: --round 20ms --rounds 2 --largest 10000 --out .task/peers}
+        vars: {CLI_ARGS: --round 20ms --rounds 2 --largest 10000 --gigabytes 0.01 --out .task/peers}
 
   test:unit:
     desc: Unit and property tests, with short histories
@@ -253,7 +253,8 @@ tasks:
         vars: {CLI_ARGS: -benchtime 1x}
 
   bench:peers:
-    desc: The broker beside Redis, NATS and etcd, and its cost curves, in five minutes; arguments after -- go to tools/peers
+    desc: The broker beside Redis, NATS and etcd, and its cost curves, in ten minutes; arguments after -- go to tools/peers
+    env: {CGO_ENABLED: 0} # as a release, in which the engine of the store has its cache on the heap of Go
     preconditions:
       - {sh: 'test {{OS}} = linux', msg: "bench:peers pins processes to cores, for which it needs Linux"}
     cmds:

@@ -14,6 +14,8 @@ import (
 const (
 	answerTimeout = time.Minute      // after the end of a round
 	benchTimeout  = 15 * time.Minute // ends the servers, and so every read of a setup that hangs
+	tempPrefix    = "fitz-peers-"
+	tailRounds    = 3 // a round for a 99th percentile is that many times as long
 )
 
 // A claim is what the page says about a row.
@@ -23,7 +25,8 @@ type claim struct {
 	Peer       string
 	Operation  string  // what is counted, in the singular
 	Timed      bool    // the figure is the median time of an operation, not a rate
-	Target     float64 // for ours divided by the peer's: the least of a rate, the most of a time
+	Tail       bool    `json:",omitempty"` // that time is the 99th percentile
+	Target     float64 // for ours divided by the peer's: the least of a rate, the most of a time; 0 for none
 	Guarantees string  // what one side does and the other does not
 }
 
@@ -48,6 +51,14 @@ type load struct {
 	lead   time.Duration // of load before each round, to reach a steady state
 	least  time.Duration // of a round
 	drain  func() error  // if not nil, waits for the work that a round has left in the server
+	delays delays        // if not nil, one step notes here what is timed, in place of the time of whole steps
+}
+
+// delays are the nanoseconds of operations, by their kind.
+type delays map[string][]float64
+
+func (d delays) note(kind string, began time.Time) {
+	d[kind] = append(d[kind], float64(time.Since(began)))
 }
 
 func serial(s *server, one step) *load { return &load{server: s, steps: []step{one}} }
@@ -58,10 +69,11 @@ type bench struct {
 	ctx      context.Context
 	dir      string
 	cleanups []func()
+	remark   string // what a setup has found
 }
 
 func withBench(ctx context.Context, o *options, f func(*bench) error) error {
-	dir, err := os.MkdirTemp("", "fitz-peers-")
+	dir, err := os.MkdirTemp("", tempPrefix)
 	if err != nil {
 		return err
 	}
@@ -91,19 +103,21 @@ func (b *bench) compare(r row, res *result) (err error) {
 	loads := make([]*load, len(sides))
 	for i, side := range sides {
 		if loads[i], err = side.setup(b); err == nil {
-			_, err = b.turn(loads[i], r.Timed) // grows buffers and stacks
+			_, err = b.turn(loads[i], r.claim) // grows buffers and stacks
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", side.name, err)
 		}
 	}
 	for _, i := range order(len(sides), b.rounds) {
-		one, err := b.turn(loads[i], r.Timed)
+		one, err := b.turn(loads[i], r.claim)
 		if err != nil {
 			return fmt.Errorf("%s: %w", sides[i].name, err)
 		}
 		*sides[i].into = append(*sides[i].into, one)
 	}
+	res.Remark = b.remark
+	res.takeWorst()
 	if !res.Reached() || b.profiles != "" {
 		res.Profiles, err = b.profile(r, loads[0])
 	}
@@ -124,11 +138,11 @@ func order(sides, rounds int) (turns []int) {
 }
 
 // turn measures one round, and leaves the core of the servers free for the next side.
-func (b *bench) turn(l *load, timed bool) (round, error) {
+func (b *bench) turn(l *load, c claim) (round, error) {
 	if err := b.leadIn(l); err != nil {
 		return round{}, err
 	}
-	r, err := b.measure(l, timed)
+	r, err := b.measure(l, c)
 	if err == nil && l.drain != nil {
 		err = l.drain()
 	}
@@ -145,11 +159,13 @@ func (b *bench) leadIn(l *load) (err error) {
 	return err
 }
 
-func (b *bench) measure(l *load, timed bool) (round, error) {
+func (b *bench) measure(l *load, c claim) (round, error) {
 	before, err := readClocks(l.server)
 	if err != nil {
 		return round{}, err
 	}
+	clear(l.delays)
+	timed := c.Timed && l.delays == nil
 	t, err := drive(b.ctx, l.steps, max(b.round, l.least), timed)
 	if err != nil {
 		return round{}, err
@@ -158,7 +174,11 @@ func (b *bench) measure(l *load, timed bool) (round, error) {
 	r := round{Operations: t.operations, Wall: after.wall.Sub(before.wall), Server: after.server - before.server, Client: after.client - before.client}
 	r.Figure = float64(r.Operations) / r.Wall.Seconds()
 	if timed {
-		r.Figure = median(t.times)
+		r.Figure = c.time(t.times)
+	}
+	r.Kinds = map[string]float64{}
+	for kind, times := range l.delays {
+		r.Kinds[kind] = c.time(times)
 	}
 	return r, err
 }

@@ -32,6 +32,9 @@ func (c *conn) flush() error {
 	if c.err != nil {
 		return c.err
 	}
+	if len(c.out) == 0 {
+		return nil
+	}
 	_, err := c.socket.Write(c.out)
 	c.out = c.out[:0]
 	return err

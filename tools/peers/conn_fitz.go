@@ -15,9 +15,18 @@ const lengthBytes = 4
 type fitzConn struct {
 	*conn
 	value []byte // empty, with room to encode a value
+	asked []question
 }
 
-func newFitzConn(c *conn) *fitzConn { return &fitzConn{c, make([]byte, 0, 1024)} }
+// A question is a request whose reply is not read yet.
+type question struct {
+	typ  wire.MessageType
+	into decoder // nil where the success is all that matters
+}
+
+type decoder interface{ DecodeValue([]byte) error }
+
+func newFitzConn(c *conn) *fitzConn { return &fitzConn{conn: c, value: make([]byte, 0, 1024)} }
 
 func (b *bench) dialFitz(s *server) (*fitzConn, error) {
 	raw, err := b.dial(s)
@@ -85,6 +94,25 @@ func (c *fitzConn) call(t wire.MessageType, m encoder) ([]byte, error) {
 		return nil, err
 	}
 	return c.success(t)
+}
+
+// ask appends a request for the next settle.
+func (c *fitzConn) ask(t wire.MessageType, m encoder, into decoder) {
+	c.send(t, m)
+	c.asked = append(c.asked, question{t, into})
+}
+
+// settle sends what was asked in one write, and reads a success for each request. Only the bytes of the last reply stay valid.
+func (c *fitzConn) settle() error {
+	asked, err := c.asked, c.flush()
+	c.asked = c.asked[:0]
+	for i := 0; i < len(asked) && err == nil; i++ {
+		var value []byte
+		if value, err = c.success(asked[i].typ); err == nil && asked[i].into != nil {
+			err = asked[i].into.DecodeValue(value)
+		}
+	}
+	return err
 }
 
 func (c *fitzConn) request(v verb, l *lease) {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"strconv"
 
 	"github.com/redis/go-redis/v9"
@@ -34,10 +35,18 @@ func (c redisConn) load(source string) error {
 	if err := c.flush(); err != nil {
 		return err
 	}
-	if err := c.expectLine("$40\r\n"); err != nil {
+	return c.expectBulk(redis.NewScript(source).Hash())
+}
+
+func (c redisConn) expectBulk(want string) error {
+	if err := c.expectLine("$" + strconv.Itoa(len(want)) + "\r\n"); err != nil {
 		return err
 	}
-	return c.expectLine(redis.NewScript(source).Hash() + "\r\n")
+	got, err := c.take(len(want) + len("\r\n"))
+	if err == nil && string(got[:len(want)]) != want {
+		return fmt.Errorf("got %.40q, want %.40q", got, want)
+	}
+	return err
 }
 
 // put appends text that is encoded already, and then arguments.

@@ -91,7 +91,7 @@ func (rep *report) measureCurves(ctx context.Context, o *options) error {
 // point adds the cost of a load to a curve, and returns the number of operations. Nothing alternates, so half of the rounds do.
 func (b *bench) point(c *curve, name string, l *load) (operations int, err error) {
 	var rs rounds
-	if rs, err = many(b.rounds/2, func(int) (round, error) { return b.measure(l, l.server == nil) }); err != nil {
+	if rs, err = many(b.rounds/2, func(int) (round, error) { return b.measure(l, claim{Timed: l.server == nil}) }); err != nil {
 		return 0, fmt.Errorf("%s, %s: %w", c.Title, name, err)
 	}
 	if l.server == nil {

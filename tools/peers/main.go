@@ -20,25 +20,27 @@ import (
 const curvesName = "curves"
 
 func allRows() []row {
-	return slices.Concat(leaseRows(), noticeRows(), rpcRows(), sdkRows(), libraryRows())
+	return slices.Concat(leaseRows(), noticeRows(), rpcRows(), kvRows(), storeRows(), queueRows(), streamRows(), besideRows(), sdkRows(), libraryRows())
 }
 
 type options struct {
-	rows     string
-	round    time.Duration
-	rounds   int
-	largest  int
-	cores    string
-	profiles string
-	out      string
-	render   bool
+	rows      string
+	round     time.Duration
+	rounds    int
+	largest   int
+	gigabytes float64
+	cores     string
+	profiles  string
+	out       string
+	render    bool
 }
 
 const (
-	defaultRound   = 400 * time.Millisecond
-	defaultRounds  = 6
-	defaultLargest = 1_000_000
-	smallest       = 1_000
+	defaultRound     = 400 * time.Millisecond
+	defaultRounds    = 6
+	defaultLargest   = 1_000_000
+	defaultGigabytes = 0.1
+	smallest         = 1_000
 )
 
 func main() {
@@ -49,9 +51,13 @@ func main() {
 		err = run(parseFlags())
 	}
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "peers:", err)
-		os.Exit(1)
+		exit(err)
 	}
+}
+
+func exit(err error) {
+	fmt.Fprintln(os.Stderr, "peers:", err)
+	os.Exit(1)
 }
 
 func parseFlags() *options {
@@ -59,7 +65,8 @@ func parseFlags() *options {
 	flag.StringVar(&o.rows, "rows", "*", "names or patterns with commas between them, of: "+strings.Join(rowNames(), " "))
 	flag.DurationVar(&o.round, "round", defaultRound, "time of one round")
 	flag.IntVar(&o.rounds, "rounds", defaultRounds, "rounds of each side, an even number")
-	flag.IntVar(&o.largest, "largest", defaultLargest, "largest number of leases and registrations")
+	flag.IntVar(&o.largest, "largest", defaultLargest, "largest number of leases, registrations, messages and records")
+	flag.Float64Var(&o.gigabytes, "gigabytes", defaultGigabytes, fmt.Sprint("data with which the broker is killed and started; the target is for ", restartGigabytes))
 	flag.StringVar(&o.cores, "cores", "", "`server,client`: the two cores (default the last and the first)")
 	flag.StringVar(&o.profiles, "profiles", "", "write a CPU profile of our side of every row into this `folder`")
 	flag.StringVar(&o.out, "out", "bin/peers", "write performance.md and performance/ into this `folder`")
@@ -72,7 +79,7 @@ func rowNames() (names []string) {
 	for _, r := range allRows() {
 		names = append(names, r.Name)
 	}
-	return append(names, curvesName)
+	return append(names, restartName, curvesName)
 }
 
 // choose returns the names that the patterns match. Each pattern must match one.
@@ -98,6 +105,8 @@ func (o *options) check() error {
 		return fmt.Errorf("unexpected argument %q", flag.Arg(0))
 	case o.round <= 0:
 		return errors.New("--round must be above zero")
+	case o.gigabytes <= 0:
+		return errors.New("--gigabytes must be above zero")
 	case o.rounds < 2 || o.rounds%2 != 0:
 		return errors.New("--rounds must be 2, 4, 6 and so on, so that each side goes first equally often")
 	case !slices.Contains(sizes(defaultLargest), o.largest):
@@ -139,7 +148,7 @@ func run(o *options) error {
 	return render(o.out)
 }
 
-// measure runs the chosen rows and the curves, and prints each result when it is there.
+// measure runs the chosen rows, the restart and the curves, and prints each result when it is there.
 func (rep *report) measure(ctx context.Context, o *options, chosen map[string]bool) error {
 	for _, r := range allRows() {
 		if !chosen[r.Name] {
@@ -154,6 +163,13 @@ func (rep *report) measure(ctx context.Context, o *options, chosen map[string]bo
 		}
 		res.print()
 		rep.Rows = append(rep.Rows, res)
+	}
+	if chosen[restartName] {
+		rep.Restart = new(restart)
+		if err := withBench(ctx, o, rep.Restart.measure); err != nil {
+			return fmt.Errorf("%s: %w", restartName, err)
+		}
+		fmt.Printf("%s: %s\n\n", restartName, rep.Restart)
 	}
 	if !chosen[curvesName] {
 		return nil

@@ -44,6 +44,11 @@ func (rep *report) Measured() []result {
 	return slices.DeleteFunc(slices.Clone(rep.Rows), func(r result) bool { return r.Skipped != "" })
 }
 
+// Named returns the measured rows whose names have that beginning.
+func (rep *report) Named(prefix string) []result {
+	return slices.DeleteFunc(rep.Measured(), func(r result) bool { return !strings.HasPrefix(r.Name, prefix) })
+}
+
 func (rep *report) Missed() []result { return slices.DeleteFunc(rep.Measured(), result.Reached) }
 
 // files returns the page and its plots by their names.
@@ -88,6 +93,6 @@ func render(dir string) error {
 		}
 	}
 	measured := len(rep.Measured())
-	fmt.Printf("%d of %d rows reach their target, %d skipped: %s\n", measured-len(rep.Missed()), measured, len(rep.Rows)-measured, filepath.Join(dir, pageFile))
+	fmt.Printf("%d of %d rows miss their target, %d skipped: %s\n", len(rep.Missed()), measured, len(rep.Rows)-measured, filepath.Join(dir, pageFile))
 	return nil
 }

@@ -22,7 +22,7 @@ func TestOrder(t *testing.T) {
 }
 
 func TestChoose(t *testing.T) {
-	if got, err := choose("pair*,curves", rowNames()); err != nil || len(got) != 3 {
+	if got, err := choose("pair*,curves", rowNames()); err != nil || len(got) != 4 {
 		t.Error(got, err)
 	}
 	if _, err := choose("pair,typo", rowNames()); err == nil {
@@ -42,6 +42,27 @@ func TestTargets(t *testing.T) {
 	}
 }
 
+func TestTheWorstKindIsTheRow(t *testing.T) {
+	r := result{
+		claim:  claim{Timed: true, Target: 2},
+		Ours:   rounds{{Kinds: map[string]float64{"slow": 100, "starved": 9, "fast": 1}}},
+		Theirs: rounds{{Kinds: map[string]float64{"slow": 90, "starved": 3, "fast": 1}}},
+	}
+	if r.takeWorst(); r.Reached() || r.Ours[0].Figure != 9 || r.Theirs[0].Figure != 3 {
+		t.Error(r.Ratio(), r.Verdict())
+	}
+}
+
+func TestTail(t *testing.T) {
+	times := make([]float64, 1000)
+	for i := range times {
+		times[i] = float64(len(times) - i)
+	}
+	if got := (claim{Tail: true}).time(times); got != 991 {
+		t.Error(got)
+	}
+}
+
 func reading(text string) *conn { return &conn{in: bufio.NewReader(strings.NewReader(text))} }
 
 func readingFitz(typ wire.MessageType, value []byte) *fitzConn {
@@ -50,20 +71,34 @@ func readingFitz(typ wire.MessageType, value []byte) *fitzConn {
 	return newFitzConn(reading(string(c.out)))
 }
 
+func readingJetStream(body string) *jetConn {
+	return &jetConn{natsConn: natsConn{reading(natsHead("a", len(body)) + body + "\r\n")}}
+}
+
 func TestWrongRepliesAreErrors(t *testing.T) {
 	again, err := (&wire.LeaseAcquireReply{Kind: wire.LeaseGrantKindAlreadyHeld, FencingToken: 1}).AppendValue(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	gap := &natsTopic{natsConn: natsConn{reading("head\n" + strings.Repeat("\x00", noticeBytes) + "\r\n")}, head: "head\n"}
+	refusedCommit := readingFitz(wire.TypeKVCommit, wire.AppendCoded(nil, wire.CodeKVBusy, ""))
+	refusedCommit.asked = []question{{typ: wire.TypeKVCommit}}
+	sent := newLedger()
+	body := record(sent.add())
 	for want, err := range map[string]error{
-		"$-1":            redisConn{reading("$-1\r\n")}.reply(acquire, nil),
-		":0":             redisConn{reading(":0\r\n")}.reply(release, nil),
-		"refused":        readingFitz(wire.TypeLeaseRenew, wire.AppendCoded(nil, wire.CodeLeaseExpired, "")).reply(renew, nil),
-		"no new grant":   readingFitz(wire.TypeLeaseAcquire, again).reply(acquire, new(lease)),
-		"of type":        changes(readingFitz(wire.TypeSubEnded, nil))(),
-		"after revision": changes(readingFitz(wire.TypeLeaseChanged, make([]byte, wire.LeaseChangedMinSize)))(),
-		"in place of 1":  inOrder(gap)(),
+		"$-1":              redisConn{reading("$-1\r\n")}.reply(acquire, nil),
+		":0":               redisConn{reading(":0\r\n")}.reply(release, nil),
+		"refused":          readingFitz(wire.TypeLeaseRenew, wire.AppendCoded(nil, wire.CodeLeaseExpired, "")).reply(renew, nil),
+		"no new grant":     readingFitz(wire.TypeLeaseAcquire, again).reply(acquire, new(lease)),
+		"of type":          changes(readingFitz(wire.TypeSubEnded, nil))(),
+		"after revision":   changes(readingFitz(wire.TypeLeaseChanged, make([]byte, wire.LeaseChangedMinSize)))(),
+		"in place of 1":    inOrder(gap)(),
+		"type 101 refused": refusedCommit.settle(),
+		"want \"1-1\"":     redisConn{reading("$3\r\n1-2\r\n")}.expectBulk(entryID(1)),
+		"behind sequence":  readingJetStream(`{"error":{"code":503},"stream":"a","seq":0}`).stored(),
+		"record 8":         readingJetStream(string(record(7))).expect(8),
+		"want a message":   (&jetConn{natsConn: natsConn{reading("-ERR 'Slow Consumer'\r\n")}}).stored(),
+		"twice":            errors.Join(sent.remove(body), sent.remove(body)),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)

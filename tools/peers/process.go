@@ -61,12 +61,13 @@ type server struct {
 	pid      int
 	commands *json.Encoder
 	answers  *json.Decoder
+	kill     func() // with SIGKILL; returns when the process is gone
 }
 
-func (b *bench) spawn(args ...string) (*server, error) {
+func (b *bench) spawn(dir string, args ...string) (*server, error) {
 	core, _, _ := strings.Cut(b.cores, ",")
 	cmd := exec.CommandContext(b.ctx, "taskset", append([]string{"-c", core}, args...)...)
-	cmd.Dir, cmd.Stderr = b.dir, os.Stderr
+	cmd.Dir, cmd.Stderr = dir, os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	in, inErr := cmd.StdinPipe()
 	out, outErr := cmd.StdoutPipe()
@@ -76,23 +77,33 @@ func (b *bench) spawn(args ...string) (*server, error) {
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
-	b.cleanup(func() {
-		_ = cmd.Process.Kill() // it has nothing to save
+	kill := func() {
+		_ = cmd.Process.Kill() // fails when it is gone already
 		_ = cmd.Wait()
-	})
-	return &server{pid: cmd.Process.Pid, commands: json.NewEncoder(in), answers: json.NewDecoder(out)}, nil
+	}
+	b.cleanup(kill)
+	return &server{pid: cmd.Process.Pid, commands: json.NewEncoder(in), answers: json.NewDecoder(out), kill: kill}, nil
 }
 
-// start runs a server: Redis, or this program as one of the embedded ones.
+// start runs a server in a directory of its own.
 func (b *bench) start(kind string) (*server, error) {
-	if kind == redisServer {
-		return b.startRedis()
+	dir, err := os.MkdirTemp(b.dir, kind)
+	if err != nil {
+		return nil, err
+	}
+	return b.startIn(kind, dir)
+}
+
+// startIn runs Redis, or this program as one of the embedded servers.
+func (b *bench) startIn(kind, dir string) (*server, error) {
+	if kind, flushes := strings.CutPrefix(kind, flushing); kind == redisServer {
+		return b.startRedis(dir, flushes)
 	}
 	self, err := os.Executable()
 	if err != nil {
 		return nil, err
 	}
-	s, err := b.spawn(self, serveCommand, kind, b.dir)
+	s, err := b.spawn(dir, self, serveCommand, kind, dir)
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +126,7 @@ func on(kind string, f func(*bench, *server) (*load, error)) setup {
 
 var errNoRedis = errors.New("redis-server is not on PATH (Debian: apt-get install redis-server)")
 
-func (b *bench) startRedis() (*server, error) {
+func (b *bench) startRedis(dir string, flushes bool) (*server, error) {
 	if _, err := exec.LookPath(redisServer); err != nil {
 		return nil, errNoRedis
 	}
@@ -127,7 +138,11 @@ func (b *bench) startRedis() (*server, error) {
 	if err := free.Close(); err != nil {
 		return nil, err
 	}
-	s, err := b.spawn(redisServer, "--bind", loopback, "--port", fmt.Sprint(address.Port), "--save", "", "--appendonly", "no")
+	args := []string{redisServer, "--bind", loopback, "--port", fmt.Sprint(address.Port), "--save", ""}
+	if flushes { // a rewrite would be a further process, whose time no clock here sees
+		args = append(args, "--appendonly", "yes", "--appendfsync", "always", "--auto-aof-rewrite-percentage", "0")
+	}
+	s, err := b.spawn(dir, args...)
 	if err != nil {
 		return nil, err
 	}

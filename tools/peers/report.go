@@ -1,9 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"os"
 	"os/exec"
@@ -24,17 +26,19 @@ type report struct {
 	Date     string
 	Machine  string
 	Busy     float64 // cores that others used just before the run
+	Flush    float64 // nanoseconds in which the disk takes a record
 	Versions map[string]string
 	Flags    string
-	Trial    bool // shorter or smaller than the default, or on a busy machine
+	Trial    bool // shorter or smaller than the default, on a busy machine, or without a disk
 	Rows     []result
 	Curves   []*curve
 	Listing  *listing
+	Restart  *restart
 }
 
 type result struct {
 	claim
-	Skipped             string             `json:",omitempty"`
+	Skipped, Remark     string             `json:",omitempty"`
 	Ours, Theirs, Floor rounds             `json:",omitempty"`
 	Profiles            map[string][]share `json:",omitempty"`
 }
@@ -43,7 +47,8 @@ type round struct {
 	Figure         float64 // operations a second, or nanoseconds in a timed row
 	Operations     int
 	Wall           time.Duration
-	Server, Client time.Duration // CPU time
+	Server, Client time.Duration      // CPU time
+	Kinds          map[string]float64 `json:",omitempty"` // the figure of each kind of operation that was timed by itself
 }
 
 type rounds []round
@@ -51,6 +56,35 @@ type rounds []round
 func median(values []float64) float64 {
 	sorted := slices.Sorted(slices.Values(values))
 	return (sorted[(len(sorted)-1)/2] + sorted[len(sorted)/2]) / 2
+}
+
+// time returns the figure of the times of a round.
+func (c claim) time(times []float64) float64 {
+	if c.Tail {
+		return slices.Sorted(slices.Values(times))[len(times)*99/100]
+	}
+	return median(times)
+}
+
+// Kinds returns the result for each kind of operation that was timed by itself.
+func (r result) Kinds() map[string]result {
+	results := map[string]result{}
+	for kind := range r.Ours[0].Kinds {
+		one := r
+		one.Ours, one.Theirs = slices.Clone(r.Ours), slices.Clone(r.Theirs)
+		for i := range one.Ours {
+			one.Ours[i].Figure, one.Theirs[i].Figure = r.Ours[i].Kinds[kind], r.Theirs[i].Kinds[kind]
+		}
+		results[kind] = one
+	}
+	return results
+}
+
+// takeWorst gives a row with kinds the figures of the one with the highest ratio.
+func (r *result) takeWorst() {
+	if kinds := slices.Collect(maps.Values(r.Kinds())); len(kinds) > 0 {
+		*r = slices.MaxFunc(kinds, func(a, b result) int { return cmp.Compare(median(a.ratios()), median(b.ratios())) })
+	}
 }
 
 func (rs rounds) each(f func(round) float64) (values []float64) {
@@ -118,6 +152,9 @@ func (c claim) speed(ratio float64) float64 {
 func (r result) Reached() bool { return r.speed(median(r.ratios())) >= r.speed(r.Target) }
 
 func (r result) Verdict() string {
+	if r.Target == 0 {
+		return "no target"
+	}
 	goal, outcome := "rate ≥", "missed"
 	if r.Timed {
 		goal = "time ≤"
@@ -146,7 +183,7 @@ func (r result) print() {
 	}
 	fmt.Printf("%s: %s\n", r.Name, r.Work)
 	for _, s := range r.Sides() {
-		fmt.Printf("  %-13s %18s", s.Name, r.Figure(s.Rounds))
+		fmt.Printf("  %-22s %18s", s.Name, r.Figure(s.Rounds))
 		if cpu := s.Rounds.ServerCPU(); cpu > 0 {
 			fmt.Printf("   server %8s/%s, %5s busy   client %5s busy", nanoseconds(cpu), r.Operation, percent(s.Rounds.ServerBusy()), percent(s.Rounds.ClientBusy()))
 		}
@@ -154,6 +191,13 @@ func (r result) print() {
 			fmt.Print("   client-bound")
 		}
 		fmt.Println()
+	}
+	if kinds := r.Kinds(); len(kinds) > 1 {
+		fmt.Printf("  at %s\n", r.Remark)
+		for _, kind := range slices.Sorted(maps.Keys(kinds)) {
+			k := kinds[kind]
+			fmt.Printf("  %-22s %18s against %s: %s\n", kind, k.Figure(k.Ours), k.Figure(k.Theirs), k.Ratio())
+		}
 	}
 	fmt.Printf("  ratio %s, %s\n  %s\n\n", r.Ratio(), r.Verdict(), r.Guarantees)
 }
@@ -173,12 +217,14 @@ func percent(v float64) string     { return fmt.Sprintf("%.0f %%", 100*v) }
 func newReport(o *options) (*report, error) {
 	machine, machineErr := describeMachine()
 	busy, busyErr := busyCores()
+	flush, flushErr := flushTime()
+	noDisk, diskErr := tempInMemory()
 	versions, err := versions()
 	return &report{
-		Date: time.Now().UTC().Format(time.DateOnly), Machine: machine, Busy: busy, Versions: versions,
-		Flags: fmt.Sprintf("--rows '%s' --round %v --rounds %d --largest %d", o.rows, o.round, o.rounds, o.largest),
-		Trial: o.round < defaultRound || o.rounds < defaultRounds || o.largest < defaultLargest || busy > 0.5,
-	}, errors.Join(machineErr, busyErr, err)
+		Date: time.Now().UTC().Format(time.DateOnly), Machine: machine, Busy: busy, Flush: flush, Versions: versions,
+		Flags: fmt.Sprintf("--rows '%s' --round %v --rounds %d --largest %d --gigabytes %g", o.rows, o.round, o.rounds, o.largest, o.gigabytes),
+		Trial: o.round < defaultRound || o.rounds < defaultRounds || o.largest < defaultLargest || busy > 0.5 || noDisk,
+	}, errors.Join(machineErr, busyErr, flushErr, diskErr, err)
 }
 
 func describeMachine() (string, error) {

@@ -177,11 +177,7 @@ func listKV(b *bench, s *server) (*load, error) {
 }
 
 func listEtcd(b *bench, s *server) (*load, error) {
-	client, err := etcd.New(etcd.Config{Endpoints: []string{s.Address}})
-	if err != nil {
-		return nil, err
-	}
-	b.cleanup(func() { _ = client.Close() })
+	client, err := b.dialEtcd(s)
 	puts := make([]etcd.Op, etcdBatch)
 	for first := 0; first < b.largest && err == nil; first += len(puts) {
 		for i := range puts {

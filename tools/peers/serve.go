@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"syscall"
 	"time"
 
@@ -19,6 +20,8 @@ import (
 
 	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/store/disk"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
@@ -37,6 +40,10 @@ const (
 	jetStreamServer = "jetstream"
 	etcdServer      = "etcd"
 	redisServer     = "redis-server"
+	burnServer      = "burn"
+
+	// flushing, before JetStream, etcd or Redis, makes it flush every write before its success.
+	flushing = "flushing-"
 )
 
 // addresses is the first line that an embedded server prints.
@@ -81,39 +88,52 @@ func liveHeap() float64 {
 }
 
 func listen(kind, dir string) (addresses, error) {
+	kind, flushes := strings.CutPrefix(kind, flushing)
 	switch kind {
 	case fitzServer:
-		return listenFitz()
+		return listenFitz(dir)
 	case echoServer:
-		return listenEcho()
+		return listenTCP(echo)
+	case burnServer:
+		burn, err := burner()
+		if err != nil {
+			return addresses{}, err
+		}
+		return listenTCP(burn)
 	case natsServer, jetStreamServer:
-		return listenNATS(kind == jetStreamServer, dir)
+		return listenNATS(kind == jetStreamServer, flushes, dir)
 	case etcdServer:
-		return listenEtcd(dir)
+		return listenEtcd(flushes, dir)
 	}
 	return addresses{}, fmt.Errorf("no server is %q", kind)
 }
 
-// listenFitz starts the broker as fitzd does. The raw clients send no PING, and the curves work beside a full family.
-func listenFitz() (addresses, error) {
+// listenFitz starts the broker as fitzd does. The raw clients send no PING, and the curves work beside a full family, and the deep queue is
+// beyond the default bytes.
+func listenFitz(dir string) (addresses, error) {
 	c, _, err := config.Load([]string{
-		"--tcp", anyPort, "--http", anyPort, "--admin", anyPort,
+		"--tcp", anyPort, "--http", anyPort, "--admin", anyPort, "--data-dir", dir,
 		"--limit", "heartbeat_ms=0",
 		"--limit", fmt.Sprint("leases_per_family_max=", 4*bounds.LeasesPerFamilyMax),
 		"--limit", fmt.Sprint("subs_per_family_max=", 4*bounds.SubsPerFamilyMax),
 		"--limit", fmt.Sprint("lease_family_bytes_max=", int64(4*bounds.LeaseFamilyBytesMax)),
+		"--limit", fmt.Sprint("queue_bytes_max=", int64(4*bounds.QueueBytesMax)),
 	}, func(string) string { return "" }, io.Discard)
 	if err != nil {
 		return addresses{}, err
 	}
-	b, err := broker.Start(context.Background(), c)
+	b, err := broker.Start(context.Background(), c, broker.WithDisk(func() (store.Engine, error) { return openDisk(c.DataDir, &c.Limits) }))
 	if err != nil {
 		return addresses{}, err
 	}
 	return addresses{b.Addresses()[settings.ListenerTCP.Name], b.Addresses()[settings.ListenerAdmin.Name]}, nil
 }
 
-func listenEcho() (addresses, error) {
+func openDisk(dir string, limits *bounds.Limits) (store.Engine, error) {
+	return disk.Open(disk.Options{Dir: dir, Limits: limits, Fail: exit})
+}
+
+func listenTCP(handle func(net.Conn)) (addresses, error) {
 	l, err := net.Listen("tcp", anyPort)
 	if err != nil {
 		return addresses{}, err
@@ -121,7 +141,7 @@ func listenEcho() (addresses, error) {
 	go func() {
 		defer l.Close()
 		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
-			go echo(c)
+			go handle(c)
 		}
 	}()
 	return addresses{Address: l.Addr().String()}, nil
@@ -142,9 +162,9 @@ func echo(c net.Conn) {
 	}
 }
 
-func listenNATS(jetStream bool, dir string) (addresses, error) {
+func listenNATS(jetStream, flushes bool, dir string) (addresses, error) {
 	s, err := natsd.NewServer(&natsd.Options{
-		Host: loopback, Port: natsd.RANDOM_PORT, NoSigs: true, JetStream: jetStream, StoreDir: dir,
+		Host: loopback, Port: natsd.RANDOM_PORT, NoSigs: true, JetStream: jetStream, StoreDir: dir, SyncAlways: flushes,
 		PingInterval: benchTimeout, DisableShortFirstPing: true,
 	})
 	if err != nil {
@@ -160,11 +180,11 @@ func listenNATS(jetStream bool, dir string) (addresses, error) {
 // etcdBatch is the number of keys in one transaction that fills etcd.
 const etcdBatch = smallest
 
-func listenEtcd(dir string) (addresses, error) {
+func listenEtcd(flushes bool, dir string) (addresses, error) {
 	c, local := embed.NewConfig(), []url.URL{{Scheme: "http", Host: anyPort}}
 	c.ListenClientUrls, c.ListenPeerUrls = local, local
 	c.Dir, c.LogLevel, c.EnableGRPCGateway = filepath.Join(dir, etcdServer), "error", false
-	c.UnsafeNoFsync, c.MaxTxnOps = true, etcdBatch // only reads are measured
+	c.UnsafeNoFsync, c.MaxTxnOps = !flushes, etcdBatch
 	e, err := embed.StartEtcd(c)
 	if err != nil {
 		return addresses{}, err
