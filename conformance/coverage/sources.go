@@ -20,7 +20,7 @@ import (
 )
 
 // Domains is the domains whose error codes must be shown: those that are built.
-var Domains = []string{"session", "lease", "notice", "rpc"}
+var Domains = []string{"session", "lease", "notice", "rpc", "kv", "queue", "stream", "schedule"}
 
 // Local is the group of the conditions that a client finds by itself.
 const Local = "local"
