@@ -2497,3 +2497,357 @@
       ; taken {
     put: |-
       ; taken && !fault("rpc.served-twice") {
+
+- id: kv.two-writers
+  side: broker
+  breaks: [K-02]
+  what: lets a second writer open a route
+  killed_by: [KV-TRANSACTIONS]
+  edits:
+  - file: broker/kv/family.go
+    find: |-
+      writer != nil && !t.readOnly
+    put: |-
+      writer != nil && !t.readOnly && !fault("kv.two-writers")
+
+- id: kv.reader-sees-later
+  side: broker
+  breaks: [K-03]
+  what: lets a read-only transaction see what is committed after its BEGIN
+  killed_by: [KV-TRANSACTIONS]
+  edits:
+  - file: broker/kv/family.go
+    find: |-
+      t.committed = t.snapshot.Reader
+    put: |-
+      t.committed = t.snapshot.Reader
+      if fault("kv.reader-sees-later") { t.committed = f.Store.Reader }
+
+- id: kv.foreign-transaction
+  side: broker
+  breaks: [K-05]
+  what: lets a session use the transaction of another
+  killed_by: [KV-CHECKS]
+  edits:
+  - file: broker/kv/family.go
+    find: |-
+      t := f.sessions[session][id]
+    put: |-
+      t := f.sessions[session][id]
+      for _, open := range f.sessions { if fault("kv.foreign-transaction") && open[id] != nil { t = open[id] } }
+
+- id: kv.insert-replaces
+  side: broker
+  breaks: [K-08]
+  what: lets INSERT replace a key
+  killed_by: [KV-TRANSACTIONS]
+  edits:
+  - file: broker/kv/transaction.go
+    find: |-
+      t.has(key):
+    put: |-
+      t.has(key) && !fault("kv.insert-replaces"):
+
+- id: kv.range-undone
+  side: broker
+  breaks: [K-04, K-09]
+  what: leaves the deleted ranges out of a COMMIT
+  killed_by: [KV-SCAN]
+  edits:
+  - file: broker/kv/transaction.go
+    find: |-
+      batch.DeleteRange([]byte(low), []byte(high))
+    put: |-
+      if !fault("kv.range-undone") { batch.DeleteRange([]byte(low), []byte(high)) }
+
+- id: kv.sync-buffered
+  side: broker
+  breaks: [K-01, K-18, ST-03]
+  what: answers a COMMIT with sync before its flush
+  killed_by: [STORAGE-KILL]
+  edits:
+  - file: broker/kv/family.go
+    find: |-
+      t.persistence == wire.KVPersistenceSync
+    put: |-
+      t.persistence == wire.KVPersistenceSync && !fault("kv.sync-buffered")
+
+- id: kv.one-keyspace
+  side: broker
+  breaks: [K-20]
+  what: keeps the keys of all families together
+  killed_by: [KV-DENIED]
+  edits:
+  - file: broker/kv/transaction.go
+    find: |-
+      return store.KVPairs.Key(t.family.Number, t.route.Path(), key)
+    put: |-
+      if fault("kv.one-keyspace") { return store.KVPairs.Key(1, t.route.Path(), key) }
+      return store.KVPairs.Key(t.family.Number, t.route.Path(), key)
+
+- id: queue.any-token
+  side: broker
+  breaks: [Q-08]
+  what: accepts any token for a reservation
+  killed_by: [QUEUE-EXPIRY]
+  edits:
+  - file: broker/queue/message.go
+    find: |-
+      m.token != token
+    put: |-
+      m.token != token && !fault("queue.any-token")
+
+- id: queue.any-session
+  side: broker
+  breaks: [Q-21]
+  what: lets a session extend and complete the reservation of another
+  killed_by: [QUEUE-EXPIRY]
+  edits:
+  - file: broker/queue/message.go
+    find: |-
+      m.session != s.Number()
+    put: |-
+      m.session != s.Number() && !fault("queue.any-session")
+
+- id: queue.extend-ignored
+  side: broker
+  breaks: [Q-09, Q-10]
+  what: answers EXTEND and keeps the old expiry
+  killed_by: [QUEUE-EXPIRY]
+  edits:
+  - file: broker/queue/domain.go
+    find: |-
+      m.at = now.Add(seconds(req.Reservation))
+    put: |-
+      if !fault("queue.extend-ignored") { m.at = now.Add(seconds(req.Reservation)) }
+
+- id: queue.newest-first
+  side: broker
+  breaks: [Q-07]
+  what: reserves the newest ready message
+  killed_by: [QUEUE-ORDER]
+  edits:
+  - file: broker/queue/reserve.go
+    find: |-
+      _, m, _ := q.ready.Min()
+    put: |-
+      _, m, _ := q.ready.Min()
+      if fault("queue.newest-first") { _, m, _ = q.ready.Max() }
+
+- id: queue.delay-lost
+  side: broker
+  breaks: [Q-17, ST-01]
+  what: makes delayed messages ready at a start
+  killed_by: [QUEUE-RESTART]
+  edits:
+  - file: broker/queue/domain.go
+    find: |-
+      state == delayed && m.at <= now
+    put: |-
+      state == delayed && (m.at <= now || fault("queue.delay-lost"))
+
+- id: queue.ids-again
+  side: broker
+  breaks: [Q-22]
+  what: begins its message ids anew at a start
+  killed_by: [QUEUE-RESTART]
+  edits:
+  - file: broker/queue/domain.go
+    find: |-
+      d.lastID = d.idLimit
+    put: |-
+      if !fault("queue.ids-again") { d.lastID = d.idLimit }
+
+- id: queue.overtakes
+  side: broker
+  breaks: [W-43, C-23]
+  what: examines an unlabelled RESERVE while an earlier one is parked
+  killed_by: [QUEUE-UNLABELLED]
+  edits:
+  - file: broker/queue/reserve.go
+    find: |-
+      unlabelled(r) && blocked
+    put: |-
+      unlabelled(r) && blocked && !fault("queue.overtakes")
+
+- id: stream.two-writers
+  side: broker
+  breaks: [S-10]
+  what: lets a second append session open a resource
+  killed_by: [STREAM-APPEND]
+  edits:
+  - file: broker/stream/family.go
+    find: |-
+      case writer != nil:
+    put: |-
+      case writer != nil && !fault("stream.two-writers"):
+
+- id: stream.any-offset
+  side: broker
+  breaks: [S-11]
+  what: accepts an APPEND with any expected offset
+  killed_by: [STREAM-APPEND]
+  edits:
+  - file: broker/stream/family.go
+    find: |-
+      expected != a.next
+    put: |-
+      expected != a.next && !fault("stream.any-offset")
+
+- id: stream.sync-buffered
+  side: broker
+  breaks: [S-17, ST-03]
+  what: answers a COMMIT with sync before its flush
+  killed_by: [STREAM-RESTART]
+  edits:
+  - file: broker/stream/family.go
+    find: |-
+      if sync {
+    put: |-
+      if sync && !fault("stream.sync-buffered") {
+
+- id: stream.reads-unflushed
+  side: broker
+  breaks: [S-33]
+  what: shows a record that a crash can take
+  killed_by: [STREAM-RESTART]
+  edits:
+  - file: broker/stream/read.go
+    find: |-
+      if unflushed {
+    put: |-
+      if unflushed && !fault("stream.reads-unflushed") {
+
+- id: stream.gaps
+  side: broker
+  breaks: [S-18]
+  what: leaves a gap behind each commit in the offsets of area and realm
+  killed_by: [STREAM-SCOPES]
+  edits:
+  - file: broker/stream/family.go
+    find: |-
+      s.next += uint64(len(a.records))
+    put: |-
+      s.next += uint64(len(a.records))
+      if fault("stream.gaps") { s.next++ }
+
+- id: stream.any-continuation
+  side: broker
+  breaks: [S-26]
+  what: accepts the continuation of another read
+  killed_by: [STREAM-GLOBAL]
+  edits:
+  - file: broker/stream/read.go
+    find: |-
+      req.Fingerprint != p.fingerprint()
+    put: |-
+      req.Fingerprint != p.fingerprint() && !fault("stream.any-continuation")
+
+- id: stream.watermark-moves
+  side: broker
+  breaks: [S-24, S-26]
+  what: lets later pages of a global read go beyond its watermark
+  killed_by: [STREAM-GLOBAL]
+  edits:
+  - file: broker/stream/read.go
+    find: |-
+      f.whenFlushed(s, call, p.frontier > readable,
+    put: |-
+      if fault("stream.watermark-moves") { p.frontier = max(p.frontier, readable) }
+      f.whenFlushed(s, call, p.frontier > readable,
+
+- id: schedule.minute-again
+  side: broker
+  breaks: [H-12]
+  what: serves minutes again when the clock is set back
+  killed_by: [SCHEDULE-CLOCK]
+  edits:
+  - file: broker/schedule/family.go
+    find: |-
+      present <= f.served
+    put: |-
+      present <= f.served && (present == f.served || !fault("schedule.minute-again"))
+
+- id: schedule.claim-ignored
+  side: broker
+  breaks: [H-07]
+  what: serves a minute again that an earlier lifetime has claimed
+  killed_by: [SCHEDULE-CLOCK]
+  edits:
+  - file: broker/schedule/domain.go
+    find: |-
+      b.Family.served = minute(claim)
+    put: |-
+      if !fault("schedule.claim-ignored") { b.Family.served = minute(claim) }
+
+- id: schedule.cancel-not-stored
+  side: broker
+  breaks: [H-02, ST-01]
+  what: brings a cancelled definition back at a start
+  killed_by: [STORAGE-KILL]
+  edits:
+  - file: broker/schedule/family.go
+    find: |-
+      batch.Delete(key)
+    put: |-
+      if !fault("schedule.cancel-not-stored") { batch.Delete(key) } else { batch.Delete(append(key, 0)) }
+
+- id: schedule.single-to-all
+  side: broker
+  breaks: [H-09]
+  what: delivers a single occurrence to every registration
+  killed_by: [SCHEDULE-DELIVERY]
+  edits:
+  - file: broker/schedule/family.go
+    find: |-
+      def.Mode == wire.ScheduleDeliveryModeSingle
+    put: |-
+      def.Mode == wire.ScheduleDeliveryModeSingle && !fault("schedule.single-to-all")
+
+- id: schedule.always-due
+  side: broker
+  breaks: [H-06, H-08]
+  what: delivers every definition in every minute
+  killed_by: [SCHEDULE-CRON]
+  edits:
+  - file: broker/schedule/family.go
+    find: |-
+      def.when.Matches(start)
+    put: |-
+      (def.when.Matches(start) || fault("schedule.always-due"))
+
+- id: schedule.batch-unchecked
+  side: broker
+  breaks: [H-03]
+  what: stores a batch without the permission for its routes
+  killed_by: [SCHEDULE-DENIED]
+  edits:
+  - file: broker/schedule/domain.go
+    find: |-
+      case denied:
+    put: |-
+      case denied && !fault("schedule.batch-unchecked"):
+
+- id: storage.no-flush-by-time
+  side: broker
+  breaks: [ST-03]
+  what: flushes a buffered change only together with a later one
+  killed_by: [STORAGE-KILL]
+  edits:
+  - file: broker/store/store.go
+    find: |-
+      func() { s.Submit(Change{}) }
+    put: |-
+      func() { if !fault("storage.no-flush-by-time") { s.Submit(Change{}) } }
+
+- id: storage.no-reserve
+  side: broker
+  breaks: [ST-06]
+  what: adds data when the reserve is reached
+  killed_by: [STORAGE-FULL]
+  edits:
+  - file: broker/store/store.go
+    find: |-
+      need == Adding && s.full()
+    put: |-
+      need == Adding && s.full() && !fault("storage.no-reserve")

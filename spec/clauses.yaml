@@ -705,7 +705,7 @@ clauses:
   P-46: {proof: [{scenario: rpc/WORKER-DRAIN}, {scenario: rpc/WORKER-GOAWAY}, {scenario: rpc/WORKER-RESTORED}]}
   # schedule.md
   H-01: {proof: [{test: broker/schedule TestMistakesOfADefinition}, {test: broker/schedule TestCreateReplaces}, {test: broker/schedule TestBoundsOfAFamily}, {scenario: schedule/SCHEDULE-DEFINE}]}
-  H-02: {proof: [{test: broker/schedule TestCancel}, {scenario: schedule/SCHEDULE-DEFINE}, {scenario: schedule/SCHEDULE-DELIVERY}]}
+  H-02: {proof: [{test: broker/schedule TestCancel}, {scenario: schedule/SCHEDULE-DEFINE}, {scenario: schedule/SCHEDULE-DELIVERY}, {scenario: storage/STORAGE-KILL}]}
   H-03: {proof: [{test: broker/schedule TestBatch}, {scenario: schedule/SCHEDULE-DEFINE}, {scenario: schedule/SCHEDULE-DENIED}]}
   H-04: {proof: [{test: broker/schedule TestListByOffset}, {scenario: schedule/SCHEDULE-LIST}]}
   H-05: {proof: [{test: broker/schedule TestListByContinuation}, {test: broker/schedule TestPagesOfLargeEntries}, {scenario: schedule/SCHEDULE-LIST}]}

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 id: STORAGE-KILL
 title: a killed broker has what was flushed, whoever asked for the flush, and nothing of an open transaction
-proves: [K-01, K-18, ST-01, ST-02, ST-03]
+proves: [K-01, K-18, H-02, ST-01, ST-02, ST-03]
 subject: broker
 transports: [tcp]
 auth: [anonymous]
