@@ -20,7 +20,7 @@ inside:
   - clauses: [D-2]
     lacks: [accepting]
     reason: "a count that fits is a list that is read: the vectors of LIST are under L-50"
-  - clauses: [D-5, C-05, C-20, C-22, C-23, C-24, C-25, C-29, C-31, C-37, C-59, E-04, E-05, E-12, W-12, W-36, W-40, W-42, W-46,
+  - clauses: [D-5, C-05, C-20, C-22, C-24, C-25, C-29, C-31, C-37, C-59, E-04, E-05, E-12, W-12, W-36, W-40, W-42, W-46,
               W-73, W-75, W-78, W-92, W-97]
     lacks: [rejecting]
     reason: "the form or the order of what a broker sends: scenarios compare every frame with it, and no fault is seeded for it"
@@ -93,6 +93,18 @@ inside:
   - clauses: [R-17, R-20, R-22]
     lacks: [rejecting]
     reason: "how a text is classified; vectors carry the result, and no text is refused for it"
+  - clauses: [C-01, C-02, C-03, C-04, C-06, C-08, K-22, Q-06, S-02, S-16, S-27, S-28, S-40]
+    lacks: [rejecting]
+    reason: "a form that is accepted, so that nothing is refused; scenarios send it, and no fault is seeded that refuses it"
+  - clauses: [C-30, C-34, C-38, K-10, K-11, K-12, K-19, Q-01, Q-11, Q-19, H-05, H-10, S-19, S-20, S-21, S-22, S-23, S-25, S-30, S-34, S-42, S-50, S-51, S-52, S-53]
+    lacks: [rejecting]
+    reason: "what a page, a reply or a hint holds: scenarios compare it, and no fault is seeded for it"
+  - clauses: [K-21, ST-02, ST-04, W-47]
+    lacks: [rejecting]
+    reason: "a fault shows only while a flush is under way or when the power fails in one, and no peer can choose that moment"
+  - clauses: [ST-08]
+    lacks: [rejecting]
+    reason: "a wrong setting ends the start, and the runner names a directory for every broker"
   - clauses: [conn.goaway]
     reason: "the Go SDK keeps requests back during a drain and sends them in the next session, so that none fails with it"
     tests: [sdk-templates/go/package/tests TestClassOf]
@@ -108,5 +120,8 @@ no_mutant:
     reason: "the scenarios that list a refusal show both sides"
   - clauses: [A-01, A-04, A-10, A-12, A-17, A-31, A-32, A-33, A-35, A-40, C-35]
     reason: "each scenario has tokens beside each other of which one part is right and one is wrong; tables of Go tests hold every form"
+  - clauses: [K-06, K-07, K-13, K-14, K-15, K-16, K-23, K-24, K-25, Q-02, Q-03, Q-04, Q-05, Q-12, Q-13, Q-14, Q-16, Q-18, Q-23, Q-24, W-72,
+              H-01, H-04, H-11, H-13, S-01, S-12, S-13, S-14, S-15, S-29, S-31, S-32, S-35, S-36, S-41, C-09, C-58]
+    reason: "its scenario has a request that is accepted beside one that is refused"
   - clauses: [R-02, R-18, R-40]
     reason: "a text that breaks it is refused: golden vectors of routes show both sides"
