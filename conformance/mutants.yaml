@@ -2642,9 +2642,10 @@
   edits:
   - file: broker/queue/domain.go
     find: |-
-      state == delayed && m.at <= now
+      now, wall := d.Clock.Now(), d.Clock.Wall()
     put: |-
-      state == delayed && (m.at <= now || fault("queue.delay-lost"))
+      now, wall := d.Clock.Now(), d.Clock.Wall()
+      if fault("queue.delay-lost") { wall = wall.AddDate(1, 0, 0) }
 
 - id: queue.ids-again
   side: broker
