@@ -129,7 +129,7 @@ clauses:
   K-14: {proof: [{scenario: kv/KV-ENDS}, {test: broker/kv TestIdleAndAge}, {test: broker/kv TestSessionEndsWhileItsBeginWaits}]}
   K-15: {proof: [{scenario: kv/KV-BOUNDS}, {test: broker/kv TestTransactionsLeftOpen}]}
   K-16: {proof: [{scenario: kv/KV-BOUNDS}, {test: broker/kv TestBudget}]}
-  K-17: {proof: [{test: broker/kv TestDeadline}, {test: broker/kv TestEndThatIsNotAccepted}]}
+  K-17: {proof: [{test: broker/kv TestDeadline}, {test: broker/kv TestEndThatIsNotAccepted}, {scenario: storage/STORAGE-FULL}]}
   K-18: {proof: [{scenario: storage/STORAGE-KILL}, {test: broker/kv TestPersistence}, {test: broker/store TestPowerCut}]}
   K-19: {proof: [{scenario: kv/KV-NOTIFY}, {test: broker/kv TestNotify}]}
   K-20: {proof: [{scenario: kv/KV-DENIED}, {scenario: kv/KV-TRANSACTIONS}, {test: broker/kv TestIsolation}]}

@@ -2,7 +2,7 @@
 id: STORAGE-FULL
 title: without room nothing is added, while reading and removing go on and make room
 proves: [ST-06, S-14]
-refuses: [ST-06]
+refuses: [ST-06, K-17]
 codes: [KV_BUSY, QUEUE_FULL, STREAM_BUSY, SCHEDULE_BACKEND_ERROR]
 subject: broker
 time: virtual

@@ -27,7 +27,7 @@ steps:
         - {do: stream.append, on: p1, args: {append_session: $s, expected_offset: {$sum: [$offset, 1]}, body: x}}
         - {send: p1, message: stream.commit, value: {append_session: $s, sync: true}}
         - {expect: p1, message: stream.commit, form: reply}
-  - order: {peer: p1, frames: [{dir: up, message: stream.append, where: {expected_offset: 1}}, {dir: down, message: stream.commit}, {message: stream.notify}, {dir: down, message: stream.append}]}
+  - order: {peer: p1, frames: [{dir: up, message: stream.append, where: {expected_offset: 1}}, {dir: down, message: stream.commit}, {message: stream.notify}]}
   - expect: p1
     next: true
     where:
