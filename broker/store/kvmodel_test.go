@@ -100,7 +100,7 @@ func (k *kvModel) step() {
 }
 
 func (k *kvModel) sendBegin(s *storetest.Session) {
-	t := &transaction{place: place{s.FamilyNumber, pick(k.model, kvRoutes)}, session: s, readOnly: k.oneIn(4), sync: k.oneIn(3)}
+	t := &transaction{place: place{s.FamilyNumber, pick(k.model, kvRoutes)}, session: s, readOnly: k.oneIn(4), sync: k.wantsSync()}
 	request := &wire.KVBeginRequest{Route: k.spell(t.route), Persistence: persistence(t.sync)}
 	if !t.readOnly {
 		request.Mode = wire.KVTxModeReadWrite
@@ -286,7 +286,7 @@ func (k *kvModel) scan(o operation) {
 func (k *kvModel) commit(o operation) {
 	request, sync := &wire.KVCommitRequest{Tx: o.id, Route: o.route, HasExt: k.oneIn(2)}, o.sync
 	if request.HasExt {
-		sync = k.oneIn(3)
+		sync = k.wantsSync()
 		request.Ext.Persistence = persistence(sync)
 	}
 	r := o.session.Send(wire.TypeKVCommit, request)

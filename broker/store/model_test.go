@@ -100,6 +100,7 @@ type model struct {
 	*rand.Rand
 	world  *storetest.World
 	values int
+	lazy   bool // no request asks for a flush, so that only the timer of the store makes changes durable
 
 	// Of one lifetime.
 	atStart, latest data
@@ -141,6 +142,8 @@ func (m *model) session(family uint32) *storetest.Session {
 }
 
 func (m *model) oneIn(n int) bool { return m.IntN(n) == 0 }
+
+func (m *model) wantsSync() bool { return m.oneIn(3) && !m.lazy }
 
 func pick[T any](m *model, all []T) T { return all[m.IntN(len(all))] }
 
@@ -260,7 +263,7 @@ func (m *model) complete(p place) {
 }
 
 func (m *model) schedule(p place) {
-	if m.busy(p) {
+	if m.busy(p) || m.lazy {
 		return
 	}
 	s, names := m.others[p.family], m.Perm(3)
@@ -283,7 +286,7 @@ func (m *model) appendRecords(p place) {
 		return
 	}
 	var begun wire.StreamBeginReply
-	s, content, sync := m.others[p.family], m.latest[p], m.oneIn(3)
+	s, content, sync := m.others[p.family], m.latest[p], m.wantsSync()
 	m.call(s, wire.TypeStreamBegin, &wire.StreamBeginRequest{Route: p.route}, &begun)
 	for range 1 + m.IntN(2) {
 		offset, body := uint64(len(content)), m.value()

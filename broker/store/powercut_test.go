@@ -93,7 +93,9 @@ func TestPowerCut(t *testing.T) {
 		cutStart := func() int { return pick(m, []int{0, 0, 0, 0, 0, 1 + m.IntN(50)}) }
 		m.world = storetest.New(tb, storetest.Options{Seed: seed, CutStart: cutStart(), Limits: func(l *bounds.Limits) {
 			modelLimits(l)
-			l.QueueLossWindowMs = pick(m, []int64{0, 50})
+			if m.lazy = m.oneIn(4); m.lazy || m.oneIn(3) {
+				l.QueueLossWindowMs = 50
+			}
 		}})
 		m.begin(data{})
 		count := func(event string, n int) {
