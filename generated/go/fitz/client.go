@@ -450,6 +450,48 @@ func (a anySession) Exchange(
 	}
 }
 
+// ask is an operation of one request, in whatever session the client has.
+func (c *Client) ask(ctx context.Context, op *sdk.Operation, route string, m sdk.Message, reply sdk.Reply) error {
+	return c.askVia(ctx, anySession{c}, op, route, m, reply)
+}
+
+func (c *Client) askVia(
+	ctx context.Context, via sdk.Caller, op *sdk.Operation, route string, m sdk.Message, reply sdk.Reply,
+) error {
+	ctx, done := c.begin(ctx, op, route)
+	err := via.Exchange(ctx, op, route, m, reply)
+	done(err)
+	return err
+}
+
+// persist repeats a read for as long as it fails for a reason that passes (K-34, S-62). A mistake of the broker does
+// not pass.
+func persist[T any](ctx context.Context, c *Client, read func() (T, error)) (T, error) {
+	for attempt := 0; ; attempt++ {
+		result, err := read()
+		if !passes(err) || CodeOf(err) == sdk.CodeProtocolViolation {
+			return result, err
+		}
+		if err := c.pause(ctx, c.delay(sdk.DefaultGapBackoff, attempt)); err != nil {
+			return result, err
+		}
+	}
+}
+
+// pause waits until d has passed, unless ctx or the client ends before.
+func (c *Client) pause(ctx context.Context, d time.Duration) error {
+	passed, stop := after(c.clock, d)
+	defer stop()
+	select {
+	case <-passed:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-c.life.Done():
+		return errClosed
+	}
+}
+
 // Lease returns the operations on leases.
 func (c *Client) Lease() *LeaseClient { return c.lease }
 
@@ -475,9 +517,9 @@ func (c *Client) refuse() *session {
 	return s
 }
 
-// Drain closes the client in order: its workers are drained; then nothing new begins, which fails with conn.closed; what
-// is running is waited for, but no acquire in line; then comes Close. When ctx ends first, its error is returned, and
-// Close gives up what is still running.
+// Drain closes the client in order: its workers and consumers are drained; then nothing new begins, which fails with
+// conn.closed; what is running is waited for, transactions too, but no acquire in line and no receive that waits; then
+// comes Close. When ctx ends first, its error is returned, and Close gives up what is still running.
 func (c *Client) Drain(ctx context.Context) error {
 	c.rpc.drain(ctx) // first, because handlers may need the client
 	s := c.refuse()

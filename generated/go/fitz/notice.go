@@ -9,16 +9,18 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// Notice is one item of a NoticeSubscription: a notice, or a gap.
+// Notice is one item of a NoticeSubscription: something that has happened on a route, or a gap.
 type Notice struct {
-	Route string
-	Body  []byte
-	Gap   *NoticeGap // not nil: this is no notice, but the place where some are or may be missing
+	Route   string
+	Body    []byte        // of a notice, or the payload of a schedule; a hint of KV or of a queue has none
+	Backlog *QueueBacklog // of a hint of a queue, else nil
+	Gap     *NoticeGap    // not nil: this is no notice, but the place where some are or may be missing
 }
 
 // NoticeGap describes notices that a subscription has missed (N-14).
@@ -40,11 +42,14 @@ func (g *NoticeGap) join(other NoticeGap) *NoticeGap {
 }
 
 // NoticeSubscription is a stream of notices that is restored after a reconnect, and has gaps where notices are missing.
-// All methods may be called from any goroutine.
+// The hints of KV and of queues and the occurrences of schedules come as notices, too. All methods may be called from any
+// goroutine.
 type NoticeSubscription struct {
 	client  *Client
+	feed    *sdk.Feed
 	pattern string
 	buffer  int
+	merged  bool            // one unread item stands for all behind it, because the reader only wants to know when to read again
 	wake    chan struct{}   // holds something when there may be an item
 	life    context.Context // ends behind the last item; its cause is why
 	end     context.CancelCauseFunc
@@ -58,13 +63,17 @@ type NoticeSubscription struct {
 //
 // When the reader is too slow the oldest notices are dropped. After a reconnect the subscription comes back by itself.
 // Both leave a gap in the stream, as does what the broker drops because the connection is too slow.
-func (n *NoticeClient) Subscribe(
-	ctx context.Context, pattern string, o *SubscribeOptions,
+func (n *NoticeClient) Subscribe(ctx context.Context, pattern string, o *SubscribeOptions) (*NoticeSubscription, error) {
+	return n.client.subscribe(ctx, &sdk.NoticeFeed, pattern, o, false)
+}
+
+func (c *Client) subscribe(
+	ctx context.Context, feed *sdk.Feed, pattern string, o *SubscribeOptions, merged bool,
 ) (_ *NoticeSubscription, err error) {
-	c, op := n.client, &sdk.NoticeSubscribeOperation
+	op := feed.Subscribe
 	ctx, done := c.begin(ctx, op, pattern)
 	defer func() { done(err) }()
-	sub := &NoticeSubscription{client: c, pattern: pattern, wake: make(chan struct{}, 1)}
+	sub := &NoticeSubscription{client: c, feed: feed, pattern: pattern, merged: merged, wake: make(chan struct{}, 1)}
 	if sub.buffer, err = o.check(op, pattern); err != nil {
 		return nil, err
 	}
@@ -108,7 +117,7 @@ func (n *NoticeSubscription) register(
 			s.unwatch(n.pattern, w)
 			return nil
 		}
-	}, s.watch(ctx, &sdk.NoticeFeed, n.pattern, w)
+	}, s.watch(ctx, n.feed, n.pattern, w)
 }
 
 // keep registers again whenever the registration ends (N-15). It returns why the stream ends.
@@ -136,7 +145,7 @@ func (n *NoticeSubscription) keep(hold func(context.Context) *SubscriptionLost) 
 				return closed
 			}
 			hold, err = n.register(ctx, s, &NoticeGap{lost.Reason, lost.Dropped})
-			if e := meaningOf(err); e.fromBroker && e.Retry == sdk.RetryNever && e.Code != sdk.CodeNoticeUnauthorized {
+			if e := meaningOf(err); e.fromBroker && e.Retry == sdk.RetryNever && ClassOf(err) != sdk.ClassUnauthorized {
 				return err
 			}
 		}
@@ -146,6 +155,10 @@ func (n *NoticeSubscription) keep(hold func(context.Context) *SubscriptionLost) 
 // add keeps an item for the reader, in place of the oldest when the buffer is full.
 func (n *NoticeSubscription) add(item Notice) {
 	n.mu.Lock()
+	if n.merged && len(n.items) > 0 {
+		n.mu.Unlock()
+		return
+	}
 	if len(n.items) == n.buffer {
 		gap := NoticeGap{sdk.SubscriptionLostOverflow, 1}
 		if oldest := n.shift(); oldest.Gap != nil {
@@ -236,11 +249,41 @@ func (n *NoticeSubscription) Pattern() string { return n.pattern }
 // decodeNotice reads a NOTIFY. The body aliases the value.
 func decodeNotice(value []byte) (uint64, any, error) {
 	var view wire.NoticeNotifyView
-	if err := view.DecodeValue(value); err != nil {
-		return view.SubscriptionID, nil, err
+	err := view.DecodeValue(value)
+	return routed(&route.Notice, view.SubscriptionID, view.ConcreteRoute, Notice{Body: view.Body}, err)
+}
+
+func decodeKVHint(value []byte) (uint64, any, error) {
+	var view wire.KVNotifyView
+	err := view.DecodeValue(value)
+	return routed(&route.KV, view.SubscriptionID, view.ConcreteRoute, Notice{}, err)
+}
+
+func decodeQueueHint(value []byte) (uint64, any, error) {
+	var view wire.QueueNotifyView
+	err := view.DecodeValue(value)
+	hint := Notice{Backlog: &QueueBacklog{view.Ready, view.Delayed, view.Inflight}}
+	return routed(&route.Queue, view.SubscriptionID, view.ConcreteRoute, hint, err)
+}
+
+func decodeStreamHint(value []byte) (uint64, any, error) {
+	var view wire.StreamNotifyView
+	err := view.DecodeValue(value)
+	return routed(&route.Stream, view.SubscriptionID, view.ConcreteRoute, Notice{}, err)
+}
+
+func decodeOccurrence(value []byte) (uint64, any, error) {
+	var view wire.ScheduleNotifyView
+	err := view.DecodeValue(value)
+	return routed(&route.Schedule, view.SubscriptionID, view.ConcreteRoute, Notice{Body: view.Payload}, err)
+}
+
+// routed gives a push its route, which must be one of its domain.
+func routed(grammar *pattern.Grammar, id uint64, text []byte, notice Notice, err error) (uint64, any, error) {
+	if notice.Route = string(text); err == nil {
+		_, err = grammar.ParseRoute(notice.Route)
 	}
-	r, err := route.Notice.ParseRoute(string(view.ConcreteRoute))
-	return view.SubscriptionID, Notice{Route: r.Text(), Body: view.Body}, err
+	return id, notice, err
 }
 
 // decodeLost reads how many notices the broker has dropped (N-16).

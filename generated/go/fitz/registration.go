@@ -31,9 +31,13 @@ func (r *registration) key() registrationID {
 
 // decoders read pushes. With an error the id is 0, unless it could be read.
 var decoders = map[wire.MessageType]func(value []byte) (id uint64, item any, err error){
-	wire.TypeLeaseChanged: decodeLeaseChange,
-	wire.TypeNoticeNotify: decodeNotice,
-	wire.TypeNoticeLost:   decodeLost,
+	wire.TypeLeaseChanged:   decodeLeaseChange,
+	wire.TypeNoticeNotify:   decodeNotice,
+	wire.TypeNoticeLost:     decodeLost,
+	wire.TypeKVNotify:       decodeKVHint,
+	wire.TypeQueueNotify:    decodeQueueHint,
+	wire.TypeStreamNotify:   decodeStreamHint,
+	wire.TypeScheduleNotify: decodeOccurrence,
 }
 
 // watcher is one user of a registration. Its functions are called in the goroutine that reads and must not wait.

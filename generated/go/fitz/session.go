@@ -30,6 +30,9 @@ type session struct {
 	keeping   chan struct{} // the same for those that keep and free leases, which wait for no other (W-57)
 	leaving   chan wire.Goaway
 
+	taking     context.Context // ends when consumers reserve nothing more in it
+	stopTaking context.CancelFunc
+
 	mu            sync.Mutex
 	err           error // why it has ended
 	goaway        wire.Code
@@ -49,6 +52,8 @@ type session struct {
 	calls         map[uuid]*outgoing
 	workers       map[uint64]*enlistment // by label
 	invocations   map[uuid]*RPCRequest
+	deliveries    map[*delivery]struct{}
+	transactions  int // that are open
 }
 
 // request is a request of a session.
@@ -88,8 +93,9 @@ func (c *Client) openSession(t transport, token string) (*session, error) {
 		pending: map[uint64]*request{}, registrations: map[string]*registration{},
 		watched: map[registrationID]*registration{}, leases: map[*held]struct{}{}, answered: c.clock.Now(),
 		calls: map[uuid]*outgoing{}, workers: map[uint64]*enlistment{}, invocations: map[uuid]*RPCRequest{},
-		window: window{turn: make(chan struct{}, 1)},
+		window: window{turn: make(chan struct{}, 1)}, deliveries: map[*delivery]struct{}{},
 	}
+	s.taking, s.stopTaking = context.WithCancel(context.Background())
 	connect, err := (&wire.Connect{Token: token}).AppendValue(nil)
 	if err != nil {
 		return nil, invalid(err)
@@ -173,25 +179,31 @@ func isUnsent(err error) bool { return CodeOf(err) == sdk.CodeHandleStale }
 // call sends a request and returns the value of its last reply, a refusal included. When ctx ends, its error is
 // returned at once; the request is then cancelled if it can be, and its last reply comes late.
 func (s *session) call(ctx context.Context, r *request) ([]byte, error) {
-	if err := ctx.Err(); err != nil {
-		return nil, err
-	}
 	limits := &s.client.options.limits
 	overdue, stop := after(s.client.clock, r.wait+limits.RequestTimeout)
 	defer stop()
-	err := s.slot(ctx, r, overdue)
-	if err != nil {
-		return nil, err
-	}
-	r.answer = make(chan answer, 1)
-	s.mu.Lock()
-	err = s.post(r)
-	s.mu.Unlock()
-	if err != nil {
-		<-r.slots
+	if err := s.submit(ctx, r, overdue); err != nil {
 		return nil, err
 	}
 	return s.await(ctx, r, overdue)
+}
+
+// submit sends a request as soon as it may be in flight. A RESERVE that may wait does not count from then on (W-57).
+func (s *session) submit(ctx context.Context, r *request, overdue <-chan struct{}) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if err := s.slot(ctx, r, overdue); err != nil {
+		return err
+	}
+	r.answer = make(chan answer, 1)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	err := s.post(r)
+	if err != nil || r.typ == wire.TypeQueueReserve && r.wait > 0 {
+		s.vacate(r)
+	}
+	return err
 }
 
 // await returns the last reply of a request that was sent, or gives the request up.
@@ -276,7 +288,7 @@ func (s *session) giveUp(r *request) bool {
 	r.late = true
 	s.givenUp++
 	s.vacate(r)
-	if r.queued != nil {
+	if r.queued != nil || r.typ == wire.TypeQueueReserve {
 		s.enqueue(appendControl(nil, wire.TypeCancel, &wire.Cancel{CorrelationID: r.label}))
 	}
 	tooMany := s.givenUp > bounds.SDKCancelledMax
@@ -337,7 +349,7 @@ func (s *session) replied(label uint64, typ wire.MessageType, value []byte) erro
 
 // settle wakes who waits for the last answer. There may always be a renewal, and a line may be long: neither counts. The lock is held.
 func (s *session) settle() {
-	if s.idle == nil || len(s.calls) > 0 {
+	if s.idle == nil || len(s.calls) > 0 || s.transactions > 0 {
 		return
 	}
 	for _, r := range s.pending {
@@ -349,7 +361,8 @@ func (s *session) settle() {
 	s.idle = nil
 }
 
-// quiet returns a channel that is closed as soon as no call waits for an answer, renewals and acquires in line left out.
+// quiet returns a channel that is closed as soon as no transaction is open and no call waits for an answer, renewals,
+// acquires in line and parked RESERVEs left out.
 func (s *session) quiet() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -631,6 +644,9 @@ func (s *session) over(reason error) bool {
 	pending, registrations, leases, goaway := s.pending, s.registrations, s.leases, s.goaway
 	s.pending, s.givenUp, s.registrations, s.watched, s.leases = nil, 0, nil, nil, nil
 	s.endCalls()
+	for d := range s.deliveries {
+		d.cancel()
+	}
 	s.settle()
 	s.client.notice.sessionEnded(&s.window)
 	close(s.done)

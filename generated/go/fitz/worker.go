@@ -8,9 +8,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"maps"
 	"runtime/debug"
-	"slices"
 	"sync"
 	"time"
 
@@ -202,17 +200,23 @@ func (e *enlistment) settle() {
 	}
 }
 
-// finishServing lets a session get no more calls, and waits for its handlers, until it is overdue or has ended.
+// finishServing lets a session get no more calls and messages, and waits for its handlers, until it is overdue or has
+// ended.
 func (s *session) finishServing(overdue <-chan struct{}) {
 	s.mu.Lock()
-	enlisted := slices.Collect(maps.Values(s.workers))
-	for _, e := range enlisted {
+	var running []chan struct{}
+	for _, e := range s.workers {
 		e.withdraw()
+		running = append(running, e.idle)
+	}
+	s.stopTaking()
+	for d := range s.deliveries {
+		running = append(running, d.done)
 	}
 	s.mu.Unlock()
-	for _, e := range enlisted {
+	for _, ended := range running {
 		select {
-		case <-e.idle:
+		case <-ended:
 		case <-overdue:
 		case <-s.done:
 		case <-s.client.life.Done():
@@ -231,19 +235,24 @@ func (w *RPCWorker) keep(s *session) {
 		}
 	}
 	e := w.leave()
-	select {
-	case <-e.idle:
-	case <-w.client.life.Done(): // a handler that is stuck must not keep the client from closing
-		late, stop := after(w.client.clock, w.client.options.limits.CloseTimeout/4)
-		defer stop()
-		select {
-		case <-e.idle:
-		case <-late:
-		}
-	}
+	w.client.outwait(e.idle)
 	_ = e.session.confirm(w.life, &e.session.window.sent, nil) // the process may end now
 	w.close()
 	close(w.done)
+}
+
+// outwait waits for the end of handlers. One that is stuck must not keep the client from closing.
+func (c *Client) outwait(ended <-chan struct{}) {
+	select {
+	case <-ended:
+	case <-c.life.Done():
+		late, stop := after(c.clock, c.options.limits.CloseTimeout/4)
+		defer stop()
+		select {
+		case <-ended:
+		case <-late:
+		}
+	}
 }
 
 // restore returns the session in which the worker is registered again, or nil when it stops first.
@@ -307,7 +316,7 @@ func (w *RPCWorker) Close() error {
 // Pattern returns the text that is served.
 func (w *RPCWorker) Pattern() string { return w.pattern }
 
-// drain ends the workers of the client and waits for their handlers, until ctx ends.
+// drain ends the workers of the client and waits for their handlers and those of its consumers, until ctx ends.
 func (r *RPCClient) drain(ctx context.Context) {
 	for _, w := range r.workers.Range {
 		w.(*RPCWorker).leave()
@@ -318,13 +327,17 @@ func (r *RPCClient) drain(ctx context.Context) {
 	s.finishServing(ctx.Done())
 }
 
-// closeWorkers closes the workers of a session, also those that drain.
+// closeWorkers closes the workers of a session, also those that drain, and cancels the handlers of its consumers.
 func (s *session) closeWorkers() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, e := range s.workers {
 		e.withdraw()
 		e.worker.close()
+	}
+	s.stopTaking()
+	for d := range s.deliveries {
+		d.cancel()
 	}
 }
 
@@ -375,13 +388,18 @@ func (s *session) signalled(value []byte) error {
 
 var errCrashed = errors.New("the handler crashed")
 
+// logCrash logs the panic of a handler, if there was one.
+func (c *Client) logCrash(route string, cause any) {
+	if cause != nil {
+		c.options.log.Error(errCrashed.Error(), "route", route, "panic", cause, "stack", string(debug.Stack()))
+	}
+}
+
 // handle runs the handler and ends its call, however the handler ends (P-45).
 func (w *RPCWorker) handle(e *enlistment, r *RPCRequest) {
 	result, err := []byte(nil), errCrashed
 	defer func() {
-		if cause := recover(); cause != nil {
-			w.client.options.log.Error(errCrashed.Error(), "route", r.Route, "panic", cause, "stack", string(debug.Stack()))
-		}
+		w.client.logCrash(r.Route, recover())
 		frames := w.ending(r, result, err)
 		r.cancel()
 		r.sending <- struct{}{}

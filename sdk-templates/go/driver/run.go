@@ -36,7 +36,7 @@ var hello = result{
 	"protocol": 1, "name": "fitz-go", "version": wire.SpecVersion, "language": "go",
 	"features": []string{
 		"virtual", "real", "labels", "tcp", "ws", "lease", "scoped", "list", "sub", "obs", "vectors", "stats", "rng",
-		"wall", "token", "tokens", "tls", "method", "notice", "rpc",
+		"wall", "token", "tokens", "tls", "method", "notice", "rpc", "kv", "queue", "stream", "schedule",
 	},
 }
 
@@ -47,6 +47,8 @@ type driver struct {
 	context context.Context // ends with the input
 	started int             // goroutines that are no work of a client
 	group   sync.WaitGroup
+
+	messages sync.Map // *fitz.QueueMessage by its id
 
 	mu      sync.Mutex
 	out     *json.Encoder
@@ -287,6 +289,16 @@ type args struct {
 	ConnectTimeoutMs, RequestTimeoutMs, CloseTimeoutMs        ms
 	TTLMs, WaitMs, TimeoutMs, ExpectedTTLMs                   ms
 	ReconcileMinMs, ReconcileMaxMs, WallShiftMs, ToMs, Seed   ms
+
+	// Of the durable domains.
+	Key, Prefix, Start, End, Metadata                  hexBytes
+	ReadOnly, Buffered, Reverse, Stuck, Follow, Single bool
+	Type, TypePrefix, Cron                             string
+	Types, ExceptTypes                                 []string
+	Entries                                            []args
+	Count                                              int
+	Message, Offset, From                              u64
+	DelayMs, ReservationMs                             ms
 }
 
 // keys are those of a line. Without underscores they are the names of fields of Go.
@@ -309,3 +321,11 @@ func (m *ms) UnmarshalJSON(text []byte) error {
 }
 
 func (m ms) duration() time.Duration { return time.Duration(m) * time.Millisecond }
+
+// u64 is a number of 64 bits, also as decimal text.
+type u64 uint64
+
+// UnmarshalJSON is part of json.Unmarshaler.
+func (n *u64) UnmarshalJSON(text []byte) error {
+	return json.Unmarshal(bytes.Trim(text, `"`), (*uint64)(n))
+}

@@ -15,7 +15,7 @@ import (
 // SubscribeOptions says how to subscribe. Nil and zero fields mean the defaults.
 type SubscribeOptions struct {
 	// Buffer is how many items are kept for the reader, at most 65,536. One more ends a subscription to leases, and
-	// drops the oldest of one to notices.
+	// drops the oldest of any other.
 	Buffer int
 }
 
@@ -86,6 +86,21 @@ func stream[T any](ctx context.Context, next func(context.Context) (T, error), e
 			if !yield(item, err) || err != nil {
 				return
 			}
+		}
+	}
+}
+
+// sequence makes an iterator of a function that yields items and returns what has ended it.
+func sequence[T any](run func(yield func(T) bool) error) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) {
+		wanted := true
+		err := run(func(item T) bool {
+			wanted = yield(item, nil)
+			return wanted
+		})
+		if err != nil && wanted {
+			var none T
+			yield(none, err)
 		}
 	}
 }

@@ -23,7 +23,10 @@ func Probe(constants map[string]any) {
 	acquire := new(AcquireOptions).complete()
 	probeValue("default", "WithWaitForBroker", connect.wait)
 	probeValue("default", "AcquireOptions.AutoRenew", !acquire.ManualRenew)
-	for _, o := range []any{connect.limits, observe, acquire, new(SubscribeOptions).complete(), new(ServeOptions).complete()} {
+	for _, o := range []any{
+		connect.limits, observe, acquire, new(SubscribeOptions).complete(), new(ServeOptions).complete(),
+		new(ReceiveOptions).complete(), new(ConsumeOptions).complete(),
+	} {
 		probeValue("default", reflect.TypeOf(o).Name(), o)
 	}
 

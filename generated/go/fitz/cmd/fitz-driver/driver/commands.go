@@ -67,7 +67,7 @@ func init() {
 
 		"notice.publish":   on(publish),
 		"notice.flush":     on(flush),
-		"notice.subscribe": on(subscribeToNotices),
+		"notice.subscribe": on(subscribe),
 
 		"rpc.call":   on(callWorker),
 		"rpc.stream": on(streamAnswer),
@@ -76,6 +76,41 @@ func init() {
 		"rpc.finish": on(handling((*handler).finish)),
 		"rpc.drain":  on(act((*worker).Drain)),
 		"rpc.close":  on(closing[*worker]),
+
+		"kv.run":          on(runTransaction),
+		"kv.finish":       finishScoped,
+		"kv.get":          onKV(get),
+		"kv.put":          onKV(put),
+		"kv.insert":       onKV(insert),
+		"kv.delete":       onKV(remove),
+		"kv.delete_range": on(removeRange),
+		"kv.scan":         onKV(scan),
+		"kv.watch":        on(subscribe),
+		"kv.watch_prefix": on(watchPrefix),
+
+		"queue.send":      on(send),
+		"queue.receive":   on(receive),
+		"queue.extend":    onMessage(extendMessage),
+		"queue.complete":  onMessage(completeMessage),
+		"queue.subscribe": on(subscribe),
+		"queue.consume":   on(consume),
+		"queue.finish":    on(finishMessage),
+		"queue.wait":      on(act((*consumer).Wait)),
+		"queue.drain":     on(act((*consumer).Drain)),
+		"queue.close":     on(closing[*consumer]),
+
+		"stream.append":   on(appendRecords),
+		"stream.writer":   on(openWriter),
+		"stream.read":     on(openReader),
+		"stream.position": on(position),
+		"stream.last":     on(lastRecord),
+		"stream.info":     on(streamInfo),
+
+		"schedule.create":      on(createSchedule),
+		"schedule.create_many": on(createSchedules),
+		"schedule.cancel":      on(cancelSchedule),
+		"schedule.list":        on(listSchedules),
+		"schedule.subscribe":   on(subscribe),
 
 		"obs.open":     on(openObserver),
 		"obs.ready":    on(act((*fitz.InventoryObserver).Ready)),
@@ -279,21 +314,26 @@ func query(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 func runScoped(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 	route, ttl, o := c.Args.terms()
 	return nil, x.Lease().Run(ctx, route, ttl, o, func(ctx context.Context, l *fitz.Lease) error {
-		end := make(chan error, 1)
-		c.mu.Lock()
-		c.bodies[c.As] = end
-		c.mu.Unlock()
-		c.emit(c.As, "lease.body", c.keepLease(l))
 		if !c.Args.Heed {
 			ctx = c.context
 		}
-		select {
-		case err := <-end:
-			return err
-		case <-ctx.Done():
-			return ctx.Err()
-		}
+		return c.body(ctx, "lease.body", c.keepLease(l))
 	})
+}
+
+// body reports that a body has begun, and waits until the runner finishes it or ctx ends.
+func (c *call) body(ctx context.Context, event string, fields result) error {
+	end := make(chan error, 1)
+	c.mu.Lock()
+	c.bodies[c.As] = end
+	c.mu.Unlock()
+	c.emit(c.As, event, fields)
+	select {
+	case err := <-end:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 func finishScoped(_ context.Context, c *call) (result, error) {

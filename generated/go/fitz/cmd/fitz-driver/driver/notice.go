@@ -22,8 +22,13 @@ func flush(ctx context.Context, _ *call, x *fitz.Client) (result, error) {
 	return result{"refusals": out}, err
 }
 
-func subscribeToNotices(ctx context.Context, c *call, x *fitz.Client) (result, error) {
-	sub, err := x.Notice().Subscribe(ctx, c.Args.Selector, &fitz.SubscribeOptions{Buffer: c.Args.Buffer})
+// subscribe opens a subscription to notices, hints or occurrences.
+func subscribe(ctx context.Context, c *call, x *fitz.Client) (result, error) {
+	open := map[string]func(context.Context, string, *fitz.SubscribeOptions) (*fitz.NoticeSubscription, error){
+		"notice.subscribe": x.Notice().Subscribe, "kv.watch": x.KV().Watch,
+		"queue.subscribe": x.Queue().Subscribe, "schedule.subscribe": x.Schedule().Subscribe,
+	}[c.Cmd]
+	sub, err := open(ctx, c.Args.Selector, &fitz.SubscribeOptions{Buffer: c.Args.Buffer})
 	if err != nil {
 		return nil, err
 	}
@@ -31,7 +36,11 @@ func subscribeToNotices(ctx context.Context, c *call, x *fitz.Client) (result, e
 		if n.Gap != nil {
 			return result{"gap": fields(*n.Gap)}
 		}
-		return result{"route": n.Route, "bytes": hex.EncodeToString(n.Body)}
+		out := result{"route": n.Route, "bytes": hex.EncodeToString(n.Body)}
+		if n.Backlog != nil {
+			out["backlog"] = fields(*n.Backlog)
+		}
+		return out
 	})
 	return nil, nil
 }

@@ -91,6 +91,8 @@ type stream struct {
 	items chan result // that were read ahead
 	err   error       // behind them
 
+	position func() uint64 // of a reader of records
+
 	mu   sync.Mutex
 	left []result // of a read that was cancelled
 }
@@ -198,11 +200,12 @@ func openSubscription(ctx context.Context, c *call, x *fitz.Client) (result, err
 	return nil, nil
 }
 
-func readSubscription[T any](c *call, items func(context.Context) iter.Seq2[T, error], write func(T) result) {
+func readSubscription[T any](c *call, items func(context.Context) iter.Seq2[T, error], write func(T) result) *stream {
 	s := openStream(c, subscriptionAhead, items, write, func(err error) { c.emit(c.As, "sub.ended", describe(err)) })
 	if !c.Args.Paused {
 		s.start()
 	}
+	return s
 }
 
 func openObserver(_ context.Context, c *call, x *fitz.Client) (result, error) {

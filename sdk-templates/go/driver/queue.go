@@ -1,0 +1,90 @@
+package driver
+
+import (
+	"context"
+	"encoding/hex"
+	"sync"
+
+	"github.com/fitzwire/fitz/generated/go/fitz"
+)
+
+func send(ctx context.Context, c *call, x *fitz.Client) (result, error) {
+	id, err := x.Queue().Send(ctx, c.Args.Route, c.Args.Bytes, &fitz.SendOptions{Delay: c.Args.DelayMs.duration()})
+	return result{"message": id}, err
+}
+
+// keepMessage keeps the latest delivery of a message under its id.
+func (c *call) keepMessage(m *fitz.QueueMessage) result {
+	c.messages.Store(m.ID, m)
+	return result{"message": m.ID, "route": m.Route, "bytes": hex.EncodeToString(m.Body)}
+}
+
+func receive(ctx context.Context, c *call, x *fitz.Client) (result, error) {
+	a := &c.Args
+	messages, err := x.Queue().Receive(ctx, a.Selector,
+		&fitz.ReceiveOptions{Count: a.Count, Wait: a.WaitMs.duration(), Reservation: a.ReservationMs.duration()})
+	items := []result{}
+	for _, m := range messages {
+		items = append(items, c.keepMessage(m))
+	}
+	return result{"items": items}, err
+}
+
+// onMessage makes a command of what is done to a message.
+func onMessage(do func(context.Context, *fitz.QueueMessage, *args) error) func(context.Context, *call) (result, error) {
+	return func(ctx context.Context, c *call) (result, error) {
+		m, ok := c.messages.Load(uint64(c.Args.Message))
+		if !ok {
+			return nil, mistake("there is no such message: %d", c.Args.Message)
+		}
+		return nil, do(ctx, m.(*fitz.QueueMessage), &c.Args)
+	}
+}
+
+func extendMessage(ctx context.Context, m *fitz.QueueMessage, a *args) error {
+	return m.Extend(ctx, a.ReservationMs.duration())
+}
+
+func completeMessage(ctx context.Context, m *fitz.QueueMessage, _ *args) error {
+	return m.Complete(ctx)
+}
+
+// consumer is one whose handlers do what the runner asks for.
+type consumer struct {
+	*fitz.QueueConsumer
+	handlers sync.Map // chan *args by the id of the message: how its handler ends
+}
+
+func consume(ctx context.Context, c *call, x *fitz.Client) (_ result, err error) {
+	k, a := &consumer{}, &c.Args
+	c.keep(k) // a handler may begin at once
+	k.QueueConsumer, err = x.Queue().Consume(ctx, a.Selector, func(ctx context.Context, m *fitz.QueueMessage) error {
+		end := make(chan *args, 1)
+		k.handlers.Store(m.ID, end)
+		defer k.handlers.CompareAndDelete(m.ID, end)
+		c.emit(c.As, "queue.message", c.keepMessage(m))
+		for cancelled := ctx.Done(); ; cancelled = nil {
+			select {
+			case how := <-end:
+				_, err := how.ending()
+				return err
+			case <-c.context.Done():
+				return c.context.Err()
+			case <-cancelled:
+				if c.emit(c.As, "queue.cancelled", result{"message": m.ID}); !a.Stuck {
+					return ctx.Err()
+				}
+			}
+		}
+	}, &fitz.ConsumeOptions{Concurrency: a.Concurrency, Reservation: a.ReservationMs.duration()})
+	return nil, err
+}
+
+func finishMessage(_ context.Context, c *call, k *consumer) (result, error) {
+	end, ok := k.handlers.LoadAndDelete(uint64(c.Args.Message))
+	if !ok {
+		return nil, mistake("no handler of this message runs: %d", c.Args.Message)
+	}
+	end.(chan *args) <- &c.Args
+	return nil, nil
+}

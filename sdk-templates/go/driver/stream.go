@@ -1,0 +1,72 @@
+package driver
+
+import (
+	"context"
+	"encoding/hex"
+
+	"github.com/fitzwire/fitz/generated/go/fitz"
+)
+
+func openWriter(_ context.Context, c *call, x *fitz.Client) (result, error) {
+	c.keep(x.Stream().Writer(c.Args.Route, uint64(c.Args.Offset), c.Args.writing()))
+	return nil, nil
+}
+
+func appendRecords(ctx context.Context, c *call, handle any) (result, error) {
+	var entries []fitz.StreamEntry
+	for _, e := range c.Args.Entries {
+		entries = append(entries, fitz.StreamEntry{Body: e.Bytes, Metadata: e.Metadata, Type: e.Type})
+	}
+	switch handle := handle.(type) {
+	case *fitz.Client:
+		offset, err := handle.Stream().Append(ctx, c.Args.Route, c.Args.writing(), entries...)
+		return result{"offset": offset}, err
+	case *fitz.StreamWriter:
+		offset, err := handle.Append(ctx, entries...)
+		return result{"offset": offset, "next": handle.Offset()}, err
+	}
+	return nil, mistake("neither a client nor a writer: %q", c.Of)
+}
+
+func record(r fitz.StreamRecord) result {
+	return result{
+		"route": r.Route, "offset": r.Offset, "area_offset": r.AreaOffset, "realm_offset": r.RealmOffset,
+		"global_offset": r.GlobalOffset, "position": r.Position, "created_at_ms": r.CreatedAt.UnixMilli(),
+		"bytes": hex.EncodeToString(r.Body), "metadata": hex.EncodeToString(r.Metadata),
+	}
+}
+
+func openReader(_ context.Context, c *call, x *fitz.Client) (result, error) {
+	a, open := &c.Args, x.Stream().Read
+	if a.Follow {
+		open = x.Stream().Follow
+	}
+	reader := open(a.Selector, &fitz.ReadOptions{
+		From: uint64(a.From), Types: a.Types, ExceptTypes: a.ExceptTypes, TypePrefix: a.TypePrefix, PageSize: a.PageSize,
+	})
+	readSubscription(c, reader.All, record).position = reader.Position
+	return nil, nil
+}
+
+func position(_ context.Context, c *call, s *stream) (result, error) {
+	if s.position == nil {
+		return nil, mistake("no reader of records: %q", c.Of)
+	}
+	return result{"position": s.position()}, nil
+}
+
+func lastRecord(ctx context.Context, c *call, x *fitz.Client) (result, error) {
+	r, found, err := x.Stream().Last(ctx, c.Args.Route)
+	if !found {
+		return nil, err
+	}
+	return record(r), err
+}
+
+func streamInfo(ctx context.Context, c *call, x *fitz.Client) (result, error) {
+	info, err := x.Stream().Info(ctx, c.Args.Route)
+	out := fields(info)
+	delete(out, "max_age")
+	out["max_age_ms"] = info.MaxAge.Milliseconds()
+	return out, err
+}

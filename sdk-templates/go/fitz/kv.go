@@ -1,0 +1,287 @@
+package fitz
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// KVClient reads and changes keyspaces, one for each route such as kv://acme/config/web. Keys are any bytes, and are
+// ordered by them.
+type KVClient struct{ client *Client }
+
+// KV returns the operations on keys and values.
+func (c *Client) KV() *KVClient { return &KVClient{c} }
+
+// KVTransaction is a transaction while its function runs. Its operations run one after the other.
+//
+// Put, Delete and DeleteRange return when the request is sent, so that many of them cost one round trip. When a write
+// fails, the operations behind it and the transaction fail with its error, and nothing is committed (K-32).
+type KVTransaction struct {
+	t         *transaction
+	op, route string
+	id        uint64
+}
+
+// View runs f in a read-only transaction, which sees the keyspace as it was at one moment. It returns the error of f.
+func (k *KVClient) View(ctx context.Context, route string, f func(*KVTransaction) error) error {
+	return k.transact(ctx, sdk.OpKVView, route, wire.KVTxModeReadOnly, func(ctx context.Context, tx *KVTransaction) error {
+		if err := f(tx); err != nil {
+			return err
+		}
+		tx.t.mu.Lock()
+		defer tx.t.mu.Unlock()
+		return tx.t.confirm(ctx, 0) // the refusal of a write
+	})
+}
+
+// Update runs f in a read-write transaction, and commits it unless f returns an error. A route has one such
+// transaction at a time: Update waits for its turn, at most for the request timeout, and runs f at most once.
+//
+// After an error with the outcome unknown, and after the error of ctx, the transaction may have been committed. After
+// any other it was not.
+func (k *KVClient) Update(ctx context.Context, route string, o *WriteOptions, f func(*KVTransaction) error) error {
+	return k.transact(ctx, sdk.OpKVUpdate, route, wire.KVTxModeReadWrite, func(ctx context.Context, tx *KVTransaction) error {
+		if err := f(tx); err != nil {
+			return err
+		}
+		commit := &wire.KVCommitRequest{Tx: tx.id, Route: route, HasExt: true}
+		if o.sync() {
+			commit.Ext.Persistence = wire.KVPersistenceSync
+		}
+		return tx.t.commit(ctx, step{wire.TypeKVCommit, commit, &wire.KVCommitReply{}})
+	})
+}
+
+func (k *KVClient) transact(
+	ctx context.Context, name, route string, mode wire.KVTxMode, body func(context.Context, *KVTransaction) error,
+) error {
+	op := sdk.KVBeginOperation
+	op.Name = name
+	var begun wire.KVBeginReply
+	begin := step{op.Type, &wire.KVBeginRequest{Route: route, Mode: mode}, &begun}
+	rollback := func() step {
+		return step{typ: wire.TypeKVRollback, message: &wire.KVRollbackRequest{Tx: begun.Tx, Route: route}}
+	}
+	return k.client.transact(ctx, &op, route, begin, rollback, func(ctx context.Context, t *transaction) error {
+		return body(ctx, &KVTransaction{t, name, route, begun.Tx})
+	})
+}
+
+// Get returns the value of a key, and whether the key is present.
+func (tx *KVTransaction) Get(ctx context.Context, key string) (value []byte, found bool, err error) {
+	var reply wire.KVGetReply
+	err = tx.t.read(ctx, step{wire.TypeKVGet, &wire.KVGetRequest{Tx: tx.id, Route: tx.route, Key: []byte(key)}, &reply})
+	return reply.Value, reply.HasValue, in(tx.op, tx.route, err)
+}
+
+// Put sets the value of a key. The value is copied.
+func (tx *KVTransaction) Put(ctx context.Context, key string, value []byte) error {
+	put := &wire.KVPutRequest{Tx: tx.id, Route: tx.route, Key: []byte(key), Value: value}
+	return in(tx.op, tx.route, tx.t.write(ctx, step{wire.TypeKVPut, put, &wire.KVPutReply{}}))
+}
+
+// Insert sets the value of a key that is absent. Otherwise it fails with kv.key_exists, and the transaction goes on.
+func (tx *KVTransaction) Insert(ctx context.Context, key string, value []byte) error {
+	t, insert := tx.t, &wire.KVInsertRequest{Tx: tx.id, Route: tx.route, Key: []byte(key), Value: value}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	err := t.ask(ctx, step{wire.TypeKVInsert, insert, &wire.KVInsertReply{}})
+	if err != nil && CodeOf(err) != sdk.CodeKVKeyExists {
+		err = t.fail(err)
+	}
+	return in(tx.op, tx.route, err)
+}
+
+// Delete removes a key, if it is present.
+func (tx *KVTransaction) Delete(ctx context.Context, key string) error {
+	remove := &wire.KVDeleteRequest{Tx: tx.id, Route: tx.route, Key: []byte(key)}
+	return in(tx.op, tx.route, tx.t.write(ctx, step{wire.TypeKVDelete, remove, &wire.KVDeleteReply{}}))
+}
+
+// DeleteRange removes the keys with start <= key < end. The broker refuses a start that is not below the end.
+func (tx *KVTransaction) DeleteRange(ctx context.Context, start, end string) error {
+	remove := &wire.KVDeleteRangeRequest{Tx: tx.id, Route: tx.route, Start: []byte(start), End: []byte(end)}
+	return in(tx.op, tx.route, tx.t.write(ctx, step{wire.TypeKVDeleteRange, remove, &wire.KVDeleteRangeReply{}}))
+}
+
+// KVPair is a key with its value.
+type KVPair struct {
+	Key   string
+	Value []byte
+}
+
+// ScanOptions says which keys a scan yields: those with the prefix and start <= key < end. Nil and zero fields mean
+// all keys in ascending order.
+type ScanOptions struct {
+	Prefix, Start, End string
+	Reverse            bool // the same keys in descending order
+	PageSize           int  // at most so many pairs are asked for at a time; 0: what fits a reply
+}
+
+// limits returns the keys as low <= key < high. An empty high is no limit.
+func (o *ScanOptions) limits() (low, high string) {
+	behind := []byte(o.Prefix)
+	for len(behind) > 0 && behind[len(behind)-1] == 0xff {
+		behind = behind[:len(behind)-1]
+	}
+	if len(behind) > 0 {
+		behind[len(behind)-1]++
+	}
+	if high = o.End; high == "" || len(behind) > 0 && string(behind) < high {
+		high = string(behind)
+	}
+	return max(o.Start, o.Prefix), high
+}
+
+// Scan yields pairs, and asks for them page by page. An error is yielded once, last.
+func (tx *KVTransaction) Scan(ctx context.Context, o *ScanOptions) iter.Seq2[KVPair, error] {
+	return sequence(func(yield func(KVPair) bool) error {
+		return in(tx.op, tx.route, tx.scan(ctx, cmp.Or(o, &ScanOptions{}), yield))
+	})
+}
+
+// scan is K-33.
+func (tx *KVTransaction) scan(ctx context.Context, o *ScanOptions, yield func(KVPair) bool) error {
+	if o.PageSize < 0 || o.PageSize > bounds.KVScanPageMax {
+		return local(sdk.CodeConfigInvalid, "page size: out of its range", nil)
+	}
+	if tx.t.session.hello.Capabilities&wire.CapKVScanExclusive == 0 {
+		return local(sdk.CodeConnUnsupported, "the broker cannot go on with a scan behind a key", nil)
+	}
+	low, high := o.limits()
+	page := &wire.KVScanRequest{Tx: tx.id, Route: tx.route, Limit: uint32(o.PageSize), HasLimit: o.PageSize > 0}
+	if page.Reverse = o.Reverse; o.Reverse { // without an end, which would leave out low itself
+		page.Start, page.HasStart, page.StartExclusive = []byte(high), high != "", high != ""
+	} else {
+		page.Start, page.HasStart, page.End, page.HasEnd = []byte(low), low != "", []byte(high), high != ""
+	}
+	for {
+		var reply wire.KVScanReply
+		if err := tx.t.read(ctx, step{wire.TypeKVScan, page, &reply}); err != nil {
+			return err
+		}
+		for _, pair := range reply.Pairs {
+			if string(pair.Key) < low || !yield(KVPair{string(pair.Key), pair.Value}) {
+				return nil
+			}
+		}
+		if !reply.HasMore {
+			return nil
+		}
+		if len(reply.Pairs) == 0 {
+			return violation("an empty page that is not the last", nil)
+		}
+		page.Start, page.HasStart, page.StartExclusive = reply.Pairs[len(reply.Pairs)-1].Key, true, true
+	}
+}
+
+// Get is KVTransaction.Get in a View of its own.
+func (k *KVClient) Get(ctx context.Context, route, key string) (value []byte, found bool, err error) {
+	err = k.View(ctx, route, func(tx *KVTransaction) (err error) {
+		value, found, err = tx.Get(ctx, key)
+		return err
+	})
+	return value, found, err
+}
+
+// Put is KVTransaction.Put in an Update of its own.
+func (k *KVClient) Put(ctx context.Context, route, key string, value []byte, o *WriteOptions) error {
+	return k.Update(ctx, route, o, func(tx *KVTransaction) error { return tx.Put(ctx, key, value) })
+}
+
+// Insert is KVTransaction.Insert in an Update of its own.
+func (k *KVClient) Insert(ctx context.Context, route, key string, value []byte, o *WriteOptions) error {
+	return k.Update(ctx, route, o, func(tx *KVTransaction) error { return tx.Insert(ctx, key, value) })
+}
+
+// Delete is KVTransaction.Delete in an Update of its own.
+func (k *KVClient) Delete(ctx context.Context, route, key string, o *WriteOptions) error {
+	return k.Update(ctx, route, o, func(tx *KVTransaction) error { return tx.Delete(ctx, key) })
+}
+
+// Scan is KVTransaction.Scan in a View of its own: what others write meanwhile is not seen. The loop has
+// kv_tx_age_ms.
+func (k *KVClient) Scan(ctx context.Context, route string, o *ScanOptions) iter.Seq2[KVPair, error] {
+	return sequence(func(yield func(KVPair) bool) error {
+		return k.View(ctx, route, func(tx *KVTransaction) error { return tx.scan(ctx, cmp.Or(o, &ScanOptions{}), yield) })
+	})
+}
+
+// Watch returns a hint with the route for every commit to a keyspace that matches a pattern such as kv://acme/config/*.
+// The subscription is restored and has gaps, like one to notices.
+func (k *KVClient) Watch(ctx context.Context, pattern string, o *SubscribeOptions) (*NoticeSubscription, error) {
+	return k.client.subscribe(ctx, &sdk.KVFeed, pattern, o, false)
+}
+
+// KVChange is a key that has another value than before, or none any more.
+type KVChange struct {
+	Key     string
+	Value   []byte
+	Deleted bool
+}
+
+// WatchPrefix yields the keys of a route that have a prefix: first all of them, then after a commit those that differ,
+// in the order of keys. Commits that follow each other closely may come as one. It goes on over reconnects and
+// restarts, and ends only with an error, which is yielded once.
+//
+// It reads the whole prefix for every change and keeps it in memory, at most obs_view_items_max keys.
+func (k *KVClient) WatchPrefix(ctx context.Context, route, prefix string) iter.Seq2[[]KVChange, error] {
+	return sequence(func(yield func([]KVChange) bool) error {
+		if err := sdk.KVBeginOperation.Check(route); err != nil {
+			return in(sdk.OpKVSubscribe, route, invalid(err))
+		}
+		hints, err := k.client.subscribe(ctx, &sdk.KVFeed, route, nil, true)
+		if err != nil {
+			return err
+		}
+		defer hints.Close()
+		for before := map[string][]byte(nil); err == nil; _, err = hints.Next(ctx) {
+			now, err := persist(ctx, k.client, func() (map[string][]byte, error) { return k.load(ctx, route, prefix) })
+			if err != nil {
+				return err
+			}
+			if changes := changedKeys(before, now); (before == nil || len(changes) > 0) && !yield(changes) {
+				return nil
+			}
+			before = now
+		}
+		return err
+	})
+}
+
+func (k *KVClient) load(ctx context.Context, route, prefix string) (map[string][]byte, error) {
+	values := map[string][]byte{}
+	for pair, err := range k.Scan(ctx, route, &ScanOptions{Prefix: prefix}) {
+		if err != nil {
+			return nil, err
+		}
+		if len(values) == bounds.ObsViewItemsMax {
+			return nil, in(sdk.OpKVView, route, local(sdk.CodeObsViewTooLarge, "the prefix has too many keys", nil))
+		}
+		values[pair.Key] = pair.Value
+	}
+	return values, nil
+}
+
+func changedKeys(before, now map[string][]byte) (changes []KVChange) {
+	for key, value := range now {
+		if old, was := before[key]; !was || !bytes.Equal(old, value) {
+			changes = append(changes, KVChange{Key: key, Value: slices.Clone(value)})
+		}
+	}
+	for key := range before {
+		if _, is := now[key]; !is {
+			changes = append(changes, KVChange{Key: key, Deleted: true})
+		}
+	}
+	slices.SortFunc(changes, func(a, b KVChange) int { return strings.Compare(a.Key, b.Key) })
+	return changes
+}

@@ -1,0 +1,143 @@
+package fitz
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// StreamClient appends to logs and reads them. There is one log for each route such as stream://acme/orders/17.
+type StreamClient struct{ client *Client }
+
+// Stream returns the operations on streams.
+func (c *Client) Stream() *StreamClient { return &StreamClient{c} }
+
+// StreamEntry is a record that is to be appended.
+type StreamEntry struct {
+	Body     []byte
+	Metadata []byte
+	Type     string // what the filter of a read looks at; it is not returned with the record
+}
+
+// Append stores records at the end of a log, all or none, and returns the offset of the first. Without records it
+// returns the next offset. A log has one writer at a time: Append waits for its turn, at most for the request timeout.
+//
+// After an error with the outcome unknown, and after the error of ctx, the records may have been stored. After any
+// other they were not.
+func (s *StreamClient) Append(ctx context.Context, route string, o *WriteOptions, entries ...StreamEntry) (uint64, error) {
+	return s.append(ctx, route, o, nil, entries)
+}
+
+// append is S-60.
+func (s *StreamClient) append(
+	ctx context.Context, route string, o *WriteOptions, expected *uint64, entries []StreamEntry,
+) (first uint64, err error) {
+	op := sdk.StreamBeginOperation
+	op.Name = sdk.OpStreamAppend
+	var begun wire.StreamBeginReply
+	begin := step{op.Type, &wire.StreamBeginRequest{Route: route}, &begun}
+	rollback := func() step {
+		return step{typ: wire.TypeStreamRollback, message: &wire.StreamRollbackRequest{AppendSession: begun.AppendSession}}
+	}
+	err = s.client.transact(ctx, &op, route, begin, rollback, func(ctx context.Context, t *transaction) error {
+		if len(begun.Data) != binary.Size(first) {
+			return t.rejected(violation("an append session without the next offset", nil))
+		}
+		if first = binary.BigEndian.Uint64(begun.Data); expected != nil && *expected != first {
+			return ownRefusal(wire.CodeStreamConcurrencyConflict, fmt.Sprintf("the next offset is %d, not %d", first, *expected))
+		}
+		for i, e := range entries {
+			record := &wire.StreamAppendRequest{
+				AppendSession: begun.AppendSession, ExpectedOffset: first + uint64(i), Body: e.Body,
+				Metadata: e.Metadata, HasMetadata: len(e.Metadata) > 0, Discriminator: e.Type, HasDiscriminator: e.Type != "",
+			}
+			if err := t.write(ctx, step{wire.TypeStreamAppend, record, &wire.StreamAppendReply{}}); err != nil {
+				return err
+			}
+		}
+		commit := &wire.StreamCommitRequest{AppendSession: begun.AppendSession, Sync: o.sync()}
+		return t.commit(ctx, step{wire.TypeStreamCommit, commit, &wire.StreamCommitReply{}})
+	})
+	if err != nil {
+		return 0, err
+	}
+	return first, nil
+}
+
+// StreamWriter appends to a log only at the offset that it expects.
+type StreamWriter struct {
+	streams *StreamClient
+	route   string
+	options WriteOptions
+	offset  atomic.Uint64
+}
+
+// Writer returns a writer that expects offset to be the next one of a log: 0 for a new log. Nothing is sent.
+func (s *StreamClient) Writer(route string, offset uint64, o *WriteOptions) *StreamWriter {
+	w := &StreamWriter{streams: s, route: route, options: WriteOptions{Buffered: !o.sync()}}
+	w.offset.Store(offset)
+	return w
+}
+
+// Append is StreamClient.Append, and fails with stream.concurrency_conflict unless the log is where the writer expects
+// it. Only a success moves the writer. So records whose outcome is unknown can be appended again without being stored
+// twice: for the only writer of a log, the conflict then means that they were stored the first time.
+func (w *StreamWriter) Append(ctx context.Context, entries ...StreamEntry) (uint64, error) {
+	expected := w.Offset()
+	first, err := w.streams.append(ctx, w.route, &w.options, &expected, entries)
+	if err == nil {
+		w.offset.CompareAndSwap(expected, first+uint64(len(entries)))
+	}
+	return first, err
+}
+
+// Offset returns the offset that the writer expects to be the next one.
+func (w *StreamWriter) Offset() uint64 { return w.offset.Load() }
+
+// describe asks for something about one log. The wire would also take a pattern, and answer nothing.
+func (s *StreamClient) describe(ctx context.Context, op sdk.Operation, route string, m sdk.Message, reply sdk.Reply) error {
+	op.Check = sdk.StreamBeginOperation.Check
+	return s.client.ask(ctx, &op, route, m, reply)
+}
+
+// Last returns the latest record of a log, and whether there is one.
+func (s *StreamClient) Last(ctx context.Context, route string) (record StreamRecord, found bool, err error) {
+	var reply wire.StreamLastReply
+	err = s.describe(ctx, sdk.StreamLastOperation, route, &wire.StreamLastRequest{Route: route}, &reply)
+	if err != nil || !reply.HasEntry {
+		return record, false, err
+	}
+	return streamRecord(route, widen(reply.Entry), inResource), true, nil
+}
+
+// StreamInfo describes a log. Of one that was never written every field is 0.
+type StreamInfo struct {
+	First, Next         uint64        // the records with First <= offset < Next are kept
+	AreaNext, RealmNext uint64        // the next offsets of its area and its realm
+	MaxAge              time.Duration // at which the broker removes records; 0: none
+	MaxBatchRecords     uint64        // of one Append
+	MaxBatchBytes       uint64
+}
+
+// Info describes a log.
+func (s *StreamClient) Info(ctx context.Context, route string) (StreamInfo, error) {
+	var reply wire.StreamGetMetadataReply
+	err := s.describe(ctx, sdk.StreamGetMetadataOperation, route, &wire.StreamGetMetadataRequest{Route: route}, &reply)
+	m := &reply.Metadata
+	info := StreamInfo{
+		First: m.First, AreaNext: m.AreaWatermark, RealmNext: m.RealmWatermark, MaxAge: sdk.Time(m.TTLSeconds, secondMs),
+		MaxBatchRecords: m.MaxBatchEvents, MaxBatchBytes: m.MaxBatchBytes,
+	}
+	if m.HasLast {
+		info.Next = m.Last + 1
+	}
+	if !m.HasFirst {
+		info.First = info.Next
+	}
+	return info, err
+}

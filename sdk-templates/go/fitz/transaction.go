@@ -1,0 +1,237 @@
+package fitz
+
+import (
+	"context"
+	"sync"
+
+	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// WriteOptions says how a commit is stored. Nil and the zero value mean sync: the success follows the flush, and no
+// crash takes the commit back.
+type WriteOptions struct {
+	// Buffered asks for the success before the flush. A crash may then take back the commits of the last
+	// storage_flush_ms, each as a whole.
+	Buffered bool
+}
+
+func (o *WriteOptions) sync() bool { return o == nil || !o.Buffered }
+
+// step is a request of a transaction with the place for its reply.
+type step struct {
+	typ     wire.MessageType
+	message sdk.Message
+	reply   sdk.Reply
+}
+
+// transaction is a transaction of KV or an append session of a stream. It belongs to one session.
+type transaction struct {
+	session  *session
+	rollback func() step // is called when the reply of BEGIN was read
+
+	mu        sync.Mutex // held during an operation
+	writes    []write    // that are sent and not confirmed, the oldest first
+	err       error      // why nothing more can be done in it
+	committed bool
+}
+
+type write struct {
+	request *request
+	reply   sdk.Reply
+}
+
+var (
+	errEnded   error = local(sdk.CodeHandleStale, "the transaction has ended", nil)
+	errGivenUp error = local(sdk.CodeHandleStale, "a write of the transaction was given up", nil)
+)
+
+// transact runs body in a transaction, which is rolled back unless body commits it (K-30, S-60).
+func (c *Client) transact(
+	ctx context.Context, op *sdk.Operation, route string, begin step, rollback func() step,
+	body func(context.Context, *transaction) error,
+) (err error) {
+	ctx, done := c.begin(ctx, op, route)
+	defer func() {
+		err = in(op.Name, route, err)
+		done(err)
+	}()
+	value, err := encode(op, route, begin.message)
+	if err != nil {
+		return err
+	}
+	until := c.clock.Now() + c.options.limits.RequestTimeout
+	for attempt := 0; ; attempt++ {
+		s, err := c.ready(ctx, len(value), 0)
+		if err != nil {
+			return err
+		}
+		t := &transaction{session: s, rollback: rollback}
+		if err = t.begin(ctx, begin, value); err == nil {
+			defer t.end()
+			return body(ctx, t)
+		}
+		if !contended(err) || c.clock.Now() >= until {
+			return err
+		}
+		if err := c.pause(ctx, c.delay(sdk.DefaultContentionBackoff, attempt)); err != nil {
+			return err
+		}
+	}
+}
+
+// contended reports whether a BEGIN that failed with err is sent again (K-31).
+func contended(err error) bool {
+	switch CodeOf(err) {
+	case sdk.CodeKVIsolationConflict, sdk.CodeKVBusy, sdk.CodeStreamSessionAlreadyActive, sdk.CodeStreamBusy,
+		sdk.CodeConnLost, sdk.CodeConnGoaway:
+		return true
+	}
+	return false
+}
+
+// begin sends BEGIN. From then on the session is not quiet, until the transaction ends.
+func (t *transaction) begin(ctx context.Context, begin step, value []byte) error {
+	s := t.session
+	s.count(1)
+	err := s.exchange(ctx, &request{typ: begin.typ, value: value, arrived: func(reply []byte, late bool) {
+		if late && begin.reply.DecodeValue(reply) == nil {
+			s.insist(t.rollback(), 0)
+		}
+	}}, begin.reply)
+	if err != nil {
+		s.count(-1)
+	}
+	return t.rejected(err)
+}
+
+// count changes the number of open transactions.
+func (s *session) count(change int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.transactions += change
+	s.settle()
+}
+
+// insist sends a request that frees something and that no caller waits for, again after a delay when the broker could
+// not execute it.
+func (s *session) insist(what step, attempt int) {
+	value, _ := what.message.AppendValue(nil) // numbers, and a route that was sent or received before
+	r := &request{typ: what.typ, value: value, arrived: func(reply []byte, _ bool) {
+		if refusal, ok := wire.DecodeRefusal(reply); ok && passes(refused(what.typ, refusal)) {
+			c := s.client
+			c.background(func() {
+				_ = c.until(s, nil, c.delay(sdk.DefaultRetryBackoff, attempt)) // an ended session takes no request
+				s.insist(what, attempt+1)
+			})
+		}
+	}}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	_ = s.post(r) // the end of the session frees it, too
+}
+
+// rejected returns a failure in front of COMMIT, by which nothing is applied.
+func (t *transaction) rejected(err error) error {
+	if err == errOver {
+		err = t.session.err // which does not change any more
+	}
+	if e, ok := err.(*Error); ok {
+		return e.but(sdk.OutcomeRejected)
+	}
+	return err
+}
+
+// fail lets everything that follows fail because a write has (K-32). The lock is held.
+func (t *transaction) fail(err error) error {
+	if t.err = t.rejected(err); isContext(err) {
+		t.err = errGivenUp
+		return err
+	}
+	return t.err
+}
+
+// write sends a request without waiting for its reply. Unconfirmed writes take at most half of the requests in flight.
+func (t *transaction) write(ctx context.Context, what step) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s := t.session
+	if err := t.confirm(ctx, max(s.client.options.limits.InFlight/2-1, 0)); err != nil {
+		return err
+	}
+	value, err := what.message.AppendValue(nil)
+	if err != nil {
+		return t.fail(invalid(err))
+	}
+	r := &request{typ: what.typ, value: value}
+	overdue, stop := after(s.client.clock, s.client.options.limits.RequestTimeout)
+	defer stop()
+	if err := s.submit(ctx, r, overdue); err != nil {
+		return t.fail(err)
+	}
+	t.writes = append(t.writes, write{r, what.reply})
+	return nil
+}
+
+// confirm waits until no more than so many writes are without their success. The lock is held.
+func (t *transaction) confirm(ctx context.Context, most int) error {
+	s := t.session
+	for t.err == nil && len(t.writes) > most {
+		w := t.writes[0]
+		t.writes = t.writes[1:]
+		overdue, stop := after(s.client.clock, s.client.options.limits.RequestTimeout)
+		value, err := s.await(ctx, w.request, overdue)
+		stop()
+		if err == nil {
+			err = s.decode(w.request.typ, value, w.reply)
+		}
+		if err != nil {
+			return t.fail(err)
+		}
+	}
+	return t.err
+}
+
+// ask sends a request when every write before it has succeeded, and reads its reply. The lock is held.
+func (t *transaction) ask(ctx context.Context, what step) error {
+	if err := t.confirm(ctx, 0); err != nil {
+		return err
+	}
+	value, err := what.message.AppendValue(nil)
+	if err != nil {
+		return invalid(err)
+	}
+	return t.session.exchange(ctx, &request{typ: what.typ, value: value}, what.reply)
+}
+
+// read is ask for a request that changes nothing.
+func (t *transaction) read(ctx context.Context, what step) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.rejected(t.ask(ctx, what))
+}
+
+// commit sends COMMIT. Only its error can have the outcome unknown.
+func (t *transaction) commit(ctx context.Context, what step) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	err := t.ask(ctx, what)
+	if t.committed, t.err = err == nil, errEnded; err == errOver {
+		return t.rejected(err)
+	}
+	return err
+}
+
+// end rolls back what is not committed, also behind a COMMIT that has failed: the broker may not have accepted that.
+func (t *transaction) end() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, w := range t.writes {
+		t.session.giveUp(w.request)
+	}
+	t.writes, t.err = nil, errEnded
+	if !t.committed {
+		t.session.insist(t.rollback(), 0)
+	}
+	t.session.count(-1)
+}
