@@ -1,0 +1,52 @@
+# yaml-language-server: $schema=../schema.json
+id: STREAM-SDK-ROLLBACK
+title: an append that fails or is given up stores nothing and frees its log
+proves: [S-60]
+refuses: [S-60]
+codes: [STREAM_RECORD_TOO_LARGE, STREAM_BUSY]
+subject: client
+time: virtual
+needs: [stream]
+vars: {R: "stream://$REALM/a/b"}
+steps:
+  - connect: c1
+  # The first refusal is reported, not the conflict of the record behind it.
+  - do: stream.append
+    on: c1
+    args: {route: $R, entries: [{bytes: "0a"}, {bytes: {$repeat: {text: "00", times: $bound.stream_record_bytes_max}}}, {bytes: "0c"}]}
+    err: {code: STREAM_RECORD_TOO_LARGE, outcome: rejected}
+  - do: stream.append
+    on: c1
+    args: {route: $R, entries: [{bytes: "0a"}, {type: {$repeat: {text: ab, times: $bound.stream_discriminator_bytes_max}}}]}
+    err: config.invalid
+  - each:
+      in: [{message: stream.begin, rule: begun}, {message: stream.append, rule: appended}]
+      var: row
+      steps:
+        - settle: all
+        - hold: {link: c1, dir: down, message: $row.message, as: $row.rule}
+        - {start: stream.append, on: c1, call: left, args: {route: $R, entries: [{bytes: "0a"}]}}
+        - settle: all
+        - cancel: left
+        - {join: left, cancelled: true}
+        - release: $row.rule
+        - settle: all
+        - {broker_stats: b1, is: {append_sessions: 0}}
+  - count: {link: c1, dir: up, message: stream.commit, is: 0}
+  - answer: {link: c1, dir: up, message: stream.commit, form: refusal, value: {code: STREAM_BUSY, message: full}}
+  - {do: stream.append, on: c1, args: {route: $R, entries: [{bytes: "0a"}]}, err: {code: STREAM_BUSY, outcome: rejected}}
+  - edit: {link: c1, dir: down, message: stream.begin, form: reply, set: {data: ""}}
+  - {do: stream.append, on: c1, args: {route: $R, entries: [{bytes: "0a"}]}, err: {code: protocol.violation, outcome: rejected}}
+  - settle: all
+  - {broker_stats: b1, is: {append_sessions: 0}}
+  - drop: {link: c1, dir: down, message: stream.append}
+  - {start: stream.append, on: c1, call: lost, args: {route: $R, entries: [{bytes: "0a"}]}}
+  - settle: all
+  - cut: c1
+  - {join: lost, err: {code: conn.lost, outcome: rejected}}
+  - event: {of: c1, ev: client.state, where: {state: reconnecting}}
+  - settle: all
+  - advance: {ms: 250}
+  - event: {of: c1, ev: client.state, where: {state: ready, sessions: 2}}
+  - settle: all
+  - {do: stream.append, on: c1, args: {route: $R}, ok: {offset: 0}}
