@@ -146,6 +146,7 @@ tasks:
     desc: Install, build and run the unit tests of the SDK of one language - sdk:typescript
     cmds:
       - go run ./tools/cmd/sdktest {{index .MATCH 0}}
+      - FITZ_LANGUAGES={{index .MATCH 0}} go test -count 1 -run '^TestGuideExamples$' ./internal/doctest
 
   sdk:parity:
     desc: The packages of all SDKs have the same names and defaults, and keep the API of the last release

@@ -2852,3 +2852,89 @@
       need == Adding && s.full()
     put: |-
       need == Adding && s.full() && !fault("storage.no-reserve")
+
+- id: sdk.kv-buffered-by-default
+  side: sdk
+  breaks: [K-30, S-60]
+  what: commits without waiting for the flush although the caller has not asked for that
+  killed_by: [KV-SDK-PLAIN, STREAM-SDK-APPEND]
+  edits:
+  - file: generated/go/fitz/transaction.go
+    find: |-
+      return o == nil || !o.Buffered
+    put: |-
+      return (o == nil || !o.Buffered) && !fault("sdk.kv-buffered-by-default")
+
+- id: sdk.kv-late-begin-kept
+  side: sdk
+  breaks: [K-30, S-60]
+  what: leaves the transaction of a BEGIN that was given up open
+  killed_by: [KV-SDK-GIVEN-UP, STREAM-SDK-ROLLBACK]
+  edits:
+  - file: generated/go/fitz/transaction.go
+    find: |-
+      if late && begin.reply.DecodeValue(reply) == nil {
+    put: |-
+      if late && begin.reply.DecodeValue(reply) == nil && !fault("sdk.kv-late-begin-kept") {
+
+- id: sdk.kv-commit-unconfirmed
+  side: sdk
+  breaks: [K-32, S-60]
+  what: sends COMMIT before every write has succeeded
+  killed_by: [KV-SDK-WRITES, STREAM-SDK-ROLLBACK]
+  edits:
+  - file: generated/go/fitz/transaction.go
+    find: |-
+      err := t.ask(ctx, what)
+    put: |-
+      if fault("sdk.kv-commit-unconfirmed") { t.writes = nil }
+      err := t.ask(ctx, what)
+
+- id: sdk.kv-lost-commit-rejected
+  side: sdk
+  breaks: [K-31, S-60]
+  what: reports a COMMIT whose reply was lost as rejected
+  killed_by: [KV-SDK-OUTCOMES, STREAM-SDK-WRITER]
+  edits:
+  - file: generated/go/fitz/transaction.go
+    find: |-
+      errEnded; err == errOver {
+    put: |-
+      errEnded; err == errOver || fault("sdk.kv-lost-commit-rejected") {
+
+- id: sdk.queue-handler-outlives-reservation
+  side: sdk
+  breaks: [Q-33]
+  what: lets a handler run on when its reservation may have expired
+  killed_by: [QUEUE-SDK-KEEP]
+  edits:
+  - file: generated/go/fitz/consumer.go
+    find: |-
+      c.clock.AfterFunc(max(expiry(m.sent, k.options.Reservation)-c.clock.Now(), 0), cancel)
+    put: |-
+      c.clock.AfterFunc(max(expiry(m.sent, k.options.Reservation)-c.clock.Now(), 0), func() { if !fault("sdk.queue-handler-outlives-reservation") { cancel() } })
+
+- id: sdk.queue-failure-completed
+  side: sdk
+  breaks: [Q-34]
+  what: completes a message whose handler has failed
+  killed_by: [QUEUE-SDK-FAILURES]
+  edits:
+  - file: generated/go/fitz/consumer.go
+    find: |-
+      failures := k.count(m.ID, err != nil)
+    put: |-
+      if fault("sdk.queue-failure-completed") { err = nil }
+      failures := k.count(m.ID, err != nil)
+
+- id: sdk.stream-follower-waits-after-gap
+  side: sdk
+  breaks: [S-62, K-34]
+  what: reads on after a hint, but not after a gap
+  killed_by: [STREAM-SDK-GAPS, KV-SDK-WATCH-PREFIX]
+  edits:
+  - file: generated/go/fitz/notice.go
+    find: |-
+      if n.merged && len(n.items) > 0 {
+    put: |-
+      if n.merged && (len(n.items) > 0 || item.Gap != nil && fault("sdk.stream-follower-waits-after-gap")) {

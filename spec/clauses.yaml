@@ -138,11 +138,11 @@ clauses:
   K-23: {proof: [{scenario: kv/KV-BOUNDS}, {scenario: kv/KV-CHECKS}, {test: broker/kv TestOrderOfChecks}]}
   K-24: {proof: [{scenario: kv/KV-BOUNDS}, {test: broker/kv TestTotalBytes}]}
   K-25: {proof: [{scenario: kv/KV-ENDS}, {test: broker/kv TestIdleAndAge}, {test: broker/kv TestAgePassesDuringAnOperation}]}
-  K-30: {later: its tests}
-  K-31: {later: its tests}
-  K-32: {later: its tests}
-  K-33: {later: its tests}
-  K-34: {later: its tests}
+  K-30: {proof: [{scenario: kv/KV-SDK-GIVEN-UP}, {scenario: kv/KV-SDK-LEAVING}, {scenario: kv/KV-SDK-PLAIN}, {scenario: kv/KV-SDK-TRANSACTION}, {test: sdk-templates/go/package/tests TestUpdateThatPanics}]}
+  K-31: {proof: [{scenario: kv/KV-SDK-CONTENTION}, {scenario: kv/KV-SDK-GIVEN-UP}, {scenario: kv/KV-SDK-OUTCOMES}, {test: sdk-templates/go/package/tests TestUpdatesUnderContention}]}
+  K-32: {proof: [{scenario: kv/KV-SDK-TRANSACTION}, {scenario: kv/KV-SDK-WRITES}]}
+  K-33: {proof: [{scenario: kv/KV-SDK-PAGES}, {scenario: kv/KV-SDK-SCAN}, {test: sdk-templates/go/package/tests TestUpdatesUnderContention}]}
+  K-34: {proof: [{scenario: kv/KV-SDK-WATCH-PREFIX}, {scenario: kv/KV-SDK-WATCH}, {test: sdk-templates/go/package/tests TestWatchedPrefixIsBounded}]}
   # lease.md
   L-01: {proof: [{test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-GRANT}]}
   L-02: {proof: [{test: broker TestRestartIsAnEmptyUniverse}, {test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-TWO-BROKERS}]}
@@ -449,12 +449,12 @@ clauses:
   Q-22: {proof: [{test: broker/queue TestIdsAndTokens}, {test: broker/queue TestIdOfALostMessageIsNotUsedAgain}, {test: broker/queue TestModel}, {scenario: queue/QUEUE-RESTART}]}
   Q-23: {proof: [{test: broker/queue TestIdleQueueIsForgotten}, {scenario: queue/QUEUE-BOUNDS}]}
   Q-24: {proof: [{test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestMemoryIsWithinItsCharge}, {scenario: queue/QUEUE-INDEX}]}
-  Q-30: {later: its tests}
-  Q-31: {later: its tests}
-  Q-32: {later: its tests}
-  Q-33: {later: its tests}
-  Q-34: {later: its tests}
-  Q-35: {later: its tests}
+  Q-30: {proof: [{scenario: queue/QUEUE-SDK-PLAIN}, {scenario: queue/QUEUE-SDK-SESSION}]}
+  Q-31: {proof: [{scenario: queue/QUEUE-SDK-DRAIN}, {scenario: queue/QUEUE-SDK-WAIT}]}
+  Q-32: {proof: [{scenario: queue/QUEUE-SDK-CONSUME}, {scenario: queue/QUEUE-SDK-RESTART}]}
+  Q-33: {proof: [{scenario: queue/QUEUE-SDK-KEEP}, {scenario: queue/QUEUE-SDK-RESTART}, {test: sdk-templates/go/package/tests TestConsumersUnderCuts}]}
+  Q-34: {proof: [{scenario: queue/QUEUE-SDK-CONSUME}, {scenario: queue/QUEUE-SDK-FAILURES}, {test: sdk-templates/go/fitz TestFailuresAreBounded}]}
+  Q-35: {proof: [{scenario: queue/QUEUE-SDK-DRAIN}, {scenario: queue/QUEUE-SDK-LEAVING}]}
   # routes.md
   R-01: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}, {test: sdk-templates/go/runtime/pattern TestInvalidRoutes}, {test: sdk-templates/go/runtime/pattern TestErrorOffsets}, {scenario: listing/LIST-REFUSES}]}
   R-02: {proof: [{test: sdk-templates/go/runtime/pattern TestRoutesAreComparedByteByByte}, {scenario: lease/LEASE-GRANT}]}
@@ -717,7 +717,7 @@ clauses:
   H-11: {proof: [{test: broker/schedule TestSelectors}, {scenario: schedule/SCHEDULE-DELIVERY}]}
   H-12: {proof: [{test: broker/schedule TestClockSteps}, {test: broker/schedule TestChangesDuringARound}, {scenario: schedule/SCHEDULE-CLOCK}]}
   H-13: {proof: [{test: broker/schedule TestBoundsOfAFamily}, {test: broker/schedule TestMemoryIsWithinItsCharge}, {scenario: schedule/SCHEDULE-DEFINE}]}
-  H-20: {later: its tests}
+  H-20: {proof: [{scenario: schedule/SCHEDULE-SDK-PLAIN}, {scenario: schedule/SCHEDULE-SDK-SUBSCRIBE}]}
   # storage.md
   ST-01: {proof: [{scenario: queue/QUEUE-RESTART}, {scenario: stream/STREAM-RESTART}, {scenario: schedule/SCHEDULE-CLOCK}, {scenario: storage/STORAGE-KILL}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}]}
   ST-02: {proof: [{scenario: storage/STORAGE-KILL}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}]}
@@ -764,9 +764,9 @@ clauses:
   S-51: {proof: [{scenario: stream/STREAM-NOTIFY}, {test: broker/stream TestHintsAreMerged}, {test: broker/stream TestHintsAcrossARegistration}]}
   S-52: {proof: [{scenario: stream/STREAM-NOTIFY}, {test: broker/stream TestHintsAreMerged}]}
   S-53: {proof: [{scenario: stream/STREAM-NOTIFY}, {test: broker TestStreamOfAnExistingClient}]}
-  S-60: {later: its tests}
-  S-61: {later: its tests}
-  S-62: {later: its tests}
+  S-60: {proof: [{scenario: stream/STREAM-SDK-APPEND}, {scenario: stream/STREAM-SDK-ROLLBACK}, {scenario: stream/STREAM-SDK-WRITER}]}
+  S-61: {proof: [{scenario: stream/STREAM-SDK-FILTER}, {scenario: stream/STREAM-SDK-PAGES}, {scenario: stream/STREAM-SDK-READ}]}
+  S-62: {proof: [{scenario: stream/STREAM-SDK-FOLLOW}, {scenario: stream/STREAM-SDK-GAPS}, {test: sdk-templates/go/package/tests TestFollowersUnderCuts}]}
   # wire.md
   W-01: {proof: [{test: sdk-templates/go/runtime/codec TestRecordHeader}, {test: sdk-templates/go/runtime/codec TestCheckRecords}, {test: broker/session TestClosingRules}]}
   W-02: {proof: [{test: sdk-templates/go/runtime/codec TestRecordHeader}, {test: sdk-templates/go/runtime/codec TestRecordHeaderRefusesLongValues}, {test: broker TestLargestMessage}]}

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/fitzwire/fitz/codegen/output"
@@ -19,6 +20,9 @@ const templatesDir = "sdk-templates"
 
 // sourceDir is the folder of the plain Go source below it. Its folder package has the README, the examples and the tests of the SDK.
 const sourceDir = "go"
+
+// notCopied are the folders that no program imports.
+var notCopied = []string{sourceDir + "/package", sourceDir + "/api", sourceDir + "/examples"}
 
 // copyPath is the import path of the copy of a folder below sourceDir.
 func copyPath(folder string) string {
@@ -42,7 +46,7 @@ func Copies(templates fs.FS) ([]output.File, error) {
 		switch {
 		case err != nil:
 			return err
-		case entry.IsDir() && (entry.Name() == "testdata" || name == sourceDir+"/package" || name == sourceDir+"/api"):
+		case entry.IsDir() && (entry.Name() == "testdata" || slices.Contains(notCopied, name)):
 			return fs.SkipDir
 		case entry.IsDir(), path.Ext(name) != ".go", strings.HasSuffix(name, "_test.go"):
 			return nil

@@ -30,6 +30,8 @@ type Language struct {
 	Fleet  []string // worker of tools/cmd/fleet; of Go that program itself
 	Up     []string // worker of tools/cmd/fitz-up; of Go the command line tool
 
+	Example []string // program of a guide, after Build; $name is kv, queue, stream or schedule
+
 	Packing Packing  // Go has none: its package is the module
 	API     []string // in Folder, with the files of Pack as further arguments: prints what tools/cmd/sdkparity reads
 }
@@ -56,6 +58,8 @@ var Table = []Language{
 		Name: Go, Tools: []Tool{{Name: "go"}},
 		Test: []string{"go", "test", "-short", "./..."},
 		API:  []string{"go", "run", "./api"},
+
+		Example: []string{"go", "run", "./sdk-templates/go/examples/$name"},
 	},
 	{
 		Name: "typescript", Tools: []Tool{{"node", "20"}, {"npm", ""}}, Printed: "src/gen",

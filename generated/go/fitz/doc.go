@@ -7,6 +7,9 @@
 // does. Resources that are written under a lease should check [Lease.FencingToken], because a program can be stopped
 // between looking at its lease and acting on it.
 //
+// [Client.Notice] and [Client.RPC] are for live messages and calls. [Client.KV], [Client.Queue], [Client.Stream] and
+// [Client.Schedule] are for what the broker keeps on its disk.
+//
 // Every error is an [*Error], a [*LeaseLost] or a [*SubscriptionLost], apart from those of a context, which are
 // returned as they are. [CodeOf] and errors.Is with the variables Err... tell them apart.
 package fitz

@@ -27,8 +27,8 @@ func cancelSchedule(ctx context.Context, c *call, x *fitz.Client) (result, error
 	return nil, x.Schedule().Cancel(ctx, c.Args.Route)
 }
 
-func listSchedules(ctx context.Context, c *call, x *fitz.Client) (result, error) {
-	return gather(x.Schedule().List(ctx), c.Args.N, func(e fitz.ScheduleEntry) result {
+func listSchedules(ctx context.Context, _ *call, x *fitz.Client) (result, error) {
+	return gather(x.Schedule().List(ctx), nil, func(e fitz.ScheduleEntry) result {
 		return result{"route": e.Route, "cron": e.Cron, "bytes": hex.EncodeToString(e.Payload), "single": e.Single}
 	})
 }

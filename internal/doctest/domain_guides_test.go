@@ -1,0 +1,126 @@
+package doctest
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/fitzwire/fitz/broker"
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/languages"
+)
+
+// domainGuides are the guides that have an example program in every language, by the name of that.
+var domainGuides = map[string]string{
+	"kv": "docs/guides/kv.md", "queue": "docs/guides/queues.md", "stream": "docs/guides/streams.md", "schedule": "docs/guides/schedules.md",
+}
+
+// The functions that the guides show are those of their programs.
+func TestGuidesShowTheirExamples(t *testing.T) {
+	for name, guide := range domainGuides {
+		program := read(t, "sdk-templates/go/examples/"+name+"/main.go")
+		for _, block := range guideBlocks(t, guide, "go") {
+			for function := range strings.SplitAfterSeq(block.Text, "\n}\n") {
+				if !block.Runs() && !strings.Contains(program, function) {
+					t.Errorf("%s: the example %s does not have\n%s", guide, name, function)
+				}
+			}
+		}
+	}
+}
+
+// In each language of FITZ_LANGUAGES the programs print what their guides show, and the guides link to them.
+func TestGuideExamples(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds programs")
+	}
+	chosen, missing, err := languages.FromEnvironment(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(missing) > 0 {
+		t.Log("left out:", missing)
+	}
+	for _, l := range chosen {
+		if err := l.Prepare(t.Context(), root, os.Stderr); err != nil {
+			t.Fatal(err)
+		}
+		for name, guide := range domainGuides {
+			t.Run(l.Name+"/"+name, func(t *testing.T) {
+				t.Parallel()
+				if len(l.Example) == 0 || !strings.Contains(read(t, guide), "](../../"+l.Folder()+"/examples/") {
+					t.Fatalf("the table of languages or %s has no example", guide)
+				}
+				command := slices.Clone(l.Example)
+				for i := range command {
+					command[i] = strings.ReplaceAll(command[i], "$name", name)
+				}
+				if got, want := runExample(t, command, name == "schedule"), guideBlocks(t, guide, "text")[0].Text; got != want {
+					t.Errorf("printed\n%s\nand %s has\n%s", got, guide, want)
+				}
+			})
+		}
+	}
+}
+
+// runExample runs a program with a broker of its own, and returns what it has printed.
+func runExample(t *testing.T, command []string, scheduled bool) string {
+	ctx, stop := context.WithTimeout(t.Context(), toolTimeout)
+	defer stop()
+	c, _, err := config.Load([]string{"--tcp", "127.0.0.1:0", "--http", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--storage", "memory"},
+		func(string) string { return "" }, io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var options []broker.Option
+	manual := clock.NewManual(time.Now().Truncate(time.Minute).Add(-time.Second))
+	if scheduled {
+		options = append(options, broker.WithClock(manual))
+	}
+	b, err := broker.Start(context.Background(), c, options...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Close()
+	url := "fitz://" + b.Addresses()[settings.ListenerTCP.Name]
+	var out, log bytes.Buffer
+	program := exec.CommandContext(ctx, command[0], command[1:]...)
+	program.Dir, program.Env, program.Stdout, program.Stderr = root, append(os.Environ(), fitz.EnvURL+"="+url), &out, &log
+	program.WaitDelay = time.Second
+	ended := make(chan error, 1)
+	go func() {
+		ended <- program.Run()
+		stop()
+	}()
+	if scheduled && awaitDefinition(ctx, url) {
+		manual.Advance(time.Second) // the next minute begins
+	}
+	if err := <-ended; err != nil {
+		t.Errorf("%v: %v\n%s", command, err, &log)
+	}
+	return out.String()
+}
+
+// awaitDefinition waits until another process has created a schedule. False: ctx has ended first.
+func awaitDefinition(ctx context.Context, url string) bool {
+	client, err := fitz.Connect(ctx, url)
+	if err != nil {
+		return false
+	}
+	defer client.Close()
+	for {
+		for _, err := range client.Schedule().List(ctx) {
+			return err == nil
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
+}
