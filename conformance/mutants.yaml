@@ -1272,8 +1272,8 @@
   killed_by: [CANCEL-QUEUED]
   edits:
   - file: generated/go/fitz/session.go
-    find: if r.queued != nil {
-    put: if r.queued != nil && !fault("sdk.cancel-not-sent") {
+    find: if r.queued != nil ||
+    put: if r.queued != nil && !fault("sdk.cancel-not-sent") ||
 
 - id: sdk.given-up-unbounded
   side: sdk

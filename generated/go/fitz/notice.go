@@ -42,14 +42,14 @@ func (g *NoticeGap) join(other NoticeGap) *NoticeGap {
 }
 
 // NoticeSubscription is a stream of notices that is restored after a reconnect, and has gaps where notices are missing.
-// The hints of KV and of queues and the occurrences of schedules come as notices, too. All methods may be called from any
-// goroutine.
+// The hints of KV and of queues and the occurrences of schedules come as notices, too. All methods may be called from
+// any goroutine.
 type NoticeSubscription struct {
 	client  *Client
 	feed    *sdk.Feed
 	pattern string
 	buffer  int
-	merged  bool            // one unread item stands for all behind it, because the reader only wants to know when to read again
+	merged  bool            // one unread item stands for all behind it: it only means to read again
 	wake    chan struct{}   // holds something when there may be an item
 	life    context.Context // ends behind the last item; its cause is why
 	end     context.CancelCauseFunc
@@ -63,7 +63,9 @@ type NoticeSubscription struct {
 //
 // When the reader is too slow the oldest notices are dropped. After a reconnect the subscription comes back by itself.
 // Both leave a gap in the stream, as does what the broker drops because the connection is too slow.
-func (n *NoticeClient) Subscribe(ctx context.Context, pattern string, o *SubscribeOptions) (*NoticeSubscription, error) {
+func (n *NoticeClient) Subscribe(
+	ctx context.Context, pattern string, o *SubscribeOptions,
+) (*NoticeSubscription, error) {
 	return n.client.subscribe(ctx, &sdk.NoticeFeed, pattern, o, false)
 }
 

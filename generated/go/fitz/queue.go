@@ -207,8 +207,9 @@ func (m *QueueMessage) Complete(ctx context.Context) error {
 }
 
 func (m *QueueMessage) complete(ctx context.Context) error {
+	op := &sdk.QueueCompleteOperation
 	complete := &wire.QueueCompleteRequest{Route: m.Route, MessageID: m.ID, Token: m.token}
-	return m.session.client.askVia(ctx, m.session, &sdk.QueueCompleteOperation, m.Route, complete, &wire.QueueCompleteReply{})
+	return m.session.client.askVia(ctx, m.session, op, m.Route, complete, &wire.QueueCompleteReply{})
 }
 
 // QueueBacklog counts the messages of a queue at one moment.

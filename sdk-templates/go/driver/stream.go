@@ -42,7 +42,8 @@ func openReader(_ context.Context, c *call, x *fitz.Client) (result, error) {
 		open = x.Stream().Follow
 	}
 	reader := open(a.Selector, &fitz.ReadOptions{
-		From: uint64(a.From), Types: a.Types, ExceptTypes: a.ExceptTypes, TypePrefix: a.TypePrefix, PageSize: a.PageSize,
+		From: uint64(a.From), PageSize: a.PageSize,
+		Types: a.Types, ExceptTypes: a.ExceptTypes, TypePrefix: a.TypePrefix,
 	})
 	readSubscription(c, reader.All, record).position = reader.Position
 	return nil, nil

@@ -27,7 +27,10 @@ type ConsumeOptions struct {
 // complete returns the options with the defaults filled in.
 func (o *ConsumeOptions) complete() ConsumeOptions {
 	o = cmp.Or(o, &ConsumeOptions{})
-	return ConsumeOptions{cmp.Or(o.Concurrency, sdk.DefaultQueueConcurrency), cmp.Or(o.Reservation, sdk.DefaultQueueReservation)}
+	return ConsumeOptions{
+		Concurrency: cmp.Or(o.Concurrency, sdk.DefaultQueueConcurrency),
+		Reservation: cmp.Or(o.Reservation, sdk.DefaultQueueReservation),
+	}
 }
 
 // QueueConsumer hands the messages of a selector to a handler, in every session of its client, until it is drained or
@@ -69,7 +72,8 @@ func (q *QueueClient) Consume(
 		client: c, selector: selector, handler: handler, options: o.complete(),
 		wake: make(chan struct{}, 1), idle: make(chan struct{}), done: make(chan struct{}), failures: map[uint64]int{},
 	}
-	first, err := q.Receive(ctx, selector, &ReceiveOptions{Count: k.options.Concurrency, Reservation: k.options.Reservation})
+	terms := &ReceiveOptions{Count: k.options.Concurrency, Reservation: k.options.Reservation}
+	first, err := q.Receive(ctx, selector, terms)
 	if err != nil {
 		return nil, err
 	}

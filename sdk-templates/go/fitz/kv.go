@@ -32,7 +32,7 @@ type KVTransaction struct {
 
 // View runs f in a read-only transaction, which sees the keyspace as it was at one moment. It returns the error of f.
 func (k *KVClient) View(ctx context.Context, route string, f func(*KVTransaction) error) error {
-	return k.transact(ctx, sdk.OpKVView, route, wire.KVTxModeReadOnly, func(ctx context.Context, tx *KVTransaction) error {
+	return k.transact(ctx, wire.KVTxModeReadOnly, route, func(ctx context.Context, tx *KVTransaction) error {
 		if err := f(tx); err != nil {
 			return err
 		}
@@ -48,7 +48,7 @@ func (k *KVClient) View(ctx context.Context, route string, f func(*KVTransaction
 // After an error with the outcome unknown, and after the error of ctx, the transaction may have been committed. After
 // any other it was not.
 func (k *KVClient) Update(ctx context.Context, route string, o *WriteOptions, f func(*KVTransaction) error) error {
-	return k.transact(ctx, sdk.OpKVUpdate, route, wire.KVTxModeReadWrite, func(ctx context.Context, tx *KVTransaction) error {
+	return k.transact(ctx, wire.KVTxModeReadWrite, route, func(ctx context.Context, tx *KVTransaction) error {
 		if err := f(tx); err != nil {
 			return err
 		}
@@ -61,17 +61,19 @@ func (k *KVClient) Update(ctx context.Context, route string, o *WriteOptions, f 
 }
 
 func (k *KVClient) transact(
-	ctx context.Context, name, route string, mode wire.KVTxMode, body func(context.Context, *KVTransaction) error,
+	ctx context.Context, mode wire.KVTxMode, route string, body func(context.Context, *KVTransaction) error,
 ) error {
 	op := sdk.KVBeginOperation
-	op.Name = name
+	if op.Name = sdk.OpKVUpdate; mode == wire.KVTxModeReadOnly {
+		op.Name = sdk.OpKVView
+	}
 	var begun wire.KVBeginReply
 	begin := step{op.Type, &wire.KVBeginRequest{Route: route, Mode: mode}, &begun}
 	rollback := func() step {
 		return step{typ: wire.TypeKVRollback, message: &wire.KVRollbackRequest{Tx: begun.Tx, Route: route}}
 	}
 	return k.client.transact(ctx, &op, route, begin, rollback, func(ctx context.Context, t *transaction) error {
-		return body(ctx, &KVTransaction{t, name, route, begun.Tx})
+		return body(ctx, &KVTransaction{t, op.Name, route, begun.Tx})
 	})
 }
 
@@ -144,12 +146,13 @@ func (o *ScanOptions) limits() (low, high string) {
 // Scan yields pairs, and asks for them page by page. An error is yielded once, last.
 func (tx *KVTransaction) Scan(ctx context.Context, o *ScanOptions) iter.Seq2[KVPair, error] {
 	return sequence(func(yield func(KVPair) bool) error {
-		return in(tx.op, tx.route, tx.scan(ctx, cmp.Or(o, &ScanOptions{}), yield))
+		return in(tx.op, tx.route, tx.scan(ctx, o, yield))
 	})
 }
 
 // scan is K-33.
 func (tx *KVTransaction) scan(ctx context.Context, o *ScanOptions, yield func(KVPair) bool) error {
+	o = cmp.Or(o, &ScanOptions{})
 	if o.PageSize < 0 || o.PageSize > bounds.KVScanPageMax {
 		return local(sdk.CodeConfigInvalid, "page size: out of its range", nil)
 	}
@@ -211,7 +214,7 @@ func (k *KVClient) Delete(ctx context.Context, route, key string, o *WriteOption
 // kv_tx_age_ms.
 func (k *KVClient) Scan(ctx context.Context, route string, o *ScanOptions) iter.Seq2[KVPair, error] {
 	return sequence(func(yield func(KVPair) bool) error {
-		return k.View(ctx, route, func(tx *KVTransaction) error { return tx.scan(ctx, cmp.Or(o, &ScanOptions{}), yield) })
+		return k.View(ctx, route, func(tx *KVTransaction) error { return tx.scan(ctx, o, yield) })
 	})
 }
 

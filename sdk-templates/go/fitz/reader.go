@@ -111,7 +111,8 @@ func (s *StreamClient) Read(selector string, o *ReadOptions) *StreamReader {
 		other = errors.New("page size: out of its range")
 	}
 	r := &StreamReader{client: s.client, axis: axis(parsed.Prefix()), request: wire.StreamReadRequest{
-		Selector: selector, Limit: uint64(cmp.Or(o.PageSize, bounds.StreamReadItemsMax)), Filter: filter, HasFilter: filter != nil,
+		Selector: selector, Limit: uint64(cmp.Or(o.PageSize, bounds.StreamReadItemsMax)),
+		Filter: filter, HasFilter: filter != nil,
 	}}
 	if err = cmp.Or(err, other); err != nil {
 		r.err = in(sdk.OpStreamRead, selector, invalid(err))
@@ -241,7 +242,8 @@ func (r *StreamReader) scopePage(ctx context.Context, request *wire.StreamReadRe
 	}
 	for _, item := range p.Items {
 		if item.Content.Kind == wire.StreamItemContentKindStored {
-			page.records = append(page.records, streamRecord(item.ConcreteRoute, widen(item.Content.Stored.Entry), r.axis))
+			entry := widen(item.Content.Stored.Entry)
+			page.records = append(page.records, streamRecord(item.ConcreteRoute, entry, r.axis))
 		}
 	}
 	return page, err

@@ -29,7 +29,9 @@ type StreamEntry struct {
 //
 // After an error with the outcome unknown, and after the error of ctx, the records may have been stored. After any
 // other they were not.
-func (s *StreamClient) Append(ctx context.Context, route string, o *WriteOptions, entries ...StreamEntry) (uint64, error) {
+func (s *StreamClient) Append(
+	ctx context.Context, route string, o *WriteOptions, entries ...StreamEntry,
+) (uint64, error) {
 	return s.append(ctx, route, o, nil, entries)
 }
 
@@ -42,19 +44,22 @@ func (s *StreamClient) append(
 	var begun wire.StreamBeginReply
 	begin := step{op.Type, &wire.StreamBeginRequest{Route: route}, &begun}
 	rollback := func() step {
-		return step{typ: wire.TypeStreamRollback, message: &wire.StreamRollbackRequest{AppendSession: begun.AppendSession}}
+		request := &wire.StreamRollbackRequest{AppendSession: begun.AppendSession}
+		return step{typ: wire.TypeStreamRollback, message: request}
 	}
 	err = s.client.transact(ctx, &op, route, begin, rollback, func(ctx context.Context, t *transaction) error {
 		if len(begun.Data) != binary.Size(first) {
 			return t.rejected(violation("an append session without the next offset", nil))
 		}
 		if first = binary.BigEndian.Uint64(begun.Data); expected != nil && *expected != first {
-			return ownRefusal(wire.CodeStreamConcurrencyConflict, fmt.Sprintf("the next offset is %d, not %d", first, *expected))
+			text := fmt.Sprintf("the next offset is %d, not %d", first, *expected)
+			return ownRefusal(wire.CodeStreamConcurrencyConflict, text)
 		}
 		for i, e := range entries {
 			record := &wire.StreamAppendRequest{
 				AppendSession: begun.AppendSession, ExpectedOffset: first + uint64(i), Body: e.Body,
-				Metadata: e.Metadata, HasMetadata: len(e.Metadata) > 0, Discriminator: e.Type, HasDiscriminator: e.Type != "",
+				Metadata: e.Metadata, HasMetadata: len(e.Metadata) > 0,
+				Discriminator: e.Type, HasDiscriminator: e.Type != "",
 			}
 			if err := t.write(ctx, step{wire.TypeStreamAppend, record, &wire.StreamAppendReply{}}); err != nil {
 				return err
@@ -86,7 +91,7 @@ func (s *StreamClient) Writer(route string, offset uint64, o *WriteOptions) *Str
 
 // Append is StreamClient.Append, and fails with stream.concurrency_conflict unless the log is where the writer expects
 // it. Only a success moves the writer. So records whose outcome is unknown can be appended again without being stored
-// twice: for the only writer of a log, the conflict then means that they were stored the first time.
+// twice: for the only writer of a log, with sync, the conflict then means that they were stored the first time.
 func (w *StreamWriter) Append(ctx context.Context, entries ...StreamEntry) (uint64, error) {
 	expected := w.Offset()
 	first, err := w.streams.append(ctx, w.route, &w.options, &expected, entries)
@@ -100,7 +105,9 @@ func (w *StreamWriter) Append(ctx context.Context, entries ...StreamEntry) (uint
 func (w *StreamWriter) Offset() uint64 { return w.offset.Load() }
 
 // describe asks for something about one log. The wire would also take a pattern, and answer nothing.
-func (s *StreamClient) describe(ctx context.Context, op sdk.Operation, route string, m sdk.Message, reply sdk.Reply) error {
+func (s *StreamClient) describe(
+	ctx context.Context, op sdk.Operation, route string, m sdk.Message, reply sdk.Reply,
+) error {
 	op.Check = sdk.StreamBeginOperation.Check
 	return s.client.ask(ctx, &op, route, m, reply)
 }
@@ -130,8 +137,8 @@ func (s *StreamClient) Info(ctx context.Context, route string) (StreamInfo, erro
 	err := s.describe(ctx, sdk.StreamGetMetadataOperation, route, &wire.StreamGetMetadataRequest{Route: route}, &reply)
 	m := &reply.Metadata
 	info := StreamInfo{
-		First: m.First, AreaNext: m.AreaWatermark, RealmNext: m.RealmWatermark, MaxAge: sdk.Time(m.TTLSeconds, secondMs),
-		MaxBatchRecords: m.MaxBatchEvents, MaxBatchBytes: m.MaxBatchBytes,
+		First: m.First, AreaNext: m.AreaWatermark, RealmNext: m.RealmWatermark,
+		MaxAge: sdk.Time(m.TTLSeconds, secondMs), MaxBatchRecords: m.MaxBatchEvents, MaxBatchBytes: m.MaxBatchBytes,
 	}
 	if m.HasLast {
 		info.Next = m.Last + 1
