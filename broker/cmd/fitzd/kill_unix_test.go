@@ -70,7 +70,7 @@ func numbered(n uint64) []byte { return fmt.Appendf(nil, "%-2000d", n) }
 
 // agree returns the number of the values, 0 for none.
 func agree(c *caller, values [][]byte) uint64 {
-	if len(values) == 0 {
+	if len(values) == 0 || c.err != nil {
 		return 0
 	}
 	n, _ := strconv.ParseUint(strings.TrimSpace(string(values[0])), 10, 64) // the comparison finds what fails
@@ -123,11 +123,15 @@ func readStream(c *caller, route string) uint64 {
 		return 0
 	}
 	next := binary.BigEndian.Uint64(begun.Data)
-	var reply wire.StreamReadReply
-	c.call(wire.TypeStreamRead, &wire.StreamReadRequest{Selector: route, FromOffset: next - min(next, parts), Limit: 2 * parts}, &reply)
 	var values [][]byte
-	for _, item := range reply.Page.Items {
-		values = append(values, item.Content.Stored.Entry.Body)
+	for more := true; more; {
+		var reply wire.StreamReadReply
+		from := next - min(next, parts) + uint64(len(values))
+		c.call(wire.TypeStreamRead, &wire.StreamReadRequest{Selector: route, FromOffset: from, Limit: 2 * parts}, &reply)
+		for _, item := range reply.Page.Items {
+			values = append(values, item.Content.Stored.Entry.Body)
+		}
+		more = reply.Page.HasMore
 	}
 	if n := agree(c, values); c.err == nil && n*parts != next {
 		c.err = fmt.Errorf("%s ends at %d with change %d", route, next, n)

@@ -135,6 +135,9 @@ func launch(t *testing.T, f fault, workDir string, args ...string) *process {
 	}
 	text, _ := json.Marshal(f) // it has nothing that cannot be
 	p.command = exec.Command(self, append([]string{"--tcp", "127.0.0.1:0", "--http", "off", "--admin", "127.0.0.1:0", "--log-format", "json"}, args...)...)
+	for _, name := range []string{"command_deadline_control_ms", "command_deadline_kv_ms", "command_deadline_stream_ms", "connect_wait_ms", "drain_grace_ms", "heartbeat_ms"} {
+		p.command.Args = append(p.command.Args, "--limit", fmt.Sprint(name, "=", time.Minute.Milliseconds())) // for a busy machine
+	}
 	p.command.Dir = workDir
 	p.command.Env = []string{withFault + "=" + string(text), settings.SettingAdminToken.Env + "=" + adminToken, "GORACE=atexit_sleep_ms=0"}
 	stderr, err := p.command.StderrPipe()

@@ -101,6 +101,9 @@ func TestFailingDisk(t *testing.T) {
 
 // ST-06: a small disk fills to its reserve and no further, also across a restart. What is removed makes room again.
 func TestDiskFillsAndRecovers(t *testing.T) {
+	if testing.Short() {
+		t.Skip("broker/store TestReserve has the rule; this adds real files and their compactions")
+	}
 	dir, small := filepath.Join(t.TempDir(), "data"), fault{Size: 8 << 20}
 	p := serve(t, small, dir)
 	c, value, stored := p.dial(), make([]byte, 30_000), 0
