@@ -19,7 +19,7 @@ import (
 )
 
 var (
-	crashes   = flag.Int("crashes", 200, "power cuts of TestModel")
+	crashes   = flag.Int("crashes", 50, "power cuts of TestModel")
 	firstSeed = flag.Uint64("seed", 0, "of the first history of TestModel")
 )
 

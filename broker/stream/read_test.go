@@ -17,7 +17,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-var records = flag.Int("records", 25_000, "length of the log of TestLongFilteredRead")
+var records = flag.Int("records", bounds.StreamReadExaminedMax+2000, "length of the log of TestLongFilteredRead")
 
 // scopes have one selector for each axis of log.
 var scopes = []string{log, "r/a/*", "r/**", "**"}
@@ -74,7 +74,7 @@ func TestPagesEnd(t *testing.T) {
 
 // S-21
 func TestLimitAboveTheLargestPage(t *testing.T) {
-	w := newWorld(t, nil)
+	w := open(t, storetest.Options{Memory: true})
 	for i := range bounds.StreamReadItemsMax + 1 { // filtered offsets of two routes in turn are the smallest items
 		w.must(w.begin(fmt.Sprint("r/a/", i%2)).add("").commit(false))
 	}

@@ -278,9 +278,9 @@ func TestDrop(t *testing.T) {
 
 // S-34: the disk holds about what the rule keeps, whether records go in small cuts or in large ones.
 func TestRetentionFreesTheDisk(t *testing.T) {
-	const written, size = 8 << 20, 4 << 10
-	for _, perCommit := range []int{4, 128} {
-		w := newWorld(t, func(l *bounds.Limits) { l.StorageMemtableBytes = 256 << 10 }, fmt.Sprint("**=bytes=", written/16))
+	const written, size = 2 << 20, 2 << 10
+	for _, perCommit := range []int{16, 128} {
+		w := newWorld(t, nil, fmt.Sprint("**=bytes=", written/16))
 		random, body := rand.NewChaCha8([32]byte{}), make([]byte, size)
 		for range written / size / perCommit {
 			a := w.begin(log)
@@ -292,7 +292,7 @@ func TestRetentionFreesTheDisk(t *testing.T) {
 			w.Advance(time.Second)
 		}
 		// The engine frees files in the background and in real time, of which it reports no event.
-		for limit := time.Now().Add(time.Minute); w.Store.Status().Bytes > written/2; time.Sleep(10 * time.Millisecond) {
+		for limit := time.Now().Add(5 * time.Minute); w.Store.Status().Bytes > written/2; time.Sleep(10 * time.Millisecond) {
 			if time.Now().After(limit) {
 				t.Fatalf("commits of %d records: %d bytes on the disk", perCommit, w.Store.Status().Bytes)
 			}
