@@ -177,7 +177,7 @@ func (m *mapper) fromScenarios() {
 			row.Rejected = append(row.Rejected, s.ID)
 		}
 		for _, code := range s.Codes {
-			if row := m.rows[code]; row != nil { // codes of parts that are not built are none of this report
+			if row := m.rows[code]; row != nil {
 				row.Rejected = append(row.Rejected, s.ID)
 			}
 		}

@@ -225,11 +225,6 @@ func TestRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range in.Codes {
-		if c.Group != Local && !slices.Contains(Domains, c.Group) {
-			t.Errorf("%s of %s is not of a part that is built", c.Name, c.Group)
-		}
-	}
 	carried := slices.ContainsFunc(in.Vectors, func(v Vector) bool { return v.Accept && v.Code == "LEASE_HELD" })
 	answered := slices.ContainsFunc(in.Vectors, func(v Vector) bool { return !v.Accept && v.Code == "LEASE_BAD_REQUEST" })
 	route := slices.ContainsFunc(in.Vectors, func(v Vector) bool { return strings.HasPrefix(v.ID, "lease.selector/") })

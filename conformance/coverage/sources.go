@@ -19,9 +19,6 @@ import (
 	"github.com/fitzwire/fitz/internal/reference"
 )
 
-// Domains is the domains whose error codes must be shown: those that are built.
-var Domains = []string{"session", "lease", "notice", "rpc", "kv", "queue", "stream", "schedule"}
-
 // Local is the group of the conditions that a client finds by itself.
 const Local = "local"
 
@@ -91,9 +88,7 @@ func (in *Input) addCodes(spec *model.Spec) map[string]string {
 	names := map[string]string{}
 	for _, e := range spec.Errors {
 		names[strconv.FormatUint(uint64(e.Code), 10)] = e.Name
-		if slices.Contains(Domains, e.Domain) {
-			in.Codes = append(in.Codes, Code{Name: e.Name, Group: e.Domain})
-		}
+		in.Codes = append(in.Codes, Code{Name: e.Name, Group: e.Domain})
 	}
 	for _, e := range spec.Local {
 		in.Codes = append(in.Codes, Code{Name: e.Name, Group: Local})

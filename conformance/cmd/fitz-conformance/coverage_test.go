@@ -39,7 +39,7 @@ func TestCoverage(t *testing.T) {
 		t.Errorf("exit code %d, %s", code, errs)
 	}
 	for _, want := range []string{
-		"accepted by  A-1", "not right: L-11: no accepting case", "not right: LEASE_INVALID_FENCE: no rejecting case", "not built: kv.md waits for the KV domain",
+		"accepted by  A-1", "not right: L-11: no accepting case", "not right: LEASE_INVALID_FENCE: no rejecting case", "not built: compat.md waits for runs of the existing clients",
 		"not right: L-20: coverage.yaml has a reason why no fault is seeded for it, and none is needed (lease.token-repeats is one)",
 	} {
 		if !strings.Contains(out, want) {
