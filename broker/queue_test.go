@@ -109,19 +109,29 @@ func TestBurstOfEnqueueAndReserve(t *testing.T) {
 
 // a consumer that has fallen behind gets the message that passed it by when it reads again.
 func TestParkedRequestOfAStoppedReader(t *testing.T) {
-	const bulk, n = "queue://r/a/bulk", 250
+	const bulk, n, parked = "queue://r/a/bulk", 250, 50
 	b := start(t, "--limit", "session_read_pause_bytes=1")
 	producer, c := connectTCP(t, b), connectTCP(t, b)
 	_ = c.Conn.(*net.TCPConn).SetReadBuffer(64 << 10)
 	enqueueCopies(t, producer, n, wire.QueueEnqueueRequest{Route: bulk, Body: make([]byte, 60_000)})
-	c.Request(1, wire.TypeQueueReserve, reserveFrom(jobQueue, 30))
+	for i := range uint64(parked) {
+		c.Request(1+i, wire.TypeQueueReserve, reserveFrom(jobQueue, 30))
+	}
 	for range n {
 		c.Request(0, wire.TypeQueueReserve, reserveFrom(bulk, 0))
 	}
-	eventually(t, "nothing is reserved", func() bool { return b.Status().Queue.Reserved > 0 && b.Settle(t.Context()) == nil })
-	enqueueCopies(t, producer, 1, wire.QueueEnqueueRequest{Route: jobQueue, Body: []byte("late")})
-	for range n + 1 {
-		if got := c.Receive(); got.Label == 1 && !strings.HasSuffix(string(got.Value), "late") {
+	eventually(t, "nothing is reserved", func() bool { return b.Status().Queue.Reserved > 0 })
+	sent := 0
+	eventually(t, "no request is skipped", func() bool { // until the socket takes no more
+		if err := b.Settle(t.Context()); err != nil || sent == parked {
+			t.Fatal(sent, err)
+		}
+		enqueueCopies(t, producer, 1, wire.QueueEnqueueRequest{Route: jobQueue, Body: []byte("late")})
+		sent++
+		return int(b.Status().Queue.Parked) > parked-sent
+	})
+	for range n + sent {
+		if got := c.Receive(); got.Label != 0 && !strings.HasSuffix(string(got.Value), "late") {
 			t.Fatalf("%q", got.Value)
 		}
 	}
