@@ -22,7 +22,7 @@ type restart struct {
 	Gigabytes float64 // of values and records
 	Messages  int
 	OnDisk    int64
-	Took      time.Duration
+	Took, CPU time.Duration
 }
 
 func (r *restart) String() string {
@@ -32,9 +32,9 @@ func (r *restart) String() string {
 	} else if r.Took < restartTarget {
 		outcome = "reached"
 	}
-	return fmt.Sprintf("Killed with %g GB of values and records and %s messages, %s on disk, the broker served a value, a record and a message again after %s. "+
+	return fmt.Sprintf("Killed with %g GB of values and records and %s messages, %s on disk, the broker served a value, a record and a message again after %s, with %s of processor time. "+
 		"Less than %v with %d GB: %s.", r.Gigabytes, count(float64(r.Messages)), scaled(float64(r.OnDisk), "B", "kB", "MB", "GB"),
-		nanoseconds(float64(r.Took)), restartTarget, restartGigabytes, outcome)
+		nanoseconds(float64(r.Took)), nanoseconds(float64(r.CPU)), restartTarget, restartGigabytes, outcome)
 }
 
 func (r *restart) measure(b *bench) error {
@@ -64,7 +64,11 @@ func (r *restart) measure(b *bench) error {
 	if s, err = b.startIn(fitzServer, b.dir); err == nil {
 		err = b.findAgain(s, written)
 	}
+	if err != nil {
+		return err
+	}
 	r.Took = time.Since(began)
+	r.CPU, err = cpuTime(s.pid)
 	return err
 }
 
