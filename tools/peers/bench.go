@@ -12,10 +12,11 @@ import (
 )
 
 const (
-	answerTimeout = time.Minute      // after the end of a round
-	benchTimeout  = 15 * time.Minute // ends the servers, and so every read of a setup that hangs
-	tempPrefix    = "fitz-peers-"
-	tailRounds    = 3 // a round for a 99th percentile is that many times as long
+	answerTimeout   = time.Minute      // after the end of a round
+	benchTimeout    = 15 * time.Minute // ends the servers, and so every read of a setup that hangs
+	gigabyteTimeout = 5 * time.Minute  // is added to that for each of --gigabytes
+	tempPrefix      = "fitz-peers-"
+	tailRounds      = 3 // a round for a 99th percentile is that many times as long
 )
 
 // A claim is what the page says about a row.
@@ -77,7 +78,7 @@ func withBench(ctx context.Context, o *options, f func(*bench) error) error {
 	if err != nil {
 		return err
 	}
-	ctx, stop := context.WithTimeout(ctx, benchTimeout)
+	ctx, stop := context.WithTimeout(ctx, benchTimeout+time.Duration(o.gigabytes*float64(gigabyteTimeout)))
 	defer stop()
 	b := &bench{options: o, ctx: ctx, dir: dir}
 	runtime.GC() // the garbage of the row before is not a cost of this one
