@@ -172,15 +172,15 @@ func (s *Store) Flush() {
 func (s *Store) run() {
 	var group []Change
 	for {
-		if len(group) > 1 {
-			runtime.Gosched() // sessions that are about to submit share the next flush
-		}
 		s.mu.Lock()
 		s.done += uint64(len(group))
 		s.writing = clock.Never
 		for len(s.changes) == 0 && !s.ending {
 			s.work.Wait()
 		}
+		s.mu.Unlock()
+		runtime.Gosched() // the session that wakes the flusher puts it ahead of those that are about to submit, and could share this flush
+		s.mu.Lock()
 		group, s.changes, s.writing = s.changes, group[:0], s.clock.Now()
 		ending := s.ending
 		s.mu.Unlock()

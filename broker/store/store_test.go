@@ -1,12 +1,20 @@
 package store_test
 
 import (
+	"runtime"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/storetest"
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/metrics"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -71,6 +79,40 @@ func TestOneFlushForManyChanges(t *testing.T) {
 	expectMetric(t, w, "fitz_storage_flush_seconds", before+2)
 	expectMetric(t, w, "fitz_storage_pending_bytes", 0)
 	expectMetric(t, w, "fitz_storage_writing_seconds", 0)
+}
+
+// counting is an engine that counts its writes.
+type counting struct {
+	store.Engine
+	writes atomic.Int64
+}
+
+func (c *counting) Apply(batches []store.Batch, flush bool) error {
+	c.writes.Add(1)
+	return c.Engine.Apply(batches, flush)
+}
+
+// A flusher that starts with the first change of a burst needs two flushes or more for it. The scheduler splits only some bursts.
+func TestSessionsThatAreReadyShareAFlush(t *testing.T) {
+	const bursts, sessions = 1000, 8
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	limits, engine := bounds.Default(), &counting{Engine: store.Memory(bounds.StorageMemoryBytesMax)}
+	s := store.New(&limits, clock.System(), metrics.NewStorage(prometheus.NewRegistry()), func(err error) { panic(err) })
+	defer s.Close()
+	if err := s.Open(engine); err != nil {
+		t.Fatal(err)
+	}
+	for range bursts {
+		var flushed sync.WaitGroup
+		flushed.Add(sessions)
+		for range sessions {
+			go s.Submit(store.Change{Batch: store.Batch{{Key: []byte("k")}}, Done: flushed.Done})
+		}
+		flushed.Wait()
+	}
+	if got := engine.writes.Load(); got > bursts*3/2 {
+		t.Fatalf("%d flushes for %d bursts", got, bursts)
+	}
 }
 
 // ST-03: later changes do not put off the flush of a buffered one, and an idle store flushes nothing.
