@@ -58,9 +58,7 @@ type load struct {
 // delays are the nanoseconds of operations, by their kind.
 type delays map[string][]float64
 
-func (d delays) note(kind string, began time.Time) {
-	d[kind] = append(d[kind], float64(time.Since(began)))
-}
+func (d delays) note(kind string, took time.Duration) { d[kind] = append(d[kind], float64(took)) }
 
 func serial(s *server, one step) *load { return &load{server: s, steps: []step{one}} }
 

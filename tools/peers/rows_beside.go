@@ -128,12 +128,20 @@ func (n *neighbour) probed(b *bench, s *server, beside []step) (*load, error) {
 	}
 	l.steps = append(l.steps, func() (int, error) {
 		time.Sleep(probePause)
+		var pass time.Duration
+		took := make([]time.Duration, len(probes))
 		for i, probe := range probes {
 			began := time.Now()
 			if _, err := probe(); err != nil {
 				return 0, fmt.Errorf("%s: %w", names[i], err)
 			}
-			l.delays.note(names[i], began)
+			took[i] = time.Since(began)
+			pass += took[i]
+		}
+		for range 1 + pass/probePause { // a slow pass also counts for those that it has kept from being made
+			for i, name := range names {
+				l.delays.note(name, took[i])
+			}
 		}
 		return 1, nil
 	})

@@ -165,7 +165,7 @@ func (b *bench) reserveAt(s *server, depth int) (*load, error) {
 	return &load{server: s, delays: times, steps: []step{func() (int, error) {
 		began := time.Now()
 		body, err := q.reserve()
-		times.note("RESERVE", began)
+		times.note("RESERVE", time.Since(began))
 		if err := errors.Join(err, expectRecord(body, head)); err != nil {
 			return 0, err
 		}

@@ -135,7 +135,7 @@ func (b *bench) following(s *server, prepare, deliver func(number int) error, fi
 		if err := deliver(number); err != nil {
 			return fmt.Errorf("record %d: %w", number, err)
 		}
-		times.note("delivery", began)
+		times.note("delivery", time.Since(began))
 		return finish()
 	}, 1)}}
 }
