@@ -646,6 +646,14 @@ bounds:
     {default: 4096, unit: "bytes", scope: "accounting", chosen_by: local, reaction: none,
      beyond: "—",
      because: "What an empty queue takes in the index, beside four times its route."}
+  queue_cache_bodies_max:
+    {default: 1024, unit: "bodies that were read ahead", scope: "broker", chosen_by: local, reaction: none,
+     beyond: "they are read again",
+     because: "Sixteen backlogs can be read at a time."}
+  queue_cache_body_max:
+    {default: 4096, unit: "bytes", scope: "body that is read ahead", chosen_by: local, reaction: none,
+     beyond: "it is read alone",
+     because: "A larger one fills a block of a table file by itself."}
   queue_parked_retry_ms:
     {default: 50, unit: "ms", scope: "session whose parked requests were skipped", chosen_by: local, reaction: none,
      beyond: "—",

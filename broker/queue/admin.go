@@ -72,7 +72,7 @@ func (d *Domain) Queues(ctx context.Context, number uint32, sel pattern.Selector
 func (d *Domain) DeadLetters(ctx context.Context, number uint32, sel pattern.Selector, yield func(adminapi.DeadLetter) bool) error {
 	each := func(q *queue) bool {
 		for m, item := q.deadFrom(0); m != nil; m, item = q.deadFrom(m.id + 1) {
-			body, found := m.body()
+			body, found := m.body(false)
 			if item.Body = base64.StdEncoding.EncodeToString(body); ctx.Err() != nil || found && !yield(item) {
 				return false
 			}

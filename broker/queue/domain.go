@@ -29,6 +29,7 @@ type Domain struct {
 	seed    [32]byte // of tokens
 
 	draining atomic.Bool
+	bodies   cache
 
 	ids             sync.Mutex
 	lastID, idLimit uint64

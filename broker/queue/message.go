@@ -74,19 +74,6 @@ func decode(k store.Key, value []byte, now clock.Instant, wall time.Time) (m *me
 	return m, true
 }
 
-// body reads the body without the lock. False: the message was removed meanwhile. Any other body that is missing is damage (ST-05).
-func (m *message) body() (body []byte, found bool) {
-	f := m.queue.family
-	if body, found = f.Store.Get(m.bodyKey()); found {
-		return body, true
-	}
-	erased := false
-	if f.Do(func() { erased = m.erased }); !erased {
-		f.Store.Fail(store.Damage(m.bodyKey()))
-	}
-	return nil, false
-}
-
 // add puts a message into a queue as storing.
 func (f *family) add(q *queue, m *message) {
 	m.queue, m.state = q, storing

@@ -90,10 +90,16 @@ func (f *family) examine(r *request) {
 	}
 }
 
+// reservation is a message on its way to a session.
+type reservation struct {
+	message *message
+	token   uint64
+	ahead   bool // the bodies behind it are read with its own
+}
+
 // grant reserves messages of one queue, or for nil of all that match, each once in a round.
 func (f *family) grant(r *request, only *queue) {
-	var taken []*message
-	var items []wire.QueueRoutedMessage
+	var taken []reservation
 	room, expiry := bounds.ReplyValueMax-len(nothing), f.Clock.Now().Add(r.time)
 	for range min(r.batch, f.credit(r.client)) {
 		q := only
@@ -109,13 +115,13 @@ func (f *family) grant(r *request, only *queue) {
 			break
 		}
 		m.session, m.token, m.at = r.client.session.Number(), f.token(), expiry
+		taken = append(taken, reservation{m, m.token, m.leadsBacklog()})
 		if f.move(m, reserved); r.routed() && q.ready.Len() > 0 {
 			q.leaveGroups()
 			q.joinGroups()
 		}
-		taken, items = append(taken, m), append(items, wire.QueueRoutedMessage{ConcreteRoute: q.route.Text(), MessageID: m.id, Token: m.token})
 	}
-	deliver := func() { f.deliver(r, taken, items) }
+	deliver := func() { f.deliver(r, taken) }
 	if r.waited { // this may be the goroutine of the store, of the domain or of another session
 		f.Then(func() { r.client.session.Resume(deliver) })
 	} else {
@@ -132,18 +138,17 @@ func (r *request) size(m *message) int {
 }
 
 // deliver reads the bodies and answers, without the lock.
-func (f *family) deliver(r *request, taken []*message, items []wire.QueueRoutedMessage) {
+func (f *family) deliver(r *request, taken []reservation) {
 	var routed wire.QueueReserveRoutedReply
 	var plain wire.QueueReserveReply
-	for i, item := range items {
-		var found bool
-		if item.Body, found = taken[i].body(); !found {
-			continue // purged, or expired and completed by another, while the disk was slow
-		}
-		if r.routed() {
-			routed.Messages = append(routed.Messages, item)
-		} else {
-			plain.Messages = append(plain.Messages, wire.QueueReservedMessage{MessageID: item.MessageID, Token: item.Token, Body: item.Body})
+	for _, x := range taken {
+		m := x.message
+		switch body, found := m.body(x.ahead); {
+		case !found: // purged, or expired and completed by another, while the disk was slow
+		case r.routed():
+			routed.Messages = append(routed.Messages, wire.QueueRoutedMessage{ConcreteRoute: m.queue.route.Text(), MessageID: m.id, Token: x.token, Body: body})
+		default:
+			plain.Messages = append(plain.Messages, wire.QueueReservedMessage{MessageID: m.id, Token: x.token, Body: body})
 		}
 	}
 	var reply domain.Message = &plain
@@ -151,14 +156,14 @@ func (f *family) deliver(r *request, taken []*message, items []wire.QueueRoutedM
 		reply = &routed
 	}
 	if !r.client.session.Reply(r.call, domain.Encode(reply)) {
-		f.Do(func() { f.undo(taken, items) })
+		f.Do(func() { f.undo(taken) })
 	}
 }
 
 // undo returns the reservations of a reply that was not taken.
-func (f *family) undo(taken []*message, items []wire.QueueRoutedMessage) {
-	for i, m := range taken {
-		if m.state == reserved && m.token == items[i].Token {
+func (f *family) undo(taken []reservation) {
+	for _, x := range taken {
+		if m := x.message; m.state == reserved && m.token == x.token {
 			f.takeBack(m, false)
 		}
 	}

@@ -50,6 +50,38 @@ func TestWorkFollowsTheMessagesReturned(t *testing.T) {
 	w.Check()
 }
 
+// A backlog of small bodies is read ahead, each body once. Nothing else is, and every message has its own body whatever the cache holds.
+func TestReadAhead(t *testing.T) {
+	const n = 2 * bounds.QueueCacheBodiesMax
+	for name, c := range map[string]struct {
+		messages, queues, bytes int
+		ahead                   bool
+	}{
+		"backlog":        {n, 1, bounds.QueueCacheBodyMax, true},
+		"two in turn":    {n, 2, 10, true},
+		"short queue":    {10, 1, 10, false},
+		"one among many": {n, 20, 10, false},
+		"large bodies":   {100, 1, bounds.QueueCacheBodyMax + 1, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := inMemory(t, nil)
+			s := w.session()
+			body := func(i int) string { return fmt.Sprintf("%0*d", c.bytes, i) }
+			w.many(c.messages, func(i int) *request { return s.offer(numbered(i%c.queues), body(i), 0) })
+			reads := w.countReads()
+			for i := range c.messages {
+				s.reserve(numbered(i%c.queues), 1, 0).gets(body(i))
+				if i == 0 {
+					equal(t, reads.Load() > 1, c.ahead)
+				}
+			}
+			equal(t, reads.Load(), int64(c.messages))
+			w.Advance(10 * time.Second)
+			s.reserve(numbered(0), 1, 0).gets(body(0))
+		})
+	}
+}
+
 // no delay ends early, or later than 50 ms after its time.
 func TestManyDelaysInOneSecond(t *testing.T) {
 	const steps, step = 200, 5 * time.Millisecond

@@ -1,0 +1,66 @@
+package queue
+
+import (
+	"bytes"
+	"sync/atomic"
+
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+)
+
+// A backlog is read ahead, because the search for a body in the table files costs many times the step to the next one: readAhead ids at
+// once, when at least a quarter of them are ready in that queue.
+const readAhead = 64
+
+// cache has small bodies that were read ahead, each in the place of its id. It needs no lock and is never stale: a body does not change,
+// and no id is used again.
+type cache [bounds.QueueCacheBodiesMax]atomic.Pointer[cached]
+
+type cached struct {
+	id   uint64
+	body []byte
+}
+
+func (c *cache) place(id uint64) *atomic.Pointer[cached] { return &c[id%uint64(len(c))] }
+
+func (c *cache) get(id uint64) (body []byte, found bool) {
+	if entry := c.place(id).Load(); entry != nil && entry.id == id {
+		return entry.body, true
+	}
+	return nil, false
+}
+
+// leadsBacklog reports whether it pays to read ahead from the first ready message of a queue.
+func (m *message) leadsBacklog() bool {
+	later, _, found := m.queue.ready.GetAt(readAhead / 4)
+	return found && later < m.id+readAhead && m.size <= bounds.QueueCacheBodyMax
+}
+
+// body reads the body without the lock. False: the message was removed meanwhile. Any other body that is missing is damage (ST-05).
+func (m *message) body(ahead bool) (body []byte, found bool) {
+	f := m.queue.family
+	if body, found = f.domain.bodies.get(m.id); !found && ahead {
+		f.readFrom(m)
+		body, found = f.domain.bodies.get(m.id)
+	}
+	if !found {
+		body, found = f.Store.Get(m.bodyKey())
+	}
+	if erased := false; !found {
+		if f.Do(func() { erased = m.erased }); !erased {
+			f.Store.Fail(store.Damage(m.bodyKey()))
+		}
+	}
+	return body, found
+}
+
+// readFrom fills the cache, until a body is too large for it.
+func (f *family) readFrom(m *message) {
+	for key, body := range f.Store.Scan(m.bodyKey(), store.QueueBodies.At(f.Number, "", m.id+readAhead), false) {
+		id, ok := store.Split(key).Number()
+		if !ok || len(body) > bounds.QueueCacheBodyMax {
+			return
+		}
+		f.domain.bodies.place(id).Store(&cached{id, bytes.Clone(body)})
+	}
+}
