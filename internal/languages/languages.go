@@ -70,6 +70,7 @@ var Table = []Language{
 		Driver:  []string{"node", "sdk-templates/typescript/dist/driver/main.js"},
 		Fleet:   []string{"node", "sdk-templates/typescript/dist/driver/fleet.js"},
 		Up:      []string{"node", "sdk-templates/typescript/dist/examples/balance.js"},
+		Example: []string{"node", "sdk-templates/typescript/dist/examples/$name.js"},
 		Packing: Packing{
 			Borrowed: "node_modules",
 			Commands: [][]string{{"npm", "pack"}},

@@ -73,7 +73,7 @@ const api = new API({ cwd: folder });
 try {
   execFileSync('tar', ['-xf', process.argv[2], '-C', folder]);
   symlinkSync(resolve('node_modules'), join(folder, 'node_modules'));
-  const compared = ['node', 'notice', 'rpc'];
+  const compared = ['node', 'notice', 'rpc', 'kv', 'queue', 'stream', 'schedule'];
   const entries = [...compared, 'browser', 'testing/index'];
   const files = entries.map((entry) => built(`${entry}.d.ts`));
   const config = join(folder, 'tsconfig.json');
@@ -90,6 +90,8 @@ try {
   values('default', 'AcquireOptions.', (await load('lease')).acquireDefaults);
   values('default', 'SubscribeOptions.', (await load('lease')).subscribeDefaults);
   values('default', 'ServeOptions.', (await load('rpc')).serveDefaults);
+  values('default', 'ReceiveOptions.', (await load('queue/message')).receiveDefaults);
+  values('default', 'ConsumeOptions.', (await load('queue/consumer')).consumeDefaults);
   values('default', 'ObserveOptions.', (await load('observer')).observeDefaults);
   const { refusals, conditions } = await load('gen/errors');
   for (const [key, { code, type, retry, outcome }] of Object.entries({ ...refusals, ...conditions })) {

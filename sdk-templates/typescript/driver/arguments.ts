@@ -54,6 +54,29 @@ const known = {
   request: number,
   crash: flag,
   method: text,
+  key: text,
+  prefix: text,
+  start: text,
+  end: text,
+  message: text,
+  offset: text,
+  from: text,
+  metadata: text,
+  type: text,
+  typePrefix: text,
+  cron: text,
+  readOnly: flag,
+  buffered: flag,
+  reverse: flag,
+  stuck: flag,
+  follow: flag,
+  single: flag,
+  count: number,
+  delayMs: number,
+  reservationMs: number,
+  types: [] as string[],
+  exceptTypes: [] as string[],
+  entries: [] as Record<string, unknown>[],
   values: [] as string[],
   tokens: [] as (string | { error: string })[],
 };
@@ -73,11 +96,20 @@ export function argumentsOf(args: Record<string, unknown>): Arguments {
 }
 
 /** Returns the body that a command has in hex. */
-export function bodyOf({ bytes = '' }: Arguments): Uint8Array {
+export function bodyOf({ bytes }: Arguments): Uint8Array {
+  return unhex(bytes);
+}
+
+export function unhex(bytes = ''): Uint8Array {
   if (bytes.length % 2 !== 0 || /[^0-9a-f]/i.test(bytes)) throw new Failure('bytes are no hex');
   return Uint8Array.from(bytes.match(/../g) ?? [], (byte) => Number.parseInt(byte, 16));
 }
 
 export function hex(body: Uint8Array): string {
   return Array.from(body, (byte) => byte.toString(16).padStart(2, '0')).join('');
+}
+
+/** Leaves out what is undefined. */
+export function given<T extends object>(values: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
+  return Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)) as T;
 }

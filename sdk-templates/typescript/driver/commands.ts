@@ -9,20 +9,23 @@ import {
   type LeaseChange,
   type LeaseEntry,
   type NodeConnectOptions,
-  type SubscribeOptions,
   type TlsOptions,
 } from '@fitzwire/client';
-import { type NoticeEvent, notice } from '@fitzwire/client/notice';
+import { notice } from '@fitzwire/client/notice';
 import { rpc } from '@fitzwire/client/rpc';
 import { callMethod } from '@fitzwire/client/testing';
-import { bodyOf, hex } from './arguments.js';
-import { type Call, describe, Failure, type Result } from './driver.js';
+import { bodyOf, given, hex } from './arguments.js';
+import { type Call, type Commands, describe, Failure, type Result } from './driver.js';
+import { kvCommands } from './kv.js';
+import { queueCommands } from './queue.js';
 import { callOf, handlerOf, serve } from './rpc.js';
-import { Ahead } from './streams.js';
+import { scheduleCommands } from './schedule.js';
+import { streamCommands } from './stream.js';
+import { Ahead, subscribe, subscribeToNotices, subscriptionAhead } from './streams.js';
 import { readVector } from './vector.js';
 
 /** What the driver can do. */
-export const commands: Readonly<Record<string, (call: Call) => Promise<Result | void> | Result | void>> = {
+export const commands: Commands = {
   hello: ({ driver }) => driver.hello,
   cancel: ({ driver, args }) => {
     const running = driver.running.get(args.id ?? 0);
@@ -71,12 +74,7 @@ export const commands: Readonly<Record<string, (call: Call) => Promise<Result | 
     return { held, pending_waiters: pendingWaiters, owner_id: ownerId, ttl_remaining_ms: ttlRemainingMs };
   },
   'lease.run': runScoped,
-  'lease.finish': ({ driver, args, handleName }) => {
-    const finish = driver.bodies.get(handleName);
-    if (finish === undefined) throw new Failure(`no body runs: ${handleName}`);
-    driver.bodies.delete(handleName);
-    finish(args.fail === undefined ? undefined : new Error(args.fail));
-  },
+  'lease.finish': finish,
 
   'method.call': async (call) => ({
     values: await callMethod(call.handle('client'), call.args.method ?? '', call.args.values ?? [], call.signal),
@@ -111,13 +109,13 @@ export const commands: Readonly<Record<string, (call: Call) => Promise<Result | 
     return { items };
   },
 
-  'sub.open': (call) => subscribe(call, call.handle('client').lease, leaseChange),
+  'sub.open': (call) => subscribe(call, (...all) => call.handle('client').lease.subscribe(...all), leaseChange),
   'sub.read': (call) => call.handle('stream').read(call, 'items'),
   'sub.close': (call) => call.handle('stream').close(),
 
   'notice.publish': (call) => notice(call.handle('client')).publish(call.args.route ?? '', bodyOf(call.args), call),
   'notice.flush': async (call) => ({ refusals: await notice(call.handle('client')).flush(call) }),
-  'notice.subscribe': (call) => subscribe(call, notice(call.handle('client')), noticeEvent),
+  'notice.subscribe': (call) => subscribeToNotices(call, (...all) => notice(call.handle('client')).subscribe(...all)),
 
   'rpc.call': async (call) => ({ bytes: hex(await rpc(call.handle('client')).call(...callOf(call))) }),
   'rpc.stream': (call) => {
@@ -135,6 +133,12 @@ export const commands: Readonly<Record<string, (call: Call) => Promise<Result | 
   'rpc.finish': (call) => handlerOf(call).finish(call.args),
   'rpc.drain': (call) => call.handle('worker').drain(call),
   'rpc.close': (call) => call.handle('worker').close(),
+
+  ...kvCommands,
+  'kv.finish': finish,
+  ...queueCommands,
+  ...streamCommands,
+  ...scheduleCommands,
 
   'obs.open': openObserver,
   'obs.ready': (call) => call.handle('observer').ready(call),
@@ -172,9 +176,6 @@ export const commands: Readonly<Record<string, (call: Call) => Promise<Result | 
   'obs.changes.read': (call) => call.handle('stream').read(call, 'changes'),
   'obs.changes.close': (call) => call.handle('stream').close(),
 };
-
-/** How many changes of a subscription are read ahead, so that a runner that reads none loses none to an overflow. */
-const subscriptionAhead = 1 << 12;
 
 /** Reports what is left: work that has not ended. */
 function stats({ driver }: Call): Result {
@@ -226,11 +227,6 @@ async function connectClient(call: Call): Promise<Result> {
   return connStatus(client.status);
 }
 
-/** Leaves out what is undefined. */
-function given<T extends object>(values: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
-  return Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)) as T;
-}
-
 /** Makes a source of tokens: each question gets the next one, the last one again and again. */
 function sourceOf(tokens: readonly (string | { error: string })[]): NonNullable<ConnectOptions['token']> {
   let next = 0;
@@ -276,13 +272,16 @@ function written({ route, ownerId, fencingToken, brokerLifetime }: Lease): Resul
 async function runScoped(call: Call): Promise<void> {
   await call.handle('client').lease.run(...terms(call), (lease, signal) => {
     call.emit('lease.body', keepLease(call, lease));
-    return new Promise<void>((resolve, reject) => {
-      call.driver.bodies.set(call.as, (fail) => (fail === undefined ? resolve() : reject(fail)));
-      if (!call.args.heed) return;
-      if (signal.aborted) reject(signal.reason);
-      else signal.addEventListener('abort', () => reject(signal.reason), { once: true });
-    });
+    return call.body(call.args.heed ? signal : undefined);
   });
+}
+
+/** Ends the body of a scoped form or of a transaction. */
+function finish({ driver, args, handleName }: Call): void {
+  const end = driver.bodies.get(handleName);
+  if (end === undefined) throw new Failure(`no body runs: ${handleName}`);
+  driver.bodies.delete(handleName);
+  end(args.fail === undefined ? undefined : new Error(args.fail));
 }
 
 function entry({ ownerId, holderIncarnation, acquiredAt, remainingMs, ...rest }: LeaseEntry): Result {
@@ -297,26 +296,6 @@ function entry({ ownerId, holderIncarnation, acquiredAt, remainingMs, ...rest }:
 
 function leaseChange({ route, revision, held }: LeaseChange): Result {
   return { route, revision, ...(held === undefined ? {} : { held: entry(held) }) };
-}
-
-// Subscriptions.
-
-async function subscribe<T>(
-  call: Call,
-  domain: { subscribe(selector: string, options: SubscribeOptions): Promise<AsyncIterator<T>> },
-  write: (item: T) => Result,
-): Promise<void> {
-  const { selector = '', buffer, paused } = call.args;
-  const items = await domain.subscribe(selector, { ...given({ buffer }), signal: call.signal });
-  const ended = (error: unknown): void => call.emit('sub.ended', describe(error));
-  const stream = new Ahead(subscriptionAhead, () => items, write, ended);
-  call.keep({ stream });
-  if (!paused) stream.start();
-}
-
-function noticeEvent(item: NoticeEvent): Result {
-  if (item.kind === 'gap') return { gap: { reason: item.reason, lost: item.lost } };
-  return { route: item.route, bytes: hex(item.body) };
 }
 
 // Observers.

@@ -6,7 +6,10 @@ import {
   LeaseLostError,
   SubscriptionLostError,
 } from '@fitzwire/client';
+import type { KvTransaction } from '@fitzwire/client/kv';
+import type { QueueConsumer, QueueMessage } from '@fitzwire/client/queue';
 import type { RpcWorker } from '@fitzwire/client/rpc';
+import type { StreamReader, StreamWriter } from '@fitzwire/client/stream';
 import { specVersion } from '@fitzwire/client/testing';
 import { type Arguments, argumentsOf } from './arguments.js';
 import { commands } from './commands.js';
@@ -16,6 +19,9 @@ import { Time } from './time.js';
 
 /** An object of an answer or an event. Numbers of 64 bits are decimal text. */
 export type Result = Record<string, unknown>;
+
+/** What the driver can do, by name. */
+export type Commands = Readonly<Record<string, (call: Call) => Promise<Result | void> | Result | void>>;
 
 /** What the runner gives names to. */
 export interface Handles {
@@ -27,6 +33,12 @@ export interface Handles {
   worker: RpcWorker;
   /** Those of a worker that run, by their numbers. */
   handlers: Map<number, Handler>;
+  tx: KvTransaction;
+  consumer: QueueConsumer;
+  /** How the handlers of a consumer end that run, by the ids of their messages. */
+  deliveries: Map<string, (how: Arguments) => void>;
+  writer: StreamWriter;
+  reader: StreamReader;
 }
 
 /** A line of the runner. */
@@ -79,6 +91,15 @@ export class Call {
     this.driver.handles.set(this.as, handle);
   }
 
+  /** Is a body that does nothing. It ends when the runner asks for it, or with a signal. */
+  body(signal?: AbortSignal): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.driver.bodies.set(this.as, (fail) => (fail === undefined ? resolve() : reject(fail)));
+      if (signal?.aborted) reject(signal.reason);
+      else signal?.addEventListener('abort', () => reject(signal.reason), { once: true });
+    });
+  }
+
   /** Writes an event of the handle that it makes. */
   emit(ev: string, fields: Result): void {
     this.driver.emit(this.as, ev, fields);
@@ -102,6 +123,8 @@ export class Driver {
   readonly hello: Result;
   /** How scoped forms end whose bodies run, by handle. */
   readonly bodies: Map<string, (fail: Error | undefined) => void> = new Map();
+  /** The latest delivery of each id. */
+  readonly messages: Map<string, QueueMessage> = new Map();
   readonly running: Map<number, AbortController> = new Map();
   readonly #counts: Map<string, number> = new Map(); // events of each handle
 

@@ -31,6 +31,7 @@ const driver = new Driver(
       'wall',
     ],
     ...['token', 'tokens', 'tls'],
+    ...['kv', 'queue', 'stream', 'schedule'],
   ],
 );
 const lines = createInterface({ input: process.stdin });

@@ -1,5 +1,7 @@
-import type { Cursor, LeaseClient } from '@fitzwire/client';
-import type { Call, Result } from './driver.js';
+import type { Cursor, LeaseClient, SubscribeOptions } from '@fitzwire/client';
+import type { NoticeEvent } from '@fitzwire/client/notice';
+import { given, hex } from './arguments.js';
+import { type Call, describe, type Result } from './driver.js';
 
 /** A listing that is read page by page. */
 export interface Listing {
@@ -105,4 +107,43 @@ export class Ahead {
     if ('error' in this.#end) throw this.#end.error;
     return { [key]: taken, ended: true };
   }
+}
+
+/** How many changes of a subscription are read ahead, so that a runner that reads none loses none to an overflow. */
+export const subscriptionAhead: number = 1 << 12;
+
+function ahead<T>(call: Call, items: AsyncIterable<T>, write: (item: T) => Result): Ahead {
+  const ended = (error: unknown): void => call.emit('sub.ended', describe(error));
+  return new Ahead(subscriptionAhead, () => items[Symbol.asyncIterator](), write, ended);
+}
+
+/** Begins a loop, which the runner reads like a subscription. */
+export function readAtOnce<T>(call: Call, items: AsyncIterable<T>, write: (item: T) => Result): Ahead {
+  const stream = ahead(call, items, write);
+  stream.start();
+  return stream;
+}
+
+type Open<T> = (selector: string, options: SubscribeOptions) => Promise<AsyncIterable<T>>;
+
+export async function subscribe<T>(call: Call, open: Open<T>, write: (item: T) => Result): Promise<void> {
+  const { selector = '', buffer, paused } = call.args;
+  const stream = ahead(call, await open(selector, { ...given({ buffer }), signal: call.signal }), write);
+  call.keep({ stream });
+  if (!paused) stream.start();
+}
+
+/** Opens a subscription to notices, hints or occurrences. */
+export function subscribeToNotices(call: Call, open: Open<NoticeEvent>): Promise<void> {
+  return subscribe(call, open, (item) => {
+    if (item.kind === 'gap') return { gap: { reason: item.reason, lost: item.lost } };
+    return { route: item.route, bytes: hex(item.body), backlog: item.backlog };
+  });
+}
+
+/** Returns the items of a loop, and leaves it behind the nth. */
+export async function gather<T>(all: AsyncIterable<T>, write: (item: T) => Result, n?: number): Promise<Result> {
+  const items: Result[] = [];
+  for await (const item of all) if (items.push(write(item)) === n) break;
+  return { items };
 }

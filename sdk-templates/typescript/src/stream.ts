@@ -1,142 +1,195 @@
-import { Deferred, nextTurn, onAbort } from './clock.js';
+/**
+ * Logs of records. It is an import of its own, so that a program without streams has none of their code.
+ *
+ * @module
+ */
+import type { CallOptions, Client } from './client.js';
+import { Reader } from './codec.js';
+import { ask, copyOf, insist } from './durable/requests.js';
+import { type Terms, transact, type WriteOptions } from './durable/transaction.js';
+import { invalid, named, numberOf, refused, violation } from './failures.js';
+import {
+  type StreamBeginReply,
+  type StreamBeginRequest,
+  streamAppend,
+  streamBegin,
+  streamCommit,
+  streamGetMetadata,
+  streamLast,
+  streamRollback,
+} from './gen/stream.js';
+import type { Operation } from './operation.js';
+import { type ReadOptions, recordOf, StreamReader, type StreamRecord } from './stream/reader.js';
 
-/** Returns what a Stream has for its reader when there is no room for further items. */
-export type Overflow<T> = (unread: readonly T[], items: readonly T[]) => T[];
+export type { ReadOptions, StreamClient, StreamReader, StreamRecord, StreamWriter, WriteOptions };
 
-/** Items for one reader, which gets them in order and waits for those to come. It ends behind its last item. */
-export class Stream<T> implements AsyncIterableIterator<T, undefined> {
-  /** When it has aborted, the reader gets its reason in place of the items that are left. */
-  signal: AbortSignal | undefined;
-  readonly #max: number;
-  readonly #overflow: Overflow<T>;
-  readonly #closed: () => void;
-  #start: ((stream: Stream<T>) => void) | undefined;
-  #items: T[] = [];
-  #first = 0; // index of the next item
-  #readers: Deferred<IteratorResult<T, undefined>>[] = [];
-  #end: { readonly error?: unknown } | undefined;
-  #stopGrace: (() => void) | undefined; // while there may be more items than room
+/** A record that is to be appended. It is copied at once, a text as UTF-8. */
+export interface StreamEntry {
+  readonly body: Uint8Array | string;
+  readonly metadata?: Uint8Array | string | undefined;
+  /** What the conditions of a read look at. It is not returned with the record. */
+  readonly type?: string | undefined;
+}
 
-  /** start is called before the first item is read, closed when nothing more comes. */
-  constructor(max: number, overflow: Overflow<T>, closed: () => void, start?: (stream: Stream<T>) => void) {
-    this.#max = max;
-    this.#overflow = overflow;
-    this.#closed = closed;
-    this.#start = start;
-  }
+/** Describes a log. Of one that was never written every field is 0. */
+export interface StreamInfo {
+  /** The records from this offset on and below `next` are kept. */
+  readonly first: bigint;
+  readonly next: bigint;
+  /** The next offset of its area. */
+  readonly areaNext: bigint;
+  /** The next offset of its realm. */
+  readonly realmNext: bigint;
+  /** At which the broker removes records; 0: none. */
+  readonly maxAgeMs: number;
+  /** Of one append. */
+  readonly maxBatchRecords: number;
+  readonly maxBatchBytes: number;
+}
 
-  /** How many items were not read. */
-  get unread(): number {
-    return this.#items.length - this.#first;
-  }
+/** Returns the operations on streams of a client. */
+export function stream(client: Client): StreamClient {
+  return new StreamClient(client);
+}
 
-  /** Takes items that were made together. They may be more than a call can have arguments. */
-  put(items: readonly T[]): void {
-    if (this.#end !== undefined) return;
-    while (items.length > 0 && this.#readers.length > 0) {
-      this.#readers.shift()?.resolve({ value: items[0] as T, done: false });
-      items = items.slice(1);
-    }
-    if (this.unread + items.length <= this.#max) for (const item of items) this.#items.push(item);
-    else this.#replace(this.#overflow(this.#items.slice(this.#first), items));
+/** Appends to logs and reads them. There is one log for each route such as `stream://acme/orders/17`. */
+class StreamClient {
+  readonly #client: Client;
+
+  /** @internal */
+  constructor(client: Client) {
+    this.#client = client;
   }
 
   /**
-   * Takes an item from the network. One read can bring thousands, and no reader runs in between: what has no room
-   * overflows only when it is still unread in the next turn of the event loop. With fold, the oldest then give way to
-   * one item that is made of them.
+   * Stores records at the end of a log, all or none, and returns the offset of the first. Without records it returns
+   * the next offset. A log has one writer at a time: `append` waits for its turn, at most for the request timeout.
+   *
+   * After an error with the outcome `unknown`, and after the reason of the signal, the records may have been stored.
+   * After any other they were not.
    */
-  offer(item: T, fold?: (oldest: readonly T[]) => T): void {
-    if (this.#end !== undefined || this.unread < this.#max) return this.put([item]);
-    this.#items.push(item);
-    this.#stopGrace ??= nextTurn(() => {
-      this.#stopGrace = undefined;
-      if (fold === undefined) return this.put(this.#items.splice(this.#first + this.#max));
-      if (this.unread <= this.#max) return;
-      const last = this.#items.length - this.#max - 1;
-      this.#items.fill(fold(this.#items.slice(this.#first, last + 1)), this.#first, last + 1);
-      this.#advance(last);
-    });
+  append(route: string, entries: readonly StreamEntry[], options: WriteOptions = {}): Promise<bigint> {
+    return append(this.#client, route, entries, options);
   }
 
-  #advance(first: number): void {
-    this.#first = first;
-    if (first * 2 > this.#items.length) this.#replace(this.#items.slice(first));
+  /** Returns a writer that expects an offset to be the next one of a log: 0 for a new log. Nothing is sent. */
+  writer(route: string, offset: bigint, { buffered }: Pick<WriteOptions, 'buffered'> = {}): StreamWriter {
+    if (typeof offset !== 'bigint') throw named('stream.append', route, invalid('offset must be a bigint'));
+    return new StreamWriter(this.#client, route, offset, buffered);
   }
 
-  #replace(items: T[]): void {
-    this.#items = items;
-    this.#first = 0;
+  /**
+   * Returns a reader that ends behind the last record of the logs that match a selector such as
+   * `stream://acme/orders/*`. Nothing is sent before its loop, which fails with `config.invalid` for a selector or an
+   * option that cannot be.
+   */
+  read(selector: string, options: ReadOptions = {}): StreamReader {
+    return new StreamReader(this.#client, selector, options, false);
   }
 
-  /** Ends the stream behind the last item, with an error unless it was closed. */
-  end(error?: unknown): void {
-    if (this.#end !== undefined) return;
-    this.#end = error === undefined ? {} : { error };
-    this.#stopGrace?.();
-    this.#closed();
-    for (const reader of this.#readers.splice(0)) this.#finish(reader);
+  /**
+   * Is `read` with a reader that waits for further records. It misses and repeats none, also over reconnects and
+   * restarts of the broker, and ends only with an error or when it is left.
+   */
+  follow(selector: string, options: ReadOptions = {}): StreamReader {
+    return new StreamReader(this.#client, selector, options, true);
   }
 
-  #finish(reader: Deferred<IteratorResult<T, undefined>>): void {
-    if (this.#end !== undefined && 'error' in this.#end) {
-      reader.reject(this.#end.error);
-      this.#end = {}; // it comes once
-    } else {
-      reader.resolve({ value: undefined, done: true });
-    }
+  /** Returns the latest record of a log, or undefined when there is none. */
+  async last(route: string, { signal }: CallOptions = {}): Promise<StreamRecord | undefined> {
+    const { entry } = await this.#describe(streamLast, route, signal);
+    return entry && recordOf(route, route, entry);
   }
 
-  next(): Promise<IteratorResult<T, undefined>> {
-    const start = this.#start;
-    this.#start = undefined;
-    start?.(this);
-    if (this.unread > 0 && this.signal?.aborted) {
-      void this.return();
-      this.#end = { error: this.signal.reason };
-    }
-    if (this.unread > 0) {
-      const value = this.#items[this.#first] as T;
-      this.#advance(this.#first + 1);
-      return Promise.resolve({ value, done: false });
-    }
-    const reader = new Deferred<IteratorResult<T, undefined>>();
-    if (this.#end !== undefined) this.#finish(reader);
-    else this.#readers.push(reader);
-    return reader.promise;
+  /** Describes a log. */
+  async info(route: string, { signal }: CallOptions = {}): Promise<StreamInfo> {
+    const { metadata } = await this.#describe(streamGetMetadata, route, signal);
+    const next = (metadata?.last ?? -1n) + 1n;
+    return {
+      first: metadata?.first ?? next,
+      next,
+      areaNext: metadata?.areaWatermark ?? 0n,
+      realmNext: metadata?.realmWatermark ?? 0n,
+      maxAgeMs: Number(metadata?.ttlSeconds ?? 0) * 1000,
+      maxBatchRecords: Number(metadata?.maxBatchEvents ?? 0),
+      maxBatchBytes: Number(metadata?.maxBatchBytes ?? 0),
+    };
   }
 
-  /** Ends the stream at once. */
-  return(): Promise<IteratorResult<T, undefined>> {
-    this.#start = undefined;
-    this.#replace([]);
-    this.end();
-    return Promise.resolve({ value: undefined, done: true });
-  }
-
-  [Symbol.asyncIterator](): this {
-    return this;
+  /** Asks for something about one log. The wire would also take a pattern, and answer nothing. */
+  #describe<A>(op: Operation<{ route: string }, A>, route: string, signal: AbortSignal | undefined): Promise<A> {
+    return ask(this.#client, { ...op, check: streamBegin.check }, route, () => ({ route }), signal);
   }
 }
 
-/** Makes a stream that is one of the listeners from its first read until it is closed or the signal aborts. */
-export function listen<T>(
-  listeners: Set<Stream<T>>,
-  max: number,
-  overflow: Overflow<T>,
-  begin: (stream: Stream<T>) => void,
-  signal: AbortSignal | undefined,
-): Stream<T> {
-  let stop = (): void => {};
-  const closed = (): void => {
-    listeners.delete(stream);
-    stop();
+/** Appends to a log only at the offset that it expects. */
+class StreamWriter {
+  readonly #client: Client;
+  readonly #route: string;
+  readonly #buffered: boolean | undefined;
+  #offset: bigint;
+
+  /** @internal */
+  constructor(client: Client, route: string, offset: bigint, buffered: boolean | undefined) {
+    this.#client = client;
+    this.#route = route;
+    this.#offset = offset;
+    this.#buffered = buffered;
+  }
+
+  /** The offset that the writer expects to be the next one. */
+  get offset(): bigint {
+    return this.#offset;
+  }
+
+  /**
+   * Is `append` of the client, and rejects with `stream.concurrency_conflict` unless the log is where the writer expects
+   * it. Only a success moves the writer. So records whose outcome is unknown can be appended again without being stored
+   * twice: for the only writer of a log, unless it is buffered, the conflict then means that they were stored.
+   */
+  async append(entries: readonly StreamEntry[], { signal }: CallOptions = {}): Promise<bigint> {
+    const count = BigInt(entries.length);
+    const first = await append(this.#client, this.#route, entries, { buffered: this.#buffered, signal }, this.#offset);
+    if (this.#offset === first) this.#offset += count;
+    return first;
+  }
+}
+
+/** Stores records in one commit (S-60). */
+function append(
+  client: Client,
+  route: string,
+  entries: readonly StreamEntry[],
+  { buffered, signal }: WriteOptions,
+  expected?: bigint,
+): Promise<bigint> {
+  const terms: Terms<StreamBeginRequest, StreamBeginReply> = {
+    name: 'stream.append',
+    begin: streamBegin,
+    request: { route },
+    rollback: (session, { appendSession }) => insist(session, streamRollback, { appendSession }),
   };
-  const stream = new Stream(max, overflow, closed, () => {
-    listeners.add(stream);
-    stop = onAbort(signal, () => stream.end(signal?.reason));
-    begin(stream);
+  return client.operation(streamAppend, route, () => {
+    const records = entries.map(({ body, metadata = '', type }) => ({
+      body: copyOf(body, 'body'),
+      metadata: metadata.length === 0 ? undefined : copyOf(metadata, 'metadata'),
+      discriminator: type || undefined,
+    }));
+    return transact(client, terms, signal, async (transaction, { appendSession, data }) => {
+      if (data.length !== BigUint64Array.BYTES_PER_ELEMENT) {
+        throw transaction.rejected(violation('an append session without the next offset'));
+      }
+      const first = new Reader(data).u64();
+      if (expected !== undefined && expected !== first) {
+        const message = `the next offset is ${first}, not ${expected}`;
+        const code = numberOf('stream.concurrency_conflict');
+        throw refused(streamAppend.type, streamAppend.domain, { code, message }, false);
+      }
+      for (const [i, record] of records.entries()) {
+        await transaction.write(streamAppend, () => ({ appendSession, expectedOffset: first + BigInt(i), ...record }));
+      }
+      await transaction.commit(streamCommit, { appendSession, sync: !buffered });
+      return first;
+    });
   });
-  stream.signal = signal;
-  return stream;
 }

@@ -29,7 +29,15 @@ export async function startBroker(name: 'fitzd' | 'fitzd-test', ...flags: string
   });
   const child: ChildProcess = spawn(
     program,
-    ['--tcp=127.0.0.1:0', '--http=off', '--admin=off', '--storage=memory', '--log-format=json', `--addresses-file=${file}`, ...flags],
+    [
+      '--tcp=127.0.0.1:0',
+      '--http=off',
+      '--admin=off',
+      '--storage=memory',
+      '--log-format=json',
+      `--addresses-file=${file}`,
+      ...flags,
+    ],
     { stdio: ['ignore', 'ignore', 'pipe'] },
   );
   const ended = once(child, 'exit');

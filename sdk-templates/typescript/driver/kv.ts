@@ -1,0 +1,70 @@
+import { type KvChange, type KvPair, type KvTransaction, kv } from '@fitzwire/client/kv';
+import { bodyOf, hex, unhex } from './arguments.js';
+import type { Call, Commands, Result } from './driver.js';
+import { gather, readAtOnce, subscribeToNotices } from './streams.js';
+
+export const kvCommands: Commands = {
+  'kv.run': run,
+  'kv.get': async (call) => {
+    const { client, tx, route, key, options } = terms(call);
+    const value = await (tx?.get(key, options) ?? client().get(route, key, options));
+    return { bytes: value && hex(value) };
+  },
+  'kv.put': (call) => {
+    const { client, tx, route, key, value, options } = terms(call);
+    return tx?.put(key, value, options) ?? client().put(route, key, value, options);
+  },
+  'kv.insert': (call) => {
+    const { client, tx, route, key, value, options } = terms(call);
+    return tx?.insert(key, value, options) ?? client().insert(route, key, value, options);
+  },
+  'kv.delete': (call) => {
+    const { client, tx, route, key, options } = terms(call);
+    return tx?.delete(key, options) ?? client().delete(route, key, options);
+  },
+  'kv.delete_range': (call) => call.handle('tx').deleteRange(unhex(call.args.start), unhex(call.args.end), call),
+  'kv.scan': (call) => {
+    const { client, tx, route } = terms(call);
+    const { prefix, start, end, reverse, pageSize, n } = call.args;
+    const range = { prefix: unhex(prefix), start: unhex(start), end: unhex(end) };
+    const options = { ...range, reverse, pageSize, signal: call.signal };
+    return gather(tx?.scan(options) ?? client().scan(route, options), pair, n);
+  },
+  'kv.watch': (call) => subscribeToNotices(call, (...all) => kv(call.handle('client')).watch(...all)),
+  'kv.watch_prefix': (call) => {
+    const changes = kv(call.handle('client')).watchPrefix(call.args.route ?? '', unhex(call.args.prefix));
+    call.keep({ stream: readAtOnce(call, changes, (all) => ({ changes: all.map(change) })) });
+  },
+};
+
+/** Reads a command that a client and a transaction can both do. */
+function terms(call: Call) {
+  const { route = '', key, buffered } = call.args;
+  return {
+    client: () => kv(call.handle('client')),
+    tx: call.driver.handles.get(call.handleName)?.tx,
+    route,
+    key: unhex(key),
+    value: bodyOf(call.args),
+    options: { buffered, signal: call.signal },
+  };
+}
+
+/** Runs a transaction with a function that does nothing, until `kv.finish` or until it is cancelled. */
+function run(call: Call): Promise<void> {
+  const { client, route, options } = terms(call);
+  const body = (tx: KvTransaction): Promise<void> => {
+    call.keep({ tx });
+    call.emit('kv.body', {});
+    return call.body(call.signal);
+  };
+  return call.args.readOnly ? client().view(route, body, options) : client().update(route, body, options);
+}
+
+function pair({ key, value }: KvPair): Result {
+  return { key: hex(key), bytes: hex(value) };
+}
+
+function change(item: KvChange): Result {
+  return item.deleted ? { key: hex(item.key) } : pair(item);
+}

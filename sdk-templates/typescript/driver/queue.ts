@@ -1,0 +1,68 @@
+import { type QueueHandler, type QueueMessage, queue } from '@fitzwire/client/queue';
+import { type Arguments, bodyOf, hex } from './arguments.js';
+import { type Call, type Commands, Failure, type Result } from './driver.js';
+import { subscribeToNotices } from './streams.js';
+
+export const queueCommands: Commands = {
+  'queue.send': async (call) => {
+    const { route = '', delayMs } = call.args;
+    const options = { delayMs, signal: call.signal };
+    return { message: await queue(call.handle('client')).send(route, bodyOf(call.args), options) };
+  },
+  'queue.receive': async (call) => {
+    const { selector = '', count, waitMs, reservationMs } = call.args;
+    const options = { count, waitMs, reservationMs, signal: call.signal };
+    const messages = await queue(call.handle('client')).receive(selector, options);
+    return { items: messages.map((message) => keep(call, message)) };
+  },
+  'queue.extend': (call) => messageOf(call).extend(call.args.reservationMs ?? 0, call),
+  'queue.complete': (call) => messageOf(call).complete(call),
+  'queue.subscribe': (call) => subscribeToNotices(call, (...all) => queue(call.handle('client')).subscribe(...all)),
+  'queue.consume': consume,
+  'queue.finish': (call) => {
+    const finish = call.handle('deliveries').get(call.args.message ?? '');
+    if (finish === undefined) throw new Failure(`no handler of this message runs: ${call.args.message}`);
+    finish(call.args);
+  },
+  'queue.wait': (call) => call.handle('consumer').wait(call),
+  'queue.drain': (call) => call.handle('consumer').drain(call),
+  'queue.close': (call) => call.handle('consumer').close(),
+};
+
+/** Keeps the latest delivery of a message under its id. */
+function keep({ driver }: Call, message: QueueMessage): Result {
+  driver.messages.set(String(message.id), message);
+  return { message: message.id, route: message.route, bytes: hex(message.body) };
+}
+
+function messageOf({ driver, args }: Call): QueueMessage {
+  const message = driver.messages.get(args.message ?? '');
+  if (message === undefined) throw new Failure(`there is no such message: ${args.message}`);
+  return message;
+}
+
+/** Starts a consumer whose handlers do what the runner asks for. */
+async function consume(call: Call): Promise<void> {
+  const { selector = '', concurrency, reservationMs, stuck } = call.args;
+  const deliveries = new Map<string, (how: Arguments) => void>();
+  const handle: QueueHandler = (message, signal) =>
+    new Promise<void>((resolve, reject) => {
+      const id = String(message.id);
+      const cancelled = (): void => {
+        call.emit('queue.cancelled', { message: id });
+        if (!stuck) finish({ fail: 'cancelled' });
+      };
+      const finish = ({ fail, crash }: Arguments): void => {
+        signal.removeEventListener('abort', cancelled);
+        if (deliveries.get(id) === finish) deliveries.delete(id);
+        if (crash) reject(Object.create(null));
+        else if (fail !== undefined) reject(new Error(fail));
+        else resolve();
+      };
+      deliveries.set(id, finish);
+      signal.addEventListener('abort', cancelled);
+      call.emit('queue.message', keep(call, message));
+    });
+  const options = { concurrency, reservationMs, signal: call.signal };
+  call.keep({ consumer: await queue(call.handle('client')).consume(selector, handle, options), deliveries });
+}

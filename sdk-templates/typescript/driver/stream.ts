@@ -1,0 +1,57 @@
+import { type StreamRecord, stream } from '@fitzwire/client/stream';
+import { argumentsOf, bodyOf, hex, unhex } from './arguments.js';
+import type { Commands, Result } from './driver.js';
+import { readAtOnce } from './streams.js';
+
+export const streamCommands: Commands = {
+  'stream.append': async (call) => {
+    const { route = '', entries = [], buffered } = call.args;
+    const records = entries
+      .map(argumentsOf)
+      .map((entry) => ({ body: bodyOf(entry), metadata: unhex(entry.metadata), type: entry.type }));
+    const writer = call.driver.handles.get(call.handleName)?.writer;
+    if (writer !== undefined) return { offset: await writer.append(records, call), next: writer.offset };
+    return { offset: await stream(call.handle('client')).append(route, records, { buffered, signal: call.signal }) };
+  },
+  'stream.writer': (call) => {
+    const { route = '', offset = 0, buffered } = call.args;
+    call.keep({ writer: stream(call.handle('client')).writer(route, BigInt(offset), { buffered }) });
+  },
+  'stream.read': (call) => {
+    const { selector = '', follow, from = 0, types, exceptTypes, typePrefix, pageSize } = call.args;
+    const options = { from: BigInt(from), types, exceptTypes, typePrefix, pageSize };
+    const reader = stream(call.handle('client'))[follow ? 'follow' : 'read'](selector, options);
+    call.keep({ reader, stream: readAtOnce(call, reader, record) });
+  },
+  'stream.position': (call) => ({ position: call.handle('reader').position }),
+  'stream.last': async (call) => {
+    const last = await stream(call.handle('client')).last(call.args.route ?? '', call);
+    return last && record(last);
+  },
+  'stream.info': async (call) => {
+    const info = await stream(call.handle('client')).info(call.args.route ?? '', call);
+    return {
+      first: info.first,
+      next: info.next,
+      area_next: info.areaNext,
+      realm_next: info.realmNext,
+      max_age_ms: info.maxAgeMs,
+      max_batch_records: info.maxBatchRecords,
+      max_batch_bytes: info.maxBatchBytes,
+    };
+  },
+};
+
+function record(item: StreamRecord): Result {
+  return {
+    route: item.route,
+    offset: item.offset,
+    area_offset: item.areaOffset,
+    realm_offset: item.realmOffset,
+    global_offset: item.globalOffset,
+    position: item.position,
+    created_at_ms: item.createdAt.getTime(),
+    bytes: hex(item.body),
+    metadata: hex(item.metadata),
+  };
+}

@@ -1,0 +1,63 @@
+// The patterns of docs/guides/kv.md.
+import { connect } from '@fitzwire/client';
+import { kv } from '@fitzwire/client/kv';
+
+const text = new TextDecoder();
+await using client = await connect();
+const store = kv(client);
+
+async function configure(route: string): Promise<void> {
+  await store.put(route, 'theme/colour', 'blue');
+  for await (const changes of store.watchPrefix(route, 'theme/')) {
+    for (const { key, value } of changes) {
+      console.log(text.decode(key), 'is', text.decode(value));
+      if (text.decode(value) === 'green') return; // a service would watch on
+    }
+    await store.put(route, 'theme/colour', 'green'); // this could be any other program
+  }
+}
+
+function compareAndSet(route: string, key: string, from: string, to: string): Promise<boolean> {
+  return store.update(route, async (tx) => {
+    const value = await tx.get(key);
+    if (value === undefined || text.decode(value) !== from) return false;
+    await tx.put(key, to);
+    return true;
+  });
+}
+
+function increment(route: string, key: string): Promise<number> {
+  return store.update(route, async (tx) => {
+    const value = await tx.get(key);
+    const count = value === undefined ? 1 : Number(text.decode(value)) + 1;
+    await tx.put(key, String(count));
+    return count;
+  });
+}
+
+/** Returns keys from start on, and the start of the next page, unless this is the last one. */
+async function page(route: string, prefix: string, start: string, size: number) {
+  const keys: string[] = [];
+  for await (const { key } of store.scan(route, { prefix, start, pageSize: size + 1 })) {
+    if (keys.length === size) return { keys, next: text.decode(key) };
+    keys.push(text.decode(key));
+  }
+  return { keys, next: undefined };
+}
+
+async function listUsers(route: string): Promise<void> {
+  await store.update(route, async (tx) => {
+    for (let i = 0; i < 250; i++) await tx.put(`user/${String(i).padStart(3, '0')}`, '');
+  });
+  for (let start: string | undefined = 'user/'; start !== undefined; ) {
+    const { keys, next } = await page(route, 'user/', start, 100);
+    console.log(keys[0], 'to', keys.at(-1));
+    start = next;
+  }
+}
+
+const config = 'kv://acme/config/web';
+await configure(config);
+for (let i = 0; i < 2; i++) console.log(`green to red: ${await compareAndSet(config, 'theme/colour', 'green', 'red')}`);
+for (let i = 0; i < 3; i++) console.log(`visits: ${await increment('kv://acme/counters/web', 'visits')}`);
+await listUsers('kv://acme/shop/users');

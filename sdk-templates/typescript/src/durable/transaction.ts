@@ -1,0 +1,217 @@
+import type { CallOptions, Client } from '../client.js';
+import { Deferred, onAbort, orAbort, underBoth } from '../clock.js';
+import { FitzError } from '../error.js';
+import { changed, codeOf, failure, isUnsent } from '../failures.js';
+import { contentionBackoff } from '../gen/defaults.js';
+import type { ErrorCode } from '../gen/errors.js';
+import type { OperationName } from '../gen/names.js';
+import type { Operation } from '../operation.js';
+import { encode, type Follow, type Session } from '../session.js';
+import { whenLate } from './requests.js';
+
+/** How a commit is stored. By default its success follows the flush, and no crash takes it back. */
+export interface WriteOptions extends CallOptions {
+  /**
+   * Asks for the success before the flush. A crash may then take back the commits of the last storage_flush_ms, each as
+   * a whole.
+   */
+  readonly buffered?: boolean | undefined;
+}
+
+/** How a transaction begins, and how it ends without a commit. */
+export interface Terms<Q, Begun> {
+  readonly name: OperationName;
+  readonly begin: Operation<Q, Begun>;
+  readonly request: Q;
+  readonly rollback: (session: Session, begun: Begun) => void;
+}
+
+/** A BEGIN that fails with one of these is sent again (K-31). */
+const contended: readonly (ErrorCode | undefined)[] = [
+  'kv.isolation_conflict',
+  'kv.busy',
+  'stream.session_already_active',
+  'stream.busy',
+  'conn.lost',
+  'conn.goaway',
+];
+
+/** Runs a function in a transaction, which is rolled back unless the function commits it (K-30, S-60). */
+export async function transact<Q, Begun, T>(
+  client: Client,
+  { name, begin, request, rollback }: Terms<Q, Begun>,
+  signal: AbortSignal | undefined,
+  body: (transaction: Transaction, begun: Begun) => Promise<T>,
+): Promise<T> {
+  const { length } = encode(begin, request);
+  const until = client.clock.now() + client.limits.requestTimeoutMs;
+  for (let attempt = 0; ; attempt++) {
+    const session = await client.ready(signal, () => length);
+    const transaction = new Transaction(session, name, begin.subject(request), signal);
+    const undo = (begun: Begun): void => rollback(session, begun);
+    let begun: Begun | undefined;
+    try {
+      begun = await transaction.read(begin, () => request, undefined, { arrived: whenLate(begin, undo) });
+      return await body(transaction, begun);
+    } catch (error) {
+      if (begun !== undefined || !contended.includes(codeOf(error)) || client.clock.now() >= until) throw error;
+    } finally {
+      transaction.end();
+      // Also behind a COMMIT that has failed: the broker may not have accepted that.
+      if (begun !== undefined && !transaction.committed) undo(begun);
+    }
+    await client.pause(client.delay(contentionBackoff, attempt), signal);
+  }
+}
+
+/**
+ * A transaction of KV or an append session of a stream. It belongs to one session, which is not quiet until it ends.
+ * Requests are made when an operation is called, and sent when it has its turn.
+ */
+export class Transaction {
+  readonly session: Session;
+  readonly name: OperationName;
+  readonly route: string;
+  committed = false;
+  readonly #signal: AbortSignal | undefined;
+  readonly #stopSignal: () => void;
+  readonly #life: AbortController = new AbortController(); // its reason is why nothing more can be done
+  readonly #writes: Promise<unknown>[] = []; // that are not confirmed, the oldest first; fulfilled with their errors
+  #turn: Promise<unknown> = Promise.resolve();
+  #ended = false;
+
+  constructor(session: Session, name: OperationName, route: string, signal: AbortSignal | undefined) {
+    this.session = session;
+    this.name = name;
+    this.route = route;
+    this.#signal = signal;
+    this.#stopSignal = onAbort(signal, () => this.#life.abort(signal?.reason));
+    session.transactions++;
+  }
+
+  /** Sends a request that changes nothing, when every write before it has succeeded. */
+  read<Q, A>(op: Operation<Q, A>, make: () => Q, signal?: AbortSignal, more?: Follow): Promise<A> {
+    const request = early(make);
+    return this.#inTurn(signal, 0, (either) => this.#exchange(op, request, either, more));
+  }
+
+  /** Sends a write without waiting for its reply. Unconfirmed writes take at most half of the requests in flight. */
+  write<Q, A>(op: Operation<Q, A>, make: () => Q, signal?: AbortSignal): Promise<void> {
+    const request = early(make);
+    const unconfirmed = Math.max(Math.floor(this.session.client.limits.inFlight / 2) - 1, 0);
+    return this.#writing(signal, unconfirmed, undefined, async (either) => {
+      const sent = new Deferred<void>();
+      const reply = this.#exchange(op, request, this.#life.signal, { sent: sent.resolve });
+      await orAbort(Promise.race([sent.promise, reply]), either);
+      this.#writes.push(
+        reply.then(
+          () => undefined,
+          (error: unknown) => error,
+        ),
+      );
+    });
+  }
+
+  /** Sends a write and waits for its reply. The transaction goes on after the refusal that is expected. */
+  tryWrite<Q, A>(op: Operation<Q, A>, make: () => Q, expected: ErrorCode, signal?: AbortSignal): Promise<A> {
+    const request = early(make);
+    return this.#writing(signal, 0, expected, (either) => this.#exchange(op, request, either));
+  }
+
+  /** Waits until every write has succeeded. */
+  confirm(): Promise<void> {
+    return this.#inTurn(undefined, 0, async () => {});
+  }
+
+  /** Sends COMMIT. Only its error can have the outcome unknown. */
+  commit<Q, A>(op: Operation<Q, A>, request: Q): Promise<void> {
+    return this.#inTurn(undefined, 0, async (signal) => {
+      this.#ended = true;
+      try {
+        await this.session.exchange(op, request, signal);
+        this.committed = true;
+      } catch (error) {
+        signal.throwIfAborted();
+        throw isUnsent(error) ? this.rejected(error) : this.#own(error);
+      }
+    });
+  }
+
+  /** Gives up what is under way. */
+  end(): void {
+    this.#ended = true;
+    this.#stopSignal();
+    this.#life.abort(this.#stale('the transaction has ended'));
+    this.session.transactions--;
+    this.session.settle();
+  }
+
+  /** Runs an operation behind those that were called before, when at most so many writes are unconfirmed (K-32). */
+  #inTurn<T>(signal: AbortSignal | undefined, unconfirmed: number, run: Step<T>): Promise<T> {
+    const result = this.#turn.then(() =>
+      underBoth(this.#life.signal, signal, async (either) => {
+        if (this.#ended) throw this.#stale('the transaction has ended');
+        this.#signal?.throwIfAborted(); // that of a lease looks at the clock when it is asked
+        either.throwIfAborted();
+        while (this.#writes.length > unconfirmed) {
+          const error = await orAbort(this.#writes[0] as Promise<unknown>, either);
+          this.#writes.shift();
+          if (error !== undefined) this.#life.abort(error);
+          either.throwIfAborted();
+        }
+        return await run(either);
+      }),
+    );
+    this.#turn = result.catch(() => {});
+    return result;
+  }
+
+  /** Is inTurn for a write, whose failure lets everything behind it fail. */
+  #writing<T>(signal: AbortSignal | undefined, unconfirmed: number, expected: ErrorCode | undefined, run: Step<T>) {
+    const result = this.#inTurn(signal, unconfirmed, run).catch((error: unknown) => {
+      if (signal?.aborted) this.#life.abort(this.#stale('a write of the transaction was given up'));
+      else if (expected === undefined || codeOf(error) !== expected) this.#life.abort(error);
+      throw error;
+    });
+    this.#turn = result.catch(() => {});
+    return result;
+  }
+
+  async #exchange<Q, A>(op: Operation<Q, A>, request: () => Q, signal: AbortSignal, more?: Follow): Promise<A> {
+    try {
+      return await this.session.exchange(op, request(), signal, more);
+    } catch (error) {
+      signal.throwIfAborted();
+      throw this.rejected(error);
+    }
+  }
+
+  /** Returns a failure in front of COMMIT, by which nothing is applied. */
+  rejected(error: unknown): unknown {
+    const cause = this.#own(isUnsent(error) ? this.session.over : error);
+    return cause instanceof FitzError ? changed(cause, { outcome: 'rejected' }) : cause;
+  }
+
+  /** Returns the error of a request as one of the transaction. */
+  #own(error: unknown): unknown {
+    return error instanceof FitzError ? changed(error, { operation: this.name, route: this.route }) : error;
+  }
+
+  #stale(text: string): unknown {
+    return this.#own(failure('handle.stale', text));
+  }
+}
+
+type Step<T> = (signal: AbortSignal) => Promise<T>;
+
+/** Calls a function now, and returns what has its result, or throws its error, later. */
+function early<T>(make: () => T): () => T {
+  try {
+    const result = make();
+    return () => result;
+  } catch (error) {
+    return () => {
+      throw error;
+    };
+  }
+}

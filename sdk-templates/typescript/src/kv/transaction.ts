@@ -1,0 +1,135 @@
+import type { CallOptions } from '../client.js';
+import { checked, copyOf } from '../durable/requests.js';
+import { type Emit, Sequence } from '../durable/sequence.js';
+import type { Transaction } from '../durable/transaction.js';
+import { failure, violation } from '../failures.js';
+import { kvScanPageMax } from '../gen/bounds.js';
+import { type KvScanRequest, kvDelete, kvDeleteRange, kvGet, kvInsert, kvPut, kvScan } from '../gen/kv.js';
+import { Capability } from '../gen/session.js';
+import { checkNumber } from '../options.js';
+
+/** A key with its value. */
+export interface KvPair {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+}
+
+/** Which keys a scan yields: those with the prefix, from `start` on and below `end`. What is empty is no limit. */
+export interface ScanOptions extends CallOptions {
+  readonly prefix?: Uint8Array | string | undefined;
+  readonly start?: Uint8Array | string | undefined;
+  readonly end?: Uint8Array | string | undefined;
+  /** The same keys in descending order. */
+  readonly reverse?: boolean | undefined;
+  /** At most so many pairs are asked for at a time; the default is what fits a reply. */
+  readonly pageSize?: number | undefined;
+}
+
+/** Orders keys by their bytes. */
+export function compare(a: Uint8Array, b: Uint8Array): number {
+  const at = a.findIndex((byte, i) => byte !== b[i]);
+  return at < 0 ? a.length - b.length : (a[at] as number) - (b[at] ?? -1);
+}
+
+/** The first page of a scan, and its lowest key. */
+export interface Scan {
+  readonly first: Omit<KvScanRequest, 'tx' | 'route'>;
+  readonly low: Uint8Array;
+}
+
+/** Reads the options of a scan (K-33). */
+export function scanOf(options: ScanOptions): Scan {
+  const { reverse = false, pageSize = 0 } = options;
+  const limit = checkNumber('pageSize', pageSize, 0, kvScanPageMax) || undefined;
+  const prefix = copyOf(options.prefix ?? '', 'prefix');
+  const start = copyOf(options.start ?? '', 'start');
+  const end = copyOf(options.end ?? '', 'end');
+  const low = compare(start, prefix) > 0 ? start : prefix;
+  const [high] = [end, behind(prefix)].filter(({ length }) => length > 0).sort(compare);
+  // In reverse the wire's end would leave out low itself.
+  if (reverse) return { low, first: { reverse, limit, start: high, startExclusive: high && true } };
+  return { low, first: { reverse, limit, start: low.length > 0 ? low : undefined, end: high } };
+}
+
+/** Returns the first key behind all that have a prefix, or the empty one when there is none. */
+function behind(prefix: Uint8Array): Uint8Array {
+  let last = prefix.length - 1;
+  while (prefix[last] === 0xff) last--;
+  return prefix.slice(0, last + 1).map((byte, i) => (i === last ? byte + 1 : byte));
+}
+
+/**
+ * A transaction while its function runs. Its operations run in the order of their calls, and are also given up by the
+ * signal of the transaction. Keys and values are copied at once, a text as UTF-8.
+ *
+ * `put`, `delete` and `deleteRange` return when the request is sent, so that many of them cost one round trip. When a
+ * write fails, the operations behind it and the transaction fail with its error, and nothing is committed (K-32).
+ */
+export class KvTransaction {
+  readonly #transaction: Transaction;
+  readonly #id: { readonly tx: bigint; readonly route: string };
+
+  /** @internal */
+  constructor(transaction: Transaction, tx: bigint) {
+    this.#transaction = transaction;
+    this.#id = { tx, route: transaction.route };
+  }
+
+  #key(key: Uint8Array | string) {
+    return { ...this.#id, key: copyOf(key, 'key') };
+  }
+
+  #pair(key: Uint8Array | string, value: Uint8Array | string) {
+    return { ...this.#key(key), value: copyOf(value, 'value') };
+  }
+
+  /** Returns the value of a key, or undefined when the key is absent. */
+  async get(key: Uint8Array | string, { signal }: CallOptions = {}): Promise<Uint8Array | undefined> {
+    return (await this.#transaction.read(kvGet, () => this.#key(key), signal)).value;
+  }
+
+  /** Sets the value of a key. */
+  async put(key: Uint8Array | string, value: Uint8Array | string, { signal }: CallOptions = {}): Promise<void> {
+    await this.#transaction.write(kvPut, () => this.#pair(key, value), signal);
+  }
+
+  /** Sets the value of a key that is absent. Otherwise it rejects with `kv.key_exists`, and the transaction goes on. */
+  async insert(key: Uint8Array | string, value: Uint8Array | string, { signal }: CallOptions = {}): Promise<void> {
+    await this.#transaction.tryWrite(kvInsert, () => this.#pair(key, value), 'kv.key_exists', signal);
+  }
+
+  /** Removes a key, if it is present. */
+  async delete(key: Uint8Array | string, { signal }: CallOptions = {}): Promise<void> {
+    await this.#transaction.write(kvDelete, () => this.#key(key), signal);
+  }
+
+  /** Removes the keys from `start` on and below `end`. The broker refuses a start that is not below the end. */
+  async deleteRange(start: Uint8Array | string, end: Uint8Array | string, { signal }: CallOptions = {}): Promise<void> {
+    const range = () => ({ ...this.#id, start: copyOf(start, 'start'), end: copyOf(end, 'end') });
+    await this.#transaction.write(kvDeleteRange, range, signal);
+  }
+
+  /** Yields pairs, and asks for them page by page. The options are read with the first pair. */
+  scan(options: ScanOptions = {}): AsyncIterableIterator<KvPair> {
+    const { name, route } = this.#transaction;
+    return new Sequence(options.signal, (emit, signal) => {
+      const scan = checked(name, route, () => scanOf(options));
+      return this.each(scan, emit, signal);
+    });
+  }
+
+  /** Emits the pairs of all pages (K-33). @internal */
+  async each({ first, low }: Scan, emit: Emit<KvPair>, signal?: AbortSignal): Promise<void> {
+    const transaction = this.#transaction;
+    if ((transaction.session.hello.capabilities & Capability.kvScanExclusive) === 0) {
+      throw transaction.rejected(failure('conn.unsupported', 'the broker cannot go on with a scan behind a key'));
+    }
+    for (let page = { ...this.#id, ...first }; ; ) {
+      const { pairs, hasMore } = await transaction.read(kvScan, () => page, signal);
+      page = { ...page, start: pairs.at(-1)?.key.slice(), startExclusive: true }; // the reader may change its keys
+      for (const pair of pairs) if (compare(pair.key, low) < 0 || !(await emit(pair))) return;
+      if (!hasMore) return;
+      if (pairs.length === 0) throw transaction.rejected(violation('an empty page that is not the last'));
+    }
+  }
+}

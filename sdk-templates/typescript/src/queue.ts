@@ -1,0 +1,141 @@
+/**
+ * Queues. It is an import of its own, so that a program without queues has none of their code.
+ *
+ * @module
+ */
+import type { CallOptions, Client } from './client.js';
+import { ask, copyOf } from './durable/requests.js';
+import { checkSubject, invalid, isUnsent } from './failures.js';
+import { queueBatchMax, queueDelaySecsMax } from './gen/bounds.js';
+import { queueEnqueue, queueFeed, queueNotify, queueReserve } from './gen/queue.js';
+import { queueRoutes } from './gen/routes.js';
+import type { SubscribeOptions } from './lease.js';
+import { type NoticeSubscription, notices, type QueueBacklog, subscribe } from './notice/subscription.js';
+import { checkNumber, checkSeconds, units } from './options.js';
+import { consumeDefaults, QueueConsumer, type QueueHandler } from './queue/consumer.js';
+import {
+  longestWaitMs,
+  type QueueMessage,
+  receiveDefaults,
+  reservationOf,
+  reserve,
+  secondMs,
+  type Wanted,
+} from './queue/message.js';
+
+export type { QueueBacklog, QueueClient, QueueConsumer, QueueHandler, QueueMessage };
+
+/** Options of `send`. */
+export interface SendOptions extends CallOptions {
+  /** Until the message can be received. */
+  readonly delayMs?: number | undefined;
+}
+
+/** Options of `receive`. */
+export interface ReceiveOptions extends CallOptions {
+  /** At most so many messages, up to queue_batch_max; the default is one. */
+  readonly count?: number | undefined;
+  /** For the first message; the default is no wait. */
+  readonly waitMs?: number | undefined;
+  /** After which the messages are delivered again. */
+  readonly reservationMs?: number | undefined;
+}
+
+/** Options of a consumer. The signal gives up the first request, and means nothing once that has succeeded. */
+export interface ConsumeOptions extends CallOptions {
+  /** Handlers that run at a time, up to queue_batch_max. Further messages wait in the broker. */
+  readonly concurrency?: number | undefined;
+  /** For which a message is reserved, again and again while its handler runs. */
+  readonly reservationMs?: number | undefined;
+}
+
+const hints = {
+  feed: queueFeed,
+  decoders: notices(queueNotify, queueRoutes, ({ ready, delayed, inflight }) => ({
+    backlog: { ready: Number(ready), delayed: Number(delayed), reserved: Number(inflight) },
+  })),
+};
+
+/** Returns the operations on queues of a client. */
+export function queue(client: Client): QueueClient {
+  return new QueueClient(client);
+}
+
+/**
+ * Sends and receives messages that wait in the broker, in one queue for each route such as `queue://acme/jobs/mail`. A
+ * message is delivered at least once. Times are whole seconds, and are never rounded.
+ */
+class QueueClient {
+  readonly #client: Client;
+
+  /** @internal */
+  constructor(client: Client) {
+    this.#client = client;
+  }
+
+  /**
+   * Stores a message and returns its id. The body is copied at once, a text as UTF-8. After an error with the outcome
+   * `unknown`, and after the reason of the signal, it may have been stored; a message that is sent again has another id.
+   */
+  async send(route: string, body: Uint8Array | string, { delayMs = 0, signal }: SendOptions = {}): Promise<bigint> {
+    const request = () => {
+      checkSeconds('delayMs', delayMs, 0, queueDelaySecsMax);
+      return { route, body: copyOf(body, 'body'), delay: BigInt(delayMs / secondMs) || undefined };
+    };
+    return (await ask(this.#client, queueEnqueue, route, request, signal)).messageId;
+  }
+
+  /**
+   * Reserves the oldest messages of the queues that match a selector. It returns none when the wait is over. The caller
+   * completes each message, and extends it when the work takes longer; `consume` does both.
+   */
+  receive(selector: string, options: ReceiveOptions = {}): Promise<QueueMessage[]> {
+    return this.#client.operation(queueReserve, selector, () => {
+      const { count = receiveDefaults.count, waitMs = receiveDefaults.waitMs } = options;
+      const { reservationMs = receiveDefaults.reservationMs, signal } = options;
+      checkNumber('count', count, 1, queueBatchMax);
+      units('waitMs', waitMs, secondMs);
+      return this.#receive(selector, { count, waitMs, reservationMs }, signal);
+    });
+  }
+
+  /** Asks again for a wait that is longer than one request can have (Q-31). */
+  async #receive(selector: string, wanted: Wanted, signal: AbortSignal | undefined): Promise<QueueMessage[]> {
+    checkSubject(queueReserve, selector);
+    reservationOf(wanted.reservationMs);
+    for (let left = wanted.waitMs; ; ) {
+      const session = await this.#client.ready(signal);
+      try {
+        const messages = await reserve(session, selector, { ...wanted, waitMs: Math.min(left, longestWaitMs) }, signal);
+        left -= longestWaitMs;
+        if (messages.length > 0 || left <= 0) return messages;
+      } catch (error) {
+        if (!isUnsent(error)) throw error;
+      }
+    }
+  }
+
+  /**
+   * Starts a consumer of the queues that match a selector such as `queue://acme/jobs/*`, and returns when the broker has
+   * answered its first request. A message can come more than once, with the same id.
+   */
+  consume(selector: string, handler: QueueHandler, options: ConsumeOptions = {}): Promise<QueueConsumer> {
+    const client = this.#client;
+    return client.operation(queueReserve, selector, async () => {
+      const { concurrency = consumeDefaults.concurrency, reservationMs = consumeDefaults.reservationMs } = options;
+      checkNumber('concurrency', concurrency, 1, queueBatchMax);
+      if (typeof handler !== 'function') throw invalid('handler must be a function');
+      const first = await this.#receive(selector, { count: concurrency, waitMs: 0, reservationMs }, options.signal);
+      if (client.closed !== undefined) throw client.closed;
+      return new QueueConsumer(client, selector, handler, { concurrency, reservationMs }, first);
+    });
+  }
+
+  /**
+   * Yields a hint with route and backlog whenever a message becomes ready in a queue that matches a pattern. The
+   * subscription is restored and has gaps, like one to notices. A consumer does not need it.
+   */
+  subscribe(pattern: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
+    return subscribe(this.#client, hints, pattern, options);
+  }
+}
