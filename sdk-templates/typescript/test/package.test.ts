@@ -109,6 +109,7 @@ test('the package, installed into an empty folder, does what its README and its 
   assert(outputs.length >= 3);
   assert(outputs.includes('notice://acme/builds/42 passed\n'));
   assert(outputs.includes('hello world\nhello \nagain\n'));
+  assert(outputs.includes('packing tea\n'));
   assert.match(outputs[0] ?? '', /^holding lease:\/\/acme\/renderers\/1 as .+\nlease:\/\/acme\/renderers\/1 /);
   for (const [i, { runs }] of readme.entries()) {
     if (!runs) await t.test('the block about a secured broker runs', (t) => secured(t, `readme-${i}.js`));
@@ -140,6 +141,15 @@ test('the package, installed into an empty folder, does what its README and its 
     const both = bundle('@fitzwire/client', '@fitzwire/client/rpc');
     for (const mark of ['rpc.call', 'rpc.serve', 'callId'])
       assert(both.includes(mark) && !without.includes(mark), mark);
+  });
+
+  await t.test('only a bundle that imports a durable domain has its code', () => {
+    const marks = { kv: 'kv.begin', queue: 'queue.send', stream: 'stream.begin', schedule: 'schedule.create' };
+    for (const [domain, mark] of Object.entries(marks)) {
+      const others = ['notice', 'rpc', ...Object.keys(marks)].filter((name) => name !== domain);
+      const without = bundle('@fitzwire/client', ...others.map((name) => `@fitzwire/client/${name}`));
+      assert(bundle(`@fitzwire/client/${domain}`).includes(mark) && !without.includes(mark), mark);
+    }
   });
 
   await t.test('the example of telemetry runs', () => {

@@ -1,0 +1,231 @@
+// What the scenarios cannot see of KV, queues and streams: every turn of a cancellation, what is left, and two bounds.
+import assert from 'node:assert/strict';
+import { getEventListeners } from 'node:events';
+import { type TestContext, test } from 'node:test';
+import { type ConnectOptions, connect, type Dial } from '@fitzwire/client';
+import { kv } from '@fitzwire/client/kv';
+import { queue } from '@fitzwire/client/queue';
+import { stream } from '@fitzwire/client/stream';
+import { ManualClock, TestBroker } from '@fitzwire/client/testing';
+import { Deferred } from '../src/clock.js';
+import { concat, encodeRecord, splitRecords } from '../src/codec.js';
+import { coded } from '../src/failures.js';
+import { obsViewItemsMax, recordsPerFrameMax, sdkQueueFailuresMax } from '../src/gen/bounds.js';
+import { queueReservationMs } from '../src/gen/defaults.js';
+import type { ErrorCode } from '../src/gen/errors.js';
+import { kvBegin, kvCommit, kvGet, kvPut, kvRollback, kvScan, kvSubscribe, kvUnsubscribe } from '../src/gen/kv.js';
+import { queueComplete, queueExtend, queueReserve } from '../src/gen/queue.js';
+import { Capability, correlate, correlated, serverHello } from '../src/gen/session.js';
+import { streamRead, streamSubscribe, streamUnsubscribe } from '../src/gen/stream.js';
+import type { Operation } from '../src/operation.js';
+
+const [keyspace, jobs, log] = ['kv://a/b/c', 'queue://a/b/c', 'stream://a/b/c'];
+const empty = new Uint8Array();
+
+/** A client of the broker in memory, in front of which the test answers the requests of the durable domains. */
+async function world(t: TestContext, options: ConnectOptions = {}) {
+  const clock = new ManualClock();
+  const broker = new TestBroker({ clock });
+  const sent: string[] = [];
+  const answers = new Map<number, (request: Uint8Array) => Uint8Array | undefined>();
+  /** Answers with a success, a refusal, or not at all. */
+  const on = <Q, A extends object>(op: Operation<Q, A>, answer: (request: Q) => A | ErrorCode | undefined): void => {
+    answers.set(op.type, (request) => {
+      sent.push(op.name);
+      const reply = answer(op.request.decode(request));
+      return typeof reply === 'string' ? coded(reply, '') : reply && op.reply.encode(reply);
+    });
+  };
+  const dial: Dial = async (address, receiver, dialling) => {
+    const received = (message: Uint8Array): void => {
+      const [first] = splitRecords(message, recordsPerFrameMax);
+      if (first?.type !== serverHello.type) return receiver.received(message);
+      const hello = serverHello.decode(first.value);
+      const capabilities = hello.capabilities | Capability.kvScanExclusive;
+      receiver.received(encodeRecord(first.type, serverHello.encode({ ...hello, capabilities })));
+    };
+    const transport = await broker.dial(address, { received, closed: (cause) => receiver.closed(cause) }, dialling);
+    const send = (message: Uint8Array): void => {
+      const [label, request] = splitRecords(message, recordsPerFrameMax);
+      if (label?.type !== correlate.type || !request || !answers.has(request.type)) return transport.send([message]);
+      const reply = answers.get(request.type)?.(request.value);
+      if (reply === undefined) return;
+      const records = [encodeRecord(correlated.type, label.value), encodeRecord(request.type, reply)];
+      queueMicrotask(() => receiver.received(concat(records)));
+    };
+    return { ...transport, send: (messages) => messages.forEach(send) };
+  };
+  on(kvBegin, () => ({ tx: 1n }));
+  for (const op of [kvCommit, kvRollback]) on(op, () => ({}));
+  on(kvPut, () => ({}));
+  on(kvGet, () => ({}));
+  on(kvSubscribe, () => ({ subscriptionId: 1n }));
+  on(kvUnsubscribe, () => ({}));
+  on(streamSubscribe, () => ({ subscriptionId: 1n }));
+  on(streamUnsubscribe, () => ({}));
+  on(queueExtend, () => ({}));
+  on(queueComplete, () => ({}));
+  const client = await connect(broker.url, { dial, clock, ...options });
+  t.after(async () => {
+    await client.drain(); // which never ends while a transaction is counted
+    assert.equal(clock.pending, 0);
+  });
+  return { clock, client, on, sent };
+}
+
+async function turns(count: number): Promise<void> {
+  for (let i = 0; i < count; i++) await undefined;
+}
+
+function reserved(...ids: number[]) {
+  return { messages: ids.map((id) => ({ messageId: BigInt(id), token: 1n, body: empty })) };
+}
+
+test('an update that is cancelled in any turn rejects with the reason and leaves no transaction', async (t) => {
+  const { clock, client, sent } = await world(t, { inFlight: 2 });
+  const ways = new Set<string>();
+  for (let turn = 0, committed = false; !committed; turn++) {
+    const cancel = new AbortController();
+    const update = kv(client).update(
+      keyspace,
+      (tx) => Promise.all([tx.put('a', ''), tx.put('b', ''), tx.get('a')]),
+      cancel,
+    );
+    void turns(turn).then(() => cancel.abort());
+    committed = await update.then(Boolean, (error) => error !== cancel.signal.reason && assert.fail(error));
+    await clock.pass(0);
+    ways.add(sent.splice(0).join(' ').replaceAll('kv.', ''));
+    assert.equal(getEventListeners(cancel.signal, 'abort').length + client.stats().pending, 0);
+  }
+  const whole = ['begin', 'put', 'put', 'get', 'commit'];
+  const cut = whole.map((_, i) => [...whole.slice(0, i + 1), 'rollback'].join(' '));
+  assert.deepEqual([...ways], ['', ...cut, whole.join(' ')]);
+});
+
+test('writes that are not awaited are copied at once and keep their order; one that is invalid fails all', async (t) => {
+  const { clock, client, on, sent } = await world(t, { inFlight: 4 });
+  const seen: number[] = [];
+  on(kvPut, ({ value }) => ({ count: seen.push(...value) }));
+  const value = Buffer.alloc(1);
+  await kv(client).update(keyspace, (tx) => {
+    for (let i = 0; i < 6; i++) void tx.put('a', value.fill(i));
+  });
+  assert.deepEqual(seen, [0, 1, 2, 3, 4, 5]);
+  sent.length = 0;
+  const update = kv(client).update(keyspace, (tx) => Promise.allSettled([tx.put('\ud800', ''), tx.put('b', '')]));
+  await assert.rejects(update, { code: 'config.invalid', operation: 'kv.update' });
+  await clock.pass(0);
+  assert.deepEqual(sent, ['kv.begin', 'kv.rollback']);
+});
+
+test('a scan ends its view when it is left, and when its signal aborts between two reads', async (t) => {
+  const spans: unknown[] = [];
+  const { clock, client, on, sent } = await world(t, { hooks: { begin: () => (error) => spans.push(error) } });
+  on(kvScan, () => ({ pairs: [{ key: empty, value: empty }], hasMore: true }));
+  for await (const _ of kv(client).scan(keyspace)) break;
+  assert.deepEqual(spans, [undefined]);
+  const cancel = new AbortController();
+  const pairs = kv(client).scan(keyspace, cancel);
+  await pairs.next();
+  cancel.abort();
+  await clock.pass(0);
+  const once = ['kv.begin', 'kv.scan', 'kv.rollback'];
+  assert.deepEqual(sent, [...once, ...once]);
+  await assert.rejects(pairs.next(), (error) => error === cancel.signal.reason);
+});
+
+test('a follower that is left in any turn of a read unsubscribes, and passes no record that it has not yielded', async (t) => {
+  const { clock, client, on, sent } = await world(t);
+  const content = { kind: 'stored', entry: { resourceOffset: 0n, body: empty, createdAt: 0n } } as const;
+  on(streamRead, () => ({ page: { items: [{ concreteRoute: log, content }], lastResource: 0n, hasMore: false } }));
+  for (let turn = 0, done = true; done; turn++) {
+    const reader = stream(client).follow(log);
+    const records = reader[Symbol.asyncIterator]();
+    const first = records.next();
+    await turns(turn);
+    await records.return?.();
+    done = (await first).done ?? false;
+    await clock.pass(0);
+    assert.equal(reader.position, done ? 0n : 1n);
+    assert.equal(sent.splice(0).at(-1), 'stream.unsubscribe');
+  }
+});
+
+test('a watched prefix may have as many keys as its bound, and no more', async (t) => {
+  const { client, on } = await world(t);
+  const pairs = Array.from({ length: 1000 }, () => ({ key: empty, value: empty }));
+  let left = 0;
+  on(kvScan, () => {
+    left -= pairs.length;
+    return { pairs: pairs.slice(0, pairs.length + left), hasMore: left > 0 };
+  });
+  left = obsViewItemsMax;
+  for await (const changes of kv(client).watchPrefix(keyspace, '')) {
+    assert.equal(changes.length, obsViewItemsMax);
+    break;
+  }
+  left = obsViewItemsMax + 1;
+  await assert.rejects(kv(client).watchPrefix(keyspace, '').next(), { code: 'obs.view_too_large' });
+  assert.equal(client.stats().registrations, 0);
+});
+
+test('a consumer forgets the oldest failure when it remembers as many as its bound', async (t) => {
+  const { client, on } = await world(t, { random: () => 0.999 });
+  const ids = [...Array.from({ length: sdkQueueFailuresMax + 1 }, (_, i) => i + 1), 2, 1];
+  const delays: bigint[] = [];
+  const idle = new Deferred<undefined>();
+  on(queueReserve, () => (ids.length > 0 ? reserved(...ids.splice(0, 1)) : void idle.resolve(undefined)));
+  on(queueExtend, ({ reservation }) => ({ count: delays.push(reservation) }));
+  await queue(client).consume(jobs, () => assert.fail());
+  await idle.promise;
+  assert.deepEqual(delays.slice(-3), [1n, 2n, 1n]);
+});
+
+test('a receive that is cancelled in any turn returns its message or gives it back', async (t) => {
+  const { clock, client, on, sent } = await world(t);
+  on(queueReserve, () => reserved(1));
+  const ways = new Set<string>();
+  for (let turn = 0, count = 0; count === 0; turn++) {
+    const cancel = new AbortController();
+    const received = queue(client).receive(jobs, cancel);
+    void turns(turn).then(() => cancel.abort());
+    count = (await received.catch(() => [])).length;
+    await clock.pass(0);
+    ways.add([count, ...sent.splice(0)].join(' '));
+  }
+  assert.deepEqual([...ways], ['0 queue.receive queue.extend', '1 queue.receive']);
+});
+
+test('a handler may use its consumer, and sees its deadline before any timer does', async (t) => {
+  const { clock, client, on, sent } = await world(t);
+  on(queueReserve, () => reserved(1));
+  const consumer = await queue(client).consume(jobs, (_, signal) => {
+    void consumer.drain();
+    const now = t.mock.method(clock, 'now', () => queueReservationMs);
+    sent.push(`aborted: ${signal.aborted}`);
+    now.mock.restore();
+  });
+  await consumer.wait();
+  assert.deepEqual(sent, ['queue.receive', 'aborted: true', 'queue.complete']);
+});
+
+test('close leaves no timer of a stuck handler, of a BEGIN that is to be repeated, or of a follower', async (t) => {
+  const { clock, client, on } = await world(t);
+  on(queueReserve, () => reserved(1));
+  on(kvBegin, () => 'kv.busy');
+  on(streamRead, () => 'stream.busy');
+  const began = new Deferred<AbortSignal>();
+  const consumer = await queue(client).consume(jobs, (_, signal) => new Promise(() => began.resolve(signal)));
+  const signal = await began.promise;
+  const waiting = [
+    consumer.wait(),
+    kv(client).get(keyspace, 'a'),
+    stream(client).follow(log)[Symbol.asyncIterator]().next(),
+  ];
+  const ended = waiting.map((promise) => assert.rejects(promise, { code: 'conn.closed' }));
+  await clock.pass(0);
+  await client.close();
+  assert.equal(clock.pending, 0);
+  await Promise.all(ended);
+  assert(signal.aborted);
+});
