@@ -1423,7 +1423,7 @@ function textOf(problem) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.1.0";
-var specFingerprint = 0x16bfabffcd883dfan;
+var specFingerprint = 0x2582ab6165c5b597n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -1594,6 +1594,128 @@ var Deferred = class {
     this.reject = reject;
   });
 };
+
+// ../../generated/typescript/src/iteration.ts
+var Stream = class {
+  /** When it has aborted, the reader gets its reason in place of the items that are left. */
+  signal;
+  #max;
+  #overflow;
+  #closed;
+  #start;
+  #items = [];
+  #first = 0;
+  // index of the next item
+  #readers = [];
+  #end;
+  #stopGrace;
+  // while there may be more items than room
+  /** start is called before the first item is read, closed when nothing more comes. */
+  constructor(max, overflow, closed, start) {
+    this.#max = max;
+    this.#overflow = overflow;
+    this.#closed = closed;
+    this.#start = start;
+  }
+  /** How many items were not read. */
+  get unread() {
+    return this.#items.length - this.#first;
+  }
+  /** Takes items that were made together. They may be more than a call can have arguments. */
+  put(items) {
+    if (this.#end !== void 0) return;
+    while (items.length > 0 && this.#readers.length > 0) {
+      this.#readers.shift()?.resolve({ value: items[0], done: false });
+      items = items.slice(1);
+    }
+    if (this.unread + items.length <= this.#max) for (const item of items) this.#items.push(item);
+    else this.#replace(this.#overflow(this.#items.slice(this.#first), items));
+  }
+  /**
+   * Takes an item from the network. One read can bring thousands, and no reader runs in between: what has no room
+   * overflows only when it is still unread in the next turn of the event loop. With fold, the oldest then give way to
+   * one item that is made of them.
+   */
+  offer(item, fold) {
+    if (this.#end !== void 0 || this.unread < this.#max) return this.put([item]);
+    this.#items.push(item);
+    this.#stopGrace ??= nextTurn(() => {
+      this.#stopGrace = void 0;
+      if (fold === void 0) return this.put(this.#items.splice(this.#first + this.#max));
+      if (this.unread <= this.#max) return;
+      const last = this.#items.length - this.#max - 1;
+      this.#items.fill(fold(this.#items.slice(this.#first, last + 1)), this.#first, last + 1);
+      this.#advance(last);
+    });
+  }
+  #advance(first) {
+    this.#first = first;
+    if (first * 2 > this.#items.length) this.#replace(this.#items.slice(first));
+  }
+  #replace(items) {
+    this.#items = items;
+    this.#first = 0;
+  }
+  /** Ends the stream behind the last item, with an error unless it was closed. */
+  end(error) {
+    if (this.#end !== void 0) return;
+    this.#end = error === void 0 ? {} : { error };
+    this.#stopGrace?.();
+    this.#closed();
+    for (const reader of this.#readers.splice(0)) this.#finish(reader);
+  }
+  #finish(reader) {
+    if (this.#end !== void 0 && "error" in this.#end) {
+      reader.reject(this.#end.error);
+      this.#end = {};
+    } else {
+      reader.resolve({ value: void 0, done: true });
+    }
+  }
+  next() {
+    const start = this.#start;
+    this.#start = void 0;
+    start?.(this);
+    if (this.unread > 0 && this.signal?.aborted) {
+      void this.return();
+      this.#end = { error: this.signal.reason };
+    }
+    if (this.unread > 0) {
+      const value = this.#items[this.#first];
+      this.#advance(this.#first + 1);
+      return Promise.resolve({ value, done: false });
+    }
+    const reader = new Deferred();
+    if (this.#end !== void 0) this.#finish(reader);
+    else this.#readers.push(reader);
+    return reader.promise;
+  }
+  /** Ends the stream at once. */
+  return() {
+    this.#start = void 0;
+    this.#replace([]);
+    this.end();
+    return Promise.resolve({ value: void 0, done: true });
+  }
+  [Symbol.asyncIterator]() {
+    return this;
+  }
+};
+function listen(listeners, max, overflow, begin, signal) {
+  let stop = () => {
+  };
+  const closed = () => {
+    listeners.delete(stream);
+    stop();
+  };
+  const stream = new Stream(max, overflow, closed, () => {
+    listeners.add(stream);
+    stop = onAbort(signal, () => stream.end(signal?.reason));
+    begin(stream);
+  });
+  stream.signal = signal;
+  return stream;
+}
 
 // ../../generated/typescript/src/options.ts
 var limits = {
@@ -2214,128 +2336,6 @@ var Selector = class _Selector {
     return this.#grammar === other.#grammar && this.#pattern.contains(other.#pattern);
   }
 };
-
-// ../../generated/typescript/src/stream.ts
-var Stream = class {
-  /** When it has aborted, the reader gets its reason in place of the items that are left. */
-  signal;
-  #max;
-  #overflow;
-  #closed;
-  #start;
-  #items = [];
-  #first = 0;
-  // index of the next item
-  #readers = [];
-  #end;
-  #stopGrace;
-  // while there may be more items than room
-  /** start is called before the first item is read, closed when nothing more comes. */
-  constructor(max, overflow, closed, start) {
-    this.#max = max;
-    this.#overflow = overflow;
-    this.#closed = closed;
-    this.#start = start;
-  }
-  /** How many items were not read. */
-  get unread() {
-    return this.#items.length - this.#first;
-  }
-  /** Takes items that were made together. They may be more than a call can have arguments. */
-  put(items) {
-    if (this.#end !== void 0) return;
-    while (items.length > 0 && this.#readers.length > 0) {
-      this.#readers.shift()?.resolve({ value: items[0], done: false });
-      items = items.slice(1);
-    }
-    if (this.unread + items.length <= this.#max) for (const item of items) this.#items.push(item);
-    else this.#replace(this.#overflow(this.#items.slice(this.#first), items));
-  }
-  /**
-   * Takes an item from the network. One read can bring thousands, and no reader runs in between: what has no room
-   * overflows only when it is still unread in the next turn of the event loop. With fold, the oldest then give way to
-   * one item that is made of them.
-   */
-  offer(item, fold) {
-    if (this.#end !== void 0 || this.unread < this.#max) return this.put([item]);
-    this.#items.push(item);
-    this.#stopGrace ??= nextTurn(() => {
-      this.#stopGrace = void 0;
-      if (fold === void 0) return this.put(this.#items.splice(this.#first + this.#max));
-      if (this.unread <= this.#max) return;
-      const last = this.#items.length - this.#max - 1;
-      this.#items.fill(fold(this.#items.slice(this.#first, last + 1)), this.#first, last + 1);
-      this.#advance(last);
-    });
-  }
-  #advance(first) {
-    this.#first = first;
-    if (first * 2 > this.#items.length) this.#replace(this.#items.slice(first));
-  }
-  #replace(items) {
-    this.#items = items;
-    this.#first = 0;
-  }
-  /** Ends the stream behind the last item, with an error unless it was closed. */
-  end(error) {
-    if (this.#end !== void 0) return;
-    this.#end = error === void 0 ? {} : { error };
-    this.#stopGrace?.();
-    this.#closed();
-    for (const reader of this.#readers.splice(0)) this.#finish(reader);
-  }
-  #finish(reader) {
-    if (this.#end !== void 0 && "error" in this.#end) {
-      reader.reject(this.#end.error);
-      this.#end = {};
-    } else {
-      reader.resolve({ value: void 0, done: true });
-    }
-  }
-  next() {
-    const start = this.#start;
-    this.#start = void 0;
-    start?.(this);
-    if (this.unread > 0 && this.signal?.aborted) {
-      void this.return();
-      this.#end = { error: this.signal.reason };
-    }
-    if (this.unread > 0) {
-      const value = this.#items[this.#first];
-      this.#advance(this.#first + 1);
-      return Promise.resolve({ value, done: false });
-    }
-    const reader = new Deferred();
-    if (this.#end !== void 0) this.#finish(reader);
-    else this.#readers.push(reader);
-    return reader.promise;
-  }
-  /** Ends the stream at once. */
-  return() {
-    this.#start = void 0;
-    this.#replace([]);
-    this.end();
-    return Promise.resolve({ value: void 0, done: true });
-  }
-  [Symbol.asyncIterator]() {
-    return this;
-  }
-};
-function listen(listeners, max, overflow, begin, signal) {
-  let stop = () => {
-  };
-  const closed = () => {
-    listeners.delete(stream);
-    stop();
-  };
-  const stream = new Stream(max, overflow, closed, () => {
-    listeners.add(stream);
-    stop = onAbort(signal, () => stream.end(signal?.reason));
-    begin(stream);
-  });
-  stream.signal = signal;
-  return stream;
-}
 
 // ../../generated/typescript/src/observer.ts
 var hourMs = 36e5;
@@ -3257,6 +3257,12 @@ var Session = class {
   hello;
   /** Made by the first call or worker. */
   calls;
+  /** How many are open. */
+  transactions = 0;
+  /** Aborted when consumers reserve nothing more in the session. */
+  taking = new AbortController();
+  /** They cancel the handlers of its messages. */
+  deliveries = /* @__PURE__ */ new Set();
   #token;
   #transport;
   #greeted = new Deferred();
@@ -3374,9 +3380,11 @@ var Session = class {
     if (obstacle !== void 0) return call.settle(obstacle);
     call.label = label;
     call.sent = this.client.clock.now();
+    if (call.request.parked) call.lane = void 0;
     if (call.lane !== void 0) call.lane.inFlight++;
     this.#pending.set(label, call);
     call.request.labelled?.(label);
+    call.request.sent?.();
     this.#write(message2);
   }
   /** Leaves a request to its last reply, if it was sent. */
@@ -3428,7 +3436,10 @@ var Session = class {
     request.arrived?.(value, call.late);
     if (!call.late) call.settle(void 0, value);
   }
-  /** Fulfilled as soon as no handler runs and no call waits for an answer, renewals and acquires in line left out. */
+  /**
+   * Fulfilled as soon as no transaction is open and no call waits for an answer, renewals, acquires in line and parked
+   * RESERVEs left out.
+   */
   quiet() {
     this.#quiet ??= new Deferred();
     const { promise } = this.#quiet;
@@ -3437,7 +3448,7 @@ var Session = class {
   }
   /** Looks whether the session has become quiet. */
   settle() {
-    if (this.#quiet === void 0 || this.calls?.busy) return;
+    if (this.#quiet === void 0 || this.calls?.busy || this.transactions > 0) return;
     for (const call of this.#pending.values())
       if (call.lane !== void 0 && call.request.type !== leaseRenew.type) return;
     this.#quiet.resolve();
@@ -3613,6 +3624,7 @@ var Session = class {
     this.#givenUp = 0;
     const unknown = reason instanceof FitzError ? changed(reason, { outcome: "unknown" }) : reason;
     this.calls?.end(unknown);
+    for (const delivery of this.deliveries) delivery.abort();
     this.settle();
     for (const call of pending) if (!call.late) call.settle(unknown);
     for (const call of line) {
@@ -3810,6 +3822,7 @@ var Client = class {
     const useMs = Math.floor(this.#random() * graceMs / 2);
     await this.#until(session, useMs);
     const end = this.clock.now() + graceMs - useMs;
+    session.taking.abort();
     if (this.workers.size > 0) {
       await this.#until(session, graceMs - useMs, Promise.all([...this.workers].map((worker) => worker.retire())));
     }
@@ -4017,7 +4030,7 @@ var Client = class {
         const again = error instanceof FitzError && (error.retry === "backoff" || error.retry === "reconnect");
         if (!again || !op.readOnly || attempt >= retryAttempts) throw error;
       }
-      await sleep(this.clock, this.delay(retryBackoff, attempt - 1), signal);
+      await this.pause(this.delay(retryBackoff, attempt - 1), signal);
       attempt++;
     }
   }
@@ -4040,6 +4053,10 @@ var Client = class {
   event(event) {
     const { hooks } = this.#options;
     if (hooks?.event !== void 0) queueMicrotask(() => hooks.event?.(event));
+  }
+  /** Waits for so long, unless the signal aborts or the client is closed. @internal */
+  pause(ms, signal) {
+    return underBoth(this.life, signal, (either) => sleep(this.clock, ms, either));
   }
   /** Calls fn after a delay, unless the client has been closed. @internal */
   later(ms, fn) {
@@ -4090,11 +4107,12 @@ var Client = class {
     for (const open of [...this.observers, ...this.workers]) void open.close();
   }
   /**
-   * Closes the client in order: its workers are drained; then nothing new begins, which fails with `conn.closed`;
-   * requests and calls that are under way are waited for, but no acquire in line, and then the leases are released.
-   * When the signal aborts, what is still running is given up.
+   * Closes the client in order: its workers and consumers are drained; then nothing new begins, which fails with
+   * `conn.closed`; requests, calls and transactions that are under way are waited for, but no acquire in line and no
+   * receive that waits, and then the leases are released. When the signal aborts, what still runs is given up.
    */
   async drain({ signal } = {}) {
+    this.#latest?.taking.abort();
     if (this.workers.size > 0) {
       const drained = Promise.all([...this.workers].map((worker) => worker.drain()));
       await underBoth(this.life, signal, (either) => orAbort(drained, either)).catch(() => {
@@ -5525,10 +5543,10 @@ var Window = class {
   }
 };
 var encoder2 = new TextEncoder();
-function bytesOf(body) {
+function bytesOf(body, name = "body") {
   if (ArrayBuffer.isView(body) && body.length === body.byteLength) return body;
   if (typeof body === "string" && body.isWellFormed()) return encoder2.encode(body);
-  throw invalid("body must be a Uint8Array, or a text without half a character");
+  throw invalid(`${name} must be a Uint8Array, or a text without half a character`);
 }
 
 // ../../generated/typescript/src/notice/publisher.ts
@@ -5591,20 +5609,23 @@ var Publisher = class {
 };
 
 // ../../generated/typescript/src/notice/subscription.ts
-var source = {
-  feed: noticeFeed,
-  decoders: {
-    [noticeNotify.type](value) {
-      const { subscriptionId, concreteRoute: route, body } = noticeNotify.decode(value);
-      parseRoute(noticeRoutes, route);
-      return [subscriptionId, { kind: "notice", route, body }];
-    },
-    [noticeLost.type](value) {
-      const { subscriptionId, count: count2 } = noticeLost.decode(value);
-      return [subscriptionId, { kind: "gap", reason: "overflow", lost: Number(count2) }];
+function notices(push, routes, content = () => ({})) {
+  return {
+    [push.type](value) {
+      const fields = push.decode(value);
+      const route = fields.concreteRoute;
+      parseRoute(routes, route);
+      return [fields.subscriptionId, { kind: "notice", route, body: empty, ...content(fields) }];
     }
-  }
-};
+  };
+}
+var empty = new Uint8Array();
+function subscribe(client, source2, pattern, options, merged = false) {
+  return client.operation(source2.feed.subscribe, pattern, () => {
+    checkSubject(source2.feed.subscribe, pattern);
+    return new NoticeSubscription(client, source2, pattern, bufferOf(options), merged).start(options.signal);
+  });
+}
 function gapFor(oldest) {
   let reason = "overflow";
   let lost = 0;
@@ -5618,6 +5639,8 @@ var NoticeSubscription = class {
   /** What was subscribed to. */
   pattern;
   #client;
+  #source;
+  #merged;
   #items;
   #life = new AbortController();
   #leave;
@@ -5627,9 +5650,11 @@ var NoticeSubscription = class {
   #attempts = 0;
   // to make it again
   /** @internal */
-  constructor(client, pattern, buffer) {
+  constructor(client, source2, pattern, buffer, merged) {
     this.pattern = pattern;
     this.#client = client;
+    this.#source = source2;
+    this.#merged = merged;
     const keep = (unread, items) => unread.concat(items);
     this.#items = new Stream(buffer, keep, () => {
       this.#life.abort();
@@ -5655,14 +5680,17 @@ var NoticeSubscription = class {
   /** Subscribes in one session. The gap comes in front of its notices. */
   #register({ registrations }, signal, gap) {
     const items = this.#items;
+    const add = (item) => {
+      if (!this.#merged || items.unread === 0) items.offer(item, gapFor);
+    };
     const watcher = {
-      source,
+      source: this.#source,
       began: () => {
         this.#since = this.#client.clock.now();
-        if (gap !== void 0) items.offer(gap, gapFor);
+        if (gap !== void 0) add(gap);
       },
       // Others share the registration.
-      pushed: (item) => items.offer(item.kind === "gap" ? item : { ...item, body: item.body.slice() }, gapFor),
+      pushed: (item) => add(item.kind === "gap" ? item : { ...item, body: item.body.slice() }),
       ended: (lost) => void this.#restore(lost),
       get unread() {
         return items.unread;
@@ -5687,7 +5715,7 @@ var NoticeSubscription = class {
         return await this.#register(client.usable, signal, { kind: "gap", reason, lost });
       } catch (error) {
         const final = error instanceof FitzError && error.fromBroker && error.retry === "never";
-        if (final && error.code !== "notice.unauthorized") this.#items.end(error);
+        if (final && error.class !== "Unauthorized") this.#items.end(error);
       }
     }
   }
@@ -5722,6 +5750,16 @@ var NoticeSubscription = class {
 
 // ../../generated/typescript/src/notice.ts
 var { domain } = noticePublish;
+var source = {
+  feed: noticeFeed,
+  decoders: {
+    ...notices(noticeNotify, noticeRoutes, ({ body }) => ({ body })),
+    [noticeLost.type](value) {
+      const { subscriptionId, count: count2 } = noticeLost.decode(value);
+      return [subscriptionId, { kind: "gap", reason: "overflow", lost: Number(count2) }];
+    }
+  }
+};
 function notice(client) {
   if (!client.domains.has(domain)) client.domains.set(domain, new NoticeClient(client));
   return client.domains.get(domain);
@@ -5760,10 +5798,7 @@ var NoticeClient = class {
    * itself. Both leave a gap. What the broker drops for a slow connection is a gap too.
    */
   subscribe(pattern, options = {}) {
-    return this.#client.operation(noticeSubscribe, pattern, () => {
-      checkSubject(noticeSubscribe, pattern);
-      return new NoticeSubscription(this.#client, pattern, bufferOf(options)).start(options.signal);
-    });
+    return subscribe(this.#client, source, pattern, options);
   }
 };
 

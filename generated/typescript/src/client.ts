@@ -15,12 +15,11 @@ import {
 } from './gen/defaults.js';
 import type { ConnState, OperationName } from './gen/names.js';
 import type { Goaway } from './gen/session.js';
+import { listen, type Stream } from './iteration.js';
 import { LeaseClient } from './lease.js';
 import type { Backoff, Named, Operation } from './operation.js';
 import { type ConnectOptions, checkOwner, checkToken, type Limits, limitsOf } from './options.js';
-import type { RpcWorker } from './rpc/worker.js';
 import { encode, Session } from './session.js';
-import { listen, type Stream } from './stream.js';
 import type { FitzEvent } from './telemetry.js';
 import type { Dial } from './transport.js';
 import type { Window } from './window.js';
@@ -88,6 +87,16 @@ export interface Sender {
   refused(value: Uint8Array): void;
 }
 
+/** What runs handlers: a worker of calls, or a consumer of queues. */
+export interface Serving {
+  /** How many results of handlers may wait to be sent. */
+  readonly concurrency: number;
+  /** Takes no more work in this session, and waits for the handlers. */
+  retire(): Promise<unknown>;
+  drain(): Promise<void>;
+  close(): Promise<void>;
+}
+
 /** Limits how many do something at a time. */
 class Places {
   #free: number;
@@ -139,7 +148,7 @@ export class Client implements AsyncDisposable {
   };
   /** Of observers (OB-29). @internal */ readonly listings: Places = new Places(sdkListParallelMax);
   /** @internal */ readonly observers: Set<{ close(): void }> = new Set();
-  /** Until their last handler has ended. @internal */ readonly workers: Set<RpcWorker> = new Set();
+  /** Until their last handler has ended. @internal */ readonly workers: Set<Serving> = new Set();
   /** Made by the first domain that needs it. @internal */ window: Window | undefined;
   /** By the type of their requests. @internal */ readonly senders: Map<number, Sender> = new Map();
   /** The operations of domains that are imports of their own, by name. @internal */
@@ -244,6 +253,7 @@ export class Client implements AsyncDisposable {
     const useMs = Math.floor((this.#random() * graceMs) / 2);
     await this.#until(session, useMs);
     const end = this.clock.now() + graceMs - useMs;
+    session.taking.abort();
     if (this.workers.size > 0) {
       // First, because handlers may need the session.
       await this.#until(session, graceMs - useMs, Promise.all([...this.workers].map((worker) => worker.retire())));
@@ -473,7 +483,7 @@ export class Client implements AsyncDisposable {
         const again = error instanceof FitzError && (error.retry === 'backoff' || error.retry === 'reconnect');
         if (!again || !op.readOnly || attempt >= retryAttempts) throw error;
       }
-      await sleep(this.clock, this.delay(retryBackoff, attempt - 1), signal);
+      await this.pause(this.delay(retryBackoff, attempt - 1), signal);
       attempt++;
     }
   }
@@ -498,6 +508,11 @@ export class Client implements AsyncDisposable {
   event(event: FitzEvent): void {
     const { hooks } = this.#options;
     if (hooks?.event !== undefined) queueMicrotask(() => hooks.event?.(event));
+  }
+
+  /** Waits for so long, unless the signal aborts or the client is closed. @internal */
+  pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
+    return underBoth(this.life, signal, (either) => sleep(this.clock, ms, either));
   }
 
   /** Calls fn after a delay, unless the client has been closed. @internal */
@@ -555,11 +570,12 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Closes the client in order: its workers are drained; then nothing new begins, which fails with `conn.closed`;
-   * requests and calls that are under way are waited for, but no acquire in line, and then the leases are released.
-   * When the signal aborts, what is still running is given up.
+   * Closes the client in order: its workers and consumers are drained; then nothing new begins, which fails with
+   * `conn.closed`; requests, calls and transactions that are under way are waited for, but no acquire in line and no
+   * receive that waits, and then the leases are released. When the signal aborts, what still runs is given up.
    */
   async drain({ signal }: CallOptions = {}): Promise<void> {
+    this.#latest?.taking.abort();
     if (this.workers.size > 0) {
       // First, because handlers may need the client.
       const drained = Promise.all([...this.workers].map((worker) => worker.drain()));

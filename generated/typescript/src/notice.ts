@@ -7,12 +7,13 @@
  */
 import type { CallOptions, Client } from './client.js';
 import { encodeRecord } from './codec.js';
-import { checkSubject } from './failures.js';
 import type { OperationName } from './gen/names.js';
-import { noticePublish, noticeSubscribe } from './gen/notice.js';
-import { bufferOf, type SubscribeOptions } from './lease.js';
+import { noticeFeed, noticeLost, noticeNotify, noticePublish } from './gen/notice.js';
+import { noticeRoutes } from './gen/routes.js';
+import type { SubscribeOptions } from './lease.js';
 import { type NoticeRefusal, Publisher } from './notice/publisher.js';
-import { NoticeSubscription } from './notice/subscription.js';
+import { type NoticeEvent, type NoticeSubscription, notices, subscribe } from './notice/subscription.js';
+import type { Source } from './registration.js';
 import { encode } from './session.js';
 import { bytesOf } from './window.js';
 
@@ -20,6 +21,17 @@ export type { Notice, NoticeEvent, NoticeGap } from './notice/subscription.js';
 export type { NoticeClient, NoticeRefusal, NoticeSubscription };
 
 const { domain } = noticePublish;
+
+const source: Source<NoticeEvent> = {
+  feed: noticeFeed,
+  decoders: {
+    ...notices(noticeNotify, noticeRoutes, ({ body }) => ({ body })),
+    [noticeLost.type](value) {
+      const { subscriptionId, count } = noticeLost.decode(value);
+      return [subscriptionId, { kind: 'gap', reason: 'overflow', lost: Number(count) }];
+    },
+  },
+};
 
 /** Returns the operations on notices of a client, the same ones in every call. */
 export function notice(client: Client): NoticeClient {
@@ -66,9 +78,6 @@ class NoticeClient {
    * itself. Both leave a gap. What the broker drops for a slow connection is a gap too.
    */
   subscribe(pattern: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
-    return this.#client.operation(noticeSubscribe, pattern, () => {
-      checkSubject(noticeSubscribe, pattern);
-      return new NoticeSubscription(this.#client, pattern, bufferOf(options)).start(options.signal);
-    });
+    return subscribe(this.#client, source, pattern, options);
   }
 }

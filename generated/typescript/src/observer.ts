@@ -17,12 +17,12 @@ import { SubscriptionLimitError } from './gen/errors.js';
 import { leaseList } from './gen/lease.js';
 import type { ObserverState, StaleReason } from './gen/names.js';
 import { aged, differences, find, Inventory, type Item, sameHolding, sorted } from './inventory.js';
+import { listen, type Stream } from './iteration.js';
 import { type LeaseChange, type LeaseEntry, leaseChanges, leasePages } from './list.js';
 import { checkNumber } from './options.js';
 import type { Watcher } from './registration.js';
 import { Selector } from './selector.js';
 import type { Session } from './session.js';
-import { listen, type Stream } from './stream.js';
 
 /** How to observe. */
 export interface ObserveOptions {

@@ -12,11 +12,11 @@ import { checkSubject, invalid } from './failures.js';
 import { rpcWorkerCreditMax, sdkAnswerBytesMax, sdkFrameOverhead } from './gen/bounds.js';
 import { rpcConcurrency } from './gen/defaults.js';
 import { rpcCall } from './gen/rpc.js';
+import { Stream } from './iteration.js';
 import { checkNumber } from './options.js';
 import { call } from './rpc/calls.js';
 import type { RpcHandler, RpcRequest } from './rpc/invocation.js';
 import { RpcWorker, rpcServe } from './rpc/worker.js';
-import { Stream } from './stream.js';
 
 export type { RpcClient, RpcHandler, RpcRequest, RpcWorker };
 

@@ -48,9 +48,13 @@ const wanted: readonly number[] = [Capability.correlation, Capability.lifecycle,
 const silence = sdkPeerTimeoutMs / heartbeatMs;
 
 /** What belongs to a request besides its bytes. */
-interface Follow {
+export interface Follow {
   /** Takes the label. A request with it waits for no other one, so that nothing that is posted later overtakes it. */
   readonly labelled?: (label: number) => void;
+  /** Called when the request has left the line of those that wait to be sent. */
+  readonly sent?: () => void;
+  /** Once it is sent it does not count as in flight (W-57). */
+  readonly parked?: boolean;
   /** How long the broker may hold the last reply back, besides the request timeout. */
   readonly waitMs?: number;
   /** Whether another reply follows this one. A request with it is cancelled when it is given up. */
@@ -108,6 +112,12 @@ export class Session implements Receiver {
   hello!: ServerHello;
   /** Made by the first call or worker. */
   calls: Calls | undefined;
+  /** How many are open. */
+  transactions = 0;
+  /** Aborted when consumers reserve nothing more in the session. */
+  readonly taking: AbortController = new AbortController();
+  /** They cancel the handlers of its messages. */
+  readonly deliveries: Set<AbortController> = new Set();
 
   readonly #token: string;
   #transport: Transport | undefined;
@@ -226,9 +236,11 @@ export class Session implements Receiver {
     if (obstacle !== undefined) return call.settle(obstacle);
     call.label = label;
     call.sent = this.client.clock.now();
+    if (call.request.parked) call.lane = undefined;
     if (call.lane !== undefined) call.lane.inFlight++;
     this.#pending.set(label, call);
     call.request.labelled?.(label);
+    call.request.sent?.();
     this.#write(message);
   }
 
@@ -284,7 +296,10 @@ export class Session implements Receiver {
     if (!call.late) call.settle(undefined, value);
   }
 
-  /** Fulfilled as soon as no handler runs and no call waits for an answer, renewals and acquires in line left out. */
+  /**
+   * Fulfilled as soon as no transaction is open and no call waits for an answer, renewals, acquires in line and parked
+   * RESERVEs left out.
+   */
   quiet(): Promise<void> {
     this.#quiet ??= new Deferred();
     const { promise } = this.#quiet;
@@ -294,7 +309,7 @@ export class Session implements Receiver {
 
   /** Looks whether the session has become quiet. */
   settle(): void {
-    if (this.#quiet === undefined || this.calls?.busy) return;
+    if (this.#quiet === undefined || this.calls?.busy || this.transactions > 0) return;
     for (const call of this.#pending.values())
       if (call.lane !== undefined && call.request.type !== leaseRenew.type) return;
     this.#quiet.resolve();
@@ -486,6 +501,7 @@ export class Session implements Receiver {
     this.#givenUp = 0;
     const unknown = reason instanceof FitzError ? changed(reason, { outcome: 'unknown' }) : reason;
     this.calls?.end(unknown);
+    for (const delivery of this.deliveries) delivery.abort();
     this.settle();
     for (const call of pending) if (!call.late) call.settle(unknown);
     for (const call of line) {

@@ -3,9 +3,9 @@
 import type { Client } from './client.js';
 import type { SubscriptionLostError } from './error.js';
 import { subscriptionLost } from './failures.js';
+import { Stream } from './iteration.js';
 import { type LeaseChange, leaseChanges } from './list.js';
 import type { Source, Watcher } from './registration.js';
-import { Stream } from './stream.js';
 
 /**
  * A raw subscription: it yields everything that happens, and ends with a SubscriptionLostError when something may have

@@ -161,8 +161,8 @@ export class Window {
 const encoder = new TextEncoder();
 
 /** Returns the bytes of a body, which are no copy. */
-export function bytesOf(body: Uint8Array | string): Uint8Array {
+export function bytesOf(body: Uint8Array | string, name = 'body'): Uint8Array {
   if (ArrayBuffer.isView(body) && body.length === body.byteLength) return body; // also one of another realm
   if (typeof body === 'string' && body.isWellFormed()) return encoder.encode(body);
-  throw invalid('body must be a Uint8Array, or a text without half a character');
+  throw invalid(`${name} must be a Uint8Array, or a text without half a character`);
 }

@@ -3,22 +3,31 @@
 import type { Client } from '../client.js';
 import { onAbort, sleep } from '../clock.js';
 import { FitzError, type SubscriptionLostError } from '../error.js';
-import { isUnsent, subscriptionLost } from '../failures.js';
+import { checkSubject, isUnsent, subscriptionLost } from '../failures.js';
 import { gapBackoff, gapBackoffResetMs } from '../gen/defaults.js';
 import type { SubscriptionLostReason } from '../gen/names.js';
-import { noticeFeed, noticeLost, noticeNotify } from '../gen/notice.js';
-import { noticeRoutes } from '../gen/routes.js';
-import { parseRoute } from '../pattern.js';
+import { type Overflow, Stream } from '../iteration.js';
+import { bufferOf, type SubscribeOptions } from '../lease.js';
+import type { Message } from '../operation.js';
+import { type Grammar, parseRoute } from '../pattern.js';
 import type { Source, Watcher } from '../registration.js';
 import type { Session } from '../session.js';
-import { type Overflow, Stream } from '../stream.js';
 
-/** What was published. */
+/** What was published, a hint of KV or of a queue, or an occurrence of a schedule. */
 export interface Notice {
   readonly kind: 'notice';
   readonly route: string;
-  /** It belongs to the reader. */
+  /** It belongs to the reader. Of an occurrence it is the payload, of a hint empty. */
   readonly body: Uint8Array;
+  /** Only a hint of a queue has it. */
+  readonly backlog?: QueueBacklog;
+}
+
+/** Counts the messages of a queue at one moment. */
+export interface QueueBacklog {
+  readonly ready: number;
+  readonly delayed: number;
+  readonly reserved: number;
 }
 
 /** The place where notices are or may be missing (N-14). */
@@ -32,20 +41,37 @@ export interface NoticeGap {
 /** One item of a NoticeSubscription. */
 export type NoticeEvent = Notice | NoticeGap;
 
-const source: Source<NoticeEvent> = {
-  feed: noticeFeed,
-  decoders: {
-    [noticeNotify.type](value) {
-      const { subscriptionId, concreteRoute: route, body } = noticeNotify.decode(value);
-      parseRoute(noticeRoutes, route);
-      return [subscriptionId, { kind: 'notice', route, body }];
+/** Returns the decoder of a push that becomes a notice. Its route must be one of its domain. */
+export function notices<T extends { readonly subscriptionId: bigint; readonly concreteRoute: string }>(
+  push: Message<T>,
+  routes: Grammar,
+  content: (push: T) => Partial<Pick<Notice, 'body' | 'backlog'>> = () => ({}),
+): Source<NoticeEvent>['decoders'] {
+  return {
+    [push.type](value) {
+      const fields = push.decode(value);
+      const route = fields.concreteRoute;
+      parseRoute(routes, route);
+      return [fields.subscriptionId, { kind: 'notice', route, body: empty, ...content(fields) }];
     },
-    [noticeLost.type](value) {
-      const { subscriptionId, count } = noticeLost.decode(value);
-      return [subscriptionId, { kind: 'gap', reason: 'overflow', lost: Number(count) }];
-    },
-  },
-};
+  };
+}
+
+const empty = new Uint8Array();
+
+/** Opens a subscription. If it is merged, one unread item stands for all behind it: it only says when to read again. */
+export function subscribe(
+  client: Client,
+  source: Source<NoticeEvent>,
+  pattern: string,
+  options: SubscribeOptions,
+  merged = false,
+): Promise<NoticeSubscription> {
+  return client.operation(source.feed.subscribe, pattern, () => {
+    checkSubject(source.feed.subscribe, pattern);
+    return new NoticeSubscription(client, source, pattern, bufferOf(options), merged).start(options.signal);
+  });
+}
 
 /** Returns one gap for the oldest items. Only the count of an overflow is complete, so any other reason wins. */
 function gapFor(oldest: readonly NoticeEvent[]): NoticeGap {
@@ -58,11 +84,16 @@ function gapFor(oldest: readonly NoticeEvent[]): NoticeGap {
   return { kind: 'gap', reason, lost };
 }
 
-/** A stream of notices that is restored after a reconnect, and has gaps where notices are missing. */
+/**
+ * A stream of notices that is restored after a reconnect, and has gaps where notices are missing. The hints of KV and of
+ * queues and the occurrences of schedules come as notices, too.
+ */
 export class NoticeSubscription implements AsyncIterableIterator<NoticeEvent, undefined>, AsyncDisposable {
   /** What was subscribed to. */
   readonly pattern: string;
   readonly #client: Client;
+  readonly #source: Source<NoticeEvent>;
+  readonly #merged: boolean;
   readonly #items: Stream<NoticeEvent>;
   readonly #life: AbortController = new AbortController();
   #leave: (() => void) | undefined; // the latest registration
@@ -70,9 +101,11 @@ export class NoticeSubscription implements AsyncIterableIterator<NoticeEvent, un
   #attempts = 0; // to make it again
 
   /** @internal */
-  constructor(client: Client, pattern: string, buffer: number) {
+  constructor(client: Client, source: Source<NoticeEvent>, pattern: string, buffer: number, merged: boolean) {
     this.pattern = pattern;
     this.#client = client;
+    this.#source = source;
+    this.#merged = merged;
     const keep: Overflow<NoticeEvent> = (unread, items) => unread.concat(items); // offer drops the oldest
     this.#items = new Stream(buffer, keep, () => {
       this.#life.abort();
@@ -100,14 +133,17 @@ export class NoticeSubscription implements AsyncIterableIterator<NoticeEvent, un
   /** Subscribes in one session. The gap comes in front of its notices. */
   #register({ registrations }: Session, signal: AbortSignal | undefined, gap?: NoticeGap): Promise<void> {
     const items = this.#items;
+    const add = (item: NoticeEvent): void => {
+      if (!this.#merged || items.unread === 0) items.offer(item, gapFor);
+    };
     const watcher: Watcher<NoticeEvent> = {
-      source,
+      source: this.#source,
       began: () => {
         this.#since = this.#client.clock.now();
-        if (gap !== undefined) items.offer(gap, gapFor);
+        if (gap !== undefined) add(gap);
       },
       // Others share the registration.
-      pushed: (item) => items.offer(item.kind === 'gap' ? item : { ...item, body: item.body.slice() }, gapFor),
+      pushed: (item) => add(item.kind === 'gap' ? item : { ...item, body: item.body.slice() }),
       ended: (lost) => void this.#restore(lost),
       get unread() {
         return items.unread;
@@ -133,7 +169,7 @@ export class NoticeSubscription implements AsyncIterableIterator<NoticeEvent, un
         return await this.#register(client.usable, signal, { kind: 'gap', reason, lost });
       } catch (error) {
         const final = error instanceof FitzError && error.fromBroker && error.retry === 'never';
-        if (final && error.code !== 'notice.unauthorized') this.#items.end(error); // permissions are granted later
+        if (final && error.class !== 'Unauthorized') this.#items.end(error); // permissions are granted later
       }
     }
   }
