@@ -89,7 +89,7 @@
 - why: In TypeScript a further domain is an import of its own, which a bundle without it leaves out.
   only: {go python rust dotnet: [client.notice]}
   spelled:
-    typescript: {rpc: client.rpc}
+    typescript: {rpc: client.rpc, kv: client.kv, queue: client.queue, stream: client.stream, schedule: client.schedule}
 
 - why: A name for a type that other languages write out.
   only:

@@ -65,7 +65,7 @@ var idioms = []idiom{
 	{"go", re(`^\w+\.(parse|string|error|log_value|zero|is|unwrap)$`), ""},
 	{"typescript", re(`^(\w+\.(parse|to_string|return)|\w+_options\.signal)$`), ""},
 	{"rust", re(`^\w+\.(new|as_str|is)$`), ""},
-	{"", re(`^(inventory|pager|(notice_)?subscription|updates)\.(len|size|count|empty|all|iter|next)$`), ""},
+	{"", re(`^(inventory|pager|(notice_)?subscription|stream_reader|updates)\.(len|size|count|empty|all|iter|next)$`), ""},
 	{"", re(`^selector\.text$`), ""},
 	{"dotnet", re(`^\w+\.(parse|(async_)?enumerator)$`), ""},
 
