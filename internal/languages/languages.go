@@ -97,7 +97,8 @@ var Table = []Language{
 	{
 		Name: "rust", Tools: []Tool{{"cargo", "1.88"}}, Printed: "src/generated",
 		Build: [][]string{
-			{"cargo", "build", "--locked", "--manifest-path", "driver/Cargo.toml"}, {"cargo", "build", "--locked", "--example", "balance"},
+			{"cargo", "build", "--locked", "--manifest-path", "driver/Cargo.toml"},
+			{"cargo", "build", "--locked", "--example", "balance", "--example", "guides"},
 		},
 		Test:   []string{"cargo", "test", "--locked", "--all-features", "--tests"},
 		Bench:  []string{"cargo", "bench", "--locked", "--manifest-path", "driver/Cargo.toml", "--bench", "sdk"},
@@ -111,6 +112,8 @@ var Table = []Language{
 			Packages: []Package{{"*-$version.crate", 1, "Cargo.toml"}},
 		},
 		API: []string{"cargo", "run", "--locked", "--manifest-path", "driver/Cargo.toml", "--bin", "fitz-api-rust"},
+
+		Example: []string{".task/rust/debug/examples/guides", "$name"},
 	},
 	{
 		Name: "dotnet", Tools: []Tool{{"dotnet", "10"}}, Printed: "src/Fitzwire.Client/Gen",

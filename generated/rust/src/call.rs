@@ -16,7 +16,7 @@ use crate::generated::rpc::{RpcBudgetExt, RpcCallRequest, RpcCallerReason};
 use crate::generated::session::{CODED_STATUS, decode_refusal};
 use crate::operation::Request;
 use crate::session::rpc::{Calling, Frames};
-use crate::stream::Updates;
+use crate::updates::Updates;
 
 /// Calls workers and serves calls. A call goes to one worker, at most once.
 #[derive(Clone)]
@@ -57,19 +57,9 @@ impl RpcClient {
         let core = self.0.core();
         let timeout = options.timeout.unwrap_or(core.options.request_timeout);
         let call = Call::new(core, route.as_ref(), Some(timeout));
-        let (queue, body, running) = (call.frames.clone(), body.as_ref().to_vec(), core.tasks.subscribe());
-        let (mut end, ended) = oneshot::channel();
-        // A task, because a future that is not polled would keep its turn at the window from all others.
-        let task = async move {
-            let _running = running;
-            tokio::select! {
-                biased;
-                () = end.closed() => {}
-                result = call.run(body) => drop(end.send(result)),
-            }
-        };
-        core.runtime.spawn(task.in_current_span());
-        ended.await.map_err(|_| closed().but(Outcome::Unknown))??;
+        let (queue, body) = (call.frames.clone(), body.as_ref().to_vec());
+        // A future that is not polled would keep its turn at the window from all others.
+        core.apart(async move { call.run(body).await }).await.ok_or_else(|| closed().but(Outcome::Unknown))??;
         queue.end(None);
         let (mut frames, mut answer) = (Updates::new(&queue, None), Vec::new());
         while let Some(frame) = frames.next().await {

@@ -3,7 +3,10 @@
 use std::fmt::Debug;
 use std::time::Duration;
 
-use crate::{AcquireOptions, CallOptions, ConnectOptions, ListOptions, ObserveOptions, ServeOptions, SubscribeOptions};
+use crate::{
+    AcquireOptions, CallOptions, ConnectOptions, ConsumeOptions, ListOptions, ObserveOptions, ReceiveOptions,
+    ServeOptions, SubscribeOptions,
+};
 
 /// Prints a value, or each field of a struct.
 fn values(kind: &str, name: &str, value: &dyn Debug) {
@@ -30,6 +33,8 @@ pub fn print() {
     values("default", "ObserveOptions", &ObserveOptions::default());
     values("default", "CallOptions", &CallOptions::default());
     values("default", "ServeOptions", &ServeOptions::default());
+    values("default", "ReceiveOptions", &ReceiveOptions::default());
+    values("default", "ConsumeOptions", &ConsumeOptions::default());
     // These options hold a token and are not Debug. A default that is missing here is a difference from other SDKs.
     macro_rules! connect {
         ($($name:ident)*) => {

@@ -7,28 +7,33 @@ use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::time::Duration;
 
 use tokio::runtime::Handle;
-use tokio::sync::{Semaphore, watch};
-use tracing::Instrument;
+use tokio::sync::{Semaphore, oneshot, watch};
+use tracing::{Instrument, Span};
 
 use crate::acquire::Key;
 use crate::address::Address;
 use crate::call::RpcClient;
 use crate::clock::{Clock, Finally, Once, random};
-use crate::error::{Error, failure, hide};
+use crate::error::{Error, failure, hide, invalid};
 use crate::generated::bounds::SDK_LIST_PARALLEL_MAX;
 use crate::generated::defaults::{
-    DEFAULT_URL, RECONNECT_BACKOFF, RECONNECT_BACKOFF_RESET, RETRY_ATTEMPTS, RETRY_BACKOFF, TOKEN_BACKOFF, URL_ENV,
+    DEFAULT_URL, GAP_BACKOFF, RECONNECT_BACKOFF, RECONNECT_BACKOFF_RESET, RETRY_ATTEMPTS, RETRY_BACKOFF, TOKEN_BACKOFF,
+    URL_ENV,
 };
 use crate::generated::errors::{Code, Outcome, Retry};
 use crate::generated::names::{ConnState, TELEMETRY_SYSTEM, attribute, event as name, operation};
 use crate::generated::session::Goaway;
+use crate::kv::KvClient;
 use crate::lease::LeaseClient;
 use crate::observer::Observed;
 use crate::operation::{Backoff, Operation};
 use crate::options::ConnectOptions;
 use crate::publish::{NoticeClient, Report};
+use crate::queue::QueueClient;
+use crate::schedule::ScheduleClient;
 use crate::session::Session;
-use crate::stream::{Missable, Readers, Updates};
+use crate::stream::StreamClient;
+use crate::updates::{Missable, Readers, Updates};
 use crate::worker::Worker;
 
 /// The state of a client at one moment.
@@ -102,7 +107,7 @@ pub(crate) struct Core {
     /// The line of publishes, which is served in order.
     pub publishing: tokio::sync::Mutex<()>,
     pub report: Mutex<Report>,
-    /// The task of every subscription of notices, answer stream and worker has a receiver, for which close waits.
+    /// The task of every subscription of notices, call, worker and consumer has a receiver, for which close waits.
     pub tasks: watch::Sender<()>,
     /// Each until its last handler has ended.
     pub workers: Mutex<Vec<Arc<Worker>>>,
@@ -152,6 +157,25 @@ impl Core {
             let _finally = finally;
             task.await;
         });
+    }
+
+    /// Runs a future in a task, so that it goes on while its caller is not polled. It is dropped with the caller.
+    /// None: the runtime has shut down.
+    pub fn apart<T: Send + 'static, F: Future<Output = T> + Send + 'static>(
+        &self,
+        future: F,
+    ) -> impl Future<Output = Option<T>> + use<T, F> {
+        let (running, (mut end, ended)) = (self.tasks.subscribe(), oneshot::channel());
+        let task = async move {
+            let _running = running;
+            tokio::select! {
+                biased;
+                () = end.closed() => {}
+                result = future => drop(end.send(result)),
+            }
+        };
+        self.runtime.spawn(task.in_current_span());
+        async { ended.await.ok() }
     }
 
     // Sessions.
@@ -400,7 +424,7 @@ impl Core {
     pub async fn exchange<R: Operation>(self: &Arc<Self>, request: &R) -> Result<R::Reply, Error> {
         let mut attempt = 1;
         loop {
-            let bytes = request.encode().map_err(crate::error::invalid)?.len();
+            let bytes = request.encode().map_err(invalid)?.len();
             let result = match self.ready(bytes, Duration::ZERO).await {
                 Ok(session) => session.exchange(request).await,
                 Err(error) => Err(error),
@@ -416,6 +440,33 @@ impl Core {
         }
     }
 
+    /// Carries out an operation of one request, whose route is checked before there is a session.
+    pub async fn ask<R: Operation>(self: &Arc<Self>, request: &R) -> Result<R::Reply, Error> {
+        self.operation(R::NAME, request.subject(), async {
+            R::check(request.subject()).map_err(invalid)?;
+            self.exchange(request).await
+        })
+        .await
+    }
+
+    /// Repeats a read for as long as it fails for a reason that passes (K-34, S-62). A mistake of the broker does not.
+    pub async fn persist<T, F: Future<Output = Result<T, Error>>>(&self, read: impl Fn() -> F) -> Result<T, Error> {
+        let mut attempt = 0_u32;
+        loop {
+            match read().await {
+                Err(error) if error.passes() && error.code() != Code::ProtocolViolation => {}
+                result => return result,
+            }
+            self.pause(self.delay(GAP_BACKOFF, attempt)).await?;
+            attempt = attempt.saturating_add(1);
+        }
+    }
+
+    /// Waits for a time, unless the client is closed before.
+    pub async fn pause(&self, time: Duration) -> Result<(), Error> {
+        self.clock().at_most(time, self.closed.wait()).await.map_or(Ok(()), Err)
+    }
+
     /// Makes an operation a span, and names it in its error.
     pub async fn operation<T>(
         &self,
@@ -423,7 +474,13 @@ impl Core {
         route: &str,
         run: impl Future<Output = Result<T, Error>>,
     ) -> Result<T, Error> {
-        let span = tracing::debug_span!(
+        let span = self.span(name, route);
+        let result = run.instrument(span.clone()).await.map_err(|error| error.named(name, route));
+        result.inspect_err(|error| mark_failed(&span, Some(error)))
+    }
+
+    pub fn span(&self, name: &'static str, route: &str) -> Span {
+        tracing::debug_span!(
             "fitz",
             otel.name = format_args!("{TELEMETRY_SYSTEM}.{name}"),
             otel.kind = "client",
@@ -434,13 +491,7 @@ impl Core {
             { attribute::ERROR_TYPE } = tracing::field::Empty,
             otel.status_code = tracing::field::Empty,
             fitz.route = route,
-        );
-        let result = run.instrument(span.clone()).await.map_err(|error| error.named(name, route));
-        if let Err(error) = &result {
-            span.record(attribute::ERROR_TYPE, error.code().as_str());
-            span.record("otel.status_code", "ERROR");
-        }
-        result
+        )
     }
 
     /// Returns the delay before an attempt, counted from 0. Half of it is random.
@@ -523,8 +574,14 @@ pub(crate) fn closed() -> Error {
     failure(Code::ConnClosed, "the client was closed")
 }
 
+/// Marks the span of an operation that has failed. None: with an error of the program.
+pub(crate) fn mark_failed(span: &Span, error: Option<&Error>) {
+    span.record(attribute::ERROR_TYPE, error.map(|error| error.code().as_str()));
+    span.record("otel.status_code", "ERROR");
+}
+
 /// Reports something that has happened without being the result of a call.
-pub(crate) fn event(name: &'static str, route: &str, count: u64, error: Option<&Error>) {
+pub(crate) fn event(name: &'static str, route: &str, count: u64, error: Option<&dyn fmt::Display>) {
     let error = error.map(tracing::field::display);
     // A subscriber that panics must not end a task of the client. The panic hook has reported it.
     let _ = catch_unwind(AssertUnwindSafe(|| {
@@ -537,7 +594,7 @@ pub(crate) fn event(name: &'static str, route: &str, count: u64, error: Option<&
 }
 
 /// A connection to a broker that is opened again whenever it is lost, until the client is closed. A clone is the same
-/// client. It is closed in the background when no clone, lease, stream, observer or worker of it is left.
+/// client. It is closed in the background when no clone of it is left, and no handle such as a lease or a stream.
 ///
 /// Calls that are made while there is no session wait for the next one, at most for the request timeout. What belongs
 /// to a session ends with it: leases are lost, subscriptions of leases end.
@@ -547,6 +604,10 @@ pub struct Client {
     lease: LeaseClient,
     notice: NoticeClient,
     rpc: RpcClient,
+    kv: KvClient,
+    queue: QueueClient,
+    stream: StreamClient,
+    schedule: ScheduleClient,
 }
 
 /// Closes the client when the last one who needs it is gone.
@@ -635,6 +696,10 @@ impl Client {
             lease: LeaseClient(Arc::clone(&open)),
             notice: NoticeClient(Arc::clone(&open)),
             rpc: RpcClient(Arc::clone(&open)),
+            kv: KvClient(Arc::clone(&open)),
+            queue: QueueClient(Arc::clone(&open)),
+            stream: StreamClient(Arc::clone(&open)),
+            schedule: ScheduleClient(Arc::clone(&open)),
             open,
         })
     }
@@ -655,6 +720,30 @@ impl Client {
     #[must_use]
     pub fn rpc(&self) -> &RpcClient {
         &self.rpc
+    }
+
+    /// The operations on keys and values.
+    #[must_use]
+    pub fn kv(&self) -> &KvClient {
+        &self.kv
+    }
+
+    /// The operations on queues.
+    #[must_use]
+    pub fn queue(&self) -> &QueueClient {
+        &self.queue
+    }
+
+    /// The operations on streams.
+    #[must_use]
+    pub fn stream(&self) -> &StreamClient {
+        &self.stream
+    }
+
+    /// The operations on schedules.
+    #[must_use]
+    pub fn schedule(&self) -> &ScheduleClient {
+        &self.schedule
     }
 
     /// The current state.
@@ -693,15 +782,19 @@ impl Client {
         }
     }
 
-    /// Closes the client in order: its workers are drained; then nothing new begins, which fails with `conn.closed`;
-    /// what is running is waited for, but no acquire in line. When the call is given up, the client closes without
-    /// waiting any longer.
+    /// Closes the client in order: its workers and consumers are drained; then nothing new begins, which fails with
+    /// `conn.closed`; what is running is waited for, transactions too, but no acquire in line and no receive that
+    /// waits. When the call is given up, the client closes without waiting any longer.
     pub async fn drain(&self) {
         let core = self.core();
         let _close = Finally(|| _ = core.closing.set(()));
         let workers = lock(&core.workers).clone(); // first, because handlers may need the client
         for worker in &workers {
             worker.stop();
+        }
+        let session = lock(&core.latest).clone();
+        if let Some(session) = session {
+            session.finish_serving().await;
         }
         for worker in workers {
             worker.done.wait().await;
@@ -718,9 +811,9 @@ impl Client {
         self.close().await;
     }
 
-    /// Releases every lease of the client, ends its subscriptions, its workers and its session, and waits for that, all
-    /// within the close timeout. It can be called again, and goes on when the call is given up; calls that are running
-    /// fail with `conn.closed`.
+    /// Releases every lease of the client, ends its subscriptions, its workers, its consumers and its session, and
+    /// waits for that, all within the close timeout. It can be called again, and goes on when the call is given up;
+    /// calls that are running fail with `conn.closed`.
     pub async fn close(&self) {
         self.core().refuse();
         self.core().closing.set(());

@@ -1,5 +1,8 @@
-use std::future::Future;
+use std::future::{Future, poll_fn};
 use std::hash::{BuildHasher, RandomState};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::pin;
+use std::task::Poll;
 use std::time::{Duration, SystemTime};
 
 use tokio::sync::watch;
@@ -81,6 +84,16 @@ fn platform_now() -> Duration {
 /// Returns a random number. The standard library seeds its hashes by the operating system.
 pub(crate) fn random() -> u64 {
     RandomState::new().hash_one(())
+}
+
+/// Runs a future of the program. None: it has panicked.
+pub(crate) async fn caught<T>(future: impl Future<Output = T>) -> Option<T> {
+    let mut future = pin!(future);
+    poll_fn(|context| {
+        let polled = catch_unwind(AssertUnwindSafe(|| future.as_mut().poll(context)));
+        polled.map_or(Poll::Ready(None), |polled| polled.map(Some))
+    })
+    .await
 }
 
 /// Calls a function when it is dropped. A task that owns one cleans up also when it panics or its runtime shuts down.

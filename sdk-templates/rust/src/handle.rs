@@ -112,7 +112,7 @@ impl Held {
         };
         drop(extensions); // who waits for one sees that the lease has ended
         if end.lost.is_some() {
-            event(name::LEASE_LOST, &self.key.route, 0, end.lost.as_ref()); // here it delays no other loss (L-96)
+            event(name::LEASE_LOST, &self.key.route, 0, end.lost.as_ref().map(|lost| lost as _)); // here it delays no other loss (L-96)
         }
         let core = &self.session.core;
         let result = match end.release {

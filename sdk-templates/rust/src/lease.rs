@@ -15,7 +15,7 @@ use crate::observer::{InventoryObserver, ObserveOptions};
 use crate::operation::Request;
 use crate::options::{check_owner, check_range, check_seconds, check_ttl, options};
 use crate::registration::Watcher;
-use crate::stream::{Queue, Updates};
+use crate::updates::{Queue, Updates};
 
 /// How to subscribe.
 #[derive(Clone, Debug)]

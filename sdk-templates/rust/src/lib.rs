@@ -8,12 +8,14 @@ mod client;
 mod clock;
 #[allow(dead_code, reason = "it reads and writes all that a specification can have")]
 mod codec;
+mod consumer;
 mod error;
 #[allow(clippy::pedantic, dead_code, reason = "the specification decides what is in it")]
 #[rustfmt::skip]
 mod generated;
 mod handle;
 mod inventory;
+mod kv;
 mod lease;
 mod list;
 mod notice;
@@ -22,17 +24,23 @@ mod operation;
 mod options;
 mod pattern;
 mod publish;
+mod queue;
+mod reader;
 mod registration;
+mod schedule;
 mod selector;
 mod session;
 mod stream;
 #[cfg(feature = "test-util")]
 pub mod testing;
+mod transaction;
 mod transport;
+mod updates;
 mod worker;
 
 pub use call::{CallOptions, RpcClient};
 pub use client::{Client, ClientStats, ConnStatus};
+pub use consumer::{ConsumeOptions, QueueConsumer, QueueHandler};
 pub use error::Error;
 pub use generated::errors::{Class, Code, Outcome, Retry};
 pub use generated::methods::*;
@@ -41,14 +49,20 @@ pub use generated::names::{
 };
 pub use handle::Lease;
 pub use inventory::Inventory;
+pub use kv::{KvChange, KvClient, KvPair, KvTransaction, ScanOptions};
 pub use lease::{AcquireOptions, LeaseClient, SubscribeOptions};
 pub use list::{Cursor, HolderIncarnation, LeaseChange, LeaseEntry, ListOptions, Page, Pager};
 pub use notice::{Notice, NoticeEvent, NoticeGap, NoticeSubscription};
 pub use observer::{InventoryChange, InventoryObserver, ObserveOptions, ObserverStatus};
 pub use options::ConnectOptions;
 pub use publish::{NoticeClient, NoticeRefusal};
+pub use queue::{QueueBacklog, QueueClient, QueueMessage, ReceiveOptions, SendOptions};
+pub use reader::{ReadOptions, StreamReader, StreamRecord};
+pub use schedule::{ScheduleClient, ScheduleEntry};
 pub use selector::Selector;
-pub use stream::Updates;
+pub use stream::{StreamClient, StreamEntry, StreamInfo, StreamWriter};
+pub use transaction::WriteOptions;
+pub use updates::Updates;
 pub use worker::{RpcHandler, RpcRequest, RpcWorker, ServeOptions};
 
 /// Opens a client with the default options: [`ConnectOptions::connect`].

@@ -8,30 +8,37 @@ use std::time::Duration;
 use futures_core::Stream;
 use tokio::sync::oneshot;
 
-use crate::client::{Core, event};
+use crate::client::{Core, Open, event};
 use crate::clock::Once;
 use crate::error::{Error, invalid, subscription_lost, violation};
 use crate::generated::defaults::{GAP_BACKOFF, GAP_BACKOFF_RESET};
-use crate::generated::errors::{Code, Retry};
-use crate::generated::names::{SubscriptionLostReason as Reason, event as name, operation};
+use crate::generated::errors::{Class, Retry};
+use crate::generated::kv::KvNotify;
+use crate::generated::names::{SubscriptionLostReason as Reason, event as name};
 use crate::generated::notice::{NoticeLost, NoticeNotify, NoticeSubscribeRequest};
+use crate::generated::queue::QueueNotify;
 use crate::generated::routes;
+use crate::generated::schedule::ScheduleNotify;
+use crate::generated::stream::StreamNotify;
 use crate::lease::SubscribeOptions;
-use crate::operation::Request;
-use crate::pattern::parse_route;
+use crate::operation::Subscribe;
+use crate::pattern::{Grammar, parse_route};
 use crate::publish::NoticeClient;
+use crate::queue::QueueBacklog;
 use crate::registration::Watcher;
 use crate::session::{Session, Watching};
-use crate::stream::{Queue, Updates};
+use crate::updates::{Queue, Updates};
 
-/// What somebody has published.
+/// What was published on a route, an occurrence of a schedule, or a hint of KV or of a queue.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Notice {
     /// Where it was published.
     pub route: String,
-    /// Its content, unchanged.
+    /// Its content, unchanged, or the payload of a schedule. That of a hint is empty.
     pub body: Vec<u8>,
+    /// Of the hint of a queue.
+    pub backlog: Option<QueueBacklog>,
 }
 
 /// Notices that a subscription has missed (N-14).
@@ -64,9 +71,30 @@ pub enum NoticeEvent {
 }
 
 impl NoticeEvent {
-    pub(crate) fn read(NoticeNotify { concrete_route: route, body, .. }: NoticeNotify) -> Result<Self, Error> {
-        parse_route(&routes::NOTICE, &route).map_err(violation)?;
-        Ok(Self::Notice(Notice { route, body }))
+    fn routed(grammar: &Grammar, route: String, body: Vec<u8>, backlog: Option<QueueBacklog>) -> Result<Self, Error> {
+        parse_route(grammar, &route).map_err(violation)?;
+        Ok(Self::Notice(Notice { route, body, backlog }))
+    }
+
+    pub(crate) fn read(push: NoticeNotify) -> Result<Self, Error> {
+        Self::routed(&routes::NOTICE, push.concrete_route, push.body, None)
+    }
+
+    pub(crate) fn kv_hint(push: KvNotify) -> Result<Self, Error> {
+        Self::routed(&routes::KV, push.concrete_route, Vec::new(), None)
+    }
+
+    pub(crate) fn queue_hint(push: QueueNotify) -> Result<Self, Error> {
+        let backlog = QueueBacklog { ready: push.ready, delayed: push.delayed, reserved: push.inflight };
+        Self::routed(&routes::QUEUE, push.concrete_route, Vec::new(), Some(backlog))
+    }
+
+    pub(crate) fn stream_hint(push: StreamNotify) -> Result<Self, Error> {
+        Self::routed(&routes::STREAM, push.concrete_route, Vec::new(), None)
+    }
+
+    pub(crate) fn occurrence(push: ScheduleNotify) -> Result<Self, Error> {
+        Self::routed(&routes::SCHEDULE, push.concrete_route, push.payload, None)
     }
 
     /// What the broker has dropped (N-16).
@@ -123,44 +151,59 @@ impl NoticeClient {
         pattern: impl AsRef<str>,
         options: SubscribeOptions,
     ) -> Result<NoticeSubscription, Error> {
-        let (pattern, core) = (pattern.as_ref(), self.0.core());
-        core.operation(operation::NOTICE_SUBSCRIBE, pattern, async {
-            let buffer = options.checked_buffer()?;
-            NoticeSubscribeRequest::check(pattern).map_err(invalid)?;
-            let inbox = Arc::new(Inbox { pattern: pattern.to_owned(), buffer, items: Queue::new(buffer) });
-            let first = loop {
-                match inbox.register(&core.ready(0, Duration::ZERO).await?, None).await {
-                    Err(error) if error.is_unsent() => {}
-                    result => break result?,
-                }
-            };
-            let (reader, dropped) = oneshot::channel();
-            let items = Updates::new(&inbox.items, Some(Box::new((reader, self.0.clone()))));
-            inbox.start(core, first, dropped);
-            Ok(NoticeSubscription { pattern: pattern.to_owned(), items })
-        })
-        .await
+        subscribe(&self.0, NoticeSubscribeRequest { pattern: pattern.as_ref().to_owned() }, Some(options)).await
     }
+}
+
+/// Subscribes in any domain whose pushes are notices. Without options they are merged: one that is unread stands for
+/// all behind it, because the reader only wants to know when to read again.
+pub(crate) async fn subscribe<R: Subscribe + Send + Sync + 'static>(
+    client: &Arc<Open>,
+    request: R,
+    options: Option<SubscribeOptions>,
+) -> Result<NoticeSubscription, Error> {
+    let (pattern, core, merged) = (request.subject().to_owned(), client.core(), options.is_none());
+    let run = async {
+        let buffer = options.unwrap_or_default().checked_buffer()?;
+        R::check(&pattern).map_err(invalid)?;
+        let inbox = Arc::new(Inbox { request, buffer, merged, items: Queue::new(buffer) });
+        let first = loop {
+            match inbox.register(&core.ready(0, Duration::ZERO).await?, None).await {
+                Err(error) if error.is_unsent() => {}
+                result => break result?,
+            }
+        };
+        let (reader, dropped) = oneshot::channel();
+        let items = Updates::new(&inbox.items, Some(Box::new((reader, Arc::clone(client)))));
+        inbox.start(core, first, dropped);
+        Ok(NoticeSubscription { pattern: pattern.clone(), items })
+    };
+    core.operation(R::NAME, &pattern, Box::pin(run)).await // keeps futures of callers small
 }
 
 /// The part of a subscription that outlasts its registrations.
-struct Inbox {
-    pattern: String,
+struct Inbox<R> {
+    request: R,
     buffer: usize,
+    merged: bool,
     items: Queue<Result<NoticeEvent, Error>>,
 }
 
-type Registered = (Watching, Arc<Source>);
+type Registered<R> = (Watching, Arc<Source<R>>);
 
-impl Inbox {
+impl<R: Subscribe + Send + Sync + 'static> Inbox<R> {
     /// Subscribes in one session. The gap, if any, comes in front of its notices.
-    async fn register(self: &Arc<Self>, session: &Arc<Session>, gap: Option<NoticeGap>) -> Result<Registered, Error> {
+    async fn register(
+        self: &Arc<Self>,
+        session: &Arc<Session>,
+        gap: Option<NoticeGap>,
+    ) -> Result<Registered<R>, Error> {
         let source = Arc::new(Source { inbox: Arc::clone(self), gap, lost: Once::new() });
-        Ok((session.watch(&NoticeSubscribeRequest { pattern: self.pattern.clone() }, source.clone()).await?, source))
+        Ok((session.watch(&self.request, source.clone()).await?, source))
     }
 
     /// Keeps the subscription until its reader is dropped or the client ends, also with its runtime.
-    fn start(self: Arc<Self>, core: &Arc<Core>, first: Registered, dropped: oneshot::Receiver<()>) {
+    fn start(self: Arc<Self>, core: &Arc<Core>, first: Registered<R>, dropped: oneshot::Receiver<()>) {
         let (inbox, client, ending) = (Arc::clone(&self), Arc::clone(core), Arc::clone(core));
         let running = core.tasks.subscribe();
         let task = async move {
@@ -173,12 +216,13 @@ impl Inbox {
             }
         };
         core.spawn(task, move || {
-            self.items.end(Some(Err(subscription_lost(&self.pattern, Reason::ClientClosed, 0, ending.ended.get()))));
+            let lost = subscription_lost(self.request.subject(), Reason::ClientClosed, 0, ending.ended.get());
+            self.items.end(Some(Err(lost)));
         });
     }
 
     /// Registers again whenever the registration ends, until that is refused for good (N-15).
-    async fn keep(self: &Arc<Self>, core: &Core, mut registered: Registered) -> Error {
+    async fn keep(self: &Arc<Self>, core: &Core, mut registered: Registered<R>) -> Error {
         let mut attempts = 0_u32;
         loop {
             let since = core.clock().now();
@@ -195,7 +239,7 @@ impl Inbox {
                 attempts = attempts.saturating_add(1);
                 match self.register(&core.next_session().await, gap).await {
                     Ok(registered) => break registered,
-                    Err(error) if error.code() == Code::NoticeUnauthorized => {} // permissions are granted later
+                    Err(error) if error.is(Class::Unauthorized) => {} // permissions are granted later
                     Err(error) if error.from_broker() && error.retry() == Retry::Never => return error,
                     Err(_) => {}
                 }
@@ -205,6 +249,9 @@ impl Inbox {
 
     /// Keeps an item for the reader. One gap in front of a full buffer stands for all that was dropped.
     fn add(&self, item: NoticeEvent) {
+        if self.merged && self.items.unread() > 0 {
+            return;
+        }
         self.items.put(vec![Ok(item)], |unread, items| {
             unread.extend(items);
             let dropped = unread.drain(..unread.len() - self.buffer).flatten();
@@ -215,13 +262,13 @@ impl Inbox {
 }
 
 /// Hands the notices of one registration to a subscription.
-struct Source {
-    inbox: Arc<Inbox>,
+struct Source<R> {
+    inbox: Arc<Inbox<R>>,
     gap: Option<NoticeGap>,
     lost: Once<Error>,
 }
 
-impl Watcher for Source {
+impl<R: Subscribe + Send + Sync + 'static> Watcher for Source<R> {
     fn began(&self) {
         if let Some(gap) = self.gap {
             self.inbox.add(NoticeEvent::Gap(gap));

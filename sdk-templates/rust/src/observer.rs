@@ -23,7 +23,7 @@ use crate::options::{check_range, options};
 use crate::registration::Watcher;
 use crate::selector::Selector;
 use crate::session::Session;
-use crate::stream::{Missable, Queue, Readers, Updates};
+use crate::updates::{Missable, Queue, Readers, Updates};
 
 /// How to observe.
 #[derive(Clone, Debug)]
@@ -369,7 +369,7 @@ impl Observed {
         let error = (before != (view.now.state, view.now.reason)).then(|| view.now.last_error.clone());
         drop(view);
         if let Some(error) = error {
-            event(name::OBSERVER_STATE, self.selector.as_str(), 0, error.as_ref());
+            event(name::OBSERVER_STATE, self.selector.as_str(), 0, error.as_ref().map(|error| error as _));
         }
         result
     }

@@ -1,13 +1,11 @@
-use std::future::{Future, poll_fn};
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::future::Future;
 use std::path::{Path, PathBuf};
-use std::pin::{Pin, pin};
+use std::pin::Pin;
 use std::sync::Arc;
-use std::task::Poll;
 use std::time::Duration;
 
 use crate::client::Client;
-use crate::clock::Clock;
+use crate::clock::{Clock, caught};
 use crate::error::{Error, invalid};
 use crate::generated::{bounds, defaults};
 
@@ -26,7 +24,7 @@ macro_rules! options {
 }
 pub(crate) use options;
 
-type Failure = Box<dyn std::error::Error + Send + Sync>;
+pub(crate) type Failure = Box<dyn std::error::Error + Send + Sync>;
 type Asked = Pin<Box<dyn Future<Output = Result<String, Failure>> + Send>>;
 
 /// Where the token of a session comes from.
@@ -50,12 +48,7 @@ impl Token {
                 }
             }
             Self::Source(ask) => {
-                let mut asked = pin!(async { ask().await });
-                let token = poll_fn(|context| {
-                    let polled = catch_unwind(AssertUnwindSafe(|| asked.as_mut().poll(context)));
-                    polled.unwrap_or_else(|_| Poll::Ready(Err("it panicked".into())))
-                })
-                .await?;
+                let token = caught(async { ask().await }).await.ok_or("it panicked")??;
                 if token.len() as u64 <= bounds::TOKEN_BYTES_MAX { Ok(token) } else { Err("not a token".into()) }
             }
         }

@@ -106,6 +106,11 @@ impl Pattern {
         self.text[self.grammar.scheme.len() + SEPARATOR.len()..].split('/').collect()
     }
 
+    /// How many segments are in front of the first wildcard.
+    pub fn prefix(&self) -> usize {
+        self.segments().into_iter().take_while(|segment| !is_wildcard(segment)).count()
+    }
+
     /// Whether no segment is a wildcard.
     pub fn exact(&self) -> bool {
         !self.text.contains('*')

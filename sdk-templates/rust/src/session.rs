@@ -21,17 +21,21 @@ use crate::generated::bounds::{
 };
 use crate::generated::defaults::{RETRY_BACKOFF, SCHEME, SPEC_FINGERPRINT, SPEC_VERSION};
 use crate::generated::errors::{Code, MEANINGS, Outcome};
+use crate::generated::kv::KvNotify;
 use crate::generated::lease::{
     LeaseAcquireReply, LeaseChanged, LeaseGrantKind, LeaseReleaseRequest, LeaseRenewRequest,
 };
 use crate::generated::names::{LeaseLostReason, SubscriptionLostReason, event};
 use crate::generated::notice::{NoticeLost, NoticeNotify, NoticePublishRequest, NoticeUnsubscribeRequest};
+use crate::generated::queue::{QueueNotify, QueueReserveRequest};
 use crate::generated::registry::{RECORDS, domain};
 use crate::generated::rpc::{RpcInvoke, RpcLifecycle, RpcResponse};
+use crate::generated::schedule::ScheduleNotify;
 use crate::generated::session::{
     Cancel, Cancelled, ClientHello, Connect, Correlate, Correlated, Goaway, LifecycleHello, Ping, Pong, ServerHello,
     SubEnded, capability, decode_refusal,
 };
+use crate::generated::stream::StreamNotify;
 use crate::handle::Held;
 use crate::list::LeaseChange;
 use crate::notice::NoticeEvent;
@@ -56,6 +60,34 @@ pub(crate) enum Follow {
     Enlist,
     /// Any reply ends the registration of a worker with this label. Nothing holds the request back.
     Withdraw(u64),
+    /// A reply that nobody reads is undone. A request that the broker may park is not in flight (W-57).
+    Undo {
+        undo: Undo,
+        parks: bool,
+    },
+    /// Nobody waits for the reply, and nothing holds the request back. It has its domain and value, and counts attempts.
+    Insist(&'static str, Vec<u8>, u32),
+}
+
+/// Frees what a reply has given. It is called without the lock of the session.
+type Undo = Arc<dyn Fn(&Session, &[u8]) + Send + Sync>;
+
+/// What a session that is being left waits for, besides requests and calls.
+#[derive(Clone, Copy)]
+pub(crate) enum Work {
+    Transaction,
+    /// A message in the hands of a consumer.
+    Delivery,
+}
+
+/// Counts as work of a session until it is dropped.
+pub(crate) struct Busy(Arc<Session>, Work);
+
+impl Drop for Busy {
+    fn drop(&mut self) {
+        self.0.lock().busy[self.1 as usize] -= 1;
+        self.0.fewer.notify_waiters();
+    }
 }
 
 type Answer = Result<Vec<u8>, Error>;
@@ -120,6 +152,7 @@ struct State {
     registrations: Registrations,
     window: Window,
     rpc: rpc::Rpc,
+    busy: [usize; 2],                  // by the kind of work
     leases: HashMap<usize, Arc<Held>>, // by their place in memory
 }
 
@@ -148,6 +181,8 @@ pub(crate) struct Session {
     pub ended: Once<Error>,
     /// Happens when the broker has announced the end of the session.
     pub leaving: Once<Goaway>,
+    /// Happens when consumers reserve nothing more in it.
+    pub finishing: Once<()>,
     cut: Once<()>,
     disconnected: Once<()>,
 }
@@ -185,6 +220,7 @@ impl Session {
             turn_needed: AtomicBool::new(false),
             ended: Once::new(),
             leaving: Once::new(),
+            finishing: Once::new(),
             cut: Once::new(),
             disconnected: Once::new(),
         });
@@ -202,15 +238,31 @@ impl Session {
         self.lock().over.is_some()
     }
 
+    /// Why the session has ended, if it has.
+    pub fn reason(&self) -> Option<Error> {
+        self.lock().over.clone()
+    }
+
+    /// Whether the broker has announced a capability.
+    pub fn can(&self, capability: u32) -> bool {
+        self.capabilities & capability != 0
+    }
+
+    pub fn busy(self: &Arc<Self>, work: Work) -> Busy {
+        self.lock().busy[work as usize] += 1;
+        Busy(Arc::clone(self), work)
+    }
+
     // Requests.
 
     /// Sends a request, or puts it in line.
-    fn start<R: Request>(self: &Arc<Self>, request: &R, follow: Follow) -> Result<Pending, Error> {
+    pub fn start<R: Request>(self: &Arc<Self>, request: &R, follow: Follow) -> Result<Pending, Error> {
         R::check(request.subject()).map_err(invalid)?;
         let value = request.encode().map_err(invalid)?;
         let key = if let Follow::Acquire(key, _) = &follow { Some(key.clone()) } else { None };
+        let undo = if let Follow::Undo { undo, .. } = &follow { Some(Arc::clone(undo)) } else { None };
         let (label, answer) = self.begin(&mut self.lock(), R::TYPE, &value, follow)?;
-        Ok(Pending { session: Arc::clone(self), label, answer, key })
+        Ok(Pending { session: Arc::clone(self), label, answer, key, undo })
     }
 
     fn begin(
@@ -229,14 +281,17 @@ impl Session {
         push(&mut message, &Correlate { id: label })?;
         push_record(&mut message, kind, value);
         self.check_length(&message)?;
-        let at_once = matches!(follow, Follow::Unwatch(..) | Follow::Barrier(_) | Follow::Enlist | Follow::Withdraw(_));
+        let at_once = matches!(
+            follow,
+            Follow::Unwatch(..) | Follow::Barrier(_) | Follow::Enlist | Follow::Withdraw(_) | Follow::Insist(..)
+        );
         let lane = lane(kind);
         let waits = !at_once && state.lanes[lane].in_flight >= self.core.options.in_flight;
         // The queue is bounded but for the requests that keep and free leases: they are no more than there are leases.
         let place = if waits && lane == 0 { Some(self.core.enqueue(value.len())?) } else { None };
         let (reply, answer) = oneshot::channel();
         let reply = Some(reply);
-        let in_flight = !at_once;
+        let in_flight = !at_once && !matches!(follow, Follow::Undo { parks: true, .. });
         let call = Call { kind, message, follow, reply, sent: None, in_flight, waiting: false, place };
         state.calls.insert(label, call);
         if waits {
@@ -282,7 +337,7 @@ impl Session {
             state.lanes[lane].line.remove(&label);
             return false;
         }
-        let cancellable = matches!(call.follow, Follow::Acquire(..));
+        let cancellable = matches!(call.follow, Follow::Acquire(..)) || call.kind == QueueReserveRequest::TYPE;
         state.given_up += 1;
         self.vacate(&mut state, label);
         if cancellable {
@@ -352,7 +407,25 @@ impl Session {
                     }
                 }
             }
-            Follow::Unwatch(unused, attempt) => self.unsubscribe_later(unused, attempt, decode_refusal(value)),
+            Follow::Unwatch(unused, attempt) => {
+                self.again_later(kind, unused.feed.name, value, attempt, move |session, state| {
+                    if !state.registrations.adopt(&unused) {
+                        session.unsubscribe(state, unused, attempt + 1);
+                    }
+                });
+            }
+            Follow::Insist(domain, request, attempt) => {
+                self.again_later(kind, domain, value, attempt, move |session, state| {
+                    let _ = session.begin(state, kind, &request, Follow::Insist(domain, request.clone(), attempt + 1));
+                });
+            }
+            Follow::Undo { undo, .. } => {
+                if call.reply.is_some_and(|reply| reply.send(Ok(value.to_vec())).is_ok()) {
+                    return Ok(Vec::new());
+                }
+                let (session, value) = (Arc::clone(self), value.to_vec());
+                return Ok(vec![Box::new(move || undo(&session, &value))]);
+            }
             Follow::Barrier(sent) => {
                 (state.window.confirmed, state.window.asking) = (sent, false);
                 self.fewer.notify_waiters();
@@ -396,6 +469,51 @@ impl Session {
         Ok(async move { session.read_reply::<R>(answer.await.unwrap_or_else(|_| Err(stale()))) })
     }
 
+    /// Sends a request that frees something and that nobody waits for, again while its refusal passes. The end of the
+    /// session frees it too.
+    pub fn insist<R: Request>(&self, request: &R) {
+        if let Ok(value) = request.encode() {
+            let _ = self.begin(&mut self.lock(), R::TYPE, &value, Follow::Insist(R::DOMAIN, value.clone(), 0));
+        }
+    }
+
+    /// Calls `again` after a delay when the reply says that the broker could not execute a request.
+    fn again_later(
+        self: &Arc<Self>,
+        kind: u16,
+        domain: &str,
+        reply: &[u8],
+        attempt: u32,
+        again: impl FnOnce(&Self, &mut State) + Send + 'static,
+    ) {
+        if decode_refusal(reply).is_none_or(|refusal| !refused(kind, domain, refusal).passes()) {
+            return;
+        }
+        let session = Arc::clone(self);
+        self.core.runtime.spawn(async move {
+            let delay = session.core.delay(RETRY_BACKOFF, attempt);
+            if session.core.clock().at_most(delay, session.ended.wait()).await.is_none() {
+                again(&session, &mut session.lock());
+            }
+        });
+    }
+
+    /// Carries out a request that takes something, which `undo` frees when the caller has given up. The broker may park
+    /// it for the wait.
+    pub async fn obtain<R: Operation>(
+        self: &Arc<Self>,
+        request: &R,
+        wait: Duration,
+        undo: impl Fn(&Self, R::Reply) + Send + Sync + 'static,
+    ) -> Result<R::Reply, Error> {
+        let undo: Undo = Arc::new(move |session, value| {
+            if let Ok(reply) = R::Reply::decode(value) {
+                undo(session, reply);
+            }
+        });
+        self.start(request, Follow::Undo { undo, parks: !wait.is_zero() })?.reply::<R>(wait).await
+    }
+
     /// Carries out an operation in this session and no other. A reply that is neither a success nor a refusal ends the
     /// session.
     pub async fn exchange<R: Operation>(self: &Arc<Self>, request: &R) -> Result<R::Reply, Error> {
@@ -425,17 +543,19 @@ impl Session {
         })
     }
 
-    /// Returns as soon as no call waits for an answer, renewals and acquires in line left out.
+    /// Returns as soon as no transaction is open and no call waits for an answer, renewals, acquires in line and
+    /// parked requests left out.
     pub async fn quiet(&self) {
         let waits = |call: &Call| call.in_flight && call.kind != LeaseRenewRequest::TYPE;
-        self.until(|state| state.rpc.calls.is_empty() && !state.calls.values().any(waits)).await;
+        let idle = |state: &State| state.busy[Work::Transaction as usize] == 0 && state.rpc.calls.is_empty();
+        self.until(|state| idle(state) && !state.calls.values().any(waits)).await;
     }
 
-    /// Waits for something that `fewer` announces.
+    /// Waits for something that `fewer` announces, or for the end of the session.
     async fn until(&self, reached: impl Fn(&State) -> bool) {
         loop {
             let fewer = self.fewer.notified();
-            if reached(&self.lock()) {
+            if self.is_over() || reached(&self.lock()) {
                 return;
             }
             fewer.await;
@@ -580,26 +700,6 @@ impl Session {
         }
     }
 
-    /// Sends UNSUBSCRIBE again after a delay when the broker could not execute it.
-    fn unsubscribe_later(self: &Arc<Self>, unused: Unused, attempt: u32, refusal: Option<Refusal>) {
-        let refusal = refusal.map(|refusal| refused(unused.feed.unsubscribe, unused.feed.name, refusal));
-        if refusal.is_none_or(|refusal| !refusal.passes()) {
-            return;
-        }
-        let session = Arc::clone(self);
-        self.core.runtime.spawn(async move {
-            let delay = session.core.delay(RETRY_BACKOFF, attempt);
-            tokio::select! {
-                _ = session.ended.wait() => return,
-                () = session.core.clock().sleep(delay) => {}
-            }
-            let mut state = session.lock();
-            if !state.registrations.adopt(&unused) {
-                session.unsubscribe(&mut state, unused, attempt + 1);
-            }
-        });
-    }
-
     // Reading and writing.
 
     async fn read(self: &Arc<Self>, incoming: &mut Incoming) -> Error {
@@ -696,6 +796,10 @@ impl Session {
             }
             SubEnded::TYPE => return Ok(state.registrations.ended(decode(value)?)),
             LeaseChanged::TYPE => return Ok(self.pushed(state, domain::LEASE, value, LeaseChange::read)),
+            KvNotify::TYPE => return Ok(self.pushed(state, domain::KV, value, NoticeEvent::kv_hint)),
+            QueueNotify::TYPE => return Ok(self.pushed(state, domain::QUEUE, value, NoticeEvent::queue_hint)),
+            StreamNotify::TYPE => return Ok(self.pushed(state, domain::STREAM, value, NoticeEvent::stream_hint)),
+            ScheduleNotify::TYPE => return Ok(self.pushed(state, domain::SCHEDULE, value, NoticeEvent::occurrence)),
             NoticeNotify::TYPE => return Ok(self.pushed(state, domain::NOTICE, value, NoticeEvent::read)),
             NoticeLost::TYPE => return Ok(self.pushed(state, domain::NOTICE, value, |m| Ok(NoticeEvent::lost(&m)))),
             NoticePublishRequest::TYPE => lock(&self.core.report).refused(value)?,
@@ -804,11 +908,11 @@ impl Session {
                 return false;
             }
             let out = std::mem::take(&mut state.out);
-            let State { unsent, window, .. } = *state;
+            let State { unsent, window, busy, .. } = *state;
             lock(&self.core.report).unsure |= window.confirmed < window.published; // before a flush can see the end
             std::mem::replace(
                 &mut *state,
-                State { over: Some(reason.clone()), out, unsent, window, ..State::default() },
+                State { over: Some(reason.clone()), out, unsent, window, busy, ..State::default() },
             )
         };
         let closed = reason.code() == Code::ConnClosed;
@@ -945,9 +1049,18 @@ pub(crate) struct Pending {
     pub label: u64,
     answer: oneshot::Receiver<Answer>,
     key: Option<Key>, // of an acquire
+    undo: Option<Undo>,
 }
 
 impl Pending {
+    /// Waits until the request has left its line, at most for the request timeout.
+    pub async fn sent(&self) -> Result<(), Error> {
+        let core = &self.session.core;
+        let sent = self.session.until(|state| state.calls.get(&self.label).is_none_or(|call| call.sent.is_some()));
+        let sent = core.clock().at_most(core.options.request_timeout, sent).await;
+        sent.ok_or_else(|| failure(Code::RequestTimeout, "earlier requests are not answered"))
+    }
+
     /// Waits for the last reply, which the broker may hold back for so long.
     pub async fn reply<R: Operation>(mut self, wait: Duration) -> Result<R::Reply, Error> {
         let session = &self.session;
@@ -964,7 +1077,11 @@ impl Drop for Pending {
     fn drop(&mut self) {
         self.answer.close();
         self.session.give_up(self.label);
-        if let (Some(key), Ok(Ok(value))) = (&self.key, self.answer.try_recv()) {
+        let Ok(Ok(value)) = self.answer.try_recv() else { return };
+        if let Some(undo) = &self.undo {
+            undo(&self.session, &value);
+        }
+        if let Some(key) = &self.key {
             let then = self.session.unwanted(&mut self.session.lock(), key, &value);
             for act in then {
                 act();

@@ -1,179 +1,176 @@
-use std::collections::VecDeque;
-use std::future::poll_fn;
-use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard};
-use std::task::{Context, Poll, Waker};
+use std::sync::Arc;
+use std::time::Duration;
 
-use futures_core::Stream;
+use crate::client::Open;
+use crate::error::{Error, failure, invalid, violation};
+use crate::generated::errors::{Code, Outcome};
+use crate::generated::names::operation;
+use crate::generated::stream::{
+    StreamAppendRequest, StreamBeginReply, StreamBeginRequest, StreamCommitRequest, StreamGetMetadataRequest,
+    StreamLastRequest, StreamRollbackRequest,
+};
+use crate::operation::{Operation, Request};
+use crate::reader::{Axis, StreamRecord, widen};
+use crate::transaction::{Scope, WriteOptions};
 
-/// Items for one reader, which gets them in order and waits for those to come.
-pub(crate) struct Queue<T>(Arc<Mutex<Items<T>>>);
+/// Appends to logs and reads them. There is one log for each route such as `stream://acme/orders/17`.
+#[derive(Clone)]
+pub struct StreamClient(pub(crate) Arc<Open>);
 
-struct Items<T> {
-    unread: VecDeque<T>,
-    max: usize,
-    /// The reader waits for an item, which then needs no room.
-    waiting: bool,
-    /// The reader has looked for an item since it was last given a turn.
-    polled: bool,
-    waker: Option<Waker>,
-    ended: bool,
+/// A record that is to be appended.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct StreamEntry {
+    /// Any bytes.
+    pub body: Vec<u8>,
+    /// Any bytes, which are returned beside the body.
+    pub metadata: Vec<u8>,
+    /// What the filter of a read looks at. It is not returned with the record.
+    pub r#type: String,
 }
 
-impl<T> Clone for Queue<T> {
-    fn clone(&self) -> Self {
-        Self(Arc::clone(&self.0))
-    }
+/// What the broker knows of a log. Of one that was never written every field is 0.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StreamInfo {
+    /// The records with first <= offset < next are kept.
+    pub first: u64,
+    /// The offset of the next record.
+    pub next: u64,
+    /// The next offset of its area.
+    pub area_next: u64,
+    /// The next offset of its realm.
+    pub realm_next: u64,
+    /// At which the broker removes records, if it does.
+    pub max_age: Option<Duration>,
+    /// Of one append.
+    pub max_batch_records: u64,
+    /// Of one append.
+    pub max_batch_bytes: u64,
 }
 
-impl<T> Queue<T> {
-    pub fn new(max: usize) -> Self {
-        let items = Items { unread: VecDeque::new(), max, waiting: false, polled: false, waker: None, ended: false };
-        Self(Arc::new(Mutex::new(items)))
+impl StreamClient {
+    /// Stores records at the end of a log, all or none, and returns the offset of the first; without records the next
+    /// offset. A log has one writer at a time: this waits for its turn, at most for the request timeout.
+    ///
+    /// # Errors
+    ///
+    /// What a request has failed with. After an error with the [outcome](Error::outcome) unknown the records may have
+    /// been stored, as when this is dropped. After any other they were not.
+    pub async fn append(
+        &self,
+        route: impl AsRef<str>,
+        options: WriteOptions,
+        entries: &[StreamEntry],
+    ) -> Result<u64, Error> {
+        self.append_at(route.as_ref(), None, options, entries).await
     }
 
-    fn lock(&self) -> MutexGuard<'_, Items<T>> {
-        self.0.lock().expect("nobody panics with the lock")
-    }
-
-    /// Hands items that belong together to the reader. Without room for all of them overflow decides what it gets
-    /// instead.
-    pub fn put(&self, items: Vec<T>, overflow: impl FnOnce(&mut VecDeque<T>, Vec<T>)) {
-        let mut queue = self.lock();
-        if queue.ended {
-            return;
-        }
-        if queue.unread.len() + items.len() <= queue.max.saturating_add(queue.waiting.into()) {
-            queue.unread.extend(items);
-        } else {
-            overflow(&mut queue.unread, items);
-        }
-        wake(queue);
-    }
-
-    /// Ends the queue behind what it has, and behind one more item.
-    pub fn end(&self, last: Option<T>) {
-        let mut queue = self.lock();
-        if !queue.ended {
-            queue.unread.extend(last);
-            queue.ended = true;
-            wake(queue);
-        }
-    }
-
-    pub fn ended(&self) -> bool {
-        self.lock().ended
-    }
-
-    /// Whether the queue fills although its reader is at work. One that has stopped gets no more turns.
-    pub fn needs_turn(&self) -> bool {
-        let mut queue = self.lock();
-        let fills = (queue.max / 2 + 1..=queue.max).contains(&queue.unread.len());
-        fills && (std::mem::take(&mut queue.polled) || queue.waiting)
-    }
-
-    pub fn unread(&self) -> usize {
-        self.lock().unread.len()
-    }
-}
-
-/// Wakes the reader without the lock, because it may run at once.
-fn wake<T>(mut queue: MutexGuard<'_, Items<T>>) {
-    let waker = queue.waker.take();
-    drop(queue);
-    if let Some(waker) = waker {
-        waker.wake();
-    }
-}
-
-/// What happens, in order: a stream that can also be read by [`next`](Self::next). Dropping it ends it.
-pub struct Updates<T> {
-    queue: Queue<T>,
-    /// Is dropped together with the reader.
-    _source: Option<Box<dyn Send + Sync>>,
-}
-
-impl<T> Updates<T> {
-    pub(crate) fn new(queue: &Queue<T>, source: Option<Box<dyn Send + Sync>>) -> Self {
-        Self { queue: queue.clone(), _source: source }
-    }
-
-    /// Returns the next item, or waits for it; None behind the last one. A call that is given up takes nothing.
-    pub async fn next(&mut self) -> Option<T> {
-        poll_fn(|context| self.poll(context)).await
-    }
-
-    fn poll(&self, context: &mut Context<'_>) -> Poll<Option<T>> {
-        let mut queue = self.queue.lock();
-        let item = queue.unread.pop_front();
-        queue.waiting = item.is_none();
-        queue.polled = true;
-        if item.is_none() && !queue.ended {
-            queue.waker = Some(context.waker().clone());
-            return Poll::Pending;
-        }
-        Poll::Ready(item)
-    }
-}
-
-impl<T> Stream for Updates<T> {
-    type Item = T;
-
-    fn poll_next(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<T>> {
-        self.poll(context)
-    }
-}
-
-impl<T> Drop for Updates<T> {
-    fn drop(&mut self) {
-        let mut queue = self.queue.lock();
-        queue.ended = true;
-        queue.unread.clear();
-    }
-}
-
-/// A status that counts the changes which its reader has missed.
-pub(crate) trait Missable: Clone {
-    fn missed(&mut self) -> &mut u64;
-}
-
-/// The readers of a status.
-pub(crate) struct Readers<T>(Vec<Queue<T>>);
-
-impl<T> Default for Readers<T> {
-    fn default() -> Self {
-        Self(Vec::new())
-    }
-}
-
-impl<T: Missable + Send + 'static> Readers<T> {
-    /// Adds a reader, which begins with the current status. Nothing follows when the status is the last one.
-    pub fn follow(&mut self, max: usize, now: T, last: bool) -> Updates<T> {
-        let queue = Queue::new(max);
-        queue.put(vec![now], |_, _| {});
-        if last {
-            queue.end(None);
-        } else {
-            self.0.retain(|queue| !queue.ended());
-            self.0.push(queue.clone());
-        }
-        Updates::new(&queue, None)
-    }
-
-    /// Hands a change to every reader. One that falls behind misses the oldest changes and sees how many.
-    pub fn put(&mut self, now: &T, last: bool) {
-        self.0.retain(|queue| {
-            queue.put(vec![now.clone()], |unread, items| {
-                unread.extend(items);
-                let missed = unread.pop_front().map_or(0, |mut oldest| *oldest.missed());
-                if let Some(next) = unread.front_mut() {
-                    *next.missed() += missed + 1;
-                }
-            });
-            if last {
-                queue.end(None);
+    /// S-60.
+    async fn append_at(
+        &self,
+        route: &str,
+        expected: Option<u64>,
+        options: WriteOptions,
+        entries: &[StreamEntry],
+    ) -> Result<u64, Error> {
+        let core = self.0.core();
+        let run = async {
+            let begin = StreamBeginRequest { route: route.to_owned(), ingest_metadata: None };
+            let rollback = |reply: &StreamBeginReply| StreamRollbackRequest { append_session: reply.append_session };
+            let (scope, StreamBeginReply { append_session, data }) = Scope::begin(core, &begin, rollback).await?;
+            let Ok(first) = data.try_into().map(u64::from_be_bytes) else {
+                return Err(violation("an append session without the next offset").but(Outcome::Rejected));
+            };
+            if let Some(expected) = expected.filter(|&expected| expected != first) {
+                let text = format!("the next offset is {first}, not {expected}");
+                return Err(failure(Code::StreamConcurrencyConflict, text));
             }
-            !queue.ended()
-        });
+            for (entry, number) in entries.iter().cloned().zip(0..) {
+                let append = StreamAppendRequest {
+                    append_session,
+                    expected_offset: first.wrapping_add(number),
+                    body: entry.body,
+                    metadata: Some(entry.metadata).filter(|metadata| !metadata.is_empty()),
+                    discriminator: Some(entry.r#type).filter(|text| !text.is_empty()),
+                };
+                scope.transaction.write(&append).await?;
+            }
+            scope.commit(&StreamCommitRequest { append_session, sync: !options.buffered }).await?;
+            Ok(first)
+        };
+        core.operation(operation::STREAM_APPEND, route, Box::pin(run)).await // keeps futures of callers small
+    }
+
+    /// Returns a writer that expects an offset to be the next one of a log: 0 for a new log. Nothing is sent.
+    #[must_use]
+    pub fn writer(&self, route: impl AsRef<str>, offset: u64, options: WriteOptions) -> StreamWriter {
+        StreamWriter { streams: self.clone(), route: route.as_ref().to_owned(), offset, options }
+    }
+
+    /// Returns the latest record of a log, if there is one.
+    ///
+    /// # Errors
+    ///
+    /// What the request has failed with.
+    pub async fn last(&self, route: impl AsRef<str>) -> Result<Option<StreamRecord>, Error> {
+        let request = StreamLastRequest { route: route.as_ref().to_owned() };
+        let entry = self.describe(&request).await?.entry;
+        Ok(entry.map(|entry| StreamRecord::new(request.route, widen(entry), Axis::Resource)))
+    }
+
+    /// Describes a log.
+    ///
+    /// # Errors
+    ///
+    /// What the request has failed with.
+    pub async fn info(&self, route: impl AsRef<str>) -> Result<StreamInfo, Error> {
+        let reply = self.describe(&StreamGetMetadataRequest { route: route.as_ref().to_owned() }).await?;
+        let Some(log) = reply.metadata else { return Ok(StreamInfo::default()) };
+        let next = log.last.map_or(0, |last| last.saturating_add(1));
+        Ok(StreamInfo {
+            first: log.first.unwrap_or(next),
+            next,
+            area_next: log.area_watermark,
+            realm_next: log.realm_watermark,
+            max_age: log.ttl_seconds.map(Duration::from_secs),
+            max_batch_records: log.max_batch_events,
+            max_batch_bytes: log.max_batch_bytes,
+        })
+    }
+
+    /// Asks for something about one log. The wire would also take a pattern, and answer nothing.
+    async fn describe<R: Operation>(&self, request: &R) -> Result<R::Reply, Error> {
+        let route = request.subject();
+        StreamBeginRequest::check(route).map_err(|error| invalid(error).named(R::NAME, route))?;
+        self.0.core().ask(request).await
+    }
+}
+
+/// Appends to a log only at the offset that it expects.
+pub struct StreamWriter {
+    streams: StreamClient,
+    route: String,
+    offset: u64,
+    options: WriteOptions,
+}
+
+impl StreamWriter {
+    /// [`StreamClient::append`] at the offset of the writer, which only a success moves. So records whose outcome is
+    /// unknown can be appended again without being stored twice: for the only writer of a log, with sync, a conflict
+    /// then means that they were stored the first time.
+    ///
+    /// # Errors
+    ///
+    /// `stream.concurrency_conflict` unless the log is where the writer expects it, or as [`StreamClient::append`].
+    pub async fn append(&mut self, entries: &[StreamEntry]) -> Result<u64, Error> {
+        let first = self.streams.append_at(&self.route, Some(self.offset), self.options, entries).await?;
+        self.offset = first.saturating_add(entries.len() as u64);
+        Ok(first)
+    }
+
+    /// The offset that the writer expects to be the next one.
+    #[must_use]
+    pub fn offset(&self) -> u64 {
+        self.offset
     }
 }

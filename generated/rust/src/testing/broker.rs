@@ -21,7 +21,8 @@ use crate::operation::Message;
 use crate::testing::ManualClock;
 
 /// A broker in memory for tests of programs. It serves leases, notices and calls as the real one does, but knows no
-/// tokens, bounds or deadlines of calls, and has the faults of a network at call. A clone is the same broker.
+/// tokens, bounds or deadlines of calls, and has the faults of a network at call. KV, queues, streams and schedules
+/// need a real broker, such as `fitzd --storage=memory`. A clone is the same broker.
 #[derive(Clone)]
 pub struct TestBroker(Arc<Broker>);
 

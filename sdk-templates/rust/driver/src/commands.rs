@@ -10,10 +10,11 @@ use serde_json::{Value, json};
 use crate::driver::{Call, Failure, Handle, Listing, Outcome, hello};
 use crate::streams::{Ahead, Items};
 use crate::values::{
-    describe_error, entry, from_hex, hex, inventory_change, lease, lease_change, notice_event, notice_refusal,
-    observer_state, observer_status, read_vector, snapshot, status, whole_ms,
+    describe_error, entry, hex, inventory_change, lease, lease_change, notice_event, notice_refusal, observer_state,
+    observer_status, read_vector, snapshot, status, whole_ms,
 };
 use crate::workers::Handlers;
+use crate::{kv, logs, queues, schedules};
 
 /// How many changes of a subscription are read ahead, so that a runner that reads none loses none to an overflow.
 const SUBSCRIPTION_AHEAD: usize = 1 << 12;
@@ -26,6 +27,7 @@ macro_rules! set {
         })*
     };
 }
+pub(crate) use set;
 
 pub async fn run(command: &str, call: &Call) -> Outcome {
     let driver = &call.driver;
@@ -47,8 +49,7 @@ pub async fn run(command: &str, call: &Call) -> Outcome {
             Ok(Value::Null)
         }
         "method.call" => {
-            let given = call.args.get("values").and_then(Value::as_array);
-            let values: Vec<&str> = given.into_iter().flatten().filter_map(Value::as_str).collect();
+            let values: Vec<&str> = call.list("values").filter_map(Value::as_str).collect();
             let values = fitzwire::testing::call_method(&client(call)?, &call.word("method"), &values).await?;
             Ok(json!({ "values": values }))
         }
@@ -60,17 +61,21 @@ pub async fn run(command: &str, call: &Call) -> Outcome {
             Some(("sub", act)) => sub_command(act, call).await,
             Some(("notice", act)) => notice_command(act, call).await,
             Some(("rpc", act)) => rpc_command(act, call).await,
+            Some(("kv", act)) => kv::command(act, call).await,
+            Some(("queue", act)) => queues::command(act, call).await,
+            Some(("stream", act)) => logs::command(act, call).await,
+            Some(("schedule", act)) => schedules::command(act, call).await,
             Some(("obs", act)) => observer_command(act, call).await,
             _ => unsupported(command),
         },
     }
 }
 
-fn unsupported(command: &str) -> Outcome {
+pub fn unsupported(command: &str) -> Outcome {
     Err(Failure::Unsupported(command.to_owned()))
 }
 
-fn mistake<T>(call: &Call) -> Result<T, Failure> {
+pub fn mistake<T>(call: &Call) -> Result<T, Failure> {
     Err(Failure::Mistake(format!("{:?} is a handle of another kind", call.of)))
 }
 
@@ -106,7 +111,7 @@ fn stats(call: &Call) -> Value {
 
 // Clients.
 
-fn client(call: &Call) -> Result<Client, Failure> {
+pub fn client(call: &Call) -> Result<Client, Failure> {
     if let Handle::Client(client) = call.handle(&call.of)? { Ok(client) } else { mistake(call) }
 }
 
@@ -243,15 +248,17 @@ async fn lease_command(act: &str, call: &Call) -> Outcome {
             Ok(written)
         }
         "run" => run_scoped(call, route).await,
-        "finish" => {
-            let result = call.text("fail").map_or(Ok(()), Err);
-            if call.driver.end_body(&call.of, result) {
-                return Ok(Value::Null);
-            }
-            Err(Failure::Mistake(format!("no body runs: {}", call.of)))
-        }
+        "finish" => finish_body(call),
         _ => unsupported(act),
     }
+}
+
+/// Ends the body of a scoped form.
+pub fn finish_body(call: &Call) -> Outcome {
+    if call.driver.end_body(&call.of, call.text("fail").map_or(Ok(()), Err)) {
+        return Ok(Value::Null);
+    }
+    Err(Failure::Mistake(format!("no body runs: {}", call.of)))
 }
 
 /// Keeps a lease and reports its loss.
@@ -335,14 +342,14 @@ fn close(call: &Call) -> Outcome {
     Ok(Value::Null)
 }
 
-fn subscribe_options(call: &Call) -> Result<SubscribeOptions, Failure> {
+pub fn subscribe_options(call: &Call) -> Result<SubscribeOptions, Failure> {
     let mut options = SubscribeOptions::default();
     set!(call, options, number "buffer" => buffer,);
     Ok(options)
 }
 
 /// Keeps a subscription and reports its end.
-fn keep_subscription<T: Send + 'static>(call: &Call, items: impl Items<T>, write: fn(T) -> Value) {
+pub fn keep_subscription<T: Send + 'static>(call: &Call, items: impl Items<T>, write: fn(T) -> Value) {
     let events = call.clone();
     let ended = move |error| events.emit("sub.ended", describe_error(&error));
     call.keep(Handle::Stream(Ahead::new(SUBSCRIPTION_AHEAD, !call.flag("paused"), || items, write, ended)));
@@ -351,7 +358,7 @@ fn keep_subscription<T: Send + 'static>(call: &Call, items: impl Items<T>, write
 async fn notice_command(act: &str, call: &Call) -> Outcome {
     let notices = client(call)?.notice().clone();
     match act {
-        "publish" => notices.publish(call.word("route"), from_hex(&call.word("bytes"))?).await?,
+        "publish" => notices.publish(call.word("route"), call.bytes("bytes")?).await?,
         "flush" => {
             let refusals: Vec<_> = notices.flush().await?.iter().map(notice_refusal).collect();
             return Ok(json!({ "refusals": refusals }));
@@ -442,7 +449,7 @@ fn open_observer(call: &Call) -> Outcome {
 // Calls.
 
 async fn rpc_command(act: &str, call: &Call) -> Outcome {
-    let (route, body) = (call.word("route"), from_hex(&call.word("bytes"))?);
+    let (route, body) = (call.word("route"), call.bytes("bytes")?);
     let request = call.number("request")?.unwrap_or_default();
     let write = |frame: Vec<u8>| json!({ "bytes": hex(&frame) });
     let worker = || match call.handle(&call.of)? {

@@ -3,14 +3,18 @@ use std::io::Write;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use fitzwire::{Client, Error, InventoryObserver, Lease, LeaseClient, RpcWorker};
+use fitzwire::{
+    Client, Error, InventoryObserver, KvTransaction, Lease, LeaseClient, QueueConsumer, QueueMessage, RpcWorker,
+    StreamWriter,
+};
 use serde_json::{Map, Value, json};
 use tokio::sync::oneshot;
 
 use crate::commands;
+use crate::queues::Deliveries;
 use crate::streams::Ahead;
 use crate::time::Time;
-use crate::values::describe;
+use crate::values::{describe, from_hex};
 use crate::workers::Handlers;
 
 /// A listing that is read page by page.
@@ -34,6 +38,9 @@ pub enum Handle {
     Stream(Ahead),
     Observer(Arc<InventoryObserver>),
     Worker(Arc<RpcWorker>, Arc<Handlers>),
+    Transaction(KvTransaction),
+    Consumer(Arc<QueueConsumer>, Arc<Deliveries>),
+    Writer(Arc<tokio::sync::Mutex<StreamWriter>>),
 }
 
 /// Why a command has failed.
@@ -68,6 +75,10 @@ struct State {
 pub struct Driver {
     state: Mutex<State>,
     pub time: Time,
+    /// The latest delivery of each id.
+    pub messages: Mutex<HashMap<u64, QueueMessage>>,
+    /// Of the readers of records, by handle.
+    pub positions: Mutex<HashMap<String, u64>>,
 }
 
 /// A command that runs.
@@ -86,7 +97,8 @@ const KNOWN: &str = " url mode route selector cursor_of dir bytes fail token_fil
     client_key owner_id token tokens seed wait_for_broker manual_renew heed paused include_renewals id n in_flight \
     queue status_events page_size buffer change_buffer max_items queue_bytes max_frame reconcile_jitter connect_timeout_ms \
     request_timeout_ms close_timeout_ms ttl_ms wait_ms expected_ttl_ms reconcile_min_ms reconcile_max_ms wall_shift_ms \
-    to_ms method values timeout_ms concurrency request crash ";
+    to_ms method values timeout_ms concurrency request crash key prefix start end reverse buffered read_only message \
+    delay_ms count reservation_ms stuck entries offset follow from types except_types type_prefix cron single ";
 
 impl Call {
     /// Returns a text, None when it is missing.
@@ -97,6 +109,21 @@ impl Call {
     /// Returns a route, selector or another text, empty when it is missing.
     pub fn word(&self, name: &str) -> String {
         self.text(name).unwrap_or_default()
+    }
+
+    /// Returns bytes that are written as hex, empty when they are missing.
+    pub fn bytes(&self, name: &str) -> Result<Vec<u8>, Failure> {
+        from_hex(&self.word(name))
+    }
+
+    /// Returns the items of a list, none when it is missing.
+    pub fn list(&self, name: &str) -> impl Iterator<Item = &Value> {
+        self.args.get(name).and_then(Value::as_array).into_iter().flatten()
+    }
+
+    /// Reads each of the entries, which have arguments of their own.
+    pub fn entries<T>(&self, read: fn(&Self) -> Result<T, Failure>) -> Result<Vec<T>, Failure> {
+        self.list("entries").map(|entry| read(&Self { args: arguments(entry), ..self.clone() })).collect()
     }
 
     pub fn flag(&self, name: &str) -> bool {
@@ -147,7 +174,12 @@ impl Call {
 
 impl Driver {
     pub fn new() -> Arc<Self> {
-        let driver = Arc::new(Self { state: Mutex::default(), time: Time::default() });
+        let driver = Arc::new(Self {
+            state: Mutex::default(),
+            time: Time::default(),
+            messages: Mutex::default(),
+            positions: Mutex::default(),
+        });
         let mut hello = hello();
         hello["ev"] = "hello".into();
         Self::write(&hello);
@@ -155,7 +187,7 @@ impl Driver {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("nobody panics with the lock")
+        lock(&self.state)
     }
 
     pub fn write(line: &Value) {
@@ -171,11 +203,9 @@ impl Driver {
             return false;
         };
         let word = |name: &str| line[name].as_str().map(str::to_owned);
-        let mut args = line["args"].as_object().cloned().unwrap_or_default();
-        args.retain(|_, value| !value.is_null());
         let call = Call {
             driver: Arc::clone(self),
-            args,
+            args: arguments(&line["args"]),
             name: word("as").unwrap_or_default(),
             of: word("of").or_else(|| word("client")).unwrap_or_default(),
         };
@@ -259,6 +289,17 @@ impl Driver {
     }
 }
 
+/// Returns the keys of an object that are not null.
+fn arguments(object: &Value) -> Map<String, Value> {
+    let mut args = object.as_object().cloned().unwrap_or_default();
+    args.retain(|_, value| !value.is_null());
+    args
+}
+
+pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().expect("nobody panics with the lock")
+}
+
 async fn run(command: &str, call: Call) -> Outcome {
     if let Some(unknown) = call.args.keys().find(|name| !KNOWN.contains(&format!(" {name} "))) {
         return Err(Failure::Mistake(format!("no command has the argument {unknown}")));
@@ -274,7 +315,7 @@ pub fn hello() -> Value {
         "language": "rust",
         "features": [
             "virtual", "real", "labels", "tcp", "ws", "lease", "scoped", "list", "sub", "obs", "vectors", "stats",
-            "rng", "wall", "token", "tokens", "tls", "method", "notice", "rpc",
+            "rng", "wall", "token", "tokens", "tls", "method", "notice", "rpc", "kv", "queue", "stream", "schedule",
         ],
     })
 }

@@ -3,6 +3,10 @@
 
 mod commands;
 mod driver;
+mod kv;
+mod logs;
+mod queues;
+mod schedules;
 mod streams;
 mod time;
 mod values;

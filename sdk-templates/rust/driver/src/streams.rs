@@ -24,6 +24,17 @@ impl Items<NoticeEvent> for NoticeSubscription {
     }
 }
 
+/// Returns the items of a stream, and leaves it behind the nth.
+pub async fn gather<T>(mut all: Updates<Result<T, Error>>, n: Option<usize>, write: fn(T) -> Value) -> Outcome {
+    let mut items = Vec::new();
+    while n != Some(items.len())
+        && let Some(item) = all.next().await
+    {
+        items.push(write(item?));
+    }
+    Ok(json!({ "items": items }))
+}
+
 #[derive(Default)]
 struct Read {
     items: VecDeque<Value>,

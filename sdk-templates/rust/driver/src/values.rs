@@ -3,7 +3,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use fitzwire::testing::{Form, RECORDS, decode_refusal, push_record, split_records};
 use fitzwire::{
     Class, ConnStatus, Inventory, InventoryChange, Lease, LeaseChange, LeaseEntry, NoticeEvent, NoticeRefusal,
-    ObserverStatus,
+    ObserverStatus, QueueBacklog,
 };
 use serde_json::{Value, json};
 
@@ -162,7 +162,11 @@ pub fn observer_status(status: &ObserverStatus) -> Value {
 
 pub fn notice_event(event: NoticeEvent) -> Value {
     match event {
-        NoticeEvent::Notice(notice) => json!({ "route": notice.route, "bytes": hex(&notice.body) }),
+        NoticeEvent::Notice(notice) => {
+            let counts =
+                |one: QueueBacklog| json!({ "ready": one.ready, "delayed": one.delayed, "reserved": one.reserved });
+            json!({ "route": notice.route, "bytes": hex(&notice.body), "backlog": notice.backlog.map(counts) })
+        }
         NoticeEvent::Gap(gap) => json!({ "gap": { "reason": gap.reason.as_str(), "lost": gap.lost } }),
         _ => Value::Null,
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
-use super::{Follow, Pending, Session, State, decode, push};
+use super::{Follow, Pending, Session, State, Work, decode, push};
 use crate::call::{late, read_failure};
 use crate::clock::Once;
 use crate::codec::{Record, push_record};
@@ -21,7 +21,7 @@ use crate::generated::rpc::{
 use crate::generated::session::capability;
 use crate::operation::Request;
 use crate::registration::Then;
-use crate::stream::Queue;
+use crate::updates::Queue;
 use crate::worker::Worker;
 
 type Id = [u8; 16];
@@ -158,7 +158,7 @@ impl Invocation {
 
 impl Session {
     fn check_rpc(&self) -> Result<(), Error> {
-        if self.capabilities & capability::RPC_CANCELLATION == 0 {
+        if !self.can(capability::RPC_CANCELLATION) {
             return Err(failure(Code::ConnUnsupported, "the broker serves no calls that can be cancelled"));
         }
         Ok(())
@@ -235,7 +235,7 @@ impl Session {
         let state = &mut *self.lock();
         let (label, answer) = self.begin(state, RpcSubscribeWorkerRequest::TYPE, &value, Follow::Enlist)?;
         state.rpc.workers.insert(label, Enlistment { worker: Arc::clone(worker), withdrawn: false });
-        Ok(Pending { session: Arc::clone(self), label, answer, key: None })
+        Ok(Pending { session: Arc::clone(self), label, answer, key: None, undo: None })
     }
 
     /// Sends the 301 of a registration, once. Calls may come until its reply.
@@ -250,13 +250,14 @@ impl Session {
         }
     }
 
-    /// Lets a session that is being left get no more calls, and waits for its handlers.
+    /// Lets a session that is being left get no more calls and messages, and waits for its handlers.
     pub async fn finish_serving(&self) {
+        self.finishing.set(());
         let labels: Vec<u64> = self.lock().rpc.workers.keys().copied().collect();
         for label in labels {
             self.withdraw(label);
         }
-        self.until(|state| !state.rpc.is_serving()).await;
+        self.until(|state| !state.rpc.is_serving() && state.busy[Work::Delivery as usize] == 0).await;
     }
 
     /// Waits until no call can come for a registration.

@@ -1,0 +1,79 @@
+use fitzwire::{KvChange, KvClient, KvPair, KvTransaction, ScanOptions, WriteOptions};
+use serde_json::{Value, json};
+
+use crate::commands::{finish_body, keep_subscription, mistake, subscribe_options, unsupported};
+use crate::driver::{Call, Failure, Handle, Outcome};
+use crate::streams::gather;
+use crate::values::{hex, notice_event};
+
+pub fn write_options(call: &Call) -> WriteOptions {
+    WriteOptions::default().buffered(call.flag("buffered"))
+}
+
+fn scan_options(call: &Call) -> Result<ScanOptions, Failure> {
+    let keys = ScanOptions::default().prefix(call.bytes("prefix")?).start(call.bytes("start")?).end(call.bytes("end")?);
+    Ok(keys.reverse(call.flag("reverse")).page_size(call.number("page_size")?))
+}
+
+fn found(value: Option<Vec<u8>>) -> Value {
+    json!({ "bytes": value.as_deref().map(hex) })
+}
+
+fn pair(pair: KvPair) -> Value {
+    json!({ "key": hex(&pair.key), "bytes": hex(&pair.value) })
+}
+
+fn changes(changes: Vec<KvChange>) -> Value {
+    let write = |change: KvChange| json!({ "key": hex(&change.key), "bytes": change.value.as_deref().map(hex) });
+    json!({ "changes": changes.into_iter().map(write).collect::<Value>() })
+}
+
+pub async fn command(act: &str, call: &Call) -> Outcome {
+    match call.handle(&call.of)? {
+        Handle::Client(client) => with_client(act, call, client.kv()).await,
+        Handle::Transaction(tx) => in_transaction(act, call, &tx).await,
+        _ => mistake(call),
+    }
+}
+
+async fn with_client(act: &str, call: &Call, kv: &KvClient) -> Outcome {
+    let (route, key, value, options) =
+        (call.word("route"), call.bytes("key")?, call.bytes("bytes")?, write_options(call));
+    let body = async |tx| {
+        let finished = call.driver.begin_body(&call.name);
+        call.keep(Handle::Transaction(tx));
+        call.emit("kv.body", json!({}));
+        finished.await.unwrap_or(Ok(())).map_err(Failure::Native)
+    };
+    match act {
+        "run" if call.flag("read_only") => kv.view(route, body).await?,
+        "run" => kv.update(route, options, body).await?,
+        "get" => return Ok(found(kv.get(route, key).await?)),
+        "put" => kv.put(route, key, value, options).await?,
+        "insert" => kv.insert(route, key, value, options).await?,
+        "delete" => kv.delete(route, key, options).await?,
+        "scan" => return gather(kv.scan(route, scan_options(call)?), call.number("n")?, pair).await,
+        "watch" => {
+            let hints = kv.watch(call.word("selector"), subscribe_options(call)?).await?;
+            keep_subscription(call, hints, notice_event);
+        }
+        "watch_prefix" => keep_subscription(call, kv.watch_prefix(route, call.bytes("prefix")?), changes),
+        _ => return unsupported(act),
+    }
+    Ok(Value::Null)
+}
+
+async fn in_transaction(act: &str, call: &Call, tx: &KvTransaction) -> Outcome {
+    let (key, value) = (call.bytes("key")?, call.bytes("bytes")?);
+    match act {
+        "finish" => return finish_body(call),
+        "get" => return Ok(found(tx.get(key).await?)),
+        "put" => tx.put(key, value).await?,
+        "insert" => tx.insert(key, value).await?,
+        "delete" => tx.delete(key).await?,
+        "delete_range" => tx.delete_range(call.bytes("start")?, call.bytes("end")?).await?,
+        "scan" => return gather(tx.scan(scan_options(call)?), call.number("n")?, pair).await,
+        _ => return unsupported(act),
+    }
+    Ok(Value::Null)
+}

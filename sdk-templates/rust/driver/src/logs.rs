@@ -1,0 +1,102 @@
+//! The commands of the domain stream.
+
+use std::future::poll_fn;
+use std::pin::pin;
+use std::sync::Arc;
+
+use fitzwire::{Error, ReadOptions, StreamEntry, StreamReader, StreamRecord};
+use serde_json::{Value, json};
+
+use crate::commands::{client, keep_subscription, mistake, unsupported};
+use crate::driver::{Call, Failure, Handle, Outcome, lock};
+use crate::kv::write_options;
+use crate::streams::Items;
+use crate::values::{hex, since_epoch, whole_ms};
+
+/// A reader whose position can be asked for while it waits, with the command that has made it.
+struct Reader(StreamReader, Call);
+
+impl Items<StreamRecord> for Reader {
+    async fn next(&mut self) -> Option<Result<StreamRecord, Error>> {
+        poll_fn(|context| {
+            let polled = pin!(self.0.next()).poll(context);
+            lock(&self.1.driver.positions).insert(self.1.name.clone(), self.0.position());
+            polled
+        })
+        .await
+    }
+}
+
+fn entry(call: &Call) -> Result<StreamEntry, Failure> {
+    Ok(StreamEntry { body: call.bytes("bytes")?, metadata: call.bytes("metadata")?, r#type: call.word("type") })
+}
+
+fn record(record: StreamRecord) -> Value {
+    json!({
+        "route": record.route,
+        "offset": record.offset,
+        "area_offset": record.area_offset,
+        "realm_offset": record.realm_offset,
+        "global_offset": record.global_offset,
+        "position": record.position,
+        "bytes": hex(&record.body),
+        "metadata": hex(&record.metadata),
+        "created_at_ms": since_epoch(record.created_at),
+    })
+}
+
+pub async fn command(act: &str, call: &Call) -> Outcome {
+    let (route, entries) = (call.word("route"), call.entries(entry)?);
+    match act {
+        "append" => match call.handle(&call.of)? {
+            Handle::Client(client) => {
+                Ok(json!({ "offset": client.stream().append(route, write_options(call), &entries).await? }))
+            }
+            Handle::Writer(writer) => {
+                let mut writer = writer.lock().await;
+                let offset = writer.append(&entries).await?;
+                Ok(json!({ "offset": offset, "next": writer.offset() }))
+            }
+            _ => mistake(call),
+        },
+        "writer" => {
+            let offset = call.number("offset")?.unwrap_or_default();
+            let writer = client(call)?.stream().writer(route, offset, write_options(call));
+            call.keep(Handle::Writer(Arc::new(writer.into())));
+            Ok(Value::Null)
+        }
+        "read" => open_reader(call),
+        "position" => match lock(&call.driver.positions).get(&call.of) {
+            Some(position) => Ok(json!({ "position": position })),
+            None => mistake(call),
+        },
+        "last" => Ok(client(call)?.stream().last(route).await?.map_or(Value::Null, record)),
+        "info" => {
+            let info = client(call)?.stream().info(route).await?;
+            Ok(json!({
+                "first": info.first,
+                "next": info.next,
+                "area_next": info.area_next,
+                "realm_next": info.realm_next,
+                "max_age_ms": info.max_age.map_or(0, whole_ms),
+                "max_batch_records": info.max_batch_records,
+                "max_batch_bytes": info.max_batch_bytes,
+            }))
+        }
+        _ => unsupported(act),
+    }
+}
+
+fn open_reader(call: &Call) -> Outcome {
+    let options = ReadOptions::default()
+        .from(call.number("from")?.unwrap_or_default())
+        .types(call.list("types").filter_map(Value::as_str))
+        .except_types(call.list("except_types").filter_map(Value::as_str))
+        .type_prefix(call.word("type_prefix"))
+        .page_size(call.number("page_size")?);
+    let (streams, selector) = (client(call)?.stream().clone(), call.word("selector"));
+    let reader = if call.flag("follow") { streams.follow(selector, options) } else { streams.read(selector, options) };
+    lock(&call.driver.positions).insert(call.name.clone(), reader.position());
+    keep_subscription(call, Reader(reader, call.clone()), record);
+    Ok(Value::Null)
+}

@@ -1,0 +1,92 @@
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex};
+
+use fitzwire::{ConsumeOptions, QueueMessage, ReceiveOptions, SendOptions};
+use serde_json::{Value, json};
+use tokio::sync::oneshot;
+
+use crate::commands::{client, keep_subscription, mistake, set, subscribe_options, unsupported};
+use crate::driver::{Call, Failure, Handle, Outcome, lock};
+use crate::values::{hex, notice_event};
+
+type Handled = Result<(), Box<dyn std::error::Error + Send + Sync>>;
+
+/// How the handlers of a consumer end, by the ids of their messages.
+pub type Deliveries = Mutex<HashMap<u64, oneshot::Sender<Handled>>>;
+
+/// Reports a handler that is dropped before the runner has ended it.
+struct Watched(Option<Call>, u64);
+
+impl Drop for Watched {
+    fn drop(&mut self) {
+        if let Some(events) = &self.0 {
+            events.emit("queue.cancelled", json!({ "message": self.1.to_string() }));
+        }
+    }
+}
+
+async fn handle(deliveries: Arc<Deliveries>, events: Call, message: QueueMessage) -> Handled {
+    let (finish, finished) = oneshot::channel();
+    lock(&deliveries).insert(message.id, finish);
+    let mut watched = Watched(Some(events.clone()), message.id);
+    events.emit("queue.message", keep(&events, message));
+    let handled = finished.await;
+    watched.0 = None;
+    handled.expect("the runner has not asked for a crash")
+}
+
+/// Keeps the latest delivery of a message under its id.
+fn keep(call: &Call, message: QueueMessage) -> Value {
+    let written = json!({ "message": message.id.to_string(), "route": message.route, "bytes": hex(&message.body) });
+    lock(&call.driver.messages).insert(message.id, message);
+    written
+}
+
+pub async fn command(act: &str, call: &Call) -> Outcome {
+    let (selector, id) = (call.word("selector"), call.number("message")?.unwrap_or_default());
+    let unknown = || Failure::Mistake(format!("no such message or handler: {id}"));
+    let message = || lock(&call.driver.messages).get(&id).cloned().ok_or_else(unknown);
+    let consumer = || match call.handle(&call.of)? {
+        Handle::Consumer(consumer, deliveries) => Ok((consumer, deliveries)),
+        _ => mistake(call),
+    };
+    match act {
+        "send" => {
+            let options = SendOptions::default().delay(call.ms("delay_ms")?.unwrap_or_default());
+            let id = client(call)?.queue().send(call.word("route"), call.bytes("bytes")?, options).await?;
+            return Ok(json!({ "message": id.to_string() }));
+        }
+        "receive" => {
+            let mut options = ReceiveOptions::default();
+            set!(call, options, number "count" => count, ms "wait_ms" => wait, ms "reservation_ms" => reservation,);
+            let messages = client(call)?.queue().receive(selector, options).await?;
+            return Ok(json!({ "items": messages.into_iter().map(|one| keep(call, one)).collect::<Value>() }));
+        }
+        "extend" => message()?.extend(call.ms("reservation_ms")?.unwrap_or_default()).await?,
+        "complete" => message()?.complete().await?,
+        "subscribe" => {
+            let hints = client(call)?.queue().subscribe(selector, subscribe_options(call)?).await?;
+            keep_subscription(call, hints, notice_event);
+        }
+        "consume" => {
+            let mut options = ConsumeOptions::default();
+            set!(call, options, number "concurrency" => concurrency, ms "reservation_ms" => reservation,);
+            let deliveries = Arc::<Deliveries>::default();
+            let (shared, events) = (Arc::clone(&deliveries), call.clone());
+            let handler = move |message| handle(Arc::clone(&shared), events.clone(), message);
+            let consumer = client(call)?.queue().consume(selector, handler, options).await?;
+            call.keep(Handle::Consumer(Arc::new(consumer), deliveries));
+        }
+        "finish" => {
+            let finish = lock(&consumer()?.1).remove(&id).ok_or_else(unknown)?;
+            if !call.flag("crash") {
+                let _ = finish.send(call.text("fail").map_or(Ok(()), |text| Err(text.into()))); // it may be dropped
+            }
+        }
+        "wait" => consumer()?.0.wait().await?,
+        "drain" => consumer()?.0.drain().await?,
+        "close" => consumer()?.0.close(),
+        _ => return unsupported(act),
+    }
+    Ok(Value::Null)
+}

@@ -1,0 +1,86 @@
+//! The patterns of docs/guides/kv.md.
+
+use fitzwire::{KvClient, ScanOptions, WriteOptions};
+
+use crate::{Result, number, text};
+
+const CONFIG: &str = "kv://acme/config/web";
+const USERS: &str = "kv://acme/shop/users";
+
+pub async fn run(kv: &KvClient) -> Result {
+    configure(kv).await?;
+    for _ in 0..2 {
+        println!("green to red: {}", compare_and_set(kv, CONFIG, "theme/colour", "green", "red").await?);
+    }
+    for _ in 0..3 {
+        println!("visits: {}", increment(kv, "kv://acme/counters/web", "visits").await?);
+    }
+    list_users(kv).await
+}
+
+async fn configure(kv: &KvClient) -> Result {
+    kv.put(CONFIG, "theme/colour", "blue", WriteOptions::default()).await?;
+    let mut watch = kv.watch_prefix(CONFIG, "theme/");
+    while let Some(changes) = watch.next().await {
+        for change in changes? {
+            let value = text(&change.value.unwrap_or_default());
+            println!("{} is {value}", text(&change.key));
+            if value == "green" {
+                return Ok(()); // a service would watch on
+            }
+        }
+        // This could be any other program.
+        kv.put(CONFIG, "theme/colour", "green", WriteOptions::default()).await?;
+    }
+    Ok(())
+}
+
+async fn compare_and_set(kv: &KvClient, route: &str, key: &str, from: &str, to: &str) -> Result<bool> {
+    kv.update(route, WriteOptions::default(), async |tx| {
+        let same = tx.get(key).await?.is_some_and(|value| value == from.as_bytes());
+        if same {
+            tx.put(key, to).await?;
+        }
+        Ok(same)
+    })
+    .await
+}
+
+async fn increment(kv: &KvClient, route: &str, key: &str) -> Result<u64> {
+    kv.update(route, WriteOptions::default(), async |tx| {
+        let count = number(tx.get(key).await?)? + 1;
+        tx.put(key, count.to_string()).await?;
+        Ok(count)
+    })
+    .await
+}
+
+async fn list_users(kv: &KvClient) -> Result {
+    kv.update(USERS, WriteOptions::default(), async |tx| -> Result {
+        for i in 0..250 {
+            tx.put(format!("user/{i:03}"), "").await?;
+        }
+        Ok(())
+    })
+    .await?;
+    let mut next = Some(Vec::new());
+    while let Some(start) = next {
+        let keys;
+        (keys, next) = page(kv, start, 100).await?;
+        println!("{} to {}", keys[0], keys[keys.len() - 1]);
+    }
+    Ok(())
+}
+
+/// Returns keys from start on, and the start of the next page, if there is one.
+async fn page(kv: &KvClient, start: Vec<u8>, size: u32) -> Result<(Vec<String>, Option<Vec<u8>>)> {
+    let mut pairs = kv.scan(USERS, ScanOptions::default().prefix("user/").start(start).page_size(size + 1));
+    let mut keys = Vec::new();
+    while let Some(pair) = pairs.next().await.transpose()? {
+        if keys.len() == size as usize {
+            return Ok((keys, Some(pair.key)));
+        }
+        keys.push(text(&pair.key));
+    }
+    Ok((keys, None))
+}
