@@ -166,7 +166,9 @@ func BenchmarkRead(b *testing.B) {
 			for i := range total / c.commit {
 				reader.commit(fmt.Sprint("stream://r/a/", i%c.resources), c.commit, false)
 			}
-			x.store.Flush()
+			for range 3 { // meanwhile the engine compacts what was written, which is no cost of reading
+				reader.readAll(b, "stream://r/a/*", total)
+			}
 			b.Run("resource", func(b *testing.B) {
 				rate(b, total, func() {
 					for i := range c.resources {
