@@ -186,7 +186,7 @@ func (r *reader) value(record, start int, typ wire.MessageType, value []byte) {
 	if info.Class == wire.Request && r.from == FromBroker && r.refusal(start, value) {
 		return
 	}
-	layout, ok := wire.FindLayout(typ, part(info, r.from))
+	layout, ok := fitting(typ, r.from, value)
 	if !ok { // a message whose success is not answered
 		r.add(start, len(value), "value", codec.TypeBytes.String(), fmt.Sprintf("%x", value), "")
 		r.fail(&Problem{Offset: start, Effect: sdk.CodeProtocolViolation, Text: "this message has no such value"})
@@ -205,15 +205,23 @@ func (r *reader) value(record, start int, typ wire.MessageType, value []byte) {
 	}
 }
 
-// part reports which value of a message number a side sends.
-func part(info wire.MessageInfo, from Side) wire.Part {
-	switch {
-	case info.Class != wire.Request:
-		return wire.Alone
-	case from == FromBroker:
-		return wire.Success
+// fitting returns the layout of a value from a side. Where a reply has several, its request chooses; without that it is the first that has
+// no mistake, or else the one with the latest.
+func fitting(typ wire.MessageType, from Side, value []byte) (best wire.MessageLayout, found bool) {
+	latest := 0
+	for _, m := range wire.Messages {
+		if m.Type != typ || from == FromClient && !m.ToBroker || from == FromBroker && !m.ToClient {
+			continue
+		}
+		_, mistake := codec.Annotate(m.Layout, value)
+		if mistake == nil {
+			return m, true
+		}
+		if !found || mistake.Offset > latest {
+			best, found, latest = m, true, mistake.Offset
+		}
 	}
-	return wire.Ask
+	return best, found
 }
 
 func (r *reader) mistake(start int, info wire.MessageInfo, mistake *codec.Error) {

@@ -2,6 +2,9 @@ package decode
 
 import (
 	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +13,7 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/codec"
+	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/reference"
 )
@@ -32,25 +36,50 @@ func covers(t interface{ Fatalf(string, ...any) }, data []byte, r Report) {
 	}
 }
 
-// Every byte of every vector of the reference has a name; vectors of domains that are not built are reported as such.
+// Every byte of every vector of the reference has a name. One shows the long form of a type with a number that is no message.
 func TestVectors(t *testing.T) {
 	vectors := slices.Concat(reference.Rows(t, (*reference.Docs).WireVectors), reference.Rows(t, (*reference.Docs).LeaseVectors))
-	built := 0
 	for _, v := range vectors {
 		for _, data := range v.Bytes {
 			r := Message(data, Either)
-			covers(t, data, r)
-			if r.Problem == nil {
-				built++
-				continue
-			}
-			if !strings.Contains(r.Problem.Text, "is no message of the protocol") {
+			if covers(t, data, r); r.Problem != nil && !strings.HasPrefix(r.Problem.Text, "message 255 is no message") {
 				t.Errorf("%s: %+v", v.ID, r.Problem)
 			}
 		}
 	}
-	if built < 25 {
-		t.Errorf("only %d vectors are of messages that are built", built)
+}
+
+// Every golden vector that is accepted has the name of its message, also a reply in the second of two layouts.
+func TestGoldenVectors(t *testing.T) {
+	for domain := range route.ByScheme {
+		var file struct {
+			Vectors []struct {
+				ID, Message, Dir, Verdict string
+				Bytes                     any // digits, or for the largest ones a list of parts
+			}
+		}
+		text, err := os.ReadFile("../../../generated/vectors/" + domain + ".json")
+		if err := errors.Join(err, json.Unmarshal(text, &file)); err != nil || len(file.Vectors) == 0 {
+			t.Fatal(domain, err)
+		}
+		for _, v := range file.Vectors {
+			digits, _ := v.Bytes.(string)
+			parts, _ := v.Bytes.([]any)
+			for _, part := range parts {
+				part := part.(map[string]any)
+				digits += strings.Repeat(part["hex"].(string), int(part["times"].(float64)))
+			}
+			data, err := hex.DecodeString(digits)
+			if err != nil {
+				t.Fatal(v.ID, err)
+			}
+			r := Message(data, map[string]Side{"up": FromClient, "down": FromBroker}[v.Dir])
+			covers(t, data, r)
+			name := strings.Replace(v.Message, "rpc.invoke", "rpc.call", 1) // they share a number, which has one name
+			if v.Verdict == "accept" && (r.Problem != nil || !strings.HasSuffix(r.Spans[0].Value, " "+name)) {
+				t.Errorf("%s: %+v: %+v", v.ID, r.Spans[0], r.Problem)
+			}
+		}
 	}
 }
 
@@ -134,14 +163,16 @@ func TestAgreesWithTheDecoder(t *testing.T) {
 		value := rapid.SliceOfN(rapid.Byte(), 0, 60).Draw(t, "value")
 		from := FromClient
 		info, _ := wire.LookupMessage(layout.Type)
-		if layout.Part == wire.Success || !info.ToBroker {
+		if !layout.ToBroker {
 			from = FromBroker
 		}
 		data := codec.AppendRecord(nil, uint16(layout.Type), value)
 		r := Message(data, from)
 		covers(t, data, r)
 		_, refused := wire.DecodeRefusal(value)
-		strict := layout.NewView().DecodeValue(value) == nil || refused && layout.Part == wire.Success
+		strict := refused && info.Class == wire.Request && from == FromBroker || slices.ContainsFunc(wire.Messages, func(m wire.MessageLayout) bool {
+			return m.Type == layout.Type && m.ToClient == layout.ToClient && m.NewView().DecodeValue(value) == nil
+		})
 		if !strict && r.Problem == nil {
 			t.Fatalf("%s: the decoder refuses %x", layout.Name, value)
 		}
