@@ -13,6 +13,7 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/tools/internal/job"
 )
 
@@ -20,7 +21,7 @@ type acquireCmd struct {
 	Route     string         `arg:"" help:"lease://realm/area/resource"`
 	Command   []string       `arg:"" optional:"" completes:"commands" help:"Command to run while the lease is held, behind --."`
 	TTL       time.Duration  `name:"ttl" default:"${acquire_ttl}" placeholder:"DURATION" help:"Life of the lease without renewal, in whole seconds (default ${acquire_ttl})."`
-	Wait      time.Duration  `name:"wait" placeholder:"1m" help:"Wait so long, in whole seconds, when another owner holds. A wait above ${longest_turn} is asked for in turns, each of which joins the tail of the line."`
+	Wait      time.Duration  `name:"wait" placeholder:"DURATION" help:"Wait so long, in whole seconds, when another owner holds. A wait above ${longest_turn} is asked for in turns, each of which joins the tail of the line."`
 	Owner     string         `name:"owner" placeholder:"ID" help:"Logical owner (default HOST-PID-RANDOM)."`
 	KillAfter *time.Duration `name:"kill-after" placeholder:"DURATION" help:"When the lease is being lost, the command gets SIGTERM, and SIGKILL so much later (default ${kill_after}, less for a short ttl)."`
 }
@@ -59,6 +60,7 @@ var suspension = func() string {
 
 // Run holds the lease.
 func (c *acquireCmd) Run(a *app) error {
+	a.yielded = len(c.Command) > 0
 	terms, err := c.terms()
 	if err != nil {
 		return err
@@ -84,7 +86,7 @@ func (t *terms) grace(left time.Duration) time.Duration { return max(min(t.lead,
 // terms checks everything that was asked for and that the SDK does not check before it connects.
 func (c *acquireCmd) terms() (terms, error) {
 	t := terms{route: c.Route, owner: c.Owner, ttl: c.TTL, wait: c.Wait}
-	if err := checkRoute(c.Route); err != nil {
+	if err := checkRoute(&route.Lease, c.Route); err != nil {
 		return t, err
 	}
 	if err := checkTTL(c.TTL); err != nil {

@@ -91,7 +91,7 @@ func TestRefusedWhileWaiting(t *testing.T) {
 	first := runFitz(t, "exit:0", command(url, "--ttl", "30s", "--wait", "90s")...)
 	awaitWaiters(t, c, 1)
 	second := runFitz(t, "exit:0", command(url, "--ttl", "30s", "--wait", "90s")...)
-	second.expectExit(exitFailure)
+	second.expectExit(exitUnavailable)
 	if got := second.errors(); !strings.Contains(got, "lease.queue_full") {
 		t.Errorf("stderr %q", got)
 	}
@@ -328,7 +328,7 @@ func TestUsageIsCheckedFirst(t *testing.T) {
 		{"lease", "watch", "queue://r/a/k"},
 		{"lease", "ls", "lease://**", "--url", "http://localhost"},
 		{"lease", "watch", "lease://**", "--url", "fitz://localhost:0"},
-		{"decode", "zz"}, {"decode", "abc"}, {"decode"}, {"nonsense"}, {"lease", "ls"}, {},
+		{"decode", "zz"}, {"decode", "abc"}, {"decode"}, {"nonsense"}, {"lease", "watch"}, {},
 	} {
 		if !slices.Contains(args, "--url") && len(args) > 0 && args[0] == "lease" {
 			args = append(args, "--url", p.url())

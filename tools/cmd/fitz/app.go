@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"syscall"
 
@@ -36,11 +37,17 @@ const (
 	exitSignal      = 128 // plus the number of the signal
 )
 
-const description = `Hold leases of a Fitz broker while commands run, see who holds what, publish and receive notices, make and serve calls, and decode messages.
+const description = `Work with a Fitz broker: hold leases while commands run, publish and receive notices, make and serve calls, keep keys and values, work off queues, append to streams and read them, and keep schedules.
 
-Exit codes: 0 success, 1 failure or refusal, 2 wrong usage, 69 the broker cannot be reached or refuses the token, 75 the lease was lost while it was held or the outcome of a call is unknown,
+Exit codes: 0 success, 1 failure, refusal, or nothing is there, 2 wrong usage, 69 the broker cannot be reached, refuses the token or cannot take the request now,
+75 it is not known whether a change or a call was carried out, or the lease was lost while it was held,
 100 the decoded bytes have a mistake, 126 and 127 the command cannot be run or found, 128+N ended by signal N.
-"fitz lease acquire" with a command exits with the status of that command.`
+"fitz lease acquire" with a command exits with the status of that command.
+
+With --json a failure is a last object, "error", with exit_code, message and, where they are known, code and outcome. Bytes such as a body are "body" when they are UTF-8 and else "body_base64".
+Where standard output belongs to a command that fitz runs, or to a backup, the objects are on standard error.
+
+A key, value or body that begins with a dash goes behind --.`
 
 // stdio is everything that a run gets from outside.
 type stdio struct {
@@ -72,11 +79,52 @@ type grammar struct {
 		Call  callCmd  `cmd:"" help:"Call a worker and print its answer."`
 		Serve serveCmd `cmd:"" help:"Answer calls with a command."`
 	} `cmd:"" help:"Make and serve calls."`
+	KV struct {
+		Get    kvGetCmd    `cmd:"" help:"Print the value of a key."`
+		Put    kvPutCmd    `cmd:"" help:"Set the value of a key."`
+		Insert kvInsertCmd `cmd:"" help:"Set the value of a key that is absent."`
+		Del    kvDelCmd    `cmd:"" help:"Remove a key."`
+		Ls     kvLsCmd     `cmd:"" help:"List keys with their values."`
+		Watch  kvWatchCmd  `cmd:"" help:"Print what changes."`
+		Apply  kvApplyCmd  `cmd:"" help:"Carry out lines of operations, all or none."`
+		Export kvExportCmd `cmd:"" help:"Print a keyspace for import."`
+		Import kvImportCmd `cmd:"" help:"Store what export has printed."`
+	} `cmd:"" help:"Read and change keys and values."`
+	Queue struct {
+		Send    sendCmd       `cmd:"" help:"Send a message, or one for each line."`
+		Receive receiveCmd    `cmd:"" help:"Print messages and complete them."`
+		Work    workCmd       `cmd:"" help:"Run a command for each message."`
+		Watch   queueWatchCmd `cmd:"" help:"Print the backlog whenever a message becomes ready."`
+		Ls      queueLsCmd    `cmd:"" help:"List queues with their backlog."`
+		Purge   purgeCmd      `cmd:"" help:"Remove every message of a queue."`
+		Dead    struct {
+			Ls    deadLsCmd    `cmd:"" help:"List dead letters."`
+			Show  deadShowCmd  `cmd:"" help:"Print the bodies of dead letters."`
+			Retry deadRetryCmd `cmd:"" help:"Make dead letters ready again."`
+			Drop  deadDropCmd  `cmd:"" help:"Remove dead letters."`
+		} `cmd:"" help:"Look after the messages that have failed queue_attempts_max times."`
+	} `cmd:"" help:"Send messages and work them off."`
+	Stream struct {
+		Append appendCmd     `cmd:"" help:"Append a record, or one for each line."`
+		Read   readCmd       `cmd:"" help:"Print the records that match a selector."`
+		Last   lastCmd       `cmd:"" help:"Print the latest record of a stream."`
+		Info   infoCmd       `cmd:"" help:"Print the offsets of a stream."`
+		Ls     streamLsCmd   `cmd:"" help:"List streams with their offsets and sizes."`
+		Drop   streamDropCmd `cmd:"" help:"Remove records from the front of streams."`
+	} `cmd:"" help:"Append to streams and read them."`
+	Schedule struct {
+		Create createCmd        `cmd:"" help:"Store a definition, in place of one with the same route."`
+		Cancel cancelCmd        `cmd:"" help:"Remove a definition, if there is one."`
+		Ls     scheduleLsCmd    `cmd:"" help:"List definitions with their next time."`
+		Next   nextCmd          `cmd:"" help:"Explain a cron text and print its next times, without a broker."`
+		Watch  scheduleWatchCmd `cmd:"" help:"Print occurrences, or run a command for each."`
+	} `cmd:"" help:"Keep cron definitions and receive their occurrences."`
 	Token struct {
 		Mint    mintCmd    `cmd:"" help:"Print a token for development."`
 		Inspect inspectCmd `cmd:"" help:"Show the content of a token."`
 	} `cmd:"" help:"Make and look at tokens."`
 	Status  statusCmd  `cmd:"" help:"Show what a broker is and does, from its admin interface."`
+	Backup  backupCmd  `cmd:"" help:"Write one consistent copy of all durable data of a running broker."`
 	Demo    demoCmd    `cmd:"" help:"Show a fleet of workers that balances itself."`
 	Decode  decodeCmd  `cmd:"" help:"Name every byte of a record or of a transport message."`
 	Version versionCmd `cmd:"" help:"Print version, commit and fingerprint of the specification."`
@@ -91,6 +139,8 @@ type app struct {
 	ctx  context.Context
 	url  string
 	json bool
+
+	yielded bool // standard output belongs to a command that is run, or to a backup
 
 	security security
 }
@@ -123,18 +173,22 @@ func usage(format string, args ...any) error {
 	return &failure{code: exitUsage, err: fmt.Errorf(format, args...)}
 }
 
+// newParser returns the parser that fills a grammar.
+func newParser(g *grammar, options ...kong.Option) (*kong.Kong, error) {
+	return kong.New(g, append(options,
+		kong.Name("fitz"), kong.Description(description),
+		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: 120}),
+		kong.Vars{"shells": cliref.Shells, "env_url": fitz.EnvURL, "default_url": fitz.DefaultURL, "longest_turn": fitz.DefaultAcquireWait.String(),
+			"concurrency": strconv.Itoa(fitz.DefaultRPCConcurrency), "queue_concurrency": strconv.Itoa(fitz.DefaultQueueConcurrency),
+			"acquire_ttl": fitz.DefaultAcquireTTL.String(), "kill_after": fitz.DefaultKillAfter.String()}, demoVars(), tokenVars(), securityVars(), adminVars(),
+	)...)
+}
+
 // run is the program: it never exits by itself and closes everything that it opened.
 func run(ctx context.Context, s stdio) int {
 	var g grammar
 	help := false
-	parser, err := kong.New(&g,
-		kong.Name("fitz"), kong.Description(description), kong.Writers(s.stdout, s.stderr),
-		kong.Exit(func(int) { help = true }),
-		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: 120}),
-		kong.Vars{"shells": cliref.Shells, "env_url": fitz.EnvURL, "default_url": fitz.DefaultURL, "longest_turn": fitz.DefaultAcquireWait.String(),
-			"concurrency": strconv.Itoa(fitz.DefaultRPCConcurrency),
-			"acquire_ttl": fitz.DefaultAcquireTTL.String(), "kill_after": fitz.DefaultKillAfter.String()}, demoVars(), tokenVars(), securityVars(), statusVars(),
-	)
+	parser, err := newParser(&g, kong.Writers(s.stdout, s.stderr), kong.Exit(func(int) { help = true }))
 	if err != nil {
 		fmt.Fprintln(s.stderr, "fitz:", err)
 		return exitFailure
@@ -143,16 +197,37 @@ func run(ctx context.Context, s stdio) int {
 	if help {
 		return exitOK
 	}
+	a := &app{stdio: s, ctx: ctx}
 	if err != nil {
-		return report(s.stderr, usage("%w (see fitz --help)", err))
+		a.json = asksForJSON(s.args)
+		return a.report(usage("%w (see fitz --help)", err))
 	}
 	g.Security.note(parsed.Path)
-	a := &app{stdio: s, ctx: ctx, url: cmp.Or(g.URL, fitz.DefaultURL), json: g.JSON, security: g.Security} // an empty variable counts as not set
-	return report(s.stderr, parsed.Run(a))
+	a.url, a.json, a.security = cmp.Or(g.URL, fitz.DefaultURL), g.JSON, g.Security // an empty variable counts as not set
+	if a.json && a.security.given["raw"] {
+		return a.report(usage("--raw and --json exclude each other"))
+	}
+	return a.report(parsed.Run(a))
 }
 
-// report prints an error in one line and returns the exit code.
-func report(stderr io.Writer, err error) int {
+// asksForJSON looks for the flag in a command line that cannot be parsed.
+func asksForJSON(args []string) bool {
+	if i := slices.Index(args, "--"); i >= 0 {
+		args = args[:i]
+	}
+	return slices.Contains(args, "--json")
+}
+
+// jsonError is a failure for programs.
+type jsonError struct {
+	ExitCode int          `json:"exit_code"`
+	Code     fitz.Code    `json:"code,omitempty"`
+	Outcome  fitz.Outcome `json:"outcome,omitempty"`
+	Message  string       `json:"message"`
+}
+
+// report prints an error in one line, with --json also as an object, and returns the exit code.
+func (a *app) report(err error) int {
 	if err == nil || errors.Is(err, syscall.EPIPE) { // the reader is gone: that is an end, not a failure
 		return exitOK
 	}
@@ -163,8 +238,17 @@ func report(stderr io.Writer, err error) int {
 			return code
 		}
 	}
-	fmt.Fprintln(stderr, "fitz: "+display.Text(err.Error()))
+	a.note("%v", err)
+	if a.json {
+		object := jsonError{code, fitz.CodeOf(err), fitz.OutcomeOf(err), err.Error()}
+		_ = a.printJSON(a.events(), map[string]any{"error": object}) // the exit code reports it, too
+	}
 	return code
+}
+
+// note writes a line for people to standard error.
+func (a *app) note(format string, args ...any) {
+	fmt.Fprintln(a.stderr, "fitz: "+display.Text(fmt.Sprintf(format, args...)))
 }
 
 // codeOf is the exit code of an error that has none of its own.
@@ -176,14 +260,35 @@ func codeOf(err error) int {
 		return exitUnavailable
 	case fitz.CodeLeaseLost:
 		return exitLost
+	case fitz.CodeLeaseHeld, fitz.CodeLeaseTimeout: // the answer is no, and nothing is wrong with the broker
+		return exitFailure
+	}
+	if fitz.RetryOf(err) == fitz.RetryBackoff {
+		return exitUnavailable
 	}
 	return exitFailure
+}
+
+// byOutcome gives the error of a change or a call its exit code.
+func byOutcome(err error) error {
+	if fitz.OutcomeOf(err) == fitz.OutcomeUnknown && !errors.Is(err, fitz.ErrRPCBackendError) { // which is the answer of a worker
+		return &failure{code: exitLost, err: err}
+	}
+	return err
 }
 
 // terminal returns the standard output, and whether it is a terminal.
 func (a *app) terminal() (*os.File, bool) {
 	file, ok := a.stdout.(*os.File)
 	return file, ok && term.IsTerminal(int(file.Fd()))
+}
+
+// events returns where a command reports what happens.
+func (a *app) events() io.Writer {
+	if a.yielded {
+		return a.stderr
+	}
+	return a.stdout
 }
 
 // print writes one line at once, so that a reader behind a pipe sees it.
@@ -202,6 +307,45 @@ func (a *app) printJSON(w io.Writer, value any) error {
 	}
 	_, err := w.Write(plainjson.Escape(b.Bytes()))
 	return err
+}
+
+// done reports a success. It is silent but for --json.
+func (a *app) done(object map[string]any) error {
+	if !a.json {
+		return nil
+	}
+	return a.printJSON(a.events(), object)
+}
+
+// A task is what a command does with the broker. It holds nothing there when it returns.
+type task func(context.Context, *fitz.Client) error
+
+// connected returns a function that runs a task with a client of its own.
+func (a *app) connected(t task) func(context.Context) error {
+	return func(ctx context.Context) error {
+		client, err := a.connect(ctx)
+		if err != nil {
+			return err
+		}
+		defer func() { _ = client.Close() }()
+		return t(ctx, client)
+	}
+}
+
+// read runs a task that changes nothing.
+func (a *app) read(t task) error { return a.guarded(a.connected(t)) }
+
+// change runs a task whose failure may leave open whether it was carried out.
+func (a *app) change(t task) error {
+	return a.read(func(ctx context.Context, client *fitz.Client) error { return byOutcome(t(ctx, client)) })
+}
+
+// follow runs a task that ends behind a number of items, with 0 when it is interrupted.
+func (a *app) follow(count uint, t task) error {
+	if count > 0 {
+		return a.read(t) // fewer items than were asked for are no success
+	}
+	return a.untilInterrupted(a.connected(t))
 }
 
 // connect opens a client, with more options than those of every client.

@@ -30,13 +30,14 @@ func TestReport(t *testing.T) {
 		{refusal(fitz.CodeConnGoaway), exitUnavailable, ""},
 		{refusal(fitz.CodeAuthRejected), exitUnavailable, ""},
 		{fmt.Errorf("listing: %w", refusal(fitz.CodeRequestTimeout)), exitUnavailable, ""},
-		{refusal(fitz.CodeLeaseHeld), exitFailure, ""},
+		{&fitz.Error{Code: fitz.CodeLeaseHeld, Retry: fitz.RetryBackoff}, exitFailure, ""},
+		{&fitz.Error{Code: fitz.CodeQueueFull, Retry: fitz.RetryBackoff}, exitUnavailable, ""},
 		{refusal(fitz.CodeProtocolViolation), exitFailure, ""},
 		{&fitz.LeaseLost{Route: "lease://r/a/k", Reason: fitz.LeaseLostExpired}, exitLost, `fitz: lease.lost "lease://r/a/k": expired` + "\n"},
 		{errors.New("other"), exitFailure, "fitz: other\n"},
 	} {
 		var stderr bytes.Buffer
-		if code := report(&stderr, c.err); code != c.code {
+		if code := (&app{stdio: stdio{stderr: &stderr}}).report(c.err); code != c.code {
 			t.Errorf("%v: code %d, want %d", c.err, code, c.code)
 		}
 		silent := c.code == exitOK || c.err != nil && strings.HasPrefix(c.err.Error(), "exit code")

@@ -1,11 +1,18 @@
 package main
 
 import (
+	"encoding/base64"
+	"encoding/hex"
 	"fmt"
 	"io"
+	"iter"
+	"regexp"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/alecthomas/kong"
+
+	"github.com/fitzwire/fitz/tools/internal/display"
 )
 
 // bytesArg is an argument that need not be UTF-8. The parser would mend a string.
@@ -13,28 +20,166 @@ type bytesArg struct{ value string }
 
 // Decode is part of kong.MapperValue.
 func (b *bytesArg) Decode(ctx *kong.DecodeContext) error {
-	token, err := ctx.Scan.PopValue("body")
+	token, err := ctx.Scan.PopValue("text")
 	b.value = fmt.Sprint(token.Value)
 	return err
 }
 
-// body returns the bytes of an argument, for - those of standard input.
-func (a *app) body(argument bytesArg, most int) (body []byte, err error) {
-	if body = []byte(argument.value); argument.value == "-" {
-		body, err = io.ReadAll(io.LimitReader(a.stdin, int64(most)+1))
-	}
-	if len(body) > most {
-		return nil, usage("body: at most %d bytes fit with this route", most)
-	}
-	return body, err
+// encoding is how keys, values and bodies are written. JSON has its own way.
+type encoding struct {
+	Hex    bool `xor:"encoding" help:"Keys, values and bodies are read and printed as hexadecimal digits."`
+	Base64 bool `name:"base64" xor:"encoding" help:"Keys, values and bodies are read and printed in base64."`
 }
 
-// printBody prints an object with a body, as text where it is text.
-func (a *app) printBody(object map[string]any, body []byte) error {
-	if utf8.Valid(body) {
-		object["body"] = string(body)
-	} else {
-		object["body_base64"] = body
+func (e encoding) used() bool { return e.Hex || e.Base64 }
+
+func (e encoding) encode(data []byte) string {
+	switch {
+	case e.Hex:
+		return hex.EncodeToString(data)
+	case e.Base64:
+		return base64.StdEncoding.EncodeToString(data)
 	}
-	return a.printJSON(a.stdout, object)
+	return string(data)
+}
+
+// decode returns the bytes that a text stands for, which may be at most so many. White space between digits means nothing.
+func (e encoding) decode(what, text string, most int) (data []byte, err error) {
+	switch {
+	case e.Hex:
+		data, err = hex.DecodeString(strings.Join(strings.Fields(text), ""))
+	case e.Base64:
+		data, err = base64.StdEncoding.DecodeString(strings.Join(strings.Fields(text), ""))
+	default:
+		data = []byte(text)
+	}
+	if len(data) > most || len(text) > textMax {
+		return nil, usage("%s: at most %d bytes fit", what, most)
+	}
+	if err != nil {
+		return nil, usage("%s: %w", what, err)
+	}
+	return data, nil
+}
+
+// body returns the bytes of an argument, for - those of standard input.
+func (a *app) body(what string, argument bytesArg, e encoding, most int) ([]byte, error) {
+	if argument.value != "-" {
+		return e.decode(what, argument.value, most)
+	}
+	text, err := io.ReadAll(io.LimitReader(a.stdin, textMax+1))
+	if err != nil {
+		return nil, err
+	}
+	return e.decode(what, string(text), most)
+}
+
+// withBytes adds bytes to an object, as text where they are text.
+func withBytes(object map[string]any, name string, data []byte) map[string]any {
+	if utf8.Valid(data) {
+		object[name] = string(data)
+	} else {
+		object[name+"_base64"] = data
+	}
+	return object
+}
+
+// output is how a command prints bodies.
+type output struct {
+	Encoding encoding `embed:""`
+	Raw      bool     `help:"Print the bytes and nothing else: no route and no end of line."`
+}
+
+// printer prints bodies. They pass unchanged; only a terminal gets control characters escaped.
+type printer struct {
+	*app
+	output
+	escaped bool
+}
+
+func (a *app) printer(o output) *printer {
+	_, terminal := a.terminal()
+	return &printer{a, o, terminal}
+}
+
+// unspaced is what stands between tabs and ends of lines, which a terminal may get.
+var unspaced = regexp.MustCompile(`[^\t\n]+`)
+
+// show prints a body behind a route, which may be empty; with --json under a name in an object.
+func (p *printer) show(object map[string]any, name, route string, body []byte) error {
+	if p.json {
+		return p.printJSON(p.stdout, withBytes(object, name, body))
+	}
+	text, routed := p.Encoding.encode(body), route != "" && !p.Raw
+	switch {
+	case p.escaped && routed: // a further line could pretend to have another route
+		text = display.Text(text)
+	case p.escaped:
+		text = unspaced.ReplaceAllStringFunc(text, display.Text)
+	}
+	if routed {
+		text = display.Text(route) + " " + text
+	}
+	if !p.Raw {
+		text += "\n"
+	}
+	_, err := io.WriteString(p.stdout, text)
+	return err
+}
+
+// table prints a listing as it arrives: rows in pages below a head, or with --json objects.
+type table struct {
+	*app
+	rows [][]string
+}
+
+// tablePage is how many rows are aligned with each other.
+const tablePage = 1000
+
+func (a *app) table(head ...string) *table { return &table{a, [][]string{head}} }
+
+func (t *table) add(object any, cells ...any) error {
+	if t.json {
+		return t.printJSON(t.stdout, object)
+	}
+	row := make([]string, len(cells))
+	for i, cell := range cells {
+		row[i] = display.Text(fmt.Sprint(cell))
+	}
+	if t.rows = append(t.rows, row); len(t.rows) < tablePage {
+		return nil
+	}
+	return t.end(nil)
+}
+
+// end prints the rows that are left, unless the listing has failed.
+func (t *table) end(err error) error {
+	if err != nil || t.json || len(t.rows) == 0 {
+		return err
+	}
+	lines := display.Table(t.rows)
+	t.rows = nil
+	return t.print(strings.Join(lines, "\n"))
+}
+
+// printEither prints a line, or with --json an object.
+func (a *app) printEither(object any, line string) error {
+	if a.json {
+		return a.printJSON(a.stdout, object)
+	}
+	return a.print(line)
+}
+
+// upTo calls take for so many items of a sequence, with 0 for all.
+func upTo[T any](limit uint, items iter.Seq2[T, error], take func(T) error) error {
+	taken := uint(0)
+	for item, err := range items {
+		if err == nil {
+			err = take(item)
+		}
+		if taken++; err != nil || taken == limit {
+			return err
+		}
+	}
+	return nil
 }

@@ -30,9 +30,13 @@ type manCmd struct{}
 // Run prints the manual page.
 func (*manCmd) Run(a *app, parser *kong.Kong) error {
 	page := cliref.Page{Name: "fitz", Section: 1, Title: "Fitz", Version: "Fitz " + wire.SpecVersion,
-		Summary: "hold leases while commands run, and see who holds what", See: []string{"fitzd(8)"},
+		Summary: "leases, notices, calls, keys, queues, streams and schedules of a Fitz broker", See: []string{"fitzd(8)"},
 		Parts: append(cliref.CommandParts(parser.Model), cliref.Part{Heading: "EXAMPLES",
 			Text: "Run a command while a lease is held:\n\n\tfitz lease acquire lease://acme/renderers/1 -- sleep 5\n\n" +
-				"Keep a live table of the leases of a fleet:\n\n\tfitz lease watch 'lease://acme/renderers/*'"})}
+				"Keep a live table of the leases of a fleet:\n\n\tfitz lease watch 'lease://acme/renderers/*'\n\n" +
+				"Store a value:\n\n\tfitz kv put kv://acme/config/web colour blue\n\n" +
+				"Make a worker of a command:\n\n\tfitz queue work queue://acme/jobs/mail -- sendmail -t\n\n" +
+				"Keep the lines of a program in a stream:\n\n\tvmstat 1 | fitz stream append stream://acme/metrics/web --lines\n\n" +
+				"Run a command when a schedule is due:\n\n\tfitz schedule watch schedule://acme/ops/report/run -- make report"})}
 	return page.Write(a.stdout)
 }

@@ -77,6 +77,9 @@ func TestBashCompletesFitz(t *testing.T) {
 	}
 	for line, want := range map[string][]string{
 		"fitz lease ''":                    {"acquire", "ls", "query", "watch"},
+		"fitz queue dead ''":               {"drop", "ls", "retry", "show"},
+		"fitz kv put r k --b":              {"--base64"},
+		"fitz queue work r -- /bin/ech":    {"/bin/echo"},
 		"fitz lease acquire --kill":        {"--kill-after"},
 		"fitz --url decode lease l":        {"ls"},
 		"fitz decode --from ''":            {"auto", "broker", "client"},

@@ -17,6 +17,7 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/tools/internal/balance"
 	"github.com/fitzwire/fitz/tools/internal/fleet"
 )
@@ -96,7 +97,7 @@ func (c *demoCmd) settings(a *app) (fleet.Settings, error) {
 		return s, usage("--name is for --worker")
 	}
 	if c.Name != "" {
-		if err := checkRoute(fleet.PresenceRoute(c.Name)); err != nil {
+		if err := checkRoute(&route.Lease, fleet.PresenceRoute(c.Name)); err != nil {
 			return s, err
 		}
 	}

@@ -5,6 +5,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"encoding/binary"
 	"fmt"
 	"io"
 	"net"
@@ -14,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -21,7 +23,9 @@ import (
 
 	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/tools/internal/job"
 )
 
@@ -83,6 +87,8 @@ func play(role string) {
 			line, _ = lines.ReadString('\n')
 			fmt.Printf("read %q\n", line)
 		}
+	case "broker":
+		playBroker(arg == "manual")
 	case "wait": // an empty select would be ended by the runtime, which sees that nothing can wake it
 		for {
 			time.Sleep(time.Hour)
@@ -260,6 +266,7 @@ type proxy struct {
 	mu       sync.Mutex
 	conns    []net.Conn
 	accepted int
+	trap     *trap
 	frozen   chan struct{} // closed: nothing is passed on any more
 	thawed   chan struct{}
 }
@@ -301,8 +308,9 @@ func (p *proxy) accept() {
 		p.accepted++
 		p.conns = append(p.conns, near, far)
 		p.mu.Unlock()
-		p.running.Go(func() { p.copy(near, far) })
-		p.running.Go(func() { p.copy(far, near) })
+		link := &link{Conn: far, proxy: p}
+		p.running.Go(func() { p.copy(near, link) })
+		p.running.Go(func() { p.copy(link, near) })
 	}
 }
 
@@ -336,6 +344,74 @@ func (p *proxy) cut() {
 	for _, c := range p.conns {
 		_ = c.Close()
 	}
+}
+
+// trap ends the connection on which the next request of a type comes: in its place, or in place of its reply.
+type trap struct {
+	typ       wire.MessageType
+	delivered bool
+	then      func() // runs before the client can notice
+}
+
+// set sets a trap while no request is under way.
+func (p *proxy) set(t trap) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.trap = &t
+}
+
+// link is the connection of a proxy to the broker.
+type link struct {
+	net.Conn
+	proxy  *proxy
+	sent   []byte // since the last whole transport message, while there is a trap
+	sprung atomic.Pointer[trap]
+}
+
+func (l *link) Write(data []byte) (int, error) {
+	if t := l.trapped(data); t != nil {
+		if l.sprung.Store(t); !t.delivered {
+			return len(data), l.Close() // which ends the read
+		}
+	}
+	return l.Conn.Write(data)
+}
+
+func (l *link) Read(data []byte) (int, error) {
+	n, err := l.Conn.Read(data)
+	t := l.sprung.Load()
+	if t == nil {
+		return n, err
+	}
+	if t.then != nil {
+		t.then()
+	}
+	return 0, net.ErrClosed
+}
+
+// trapped takes the trap when the data completes a request of its type.
+func (l *link) trapped(data []byte) (t *trap) {
+	p := l.proxy
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.trap == nil {
+		return nil
+	}
+	const prefix = 4
+	for l.sent = append(l.sent, data...); len(l.sent) >= prefix; {
+		end := prefix + int(binary.BigEndian.Uint32(l.sent))
+		if len(l.sent) < end {
+			break
+		}
+		for record, rest, err := codec.NextRecord(l.sent[prefix:end]); err == nil; record, rest, err = codec.NextRecord(rest) {
+			if wire.MessageType(record.Type) == p.trap.typ {
+				t, p.trap = p.trap, nil
+				return t
+			}
+		}
+		l.sent = l.sent[end:]
+	}
+	return nil
 }
 
 func (p *proxy) connections() int {

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/tools/internal/display"
 	"github.com/fitzwire/fitz/tools/internal/job"
@@ -66,7 +67,7 @@ func (h *holding) run() error {
 		return err // a late grant is released by the SDK (L-73)
 	}
 	token := h.lease.FencingToken()
-	if err := h.tell(h.out(), "acquired", &token, ""); err != nil {
+	if err := h.tell(h.events(), "acquired", &token, ""); err != nil {
 		_, failed := h.release()
 		return errors.Join(err, failed)
 	}
@@ -104,6 +105,10 @@ func (h *holding) refused() error {
 	return h.refusal
 }
 
+// signalPatience is how long a signal waits for something that does not end, such as a write to a pipe that is not read. A second
+// signal ends the wait.
+const signalPatience = bounds.SDKCloseTimeoutMs * time.Millisecond
+
 // unlessSignal runs f with a context that ends with the first signal that means an end. The exit code is that of a program which the
 // signal ended.
 func unlessSignal[T any](ctx context.Context, signals <-chan os.Signal, f func(context.Context) (T, error)) (T, error) {
@@ -123,7 +128,12 @@ func unlessSignal[T any](ctx context.Context, signals <-chan os.Signal, f func(c
 		return r.value, r.err
 	case s := <-signals:
 		cancel()
-		r := <-done // it returns at once, or as soon as the broker has reported what became of the request
+		var r result
+		select {
+		case r = <-done: // at once, or as soon as the broker has reported what became of the request
+		case <-signals:
+		case <-time.After(signalPatience):
+		}
 		return r.value, &failure{code: exitSignal + job.SignalNumber(s), silent: true}
 	}
 }
@@ -135,14 +145,6 @@ func (h *holding) warn(client *fitz.Client) {
 			_ = h.tell(h.stderr, "going_away", nil, status.Reason.Error()) // only a warning
 		}
 	}
-}
-
-// out is where events go: the standard output belongs to the command, if there is one.
-func (h *holding) out() io.Writer {
-	if h.command != nil {
-		return h.stderr
-	}
-	return h.stdout
 }
 
 // tell reports an event. With a command, only what people must know.
@@ -201,10 +203,10 @@ func (h *holding) release() (lost bool, err error) {
 		h.tellLost()
 		return true, nil
 	case failed != nil:
-		fmt.Fprintln(h.stderr, "fitz: release: "+display.Text(failed.Error()))
+		h.note("release: %v", failed)
 		return false, nil
 	}
-	return false, h.tell(h.out(), "released", nil, "")
+	return false, h.tell(h.events(), "released", nil, "")
 }
 
 // headStart is how much before the local deadline the command is gone: from the deadline on the SDK may give the lease back.

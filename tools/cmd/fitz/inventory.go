@@ -11,13 +11,14 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/tools/internal/display"
 	"github.com/fitzwire/fitz/tools/internal/watch"
 )
 
 type lsCmd struct {
-	Selector string `arg:"" help:"lease://realm/area/resource, where * matches one segment and ** any number."`
+	Selector string `arg:"" optional:"" default:"lease://**" help:"lease://realm/area/resource, where * matches one segment and ** any number."`
 }
 
 // listAttempts is how often a listing that has shown nothing yet is started (L-69).
@@ -25,18 +26,13 @@ const listAttempts = 3
 
 // Run lists what matches. Pages are shown as they arrive.
 func (c *lsCmd) Run(a *app) error {
-	if err := checkSelector(c.Selector); err != nil {
+	if err := checkSelector(&route.Lease, c.Selector); err != nil {
 		return err
 	}
-	return a.guarded(func(ctx context.Context) error { return c.list(ctx, a) })
+	return a.read(func(ctx context.Context, client *fitz.Client) error { return c.list(ctx, a, client) })
 }
 
-func (c *lsCmd) list(ctx context.Context, a *app) error {
-	client, err := a.connect(ctx)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = client.Close() }() // it holds nothing
+func (c *lsCmd) list(ctx context.Context, a *app, client *fitz.Client) error {
 	shown := false
 	for attempt := 1; ; attempt++ {
 		err := a.list(ctx, client.Lease().List(c.Selector, nil), &shown)
@@ -98,18 +94,13 @@ type jsonQuery struct {
 
 // Run reports who holds the route.
 func (c *queryCmd) Run(a *app) error {
-	if err := checkRoute(c.Route); err != nil {
+	if err := checkRoute(&route.Lease, c.Route); err != nil {
 		return err
 	}
-	return a.guarded(func(ctx context.Context) error { return c.query(ctx, a) })
+	return a.read(func(ctx context.Context, client *fitz.Client) error { return c.query(ctx, a, client) })
 }
 
-func (c *queryCmd) query(ctx context.Context, a *app) error {
-	client, err := a.connect(ctx)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = client.Close() }() // it holds nothing
+func (c *queryCmd) query(ctx context.Context, a *app, client *fitz.Client) error {
 	info, err := client.Lease().Query(ctx, c.Route)
 	if err != nil {
 		return err
@@ -145,10 +136,10 @@ The view is advisory: only the broker decides who holds what. After a gap it is 
 
 // Run shows the view until interrupted.
 func (c *watchCmd) Run(a *app) error {
-	if err := checkSelector(c.Selector); err != nil {
+	if err := checkSelector(&route.Lease, c.Selector); err != nil {
 		return err
 	}
-	return a.untilInterrupted(func(ctx context.Context) error { return c.watch(ctx, a) })
+	return a.follow(0, func(ctx context.Context, client *fitz.Client) error { return c.watch(ctx, a, client) })
 }
 
 // untilInterrupted is guarded for a command whose usual end is an interruption.
@@ -161,12 +152,7 @@ func (a *app) untilInterrupted(f func(context.Context) error) error {
 }
 
 // watch shows the view until ctx ends or it cannot be shown any more.
-func (c *watchCmd) watch(ctx context.Context, a *app) error {
-	client, err := a.connect(ctx)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = client.Close() }() // it holds nothing
+func (c *watchCmd) watch(ctx context.Context, a *app, client *fitz.Client) error {
 	observer, err := client.Lease().Observe(c.Selector, nil)
 	if err != nil {
 		return err
@@ -205,15 +191,15 @@ func (a *app) showChange(c fitz.InventoryChange) error {
 }
 
 // checkSelector refuses a bad selector before anything is sent. The text begins with the reason word.
-func checkSelector(text string) error {
-	if _, err := route.Lease.ParseSelector(text); err != nil {
+func checkSelector(g *pattern.Grammar, text string) error {
+	if _, err := g.ParseSelector(text); err != nil {
 		return usage("selector: %w", err)
 	}
 	return nil
 }
 
-func checkRoute(text string) error {
-	if _, err := route.Lease.ParseRoute(text); err != nil {
+func checkRoute(g *pattern.Grammar, text string) error {
+	if _, err := g.ParseRoute(text); err != nil {
 		return usage("route: %w", err)
 	}
 	return nil

@@ -1,4 +1,4 @@
-// Command fitz holds leases while commands run, shows who holds what, and decodes messages.
+// Command fitz is the command line for the seven domains of a broker and for its operators.
 package main
 
 import (

@@ -59,7 +59,7 @@ func TestNoticeThatIsNotTaken(t *testing.T) {
 		size, code int
 		text       string
 	}{
-		{"notice://a", 4096, exitFailure, "notice.busy"},
+		{"notice://a", 4096, exitUnavailable, "notice.busy"},
 		{"notice://a", bounds.NoticeBodyMax, exitUsage, "bytes fit"},
 		{"notice://*", 1, exitUsage, "wildcard_not_allowed"},
 	} {

@@ -45,14 +45,14 @@ func file(t *testing.T, name string, content []byte) string {
 	return path
 }
 
-// startTokenBroker runs a broker that asks for tokens, and returns one.
-func startTokenBroker(t *testing.T) (b *broker.Broker, token string) {
+// startTokenBroker runs a broker that asks for tokens, and returns one with a permission.
+func startTokenBroker(t *testing.T, permission string) (b *broker.Broker, token string) {
 	t.Helper()
 	b = startBroker(t, "--auth", "token", "--family", settings.DevelopmentFamilyDev+"=1",
 		"--hmac-secret-file", file(t, "secret", []byte(settings.DevelopmentHMACSecret)))
 	token, err := devtoken.Mint([]byte(settings.DevelopmentHMACSecret), devtoken.Claims{
 		Subject: settings.DevelopmentSubject, Audience: []string{settings.DevelopmentAudience}, Expires: time.Now().Add(time.Hour),
-		Family: settings.DevelopmentFamilyDev, Permissions: []string{"lease://**#*"},
+		Family: settings.DevelopmentFamilyDev, Permissions: []string{permission},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -62,7 +62,7 @@ func startTokenBroker(t *testing.T) (b *broker.Broker, token string) {
 
 // The token comes from a file or from the environment, and is never shown. What was asked for and is not there is wrong usage.
 func TestTokenOfTheCommandLine(t *testing.T) {
-	b, token := startTokenBroker(t)
+	b, token := startTokenBroker(t, "lease://**#*")
 	good, bad := file(t, "token", []byte(token+"\n")), token[:len(token)-4]+"AAAA"
 	type env = map[string]string
 	for _, url := range []string{tcpURL(b), webSocketURL(b)} {

@@ -116,7 +116,7 @@ func TestStatusOfSomethingElse(t *testing.T) {
 	}{
 		"text":     {func(w http.ResponseWriter) { _, _ = w.Write([]byte("hello")) }, exitFailure, "does not answer with the state"},
 		"no state": {func(w http.ResponseWriter) { _, _ = w.Write([]byte("{}")) }, exitFailure, "does not answer with the state"},
-		"endless":  {func(w http.ResponseWriter) { _, _ = w.Write(make([]byte, statusBytesMax+9)) }, exitFailure, "does not answer with the state"},
+		"endless":  {func(w http.ResponseWriter) { _, _ = w.Write(make([]byte, answerBytesMax+9)) }, exitFailure, "does not answer with the state"},
 		"missing":  {func(w http.ResponseWriter) { http.Error(w, "no", http.StatusNotFound) }, exitFailure, "404"},
 		"refusal": {func(w http.ResponseWriter) {
 			w.WriteHeader(http.StatusForbidden)

@@ -128,3 +128,13 @@ func TestFrame(t *testing.T) {
 		t.Fatalf("%q", got)
 	}
 }
+
+// A terminal gets no control character of a value, and no backup.
+func TestValuesOnATerminal(t *testing.T) {
+	s := newSite(t)
+	s.ok("kv put kv://r/a/k a -", "one\n\ttwo\x1b[2J\xff")
+	_, v := onTerminal(t, "", s.args("kv get kv://r/a/k a")...)
+	v.until("one\r\n\ttwo" + `\u001b[2J\xff` + "\r\n")
+	_, v = onTerminal(t, "", s.args("backup - @")...)
+	v.until("not for a terminal")
+}

@@ -18,6 +18,11 @@ func TestLines(t *testing.T) {
 		Leases:   adminapi.Counts{Held: 5, Waiters: 6, Subscriptions: 7, Snapshots: 8},
 		Notices:  adminapi.Notices{Subscriptions: 9, Jobs: 10},
 		RPC:      adminapi.RPC{Running: 11, Waiting: 12, Workers: 13, FreeCredit: 14},
+		KV:       adminapi.KVStatus{Transactions: 15, Subscriptions: 16},
+		Queue:    adminapi.QueueStatus{Queues: 17, Ready: 18, Delayed: 19, Reserved: 20, Dead: 21, Parked: 22, Subscriptions: 23},
+		Stream:   adminapi.StreamStatus{Resources: 24, AppendSessions: 25, Subscriptions: 26, Retention: []string{"stream://**=age=72h"}},
+		Schedule: adminapi.ScheduleStatus{Definitions: 27, Subscriptions: 28},
+		Storage:  adminapi.Storage{Kind: "local", Problem: "the reserve is reached", Bytes: 2048, Files: 29, FreeBytes: 1 << 20, ReserveBytes: 1 << 30},
 		Families: []adminapi.Family{{Family: 1, Sessions: 2, Held: 3, Waiters: 4, Subscriptions: 5, ChargedBytes: 1023}, {Family: 4294967295, ChargedBytes: 1536}},
 		Bounds:   []adminapi.BoundUse{{Name: "connections_max", Used: 1, Limit: 3}, {Name: "x_bytes_max", Used: 0, Limit: 1 << 40}, {Name: "none", Limit: 0}},
 	}
@@ -27,6 +32,13 @@ sessions  1 tcp, 2 websocket, 3 without a first record, 4 paused
 leases    5 held, 6 waiting, 7 subscriptions, 8 snapshots
 notices   9 subscriptions, 10 unfinished publishes
 calls     11 running, 12 waiting, 13 workers with 14 free credits
+kv        15 open transactions, 16 subscriptions
+queues    17 with 18 ready, 19 delayed, 20 reserved and 21 dead messages, 22 parked requests, 23 subscriptions
+streams   24 with 25 append sessions, 26 subscriptions
+schedules 27 definitions, 28 subscriptions
+store     local, 2.0 KiB in 29 files, 1.0 MiB free, reserve 1.0 GiB
+problem   the reserve is reached
+retention stream://**=age=72h
 
 LISTENER              TRANSPORT  ADDRESS         AUTH       TLS
 tcp                   tcp        127.0.0.1:4191  token      yes

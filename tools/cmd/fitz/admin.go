@@ -1,0 +1,296 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptrace"
+	"net/url"
+	"os"
+	"strings"
+
+	"github.com/alecthomas/kong"
+
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/tools/internal/display"
+)
+
+// admin is how a command reaches the admin interface.
+type admin struct {
+	URL       string `name:"admin" env:"${env_admin_url}" placeholder:"URL" help:"Address of the admin interface, http:// or https:// (default ${default_admin_url})."`
+	TokenFile string `name:"admin-token-file" env:"${env_admin_token_file}" placeholder:"FILE" completes:"files" help:"File with the admin token. The token itself can be in the environment variable ${env_admin_token}."`
+}
+
+// familyAdmin is admin for a command that concerns one family.
+type familyAdmin struct {
+	Admin  admin  `embed:""`
+	Family uint32 `default:"${anonymous_family}" placeholder:"N" help:"Number of the family (default ${anonymous_family}, that of anonymous sessions)."`
+}
+
+// adminVars are the names that the help text needs.
+func adminVars() kong.Vars {
+	return kong.Vars{
+		"env_admin_url": fitz.EnvAdminURL, "default_admin_url": defaultAdminURL, "anonymous_family": fmt.Sprint(settings.AnonymousFamily),
+		"env_admin_token": settings.SettingAdminToken.Env, "env_admin_token_file": settings.SettingAdminTokenFile.Env,
+	}
+}
+
+// defaultAdminURL is where a broker on this machine has its admin interface by default.
+var defaultAdminURL = "http://" + settings.ListenerAdmin.Address
+
+const (
+	// answerBytesMax bounds an answer that is no listing and no backup. The state grows with the families and listeners of a broker.
+	answerBytesMax = 4 << 20
+	// adminTokenMax bounds the content of a token file.
+	adminTokenMax = 8 << 10
+)
+
+// needsToken ends the help of the commands whose paths always ask for the token.
+const needsToken = "It uses the admin interface, and needs the admin token also on loopback."
+
+// tokenRemedy is what to do when the token is refused.
+var tokenRemedy = fmt.Sprintf("broker and command need the same secret: make one with `openssl rand -hex 32 > admin.token`, "+
+	"and give --%s admin.token both to fitzd, when you start it, and to this command", settings.SettingAdminTokenFile.Flag)
+
+// run runs a command that reads or changes data through the admin interface.
+func (c *admin) run(a *app, f func(context.Context, *asker) error) error {
+	if c.URL == "" && a.url != fitz.DefaultURL { // the default may be that of another broker, with the same routes
+		return usage("this command uses the admin interface, whose address does not follow from --url or %s: give --admin or set %s",
+			fitz.EnvURL, fitz.EnvAdminURL)
+	}
+	k, err := c.asker(a)
+	if err != nil {
+		return err
+	}
+	defer k.client.CloseIdleConnections()
+	return a.guarded(func(ctx context.Context) error { return f(ctx, k) })
+}
+
+// query returns the parameters of a request in the family, with one more.
+func (c *familyAdmin) query(name, value string) url.Values {
+	return url.Values{"family": {fmt.Sprint(c.Family)}, name: {value}}
+}
+
+// asker asks an admin interface.
+type asker struct {
+	client *http.Client
+	url    string
+	token  string // empty: none is shown
+}
+
+func (c *admin) asker(a *app) (*asker, error) {
+	address, err := url.Parse(cmp.Or(c.URL, defaultAdminURL)) // an empty variable counts as not set
+	if err != nil || address.Host == "" || address.Scheme != "http" && address.Scheme != "https" {
+		return nil, usage("--admin: %s is no address such as %s", display.Text(c.URL), defaultAdminURL)
+	}
+	if address.User != nil || address.RawQuery != "" || address.Fragment != "" || strings.Trim(address.Path, "/") != "" {
+		return nil, usage("--admin: only scheme, host and port belong into an address such as %s", defaultAdminURL)
+	}
+	token, err := c.token(a)
+	if err != nil {
+		return nil, err
+	}
+	config, err := a.security.adminTLS()
+	if err != nil {
+		return nil, err
+	}
+	return &asker{
+		client: &http.Client{
+			Transport: &http.Transport{
+				Proxy: http.ProxyFromEnvironment, TLSClientConfig: config, TLSHandshakeTimeout: fitz.DefaultConnectTimeout,
+				DialContext: (&net.Dialer{Timeout: fitz.DefaultConnectTimeout}).DialContext,
+			},
+			// The token is for this address and no other.
+			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		},
+		url:   address.Scheme + "://" + address.Host,
+		token: token,
+	}, nil
+}
+
+// token is the admin token, empty without one.
+func (c *admin) token(a *app) (string, error) {
+	if c.TokenFile == "" {
+		return a.variable(settings.SettingAdminToken.Env), nil
+	}
+	file, err := os.Open(c.TokenFile)
+	if err != nil {
+		return "", usage("--admin-token-file: %w", err)
+	}
+	defer func() { _ = file.Close() }() // it was only read
+	content, err := io.ReadAll(io.LimitReader(file, adminTokenMax+1))
+	switch token := strings.TrimRight(string(content), "\r\n"); {
+	case err != nil:
+		return "", usage("--admin-token-file: %w", err)
+	case len(content) > adminTokenMax:
+		return "", usage("--admin-token-file: %s is larger than %d bytes", display.Text(c.TokenFile), adminTokenMax)
+	case token == "" || strings.ContainsAny(token, "\r\n\x00 "):
+		return "", usage("--admin-token-file: %s does not hold one token", display.Text(c.TokenFile))
+	default:
+		return token, nil
+	}
+}
+
+// adminTLS is how an address with TLS is trusted.
+func (s *security) adminTLS() (*tls.Config, error) {
+	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: s.ServerName}
+	if s.CAFile != "" {
+		pem, err := os.ReadFile(s.CAFile)
+		if err != nil {
+			return nil, usage("--ca-file: %w", err)
+		}
+		config.RootCAs = x509.NewCertPool()
+		if !config.RootCAs.AppendCertsFromPEM(pem) {
+			return nil, usage("--ca-file: %s holds no certificate in PEM", display.Text(s.CAFile))
+		}
+	}
+	if (s.ClientCert == "") != (s.ClientKey == "") {
+		return nil, usage("--client-cert and --client-key belong together")
+	}
+	if s.ClientCert != "" {
+		pair, err := tls.LoadX509KeyPair(s.ClientCert, s.ClientKey)
+		if err != nil {
+			return nil, usage("--client-cert: %w", err)
+		}
+		config.Certificates = []tls.Certificate{pair}
+	}
+	return config, nil
+}
+
+// ask sends a request and returns the body of its success.
+func (k *asker) ask(ctx context.Context, path string, query url.Values) (io.ReadCloser, error) {
+	method, broken := http.MethodGet, exitUnavailable
+	if settings.AdminPaths[path].Changes {
+		method = http.MethodPost
+		ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { broken = exitLost }})
+	}
+	request, err := http.NewRequestWithContext(ctx, method, k.url+path, nil)
+	if err != nil {
+		return nil, usage("--admin: %w", err)
+	}
+	request.URL.RawQuery = query.Encode()
+	if k.token != "" {
+		request.Header.Set("Authorization", "Bearer "+k.token)
+	}
+	response, err := k.client.Do(request)
+	switch {
+	case err != nil && broken == exitLost:
+		return nil, &failure{code: broken, err: fmt.Errorf("the admin interface has not answered, and may have made the change: %w", err)}
+	case err != nil:
+		return nil, &failure{code: broken, err: fmt.Errorf("the admin interface cannot be reached: %w", err)}
+	case response.StatusCode != http.StatusOK:
+		defer func() { _ = response.Body.Close() }() // what matters was read
+		return nil, refusedRequest(response)
+	}
+	return answerBody{response.Body, broken}, nil
+}
+
+// answerBody is a body whose failures have an exit code.
+type answerBody struct {
+	io.ReadCloser
+	code int
+}
+
+func (b answerBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	if err != nil && err != io.EOF {
+		err = &failure{code: b.code, err: fmt.Errorf("the answer of the admin interface is not complete: %w", err)}
+	}
+	return n, err
+}
+
+// refusedRequest is the error for an answer that is no success.
+func refusedRequest(response *http.Response) error {
+	err := fmt.Errorf("the admin interface answers %s", response.Status)
+	var refusal adminapi.Failure
+	if json.NewDecoder(io.LimitReader(response.Body, answerBytesMax)).Decode(&refusal) == nil && refusal.Error.Message != "" {
+		err = fmt.Errorf("%w: %w", err, &fitz.Error{Code: fitz.Code(refusal.Error.Code), Text: refusal.Error.Message})
+	}
+	switch response.StatusCode {
+	case http.StatusBadRequest:
+		return &failure{code: exitUsage, err: err}
+	case http.StatusUnauthorized:
+		return &failure{code: exitUnavailable, err: fmt.Errorf("%w (%s)", err, tokenRemedy)}
+	case http.StatusServiceUnavailable:
+		return &failure{code: exitUnavailable, err: err}
+	}
+	return err
+}
+
+// change asks for a change, and returns what it concerned.
+func (k *asker) change(ctx context.Context, path string, query url.Values) (changed adminapi.Changed, err error) {
+	answer, err := k.ask(ctx, path, query)
+	if err != nil {
+		return changed, err
+	}
+	defer func() { _ = answer.Close() }() // what matters was read
+	if err := json.NewDecoder(io.LimitReader(answer, answerBytesMax)).Decode(&changed); err != nil {
+		return changed, fmt.Errorf("%s: %w", k.url+path, err)
+	}
+	return changed, nil
+}
+
+// listing calls take for each item of a listing as it arrives.
+func listing[T any](ctx context.Context, k *asker, path string, query url.Values, take func(T) error) error {
+	answer, err := k.ask(ctx, path, query)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = answer.Close() }() // what matters was read
+	d := json.NewDecoder(answer)
+	skipTo := func(delimiter json.Delim) error {
+		for {
+			if token, err := d.Token(); err != nil {
+				return fmt.Errorf("%s is no whole listing: %w", k.url+path, err)
+			} else if token == delimiter {
+				return nil
+			}
+		}
+	}
+	if err := skipTo('['); err != nil {
+		return err
+	}
+	for d.More() {
+		var item T
+		if err := d.Decode(&item); err != nil {
+			return fmt.Errorf("%s is no whole listing: %w", k.url+path, err)
+		}
+		if err := take(item); err != nil {
+			return err
+		}
+	}
+	return skipTo('}')
+}
+
+// confirmation is the flag of a command that removes data which it has not named one by one.
+type confirmation struct {
+	Yes bool `help:"Remove it. Without this flag the command only prints what it would remove."`
+}
+
+// showRemoval prints how many things were removed from a route or selector, or would be.
+func (a *app) showRemoval(removed bool, count uint64, thing, from string) error {
+	if a.json {
+		return a.printJSON(a.stdout, map[string]any{"removed": removed, "count": count})
+	}
+	what := counted(count, thing) + " of " + display.Text(from)
+	if removed {
+		return a.print("removed " + what)
+	}
+	return a.print("would remove " + what + "; --yes does it")
+}
+
+// counted is a number with a noun.
+func counted(count uint64, thing string) string {
+	if count != 1 {
+		thing += "s"
+	}
+	return fmt.Sprint(count, " ", thing)
+}

@@ -1,0 +1,92 @@
+//go:build unix
+
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/fitzwire/fitz/internal/backup"
+)
+
+func TestBackup(t *testing.T) {
+	t.Parallel()
+	s, name := newSite(t), filepath.Join(t.TempDir(), "fitz.backup")
+	s.ok("kv put kv://r/a/k colour blue", "")
+	whole, found := s.ok("backup - @", ""), false
+	err := backup.Read(strings.NewReader(whole), func(_, value []byte) error {
+		found = found || bytes.HasSuffix(value, []byte("blue"))
+		return nil
+	})
+	if err != nil || !found {
+		t.Fatalf("%v: %q", err, whole)
+	}
+	s.steps(
+		step{line: "backup - @ --json", out: whole, message: fmt.Sprintf(`{"bytes":%d,"file":"-"}`, len(whole))},
+		step{line: "backup @ " + name},
+		step{line: "backup @ " + os.DevNull, code: exitUsage, message: "no regular file"},
+		step{line: "backup @ " + name + "/below", code: exitFailure, message: "not a directory"},
+	)
+	if info, err := os.Stat(name); err != nil || info.Mode().Perm() != 0o600 {
+		t.Fatal(info, err)
+	}
+	for _, c := range []struct {
+		body    string
+		cut     bool
+		code    int
+		message string
+	}{
+		{strings.Replace(whole, "blue", "glue", 1), false, exitFailure, "damaged"},
+		{whole[:len(whole)-1], false, exitFailure, "damaged"},
+		{whole[:len(whole)/2], true, exitUnavailable, "not complete"},
+		{"hello\n", false, exitFailure, "no backup"},
+	} {
+		s.answer(c.body, c.cut)
+		s.steps(step{line: "backup @ " + name, code: c.code, message: c.message})
+		kept, _ := os.ReadFile(name)
+		if files, _ := os.ReadDir(filepath.Dir(name)); string(kept) != whole || len(files) != 1 {
+			t.Errorf("%s: the older backup is now %q, among %v", c.message, kept, files)
+		}
+	}
+}
+
+// answer replaces the admin interface by one that has one answer, behind which it may cut the connection.
+func (s *site) answer(body string, cut bool) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if body != "" {
+			_, _ = w.Write([]byte(body))
+			_ = http.NewResponseController(w).Flush()
+		}
+		if cut {
+			panic(http.ErrAbortHandler)
+		}
+	}))
+	s.t.Cleanup(server.Close)
+	s.admin = server.URL
+}
+
+// A listing that breaks off is no short one, and a change without an answer may have been made.
+func TestAdminAnswersThatBreakOff(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.answer(`{"queues":[{"route":"queue://r/a/k"}`, true)
+	s.steps(step{line: "queue ls @", code: exitUnavailable, message: "not complete"})
+	s.answer(`{"queues":[{"route":"queue://r/a/k"}]`, false)
+	s.steps(step{line: "queue ls @", code: exitFailure, message: "no whole listing"})
+	s.answer("", true)
+	s.steps(step{line: "queue purge queue://r/a/k @ --yes", code: exitLost, message: "may have made the change"})
+}
+
+func TestBrokerWithoutAdminToken(t *testing.T) {
+	t.Parallel()
+	s := siteOf(t, startBroker(t))
+	for _, part := range []string{"the broker has none", "--admin-token-file admin.token both to fitzd"} {
+		s.steps(step{line: "backup - @", code: exitUnavailable, message: part})
+	}
+}

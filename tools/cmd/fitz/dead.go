@@ -1,0 +1,166 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/route"
+	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/tools/internal/display"
+)
+
+// deadArgs name dead letters.
+type deadArgs struct {
+	Route string      `arg:"" help:"queue://realm/area/resource; for ls and show also a selector."`
+	IDs   []uint64    `arg:"" optional:"" name:"id" help:"Ids of messages. Without them, all."`
+	In    familyAdmin `embed:""`
+}
+
+// deadHelp is the help of every command for dead letters.
+const deadHelp = "The exit code is 1 when an id is that of no dead letter; the others are handled. " + needsToken
+
+// ids returns the set of ids as the admin interface writes them.
+func (d *deadArgs) ids() map[string]bool {
+	ids := map[string]bool{}
+	for _, id := range d.IDs {
+		ids[strconv.FormatUint(id, 10)] = true
+	}
+	return ids
+}
+
+// missing is the error when fewer dead letters were found than were named.
+func (d *deadArgs) missing(found uint64) error {
+	if named := uint64(len(d.ids())); found < named {
+		return &fitz.Error{Code: fitz.CodeQueueMessageNotFound, Text: fmt.Sprintf("%s has %d of the %d dead letters that were named", d.Route, found, named)}
+	}
+	return nil
+}
+
+// each calls take for the dead letters that are named, and returns their number.
+func (d *deadArgs) each(ctx context.Context, k *asker, take func(m adminapi.DeadLetter, body []byte) error) (found uint64, err error) {
+	ids := d.ids()
+	err = listing(ctx, k, settings.AdminPathDeadLetters, d.In.query("selector", d.Route), func(m adminapi.DeadLetter) error {
+		if len(ids) > 0 && !ids[m.ID] {
+			return nil
+		}
+		body, err := base64.StdEncoding.DecodeString(m.Body)
+		if err != nil {
+			return fmt.Errorf("the body of message %s: %w", m.ID, err)
+		}
+		found++
+		return take(m, body)
+	})
+	return found, err
+}
+
+// change changes the dead letters that are named, and returns their number.
+func (d *deadArgs) change(ctx context.Context, k *asker, path string) (uint64, error) {
+	query := d.In.query("route", d.Route)
+	query.Set("ids", cmp.Or(strings.Join(slices.Sorted(maps.Keys(d.ids())), ","), "all"))
+	changed, err := k.change(ctx, path, query)
+	return changed.Count, err
+}
+
+func deadObject(m adminapi.DeadLetter) map[string]any {
+	return map[string]any{"route": m.Route, "id": m.ID, "attempts": m.Attempts, "due_at": m.DueAt}
+}
+
+type deadLsCmd struct {
+	Args deadArgs `embed:""`
+}
+
+// Help is the long help text.
+func (*deadLsCmd) Help() string { return deadHelp }
+
+// Run lists dead letters.
+func (c *deadLsCmd) Run(a *app) error {
+	if err := checkSelector(&route.Queue, c.Args.Route); err != nil {
+		return err
+	}
+	return c.Args.In.Admin.run(a, func(ctx context.Context, k *asker) error {
+		t := a.table("ROUTE", "ID", "ATTEMPTS", "FIRST READY", "SIZE")
+		found, err := c.Args.each(ctx, k, func(m adminapi.DeadLetter, body []byte) error {
+			object := deadObject(m)
+			object["bytes"] = len(body)
+			return t.add(object, m.Route, m.ID, m.Attempts, m.DueAt, display.Size(uint64(len(body))))
+		})
+		return cmp.Or(t.end(err), c.Args.missing(found))
+	})
+}
+
+type deadShowCmd struct {
+	Args   deadArgs `embed:""`
+	Output output   `embed:""`
+}
+
+// Help is the long help text.
+func (*deadShowCmd) Help() string { return deadHelp }
+
+// Run prints dead letters.
+func (c *deadShowCmd) Run(a *app) error {
+	if err := checkSelector(&route.Queue, c.Args.Route); err != nil {
+		return err
+	}
+	p := a.printer(c.Output)
+	return c.Args.In.Admin.run(a, func(ctx context.Context, k *asker) error {
+		found, err := c.Args.each(ctx, k, func(m adminapi.DeadLetter, body []byte) error { return p.show(deadObject(m), "body", "", body) })
+		return cmp.Or(err, c.Args.missing(found))
+	})
+}
+
+type deadRetryCmd struct {
+	Args deadArgs `embed:""`
+}
+
+// Help is the long help text.
+func (*deadRetryCmd) Help() string { return deadHelp }
+
+// Run returns dead letters to their queue.
+func (c *deadRetryCmd) Run(a *app) error {
+	if err := checkRoute(&route.Queue, c.Args.Route); err != nil {
+		return err
+	}
+	return c.Args.In.Admin.run(a, func(ctx context.Context, k *asker) error {
+		count, err := c.Args.change(ctx, k, settings.AdminPathDeadRetry)
+		if err == nil {
+			err = a.printEither(map[string]any{"count": count}, "returned "+counted(count, "dead letter")+" to "+display.Text(c.Args.Route))
+		}
+		return cmp.Or(err, c.Args.missing(count))
+	})
+}
+
+type deadDropCmd struct {
+	Args    deadArgs     `embed:""`
+	Confirm confirmation `embed:""`
+}
+
+// Help is the long help text.
+func (*deadDropCmd) Help() string { return "With ids it needs no --yes. " + deadHelp }
+
+// Run removes dead letters.
+func (c *deadDropCmd) Run(a *app) error {
+	if err := checkRoute(&route.Queue, c.Args.Route); err != nil {
+		return err
+	}
+	remove := c.Confirm.Yes || len(c.Args.IDs) > 0
+	return c.Args.In.Admin.run(a, func(ctx context.Context, k *asker) (err error) {
+		var count uint64
+		if remove {
+			count, err = c.Args.change(ctx, k, settings.AdminPathDeadDrop)
+		} else {
+			count, err = c.Args.each(ctx, k, func(adminapi.DeadLetter, []byte) error { return nil })
+		}
+		if err == nil {
+			err = a.showRemoval(remove, count, "dead letter", c.Args.Route)
+		}
+		return cmp.Or(err, c.Args.missing(count))
+	})
+}

@@ -1,0 +1,257 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/route"
+	"github.com/fitzwire/fitz/tools/internal/display"
+)
+
+// keyArgs name one key.
+type keyArgs struct {
+	Route string   `arg:"" help:"kv://realm/area/resource"`
+	Key   bytesArg `arg:"" help:"The key."`
+}
+
+// key checks the arguments and returns the key.
+func (k *keyArgs) key(e encoding) (string, error) {
+	if err := checkRoute(&route.KV, k.Route); err != nil {
+		return "", err
+	}
+	return e.key("key", k.Key.value)
+}
+
+func (e encoding) key(what, text string) (string, error) {
+	key, err := e.decode(what, text, bounds.KVKeyBytesMax)
+	return string(key), err
+}
+
+// valueMax is the size of the largest value of a key (K-07).
+func valueMax(route, key string) int { return bounds.KVValueBytesMax - len(route) - len(key) }
+
+// word writes bytes as one word that "kv apply" reads, and that is safe for a terminal.
+func (e encoding) word(data string) string {
+	text := e.encode([]byte(data))
+	if quoted := strconv.Quote(text); text == "" || strings.Contains(text, " ") || quoted != `"`+text+`"` {
+		return quoted
+	}
+	return text
+}
+
+// keyObject is a key for programs.
+func keyObject(route, key string) map[string]any {
+	return withBytes(map[string]any{"route": route}, "key", []byte(key))
+}
+
+func (k *keyArgs) absent() error {
+	return &fitz.Error{Code: fitz.CodeKVKeyNotFound, Text: fmt.Sprintf("%s has no key %q", k.Route, k.Key.value)}
+}
+
+type kvGetCmd struct {
+	Args   keyArgs `embed:""`
+	Output output  `embed:""`
+}
+
+// Help is the long help text.
+func (*kvGetCmd) Help() string {
+	return `The value is printed unchanged, with an end of line behind it unless --raw is given; only a terminal gets control characters escaped.
+The exit code is 1 when the key is absent.`
+}
+
+// Run prints one value.
+func (c *kvGetCmd) Run(a *app) error {
+	key, err := c.Args.key(c.Output.Encoding)
+	if err != nil {
+		return err
+	}
+	return a.read(func(ctx context.Context, client *fitz.Client) error {
+		value, found, err := client.KV().Get(ctx, c.Args.Route, key)
+		if err != nil || !found {
+			return cmp.Or(err, c.Args.absent())
+		}
+		return a.printer(c.Output).show(keyObject(c.Args.Route, key), "value", "", value)
+	})
+}
+
+type kvPutCmd struct {
+	Args     keyArgs  `embed:""`
+	Value    bytesArg `arg:"" optional:"" help:"The value, or - for standard input. Without it the value is empty."`
+	Encoding encoding `embed:""`
+}
+
+// Help is the long help text.
+func (*kvPutCmd) Help() string {
+	return "The exit code is 0 when the value is on the disk of the broker."
+}
+
+// Run sets one value.
+func (c *kvPutCmd) Run(a *app) error { return c.write(a, (*fitz.KVTransaction).Put) }
+
+func (c *kvPutCmd) write(a *app, set func(*fitz.KVTransaction, context.Context, string, []byte) error) error {
+	key, err := c.Args.key(c.Encoding)
+	if err != nil {
+		return err
+	}
+	value, err := a.body("value", c.Value, c.Encoding, valueMax(c.Args.Route, key))
+	if err != nil {
+		return err
+	}
+	return c.Args.update(a, key, func(ctx context.Context, tx *fitz.KVTransaction) error { return set(tx, ctx, key, value) })
+}
+
+// update changes one key.
+func (k *keyArgs) update(a *app, key string, f func(context.Context, *fitz.KVTransaction) error) error {
+	return a.change(func(ctx context.Context, client *fitz.Client) error {
+		if err := client.KV().Update(ctx, k.Route, nil, func(tx *fitz.KVTransaction) error { return f(ctx, tx) }); err != nil {
+			return err
+		}
+		return a.done(keyObject(k.Route, key))
+	})
+}
+
+type kvInsertCmd kvPutCmd
+
+// Help is the long help text.
+func (*kvInsertCmd) Help() string {
+	return "The exit code is 1 when the key is present. It keeps its value then."
+}
+
+// Run sets the value of a new key.
+func (c *kvInsertCmd) Run(a *app) error { return (*kvPutCmd)(c).write(a, (*fitz.KVTransaction).Insert) }
+
+type kvDelCmd struct {
+	Args     keyArgs  `embed:""`
+	Encoding encoding `embed:""`
+}
+
+// Help is the long help text.
+func (*kvDelCmd) Help() string { return "The exit code is 1 when the key is absent." }
+
+// Run removes one key.
+func (c *kvDelCmd) Run(a *app) error {
+	key, err := c.Args.key(c.Encoding)
+	if err != nil {
+		return err
+	}
+	return c.Args.update(a, key, func(ctx context.Context, tx *fitz.KVTransaction) error {
+		if _, found, err := tx.Get(ctx, key); err != nil || !found {
+			return cmp.Or(err, c.Args.absent())
+		}
+		return tx.Delete(ctx, key)
+	})
+}
+
+type kvLsCmd struct {
+	Route    string   `arg:"" help:"kv://realm/area/resource"`
+	Prefix   bytesArg `placeholder:"P" help:"Only the keys that begin with this."`
+	Reverse  bool     `help:"In descending order."`
+	Limit    uint     `placeholder:"N" help:"At most N keys. Without it, or with 0, all."`
+	Encoding encoding `embed:""`
+}
+
+// Help is the long help text.
+func (*kvLsCmd) Help() string {
+	return `Each line is a key, a space and its value, in the order of the bytes of the keys and all of one moment. What is empty, or has a space,
+a quote, a backslash or something that cannot be printed, is in double quotes with the escapes of Go.`
+}
+
+// Run lists pairs.
+func (c *kvLsCmd) Run(a *app) error {
+	if err := checkRoute(&route.KV, c.Route); err != nil {
+		return err
+	}
+	prefix, err := c.Encoding.key("--prefix", c.Prefix.value)
+	if err != nil {
+		return err
+	}
+	options := &fitz.ScanOptions{Prefix: prefix, Reverse: c.Reverse, PageSize: int(min(c.Limit, bounds.KVScanPageMax))}
+	return a.read(func(ctx context.Context, client *fitz.Client) error {
+		return upTo(c.Limit, client.KV().Scan(ctx, c.Route, options), func(p fitz.KVPair) error {
+			if a.json {
+				return a.printJSON(a.stdout, withBytes(keyObject(c.Route, p.Key), "value", p.Value))
+			}
+			return a.print(c.Encoding.word(p.Key) + " " + c.Encoding.word(string(p.Value)))
+		})
+	})
+}
+
+type kvWatchCmd struct {
+	Pattern  string   `arg:"" help:"kv://realm/area/resource, where * matches one segment and ** any number."`
+	Prefix   bytesArg `placeholder:"P" help:"Only the keys that begin with this. It needs a route without wildcards."`
+	Routes   bool     `help:"Print no keys, as for a pattern with wildcards."`
+	Count    uint     `placeholder:"N" help:"End after N changes. Without it, or with 0, run until interrupted."`
+	Encoding encoding `embed:""`
+}
+
+// Help is the long help text.
+func (*kvWatchCmd) Help() string {
+	return `For one route each key that changes is a line, "ROUTE put KEY VALUE" or "ROUTE del KEY". These are states and no history: a value that
+is replaced at once may not be shown. The keys are read again after every commit, so give --prefix or --routes for a large keyspace.
+
+For a pattern with wildcards each commit is a line "ROUTE changed", and a gap is reported as for notices.
+Standard error has a line when the subscription is made. The watch goes on over restarts of the broker.`
+}
+
+// Run prints changes.
+func (c *kvWatchCmd) Run(a *app) error {
+	if err := checkSelector(&route.KV, c.Pattern); err != nil {
+		return err
+	}
+	prefix, err := c.Encoding.key("--prefix", c.Prefix.value)
+	if err != nil {
+		return err
+	}
+	keys := !c.Routes && checkRoute(&route.KV, c.Pattern) == nil
+	if prefix != "" && !keys {
+		return usage("--prefix needs a route without wildcards, and excludes --routes")
+	}
+	return a.follow(c.Count, func(ctx context.Context, client *fitz.Client) error {
+		if keys {
+			return c.watchKeys(ctx, a, client, prefix)
+		}
+		return a.subscribe(ctx, client.KV().Watch, c.Pattern, c.Count, func(n fitz.Notice) error {
+			return a.printEither(map[string]any{"route": n.Route}, display.Text(n.Route)+" changed")
+		})
+	})
+}
+
+func (c *kvWatchCmd) watchKeys(ctx context.Context, a *app, client *fitz.Client, prefix string) error {
+	begun, shown := false, uint(0)
+	for changes, err := range client.KV().WatchPrefix(ctx, c.Pattern, prefix) {
+		if errors.Is(err, fitz.ErrObsViewTooLarge) {
+			return fmt.Errorf("%w (see --prefix and --routes)", err)
+		}
+		if err != nil {
+			return err
+		}
+		if !begun { // these keys were there before
+			begun = true
+			a.note("subscribed to %s", c.Pattern)
+			continue
+		}
+		for _, change := range changes {
+			shown++
+			if err := c.show(a, change); err != nil || shown == c.Count {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (c *kvWatchCmd) show(a *app, change fitz.KVChange) error {
+	object, key := keyObject(c.Pattern, change.Key), c.Encoding.word(change.Key)
+	if change.Deleted {
+		object["deleted"] = true
+		return a.printEither(object, display.Text(c.Pattern)+" del "+key)
+	}
+	line := display.Text(c.Pattern) + " put " + key + " " + c.Encoding.word(string(change.Value))
+	return a.printEither(withBytes(object, "value", change.Value), line)
+}

@@ -1,0 +1,296 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/route"
+)
+
+// The operations of a transaction, as "kv apply" names them.
+const (
+	opPut      = "put"
+	opInsert   = "insert"
+	opDel      = "del"
+	opDelRange = "del-range"
+)
+
+// operands are the words behind each operation.
+var operands = map[string][]string{
+	opPut: {"key", "value"}, opInsert: {"key", "value"}, opDel: {"key"}, opDelRange: {"start", "end"},
+}
+
+// operation is one line of an input. That of an empty line has no name.
+type operation struct {
+	line      int
+	name, key string
+	value     []byte // or the end of a range
+}
+
+func (o operation) apply(ctx context.Context, tx *fitz.KVTransaction) error {
+	switch o.name {
+	case opInsert:
+		return tx.Insert(ctx, o.key, o.value)
+	case opDel:
+		return tx.Delete(ctx, o.key)
+	case opDelRange:
+		return tx.DeleteRange(ctx, o.key, string(o.value))
+	}
+	return tx.Put(ctx, o.key, o.value)
+}
+
+// batch is the operations of one transaction. They are gathered before it begins, so that a slow input keeps no other writer waiting.
+type batch struct {
+	operations []operation
+	bytes      int
+}
+
+// add reports whether an operation is still within the budget of a transaction (K-16).
+func (b *batch) add(o operation) bool {
+	if o.name == "" {
+		return true
+	}
+	bytes := b.bytes + len(o.key) + len(o.value) + bounds.KVMutationOverhead
+	if len(b.operations) == bounds.KVTxMutationsMax || bytes > bounds.KVTxBytesMax {
+		return false
+	}
+	b.operations, b.bytes = append(b.operations, o), bytes
+	return true
+}
+
+func (b *batch) commit(ctx context.Context, client *fitz.Client, route string) error {
+	return client.KV().Update(ctx, route, nil, func(tx *fitz.KVTransaction) error {
+		for _, o := range b.operations {
+			switch err := o.apply(ctx, tx); {
+			case errors.Is(err, fitz.ErrKVKeyExists):
+				return fmt.Errorf("line %d: %w", o.line, err)
+			case err != nil: // of this write or of one before it (K-32)
+				return fmt.Errorf("up to line %d: %w", o.line, err)
+			}
+		}
+		return nil
+	})
+}
+
+// budget is what a transaction holds, in words.
+var budget = fmt.Sprintf("%d operations or %d MiB", bounds.KVTxMutationsMax, bounds.KVTxBytesMax>>20)
+
+type kvApplyCmd struct {
+	Route    string   `arg:"" help:"kv://realm/area/resource"`
+	File     string   `arg:"" optional:"" default:"-" completes:"files" help:"File with the operations, or - for standard input."`
+	Encoding encoding `embed:""`
+}
+
+// Help is the long help text.
+func (*kvApplyCmd) Help() string {
+	return `Each line is one of these, or is empty, or begins with #:
+
+	put KEY VALUE
+	insert KEY VALUE       fails when the key is present
+	del KEY                also succeeds when it is absent
+	del-range START END    removes the keys with START <= key < END
+
+A word in double quotes has the escapes of Go, such as "two words\n" or "\xff". The lines are read to their end and carried out in one
+transaction, which holds ` + budget + `. After a failure nothing is changed, unless the exit code is 75.`
+}
+
+// Run carries out the operations.
+func (c *kvApplyCmd) Run(a *app) error {
+	if err := checkRoute(&route.KV, c.Route); err != nil {
+		return err
+	}
+	input, err := a.input(c.File)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = input.Close() }() // it was only read
+	return a.change(func(ctx context.Context, client *fitz.Client) error {
+		var b batch
+		err := readLines(ctx, input, c.parse, func(operations []operation) error {
+			for _, o := range operations {
+				if !b.add(o) {
+					return usage("line %d: a transaction holds at most %s", o.line, budget)
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		if err := b.commit(ctx, client, c.Route); err != nil {
+			return err
+		}
+		return a.done(map[string]any{"route": c.Route, "count": len(b.operations)})
+	})
+}
+
+func (c *kvApplyCmd) parse(number int, text string) (o operation, err error) {
+	if strings.HasPrefix(strings.TrimLeft(text, blanks), "#") {
+		return o, nil
+	}
+	words, err := splitWords(text)
+	if err != nil || len(words) == 0 {
+		return o, err
+	}
+	o = operation{line: number, name: words[0]}
+	wanted, known := operands[o.name]
+	if !known {
+		return o, fmt.Errorf("%.40q is none of put, insert, del and del-range", o.name)
+	}
+	if len(words) != 1+len(wanted) {
+		return o, fmt.Errorf("%s takes %s; a word with spaces needs double quotes", o.name, strings.Join(wanted, " and "))
+	}
+	if o.key, err = c.Encoding.key(wanted[0], words[1]); err != nil || o.name == opDel {
+		return o, err
+	}
+	if o.name != opDelRange {
+		o.value, err = c.Encoding.decode(wanted[1], words[2], valueMax(c.Route, o.key))
+		return o, err
+	}
+	if o.value, err = c.Encoding.decode(wanted[1], words[2], bounds.KVKeyBytesMax); err == nil && o.key >= string(o.value) {
+		err = errors.New("the start of the range is not below its end")
+	}
+	return o, err
+}
+
+const blanks = " \t"
+
+var errQuotes = errors.New("a word in double quotes is not closed, has a wrong escape or bytes that are not UTF-8, or has no space behind it")
+
+// splitWords is the reverse of encoding.word for a line.
+func splitWords(text string) (words []string, err error) {
+	for {
+		if text = strings.TrimLeft(text, blanks); text == "" {
+			return words, nil
+		}
+		if text[0] != '"' {
+			end := strings.IndexAny(text+" ", blanks)
+			words, text = append(words, text[:end]), text[end:]
+			continue
+		}
+		quoted, err := strconv.QuotedPrefix(text)
+		text = text[len(quoted):]
+		if err != nil || !utf8.ValidString(quoted) || strings.IndexAny(text+" ", blanks) != 0 {
+			return nil, errQuotes
+		}
+		word, _ := strconv.Unquote(quoted) // it was checked
+		words = append(words, word)
+	}
+}
+
+type kvExportCmd struct {
+	Route string `arg:"" help:"kv://realm/area/resource"`
+}
+
+// Help is the long help text.
+func (*kvExportCmd) Help() string {
+	return `The output is that of "fitz kv ls --json": every byte of every key and value, all of one moment. It must be read within kv_tx_age_ms,
+and is whole only when the exit code is 0.`
+}
+
+// Run prints all pairs.
+func (c *kvExportCmd) Run(a *app) error {
+	objects := *a // a failure is no object unless that was asked for
+	objects.json = true
+	return (&kvLsCmd{Route: c.Route}).Run(&objects)
+}
+
+type kvImportCmd struct {
+	Route string `arg:"" help:"kv://realm/area/resource"`
+	File  string `arg:"" optional:"" default:"-" completes:"files" help:"What export has printed, or - for standard input."`
+}
+
+// Help is the long help text.
+func (*kvImportCmd) Help() string {
+	return `Each line is an object with "key" or "key_base64", and "value" or "value_base64". Keys that are not in the input stay as they are.
+
+An input of up to ` + budget + ` is one transaction: all or nothing. A larger one is stored in several, each of which is reported
+on standard error. Others can then see a part of it, and a failure leaves that part; the import can be repeated.`
+}
+
+// Run stores the pairs.
+func (c *kvImportCmd) Run(a *app) error {
+	if err := checkRoute(&route.KV, c.Route); err != nil {
+		return err
+	}
+	input, err := a.input(c.File)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = input.Close() }() // it was only read
+	return a.change(func(ctx context.Context, client *fitz.Client) error {
+		var b batch
+		several := false
+		commit := func() error {
+			if err := b.commit(ctx, client, c.Route); err != nil {
+				return err
+			}
+			if several {
+				a.note("too much for one transaction: stored up to line %d", b.operations[len(b.operations)-1].line)
+			}
+			return a.done(map[string]any{"route": c.Route, "count": len(b.operations)})
+		}
+		err := readLines(ctx, input, c.parse, func(operations []operation) error {
+			for _, o := range operations {
+				for !b.add(o) {
+					several = true
+					if err := commit(); err != nil {
+						return err
+					}
+					b = batch{}
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		return commit()
+	})
+}
+
+var errNoPair = errors.New(`not an object in UTF-8 with "key" or "key_base64", and "value" or "value_base64"`)
+
+func (c *kvImportCmd) parse(number int, text string) (o operation, err error) {
+	if strings.TrimSpace(text) == "" {
+		return o, nil
+	}
+	var pair struct {
+		Key       *string `json:"key"`
+		Value     *string `json:"value"`
+		KeyData   *[]byte `json:"key_base64"`
+		ValueData *[]byte `json:"value_base64"`
+	}
+	if err := json.Unmarshal([]byte(text), &pair); err != nil {
+		return o, fmt.Errorf("%w: %w", errNoPair, err)
+	}
+	key, hasKey := either(pair.Key, pair.KeyData)
+	value, hasValue := either(pair.Value, pair.ValueData)
+	if !hasKey || !hasValue || !utf8.ValidString(text) { // which the decoder would mend
+		return o, errNoPair
+	}
+	var plain encoding
+	o = operation{line: number, name: opPut}
+	if o.key, err = plain.key("key", key); err == nil {
+		o.value, err = plain.decode("value", value, valueMax(c.Route, key))
+	}
+	return o, err
+}
+
+// either is the reverse of withBytes. It reports whether exactly one of the two forms is there.
+func either(text *string, data *[]byte) (string, bool) {
+	switch {
+	case text != nil:
+		return *text, data == nil
+	case data != nil:
+		return string(*data), true
+	}
+	return "", false
+}

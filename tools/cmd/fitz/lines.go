@@ -1,0 +1,204 @@
+package main
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fitz"
+)
+
+const (
+	// textMax bounds a line and the text of a body: the largest record with every byte escaped.
+	textMax = 8 * bounds.RecordValueMax
+	// linesAhead is how many lines are read while those before them are being stored.
+	linesAhead = bounds.StreamBatchEventsMax
+)
+
+// linesHelp is the part of a help text that describes --lines.
+const linesHelp = `With --lines a line ends with LF or CRLF, which is not stored, or with the input; an empty line is an empty body. Each is sent as
+soon as it has come. While the broker is away or cannot take a line, the command waits and tries again until it is interrupted. When it
+fails, it reports how many lines are stored.`
+
+// input opens a file, for - standard input.
+func (a *app) input(name string) (io.ReadCloser, error) {
+	if name == "-" {
+		return io.NopCloser(a.stdin), nil
+	}
+	file, err := os.Open(name)
+	if err != nil {
+		return nil, usage("%w", err)
+	}
+	return file, nil
+}
+
+// scanLines calls take for each line. One that a failure of the input has cut short is none.
+func scanLines(input io.Reader, take func(number int, text string) error) error {
+	lines := bufio.NewReaderSize(input, textMax)
+	for number := 1; ; number++ {
+		line, end := lines.ReadSlice('\n')
+		switch {
+		case end == bufio.ErrBufferFull:
+			return usage("line %d: longer than %d bytes", number, textMax)
+		case end == io.EOF && len(line) == 0:
+			return nil
+		case end != nil && end != io.EOF:
+			return end
+		}
+		text, whole := strings.CutSuffix(string(line), "\n")
+		if whole {
+			text = strings.TrimSuffix(text, "\r")
+		}
+		if err := take(number, text); err != nil {
+			return usage("line %d: %w", number, err)
+		}
+		if !whole {
+			return nil // a terminal would be read again
+		}
+	}
+}
+
+// readLines parses lines and hands take those that have come, without waiting for more. It ends behind the last good line, or at once
+// with ctx: the goroutine that reads then ends with its read, which nothing can interrupt.
+func readLines[T any](ctx context.Context, input io.Reader, parse func(number int, text string) (T, error), take func([]T) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	items := make(chan T, linesAhead)
+	var end error
+	go func() {
+		defer close(items)
+		end = scanLines(input, func(number int, text string) error {
+			item, err := parse(number, text)
+			if err != nil {
+				return err
+			}
+			select {
+			case items <- item:
+			case <-ctx.Done():
+			}
+			return ctx.Err()
+		})
+	}()
+	for ctx.Err() == nil {
+		select {
+		case <-ctx.Done():
+		case first, open := <-items:
+			if !open {
+				return cmp.Or(ctx.Err(), end)
+			}
+			batch := []T{first}
+			for range min(len(items), linesAhead-1) {
+				batch = append(batch, <-items)
+			}
+			if err := take(batch); err != nil {
+				return err
+			}
+		}
+	}
+	return ctx.Err()
+}
+
+// A lineStore stores bodies from the first on, and returns how many; with none and no error it asks to be called again. Unsure means
+// that the calls since the last one without an error may have stored some of them.
+type lineStore func(ctx context.Context, bodies [][]byte, unsure bool) (int, error)
+
+// bodies are the arguments of a command that stores one body, or one for each line.
+type bodies struct {
+	Body     bytesArg `arg:"" optional:"" help:"The body, or - for standard input. Without it the body is empty."`
+	Lines    bool     `help:"Each line of standard input is a body."`
+	Encoding encoding `embed:""`
+}
+
+// store runs the lineStore that begin returns: for the lines, or once for the body, which is then never sent again.
+func (b *bodies) store(a *app, most int, begin func(*fitz.Client) lineStore) error {
+	if b.Lines {
+		if b.Body.value != "" && b.Body.value != "-" {
+			return usage("--lines reads standard input, and takes no body")
+		}
+		return a.read(func(ctx context.Context, client *fitz.Client) error {
+			return a.storeLines(ctx, b.Encoding, most, begin(client))
+		})
+	}
+	body, err := a.body("body", b.Body, b.Encoding, most)
+	if err != nil {
+		return err
+	}
+	return a.change(func(ctx context.Context, client *fitz.Client) error {
+		_, err := begin(client)(ctx, [][]byte{body}, false)
+		return err
+	})
+}
+
+// storeLines stores each line of standard input as a body of at most so many bytes, in their order.
+func (a *app) storeLines(ctx context.Context, e encoding, most int, store lineStore) error {
+	s := &storing{app: a, store: store}
+	parse := func(_ int, text string) ([]byte, error) { return e.decode("body", text, most) }
+	err := readLines(ctx, a.stdin, parse, func(bodies [][]byte) error { return s.all(ctx, bodies) })
+	if err == nil {
+		return nil
+	}
+	progress := counted(s.stored, "line") + " stored"
+	if s.unsure {
+		progress += ", and perhaps more"
+	}
+	if ctx.Err() != nil {
+		a.note("interrupted (%s)", progress)
+	}
+	if err = fmt.Errorf("%w (%s)", err, progress); s.unsure {
+		return &failure{code: exitLost, err: err}
+	}
+	return err
+}
+
+// storing is one run of storeLines.
+type storing struct {
+	*app
+	store  lineStore
+	stored uint64
+	unsure bool
+}
+
+// all stores bodies, and tries again for as long as a failure passes.
+func (s *storing) all(ctx context.Context, bodies [][]byte) error {
+	backoff, delay := fitz.DefaultRetryBackoff, time.Duration(0)
+	for len(bodies) > 0 {
+		n, err := s.store(ctx, bodies, s.unsure)
+		bodies, s.stored = bodies[n:], s.stored+uint64(n)
+		if err == nil {
+			s.unsure, delay = false, 0
+			continue
+		}
+		if fitz.OutcomeOf(err) == fitz.OutcomeUnknown || ctx.Err() != nil {
+			s.unsure = true
+		}
+		if !passes(err) {
+			return err
+		}
+		if delay == 0 {
+			s.note("line %d: trying again: %v", s.stored+1, err)
+		}
+		delay = min(max(time.Duration(float64(delay)*backoff.Factor), backoff.First), backoff.Cap)
+		select {
+		case <-time.After(delay):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+// passes reports whether the same request may succeed later.
+func passes(err error) bool {
+	switch fitz.CodeOf(err) {
+	case fitz.CodeConnLost, fitz.CodeConnGoaway, fitz.CodeRequestTimeout,
+		fitz.CodeQueueBackendError, fitz.CodeStreamBackendError, fitz.CodeStreamSessionAlreadyActive:
+		return true
+	}
+	return fitz.RetryOf(err) == fitz.RetryBackoff
+}

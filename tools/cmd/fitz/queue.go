@@ -1,0 +1,231 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/route"
+	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/tools/internal/display"
+)
+
+// messageObject is a message for programs. Its id is text, because a number of 64 bits does not survive every reader of JSON.
+func messageObject(route string, id uint64) map[string]any {
+	return map[string]any{"route": route, "id": strconv.FormatUint(id, 10)}
+}
+
+type sendCmd struct {
+	Route  string        `arg:"" help:"queue://realm/area/resource"`
+	Bodies bodies        `embed:""`
+	Delay  time.Duration `placeholder:"DURATION" help:"Time until the message can be received, in whole seconds."`
+}
+
+// Help is the long help text.
+func (*sendCmd) Help() string {
+	return `The exit code is 0 when the messages are on the disk of the broker. --json prints their ids.
+
+` + linesHelp + ` The messages keep the order of the lines, for which each waits for the flush of the one before. A line that was
+under way when the connection was lost is sent again, and may then be there twice.`
+}
+
+// Run sends messages.
+func (c *sendCmd) Run(a *app) error {
+	if err := checkRoute(&route.Queue, c.Route); err != nil {
+		return err
+	}
+	if err := checkSeconds("--delay", c.Delay, 0, bounds.QueueDelaySecsMax*time.Second); err != nil {
+		return err
+	}
+	return c.Bodies.store(a, bounds.QueueBodyMax-len(c.Route), func(client *fitz.Client) lineStore {
+		return func(ctx context.Context, bodies [][]byte, _ bool) (int, error) {
+			id, err := client.Queue().Send(ctx, c.Route, bodies[0], &fitz.SendOptions{Delay: c.Delay})
+			if err != nil {
+				return 0, err
+			}
+			return 1, a.done(messageObject(c.Route, id))
+		}
+	})
+}
+
+type receiveCmd struct {
+	Selector string        `arg:"" help:"queue://realm/area/resource, where * matches one segment and ** any number."`
+	Count    uint          `default:"1" placeholder:"N" help:"At most N messages (default 1). With 0, all that are ready."`
+	Wait     time.Duration `placeholder:"DURATION" help:"Wait so long, in whole seconds, for the first message."`
+	Output   output        `embed:""`
+}
+
+// Help is the long help text.
+func (*receiveCmd) Help() string {
+	return `Each body is printed unchanged, with an end of line; --json has its route and id, too. A message is completed as soon as it is
+printed, whatever becomes of the output then: "fitz queue work" completes one only when its work is done.
+The exit code is 1 when no message was ready.`
+}
+
+// Run prints and completes messages.
+func (c *receiveCmd) Run(a *app) error {
+	if err := checkSelector(&route.Queue, c.Selector); err != nil {
+		return err
+	}
+	if err := checkSeconds("--wait", c.Wait, 0, maxWait); err != nil {
+		return err
+	}
+	return a.read(func(ctx context.Context, client *fitz.Client) error {
+		return c.receive(ctx, a.printer(c.Output), client)
+	})
+}
+
+func (c *receiveCmd) receive(ctx context.Context, p *printer, client *fitz.Client) error {
+	wait := c.Wait
+	for taken := uint(0); c.Count == 0 || taken < c.Count; taken++ {
+		// One at a time: others are not kept from messages that a slow or closed pipe will not take.
+		messages, err := client.Queue().Receive(ctx, c.Selector, &fitz.ReceiveOptions{Wait: wait})
+		switch {
+		case err != nil:
+			return err
+		case len(messages) == 0 && taken == 0:
+			return &fitz.Error{Code: fitz.CodeQueueMessageNotFound, Text: "no message of " + c.Selector + " is ready"}
+		case len(messages) == 0:
+			return nil
+		}
+		m := messages[0]
+		if err := p.show(messageObject(m.Route, m.ID), "body", "", m.Body); err != nil {
+			return err
+		}
+		if err := m.Complete(ctx); err != nil {
+			return byOutcome(fmt.Errorf("message %d was printed, and may come again: %w", m.ID, err))
+		}
+		wait = 0
+	}
+	return nil
+}
+
+type workCmd struct {
+	Selector    string   `arg:"" help:"queue://realm/area/resource, where * matches one segment and ** any number."`
+	Command     []string `arg:"" completes:"commands" help:"Command to run for each message, behind --."`
+	Concurrency int      `placeholder:"N" default:"${queue_concurrency}" help:"Commands that run at a time (default ${queue_concurrency})."`
+}
+
+// Help is the long help text.
+func (*workCmd) Help() string {
+	return `The command gets the body on standard input, and FITZ_ROUTE and FITZ_MESSAGE_ID in its environment. Exit status 0 completes the
+message; after any other it comes again, with a delay that grows. It stays reserved while the command runs. When the connection is lost
+the command is killed, with all that it has started, and the message comes again with the same id: the work may be done twice.
+The worker goes on over restarts of the broker.
+
+` + workerHelp
+}
+
+// Run handles messages until it is interrupted.
+func (c *workCmd) Run(a *app) error {
+	a.yielded = true
+	if err := checkSelector(&route.Queue, c.Selector); err != nil {
+		return err
+	}
+	if c.Concurrency < 1 || c.Concurrency > bounds.QueueBatchMax {
+		return usage("--concurrency must be from 1 to %d", bounds.QueueBatchMax)
+	}
+	return a.work(c.Command, c.consume)
+}
+
+func (c *workCmd) consume(w *worker) error {
+	consumer, err := w.client.Queue().Consume(w.taking, c.Selector, func(ctx context.Context, m *fitz.QueueMessage) error {
+		err := w.run(ctx, m.Body, w.printLines, "FITZ_ROUTE="+m.Route, fmt.Sprint("FITZ_MESSAGE_ID=", m.ID))
+		w.log.result(fmt.Sprintf("%s: message %d comes again", m.Route, m.ID), "handled", err, messageObject(m.Route, m.ID))
+		return err
+	}, &fitz.ConsumeOptions{Concurrency: c.Concurrency})
+	if err != nil {
+		return err
+	}
+	w.log.serving(c.Selector)
+	if err := consumer.Wait(w.taking); !errors.Is(err, context.Canceled) {
+		return err
+	}
+	return consumer.Drain(w.life)
+}
+
+type queueWatchCmd struct {
+	Pattern string `arg:"" help:"queue://realm/area/resource, where * matches one segment and ** any number."`
+	Count   uint   `placeholder:"N" help:"End after N hints. Without it, or with 0, run until interrupted."`
+}
+
+// Help is the long help text.
+func (*queueWatchCmd) Help() string {
+	return `A message that goes straight to a consumer which waits for it is not shown, and neither is a backlog that shrinks: see "fitz queue ls".
+Standard error has a line when the subscription is made, and a gap is reported as for notices.`
+}
+
+// Run prints hints.
+func (c *queueWatchCmd) Run(a *app) error {
+	if err := checkSelector(&route.Queue, c.Pattern); err != nil {
+		return err
+	}
+	return a.follow(c.Count, func(ctx context.Context, client *fitz.Client) error {
+		return a.subscribe(ctx, client.Queue().Subscribe, c.Pattern, c.Count, func(n fitz.Notice) error {
+			b := n.Backlog
+			return a.printEither(map[string]any{"route": n.Route, "ready": b.Ready, "delayed": b.Delayed, "reserved": b.Reserved},
+				fmt.Sprintf("%s %d ready, %d delayed, %d reserved", display.Text(n.Route), b.Ready, b.Delayed, b.Reserved))
+		})
+	})
+}
+
+type queueLsCmd struct {
+	Selector string      `arg:"" optional:"" default:"queue://**" help:"queue://realm/area/resource, where * matches one segment and ** any number."`
+	In       familyAdmin `embed:""`
+}
+
+// Help is the long help text.
+func (*queueLsCmd) Help() string {
+	return "OLDEST is the time for which the first ready message has been due. The command uses the admin interface."
+}
+
+// Run lists queues.
+func (c *queueLsCmd) Run(a *app) error {
+	if err := checkSelector(&route.Queue, c.Selector); err != nil {
+		return err
+	}
+	return c.In.Admin.run(a, func(ctx context.Context, k *asker) error {
+		t := a.table("ROUTE", "READY", "DELAYED", "RESERVED", "DEAD", "OLDEST")
+		return t.end(listing(ctx, k, settings.AdminPathQueues, c.In.query("selector", c.Selector), func(q adminapi.Queue) error {
+			return t.add(q, q.Route, q.Ready, q.Delayed, q.Reserved, q.Dead, display.Age(q.OldestSeconds))
+		}))
+	})
+}
+
+type purgeCmd struct {
+	Route   string       `arg:"" help:"queue://realm/area/resource"`
+	Confirm confirmation `embed:""`
+	In      familyAdmin  `embed:""`
+}
+
+// Help is the long help text.
+func (*purgeCmd) Help() string {
+	return "Delayed and reserved messages and dead letters go too. " + needsToken
+}
+
+// Run empties a queue.
+func (c *purgeCmd) Run(a *app) error {
+	if err := checkRoute(&route.Queue, c.Route); err != nil {
+		return err
+	}
+	return c.In.Admin.run(a, func(ctx context.Context, k *asker) (err error) {
+		var changed adminapi.Changed
+		if c.Confirm.Yes {
+			changed, err = k.change(ctx, settings.AdminPathQueuePurge, c.In.query("route", c.Route))
+		} else {
+			err = listing(ctx, k, settings.AdminPathQueues, c.In.query("selector", c.Route), func(q adminapi.Queue) error {
+				changed.Count += q.Ready + q.Delayed + q.Reserved + q.Dead
+				return nil
+			})
+		}
+		if err != nil {
+			return err
+		}
+		return a.showRemoval(c.Confirm.Yes, changed.Count, "message", c.Route)
+	})
+}

@@ -1,0 +1,240 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/tools/internal/job"
+)
+
+// worker runs a command for each call, message or occurrence.
+type worker struct {
+	*app
+	client  *fitz.Client
+	command []string
+	log     *workerLog
+
+	taking context.Context // ends with the first signal: no further command is started
+	life   context.Context // ends with the second: the commands are killed
+	abort  context.CancelCauseFunc
+
+	printing sync.Mutex
+}
+
+// workerHelp ends the help of a command whose worker prints the output of what it runs.
+const workerHelp = `The standard output of the command is passed on line by line, and its last line is ended; its standard error is that of fitz. Failures
+are reported on standard error, with --json every result. An interrupt lets what runs finish, and a second one kills it.`
+
+// work runs serve with a worker of a command.
+func (a *app) work(command []string, serve func(*worker) error) (err error) {
+	if !job.Supported {
+		return usage("running a command needs process groups, which this platform does not have")
+	}
+	w := &worker{app: a}
+	if w.command, err = resolveCommand(command); err != nil {
+		return err
+	}
+	signals := make(chan os.Signal, 2)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	defer signal.Stop(signals)
+	unread := make(chan os.Signal, 1) // a closed pipe must not end the program while commands run
+	signal.Notify(unread, syscall.SIGPIPE)
+	defer signal.Stop(unread)
+	w.log = a.startLog()
+	defer w.log.close()
+	w.client, err = unlessSignal(a.ctx, signals, func(ctx context.Context) (*fitz.Client, error) {
+		return a.connect(ctx, fitz.WithHooks(fitz.Hooks{Event: w.log.outage}))
+	})
+	if err != nil {
+		return err
+	}
+	defer func() { _ = w.client.Close() }() // which kills what still runs
+	return w.supervise(signals, serve)
+}
+
+// supervise runs serve, and ends the contexts of the worker with the signals.
+func (w *worker) supervise(signals <-chan os.Signal, serve func(*worker) error) (err error) {
+	w.life, w.abort = context.WithCancelCause(w.ctx)
+	defer w.abort(nil)
+	taking, stop := context.WithCancel(w.life)
+	defer stop()
+	w.taking = taking
+	done := make(chan error, 1)
+	go func() { done <- serve(w) }()
+	select {
+	case err = <-done:
+	case <-signals:
+		stop()
+		w.log.note("finishing; a second interrupt kills what runs", map[string]any{"finishing": true})
+		_, err = unlessSignal(w.ctx, signals, func(ctx context.Context) (struct{}, error) {
+			defer context.AfterFunc(ctx, func() { w.abort(nil) })()
+			return struct{}{}, <-done
+		})
+	}
+	if cause := context.Cause(w.life); cause != nil && cause != context.Canceled {
+		return cause
+	}
+	if errors.Is(err, context.Canceled) { // the first signal came while it waited
+		return nil
+	}
+	return err
+}
+
+// run runs the command with an input, until it has ended and pass has read its output to the end.
+func (w *worker) run(ctx context.Context, body []byte, pass func(output io.Reader) error, variables ...string) error {
+	j, input, output, err := w.start(variables)
+	if err != nil {
+		return err
+	}
+	var feeding sync.WaitGroup
+	defer feeding.Wait()
+	defer input.Close()
+	defer output.Close()
+	feeding.Go(func() {
+		_, _ = input.Write(body) // a command need not read
+		_ = input.Close()
+	})
+	kill := func() { _, _ = j.Kill(), output.Close() } // a process that has left the group may still hold the pipe
+	defer context.AfterFunc(ctx, kill)()
+	if err = pass(output); err != nil {
+		kill()
+	}
+	switch code := j.Wait().ExitCode(); {
+	case ctx.Err() != nil:
+		return errors.New("cancelled")
+	case err == nil && code != exitOK:
+		return fmt.Errorf("exit status %d", code)
+	}
+	return err
+}
+
+// start starts the command, and returns the other ends of its standard input and output.
+func (w *worker) start(variables []string) (j *job.Job, input, output *os.File, err error) {
+	o := job.Options{Argv: w.command, Env: slices.Concat(w.environ, variables)}
+	o.Stderr, _ = w.stderr.(*os.File)
+	if o.Stdin, input, err = os.Pipe(); err == nil {
+		output, o.Stdout, err = os.Pipe()
+	}
+	if err == nil {
+		j, err = job.Start(o)
+	}
+	_, _ = o.Stdin.Close(), o.Stdout.Close() // a nil file may be closed
+	if err != nil {
+		_, _ = input.Close(), output.Close()
+	}
+	return j, input, output, err
+}
+
+// wholeLineMax is the longest line of a command that no output of another one can get into.
+const wholeLineMax = 64 << 10
+
+// printLines passes the output of a command on line by line, and ends its last line. When that fails the worker ends: every further
+// command would run in vain.
+func (w *worker) printLines(output io.Reader) error {
+	lines := bufio.NewReaderSize(output, wholeLineMax)
+	for open := false; ; {
+		line, end := lines.ReadSlice('\n')
+		last := end != nil && end != bufio.ErrBufferFull
+		if last && (open || len(line) > 0) {
+			line = append(line, '\n')
+		}
+		if len(line) == 0 {
+			return nil
+		}
+		w.printing.Lock()
+		_, err := w.stdout.Write(line)
+		w.printing.Unlock()
+		if err != nil {
+			w.abort(err)
+		}
+		if err != nil || last {
+			return err
+		}
+		open = end != nil
+	}
+}
+
+// workerLog reports what a worker does. No handler waits for its reader: one that did would cost the session (P-32).
+type workerLog struct {
+	app     *app
+	reports chan func() // nil ends them
+	done    chan struct{}
+}
+
+// A workerLog keeps that many reports, and at its end waits that long for them to be read.
+const (
+	logBacklog  = 2 * bounds.RPCWorkerCreditMax
+	logPatience = time.Second
+)
+
+func (a *app) startLog() *workerLog {
+	l := &workerLog{a, make(chan func(), logBacklog), make(chan struct{})}
+	go func() {
+		defer close(l.done)
+		for write := <-l.reports; write != nil; write = <-l.reports {
+			write()
+		}
+	}()
+	return l
+}
+
+func (l *workerLog) add(write func()) {
+	select {
+	case l.reports <- write:
+	default:
+	}
+}
+
+func (l *workerLog) close() {
+	l.add(nil)
+	select {
+	case <-l.done:
+	case <-time.After(logPatience):
+	}
+}
+
+func (l *workerLog) note(text string, object map[string]any) {
+	l.add(func() {
+		if l.app.json {
+			_ = l.app.printJSON(l.app.events(), object)
+		} else {
+			l.app.note("%s", text)
+		}
+	})
+}
+
+func (l *workerLog) serving(selector string) {
+	l.note("serving "+selector, map[string]any{"serving": selector})
+}
+
+func (l *workerLog) outage(e fitz.Event) {
+	switch e.Name {
+	case fitz.EventConnectFailed, fitz.EventRPCRestoreFailed:
+		l.note("not serving, trying again: "+e.Err.Error(), map[string]any{"not_serving": e.Err.Error()})
+	case fitz.EventQueueRequestFailed:
+		l.note(e.Err.Error(), map[string]any{"request_failed": e.Err.Error()})
+	}
+}
+
+// result reports how a command has ended. Where the output of the commands is shown, people are told only of failures.
+func (l *workerLog) result(what, success string, err error, object map[string]any) {
+	result := success
+	if err != nil {
+		result = err.Error()
+	} else if !l.app.json && l.app.yielded {
+		return
+	}
+	object["ok"], object["result"] = err == nil, result
+	l.note(what+": "+result, object)
+}
