@@ -117,7 +117,11 @@ var Table = []Language{
 	},
 	{
 		Name: "dotnet", Tools: []Tool{{"dotnet", "10"}}, Printed: "src/Fitzwire.Client/Gen",
-		Build:  [][]string{{"dotnet", "build", "-c", "Release", "driver"}, {"dotnet", "build", "-c", "Release", "examples/Balance"}},
+		Build: [][]string{
+			{"dotnet", "build", "-c", "Release", "driver"},
+			{"dotnet", "build", "-c", "Release", "examples/Balance"},
+			{"dotnet", "build", "-c", "Release", "examples/Guides"},
+		},
 		Test:   []string{"dotnet", "run", "-c", "Release", "--project", "test"},
 		Bench:  []string{"dotnet", "run", "-c", "Release", "--project", "bench"},
 		Driver: []string{"dotnet", "sdk-templates/dotnet/artifacts/bin/Fitzwire.Driver/release/Fitzwire.Driver.dll"},
@@ -136,6 +140,8 @@ var Table = []Language{
 			Packages: []Package{{"*.$version.nupkg", 2, "*.nuspec"}},
 		},
 		API: []string{"dotnet", "run", "-c", "Release", "--project", "api"},
+
+		Example: []string{"dotnet", "sdk-templates/dotnet/artifacts/bin/Guides/release/Guides.dll", "$name"},
 	},
 }
 

@@ -14,6 +14,9 @@ internal sealed class Ahead
     private bool _over;
     private Exception? _error;
 
+    /// <summary>Set when it reads records.</summary>
+    public FitzStreamReader? Reader { get; set; }
+
     /// <summary>
     /// Reads at most so many items ahead. ended is called with the error that they end with, unless it was closed.
     /// </summary>
@@ -32,7 +35,7 @@ internal sealed class Ahead
             try
             {
                 await ahead.UntilAsync(() => ahead._started, ahead._closed.Token);
-                await foreach (T item in source(ahead._closed.Token))
+                await foreach (T item in source(ahead._closed.Token).WithCancellation(ahead._closed.Token))
                 {
                     ahead.Move(() => ahead._items.Add(write(item)));
                     await ahead.UntilAsync(

@@ -29,6 +29,17 @@ internal sealed record Arguments
     public string? ClientKey { get; init; }
     public string? OwnerId { get; init; }
     public string? Token { get; init; }
+    public string Key { get; init; } = "";
+    public string Prefix { get; init; } = "";
+    public string Start { get; init; } = "";
+    public string End { get; init; } = "";
+    public string Metadata { get; init; } = "";
+    public string Type { get; init; } = "";
+    public string TypePrefix { get; init; } = "";
+    public string Cron { get; init; } = "";
+    public string[] Types { get; init; } = [];
+    public string[] ExceptTypes { get; init; } = [];
+    public Arguments[] Entries { get; init; } = [];
     public string Method { get; init; } = "";
     public string[] Values { get; init; } = [];
     public JsonNode[]? Tokens { get; init; }
@@ -38,10 +49,20 @@ internal sealed record Arguments
     public bool Paused { get; init; }
     public bool IncludeRenewals { get; init; }
     public bool Crash { get; init; }
+    public bool ReadOnly { get; init; }
+    public bool Buffered { get; init; }
+    public bool Reverse { get; init; }
+    public bool Stuck { get; init; }
+    public bool Follow { get; init; }
+    public bool Single { get; init; }
+    public ulong Message { get; init; }
+    public ulong Offset { get; init; }
+    public ulong From { get; init; }
     public ulong Seed { get; init; }
     public long Id { get; init; }
     public long Request { get; init; }
     public int? Concurrency { get; init; }
+    public int? Count { get; init; }
     public int? N { get; init; }
     public int? InFlight { get; init; }
     public int? Queue { get; init; }
@@ -58,6 +79,8 @@ internal sealed record Arguments
     public double? CloseTimeoutMs { get; init; }
     public double? TimeoutMs { get; init; }
     public double? TtlMs { get; init; }
+    public double? DelayMs { get; init; }
+    public double? ReservationMs { get; init; }
     public double? WaitMs { get; init; }
     public double? ExpectedTtlMs { get; init; }
     public double? ReconcileMinMs { get; init; }

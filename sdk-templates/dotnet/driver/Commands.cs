@@ -20,7 +20,7 @@ internal sealed class Pages(LeaseClient leases, string selector, ListOptions opt
 }
 
 /// <summary>What the driver can do.</summary>
-internal static class Commands
+internal static partial class Commands
 {
     /// <summary>
     /// How many changes of a subscription are read ahead, so that a runner that reads none loses none to an overflow.
@@ -50,19 +50,19 @@ internal static class Commands
         ["vector.read"] = Answer(ReadVector),
 
         ["client.connect"] = ConnectAsync,
-        ["client.status"] = Answer(call => Status(call.Handle<FitzClient>().Status)),
-        ["client.drain"] = Done(call => call.Handle<FitzClient>().DrainAsync(call.CancellationToken)),
-        ["client.close"] = Done(call => call.Handle<FitzClient>().DisposeAsync().AsTask()),
+        ["client.status"] = Answer(call => Status(call.Client.Status)),
+        ["client.drain"] = Done(call => call.Client.DrainAsync(call.CancellationToken)),
+        ["client.close"] = Done(call => call.Client.DisposeAsync().AsTask()),
 
         ["lease.acquire"] = async call =>
         {
             Arguments args = call.Args;
-            LeaseClient leases = call.Handle<FitzClient>().Lease;
+            LeaseClient leases = call.Client.Lease;
             return Keep(call, await leases.AcquireAsync(args.Route, Ttl(call), Terms(call), call.CancellationToken));
         },
         ["lease.try_acquire"] = async call =>
         {
-            LeaseClient leases = call.Handle<FitzClient>().Lease;
+            LeaseClient leases = call.Client.Lease;
             Lease? lease =
                 await leases.TryAcquireAsync(call.Args.Route, Ttl(call), Terms(call), call.CancellationToken);
             JsonObject result = lease is null ? [] : Keep(call, lease);
@@ -87,7 +87,7 @@ internal static class Commands
         }),
         ["lease.query"] = async call =>
         {
-            LeaseInfo info = await call.Handle<FitzClient>().Lease.QueryAsync(call.Args.Route, call.CancellationToken);
+            LeaseInfo info = await call.Client.Lease.QueryAsync(call.Args.Route, call.CancellationToken);
             return new()
             {
                 ["held"] = info.Held,
@@ -99,25 +99,17 @@ internal static class Commands
         ["method.call"] = async call =>
         {
             string?[] values = await Methods.CallAsync(
-                call.Handle<FitzClient>(), call.Args.Method, call.Args.Values, call.CancellationToken);
+                call.Client, call.Args.Method, call.Args.Values, call.CancellationToken);
             return new() { ["values"] = new JsonArray([.. values.Select(value => (JsonNode?)value)]) };
         },
         ["lease.run"] = Done(RunAsync),
-        ["lease.finish"] = Done(call =>
-        {
-            if (!call.Driver.Bodies.TryRemove(call.HandleName, out TaskCompletionSource? body))
-            {
-                throw new FailureException($"no body runs: {call.HandleName}");
-            }
-            if (call.Args.Fail is { } text) body.SetException(new InvalidOperationException(text));
-            else body.SetResult();
-        }),
+        ["lease.finish"] = Done(Finish),
 
         ["list.open"] = Done(call =>
         {
             Cursor? cursor = call.Args.CursorOf is { } name ? call.Handle<Pages>(name).Next : null;
             var options = new ListOptions { PageSize = call.Args.PageSize, Cursor = cursor };
-            call.Keep(new Pages(call.Handle<FitzClient>().Lease, call.Args.Selector, options));
+            call.Keep(new Pages(call.Client.Lease, call.Args.Selector, options));
         }),
         ["list.next_page"] = async call =>
         {
@@ -138,31 +130,27 @@ internal static class Commands
 
         ["sub.open"] = Done(async call =>
         {
-            LeaseClient leases = call.Handle<FitzClient>().Lease;
+            LeaseClient leases = call.Client.Lease;
             Follow(call, await leases.SubscribeAsync(call.Args.Selector, Buffer(call), call.CancellationToken), Write);
         }),
         ["sub.read"] = async call => await call.Handle<Ahead>().ReadAsync(call, "items"),
         ["sub.close"] = Done(call => call.Handle<Ahead>().Close()),
 
-        ["notice.publish"] = Done(call => call.Handle<FitzClient>().Notice.PublishAsync(
+        ["notice.publish"] = Done(call => call.Client.Notice.PublishAsync(
             call.Args.Route, Convert.FromHexString(call.Args.Bytes), call.CancellationToken)),
         ["notice.flush"] = async call =>
         {
             IReadOnlyList<NoticeRefusal> refusals =
-                await call.Handle<FitzClient>().Notice.FlushAsync(call.CancellationToken);
+                await call.Client.Notice.FlushAsync(call.CancellationToken);
             return new() { ["refusals"] = new JsonArray([.. refusals.Select(Write)]) };
         },
-        ["notice.subscribe"] = Done(async call =>
-        {
-            NoticeClient notices = call.Handle<FitzClient>().Notice;
-            Follow(call, await notices.SubscribeAsync(call.Args.Selector, Buffer(call), call.CancellationToken), Write);
-        }),
+        ["notice.subscribe"] = Done(call => SubscribeAsync(call, call.Client.Notice.SubscribeAsync)),
 
-        ["rpc.call"] = async call => Write(await call.Handle<FitzClient>().Rpc.CallAsync(
+        ["rpc.call"] = async call => Write(await call.Client.Rpc.CallAsync(
             call.Args.Route, Convert.FromHexString(call.Args.Bytes), Limit(call), call.CancellationToken)),
         ["rpc.stream"] = Done(call =>
         {
-            RpcClient rpc = call.Handle<FitzClient>().Rpc;
+            RpcClient rpc = call.Client.Rpc;
             byte[] body = Convert.FromHexString(call.Args.Bytes);
             Follow(call, closed => rpc.StreamAsync(call.Args.Route, body, Limit(call), closed), Write);
         }),
@@ -172,6 +160,48 @@ internal static class Commands
         ["rpc.finish"] = Done(call => Served.HandlerOf(call).End.SetResult(call.Args)),
         ["rpc.drain"] = Done(call => call.Handle<Served>().Worker.DrainAsync(call.CancellationToken)),
         ["rpc.close"] = Done(call => call.Handle<Served>().Worker.Close()),
+
+        ["kv.run"] = Done(TransactAsync),
+        ["kv.finish"] = Done(Finish),
+        ["kv.get"] = GetAsync,
+        ["kv.put"] = Done(PutAsync),
+        ["kv.insert"] = Done(InsertAsync),
+        ["kv.delete"] = Done(DeleteAsync),
+        ["kv.delete_range"] = Done(call => call.Handle<KvTransaction>().DeleteRangeAsync(
+            Bytes(call.Args.Start), Bytes(call.Args.End), call.CancellationToken)),
+        ["kv.scan"] = ScanAsync,
+        ["kv.watch"] = Done(call => SubscribeAsync(call, call.Client.Kv.WatchAsync)),
+        ["kv.watch_prefix"] = Done(WatchPrefix),
+
+        ["queue.send"] = SendAsync,
+        ["queue.receive"] = ReceiveAsync,
+        ["queue.extend"] = Done(call =>
+            Message(call).ExtendAsync(Arguments.Time(call.Args.ReservationMs), call.CancellationToken)),
+        ["queue.complete"] = Done(call => Message(call).CompleteAsync(call.CancellationToken)),
+        ["queue.subscribe"] = Done(call => SubscribeAsync(call, call.Client.Queue.SubscribeAsync)),
+        ["queue.consume"] = Done(Consuming.ConsumeAsync),
+        ["queue.finish"] = Done(call => call.Handle<Consuming>().Finish(call.Args)),
+        ["queue.wait"] = Done(call => call.Handle<Consuming>().Consumer.WaitAsync(call.CancellationToken)),
+        ["queue.drain"] = Done(call => call.Handle<Consuming>().Consumer.DrainAsync(call.CancellationToken)),
+        ["queue.close"] = Done(call => call.Handle<Consuming>().Consumer.Close()),
+
+        ["stream.append"] = AppendAsync,
+        ["stream.writer"] = Done(call =>
+            call.Keep(call.Client.Stream.Writer(call.Args.Route, call.Args.Offset, Writing(call)))),
+        ["stream.read"] = Done(ReadRecords),
+        ["stream.position"] = Answer(call => new() { ["position"] = Text(call.Handle<Ahead>().Reader!.Position) }),
+        ["stream.last"] = async call =>
+            await call.Client.Stream.LastAsync(call.Args.Route, call.CancellationToken) is { } one ? Write(one) : null,
+        ["stream.info"] = async call =>
+            Write(await call.Client.Stream.InfoAsync(call.Args.Route, call.CancellationToken)),
+
+        ["schedule.create"] = Done(call =>
+            call.Client.Schedule.CreateAsync(Definition(call.Args), call.CancellationToken)),
+        ["schedule.create_many"] = Done(call =>
+            call.Client.Schedule.CreateManyAsync([.. call.Args.Entries.Select(Definition)], call.CancellationToken)),
+        ["schedule.cancel"] = Done(call => call.Client.Schedule.CancelAsync(call.Args.Route, call.CancellationToken)),
+        ["schedule.list"] = call => GatherAsync(call, call.Client.Schedule.ListAsync(call.CancellationToken), Write),
+        ["schedule.subscribe"] = Done(call => SubscribeAsync(call, call.Client.Schedule.SubscribeAsync)),
 
         ["obs.open"] = Done(Observe),
         ["obs.ready"] = Done(call => call.Handle<InventoryObserver>().ReadyAsync(call.CancellationToken)),
@@ -361,18 +391,31 @@ internal static class Commands
     /// Runs the scoped form with a body that does nothing. It ends when `lease.finish` asks for it, or with its token
     /// when it heeds that.
     /// </summary>
-    private static Task RunAsync(Call call) => call.Handle<FitzClient>().Lease.RunAsync(
+    private static Task RunAsync(Call call) => call.Client.Lease.RunAsync(
         call.Args.Route,
         Ttl(call),
-        async (lease, working) =>
-        {
-            var body = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            call.Driver.Bodies[call.HandleMade] = body;
-            call.Emit("lease.body", Keep(call, lease));
-            await body.Task.WaitAsync(call.Args.Heed ? working : default);
-        },
+        (lease, working) => BodyAsync(call, "lease.body", Keep(call, lease), call.Args.Heed ? working : default),
         Terms(call),
         call.CancellationToken);
+
+    /// <summary>Reports that a body has begun, and waits for <see cref="Finish"/>.</summary>
+    private static Task BodyAsync(Call call, string ev, JsonObject fields, CancellationToken cancellationToken)
+    {
+        var body = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        call.Driver.Bodies[call.HandleMade] = body;
+        call.Emit(ev, fields);
+        return body.Task.WaitAsync(cancellationToken);
+    }
+
+    private static void Finish(Call call)
+    {
+        if (!call.Driver.Bodies.TryRemove(call.HandleName, out TaskCompletionSource? body))
+        {
+            throw new FailureException($"no body runs: {call.HandleName}");
+        }
+        if (call.Args.Fail is { } text) body.SetException(new InvalidOperationException(text));
+        else body.SetResult();
+    }
 
     private static JsonObject Write(LeaseEntry entry) => new()
     {
@@ -397,6 +440,10 @@ internal static class Commands
 
     private static SubscribeOptions? Buffer(Call call) => call.Args.Buffer is { } size ? new() { Buffer = size } : null;
 
+    private static async Task SubscribeAsync(
+        Call call, Func<string, SubscribeOptions?, CancellationToken, Task<NoticeSubscription>> subscribe) =>
+        Follow(call, await subscribe(call.Args.Selector, Buffer(call), call.CancellationToken), Write);
+
     /// <summary>Keeps a subscription and reports its end.</summary>
     private static void Follow<T>(Call call, IAsyncEnumerable<T> subscription, Func<T, JsonObject> write) => Follow(
         call,
@@ -407,12 +454,13 @@ internal static class Commands
         },
         write);
 
-    private static void Follow<T>(
+    private static Ahead Follow<T>(
         Call call, Func<CancellationToken, IAsyncEnumerable<T>> source, Func<T, JsonObject> write)
     {
         Ahead ahead = call.Keep(
             Ahead.Of(SubscriptionAhead, source, write, error => call.Emit("sub.ended", Driver.Describe(error))));
         if (!call.Args.Paused) ahead.Start();
+        return ahead;
     }
 
     private static JsonObject Write(NoticeRefusal refusal) =>
@@ -425,7 +473,12 @@ internal static class Commands
             return new() { ["gap"] = new JsonObject { ["reason"] = Driver.Word(gap.Reason), ["lost"] = gap.Lost } };
         }
         var notice = (Notice)item;
-        return new() { ["route"] = notice.Route, ["bytes"] = Convert.ToHexStringLower(notice.Body.Span) };
+        var result = new JsonObject { ["route"] = notice.Route, ["bytes"] = Hex(notice.Body) };
+        if (notice.Backlog is var (ready, delayed, reserved))
+        {
+            result["backlog"] = new JsonObject { ["ready"] = ready, ["delayed"] = delayed, ["reserved"] = reserved };
+        }
+        return result;
     }
 
     // Calls.
@@ -441,7 +494,7 @@ internal static class Commands
     {
         Arguments args = call.Args;
         var defaults = new ObserveOptions();
-        InventoryObserver observer = call.Keep(call.Handle<FitzClient>().Lease.Observe(args.Selector, new()
+        InventoryObserver observer = call.Keep(call.Client.Lease.Observe(args.Selector, new()
         {
             ExpectedTtl = args.ExpectedTtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null,
             ReconcileMin = Arguments.Time(args.ReconcileMinMs, defaults.ReconcileMin),

@@ -22,6 +22,9 @@ internal sealed class Call(Driver driver, Line line, CancellationToken cancellat
 
     public CancellationToken CancellationToken => cancellationToken;
 
+    /// <summary>The client that it is done to.</summary>
+    public FitzClient Client => Handle<FitzClient>();
+
     /// <summary>Name of the handle that it makes.</summary>
     public string HandleMade => line.As ?? "";
 
@@ -67,13 +70,16 @@ internal sealed class Driver
     /// <summary>How scoped forms end whose bodies run, by handle.</summary>
     public ConcurrentDictionary<string, TaskCompletionSource> Bodies { get; } = [];
 
+    /// <summary>The latest delivery of each message.</summary>
+    public ConcurrentDictionary<ulong, QueueMessage> Messages { get; } = [];
+
     public ConcurrentDictionary<long, CancellationTokenSource> Running { get; } = [];
 
     public static JsonObject Hello(string? ev = null)
     {
         const string Features =
             "virtual real labels tcp ws lease scoped method list sub obs vectors stats rng wall token tokens tls"
-            + " notice rpc";
+            + " notice rpc kv queue stream schedule";
         return new()
         {
             ["ev"] = ev,

@@ -129,6 +129,7 @@ public class CodecTests
         string text = new Reader(record.Value[start..]).Route(record.Value.Length);
         Operation operation = typeof(Operations).GetFields()
             .Select(field => (Operation)field.GetValue(null)!).First(one => one.Type == record.Type);
+        if (operation == Operations.ScheduleCreateBatch) operation = Operations.ScheduleCreate; // for each entry
         var refused = Assert.Throws<RouteException>(() => operation.Check(text));
         Assert.True(Vectors.IsReason(vector.Text("reason"), refused.Message), $"{vector["id"]}: {refused.Message}");
     }

@@ -111,6 +111,7 @@ public sealed partial class PackageTests : IDisposable
         output = Run(project, environment, "run");
         Assert.Contains("\nnotice://acme/builds/7 passed\n", output, StringComparison.Ordinal);
         Assert.Contains("\nhello, Ada\nframe: hello, \nframe: Grace\n", output, StringComparison.Ordinal);
+        Assert.Contains("\ncolour is blue\nordered tea\nrecord 0\n", output, StringComparison.Ordinal);
         for (int i = 1; i < blocks.Length; i++) Assert.Matches($"(?m)^{i}\n[^\n]{{3}}", output);
     }
 

@@ -97,3 +97,4 @@
     typescript python: [token_source]
     typescript: [condition_code.*, refusal_code.*, meaning.*]
     python: [seconds]
+    dotnet: [kv_key.*]

@@ -86,6 +86,19 @@ internal static partial class Failures
             ? unnamed.With(info => info with { Operation = operation, Route = route })
             : error;
 
+    /// <summary>Checks the arguments of an operation that has not begun, and names it in the exception.</summary>
+    public static T Before<T>(string operation, string route, Func<T> check)
+    {
+        try
+        {
+            return check();
+        }
+        catch (FitzException error)
+        {
+            throw Named(operation, route, error);
+        }
+    }
+
     /// <summary>Whether what failed with an error may succeed later without a change of the program.</summary>
     public static bool Passes(Exception error) =>
         error is FitzException { Retry: Retry.Backoff or Retry.Immediate or Retry.Reconnect }

@@ -58,12 +58,5 @@ public partial class NoticeClient
     /// </remarks>
     public virtual Task<NoticeSubscription> SubscribeAsync(
         string pattern, SubscribeOptions? options = null, CancellationToken cancellationToken = default) =>
-        Engine.OperationAsync(Operations.NoticeSubscribe, pattern, async () =>
-        {
-            Check.Subject(Operations.NoticeSubscribe, pattern);
-            var buffer = new NoticeBuffer(Engine, pattern, (options ?? new()).CheckedBuffer());
-            var watcher = new NoticeWatcher(Engine, pattern, buffer);
-            await watcher.OpenAsync(cancellationToken);
-            return new NoticeSubscription(pattern, buffer, () => Engine.Loop.Do(() => watcher.Close(null)));
-        });
+        NoticeSubscription.OpenAsync(Engine, Feeds.Notice, pattern, options, merged: false, cancellationToken);
 }

@@ -112,6 +112,9 @@ internal sealed class Pattern(Grammar grammar, string text, string[] segments)
     /// <summary>Whether no segment is a wildcard .</summary>
     public bool Exact { get; } = !segments.Any(IsWildcard);
 
+    /// <summary>How many segments are in front of the first wildcard.</summary>
+    public int Prefix => _segments.TakeWhile(segment => !IsWildcard(segment)).Count();
+
     internal static bool IsWildcard(string segment) => segment is "*" or "**";
 
     /// <summary>Whether a route of the same grammar is one of those that are selected .</summary>

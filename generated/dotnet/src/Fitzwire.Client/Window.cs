@@ -17,6 +17,7 @@ internal sealed class Outbox(Engine engine)
     {
         cancellationToken.ThrowIfCancellationRequested();
         if (trySend()) return;
+        engine.ThrowIfClosed();
         using IDisposable place = engine.Enqueue(bytes);
         var sent = new Deferred();
         // The callbacks of a token may come long after it was cancelled.

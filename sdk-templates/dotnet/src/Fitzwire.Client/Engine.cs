@@ -170,10 +170,12 @@ internal sealed class Engine
         await Clock.AtMost(use, session.Ended.Task);
         TimeSpan end = Clock.Now + TimeSpan.FromMilliseconds(announced.GraceMs) - use;
         session.Rpc.Withdraw();
+        Task delivered = session.FinishDeliveriesAsync();
         foreach (Worker worker in Workers.ToArray()) // first, because handlers may need the session
         {
             await Clock.AtMost(Rest(), Clock.First(session.Ended.Task, worker.IdleAsync()));
         }
+        if (!delivered.IsCompleted) await Clock.AtMost(Rest(), delivered);
         if (_current == session) _current = null;
         if (session.Over is null)
         {
@@ -322,7 +324,8 @@ internal sealed class Engine
     /// </summary>
     public async Task<Session> ReadyAsync(CancellationToken cancellationToken, int bytes = 0, TimeSpan wait = default)
     {
-        if (_closed is null && Current is { } now) return now;
+        ThrowIfClosed();
+        if (Current is { } now) return now;
         using IDisposable place = Enqueue(bytes);
         TimeSpan late = Clock.Now + wait + Options.RequestTimeout;
         for (; ; )
@@ -344,7 +347,6 @@ internal sealed class Engine
     /// <summary>Takes a place among the requests that wait to be sent.</summary>
     public IDisposable Enqueue(int bytes)
     {
-        ThrowIfClosed();
         if (Queued >= Options.Queue || _queuedBytes + bytes > Options.QueueBytes)
         {
             throw Failures.Of(ErrorCodes.RequestOverload, "too many requests wait to be sent");
@@ -391,9 +393,43 @@ internal sealed class Engine
                 bool again = error.Retry is Retry.Backoff or Retry.Reconnect;
                 if (!again || !operation.ReadOnly || attempt >= Defaults.RetryAttempts) throw;
             }
-            await Clock.Delay(Delay(Defaults.RetryBackoff, attempt - 1), cancellationToken);
+            await PauseAsync(Defaults.RetryBackoff, attempt - 1, cancellationToken);
             attempt++;
         }
+    }
+
+    /// <summary>Carries out and reports an operation that is one request.</summary>
+    public Task<TReply> AskAsync<TRequest, TReply>(
+        Operation<TRequest, TReply> operation, TRequest request, CancellationToken cancellationToken) =>
+        OperationAsync(
+            operation, operation.Subject(request), () => ExchangeAsync(operation, request, cancellationToken));
+
+    /// <summary>
+    /// Repeats a read, off the loop, for as long as it fails for a reason that passes (K-34, S-62). A mistake of the
+    /// broker does not pass.
+    /// </summary>
+    public async Task<T> PersistAsync<T>(Func<Task<T>> read, CancellationToken cancellationToken)
+    {
+        for (int attempt = 0; ; attempt++)
+        {
+            try
+            {
+                return await read().ConfigureAwait(Loop.IsCurrent);
+            }
+            catch (FitzException error) when (Failures.Passes(error) && error.Code != ErrorCodes.ProtocolViolation)
+            {
+                await Loop.Do(() => PauseAsync(Defaults.GapBackoff, attempt, cancellationToken))
+                    .ConfigureAwait(Loop.IsCurrent);
+            }
+        }
+    }
+
+    /// <summary>Waits before an attempt, but not beyond the end of the client, which that attempt then sees.</summary>
+    public async Task PauseAsync(Backoff backoff, int attempt, CancellationToken cancellationToken)
+    {
+        var ended = new Deferred();
+        using IDisposable closed = Life.Token.OnCancelled(Loop, ended.SetResult);
+        await Clock.AtMost(Delay(backoff, attempt), ended.Task, cancellationToken);
     }
 
     /// <summary>Carries out an operation of the program, and reports it.</summary>
@@ -411,6 +447,10 @@ internal sealed class Engine
             await run();
             return true;
         });
+
+    /// <summary>The same for one that runs code of the program, and so not on the loop.</summary>
+    public Task<T> ScopeAsync<T>(string name, string route, Func<Task<T>> run) =>
+        _telemetry.OperationAsync(name, route, run);
 
     public void Event(FitzEvent happened) => _telemetry.Event(happened);
 
@@ -473,21 +513,24 @@ internal sealed class Engine
         Outbox.Resume();
         foreach (Observer observer in Observers.ToArray()) observer.Close();
         foreach (Worker worker in Workers.ToArray()) worker.Close();
+        _latest?.CancelDeliveries();
         return _closed;
     }
 
     /// <summary>Closes the client when no call waits for an answer any more.</summary>
     public async Task DrainAsync(CancellationToken cancellationToken)
     {
-        // Workers first, because their handlers may need the client.
+        // Workers and consumers first, because their handlers may need the client.
         var stop = new Life();
         using IDisposable cancelled = cancellationToken.OnCancelled(Loop, () => stop.End());
         using IDisposable closed = Life.Token.OnCancelled(Loop, () => stop.End());
+        Task delivered = _latest?.FinishDeliveriesAsync() ?? Task.CompletedTask;
         while (Workers.Count > 0 && !stop.IsOver)
         {
             Task[] drained = [.. Workers.ToArray().Select(worker => worker.DrainAsync(stop.Token))];
             foreach (Task one in drained) await one.Quietly();
         }
+        await Clock.OrCancelled(delivered, stop.Token).Quietly();
         Refuse();
         SetStatus(ConnState.Draining);
         if (_latest is { Over: null } session)

@@ -72,6 +72,10 @@ public class FitzClient : IAsyncDisposable, IDisposable
     private readonly LeaseClient? _lease;
     private readonly NoticeClient? _notice;
     private readonly RpcClient? _rpc;
+    private readonly KvClient? _kv;
+    private readonly QueueClient? _queue;
+    private readonly StreamClient? _stream;
+    private readonly ScheduleClient? _schedule;
 
     /// <summary>For tests of programs, which override what they need.</summary>
     protected FitzClient()
@@ -91,6 +95,10 @@ public class FitzClient : IAsyncDisposable, IDisposable
         _lease = new(engine);
         _notice = new(engine);
         _rpc = new(engine);
+        _kv = new(engine);
+        _queue = new(engine);
+        _stream = new(engine);
+        _schedule = new(engine);
     }
 
     private Engine Engine => _engine ?? throw new NotSupportedException("a client without a connection");
@@ -123,6 +131,19 @@ public class FitzClient : IAsyncDisposable, IDisposable
     /// <summary>The operations on calls.</summary>
     public virtual RpcClient Rpc => _rpc ?? throw new NotSupportedException("a client without calls");
 
+    /// <summary>The operations on keys and values.</summary>
+    public virtual KvClient Kv => _kv ?? throw new NotSupportedException("a client without keys and values");
+
+    /// <summary>The operations on queues.</summary>
+    public virtual QueueClient Queue => _queue ?? throw new NotSupportedException("a client without queues");
+
+    /// <summary>The operations on streams.</summary>
+    public virtual StreamClient Stream => _stream ?? throw new NotSupportedException("a client without streams");
+
+    /// <summary>The operations on schedules.</summary>
+    public virtual ScheduleClient Schedule =>
+        _schedule ?? throw new NotSupportedException("a client without schedules");
+
     /// <summary>The current state.</summary>
     public virtual ConnStatus Status => Engine.Status.Latest;
 
@@ -139,9 +160,9 @@ public class FitzClient : IAsyncDisposable, IDisposable
     public virtual ClientStats GetStats() => Engine.Loop.Do(Engine.Stats);
 
     /// <summary>
-    /// Closes the client in order: its workers are drained; then nothing new begins, which fails with
-    /// <see cref="ConnectionClosedException"/>; what is running is waited for, but no acquire in line. When the caller
-    /// cancels, what is still running is given up.
+    /// Closes the client in order: its workers and consumers are drained; then nothing new begins, which fails with
+    /// <see cref="ConnectionClosedException"/>; what is running is waited for, transactions too, but no acquire in line
+    /// and no receive that waits. When the caller cancels, what is still running is given up.
     /// </summary>
     public virtual Task DrainAsync(CancellationToken cancellationToken = default) =>
         Engine.Loop.CallAsync(() => Engine.DrainAsync(cancellationToken));

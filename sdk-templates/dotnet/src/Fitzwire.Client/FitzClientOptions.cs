@@ -184,12 +184,26 @@ internal static class Check
         throw Failures.Invalid($"{name} must be whole seconds from {min} s to {max} s, not {time}");
     }
 
-    /// <summary>Checks the route or selector of an operation.</summary>
-    public static void Subject(Operation operation, string subject)
+    /// <summary>Returns the bytes of a value that is within the bounds of its fields.</summary>
+    public static byte[] Encoded<T>(Codec<T> codec, T value)
+    {
+        try
+        {
+            return codec.Encode(value);
+        }
+        catch (CodecException error)
+        {
+            throw Failures.Invalid(error.Message, error);
+        }
+    }
+
+    /// <summary>Returns a text that is a route or selector of an operation.</summary>
+    public static string Subject(Operation operation, string subject)
     {
         try
         {
             operation.Check(subject);
+            return subject;
         }
         catch (RouteException error)
         {

@@ -12,16 +12,30 @@ public abstract record NoticeEvent
     }
 }
 
-/// <summary>What somebody has published.</summary>
+/// <summary>What somebody has published; also a hint of KV or of a queue, or an occurrence of a schedule.</summary>
 /// <param name="Route">The concrete route.</param>
-/// <param name="Body">The content, which may be kept.</param>
+/// <param name="Body">The content, which may be kept. A hint has none.</param>
 public sealed record Notice(string Route, ReadOnlyMemory<byte> Body) : NoticeEvent
 {
-    /// <summary>Reads a notice that was pushed.</summary>
-    internal static Notice Of(NoticeNotify message)
+    /// <summary>Of a hint of a queue, else null.</summary>
+    public QueueBacklog? Backlog { get; init; }
+
+    internal static Notice Of(NoticeNotify push) => Of(Routes.Notice, push.ConcreteRoute, push.Body);
+
+    internal static Notice Of(KvNotify push) => Of(Routes.Kv, push.ConcreteRoute, []);
+
+    internal static Notice Of(QueueNotify push) =>
+        Of(Routes.Queue, push.ConcreteRoute, []) with { Backlog = new(push.Ready, push.Delayed, push.Inflight) };
+
+    internal static Notice Of(StreamNotify push) => Of(Routes.Stream, push.ConcreteRoute, []);
+
+    internal static Notice Of(ScheduleNotify push) => Of(Routes.Schedule, push.ConcreteRoute, push.Payload);
+
+    /// <summary>The route of a push must be one of its domain.</summary>
+    private static Notice Of(Grammar grammar, string route, byte[] body)
     {
-        Routes.Notice.ParseRoute(message.ConcreteRoute);
-        return new(message.ConcreteRoute, message.Body);
+        grammar.ParseRoute(route);
+        return new(route, body);
     }
 }
 
@@ -48,6 +62,26 @@ public class NoticeSubscription : IAsyncEnumerable<NoticeEvent>, IAsyncDisposabl
     public NoticeSubscription(string pattern, ChannelReader<NoticeEvent> events, Action close) =>
         _events = new(pattern, events, close);
 
+    /// <summary>
+    /// Subscribes to a feed. Of a merged one an unread item stands for all behind it, because its reader only wants to
+    /// know when to read again.
+    /// </summary>
+    internal static Task<NoticeSubscription> OpenAsync<TRequest, TReply>(
+        Engine engine,
+        Feed<TRequest, TReply> feed,
+        string pattern,
+        SubscribeOptions? options,
+        bool merged,
+        CancellationToken cancellationToken) =>
+        engine.OperationAsync(feed.Subscribe, pattern, async () =>
+        {
+            Check.Subject(feed.Subscribe, pattern);
+            var buffer = new NoticeBuffer(engine, pattern, (options ?? new()).CheckedBuffer(), merged);
+            var watcher = new NoticeWatcher<TRequest, TReply>(engine, feed, pattern, buffer);
+            await watcher.OpenAsync(cancellationToken);
+            return new NoticeSubscription(pattern, buffer, () => engine.Loop.Do(() => watcher.Close(null)));
+        });
+
     /// <summary>What was subscribed to.</summary>
     public string Pattern => _events.Selector;
 
@@ -73,7 +107,7 @@ public class NoticeSubscription : IAsyncEnumerable<NoticeEvent>, IAsyncDisposabl
 /// <summary>
 /// What a subscription keeps for its reader (N-14). It has a lock of its own, because a burst keeps the loop busy.
 /// </summary>
-internal sealed class NoticeBuffer(Engine engine, string pattern, int size) : ChannelReader<NoticeEvent>
+internal sealed class NoticeBuffer(Engine engine, string pattern, int size, bool merged) : ChannelReader<NoticeEvent>
 {
     private readonly Channel<NoticeEvent> _items = Channel.CreateUnbounded<NoticeEvent>(); // it is the lock
     private NoticeGap? _dropped; // in front of the items
@@ -91,6 +125,7 @@ internal sealed class NoticeBuffer(Engine engine, string pattern, int size) : Ch
     {
         lock (_items)
         {
+            if (merged && _count > 0) return null;
             if (_count == size)
             {
                 NoticeGap gap = Shift() as NoticeGap ?? new(SubscriptionLostReason.Overflow, 1);
@@ -140,7 +175,8 @@ internal sealed class NoticeBuffer(Engine engine, string pattern, int size) : Ch
 }
 
 /// <summary>Fills the buffer of a subscription, and registers again whenever its registration ends (N-15).</summary>
-internal sealed class NoticeWatcher(Engine engine, string pattern, NoticeBuffer buffer) : IWatcher
+internal sealed class NoticeWatcher<TRequest, TReply>(
+    Engine engine, Feed<TRequest, TReply> feed, string pattern, NoticeBuffer buffer) : IWatcher
 {
     private readonly Life _life = new();
     private Session? _session;
@@ -159,7 +195,7 @@ internal sealed class NoticeWatcher(Engine engine, string pattern, NoticeBuffer 
             _session = await engine.ReadyAsync(cancellationToken);
             try
             {
-                await _session.Registrations.WatchAsync(Feeds.Notice, pattern, this, cancellationToken);
+                await _session.Registrations.WatchAsync(feed, pattern, this, cancellationToken);
                 break;
             }
             catch (FitzException error) when (Failures.IsUnsent(error))
@@ -203,11 +239,11 @@ internal sealed class NoticeWatcher(Engine engine, string pattern, NoticeBuffer 
         {
             while (engine.Current is null) await engine.Changed.WaitAsync(_life.Token);
             _session = engine.Current;
-            await _session.Registrations.WatchAsync(Feeds.Notice, pattern, this, _life.Token);
+            await _session.Registrations.WatchAsync(feed, pattern, this, _life.Token);
         }
         catch (FitzException error)
         {
-            bool final = error is { FromBroker: true, Retry: Retry.Never, Code: not ErrorCodes.NoticeUnauthorized };
+            bool final = error is { FromBroker: true, Retry: Retry.Never } and not UnauthorizedException;
             if (final) Close(error);
             else Restore();
         }
@@ -222,7 +258,7 @@ internal sealed class NoticeWatcher(Engine engine, string pattern, NoticeBuffer 
         _life.End();
         _timer?.Dispose();
         _closing?.Dispose();
-        _session!.Registrations.Unwatch(Feeds.Notice, pattern, this);
+        _session!.Registrations.Unwatch(feed, pattern, this);
         buffer.End(error);
     }
 }

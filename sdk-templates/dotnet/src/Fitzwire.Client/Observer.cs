@@ -43,7 +43,7 @@ internal sealed class Observer
             options.Checked();
             Check.Subject(Operations.LeaseList, selector); // of leases, and of no other domain
             Selector = Selector.Parse(selector);
-            engine.Enqueue(0).Dispose(); // a client that was closed takes no observer
+            engine.ThrowIfClosed();
         }
         catch (FitzException error)
         {

@@ -29,6 +29,10 @@ internal sealed class Registrations(Session session)
         [Messages.LeaseChanged.Type] = (Feeds.Lease, value => LeaseChange.Of(Messages.LeaseChanged.Decode(value))),
         [Messages.NoticeNotify.Type] = (Feeds.Notice, value => Notice.Of(Messages.NoticeNotify.Decode(value))),
         [Messages.NoticeLost.Type] = (Feeds.Notice, value => NoticeGap.Of(Messages.NoticeLost.Decode(value))),
+        [Messages.KvNotify.Type] = (Feeds.Kv, value => Notice.Of(Messages.KvNotify.Decode(value))),
+        [Messages.QueueNotify.Type] = (Feeds.Queue, value => Notice.Of(Messages.QueueNotify.Decode(value))),
+        [Messages.StreamNotify.Type] = (Feeds.Stream, value => Notice.Of(Messages.StreamNotify.Decode(value))),
+        [Messages.ScheduleNotify.Type] = (Feeds.Schedule, value => Notice.Of(Messages.ScheduleNotify.Decode(value))),
     };
 
     private readonly Dictionary<(Feed Feed, string Selector), Registration> _bySelector = [];
@@ -108,7 +112,7 @@ internal sealed class Registrations(Session session)
             }
             if (!_bySelector.TryGetValue((feed, selector), out Registration? wanted))
             {
-                if (feed.ById) Unsubscribe(feed, selector, id, 0); // it could not be ended before
+                if (feed.ById) Unsubscribe(feed, selector, id); // it could not be ended before
                 return;
             }
             _byId.Remove((feed.Domain, wanted.Id));
@@ -132,28 +136,19 @@ internal sealed class Registrations(Session session)
         if (registration.Watchers.Count > 0) return true;
         _bySelector.Remove((feed, selector));
         _byId.Remove((feed.Domain, registration.Id));
-        if (!registration.Over) Unsubscribe(feed, selector, registration.Id, 0);
+        if (!registration.Over) Unsubscribe(feed, selector, registration.Id);
         return true;
     }
 
-    /// <summary>Sends UNSUBSCRIBE, again after a delay when the broker could not execute it.</summary>
-    private void Unsubscribe(Feed feed, string selector, ulong? id, int attempt)
+    private void Unsubscribe(Feed feed, string selector, ulong? id)
     {
         if (feed.ById && id is null) return;
-        Operation operation = feed.Unsubscribe;
-        session.Post(new(operation.Type, feed.End(selector, id ?? 0)) { Arrived = Arrived });
-
-        void Arrived(ReadOnlyMemory<byte> reply, bool late)
+        session.Insist(feed.Unsubscribe, feed.End(selector, id ?? 0), () =>
         {
-            if (Refusals.Read(reply) is not { } refusal) return;
-            if (!Failures.Passes(Failures.Refused(operation.Type, operation.Domain, refusal))) return;
-            session.Engine.Later(session.Engine.Delay(Defaults.RetryBackoff, attempt), () =>
-            {
-                // One that is wanted again needs the id in case its SUBSCRIBE is refused.
-                if (_bySelector.TryGetValue((feed, selector), out Registration? wanted)) wanted.Id ??= id;
-                else Unsubscribe(feed, selector, id, attempt + 1);
-            });
-        }
+            if (!_bySelector.TryGetValue((feed, selector), out Registration? wanted)) return false;
+            wanted.Id ??= id; // in case its SUBSCRIBE is refused
+            return true;
+        });
     }
 
     /// <summary>

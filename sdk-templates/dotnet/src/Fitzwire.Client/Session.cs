@@ -31,6 +31,9 @@ internal sealed class Call(Request request, Deferred<ReadOnlyMemory<byte>>? answ
     /// <summary>Its place among what waits to be sent.</summary>
     public IDisposable? Place { get; set; }
 
+    /// <summary>Completed when it is sent, if something waits for that.</summary>
+    public Deferred? Left { get; set; }
+
     /// <summary>0: it waits to be sent.</summary>
     public ulong Label { get; set; }
 
@@ -123,6 +126,15 @@ internal sealed class Session
 
     public HashSet<Held> Leases { get; } = [];
 
+    /// <summary>Messages that consumers have neither completed nor given back.</summary>
+    public HashSet<Delivery> Deliveries { get; } = [];
+
+    /// <summary>Ends when consumers reserve nothing more in the session.</summary>
+    public Life Taking { get; } = new();
+
+    /// <summary>How many are open, from before their BEGIN is sent.</summary>
+    public int Transactions { get; set; }
+
     /// <summary>Completed when the session has ended.</summary>
     public Deferred Ended { get; } = new();
 
@@ -166,16 +178,14 @@ internal sealed class Session
     // Requests.
 
     /// <summary>Sends a request and returns the value of its last reply, a refusal included.</summary>
-    private async Task<ReadOnlyMemory<byte>> CallAsync(Request request, CancellationToken cancellationToken)
+    public Task<ReadOnlyMemory<byte>> CallAsync(Request request, CancellationToken cancellationToken) =>
+        ReplyAsync(Submit(request, cancellationToken), cancellationToken);
+
+    /// <summary>Sends a request as soon as it may be in flight. The caller awaits its reply or gives it up.</summary>
+    public Call Submit(Request request, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var answer = new Deferred<ReadOnlyMemory<byte>>();
-        var call = new Call(request, answer);
-        using IDisposable late = _clock.After(
-            request.Wait + _options.RequestTimeout,
-            () => GiveUp(call, Failures.Of(ErrorCodes.RequestTimeout, "no answer in time")));
-        using IDisposable cancelled = cancellationToken.OnCancelled(
-            Engine.Loop, () => GiveUp(call, new OperationCanceledException(cancellationToken)));
+        var call = new Call(request, new());
         Lane lane = LaneOf(call);
         if (Over is not null || request.Labelled is not null || lane.InFlight < _options.InFlight)
         {
@@ -188,8 +198,36 @@ internal sealed class Session
             if (lane == _others) call.Place = Engine.Enqueue(request.Value.Length);
             lane.Line.Add(call);
         }
-        return await answer.Task;
+        return call;
     }
+
+    /// <summary>Waits until a request is sent.</summary>
+    public async Task SentAsync(Call call, CancellationToken cancellationToken)
+    {
+        if (call.Label != 0) return;
+        call.Left = new();
+        await WatchAsync(call, Clock.First(call.Left.Task, call.Answer!.Task), cancellationToken);
+    }
+
+    /// <summary>Returns the value of the last reply of a request.</summary>
+    public async Task<ReadOnlyMemory<byte>> ReplyAsync(Call call, CancellationToken cancellationToken)
+    {
+        await WatchAsync(call, call.Answer!.Task, cancellationToken);
+        return await call.Answer.Task;
+    }
+
+    /// <summary>Gives a request up when it is overdue or cancelled before it has reached something.</summary>
+    private async Task WatchAsync(Call call, Task reached, CancellationToken cancellationToken)
+    {
+        using IDisposable late = _clock.After(
+            call.Request.Wait + _options.RequestTimeout,
+            () => GiveUp(call, Failures.Of(ErrorCodes.RequestTimeout, "no answer in time")));
+        using IDisposable cancelled = cancellationToken.OnCancelled(
+            Engine.Loop, () => GiveUp(call, new OperationCanceledException(cancellationToken)));
+        await reached;
+    }
+
+    private static bool Reserves(Call call) => call.Request.Type == Operations.QueueReserve.Type;
 
     private Lane LaneOf(Call call)
     {
@@ -202,6 +240,28 @@ internal sealed class Session
     {
         if (Over is null) Send(new Call(request, null));
     }
+
+    /// <summary>
+    /// Posts a request that frees something, and again after a delay when the broker could not execute it, unless that
+    /// is wanted again by then.
+    /// </summary>
+    public void Insist(Operation operation, byte[] value, Func<bool>? wanted = null, int attempt = 0)
+    {
+        Post(new(operation.Type, value) { Arrived = Arrived });
+
+        void Arrived(ReadOnlyMemory<byte> reply, bool late)
+        {
+            if (Refusals.Read(reply) is not { } refusal) return;
+            if (!Failures.Passes(Failures.Refused(operation.Type, operation.Domain, refusal))) return;
+            Engine.Later(Engine.Delay(Defaults.RetryBackoff, attempt), () =>
+            {
+                if (wanted is null || !wanted()) Insist(operation, value, wanted, attempt + 1);
+            });
+        }
+    }
+
+    public void Insist<TRequest>(Operation<TRequest> operation, TRequest request) =>
+        Insist(operation, Encode(operation, request));
 
     private void Send(Call call)
     {
@@ -220,11 +280,13 @@ internal sealed class Session
         }
         call.Label = _labels;
         call.Sent = _clock.Now;
-        call.InFlight = call.Answer is not null;
+        bool parks = Reserves(call) && call.Request.Wait > TimeSpan.Zero; // it does not count (W-57)
+        call.InFlight = call.Answer is not null && !parks;
         if (call.InFlight) LaneOf(call).InFlight++;
         _pending.Add(call.Label, call);
         call.Request.Labelled?.Invoke(call.Label);
         Write(message);
+        call.Left?.SetResult();
     }
 
     public FitzException? TooLong(byte[] message) => Hello is { MaxFrameBytes: > 0 and var max } && message.Length > max
@@ -234,7 +296,7 @@ internal sealed class Session
     private static FitzException Unsent() => Failures.Of(ErrorCodes.HandleStale, "the session has ended");
 
     /// <summary>Leaves a request to its last reply, if it was sent.</summary>
-    private void GiveUp(Call call, Exception reason)
+    public void GiveUp(Call call, Exception reason)
     {
         if (call.Label == 0)
         {
@@ -247,7 +309,10 @@ internal sealed class Session
         call.Late = true;
         GivenUp++;
         Vacate(call);
-        if (call.Request.Queued is not null) Write(Messages.Cancel.Record(new() { CorrelationId = call.Label }));
+        if (call.Request.Queued is not null || Reserves(call))
+        {
+            Write(Messages.Cancel.Record(new() { CorrelationId = call.Label }));
+        }
         if (GivenUp > Bounds.SdkCancelledMax)
         {
             End(Failures.Of(ErrorCodes.ConnLost, "too many given-up requests are not answered"));
@@ -291,7 +356,24 @@ internal sealed class Session
         call.Answer?.TrySetResult(value);
     }
 
-    /// <summary>Completed when no handler runs and no call waits, renewals and acquires in line left out.</summary>
+    /// <summary>Lets consumers reserve nothing more, and waits for the messages that they have .</summary>
+    public async Task FinishDeliveriesAsync()
+    {
+        Taking.End();
+        foreach (Delivery delivery in Deliveries.ToArray()) await Clock.First(delivery.Done, Ended.Task);
+    }
+
+    /// <summary>Lets consumers reserve nothing more, and cancels their handlers.</summary>
+    public void CancelDeliveries()
+    {
+        foreach (Delivery delivery in Deliveries.ToArray()) delivery.Cancel();
+        Taking.End();
+    }
+
+    /// <summary>
+    /// Completed when no transaction is open and no call waits; renewals, acquires in line and parked RESERVEs are left
+    /// out.
+    /// </summary>
     public Task QuietAsync()
     {
         Task quiet = (_quiet ??= new()).Task;
@@ -301,16 +383,13 @@ internal sealed class Session
 
     public void Settle()
     {
-        if (_quiet is null || Rpc.IsBusy) return;
+        if (_quiet is null || Rpc.IsBusy || Transactions > 0) return;
         if (_pending.Values.Any(call => call.InFlight && call.Request.Type != Operations.LeaseRenew.Type)) return;
         _quiet.SetResult();
         _quiet = null;
     }
 
-    /// <summary>
-    /// Carries out an operation in this session and no other. A reply that is neither a success nor a refusal ends the
-    /// session.
-    /// </summary>
+    /// <summary>Carries out an operation in this session and no other.</summary>
     public async Task<TReply> ExchangeAsync<TRequest, TReply>(
         Operation<TRequest, TReply> operation,
         TRequest request,
@@ -321,18 +400,7 @@ internal sealed class Session
         try
         {
             var sent = new Request(operation.Type, Encode(operation, request));
-            ReadOnlyMemory<byte> value = await CallAsync(more?.Invoke(sent) ?? sent, cancellationToken);
-            if (Refusals.Read(value) is { } refusal) throw Failures.Refused(operation.Type, operation.Domain, refusal);
-            try
-            {
-                return operation.Reply.Decode(value);
-            }
-            catch (CodecException error)
-            {
-                FitzException mistake = Failures.Violation("a reply", error);
-                End(mistake);
-                throw mistake;
-            }
+            return Read(operation, await CallAsync(more?.Invoke(sent) ?? sent, cancellationToken));
         }
         catch (FitzException error)
         {
@@ -340,18 +408,33 @@ internal sealed class Session
         }
     }
 
+    /// <summary>Returns a success and throws a refusal. A reply that is neither ends the session.</summary>
+    public TReply Read<TRequest, TReply>(Operation<TRequest, TReply> operation, ReadOnlyMemory<byte> value)
+    {
+        if (Refusals.Read(value) is { } refusal) throw Failures.Refused(operation.Type, operation.Domain, refusal);
+        try
+        {
+            return operation.Reply.Decode(value);
+        }
+        catch (CodecException error)
+        {
+            throw Violated("a reply", error);
+        }
+    }
+
+    /// <summary>Ends the session for a mistake of the broker, and returns its error.</summary>
+    public FitzException Violated(string what, Exception? cause = null)
+    {
+        FitzException mistake = Failures.Violation(what, cause);
+        End(mistake);
+        return mistake;
+    }
+
     /// <summary>Makes the value of a request, after a look at its route.</summary>
     public static byte[] Encode<TRequest>(Operation<TRequest> operation, TRequest request)
     {
         Check.Subject(operation, operation.Subject(request));
-        try
-        {
-            return operation.Request.Encode(request);
-        }
-        catch (CodecException error)
-        {
-            throw Failures.Invalid(error.Message, error);
-        }
+        return Check.Encoded(operation.Request, request);
     }
 
     // Reading and writing.
@@ -643,6 +726,7 @@ internal sealed class Session
             call.Place?.Dispose();
             call.Answer?.TrySetException(Unsent());
         }
+        CancelDeliveries();
         Ended.SetResult();
         return true;
     }

@@ -2,9 +2,12 @@ using System.Numerics;
 
 namespace Fitzwire;
 
-/// <summary>Converts the times of printed methods.</summary>
+/// <summary>Converts the times of fields.</summary>
 internal static class Units
 {
+    /// <summary>The unit of the times of queues and streams.</summary>
+    public const int SecondMs = 1000;
+
     /// <summary>Returns a time in the unit of its field. It is never rounded (L-102).</summary>
     public static T Of<T>(string name, TimeSpan time, int unitMs)
         where T : IBinaryInteger<T>

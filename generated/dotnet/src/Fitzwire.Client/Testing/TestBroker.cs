@@ -8,7 +8,8 @@ namespace Fitzwire.Testing;
 
 /// <summary>
 /// A broker in memory for tests of programs. It serves leases, notices and calls as the real one does,
-/// but knows no tokens, no bounds and no deadlines of calls, and has the faults of a network at call.
+/// but knows no tokens, no bounds and no deadlines of calls, and has the faults of a network at call. It serves no KV,
+/// queues, streams or schedules: test those with <c>fitzd --storage memory</c>.
 /// </summary>
 /// <example>
 /// <code>

@@ -1,0 +1,189 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+
+namespace Fitzwire.Driver;
+
+// The commands of KV, queues, streams and schedules.
+internal static partial class Commands
+{
+    private static byte[] Bytes(string hex) => Convert.FromHexString(hex);
+
+    private static byte[] Body(Call call) => Bytes(call.Args.Bytes);
+
+    private static string Hex(ReadOnlyMemory<byte> bytes) => Convert.ToHexStringLower(bytes.Span);
+
+    public static string? Text(ulong? number) => number?.ToString(CultureInfo.InvariantCulture);
+
+    private static WriteOptions Writing(Call call) => new() { Buffered = call.Args.Buffered };
+
+    /// <summary>Returns the items of a loop, and leaves it behind the nth.</summary>
+    private static async Task<JsonObject?> GatherAsync<T>(Call call, IAsyncEnumerable<T> all, Func<T, JsonObject> write)
+    {
+        JsonObject[] items = await all.Take(call.Args.N ?? int.MaxValue).Select(write).ToArrayAsync();
+        return new() { ["items"] = new JsonArray(items) };
+    }
+
+    // KV.
+
+    private static KvKey Key(Call call) => Bytes(call.Args.Key);
+
+    /// <summary>Null: the command is done to a client.</summary>
+    private static KvTransaction? Transaction(Call call) => call.Handle<object>() as KvTransaction;
+
+    private static Task TransactAsync(Call call)
+    {
+        return call.Args.ReadOnly
+            ? call.Client.Kv.ViewAsync(call.Args.Route, HoldAsync, call.CancellationToken)
+            : call.Client.Kv.UpdateAsync(call.Args.Route, HoldAsync, Writing(call), call.CancellationToken);
+
+        Task HoldAsync(KvTransaction transaction)
+        {
+            call.Keep(transaction);
+            return BodyAsync(call, "kv.body", [], call.CancellationToken);
+        }
+    }
+
+    private static async Task<JsonObject?> GetAsync(Call call)
+    {
+        byte[]? value = await (Transaction(call)?.GetAsync(Key(call), call.CancellationToken)
+            ?? call.Client.Kv.GetAsync(call.Args.Route, Key(call), call.CancellationToken));
+        return value is null ? null : Write(value);
+    }
+
+    private static Task PutAsync(Call call) =>
+        Transaction(call)?.PutAsync(Key(call), Body(call), call.CancellationToken)
+            ?? call.Client.Kv.PutAsync(call.Args.Route, Key(call), Body(call), Writing(call), call.CancellationToken);
+
+    private static Task InsertAsync(Call call) =>
+        Transaction(call)?.InsertAsync(Key(call), Body(call), call.CancellationToken)
+            ?? call.Client.Kv.InsertAsync(
+                call.Args.Route, Key(call), Body(call), Writing(call), call.CancellationToken);
+
+    private static Task DeleteAsync(Call call) =>
+        Transaction(call)?.DeleteAsync(Key(call), call.CancellationToken)
+            ?? call.Client.Kv.DeleteAsync(call.Args.Route, Key(call), Writing(call), call.CancellationToken);
+
+    private static Task<JsonObject?> ScanAsync(Call call)
+    {
+        Arguments args = call.Args;
+        var options = new ScanOptions
+        {
+            Prefix = Bytes(args.Prefix),
+            Start = Bytes(args.Start),
+            End = Bytes(args.End),
+            Reverse = args.Reverse,
+            PageSize = args.PageSize ?? 0,
+        };
+        IAsyncEnumerable<KvPair> pairs = Transaction(call)?.ScanAsync(options, call.CancellationToken)
+            ?? call.Client.Kv.ScanAsync(args.Route, options, call.CancellationToken);
+        return GatherAsync(call, pairs, pair => new() { ["key"] = Hex(pair.Key.Bytes), ["bytes"] = Hex(pair.Value) });
+    }
+
+    private static void WatchPrefix(Call call) => Follow(
+        call,
+        closed => call.Client.Kv.WatchPrefixAsync(call.Args.Route, Bytes(call.Args.Prefix), closed),
+        changes => new() { ["changes"] = new JsonArray([.. changes.Select(Write)]) });
+
+    private static JsonObject Write(KvChange change) =>
+        new() { ["key"] = Hex(change.Key.Bytes), ["bytes"] = change.IsDeleted ? null : Hex(change.Value) };
+
+    // Queues.
+
+    private static async Task<JsonObject?> SendAsync(Call call)
+    {
+        var options = new SendOptions { Delay = Arguments.Time(call.Args.DelayMs) };
+        ulong id = await call.Client.Queue.SendAsync(call.Args.Route, Body(call), options, call.CancellationToken);
+        return new() { ["message"] = Text(id) };
+    }
+
+    private static async Task<JsonObject?> ReceiveAsync(Call call)
+    {
+        var defaults = new ReceiveOptions();
+        var options = new ReceiveOptions
+        {
+            Count = call.Args.Count ?? defaults.Count,
+            Wait = Arguments.Time(call.Args.WaitMs),
+            Reservation = Arguments.Time(call.Args.ReservationMs, defaults.Reservation),
+        };
+        IReadOnlyList<QueueMessage> messages =
+            await call.Client.Queue.ReceiveAsync(call.Args.Selector, options, call.CancellationToken);
+        return new() { ["items"] = new JsonArray([.. messages.Select(message => Keep(call, message))]) };
+    }
+
+    public static JsonObject Keep(Call call, QueueMessage message)
+    {
+        call.Driver.Messages[message.Id] = message;
+        return new() { ["message"] = Text(message.Id), ["route"] = message.Route, ["bytes"] = Hex(message.Body) };
+    }
+
+    private static QueueMessage Message(Call call) => call.Driver.Messages.GetValueOrDefault(call.Args.Message)
+        ?? throw new FailureException($"there is no such message: {call.Args.Message}");
+
+    // Streams.
+
+    private static async Task<JsonObject?> AppendAsync(Call call)
+    {
+        StreamEntry[] entries = [.. call.Args.Entries.Select(Entry)];
+        var writer = call.Handle<object>() as FitzStreamWriter;
+        ulong offset = await (writer?.AppendAsync(entries, call.CancellationToken)
+            ?? call.Client.Stream.AppendAsync(call.Args.Route, entries, Writing(call), call.CancellationToken));
+        return new() { ["offset"] = Text(offset), ["next"] = Text(writer?.Offset) };
+    }
+
+    private static StreamEntry Entry(Arguments args) =>
+        new(Bytes(args.Bytes)) { Metadata = Bytes(args.Metadata), Type = args.Type };
+
+    private static void ReadRecords(Call call)
+    {
+        Arguments args = call.Args;
+        var options = new ReadOptions
+        {
+            From = args.From,
+            Types = args.Types,
+            ExceptTypes = args.ExceptTypes,
+            TypePrefix = args.TypePrefix,
+            PageSize = args.PageSize ?? 0,
+        };
+        StreamClient streams = call.Client.Stream;
+        FitzStreamReader reader =
+            args.Follow ? streams.Follow(args.Selector, options) : streams.Read(args.Selector, options);
+        Follow<StreamRecord>(call, _ => reader, Write).Reader = reader;
+    }
+
+    private static JsonObject Write(StreamRecord record) => new()
+    {
+        ["route"] = record.Route,
+        ["offset"] = Text(record.Offset),
+        ["area_offset"] = Text(record.AreaOffset),
+        ["realm_offset"] = Text(record.RealmOffset),
+        ["global_offset"] = Text(record.GlobalOffset),
+        ["position"] = Text(record.Position),
+        ["bytes"] = Hex(record.Body),
+        ["metadata"] = Hex(record.Metadata),
+        ["created_at_ms"] = record.CreatedAt.ToUnixTimeMilliseconds(),
+    };
+
+    private static JsonObject Write(StreamInfo info) => new()
+    {
+        ["first"] = Text(info.First),
+        ["next"] = Text(info.Next),
+        ["area_next"] = Text(info.AreaNext),
+        ["realm_next"] = Text(info.RealmNext),
+        ["max_age_ms"] = info.MaxAge.TotalMilliseconds,
+        ["max_batch_records"] = Text(info.MaxBatchRecords),
+        ["max_batch_bytes"] = Text(info.MaxBatchBytes),
+    };
+
+    // Schedules.
+
+    private static ScheduleEntry Definition(Arguments args) =>
+        new(args.Route, args.Cron) { Payload = Bytes(args.Bytes), IsSingle = args.Single };
+
+    private static JsonObject Write(ScheduleEntry entry) => new()
+    {
+        ["route"] = entry.Route,
+        ["cron"] = entry.Cron,
+        ["bytes"] = Hex(entry.Payload),
+        ["single"] = entry.IsSingle,
+    };
+}

@@ -1,0 +1,85 @@
+using System.Globalization;
+using System.Text;
+using Fitzwire;
+
+namespace Guides;
+
+/// <summary>The patterns of docs/guides/kv.md.</summary>
+internal static class Kv
+{
+    private const string Config = "kv://acme/config/web";
+
+    public static async Task RunAsync(FitzClient client)
+    {
+        await ConfigureAsync(client.Kv);
+        for (int i = 0; i < 2; i++)
+        {
+            bool swapped = await CompareAndSetAsync(client.Kv, Config, "theme/colour", "green", "red");
+            Console.WriteLine($"green to red: {(swapped ? "true" : "false")}");
+        }
+        for (int i = 0; i < 3; i++)
+        {
+            Console.WriteLine($"visits: {await IncrementAsync(client.Kv, "kv://acme/counters/web", "visits")}");
+        }
+        await ListUsersAsync(client.Kv);
+    }
+
+    private static async Task ConfigureAsync(KvClient kv)
+    {
+        await kv.PutAsync(Config, "theme/colour", "blue");
+        await foreach (IReadOnlyList<KvChange> changes in kv.WatchPrefixAsync(Config, "theme/"))
+        {
+            foreach (KvChange change in changes)
+            {
+                string value = Encoding.UTF8.GetString(change.Value.Span);
+                Console.WriteLine($"{change.Key} is {value}");
+                if (value == "green") return; // a service would watch on
+            }
+            await kv.PutAsync(Config, "theme/colour", "green"); // this could be any other program
+        }
+    }
+
+    private static Task<bool> CompareAndSetAsync(KvClient kv, string route, KvKey key, string from, string to) =>
+        kv.UpdateAsync(route, async tx =>
+        {
+            if (await tx.GetAsync(key) is not { } value || Encoding.UTF8.GetString(value) != from) return false;
+            await tx.PutAsync(key, to);
+            return true;
+        });
+
+    private static Task<int> IncrementAsync(KvClient kv, string route, KvKey key) => kv.UpdateAsync(route, async tx =>
+    {
+        int count = await tx.GetAsync(key) is { } value ? int.Parse(value, CultureInfo.InvariantCulture) : 0;
+        await tx.PutAsync(key, $"{++count}");
+        return count;
+    });
+
+    private static async Task ListUsersAsync(KvClient kv)
+    {
+        const string Users = "kv://acme/shop/users";
+        await kv.UpdateAsync(Users, async tx =>
+        {
+            for (int i = 0; i < 250; i++) await tx.PutAsync($"user/{i:000}", "");
+        });
+        KvKey? next = "user/";
+        while (next is { } start)
+        {
+            (List<KvKey> keys, next) = await PageAsync(kv, Users, "user/", start, 100);
+            Console.WriteLine($"{keys[0]} to {keys[^1]}");
+        }
+    }
+
+    /// <summary>Returns keys from a start on, and the start of the next page, unless this is the last.</summary>
+    private static async Task<(List<KvKey> Keys, KvKey? Next)> PageAsync(
+        KvClient kv, string route, KvKey prefix, KvKey start, int size)
+    {
+        List<KvKey> keys = [];
+        var range = new ScanOptions { Prefix = prefix, Start = start, PageSize = size + 1 };
+        await foreach (KvPair pair in kv.ScanAsync(route, range))
+        {
+            if (keys.Count == size) return (keys, pair.Key);
+            keys.Add(pair.Key);
+        }
+        return (keys, null);
+    }
+}

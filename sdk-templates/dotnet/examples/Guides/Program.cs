@@ -1,0 +1,21 @@
+// The programs of the guides to KV, queues, streams and schedules. The argument names one.
+using Fitzwire;
+using Guides;
+
+Func<FitzClient, Task>? run = args switch
+{
+    ["kv"] => Kv.RunAsync,
+    ["queue"] => Queues.RunAsync,
+    ["stream"] => Streams.RunAsync,
+    ["schedule"] => Schedules.RunAsync,
+    _ => null,
+};
+if (run is null)
+{
+    Console.Error.WriteLine("usage: Guides kv|queue|stream|schedule");
+    return 2;
+}
+
+await using FitzClient client = await FitzClient.ConnectAsync();
+await run(client);
+return 0;

@@ -1,0 +1,247 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>A key that has another value than before, or none any more.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="Value">Its value now, which may be kept.</param>
+/// <param name="IsDeleted">It is absent now.</param>
+public sealed record KvChange(KvKey Key, ReadOnlyMemory<byte> Value, bool IsDeleted = false);
+
+/// <summary>Reads and changes keyspaces, one for each route such as <c>kv://acme/config/web</c>.</summary>
+public partial class KvClient
+{
+    private readonly Engine? _engine;
+
+    /// <summary>For tests of programs, which override what they need.</summary>
+    protected KvClient()
+    {
+    }
+
+    internal KvClient(Engine engine) => _engine = engine;
+
+    private Engine Engine => _engine ?? throw new NotSupportedException("keys and values without a client");
+
+    /// <summary>Runs a function in a read-only transaction, which sees the keyspace as it was at one moment.</summary>
+    public virtual Task<T> ViewAsync<T>(
+        string route, Func<KvTransaction, Task<T>> body, CancellationToken cancellationToken = default) =>
+        TransactAsync(route, null, body, cancellationToken);
+
+    /// <inheritdoc cref="ViewAsync{T}"/>
+    public virtual Task ViewAsync(
+        string route, Func<KvTransaction, Task> body, CancellationToken cancellationToken = default) =>
+        ViewAsync(route, WithResult(body), cancellationToken);
+
+    /// <summary>Runs a function in a read-write transaction, and commits that unless the function throws.</summary>
+    /// <remarks>
+    /// A route has one such transaction at a time: the call waits for its turn, at most for the request timeout, and
+    /// runs the function at most once. After an exception with the outcome unknown, and after a cancellation, the
+    /// transaction may have been committed. After any other it was not.
+    /// </remarks>
+    public virtual Task<T> UpdateAsync<T>(
+        string route,
+        Func<KvTransaction, Task<T>> body,
+        WriteOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        TransactAsync(route, options ?? new(), body, cancellationToken);
+
+    /// <inheritdoc cref="UpdateAsync{T}"/>
+    public virtual Task UpdateAsync(
+        string route,
+        Func<KvTransaction, Task> body,
+        WriteOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        UpdateAsync(route, WithResult(body), options, cancellationToken);
+
+    private static Func<KvTransaction, Task<bool>> WithResult(Func<KvTransaction, Task> body) => async transaction =>
+    {
+        await body(transaction).ConfigureAwait(Loop.IsCurrent);
+        return true;
+    };
+
+    /// <summary>Without options for writing it is a view.</summary>
+    private Task<T> TransactAsync<T>(
+        string route, WriteOptions? writing, Func<KvTransaction, Task<T>> body, CancellationToken cancellationToken)
+    {
+        return Transaction.RunAsync(
+            Engine,
+            writing is null ? FitzTelemetry.KvViewOperation : FitzTelemetry.KvUpdateOperation,
+            Operations.KvBegin,
+            new() { Route = route, Mode = writing is null ? KvTxMode.ReadOnly : KvTxMode.ReadWrite },
+            (session, begun) => session.Insist(Operations.KvRollback, new() { Tx = begun.Tx, Route = route }),
+            async (transaction, begun) =>
+            {
+                T result = await body(new(transaction, begun.Tx)).ConfigureAwait(Loop.IsCurrent);
+                await FinishAsync(transaction, begun.Tx).ConfigureAwait(Loop.IsCurrent);
+                return result;
+            },
+            cancellationToken);
+
+        Task FinishAsync(Transaction transaction, ulong id)
+        {
+            if (writing is null) return transaction.ConfirmAsync(cancellationToken); // the refusal of a write
+            var ext = new KvCommitExt { Persistence = writing.Buffered ? KvPersistence.Buffered : KvPersistence.Sync };
+            return transaction.CommitAsync(
+                Operations.KvCommit, new() { Tx = id, Route = route, Ext = ext }, cancellationToken);
+        }
+    }
+
+    /// <summary>Returns the value of a key, or null when the key is absent, in a view of its own.</summary>
+    public virtual Task<byte[]?> GetAsync(string route, KvKey key, CancellationToken cancellationToken = default) =>
+        ViewAsync(route, transaction => transaction.GetAsync(key, cancellationToken), cancellationToken);
+
+    /// <summary>Sets the value of a key, in an update of its own. The value is copied at once.</summary>
+    public virtual Task PutAsync(
+        string route,
+        KvKey key,
+        ReadOnlyMemory<byte> value,
+        WriteOptions? options = null,
+        CancellationToken cancellationToken = default)
+    {
+        byte[] copy = value.ToArray();
+        return UpdateAsync(route, tx => tx.PutAsync(key, copy, cancellationToken), options, cancellationToken);
+    }
+
+    /// <summary>Puts a text as UTF-8.</summary>
+    public virtual Task PutAsync(
+        string route,
+        KvKey key,
+        string value,
+        WriteOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        PutAsync(route, key, Encoding.UTF8.GetBytes(value), options, cancellationToken);
+
+    /// <summary>Is a put that fails with <c>kv.key_exists</c> when the key is present.</summary>
+    public virtual Task InsertAsync(
+        string route,
+        KvKey key,
+        ReadOnlyMemory<byte> value,
+        WriteOptions? options = null,
+        CancellationToken cancellationToken = default)
+    {
+        byte[] copy = value.ToArray();
+        return UpdateAsync(route, tx => tx.InsertAsync(key, copy, cancellationToken), options, cancellationToken);
+    }
+
+    /// <summary>Inserts a text as UTF-8.</summary>
+    public virtual Task InsertAsync(
+        string route,
+        KvKey key,
+        string value,
+        WriteOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        InsertAsync(route, key, Encoding.UTF8.GetBytes(value), options, cancellationToken);
+
+    /// <summary>Removes a key, if it is present, in an update of its own.</summary>
+    public virtual Task DeleteAsync(
+        string route, KvKey key, WriteOptions? options = null, CancellationToken cancellationToken = default) =>
+        UpdateAsync(route, tx => tx.DeleteAsync(key, cancellationToken), options, cancellationToken);
+
+    /// <summary>
+    /// Returns pairs in the order of their keys. Every loop over the result has a view of its own, for at most
+    /// <c>kv_tx_age_ms</c>: what others write meanwhile is not seen.
+    /// </summary>
+    public virtual async IAsyncEnumerable<KvPair> ScanAsync(
+        string route,
+        ScanOptions? options = null,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        Scan scan = Failures.Before(FitzTelemetry.KvViewOperation, route, () => new Scan(options ?? new()));
+        // A function cannot yield, so that of the view only waits for the loop, and ends as its last page did.
+        var began = new Deferred<KvTransaction>();
+        var left = new Deferred<Task>();
+        Task view = ViewAsync(route, HoldAsync, cancellationToken);
+        Task<KvPair[]>? page = null;
+        try
+        {
+            await Engine.Loop.Do(() => Clock.First(began.Task, view)).ConfigureAwait(Loop.IsCurrent);
+            while (!scan.IsOver)
+            {
+                page = began.Task.Result.PageAsync(scan, cancellationToken);
+                foreach (KvPair pair in await page.ConfigureAwait(Loop.IsCurrent))
+                {
+                    cancellationToken.ThrowIfCancellationRequested();
+                    yield return pair;
+                }
+            }
+        }
+        finally
+        {
+            left.SetResult(page ?? Task.CompletedTask);
+            await view.Quietly().ConfigureAwait(Loop.IsCurrent);
+        }
+
+        async Task HoldAsync(KvTransaction transaction)
+        {
+            began.SetResult(transaction);
+            Task last = await left.Task.WaitAsync(cancellationToken).ConfigureAwait(Loop.IsCurrent);
+            await last.ConfigureAwait(Loop.IsCurrent);
+        }
+    }
+
+    /// <summary>
+    /// Returns a hint with the route for every commit to a keyspace that matches a pattern such as
+    /// <c>kv://acme/config/*</c>. The subscription is restored and has gaps, like one to notices.
+    /// </summary>
+    public virtual Task<NoticeSubscription> WatchAsync(
+        string pattern, SubscribeOptions? options = null, CancellationToken cancellationToken = default) =>
+        NoticeSubscription.OpenAsync(Engine, Feeds.Kv, pattern, options, merged: false, cancellationToken);
+
+    /// <summary>
+    /// Returns the keys of a route that have a prefix: first all of them, then after a commit those that differ, in the
+    /// order of keys. It goes on over reconnects and restarts, and ends only with an exception.
+    /// </summary>
+    /// <remarks>
+    /// Commits that follow each other closely may come as one. It reads the whole prefix for every change and keeps it
+    /// in memory, at most <c>obs_view_items_max</c> keys.
+    /// </remarks>
+    public virtual async IAsyncEnumerable<IReadOnlyList<KvChange>> WatchPrefixAsync(
+        string route, KvKey prefix = default, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        Failures.Before(FitzTelemetry.KvSubscribeOperation, route, () => Check.Subject(Operations.KvBegin, route));
+        using NoticeSubscription subscription = await NoticeSubscription
+            .OpenAsync(Engine, Feeds.Kv, route, null, merged: true, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        await using IAsyncEnumerator<NoticeEvent> hints = subscription.GetAsyncEnumerator(cancellationToken);
+        Dictionary<KvKey, ReadOnlyMemory<byte>>? before = null;
+        do
+        {
+            Dictionary<KvKey, ReadOnlyMemory<byte>> now = await Engine
+                .PersistAsync(() => LoadAsync(route, prefix, cancellationToken), cancellationToken)
+                .ConfigureAwait(Loop.IsCurrent);
+            KvChange[] changes = [.. Changes(before ?? [], now).OrderBy(change => change.Key, KvKey.Order)];
+            if (before is null || changes.Length > 0) yield return changes;
+            before = now;
+        }
+        while (await hints.MoveNextAsync().ConfigureAwait(Loop.IsCurrent));
+    }
+
+    private async Task<Dictionary<KvKey, ReadOnlyMemory<byte>>> LoadAsync(
+        string route, KvKey prefix, CancellationToken cancellationToken)
+    {
+        Dictionary<KvKey, ReadOnlyMemory<byte>> values = [];
+        IAsyncEnumerable<KvPair> pairs = ScanAsync(route, new() { Prefix = prefix }, cancellationToken);
+        await foreach (KvPair pair in pairs.ConfigureAwait(Loop.IsCurrent))
+        {
+            if (values.Count == Bounds.ObsViewItemsMax)
+            {
+                FitzException error = Failures.Of(ErrorCodes.ObsViewTooLarge, "the prefix has too many keys");
+                throw Failures.Named(FitzTelemetry.KvViewOperation, route, error);
+            }
+            values[pair.Key] = pair.Value;
+        }
+        return values;
+    }
+
+    private static IEnumerable<KvChange> Changes(
+        Dictionary<KvKey, ReadOnlyMemory<byte>> before, Dictionary<KvKey, ReadOnlyMemory<byte>> now)
+    {
+        foreach ((KvKey key, ReadOnlyMemory<byte> value) in now)
+        {
+            bool same = before.TryGetValue(key, out ReadOnlyMemory<byte> old) && old.Span.SequenceEqual(value.Span);
+            if (!same) yield return new(key, value);
+        }
+        foreach (KvKey key in before.Keys.Except(now.Keys)) yield return new(key, default, IsDeleted: true);
+    }
+}

@@ -1,0 +1,175 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>A key with its value.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="Value">The value, which may be kept.</param>
+public sealed record KvPair(KvKey Key, ReadOnlyMemory<byte> Value);
+
+/// <summary>Which keys a scan returns: those with the prefix, from the start on and below the end.</summary>
+public sealed record ScanOptions
+{
+    /// <summary>What every key begins with.</summary>
+    public KvKey Prefix { get; init; }
+
+    /// <summary>The lowest key.</summary>
+    public KvKey Start { get; init; }
+
+    /// <summary>The lowest key that is left out. Empty: none is.</summary>
+    public KvKey End { get; init; }
+
+    /// <summary>The same keys in descending order.</summary>
+    public bool Reverse { get; init; }
+
+    /// <summary>At most so many pairs are asked for at a time. 0: what fits a reply.</summary>
+    public int PageSize { get; init; }
+}
+
+/// <summary>A transaction while its function runs. Its operations run in the order of their calls.</summary>
+/// <remarks>
+/// Puts and deletes return when the request is sent, so that many of them cost one round trip. When a write fails, the
+/// operations behind it and the transaction fail with its error, and nothing is committed (K-32). Values are copied at
+/// once.
+/// </remarks>
+public class KvTransaction
+{
+    private readonly Transaction? _transaction;
+    private readonly ulong _id;
+
+    /// <summary>For tests of programs, which override what they need.</summary>
+    protected KvTransaction()
+    {
+    }
+
+    internal KvTransaction(Transaction transaction, ulong id) => (_transaction, _id) = (transaction, id);
+
+    private Transaction Transaction => _transaction ?? throw new NotSupportedException("no transaction of a client");
+
+    private string Route => Transaction.Route;
+
+    /// <summary>Returns the value of a key, or null when the key is absent.</summary>
+    public virtual async Task<byte[]?> GetAsync(KvKey key, CancellationToken cancellationToken = default)
+    {
+        var get = new KvGetRequest { Tx = _id, Route = Route, Key = key.ToArray() };
+        KvGetReply reply =
+            await Transaction.ReadAsync(Operations.KvGet, get, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        return reply.Value;
+    }
+
+    /// <summary>Sets the value of a key.</summary>
+    public virtual Task PutAsync(KvKey key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default)
+    {
+        var put = new KvPutRequest { Tx = _id, Route = Route, Key = key.ToArray(), Value = value.ToArray() };
+        return Transaction.WriteAsync(Operations.KvPut, put, cancellationToken);
+    }
+
+    /// <summary>Puts a text as UTF-8.</summary>
+    public virtual Task PutAsync(KvKey key, string value, CancellationToken cancellationToken = default) =>
+        PutAsync(key, Encoding.UTF8.GetBytes(value), cancellationToken);
+
+    /// <summary>
+    /// Sets the value of a key that is absent. Otherwise it fails with <c>kv.key_exists</c>, and the transaction goes
+    /// on.
+    /// </summary>
+    public virtual Task InsertAsync(
+        KvKey key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
+        Transaction.InsertAsync(
+            new() { Tx = _id, Route = Route, Key = key.ToArray(), Value = value.ToArray() }, cancellationToken);
+
+    /// <summary>Inserts a text as UTF-8.</summary>
+    public virtual Task InsertAsync(KvKey key, string value, CancellationToken cancellationToken = default) =>
+        InsertAsync(key, Encoding.UTF8.GetBytes(value), cancellationToken);
+
+    /// <summary>Removes a key, if it is present.</summary>
+    public virtual Task DeleteAsync(KvKey key, CancellationToken cancellationToken = default) =>
+        Transaction.WriteAsync(
+            Operations.KvDelete, new() { Tx = _id, Route = Route, Key = key.ToArray() }, cancellationToken);
+
+    /// <summary>Removes the keys from one on and below another. The broker refuses an empty range.</summary>
+    public virtual Task DeleteRangeAsync(KvKey start, KvKey below, CancellationToken cancellationToken = default) =>
+        Transaction.WriteAsync(
+            Operations.KvDeleteRange,
+            new() { Tx = _id, Route = Route, Start = start.ToArray(), End = below.ToArray() },
+            cancellationToken);
+
+    /// <summary>Returns pairs in the order of their keys, and asks for them page by page.</summary>
+    public virtual async IAsyncEnumerable<KvPair> ScanAsync(
+        ScanOptions? options = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        Scan scan = Failures.Before(Transaction.Name, Route, () => new Scan(options ?? new()));
+        while (!scan.IsOver)
+        {
+            foreach (KvPair pair in await PageAsync(scan, cancellationToken).ConfigureAwait(Loop.IsCurrent))
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                yield return pair;
+            }
+        }
+    }
+
+    internal async Task<KvPair[]> PageAsync(Scan scan, CancellationToken cancellationToken)
+    {
+        if (!Transaction.Session.Capabilities.HasFlag(Capability.KvScanExclusive))
+        {
+            throw Named(Failures.Of(ErrorCodes.ConnUnsupported, "the broker cannot go on with a scan behind a key"));
+        }
+        KvScanReply reply = await Transaction.ReadAsync(Operations.KvScan, scan.Next(_id, Route), cancellationToken)
+            .ConfigureAwait(Loop.IsCurrent);
+        return reply is { HasMore: true, Pairs: [] }
+            ? throw Named(Failures.Violation("an empty page that is not the last"))
+            : scan.Take(reply);
+
+        Exception Named(FitzException error) => Failures.Named(Transaction.Name, Route, error);
+    }
+}
+
+/// <summary>Where a scan is (K-33).</summary>
+internal sealed class Scan(ScanOptions options)
+{
+    private readonly int _pageSize = Check.Number("PageSize", options.PageSize, 0, Bounds.KvScanPageMax);
+    private readonly KvKey _low = IsBelow(options.Start, options.Prefix) ? options.Prefix : options.Start;
+    private readonly byte[]? _high = High(options); // the lowest key that is left out
+    private byte[]? _last; // of the page before
+
+    public bool IsOver { get; private set; }
+
+    private static bool IsBelow(KvKey a, KvKey b) => KvKey.Order.Compare(a, b) < 0;
+
+    private static byte[]? High(ScanOptions options)
+    {
+        byte[]? end = options.End.Bytes.IsEmpty ? null : options.End.ToArray();
+        byte[] behind = options.Prefix.Bytes.Span.TrimEnd(byte.MaxValue).ToArray();
+        if (behind.Length == 0) return end;
+        behind[^1]++;
+        return end is not null && IsBelow(end, behind) ? end : behind;
+    }
+
+    /// <summary>Makes the next request. Backwards it has no end, which would leave out the lowest key.</summary>
+    public KvScanRequest Next(ulong transaction, string route)
+    {
+        byte[]? behind = _last ?? (options.Reverse ? _high : null);
+        return new()
+        {
+            Tx = transaction,
+            Route = route,
+            Start = behind ?? (options.Reverse || _low.Bytes.IsEmpty ? null : _low.ToArray()),
+            StartExclusive = behind is null ? null : true,
+            End = options.Reverse ? null : _high,
+            Limit = _pageSize == 0 ? null : (uint)_pageSize,
+            Reverse = options.Reverse,
+        };
+    }
+
+    /// <summary>Moves behind a page, and returns those of its pairs that are in the range.</summary>
+    public KvPair[] Take(KvScanReply page)
+    {
+        IEnumerable<KvPair> all = page.Pairs.Select(pair => new KvPair(pair.Key, pair.Value));
+        KvPair[] pairs = [.. all.TakeWhile(pair => !IsBelow(pair.Key, _low))];
+        IsOver = !page.HasMore || pairs.Length < page.Pairs.Count;
+        if (!IsOver) _last = page.Pairs[^1].Key;
+        return pairs;
+    }
+}

@@ -1,0 +1,214 @@
+using System.Buffers.Binary;
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>A record that is to be appended.</summary>
+/// <param name="Body">The content.</param>
+public sealed record StreamEntry(ReadOnlyMemory<byte> Body)
+{
+    /// <summary>What is stored beside the content.</summary>
+    public ReadOnlyMemory<byte> Metadata { get; init; }
+
+    /// <summary>What the filter of a read looks at. It is not returned with the record.</summary>
+    public string Type { get; init; } = "";
+}
+
+/// <summary>Describes a log. Of one that was never written every property is 0.</summary>
+public sealed record StreamInfo
+{
+    /// <summary>The offset of the oldest record that is kept.</summary>
+    public ulong First { get; init; }
+
+    /// <summary>The offset of the next record.</summary>
+    public ulong Next { get; init; }
+
+    /// <summary>The next offset of its area.</summary>
+    public ulong AreaNext { get; init; }
+
+    /// <summary>The next offset of its realm.</summary>
+    public ulong RealmNext { get; init; }
+
+    /// <summary>At which the broker removes records. 0: never.</summary>
+    public TimeSpan MaxAge { get; init; }
+
+    /// <summary>Records of one append.</summary>
+    public ulong MaxBatchRecords { get; init; }
+
+    /// <summary>Bytes of one append.</summary>
+    public ulong MaxBatchBytes { get; init; }
+}
+
+/// <summary>Appends to logs and reads them, one for each route such as <c>stream://acme/orders/17</c>.</summary>
+public partial class StreamClient
+{
+    private readonly Engine? _engine;
+
+    /// <summary>For tests of programs, which override what they need.</summary>
+    protected StreamClient()
+    {
+    }
+
+    internal StreamClient(Engine engine) => _engine = engine;
+
+    private Engine Engine => _engine ?? throw new NotSupportedException("streams without a client");
+
+    /// <summary>
+    /// Stores records at the end of a log, all or none, and returns the offset of the first. Without records it returns
+    /// the next offset. The entries are copied at once.
+    /// </summary>
+    /// <remarks>
+    /// A log has one writer at a time: the call waits for its turn, at most for the request timeout. After an exception
+    /// with the outcome unknown, and after a cancellation, the records may have been stored. After any other they were
+    /// not.
+    /// </remarks>
+    public virtual Task<ulong> AppendAsync(
+        string route,
+        IReadOnlyList<StreamEntry> entries,
+        WriteOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        AppendAsync(route, entries, options, null, cancellationToken);
+
+    /// <summary>S-60.</summary>
+    internal Task<ulong> AppendAsync(
+        string route,
+        IReadOnlyList<StreamEntry> entries,
+        WriteOptions? options,
+        ulong? expected,
+        CancellationToken cancellationToken)
+    {
+        StreamAppendRequest[] records = [.. entries.Select(Unplaced)];
+        return Transaction.RunAsync(
+            Engine,
+            FitzTelemetry.StreamAppendOperation,
+            Operations.StreamBegin,
+            new() { Route = route },
+            RollBack,
+            StoreAsync,
+            cancellationToken);
+
+        static void RollBack(Session session, StreamBeginReply begun) =>
+            session.Insist(Operations.StreamRollback, new() { AppendSession = begun.AppendSession });
+
+        async Task<ulong> StoreAsync(Transaction transaction, StreamBeginReply begun)
+        {
+            ulong first = begun.Data.Length == sizeof(ulong)
+                ? BinaryPrimitives.ReadUInt64BigEndian(begun.Data)
+                : throw Failures.Violation("an append session without the next offset").Rejected();
+            if (first != (expected ?? first))
+            {
+                throw Failures.Of(ErrorCodes.StreamConcurrencyConflict, $"the next offset is {first}, not {expected}");
+            }
+            ulong id = begun.AppendSession;
+            ulong offset = first;
+            foreach (StreamAppendRequest record in records)
+            {
+                StreamAppendRequest placed = record with { AppendSession = id, ExpectedOffset = offset++ };
+                await transaction.WriteAsync(Operations.StreamAppend, placed, cancellationToken)
+                    .ConfigureAwait(Loop.IsCurrent);
+            }
+            var commit = new StreamCommitRequest { AppendSession = id, Sync = options?.Buffered != true };
+            await transaction.CommitAsync(Operations.StreamCommit, commit, cancellationToken)
+                .ConfigureAwait(Loop.IsCurrent);
+            return first;
+        }
+    }
+
+    private static StreamAppendRequest Unplaced(StreamEntry entry) => new()
+    {
+        AppendSession = 0,
+        ExpectedOffset = 0,
+        Body = entry.Body.ToArray(),
+        Metadata = entry.Metadata.IsEmpty ? null : entry.Metadata.ToArray(),
+        Discriminator = entry.Type == "" ? null : entry.Type,
+    };
+
+    /// <summary>Returns a writer that expects the next offset of a log: 0 for a new one. Nothing is sent.</summary>
+    public virtual FitzStreamWriter Writer(string route, ulong offset, WriteOptions? options = null) =>
+        new(this, route, offset, options);
+
+    /// <summary>
+    /// Returns a reader that ends behind the last record of the logs that match a selector such as
+    /// <c>stream://acme/orders/*</c>. Nothing is checked or sent before its loop.
+    /// </summary>
+    public virtual FitzStreamReader Read(string selector, ReadOptions? options = null) =>
+        new(Engine, selector, options ?? new(), follows: false);
+
+    /// <summary>
+    /// Is <see cref="Read"/> with a reader that waits for further records. It misses and repeats none, also over
+    /// reconnects and restarts of the broker, and ends only with an exception.
+    /// </summary>
+    public virtual FitzStreamReader Follow(string selector, ReadOptions? options = null) =>
+        new(Engine, selector, options ?? new(), follows: true);
+
+    /// <summary>Returns the latest record of a log, or null when there is none.</summary>
+    public virtual Task<StreamRecord?> LastAsync(string route, CancellationToken cancellationToken = default) =>
+        Engine.OperationAsync(Operations.StreamLast, route, async () =>
+        {
+            StreamLastReply reply =
+                await Engine.ExchangeAsync(Operations.StreamLast, new() { Route = Concrete(route) }, cancellationToken);
+            return reply.Entry is { } entry ? StreamRecord.Of(route, entry, Axis.Resource) : null;
+        });
+
+    /// <summary>Describes a log.</summary>
+    public virtual Task<StreamInfo> InfoAsync(string route, CancellationToken cancellationToken = default) =>
+        Engine.OperationAsync(Operations.StreamGetMetadata, route, async () =>
+        {
+            StreamGetMetadataReply reply = await Engine.ExchangeAsync(
+                Operations.StreamGetMetadata, new() { Route = Concrete(route) }, cancellationToken);
+            if (reply.Metadata is not { } log) return new StreamInfo();
+            ulong next = (log.Last + 1) ?? 0;
+            return new StreamInfo
+            {
+                First = log.First ?? next,
+                Next = next,
+                AreaNext = log.AreaWatermark,
+                RealmNext = log.RealmWatermark,
+                MaxAge = Units.Time(log.TtlSeconds ?? 0, Units.SecondMs),
+                MaxBatchRecords = log.MaxBatchEvents,
+                MaxBatchBytes = log.MaxBatchBytes,
+            };
+        });
+
+    /// <summary>The wire would also take a pattern, and answer nothing.</summary>
+    private static string Concrete(string route) => Check.Subject(Operations.StreamBegin, route);
+}
+
+/// <summary>Appends to a log only at the offset that it expects.</summary>
+public class FitzStreamWriter
+{
+    private readonly StreamClient? _streams;
+    private readonly string _route = "";
+    private readonly WriteOptions? _options;
+    private ulong _offset;
+
+    /// <summary>For tests of programs, which override what they need.</summary>
+    protected FitzStreamWriter()
+    {
+    }
+
+    internal FitzStreamWriter(StreamClient streams, string route, ulong offset, WriteOptions? options) =>
+        (_streams, _route, _offset, _options) = (streams, route, offset, options);
+
+    /// <summary>The offset that the writer expects to be the next one.</summary>
+    public virtual ulong Offset => Volatile.Read(ref _offset);
+
+    /// <summary>
+    /// Appends as the client does, and fails with <c>stream.concurrency_conflict</c> unless the log is where the writer
+    /// expects it.
+    /// </summary>
+    /// <remarks>
+    /// Only a success moves the writer. So records whose outcome is unknown can be appended again without being stored
+    /// twice: for the only writer of a log, with sync, the conflict then means that they were stored the first time.
+    /// </remarks>
+    public virtual async Task<ulong> AppendAsync(
+        IReadOnlyList<StreamEntry> entries, CancellationToken cancellationToken = default)
+    {
+        StreamClient streams = _streams ?? throw new NotSupportedException("a writer without a client");
+        ulong first = Offset;
+        ulong next = first + (ulong)entries.Count;
+        await streams.AppendAsync(_route, entries, _options, first, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        Interlocked.CompareExchange(ref _offset, next, first);
+        return first;
+    }
+}

@@ -1,0 +1,220 @@
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>How a commit is stored.</summary>
+public sealed record WriteOptions
+{
+    /// <summary>
+    /// False: the success follows the flush, and no crash takes the commit back. True: the success comes before the
+    /// flush, and a crash may take back the commits of the last <c>storage_flush_ms</c>, each as a whole.
+    /// </summary>
+    public bool Buffered { get; init; }
+}
+
+/// <summary>
+/// A transaction of KV or an append session of a stream. It belongs to one session. Its operations are called from any
+/// thread, and run in the order of their calls (K-32).
+/// </summary>
+internal sealed class Transaction(Session session, string name, string route)
+{
+    // Those that are not confirmed, the oldest first.
+    private readonly Queue<(Call Call, Action<ReadOnlyMemory<byte>> Read)> _writes = [];
+    private Task _turn = Task.CompletedTask; // the end of the latest operation
+    private Exception? _failure; // why nothing more can be done in it
+    private bool _committed;
+
+    public Session Session => session;
+
+    /// <summary>Of the operation of the program.</summary>
+    public string Name => name;
+
+    public string Route => route;
+
+    /// <summary>Runs a body off the loop, in a transaction that is rolled back unless it commits (K-30).</summary>
+    public static Task<T> RunAsync<TRequest, TReply, T>(
+        Engine engine,
+        string name,
+        Operation<TRequest, TReply> begin,
+        TRequest request,
+        Action<Session, TReply> rollBack,
+        Func<Transaction, TReply, Task<T>> body,
+        CancellationToken cancellationToken)
+    {
+        string route = begin.Subject(request);
+        return engine.ScopeAsync(name, route, async () =>
+        {
+            (Transaction transaction, TReply begun) = await engine.Loop.Do(BeginAsync).ConfigureAwait(Loop.IsCurrent);
+            try
+            {
+                return await body(transaction, begun).ConfigureAwait(Loop.IsCurrent);
+            }
+            finally
+            {
+                engine.Loop.Do(() => transaction.End(() => rollBack(transaction.Session, begun)));
+            }
+        });
+
+        async Task<(Transaction, TReply)> BeginAsync()
+        {
+            byte[] value = Session.Encode(begin, request);
+            TimeSpan until = engine.Clock.Now + engine.Options.RequestTimeout;
+            for (int attempt = 0; ; attempt++)
+            {
+                Session session = await engine.ReadyAsync(cancellationToken, value.Length);
+                var transaction = new Transaction(session, name, route);
+                session.Transactions++;
+                try
+                {
+                    var sent = new Request(begin.Type, value) { Arrived = Arrived };
+                    return (transaction, session.Read(begin, await session.CallAsync(sent, cancellationToken)));
+                }
+                catch (Exception problem)
+                {
+                    Exception error = transaction.Rejected(problem);
+                    transaction.End(null);
+                    if (!IsContention(error) || engine.Clock.Now >= until) throw error;
+                }
+                await engine.PauseAsync(Defaults.ContentionBackoff, attempt, cancellationToken);
+
+                void Arrived(ReadOnlyMemory<byte> reply, bool late)
+                {
+                    if (late && Refusals.Read(reply) is null) rollBack(session, session.Read(begin, reply));
+                }
+            }
+        }
+    }
+
+    /// <summary>Whether a BEGIN that has failed is sent again (K-31).</summary>
+    private static bool IsContention(Exception error) => (error as FitzException)?.Code
+        is ErrorCodes.KvIsolationConflict or ErrorCodes.KvBusy
+        or ErrorCodes.StreamSessionAlreadyActive or ErrorCodes.StreamBusy
+        or ErrorCodes.ConnLost or ErrorCodes.ConnGoaway;
+
+    /// <summary>Sends a request without waiting for its reply.</summary>
+    public Task WriteAsync<TRequest, TReply>(
+        Operation<TRequest, TReply> operation, TRequest request, CancellationToken cancellationToken) =>
+        InTurnAsync(Fail, async () =>
+        {
+            // Unconfirmed writes take at most half of the requests in flight.
+            await AwaitWritesAsync(Math.Max((session.Engine.Options.InFlight / 2) - 1, 0), cancellationToken);
+            Call call = session.Submit(new(operation.Type, Session.Encode(operation, request)), cancellationToken);
+            _writes.Enqueue((call, reply => session.Read(operation, reply)));
+            await session.SentAsync(call, cancellationToken);
+            return true;
+        });
+
+    /// <summary>Waits until every write has succeeded.</summary>
+    public Task ConfirmAsync(CancellationToken cancellationToken) => InTurnAsync(Rejected, async () =>
+    {
+        await AwaitWritesAsync(0, cancellationToken);
+        return true;
+    });
+
+    /// <summary>Returns the reply to a request that changes nothing.</summary>
+    public Task<TReply> ReadAsync<TRequest, TReply>(
+        Operation<TRequest, TReply> operation, TRequest request, CancellationToken cancellationToken) =>
+        InTurnAsync(Rejected, () =>
+        {
+            cancellationToken.ThrowIfCancellationRequested(); // which may be why the transaction has ended
+            return AskAsync(operation, request, cancellationToken);
+        });
+
+    /// <summary>Sends the one write that waits for its reply, and that may be refused without harm.</summary>
+    public Task InsertAsync(KvInsertRequest request, CancellationToken cancellationToken) => InTurnAsync(
+        error => error is FitzException { Code: ErrorCodes.KvKeyExists } ? error : Fail(error),
+        () => AskAsync(Operations.KvInsert, request, cancellationToken));
+
+    /// <summary>Sends COMMIT. Only its error can have the outcome unknown.</summary>
+    public Task CommitAsync<TRequest, TReply>(
+        Operation<TRequest, TReply> operation, TRequest request, CancellationToken cancellationToken) =>
+        InTurnAsync(error => Failures.IsUnsent(error) ? Rejected(error) : error, async () =>
+        {
+            await AskAsync(operation, request, cancellationToken);
+            _failure = Ended();
+            return _committed = true;
+        });
+
+    /// <summary>Runs an operation behind those that were called before, and throws what is made of its error.</summary>
+    private async Task<T> InTurnAsync<T>(Func<Exception, Exception> failed, Func<Task<T>> run) =>
+        await session.Engine.Loop.Do(async () =>
+        {
+            Task before = _turn;
+            var done = new Deferred();
+            _turn = done.Task;
+            try
+            {
+                await before;
+                return await run();
+            }
+            catch (Exception error)
+            {
+                throw Failures.Named(name, route, failed(error));
+            }
+            finally
+            {
+                done.SetResult();
+            }
+        }).ConfigureAwait(Loop.IsCurrent);
+
+    private async Task<TReply> AskAsync<TRequest, TReply>(
+        Operation<TRequest, TReply> operation, TRequest request, CancellationToken cancellationToken)
+    {
+        await AwaitWritesAsync(0, cancellationToken);
+        var sent = new Request(operation.Type, Session.Encode(operation, request));
+        return session.Read(operation, await session.CallAsync(sent, cancellationToken));
+    }
+
+    /// <summary>Waits until no more than so many writes are without their success.</summary>
+    private async Task AwaitWritesAsync(int most, CancellationToken cancellationToken)
+    {
+        while (_failure is null && _writes.Count > most)
+        {
+            (Call call, Action<ReadOnlyMemory<byte>> read) = _writes.Dequeue();
+            try
+            {
+                read(await session.ReplyAsync(call, cancellationToken));
+            }
+            catch (Exception error)
+            {
+                throw Fail(error);
+            }
+        }
+        if (_failure is not null) throw _failure;
+    }
+
+    /// <summary>Returns a failure in front of COMMIT, by which nothing is applied.</summary>
+    private Exception Rejected(Exception error)
+    {
+        if (_failure is null && Failures.IsUnsent(error)) error = session.Over!;
+        return (error as FitzException)?.Rejected() ?? error;
+    }
+
+    /// <summary>Lets everything that follows fail because a write has.</summary>
+    private Exception Fail(Exception error)
+    {
+        error = Rejected(error);
+        _failure ??= error is OperationCanceledException
+            ? Failures.Of(ErrorCodes.HandleStale, "a write of the transaction was given up")
+            : error;
+        return error;
+    }
+
+    private static FitzException Ended() => Failures.Of(ErrorCodes.HandleStale, "the transaction has ended");
+
+    /// <summary>Rolls back also behind a COMMIT that has failed: the broker may not have accepted that.</summary>
+    private void End(Action? rollBack)
+    {
+        _failure = Ended();
+        // The latest first, or the place of one that is given up would let the next one be sent.
+        foreach ((Call call, _) in _writes.Reverse())
+        {
+            session.GiveUp(call, _failure);
+            _ = call.Answer!.Task.Quietly();
+        }
+        _writes.Clear();
+        if (!_committed) rollBack?.Invoke();
+        session.Transactions--;
+        session.Settle();
+    }
+}

@@ -1,0 +1,251 @@
+using System.Collections.Concurrent;
+using Fitzwire.Testing;
+using Fitzwire.Wire;
+using static Fitzwire.Wire.Operations;
+
+namespace Fitzwire.Tests;
+
+/// <summary>What the scenarios of KV, queues and streams cannot see. The time stands still.</summary>
+public sealed class DurableTests : IAsyncLifetime
+{
+    private const string Keys = "kv://a/b/c";
+    private const string Jobs = "queue://a/b/c";
+    private const string Log = "stream://a/b/c";
+
+    private readonly ManualTime _time = new();
+    private readonly Scripted _peer;
+    private FitzClient _client = null!;
+
+    public DurableTests()
+    {
+        _peer = new(_time);
+        _peer.On(KvBegin, _ => new() { Tx = 1 });
+        _peer.On(KvPut, _ => new());
+        _peer.On(KvGet, _ => new());
+        _peer.On(KvScan, _ => new() { Pairs = [new() { Key = [1], Value = [] }], HasMore = false });
+        _peer.On(KvCommit, _ => new());
+        _peer.On(KvRollback, _ => new());
+        _peer.On(KvSubscribe, _ => new() { SubscriptionId = 1 });
+        _peer.On(KvUnsubscribe, _ => new());
+        _peer.On(QueueReserve, _ => new() { Messages = [new() { MessageId = 1, Token = 1, Body = [] }] });
+        _peer.On(QueueExtend, _ => new());
+        _peer.On(QueueComplete, _ => new());
+        _peer.On(StreamBegin, _ => new() { AppendSession = 1, Data = new byte[sizeof(ulong)] });
+        _peer.On(StreamAppend, request => new() { AssignedOffset = request.ExpectedOffset });
+        _peer.On(StreamCommit, _ => new() { Data = [] });
+        _peer.On(StreamRollback, _ => new());
+        _peer.On(StreamSubscribe, _ => new() { SubscriptionId = 1 });
+        _peer.On(StreamUnsubscribe, _ => new());
+        _peer.On(StreamRead, _ => new() { Page = new() { Items = [], LastResource = 0, HasMore = false } });
+    }
+
+    public async ValueTask InitializeAsync() => _client = await _peer.ConnectAsync(new() { InFlight = 4 });
+
+    public async ValueTask DisposeAsync()
+    {
+        await _client.DisposeAsync();
+        await _time.Loop.Idle();
+        Assert.Equal(0, _time.Pending);
+    }
+
+    private static Task RunAsync(Func<Task> test) => test().WaitAsync(Schedules.Patience);
+
+    /// <summary>An operation, and what it sends when it is given up at the request with an index.</summary>
+    private static readonly (string Name, int Held, ushort[] Sent)[] Waits =
+    [
+        ("put", 0, [KvBegin.Type, KvRollback.Type]),
+        ("put", 1, [KvBegin.Type, KvPut.Type, KvRollback.Type]),
+        ("put", 2, [KvBegin.Type, KvPut.Type, KvCommit.Type, KvRollback.Type]),
+        ("scan", 0, [KvBegin.Type, KvRollback.Type]),
+        ("scan", 1, [KvBegin.Type, KvScan.Type, KvRollback.Type]),
+        ("watch", 0, [KvSubscribe.Type, KvUnsubscribe.Type]),
+        ("watch", 2, [KvSubscribe.Type, KvBegin.Type, KvScan.Type, KvRollback.Type, KvUnsubscribe.Type]),
+        ("consume", 0, [QueueReserve.Type, Messages.Cancel.Type, QueueExtend.Type]),
+        ("append", 0, [StreamBegin.Type, StreamRollback.Type]),
+        ("append", 1, [StreamBegin.Type, StreamAppend.Type, StreamRollback.Type]),
+        ("append", 2, [StreamBegin.Type, StreamAppend.Type, StreamCommit.Type, StreamRollback.Type]),
+        ("follow", 1, [StreamSubscribe.Type, StreamRead.Type, StreamUnsubscribe.Type]),
+    ];
+
+    public static TheoryData<int> EveryWait => [.. Enumerable.Range(0, Waits.Length)];
+
+    private Task Start(string name, CancellationToken token) => name switch
+    {
+        "put" => _client.Kv.PutAsync(Keys, "k", "v", null, token),
+        "scan" => _client.Kv.ScanAsync(Keys, null, token).CountAsync(token).AsTask(),
+        "watch" => _client.Kv.WatchPrefixAsync(Keys, default, token).CountAsync(token).AsTask(),
+        "consume" => _client.Queue.ConsumeAsync(Jobs, (_, _) => Task.CompletedTask, null, token),
+        "append" => _client.Stream.AppendAsync(Log, [new(default)], null, token),
+        _ => _client.Stream.Follow(Log).CountAsync(token).AsTask(),
+    };
+
+    [Theory]
+    [MemberData(nameof(EveryWait))]
+    public Task ACancellationLeavesNothingInTheBroker(int row) => RunAsync(async () =>
+    {
+        (string name, int held, ushort[] sent) = Waits[row];
+        _peer.Hold = sent[held];
+        using var cancel = new CancellationTokenSource();
+        Task running = Start(name, cancel.Token);
+        await _peer.Holding.Task;
+        await cancel.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+        await _peer.ReleaseAsync();
+        Assert.Equal(sent, _peer.Sent);
+        Assert.Equal((0, 0), (_client.GetStats().Pending, _client.GetStats().Registrations));
+    });
+
+    [Theory]
+    [MemberData(nameof(EveryWait))]
+    public Task ClosingEndsEveryWait(int row) => RunAsync(async () =>
+    {
+        (string name, int held, ushort[] sent) = Waits[row];
+        _peer.Hold = sent[held];
+        Task running = Start(name, default);
+        await _peer.Holding.Task;
+        await _client.DisposeAsync();
+        await Assert.ThrowsAsync<ConnectionClosedException>(() => running);
+    });
+
+    [Fact]
+    public Task ClosingEndsTheDelayOfABegin() => RunAsync(async () =>
+    {
+        _peer.Refuse(KvBegin, ErrorCodes.KvBusy);
+        Task running = Start("put", default);
+        await _time.Loop.Idle();
+        await _client.DisposeAsync();
+        await Assert.ThrowsAsync<ConnectionClosedException>(() => running);
+        Assert.Equal([KvBegin.Type], _peer.Sent);
+    });
+
+    [Fact]
+    public Task ACancelledScanIsRolledBackWithoutAFurtherStep() => RunAsync(async () =>
+    {
+        _peer.Hold = KvRollback.Type;
+        using var cancel = new CancellationTokenSource();
+        await using IAsyncEnumerator<KvPair> pairs = _client.Kv.ScanAsync(Keys).GetAsyncEnumerator(cancel.Token);
+        Assert.True(await pairs.MoveNextAsync());
+        await cancel.CancelAsync();
+        await _peer.Holding.Task;
+    });
+
+    [Fact]
+    public Task WritesThatAreNotAwaitedAreCopiedAndKeepTheirOrder() => RunAsync(async () =>
+    {
+        List<int> values = [];
+        _peer.On(KvPut, put =>
+        {
+            values.Add(put.Value[0]);
+            return new();
+        });
+        await _client.Kv.UpdateAsync(Keys, tx =>
+        {
+            for (byte[] value = [0]; value[0] < 100; value[0]++) _ = tx.PutAsync("k", value);
+            return Task.CompletedTask;
+        });
+        Assert.Equal(Enumerable.Range(0, 100), values);
+        Assert.Equal(KvCommit.Type, _peer.Sent[^1]);
+    });
+
+    [Fact]
+    public Task WritesThatAreGivenUpLeaveNoUnobservedException() => RunAsync(async () =>
+    {
+        var unobserved = new ConcurrentBag<Exception>();
+        void Note(object? sender, UnobservedTaskExceptionEventArgs seen) => unobserved.Add(seen.Exception);
+        TaskScheduler.UnobservedTaskException += Note;
+        _peer.Hold = KvPut.Type;
+        await Assert.ThrowsAsync<IOException>(() => _client.Kv.UpdateAsync(Keys, async tx =>
+        {
+            await tx.PutAsync("a", "");
+            await tx.PutAsync("b", "");
+            throw new IOException();
+        }));
+        await _peer.ReleaseAsync();
+        GC.Collect();
+        GC.WaitForPendingFinalizers();
+        TaskScheduler.UnobservedTaskException -= Note;
+        Assert.DoesNotContain(unobserved, error => error.Message.Contains("transaction", StringComparison.Ordinal));
+    });
+
+    [Fact]
+    public Task ATransactionWaitsForRoomAlsoWhileTheClientDrains() => RunAsync(async () =>
+    {
+        _peer.Hold = QueueComplete.Type;
+        QueueMessage message = (await _client.Queue.ReceiveAsync(Jobs))[0];
+        Task[] others = [];
+        await _client.Kv.UpdateAsync(Keys, async tx =>
+        {
+            others = [.. Enumerable.Range(0, 4).Select(_ => message.CompleteAsync()), _client.DrainAsync()];
+            await _time.Loop.Idle();
+            Task put = tx.PutAsync("k", "v");
+            Assert.Equal((ConnState.Draining, 1), (_client.Status.State, _client.GetStats().Queued));
+            await _peer.ReleaseAsync();
+            await put;
+        });
+        await Task.WhenAll(others);
+    });
+
+    [Fact]
+    public Task NoCodeOfTheProgramRunsOnTheLoop() => RunAsync(async () =>
+    {
+        await _client.Kv.ViewAsync(Keys, async tx =>
+        {
+            Assert.False(Loop.IsCurrent);
+            await tx.GetAsync("k");
+            Assert.False(Loop.IsCurrent);
+        });
+        var began = new Deferred<bool>();
+        var cancelled = new Deferred<bool>();
+        QueueConsumer consumer = await _client.Queue.ConsumeAsync(Jobs, (_, working) =>
+        {
+            working.Register(() => cancelled.SetResult(Loop.IsCurrent));
+            began.SetResult(Loop.IsCurrent);
+            return cancelled.Task;
+        });
+        Assert.False(await began.Task);
+        consumer.Close();
+        Assert.False(await cancelled.Task);
+        await consumer.WaitAsync();
+    });
+
+    [Fact]
+    public Task AWatchedPrefixIsBounded() => RunAsync(async () =>
+    {
+        const int PageSize = 1000;
+        int count = Bounds.ObsViewItemsMax;
+        _peer.On(KvScan, scan =>
+        {
+            int from = scan.Start is null ? 0 : BitConverter.ToInt32(scan.Start) + 1;
+            Wire.KvPair[] pairs = [.. Enumerable.Range(from, Math.Min(PageSize, count - from)).Select(Pair)];
+            return new() { Pairs = pairs, HasMore = from + PageSize < count };
+        });
+        Assert.Equal(count, (await _client.Kv.WatchPrefixAsync(Keys).FirstAsync()).Count);
+        count++;
+        await Assert.ThrowsAsync<InventoryTooLargeException>(() => Start("watch", default));
+
+        static Wire.KvPair Pair(int number) => new() { Key = BitConverter.GetBytes(number), Value = [] };
+    });
+
+    [Fact]
+    public void AConsumerRemembersTheFailuresOfABoundedNumberOfMessages()
+    {
+        const ulong Last = Bounds.SdkQueueFailuresMax;
+        var consumer = new Consumer(null!, Jobs, null!, new());
+        for (ulong id = 0; id <= Last; id++) Assert.Equal(0, consumer.Count(id, failed: true));
+        for (ulong id = 1; id <= Last; id++) Assert.Equal(1, consumer.Count(id, failed: true));
+        Assert.Equal(0, consumer.Count(0, failed: true));
+        Assert.Equal(2, consumer.Count(Last, failed: false));
+        Assert.Equal(0, consumer.Count(Last, failed: true));
+    }
+
+    [Fact]
+    public void AKeyIsItsBytes()
+    {
+        byte[] bytes = [0xc3, 0xa4];
+        KvKey key = bytes;
+        bytes[0] = 0;
+        Assert.Equal((KvKey)"ä", key);
+        Assert.Equal(default, (KvKey)"");
+        Assert.Throws<ConfigException>(() => (KvKey)"\ud800");
+    }
+}

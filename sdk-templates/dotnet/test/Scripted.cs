@@ -1,0 +1,92 @@
+using System.Threading.Channels;
+using Fitzwire.Testing;
+using Fitzwire.Wire;
+
+namespace Fitzwire.Tests;
+
+/// <summary>A connection to a peer that answers from a table, and holds back the replies of one type.</summary>
+internal sealed class Scripted(ManualTime time) : Transport
+{
+    private readonly Channel<byte[]> _received = Channel.CreateUnbounded<byte[]>();
+    private readonly Dictionary<ushort, Func<ReadOnlyMemory<byte>, byte[]>> _answers = [];
+    private readonly List<byte[]> _held = [];
+
+    /// <summary>The types of what the client has sent behind its hello, without labels.</summary>
+    public List<ushort> Sent { get; } = [];
+
+    public ushort? Hold { get; set; }
+
+    /// <summary>Completed when a reply is held back.</summary>
+    public Deferred Holding { get; } = new();
+
+    public Task<FitzClient> ConnectAsync(FitzClientOptions options)
+    {
+        options.TimeProvider = time;
+        options.Dial = (_, _, _) => Task.FromResult<Transport>(this);
+        return FitzClient.ConnectAsync(options);
+    }
+
+    public void On<TRequest, TReply>(Operation<TRequest, TReply> operation, Func<TRequest, TReply> answer) =>
+        _answers[operation.Type] = value => operation.Reply.Encode(answer(operation.Request.Decode(value)));
+
+    public void Refuse(Operation operation, string code, string text = "") =>
+        _answers[operation.Type] = _ => Failures.Coded(code, text);
+
+    /// <summary>Lets the replies go, and waits for all that follows from them on the loop.</summary>
+    public Task ReleaseAsync() => time.Loop.Do(() =>
+    {
+        Hold = null;
+        foreach (byte[] reply in _held) _received.Writer.TryWrite(reply);
+        return time.Loop.Idle();
+    });
+
+    public override ValueTask SendAsync(IReadOnlyList<byte[]> messages)
+    {
+        foreach (byte[] message in messages)
+        {
+            WireRecord[] records = [.. WireRecord.Split(message, Bounds.RecordsPerFrameMax)];
+            if (records[0].Type == Messages.Connect.Type) Greet();
+            else Sent.Add(records[^1].Type);
+            if (records[0].Type != Messages.Correlate.Type) continue;
+            byte[] label = Messages.Correlated.Record(new() { Id = Messages.Correlate.Decode(records[0].Value).Id });
+            (ushort type, ReadOnlyMemory<byte> value) = records[1];
+            byte[] reply = [.. label, .. new WireRecord(type, _answers[type](value)).Encode()];
+            if (type == Hold)
+            {
+                _held.Add(reply);
+                Holding.TrySetResult();
+            }
+            else
+            {
+                _received.Writer.TryWrite(reply);
+            }
+        }
+        return default;
+    }
+
+    private void Greet()
+    {
+        const Capability All =
+            Capability.Correlation | Capability.Lifecycle | Capability.LiveInventory | Capability.KvScanExclusive;
+        var lifecycle = new LifecycleHello
+        {
+            BrokerLifetimeId = new string('0', 32),
+            SessionIncarnation = 1,
+            MaxFrameBytes = Bounds.FrameRecvMax,
+            HeartbeatMs = Bounds.HeartbeatMs,
+            SpecFingerprint = Defaults.SpecFingerprint,
+        };
+        _received.Writer.TryWrite(
+            Messages.ServerHello.Record(new() { Version = 1, Capabilities = (uint)All, Lifecycle = lifecycle }));
+    }
+
+    public override async ValueTask<ReadOnlyMemory<byte>> ReceiveAsync() => await _received.Reader.ReadAsync();
+
+    public override ValueTask LeaveAsync()
+    {
+        Close();
+        return default;
+    }
+
+    public override void Close() => _received.Writer.TryComplete();
+}
