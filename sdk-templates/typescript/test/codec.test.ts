@@ -5,6 +5,7 @@ import { CodecError, encodeRecord, Reader, splitRecords } from '../src/codec.js'
 import { recordsPerFrameMax } from '../src/gen/bounds.js';
 import { messages } from '../src/gen/messages.js';
 import { domainNumbers, recordClass } from '../src/gen/registry.js';
+import { scheduleCreate, scheduleCreateBatch } from '../src/gen/schedule.js';
 import { correlate, correlated, decodeRefusal } from '../src/gen/session.js';
 import type { OneWay } from '../src/operation.js';
 import { allVectors, reasonText, type Vector, type VectorRecord } from './vectors.js';
@@ -103,7 +104,8 @@ async function checkGrammar(vector: Vector): Promise<void> {
   const [{ type, value }] = splitRecords(vector.bytes, 1) as [{ type: number; value: Uint8Array }];
   const start = (vector.offset ?? 0) - (vector.bytes.length - value.length);
   const text = new Reader(value.subarray(start)).route(value.length);
-  const operation = (await operations()).find((one) => one.type === type);
+  const checking = type === scheduleCreateBatch.type ? scheduleCreate.type : type; // a batch is checked entry by entry
+  const operation = (await operations()).find((one) => one.type === checking);
   assert(operation !== undefined, vector.id);
   assert.throws(() => operation.check(text), { message: reasonText(vector.reason) }, vector.id);
 }
