@@ -132,13 +132,13 @@ func TestPowerCut(t *testing.T) {
 
 // kindOf names what a power cut has hit.
 func kindOf(file string, starting bool) string {
-	switch name := path.Base(file); {
+	switch name, _, _ := strings.Cut(path.Base(file), "-"); {
 	case starting:
 		return "start"
 	case file == "":
 		return "rest"
-	case strings.HasPrefix(name, "MANIFEST"):
-		return "manifest"
+	case strings.HasPrefix(name, "marker."):
+		return "marker"
 	case path.Ext(name) != "":
 		return path.Ext(name)[1:]
 	default:
