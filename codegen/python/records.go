@@ -188,12 +188,16 @@ func (f *file) writeTail(r *descriptor.Record, i int) {
 	if len(later) > 0 && field.Presence.Kind == model.Tail {
 		f.P("    w.announced(%s is not None or %s, %s)", attribute, strings.Join(later, " or "), attribute)
 	}
-	if field.Presence.Kind == model.TailFlagged {
-		f.P("    if %s:", strings.Join(append([]string{attribute + " is not None"}, later...), " or "))
-		f.P("        w.flag(%s is not None)", attribute)
-	}
+	flagged := field.Presence.Kind == model.TailFlagged
 	f.P("    if %s is not None:", attribute)
+	if flagged {
+		f.P("        w.flag(True)")
+	}
 	f.writeValue("        ", field, attribute)
+	if flagged && len(later) > 0 {
+		f.P("    elif %s:", strings.Join(later, " or "))
+		f.P("        w.flag(False)")
+	}
 }
 
 // when is the condition of a field that an earlier one decides about. The earlier field is an attribute of a value, or a variable.

@@ -87,6 +87,7 @@ var Table = []Language{
 		Driver:  []string{".task/python/bin/python", "sdk-templates/python/driver"},
 		Fleet:   []string{".task/python/bin/python", "sdk-templates/python/driver/fleet.py"},
 		Up:      []string{".task/python/bin/python", "sdk-templates/python/examples/balance.py"},
+		Example: []string{".task/python/bin/python", "sdk-templates/python/examples/guide_$name.py"},
 		Packing: Packing{
 			Commands: [][]string{{"$root/.task/python/bin/python", "-m", "build", "--no-isolation"}},
 			Output:   "dist",

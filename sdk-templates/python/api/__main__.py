@@ -61,7 +61,7 @@ def members(name: str, owner: Any) -> Lines:
             continue
         if isinstance(value, property):
             yield "member", f"{name}.{field}", value.fget.__annotations__["return"]
-        elif inspect.isfunction(value) and value.__code__.co_filename.startswith(sys.argv[1]):
+        elif inspect.isfunction(value) and inspect.unwrap(value).__code__.co_filename.startswith(sys.argv[1]):
             yield from function("other" if field.startswith("_") else "member", f"{name}.{field}", value)
         elif not field.startswith("_"):
             yield "other", f"{name}.{field}", ""

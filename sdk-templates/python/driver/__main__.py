@@ -7,6 +7,8 @@ import asyncio
 import os
 import sys
 
+import durable  # noqa: F401  # pyright: ignore[reportUnusedImport]  # it adds its commands
+
 from driver import Driver
 
 LINE_MAX = 4 << 20

@@ -44,6 +44,8 @@ ARGUMENTS = set(
     status_events page_size buffer change_buffer max_items queue_bytes max_frame reconcile_jitter
     connect_timeout_ms request_timeout_ms close_timeout_ms ttl_ms wait_ms expected_ttl_ms reconcile_min_ms
     reconcile_max_ms wall_shift_ms to_ms method values timeout_ms concurrency request crash
+    read_only buffered key start end prefix reverse delay_ms count reservation_ms message stuck
+    offset entries follow from types except_types type_prefix cron single
     """.split()
 )
 """The arguments of all commands."""
@@ -290,6 +292,7 @@ async def lease_run(call: Call) -> None:
 
 
 @command("lease.finish")
+@command("kv.finish")
 async def lease_finish(call: Call) -> None:
     finished = call.driver.bodies.pop(call.of, None)
     if finished is None:
@@ -393,7 +396,8 @@ async def notice_subscribe(call: Call) -> None:
 def notice_event(item: NoticeEvent) -> Result:
     if isinstance(item, NoticeGap):
         return {"gap": {"reason": item.reason, "lost": item.lost}}
-    return {"route": item.route, "bytes": item.body.hex()}
+    backlog = {} if item.backlog is None else {"backlog": dataclasses.asdict(item.backlog)}
+    return {"route": item.route, "bytes": item.body.hex(), **backlog}
 
 
 # Calls.
@@ -434,14 +438,19 @@ async def rpc_serve(call: Call) -> None:
             raise
         finally:
             del handlers[id]
-        if args.get("crash"):
-            raise asyncio.CancelledError  # which is no Exception, and which nobody has asked for
-        if args.get("fail") is not None:
-            raise RuntimeError(args["fail"])
+        end_as_asked(args)
         return body_of(args)
 
     worker = await call.client.rpc.serve(call.args.get("selector") or "", handle, **call.given("concurrency"))
     call.keep(Handle(worker=worker, handlers=handlers))
+
+
+def end_as_asked(args: Result) -> None:
+    """Lets a handler fail, if the runner wants that."""
+    if args.get("crash"):
+        raise asyncio.CancelledError  # which is no Exception, and which nobody has asked for
+    if args.get("fail") is not None:
+        raise RuntimeError(args["fail"])
 
 
 def handler_of(call: Call) -> tuple[RpcRequest, asyncio.Future[Result]]:

@@ -13,13 +13,28 @@ from typing import Any, BinaryIO, TypeAlias
 from streams import Ahead, Listing
 from timing import Time
 
-from fitzwire import Client, FitzError, InventoryObserver, Lease, LeaseLost, RpcRequest, RpcWorker, SubscriptionLost
+from fitzwire import (
+    Client,
+    FitzError,
+    InventoryObserver,
+    KvTransaction,
+    Lease,
+    LeaseLost,
+    QueueConsumer,
+    QueueMessage,
+    RpcRequest,
+    RpcWorker,
+    StreamReader,
+    StreamWriter,
+    SubscriptionLost,
+)
 from fitzwire.testing import SPEC_VERSION
 
 Result: TypeAlias = dict[str, Any]
 
 FEATURES = (
-    "virtual real labels tcp ws lease scoped method list sub obs vectors stats rng wall token tokens tls notice rpc"
+    "virtual real labels tcp ws lease scoped method list sub obs vectors stats rng wall token tokens tls notice rpc "
+    "kv queue stream schedule"
 )
 
 HELLO: Result = {
@@ -51,6 +66,12 @@ class Handle:
     worker: RpcWorker | None = None
     handlers: dict[int, tuple[RpcRequest, asyncio.Future[Result]]] | None = None
     """Those of a worker that run, by their numbers, each with what ends it."""
+    transaction: KvTransaction | None = None
+    consumer: QueueConsumer | None = None
+    endings: dict[int, asyncio.Future[Result]] | None = None
+    """What ends the handlers of a consumer that run, by the ids of their messages."""
+    writer: StreamWriter | None = None
+    reader: StreamReader | None = None
 
 
 @dataclass
@@ -63,6 +84,10 @@ class Call:
     """Name of the handle that it makes."""
     of: str
     """Name of the handle that it is done to."""
+
+    def has(self, kind: str) -> bool:
+        """Whether the handle that it is done to is of a kind."""
+        return getattr(self.driver.handles.get(self.of), kind, None) is not None
 
     def handle(self, kind: str, name: str | None = None) -> Any:
         """Returns the handle that it is done to, or another one."""
@@ -111,6 +136,8 @@ class Driver:
     handles: dict[str, Handle] = field(default_factory=dict[str, Handle])
     bodies: dict[str, asyncio.Future[None]] = field(default_factory=dict[str, "asyncio.Future[None]"])
     """How scoped forms end whose bodies run, by handle."""
+    messages: dict[int, QueueMessage] = field(default_factory=dict[int, QueueMessage])
+    """The latest delivery of each id."""
     running: dict[int, asyncio.Task[None]] = field(default_factory=dict[int, "asyncio.Task[None]"])
     _counts: Counter[str] = field(default_factory=Counter[str])  # events of each handle
 

@@ -8,6 +8,7 @@ from importlib import import_module
 from importlib.util import find_spec
 from typing import Any, cast
 
+import pytest
 from vectors import all_vectors, reason_text
 
 from fitzwire._codec import CodecError, Reader, Refusal, encode_record, split_records
@@ -15,6 +16,7 @@ from fitzwire._gen.bounds import RECORDS_PER_FRAME_MAX
 from fitzwire._gen.messages import MESSAGES
 from fitzwire._gen.registry import RECORD_CLASSES
 from fitzwire._gen.routes import GRAMMARS
+from fitzwire._gen.schedule import SCHEDULE_CREATE, SCHEDULE_CREATE_BATCH
 from fitzwire._gen.session import CORRELATE, CORRELATED, decode_refusal
 from fitzwire._operation import OneWay, RecordCodec
 
@@ -140,13 +142,12 @@ def check_grammar(vector: dict[str, Any]) -> None:
     names = [f"fitzwire._gen.{domain}" for domain in GRAMMARS]
     modules = [vars(import_module(name)) for name in names if find_spec(name) is not None]
     operations: list[OneWay[Any]] = [one for module in modules for one in module.values() if isinstance(one, OneWay)]
-    [operation] = [one for one in operations if one.type == record.type]
-    try:
-        operation.check(text)
-    except ValueError as error:
-        assert str(error).startswith(reason_text(vector["reason"])), vector["id"]
-    else:
-        raise AssertionError(vector["id"])
+    kind = SCHEDULE_CREATE.type if record.type == SCHEDULE_CREATE_BATCH.type else record.type  # as the SDK checks it
+    checks = [one.check for one in operations if one.type == kind]  # one for each layout of the reply
+    assert checks, vector["id"]
+    for check in checks:
+        with pytest.raises(ValueError, match=f"^{re.escape(reason_text(vector['reason']))}"):
+            check(text)
 
 
 def test_every_golden_vector_is_read_as_the_specification_says() -> None:

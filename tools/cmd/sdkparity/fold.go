@@ -34,6 +34,7 @@ var idioms = []idiom{
 	{"", re(`\.is_`), "."},
 	{"typescript", re(`_ms$`), ""},
 	{"python", re(`\.aclose$`), ".close"},
+	{"python", re(`_$`), ""}, // behind a keyword
 	{"dotnet", re(`_async$`), ""},
 	{"dotnet", re(`\.get_`), "."},
 	{"dotnet", re(`\.dispose$`), ".close"},
@@ -53,6 +54,9 @@ var idioms = []idiom{
 	{"", re(`^(client|connect_options)\.connect$`), "connect"},
 	{"", re(`^try_(\w+_options)`), "$1"},
 	{"python", re(`^stream_options\b`), "call_options"},
+	{"python", re(`^(update|put|insert|delete|append|writer)_options\b`), "write_options"},
+	{"python", re(`^follow_options\b`), "read_options"},
+	{"python", re(`^watch_options\b`), "subscribe_options"},
 	{"go", re(`^with_`), "connect_options."},
 	{"go", re(`^(option|limits|connect_options\.limits)\b`), "connect_options"},
 	{"", re(`^(node_connect_|client_|tls_)?options\b`), "connect_options"},

@@ -9,10 +9,14 @@ from dataclasses import dataclass
 
 from ._engine import ConnStatus, Engine, follow
 from ._handle import Opening
+from ._kv import KvClient
 from ._lease import LeaseClient
+from ._logs import StreamClient
 from ._notice import NoticeClient
 from ._options import Options
+from ._queue import QueueClient
 from ._rpc import RpcClient
+from ._schedule import ScheduleClient
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -55,6 +59,14 @@ class Client:
         """The operations on notices."""
         self.rpc: RpcClient = RpcClient(engine)
         """The operations on calls."""
+        self.kv: KvClient = KvClient(engine)
+        """The operations on keys and values."""
+        self.queue: QueueClient = QueueClient(engine)
+        """The operations on queues."""
+        self.stream: StreamClient = StreamClient(engine)
+        """The operations on streams."""
+        self.schedule: ScheduleClient = ScheduleClient(engine)
+        """The operations on schedules."""
 
     @property
     def status(self) -> ConnStatus:
@@ -91,8 +103,9 @@ class Client:
     async def drain(self) -> None:
         """Closes the client in order.
 
-        Its workers are drained; then nothing new begins, which fails with `conn.closed`; what is running is waited for,
-        but no acquire in line. When the call is cancelled, what is still running is given up.
+        Its workers and consumers are drained; then nothing new begins, which fails with `conn.closed`; what is running
+        is waited for, transactions too, but no acquire in line and no receive that waits. When the call is cancelled,
+        what is still running is given up.
         """
         await self._engine.drain()
 

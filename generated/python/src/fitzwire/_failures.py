@@ -5,15 +5,18 @@
 from __future__ import annotations
 
 import re
-from typing import Final, Literal, cast
+from collections.abc import Generator
+from contextlib import contextmanager
+from typing import Any, Final, Literal, cast
 
 from ._codec import Refusal, Writer, cut_text
 from ._error import FitzError, LeaseLost, Meaning, SubscriptionLost, changed
 from ._gen.bounds import ERROR_MESSAGE_MAX
 from ._gen.errors import CONDITIONS, DOMAIN_ERRORS, REFUSALS, ServerError, SubscriptionLimit
-from ._gen.lease import LEASE_ACQUIRE, LEASE_SUBSCRIBE
+from ._gen.lease import LEASE_SUBSCRIBE
 from ._gen.names import ConditionCode, ErrorCode, LeaseLostReason, OperationName, Outcome, SubscriptionLostReason
-from ._gen.session import CODED_STATUS
+from ._gen.session import CODED_STATUS, decode_refusal
+from ._operation import Named, OneWay
 
 
 def failure(
@@ -101,9 +104,9 @@ def coded(code: ErrorCode, text: str) -> bytes:
     return w.finish()
 
 
-def own_refusal(code: Literal["lease.held", "lease.timeout"], text: str) -> FitzError:
-    """Makes a refusal that the client knows without asking (L-99)."""
-    return refused(LEASE_ACQUIRE.type, "lease", Refusal(number_of(code), text), from_broker=False)
+def own_refusal(code: Literal["lease.held", "lease.timeout", "stream.concurrency_conflict"], text: str) -> FitzError:
+    """Makes a refusal that the client knows without asking (L-99, S-60)."""
+    return refused(0, "", Refusal(number_of(code), text), from_broker=False)
 
 
 def named(operation: OperationName, route: str, error: FitzError) -> FitzError:
@@ -111,11 +114,26 @@ def named(operation: OperationName, route: str, error: FitzError) -> FitzError:
     return changed(error) if error.operation else changed(error, operation=operation, route=route)
 
 
+@contextmanager
+def naming(op: Named, route: str) -> Generator[None]:
+    """Names the operation in the error of a block."""
+    try:
+        yield
+    except FitzError as error:
+        raise named(cast(OperationName, op.name), route, error) from error.__cause__
+
+
 def is_transient(error: object) -> bool:
     """Whether what failed with an error may succeed later without a change of the application."""
     return isinstance(error, FitzError) and (
         error.retry in ("backoff", "immediate", "reconnect") or error.code == "request.timeout"
     )
+
+
+def is_put_off(op: OneWay[Any], reply: bytes) -> bool:
+    """Whether a reply is a refusal for a reason that passes."""
+    refusal = decode_refusal(reply)
+    return refusal is not None and is_transient(refused(op.type, op.domain, refusal))
 
 
 def is_unsent(error: object) -> bool:

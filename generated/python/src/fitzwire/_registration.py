@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from ._codec import CodecError, Reader, Refusal
 from ._error import FitzError, SubscriptionLost, changed
-from ._failures import is_transient, refused, subscription_lost, violation
+from ._failures import is_put_off, refused, subscription_lost, violation
 from ._gen.defaults import RETRY_BACKOFF
 from ._gen.names import SubscriptionLostReason
-from ._gen.session import SUB_ENDED, SubEnded, decode_refusal
+from ._gen.session import SUB_ENDED, SubEnded
 from ._operation import Feed
 
 if TYPE_CHECKING:
@@ -152,8 +152,7 @@ class Registrations:
                 wanted.id = id
 
         def arrived(reply: bytes) -> None:
-            refusal = decode_refusal(reply)
-            if refusal is not None and is_transient(refused(op.type, op.domain, refusal)):
+            if is_put_off(op, reply):
                 engine.later(engine.delay(RETRY_BACKOFF, attempt), again)
 
         self._session.post(op.type, op.request.encode(feed.end(selector, id)), arrived)

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
 
 from ._clock import Seconds, first
 from ._codec import Codec, Refusal, encode_record, split_records
 from ._error import FitzError, changed
-from ._failures import code_of, failure, hide, invalid, named, refused, violation
+from ._failures import code_of, failure, hide, invalid, is_put_off, named, refused, violation
 from ._gen.bounds import (
     HEARTBEAT_MS,
     RECORDS_PER_FRAME_MAX,
@@ -19,11 +19,12 @@ from ._gen.bounds import (
     SDK_PEER_TIMEOUT_MS,
     SDK_PUBLISH_WINDOW_BYTES,
 )
-from ._gen.defaults import SCHEME, SPEC_FINGERPRINT, SPEC_VERSION
+from ._gen.defaults import RETRY_BACKOFF, SCHEME, SPEC_FINGERPRINT, SPEC_VERSION
 from ._gen.errors import REFUSALS
 from ._gen.lease import LEASE_RELEASE, LEASE_RENEW
 from ._gen.names import LeaseLostReason, OperationName
 from ._gen.notice import NOTICE_PUBLISH
+from ._gen.queue import QUEUE_RESERVE
 from ._gen.registry import RECORD_CLASSES
 from ._gen.session import (
     CANCEL,
@@ -54,6 +55,7 @@ from ._transport import Transport
 
 if TYPE_CHECKING:
     from ._calls import Calls
+    from ._consumer import Delivery
     from ._engine import Engine
     from ._handle import Held
 
@@ -79,7 +81,7 @@ class Call:
 
     type: int
     value: bytes
-    reply: asyncio.Future[bytes]
+    reply: asyncio.Future[bytes] = field(default_factory=asyncio.Future[bytes])
     queued: Callable[[bytes], bool] | None = None
     """Whether another reply follows this one. A request with it is cancelled when it is given up."""
     arrived: Callable[[bytes], None] | None = None
@@ -88,6 +90,8 @@ class Call:
     """Takes the last reply of a request that was given up."""
     labelled: Callable[[int], None] | None = None
     """Takes the label. A request with it waits for no other one, so that nothing that is posted later overtakes it."""
+    parks: bool = False
+    """The broker may keep it waiting, so that it is not in flight once it is sent (W-57)."""
 
     label: int = 0
     """0: it waits to be sent."""
@@ -98,8 +102,11 @@ class Call:
     late: bool = False
     leave: Callable[[], None] = lambda: None
     """Gives back its place among the requests that wait to be sent."""
+    left: asyncio.Future[None] | None = None
+    """Done when it is sent, if somebody waits for that."""
 
     def fail(self, error: FitzError) -> None:
+        self.leave()
         if not self.reply.done():
             self.reply.set_exception(error)
 
@@ -126,6 +133,11 @@ class Session:
         self.engine = engine
         self.registrations: Registrations = Registrations(self)
         self.leases: set[Held] = set()
+        self.deliveries: set[Delivery] = set()
+        self.transactions = 0
+        """How many are open."""
+        self.finishing: asyncio.Future[None] = loop.create_future()
+        """Done when the client leaves the session, so that consumers reserve nothing more in it."""
         self.ended: asyncio.Future[None] = loop.create_future()
         """Done when the session has ended."""
         self.leaving: asyncio.Future[Goaway] = loop.create_future()
@@ -172,30 +184,45 @@ class Session:
 
     async def call(self, call: Call, timeout: Seconds) -> bytes:
         """Sends a request and returns the value of its last reply, a refusal included."""
-        engine = self.engine
-        stop = engine.clock.call_later(
-            timeout, lambda: self._give_up(call, failure("request.timeout", "no answer in time"))
+        self.submit(call)
+        return await self.answer(call, timeout)
+
+    def submit(self, call: Call) -> None:
+        """Sends a request as soon as it may be in flight, behind those that were submitted before."""
+        lane = self._lane(call)
+        if call.labelled is not None:
+            self._send(call, counts=False)
+        elif self.over is not None or lane.in_flight < self.engine.options.in_flight:
+            self._send(call)
+        else:
+            if call.type not in KEEPING:
+                call.leave = self.engine.enqueue(len(call.value), begun=True)
+            lane.line[call] = None
+
+    async def sent(self, call: Call) -> None:
+        """Returns when a request that was submitted is sent, or raises why it never will be."""
+        if call.label == 0:
+            call.left = asyncio.get_running_loop().create_future()
+            await first(self.engine.clock, self.engine.options.request_timeout, call.left, call.reply)
+        if call.label == 0:
+            self.give_up(call, failure("request.timeout", "too many requests are not answered"))
+            call.reply.result()
+
+    async def answer(self, call: Call, timeout: Seconds) -> bytes:
+        """Returns the value of the last reply of a request that was submitted, or gives the request up."""
+        stop = self.engine.clock.call_later(
+            timeout, lambda: self.give_up(call, failure("request.timeout", "no answer in time"))
         )
         try:
-            lane = self._lane(call)
-            if call.labelled is not None:
-                self._send(call, counts=False)
-            elif self.over is not None or lane.in_flight < engine.options.in_flight:
-                self._send(call)
-            else:
-                if call.type not in KEEPING:
-                    call.leave = engine.enqueue(len(call.value))
-                lane.line[call] = None
             return await call.reply
         except asyncio.CancelledError:
             if call.reply.cancelled():
-                self._give_up(call)
+                self.give_up(call)
             elif call.reply.exception() is None and call.unwanted is not None:
                 call.unwanted(call.reply.result())  # the reply has come in the same turn
             raise
         finally:
             stop()
-            call.leave()
 
     def _lane(self, call: Call) -> Lane:
         return self._lanes[call.type in KEEPING]
@@ -203,9 +230,19 @@ class Session:
     def post(self, type: int, value: bytes, arrived: Callable[[bytes], None]) -> None:
         """Sends a request without waiting for its answer."""
         if self.over is None:
-            reply: asyncio.Future[bytes] = asyncio.get_running_loop().create_future()
-            reply.add_done_callback(lambda reply: reply.exception())  # nobody waits for it
-            self._send(Call(type, value, reply, arrived=arrived), counts=False)
+            call = Call(type, value, arrived=arrived)
+            call.reply.add_done_callback(lambda reply: reply.exception())  # nobody waits for it
+            self._send(call, counts=False)
+
+    def insist(self, op: OneWay[Q], request: Q, attempt: int = 0) -> None:
+        """Posts a request that frees something, again after a delay when the broker could not execute it."""
+
+        def arrived(reply: bytes) -> None:
+            if is_put_off(op, reply):
+                delay = self.engine.delay(RETRY_BACKOFF, attempt)
+                self.engine.later(delay, lambda: self.insist(op, request, attempt + 1))
+
+        self.post(op.type, op.request.encode(request), arrived)
 
     def tell(self, message: bytes) -> None:
         """Sends a record without a label, which a success does not answer (W-53)."""
@@ -231,17 +268,20 @@ class Session:
             return call.fail(obstacle)
         self._labels = call.label = label
         call.sent = self.engine.clock.now()
-        call.in_flight = counts
-        lane.in_flight += counts
+        call.in_flight = counts and not call.parks
+        lane.in_flight += call.in_flight
         self._pending[label] = call
         if call.labelled is not None:
             call.labelled(label)
+        if call.left is not None:
+            call.left.set_result(None)
         self._write(message)
 
-    def _give_up(self, call: Call, error: FitzError | None = None) -> None:
+    def give_up(self, call: Call, error: FitzError | None = None) -> None:
         """Leaves a request to its last reply, if it was sent."""
         if call.label == 0:
             self._lane(call).line.pop(call, None)
+            call.leave()
             if error is not None:
                 call.fail(changed(error, outcome="rejected"))
             return
@@ -251,7 +291,7 @@ class Session:
         self._given_up += 1
         if error is not None:
             call.fail(error)
-        if call.queued is not None:
+        if call.queued is not None or call.type == QUEUE_RESERVE.type:
             self._write(record(CANCEL, Cancel(correlation_id=call.label)))
         self._vacate(call)
         if self._given_up > SDK_CANCELLED_MAX:
@@ -297,14 +337,17 @@ class Session:
             call.unwanted(value)
 
     def quiet(self) -> asyncio.Future[None]:
-        """Returns what is done as soon as no handler runs and no call waits, renewals and acquires in line left out."""
+        """Returns what is done as soon as no transaction is open and no call waits.
+
+        Renewals, acquires in line and RESERVEs that wait are left out.
+        """
         quiet = self._quiet = self._quiet or asyncio.get_running_loop().create_future()
         self.settle()
         return quiet
 
     def settle(self) -> None:
         """Looks whether the session has become quiet."""
-        if self._quiet is None or self.calls.busy:
+        if self._quiet is None or self.calls.busy or self.transactions > 0:
             return
         if any(call.in_flight and call.type != LEASE_RENEW.type for call in self._pending.values()):
             return
@@ -314,25 +357,27 @@ class Session:
     async def exchange(self, op: Operation[Q, A], request: Q, timeout: Seconds | None = None, **callbacks: Any) -> A:
         """Carries out an operation in this session and no other, by default within the request timeout.
 
-        A reply that is neither a success nor a refusal ends the session. The callbacks are those of Call.
+        The callbacks are those of Call.
         """
         if timeout is None:
             timeout = self.engine.options.request_timeout
         subject = op.subject(request)
         try:
-            reply: asyncio.Future[bytes] = asyncio.get_running_loop().create_future()
-            value = await self.call(Call(op.type, encode(op, request), reply, **callbacks), timeout)
-            refusal = decode_refusal(value)
-            if refusal is not None:
-                raise refused(op.type, op.domain, refusal)
-            try:
-                return op.reply.decode(value)
-            except ValueError as error:
-                mistake = violation("a reply", error)
-                self.end(mistake)
-                raise mistake from error
+            return self.success(op, await self.call(Call(op.type, encode(op, request), **callbacks), timeout))
         except FitzError as error:
             raise named(cast(OperationName, op.name), subject, error) from error.__cause__
+
+    def success(self, op: Operation[Q, A], value: bytes) -> A:
+        """Reads a reply, and raises a refusal. One that is neither a success nor a refusal ends the session."""
+        refusal = decode_refusal(value)
+        if refusal is not None:
+            raise refused(op.type, op.domain, refusal)
+        try:
+            return op.reply.decode(value)
+        except ValueError as error:
+            mistake = violation("a reply", error)
+            self.end(mistake)
+            raise mistake from error
 
     # Reading and writing.
 
@@ -482,6 +527,8 @@ class Session:
         self._pending.clear()
         self._given_up = 0
         self.calls.end(changed(reason, outcome="unknown"))
+        for delivery in self.deliveries:
+            delivery.cancel()
         self.settle()
         for call in pending:
             call.fail(changed(reason, outcome="unknown"))

@@ -5,6 +5,7 @@ import logging
 from ._address import Address
 from ._client import Client, ClientStats, connect
 from ._clock import Clock, Seconds
+from ._consumer import QueueConsumer, QueueHandler
 from ._engine import ConnStatus
 from ._error import FitzError, LeaseLost, SubscriptionLost
 from ._gen import errors as _errors
@@ -28,9 +29,12 @@ from ._gen.telemetry import Attribute, Metric
 from ._handle import Lease, Opening
 from ._inventory import Inventory
 from ._invocation import RpcHandler, RpcRequest
+from ._kv import KvChange, KvClient, KvPair, KvTransaction
 from ._lease import LeaseClient
 from ._list import Cursor, LeaseChange, LeaseEntry, Page, Pager
-from ._notice import Notice, NoticeClient, NoticeEvent, NoticeGap, NoticeSubscription
+from ._logs import StreamClient, StreamEntry, StreamInfo, StreamWriter
+from ._message import QueueMessage
+from ._notice import Notice, NoticeClient, NoticeEvent, NoticeGap, NoticeSubscription, QueueBacklog
 from ._observer import (
     Added,
     Changed,
@@ -45,7 +49,10 @@ from ._observer import (
 )
 from ._options import Options, TokenSource
 from ._publisher import NoticeRefusal
+from ._queue import QueueClient
+from ._reader import StreamReader, StreamRecord
 from ._rpc import RpcClient, RpcWorker
+from ._schedule import ScheduleClient, ScheduleEntry
 from ._selector import Selector
 from ._subscription import Subscription
 from ._telemetry import FitzEvent, Hooks, OperationInfo
@@ -73,6 +80,10 @@ __all__ = [
     "Inventory",
     "InventoryChange",
     "InventoryObserver",
+    "KvChange",
+    "KvClient",
+    "KvPair",
+    "KvTransaction",
     "Lease",
     "LeaseChange",
     "LeaseClient",
@@ -97,6 +108,11 @@ __all__ = [
     "Outcome",
     "Page",
     "Pager",
+    "QueueBacklog",
+    "QueueClient",
+    "QueueConsumer",
+    "QueueHandler",
+    "QueueMessage",
     "Receiver",
     "Removed",
     "Reset",
@@ -105,10 +121,18 @@ __all__ = [
     "RpcHandler",
     "RpcRequest",
     "RpcWorker",
+    "ScheduleClient",
+    "ScheduleEntry",
     "Seconds",
     "Selector",
     "Stale",
     "StaleReason",
+    "StreamClient",
+    "StreamEntry",
+    "StreamInfo",
+    "StreamReader",
+    "StreamRecord",
+    "StreamWriter",
     "Subscription",
     "SubscriptionLost",
     "SubscriptionLostReason",

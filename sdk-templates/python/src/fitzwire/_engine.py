@@ -3,7 +3,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import os
-from collections.abc import Callable, Coroutine, Generator
+from collections.abc import Awaitable, Callable, Coroutine, Generator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
@@ -13,10 +13,11 @@ from ._address import Address, parse_address
 from ._calls import Calls
 from ._clock import Bell, Clock, Scope, Seconds, first, foreign, sleep
 from ._error import FitzError, changed
-from ._failures import code_of, failure, hide, is_unsent, named
+from ._failures import code_of, failure, hide, is_transient, is_unsent, named, naming
 from ._gen.bounds import SDK_LIST_PARALLEL_MAX
 from ._gen.defaults import (
     DEFAULT_URL,
+    GAP_BACKOFF,
     RECONNECT_BACKOFF,
     RECONNECT_BACKOFF_RESET,
     RETRY_ATTEMPTS,
@@ -36,6 +37,7 @@ from ._telemetry import FitzEvent, OperationInfo
 from ._window import Window
 
 if TYPE_CHECKING:
+    from ._consumer import Consumer
     from ._worker import Worker
 
 T = TypeVar("T")
@@ -83,6 +85,8 @@ class Engine:
         self.keys: Keys = Keys(self)
         self.workers: set[Worker] = set()
         """Until their last handler has ended."""
+        self.consumers: set[Consumer] = set()
+        """Until their last message is completed or given back."""
         self.window: Window = Window(self)
         self.publisher: Publisher = Publisher(self)
         self.observers: set[Callable[[], None]] = set()
@@ -155,8 +159,11 @@ class Engine:
         await first(self.clock, use, session.ended)
         late = self.clock.now() + grace - use
         session.calls.withdraw()
+        session.finishing.set_result(None)
         for worker in list(self.workers):  # first: handlers may need the session
             await worker.idle(late, session.ended)
+        for delivery in list(session.deliveries):
+            await first(self.clock, max(late - self.clock.now(), 0), delivery.done, session.ended)
         if self._current is session:
             self._current = None
         if session.over is None:
@@ -290,10 +297,13 @@ class Engine:
         if self._process != os.getpid():
             raise failure("conn.closed", "the client belongs to the process that has forked this one: connect again")
 
-    def enqueue(self, size: int) -> Callable[[], None]:
-        """Takes a place among the requests that wait to be sent. Returns what gives it back."""
+    def enqueue(self, size: int, begun: bool = False) -> Callable[[], None]:
+        """Takes a place among the requests that wait to be sent. Returns what gives it back.
+
+        What has begun, such as a transaction, gets one also while the client drains.
+        """
         self.check_process()
-        if self.closed is not None:
+        if self.closed is not None and not begun:
             raise changed(self.closed)
         if self.queued >= self.options.queue or self._queued_bytes + size > self.options.queue_bytes:
             raise failure("request.overload", "too many requests wait to be sent")
@@ -325,16 +335,43 @@ class Engine:
                     continue
                 if error.retry not in ("backoff", "reconnect") or not op.read_only or attempt >= RETRY_ATTEMPTS:
                     raise
-            await sleep(self.clock, self.delay(RETRY_BACKOFF, attempt - 1))
+            await self.pause(self.delay(RETRY_BACKOFF, attempt - 1))
             attempt += 1
+
+    async def ask(self, op: Operation[Q, A], request: Q) -> A:
+        """Carries out an operation that is one request."""
+        with self.operating(op, op.subject(request)):
+            return await self.exchange(op, request)
+
+    async def persist(self, op: Named, route: str, read: Callable[[], Awaitable[T]]) -> T:
+        """Repeats a read while it fails for a reason that passes, which no mistake of the broker does (K-34, S-62)."""
+        attempt = 0
+        while True:
+            try:
+                return await read()
+            except FitzError as error:
+                if not is_transient(error) or error.code == "protocol.violation":
+                    raise
+            with naming(op, route):
+                await self.pause(self.delay(GAP_BACKOFF, attempt))
+            attempt += 1
+
+    async def pause(self, delay: Seconds) -> None:
+        """Waits for so long, unless the client ends before."""
+        await first(self.clock, delay, self.life)
+        if self.life.done():
+            raise changed(cast(FitzError, self.closed))
 
     async def operation(self, op: Named, route: str, run: Coroutine[Any, Any, T]) -> T:
         with self.operating(op, route):
             return await run
 
     @contextmanager
-    def operating(self, op: Named, route: str) -> Generator[None]:
-        """Calls the hook around an operation, and names the operation in its error."""
+    def operating(self, op: Named, route: str, own: bool = True) -> Generator[None]:
+        """Calls the hook around an operation, and names the operation in its error.
+
+        A block that is not the SDK's own runs code of the program, whose errors stay as they are.
+        """
         name = cast(OperationName, op.name)
         hooks, done = self.options.hooks, None
         if hooks is not None:
@@ -343,11 +380,12 @@ class Engine:
         try:
             yield
         except BaseException as error:
-            if isinstance(error, FitzError):
-                error = named(name, route, error)
+            shown = named(name, route, error) if own and isinstance(error, FitzError) else error
             if done is not None:
-                call_hook(done, None if isinstance(error, GeneratorExit) else error)
-            raise error from error.__cause__
+                call_hook(done, None if isinstance(error, GeneratorExit) else shown)
+            if shown is error:
+                raise
+            raise shown from error.__cause__
         if done is not None:
             call_hook(done, None)
 
@@ -408,11 +446,13 @@ class Engine:
             close()
         for worker in list(self.workers):
             worker.close()
+        for consumer in list(self.consumers):
+            consumer.close(self.closed)
 
     async def drain(self) -> None:
         self.check_process()
         try:
-            for drained in [worker.drain() for worker in list(self.workers)]:  # first: handlers may need the client
+            for drained in self._finish_serving():  # first: handlers may need the client
                 await first(self.clock, None, drained, self.life)
             self.refuse()
             self._set_status("draining")
@@ -421,6 +461,12 @@ class Engine:
         finally:
             closing = self.close()
         await asyncio.shield(closing)
+
+    def _finish_serving(self) -> list[asyncio.Future[None]]:
+        """Lets no further handler begin. Returns what is done when those that run have ended."""
+        closed = failure("conn.closed", "the client was closed")
+        workers = [worker.drain() for worker in list(self.workers)]
+        return workers + [consumer.drain(closed) for consumer in list(self.consumers)]
 
     def close(self) -> asyncio.Task[None]:
         """Closes the client, whatever becomes of the caller."""
@@ -432,7 +478,6 @@ class Engine:
     async def _close(self) -> None:
         self.refuse()
         closed = cast(FitzError, self.closed)
-        end = self.clock.now() + self.options.close_timeout
         session = self.latest
         if session is not None:
             # A broker that does not answer gets half of the close timeout for releases and notices, and for the
@@ -454,8 +499,9 @@ class Engine:
             task.cancel()
         if self._tasks:
             await asyncio.wait(list(self._tasks))
-        for worker in list(self.workers):  # their handlers are cancelled and clean up
-            await first(self.clock, end - self.clock.now(), worker.drain())
+        end = self.clock.now() + self.options.close_timeout / 4
+        for drained in self._finish_serving():  # the handlers are cancelled and clean up
+            await first(self.clock, end - self.clock.now(), drained)
         self._set_status("closed", reason=closed)
 
 

@@ -3,7 +3,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from dataclasses import dataclass
-from typing import Final, Literal, TypeAlias
+from typing import Any, Final, Literal, TypeAlias
 
 from ._clock import sleep
 from ._codec import encode_record
@@ -11,14 +11,15 @@ from ._engine import Engine
 from ._error import FitzError, SubscriptionLost
 from ._failures import is_unsent, subscription_lost
 from ._gen.defaults import GAP_BACKOFF, GAP_BACKOFF_RESET, SUBSCRIPTION_BUFFER
+from ._gen.errors import Unauthorized
 from ._gen.names import OperationName, SubscriptionLostReason
-from ._gen.notice import NOTICE_FEED, NOTICE_LOST, NOTICE_NOTIFY, NOTICE_PUBLISH, NOTICE_SUBSCRIBE, NoticePublishRequest
+from ._gen.notice import NOTICE_FEED, NOTICE_LOST, NOTICE_NOTIFY, NOTICE_PUBLISH, NoticePublishRequest
 from ._gen.routes import NOTICE_ROUTES
 from ._handle import Opening
 from ._lease import BUFFER_MAX
-from ._operation import Named
+from ._operation import Message, Named
 from ._options import check_number
-from ._pattern import parse_route
+from ._pattern import Grammar, parse_route
 from ._publisher import NoticeRefusal
 from ._registration import Source, Watcher
 from ._session import Session, check, encode
@@ -27,13 +28,25 @@ from ._telemetry import FitzEvent
 from ._window import bytes_of
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QueueBacklog:
+    """Counts the messages of a queue at one moment."""
+
+    ready: int
+    delayed: int
+    reserved: int
+
+
 @dataclass(frozen=True, slots=True)
 class Notice:
-    """What was published."""
+    """What was published, or something else that has happened on a route."""
 
     route: str
     body: bytes
+    """Of a notice, or the payload of a schedule. That of a hint of KV or of a queue is empty."""
     kind: Literal["notice"] = "notice"
+    backlog: QueueBacklog | None = None
+    """Of a hint of a queue."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,20 +94,25 @@ class NoticeClient:
         When more than the buffer holds stay unread, the oldest are dropped. After a reconnect the subscription comes
         back by itself. Both leave a gap. What the broker drops for a slow connection is a gap too.
         """
-        return Opening(self._engine.operation(NOTICE_SUBSCRIBE, pattern, self._subscribe(pattern, buffer)))
+        return Opening(subscribe(self._engine, NOTICES, pattern, buffer))
 
     async def _publish(self, route: str, body: bytes | bytearray | memoryview | str) -> None:
         value = encode(NOTICE_PUBLISH, NoticePublishRequest(route=route, body=bytes_of(body)))
         await self._engine.publisher.publish(encode_record(NOTICE_PUBLISH.type, value))
 
-    async def _subscribe(self, pattern: str, buffer: int) -> NoticeSubscription:
-        check(NOTICE_SUBSCRIBE, pattern)
+
+async def subscribe(
+    engine: Engine, source: Source[NoticeEvent], pattern: str, buffer: int = SUBSCRIPTION_BUFFER, merged: bool = False
+) -> NoticeSubscription:
+    """Merged: one unread item stands for all behind it, because the reader only wants to know when to read again."""
+    with engine.operating(source.feed.subscribe, pattern):
+        check(source.feed.subscribe, pattern)
         check_number("buffer", buffer, 1, BUFFER_MAX)
-        keeper = Keeper(self._engine, pattern, buffer)
+        keeper = Keeper(engine, source, pattern, buffer, merged)
         while True:
             try:
-                await keeper.register(await self._engine.ready())
-                return NoticeSubscription(self._engine, pattern, keeper.items)
+                await keeper.register(await engine.ready())
+                return NoticeSubscription(engine, pattern, keeper.items)
             except BaseException as error:
                 if not is_unsent(error):
                     keeper.items.close()
@@ -103,6 +121,8 @@ class NoticeClient:
 
 class NoticeSubscription(AsyncIterator[NoticeEvent]):
     """A stream of notices that is restored after a reconnect, and has gaps where notices are missing.
+
+    The hints of KV and of queues and the occurrences of schedules come as notices, too.
 
     Behind its last item it raises SubscriptionLost when the client was closed, or the refusal that keeps it from coming
     back. It ends when it is closed or when the program has no reference to it any more.
@@ -142,10 +162,12 @@ class NoticeSubscription(AsyncIterator[NoticeEvent]):
 class Keeper:
     """Keeps a registration for a subscription (N-15), to which it has no reference, so that a dropped one ends."""
 
-    def __init__(self, engine: Engine, pattern: str, buffer: int) -> None:
+    def __init__(self, engine: Engine, source: Source[NoticeEvent], pattern: str, buffer: int, merged: bool) -> None:
         self.items: Stream[NoticeEvent] = Stream(engine.check_process, buffer, gap_for, self._stop)
         self._engine = engine
+        self._source = source
         self._pattern = pattern
+        self._merged = merged
         self._leave: Callable[[], object] = lambda: None  # the latest registration
         self._since = 0.0  # when that was made
         self._attempts = 0  # to make it again
@@ -158,11 +180,15 @@ class Keeper:
         def began() -> None:
             self._since = self._engine.clock.now()
             if gap is not None:
-                self.items.offer(gap)
+                self._offer(gap)
 
-        watcher = Watcher(NOTICES, self.items.offer, self._ended, lambda: self.items.unread, began)
+        watcher = Watcher(self._source, self._offer, self._ended, lambda: self.items.unread, began)
         self._leave = lambda: session.registrations.unwatch(self._pattern, watcher)
         await session.registrations.watch(self._pattern, watcher)
+
+    def _offer(self, item: NoticeEvent) -> None:
+        if not (self._merged and self.items.unread):
+            self.items.offer(item)
 
     def _ended(self, lost: SubscriptionLost) -> None:
         if not self._engine.life.done():
@@ -182,7 +208,7 @@ class Keeper:
                 return await self.register(session, gap)
             except FitzError as error:
                 # Permissions are granted later.
-                if error.from_broker and error.retry == "never" and error.code != "notice.unauthorized":
+                if error.from_broker and error.retry == "never" and not isinstance(error, Unauthorized):
                     return self.items.end(error)
 
     def _client_closed(self, _: object) -> None:
@@ -202,10 +228,19 @@ def gap_for(dropped: list[NoticeEvent], _: object) -> list[NoticeEvent]:
     return [NoticeGap(leading.reason, sum(gap.lost for gap in gaps))]
 
 
-def decode_notice(value: bytes) -> tuple[int, NoticeEvent]:
-    message = NOTICE_NOTIFY.decode(value)
-    parse_route(NOTICE_ROUTES, message.concrete_route)
-    return message.subscription_id, Notice(message.concrete_route, message.body)
+def decoders(
+    notify: Message[Any],
+    routes: Grammar,
+    notice: Callable[[Any], Notice] = lambda hint: Notice(hint.concrete_route, b""),
+) -> dict[int, Callable[[bytes], tuple[int, NoticeEvent]]]:
+    """Returns what reads the NOTIFY of a domain, whose route must be one of that domain."""
+
+    def decode(value: bytes) -> tuple[int, NoticeEvent]:
+        push = notify.decode(value)
+        parse_route(routes, push.concrete_route)
+        return push.subscription_id, notice(push)
+
+    return {notify.type: decode}
 
 
 def decode_lost(value: bytes) -> tuple[int, NoticeEvent]:
@@ -213,4 +248,8 @@ def decode_lost(value: bytes) -> tuple[int, NoticeEvent]:
     return message.subscription_id, NoticeGap("overflow", message.count)
 
 
-NOTICES: Final = Source(NOTICE_FEED, {NOTICE_NOTIFY.type: decode_notice, NOTICE_LOST.type: decode_lost})
+NOTICES: Final = Source(
+    NOTICE_FEED,
+    decoders(NOTICE_NOTIFY, NOTICE_ROUTES, lambda push: Notice(push.concrete_route, push.body))
+    | {NOTICE_LOST.type: decode_lost},
+)

@@ -4,7 +4,7 @@ import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass
 from math import inf
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, TypeAlias
 
 from ._clock import Seconds, first
 from ._error import FitzError, changed
@@ -15,6 +15,9 @@ from ._gen.notice import NOTICE_UNSUBSCRIBE, NoticeUnsubscribeRequest
 if TYPE_CHECKING:
     from ._engine import Engine
     from ._session import Session
+
+Data: TypeAlias = bytes | bytearray | memoryview | str
+"""What a program may give in place of bytes."""
 
 # After so many messages or so many seconds, a sender lets the event loop run.
 TURN_MESSAGES: Final = 64
@@ -145,9 +148,9 @@ class Window:
             self._counts = None
 
 
-def bytes_of(body: bytes | bytearray | memoryview | str) -> bytes:
+def bytes_of(body: Data, name: str = "body") -> bytes:
     """Returns a copy of a body, a text as UTF-8."""
     try:
         return body.encode() if isinstance(body, str) else memoryview(body).tobytes()
     except (TypeError, ValueError) as error:
-        raise invalid(f"body: {error}") from None
+        raise invalid(f"{name}: {error}") from None

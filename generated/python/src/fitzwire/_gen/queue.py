@@ -94,8 +94,7 @@ def write_queue_enqueue_request(w: Writer, v: QueueEnqueueRequest) -> None:
     w.text(v.route, ROUTE_BYTES_MAX)
     w.blob(v.body, QUEUE_BODY_MAX - len(v.route.encode()))
     if v.delay is not None:
-        w.flag(v.delay is not None)
-    if v.delay is not None:
+        w.flag(True)
         w.u64(w.within(v.delay, 0, QUEUE_DELAY_SECS_MAX))
 
 

@@ -157,13 +157,13 @@ class ScheduleListRequest:
 
 
 def write_schedule_list_request(w: Writer, v: ScheduleListRequest) -> None:
-    if v.offset is not None or v.limit is not None:
-        w.flag(v.offset is not None)
     if v.offset is not None:
+        w.flag(True)
         w.u64(v.offset)
+    elif v.limit is not None:
+        w.flag(False)
     if v.limit is not None:
-        w.flag(v.limit is not None)
-    if v.limit is not None:
+        w.flag(True)
         w.u64(v.limit)
 
 

@@ -906,13 +906,13 @@ def write_stream_read_request(w: Writer, v: StreamReadRequest) -> None:
     w.flag(v.filter is not None)
     if v.filter is not None:
         w.blob(v.filter, STREAM_FILTER_BYTES_MAX)
-    if v.fingerprint is not None or v.watermark is not None:
-        w.flag(v.fingerprint is not None)
     if v.fingerprint is not None:
+        w.flag(True)
         w.u64(v.fingerprint)
+    elif v.watermark is not None:
+        w.flag(False)
     if v.watermark is not None:
-        w.flag(v.watermark is not None)
-    if v.watermark is not None:
+        w.flag(True)
         w.u64(v.watermark)
 
 
@@ -990,13 +990,13 @@ def write_stream_read_global_request(w: Writer, v: StreamReadGlobalRequest) -> N
     w.flag(v.filter is not None)
     if v.filter is not None:
         w.blob(v.filter, STREAM_FILTER_BYTES_MAX)
-    if v.fingerprint is not None or v.watermark is not None:
-        w.flag(v.fingerprint is not None)
     if v.fingerprint is not None:
+        w.flag(True)
         w.u64(v.fingerprint)
+    elif v.watermark is not None:
+        w.flag(False)
     if v.watermark is not None:
-        w.flag(v.watermark is not None)
-    if v.watermark is not None:
+        w.flag(True)
         w.u64(v.watermark)
 
 

@@ -42,7 +42,8 @@ class TestBroker:
     """A broker in memory for tests of programs.
 
     It serves leases, notices and calls as the real one does, but knows no tokens, no bounds and no deadlines of calls,
-    and has the faults of a network at call.
+    and has the faults of a network at call. It does not serve KV, queues, streams and schedules: test those with
+    `fitzd --storage=memory`.
 
         clock = ManualClock()
         broker = TestBroker(clock)

@@ -1,0 +1,282 @@
+"""The commands of KV, queues, streams and schedules."""
+
+from __future__ import annotations
+
+import asyncio
+import dataclasses
+from collections.abc import AsyncIterator, Callable
+from functools import partial
+from typing import Any
+
+from commands import SUBSCRIPTION_AHEAD, body_of, command, end_as_asked, keep_subscription, notice_event
+from streams import Ahead
+
+from driver import Call, Failure, Handle, Result
+from fitzwire import KvChange, QueueMessage, ScheduleEntry, StreamEntry, StreamRecord
+
+
+def binary(args: Result, name: str) -> bytes:
+    return bytes.fromhex(args.get(name) or "")
+
+
+def read_at_once(call: Call, items: AsyncIterator[Any], write: Callable[[Any], Result]) -> Handle:
+    handle = Handle(stream=(stream := Ahead(items, write, SUBSCRIPTION_AHEAD)))
+    call.keep(handle)
+    stream.start()
+    return handle
+
+
+# KV.
+
+
+@command("kv.run")
+async def kv_run(call: Call) -> None:
+    """Runs a transaction with a block that does nothing, until `kv.finish`."""
+    kv, route = call.client.kv, call.args.get("route") or ""
+    async with kv.view(route) if call.args.get("read_only") else kv.update(route, **call.given("buffered")) as tx:
+        finished = call.driver.bodies[call.name] = asyncio.get_running_loop().create_future()
+        call.keep(Handle(transaction=tx))
+        call.emit("kv.body", {})
+        await asyncio.shield(finished)
+
+
+def kv_method(call: Call, name: str) -> Callable[..., Any]:
+    """Returns what a transaction and a client can both do."""
+    if call.has("transaction"):
+        return getattr(call.handle("transaction"), name)
+    return partial(getattr(call.client.kv, name), call.args.get("route") or "", **call.given("buffered"))
+
+
+@command("kv.get")
+async def kv_get(call: Call) -> Result:
+    value = await kv_method(call, "get")(binary(call.args, "key"))
+    return {} if value is None else {"bytes": value.hex()}
+
+
+@command("kv.put")
+async def kv_put(call: Call) -> None:
+    await kv_method(call, "put")(binary(call.args, "key"), body_of(call.args))
+
+
+@command("kv.insert")
+async def kv_insert(call: Call) -> None:
+    await kv_method(call, "insert")(binary(call.args, "key"), body_of(call.args))
+
+
+@command("kv.delete")
+async def kv_delete(call: Call) -> None:
+    await kv_method(call, "delete")(binary(call.args, "key"))
+
+
+@command("kv.delete_range")
+async def kv_delete_range(call: Call) -> None:
+    await call.handle("transaction").delete_range(binary(call.args, "start"), binary(call.args, "end"))
+
+
+@command("kv.scan")
+async def kv_scan(call: Call) -> Result:
+    keys = {name: binary(call.args, name) for name in ("prefix", "start", "end")}
+    items: list[Result] = []
+    async for pair in kv_method(call, "scan")(**keys, **call.given("reverse", "page_size")):
+        items.append({"key": pair.key.hex(), "bytes": pair.value.hex()})
+        if len(items) == call.args.get("n"):
+            break
+    return {"items": items}
+
+
+@command("kv.watch")
+async def kv_watch(call: Call) -> None:
+    hints = await call.client.kv.watch(call.args.get("selector") or "", **call.given("buffer"))
+    keep_subscription(call, hints, notice_event)
+
+
+@command("kv.watch_prefix")
+async def kv_watch_prefix(call: Call) -> None:
+    changes = call.client.kv.watch_prefix(call.args.get("route") or "", binary(call.args, "prefix"))
+    read_at_once(call, changes, lambda some: {"changes": [kv_change(one) for one in some]})
+
+
+def kv_change(change: KvChange) -> Result:
+    return {"key": change.key.hex()} | ({} if change.deleted else {"bytes": change.value.hex()})
+
+
+# Queues.
+
+
+@command("queue.send")
+async def queue_send(call: Call) -> Result:
+    return {"message": str(await call.client.queue.send(body=body_of(call.args), **call.given("route", "delay_ms")))}
+
+
+def keep_message(call: Call, message: QueueMessage) -> Result:
+    call.driver.messages[message.id] = message
+    return {"message": str(message.id), "route": message.route, "bytes": message.body.hex()}
+
+
+def message_of(call: Call) -> QueueMessage:
+    found = call.driver.messages.get(int(call.args["message"]))
+    if found is None:
+        raise Failure(f"there is no such message: {call.args['message']}")
+    return found
+
+
+@command("queue.receive")
+async def queue_receive(call: Call) -> Result:
+    messages = await call.client.queue.receive(**call.given("selector", "count", "wait_ms", "reservation_ms"))
+    return {"items": [keep_message(call, message) for message in messages]}
+
+
+@command("queue.extend")
+async def queue_extend(call: Call) -> None:
+    await message_of(call).extend(**call.given("reservation_ms"))
+
+
+@command("queue.complete")
+async def queue_complete(call: Call) -> None:
+    await message_of(call).complete()
+
+
+@command("queue.subscribe")
+async def queue_subscribe(call: Call) -> None:
+    hints = await call.client.queue.subscribe(call.args.get("selector") or "", **call.given("buffer"))
+    keep_subscription(call, hints, notice_event)
+
+
+@command("queue.consume")
+async def queue_consume(call: Call) -> None:
+    endings: dict[int, asyncio.Future[Result]] = {}
+
+    async def handle(message: QueueMessage) -> None:
+        ending = endings[message.id] = asyncio.get_running_loop().create_future()
+        call.emit("queue.message", keep_message(call, message))
+        try:
+            await asyncio.shield(ending)
+        except asyncio.CancelledError:
+            call.emit("queue.cancelled", {"message": str(message.id)})
+            if not call.args.get("stuck"):
+                raise
+            await ending
+        finally:
+            if endings.get(message.id) is ending:
+                del endings[message.id]
+        end_as_asked(ending.result())
+
+    options = call.given("selector", "concurrency", "reservation_ms")
+    call.keep(Handle(consumer=await call.client.queue.consume(handler=handle, **options), endings=endings))
+
+
+@command("queue.finish")
+async def queue_finish(call: Call) -> None:
+    ending = call.handle("endings").pop(int(call.args["message"]), None)
+    if ending is None:
+        raise Failure(f"no handler of this message runs: {call.args['message']}")
+    ending.set_result(call.args)
+
+
+@command("queue.wait")
+async def queue_wait(call: Call) -> None:
+    await call.handle("consumer").wait()
+
+
+@command("queue.drain")
+async def queue_drain(call: Call) -> None:
+    await call.handle("consumer").drain()
+
+
+@command("queue.close")
+async def queue_close(call: Call) -> None:
+    await call.handle("consumer").aclose()
+
+
+# Streams.
+
+
+@command("stream.writer")
+async def stream_writer(call: Call) -> None:
+    offset = int(call.args.get("offset") or 0)
+    call.keep(Handle(writer=call.client.stream.writer(offset=offset, **call.given("route", "buffered"))))
+
+
+@command("stream.append")
+async def stream_append(call: Call) -> Result:
+    given: list[Result] = call.args.get("entries") or []
+    entries = [StreamEntry(body_of(one), binary(one, "metadata"), one.get("type") or "") for one in given]
+    if call.has("writer"):
+        writer = call.handle("writer")
+        return {"offset": str(await writer.append(*entries)), "next": str(writer.offset)}
+    offset = await call.client.stream.append(call.args.get("route") or "", *entries, **call.given("buffered"))
+    return {"offset": str(offset)}
+
+
+def stream_record(record: StreamRecord) -> Result:
+    numbers = ("offset", "area_offset", "realm_offset", "global_offset", "position")
+    return {
+        **{name: str(value) for name in numbers if (value := getattr(record, name)) is not None},
+        "route": record.route,
+        "bytes": record.body.hex(),
+        "metadata": record.metadata.hex(),
+        "created_at_ms": round(record.created_at.timestamp() * 1000),
+    }
+
+
+@command("stream.read")
+async def stream_read(call: Call) -> None:
+    read = call.client.stream.follow if call.args.get("follow") else call.client.stream.read
+    options = call.given("selector", "types", "except_types", "type_prefix", "page_size")
+    reader = read(from_=int(call.args.get("from") or 0), **options)
+    read_at_once(call, aiter(reader), stream_record).reader = reader
+
+
+@command("stream.position")
+async def stream_position(call: Call) -> Result:
+    return {"position": str(call.handle("reader").position)}
+
+
+@command("stream.last")
+async def stream_last(call: Call) -> Result:
+    record = await call.client.stream.last(call.args.get("route") or "")
+    return {} if record is None else stream_record(record)
+
+
+@command("stream.info")
+async def stream_info(call: Call) -> Result:
+    info = dataclasses.asdict(await call.client.stream.info(call.args.get("route") or ""))
+    return {"max_age_ms": info.pop("max_age") * 1000, **{name: str(value) for name, value in info.items()}}
+
+
+# Schedules.
+
+
+def definition(args: Result) -> ScheduleEntry:
+    return ScheduleEntry(args.get("route") or "", args.get("cron") or "", body_of(args), bool(args.get("single")))
+
+
+@command("schedule.create")
+async def schedule_create(call: Call) -> None:
+    await call.client.schedule.create(definition(call.args))
+
+
+@command("schedule.create_many")
+async def schedule_create_many(call: Call) -> None:
+    entries: list[Result] = call.args.get("entries") or []
+    await call.client.schedule.create_many(map(definition, entries))
+
+
+@command("schedule.cancel")
+async def schedule_cancel(call: Call) -> None:
+    await call.client.schedule.cancel(call.args.get("route") or "")
+
+
+@command("schedule.list")
+async def schedule_list(call: Call) -> Result:
+    items = [
+        {"route": one.route, "cron": one.cron, "bytes": one.payload.hex(), "single": one.single}
+        async for one in call.client.schedule.list()
+    ]
+    return {"items": items}
+
+
+@command("schedule.subscribe")
+async def schedule_subscribe(call: Call) -> None:
+    occurrences = await call.client.schedule.subscribe(call.args.get("selector") or "", **call.given("buffer"))
+    keep_subscription(call, occurrences, notice_event)

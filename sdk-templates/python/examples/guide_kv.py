@@ -1,0 +1,70 @@
+"""The patterns of docs/guides/kv.md."""
+
+from __future__ import annotations
+
+import asyncio
+
+import fitzwire
+
+CONFIG = "kv://acme/config/web"
+USERS = "kv://acme/shop/users"
+
+
+async def configure(kv: fitzwire.KvClient) -> None:
+    await kv.put(CONFIG, "theme/colour", "blue")
+    async for changes in kv.watch_prefix(CONFIG, "theme/"):
+        for change in changes:
+            print(change.key.decode(), "is", change.value.decode())
+            if change.value == b"green":
+                return  # a service would watch on
+        await kv.put(CONFIG, "theme/colour", "green")  # this could be any other program
+
+
+async def compare_and_set(kv: fitzwire.KvClient, route: str, key: str, old: bytes, new: bytes) -> bool:
+    async with kv.update(route) as tx:
+        if await tx.get(key) != old:
+            return False
+        await tx.put(key, new)
+    return True
+
+
+async def increment(kv: fitzwire.KvClient, route: str, key: str) -> int:
+    async with kv.update(route) as tx:
+        count = int(await tx.get(key) or 0) + 1
+        await tx.put(key, str(count))
+    return count
+
+
+async def page(kv: fitzwire.KvClient, prefix: str, start: str, size: int) -> tuple[list[str], str | None]:
+    """Returns keys from start on, and the start of the next page, if there is one."""
+    keys: list[str] = []
+    async for pair in kv.scan(USERS, prefix=prefix, start=start, page_size=size + 1):
+        if len(keys) == size:
+            return keys, pair.key.decode()
+        keys.append(pair.key.decode())
+    return keys, None
+
+
+async def list_users(kv: fitzwire.KvClient) -> None:
+    async with kv.update(USERS) as tx:
+        for number in range(250):
+            await tx.put(f"user/{number:03}", b"")
+    start = "user/"
+    while start is not None:
+        keys, start = await page(kv, "user/", start, 100)
+        print(keys[0], "to", keys[-1])
+
+
+async def main() -> None:
+    async with fitzwire.connect() as client:
+        await configure(client.kv)
+        for _ in range(2):
+            swapped = await compare_and_set(client.kv, CONFIG, "theme/colour", b"green", b"red")
+            print("green to red:", "true" if swapped else "false")
+        for _ in range(3):
+            print("visits:", await increment(client.kv, "kv://acme/counters/web", "visits"))
+        await list_users(client.kv)
+
+
+if __name__ == "__main__":
+    asyncio.run(main())

@@ -1,0 +1,175 @@
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from collections.abc import Callable, Generator
+from contextlib import contextmanager, suppress
+from typing import Any, Final, TypeVar
+
+from ._engine import Engine
+from ._error import FitzError, changed
+from ._failures import code_of, failure, is_unsent, naming
+from ._gen.defaults import CONTENTION_BACKOFF
+from ._gen.names import ErrorCode
+from ._operation import Named, OneWay, Operation
+from ._session import Call, Session, encode
+
+Q = TypeVar("Q")
+A = TypeVar("A")
+R = TypeVar("R")
+
+CONTENDED: Final[tuple[ErrorCode, ...]] = (
+    "kv.isolation_conflict",
+    "kv.busy",
+    "stream.session_already_active",
+    "stream.busy",
+    "conn.lost",
+    "conn.goaway",
+)
+"""After these a BEGIN is sent again (K-31)."""
+
+
+@contextmanager
+def transacting(engine: Engine, op: Named, route: str) -> Generator[Transaction]:
+    """Yields a transaction that is to begin, and rolls it back unless the block commits it (K-30, S-60).
+
+    Its end waits for nothing, so that neither a cancellation nor the closing of a generator can keep it open.
+    """
+    with engine.operating(op, route, own=False):
+        transaction = Transaction(engine, op, route)
+        try:
+            yield transaction
+        finally:
+            transaction.end()
+
+
+class Transaction:
+    """A transaction of KV or an append session of a stream. It belongs to one session."""
+
+    session: Session
+
+    def __init__(self, engine: Engine, op: Named, route: str) -> None:
+        self.op = op
+        self.route = route
+        self._engine = engine
+        self._turn = asyncio.Lock()  # held during an operation
+        self._writes: deque[tuple[Operation[Any, Any], Call]] = deque()  # not confirmed, the oldest first
+        self._error: FitzError | None = None  # why nothing more can be done in it
+        self._roll_back: Callable[[], None] | None = None  # None: it has not begun
+        self._committed = False
+
+    async def begin(self, op: Operation[Q, A], request: Q, rollback: OneWay[R], undo: Callable[[A], R]) -> A:
+        """Sends BEGIN until it has its turn. undo makes the ROLLBACK of a reply."""
+        engine, attempt = self._engine, 0
+        late = engine.clock.now() + engine.options.request_timeout
+        with naming(self.op, self.route):
+            value = encode(op, request)
+            while True:
+                self.session = await engine.ready(len(value))
+                try:
+                    return await self._begin(op, value, lambda begun: self.session.insist(rollback, undo(begun)))
+                except FitzError as error:
+                    if error.code not in CONTENDED or engine.clock.reached(late):
+                        raise
+                await engine.pause(engine.delay(CONTENTION_BACKOFF, attempt))
+                attempt += 1
+
+    async def _begin(self, op: Operation[Q, A], value: bytes, roll_back: Callable[[A], None]) -> A:
+        def unwanted(reply: bytes) -> None:
+            with suppress(ValueError):  # a refusal
+                roll_back(op.reply.decode(reply))
+
+        self._count(1)
+        try:
+            begun = await self._exchange(op, Call(op.type, value, unwanted=unwanted))
+        except BaseException:
+            self._count(-1)
+            raise
+        self._roll_back = lambda: roll_back(begun)
+        return begun
+
+    def _count(self, change: int) -> None:
+        self.session.transactions += change
+        self.session.settle()
+
+    async def _exchange(self, op: Operation[Q, A], call: Call, commits: bool = False) -> A:
+        with self._rejecting(commits):
+            return self.session.success(op, await self.session.call(call, self._engine.options.request_timeout))
+
+    @contextmanager
+    def _rejecting(self, commits: bool = False) -> Generator[None]:
+        """Says in the error of a request that nothing is applied, which only that of a COMMIT may not know (K-31)."""
+        try:
+            yield
+        except FitzError as error:
+            if is_unsent(error) and self.session.over is not None:
+                raise changed(self.session.over, outcome="rejected") from self.session.over.__cause__
+            raise changed(error, outcome=error.outcome if commits else "rejected") from error.__cause__
+
+    @contextmanager
+    def writing(self) -> Generator[None]:
+        """Lets everything that follows fail when the block does, other than with `kv.key_exists` (K-32)."""
+        with naming(self.op, self.route):
+            try:
+                yield
+            except BaseException as error:
+                if self._error is None and code_of(error) != "kv.key_exists":
+                    given_up = failure("handle.stale", "a write of the transaction was given up")
+                    self._stop(error if isinstance(error, FitzError) else given_up)
+                raise
+
+    async def write(self, op: Operation[Q, A], request: Q) -> None:
+        """Sends a request without waiting for its reply. Unconfirmed writes take half of the requests in flight."""
+        async with self._turn:
+            with self.writing():
+                await self._confirm(max(self._engine.options.in_flight // 2 - 1, 0))
+                call = Call(op.type, encode(op, request))
+                self.session.submit(call)
+                self._writes.append((op, call))
+                with self._rejecting():
+                    await self.session.sent(call)
+
+    async def _confirm(self, most: int = 0) -> None:
+        """Waits until no more than so many writes are without their success."""
+        with self.writing():
+            self._engine.check_process()
+            while len(self._writes) > most:
+                op, call = self._writes.popleft()
+                with self._rejecting():
+                    self.session.success(op, await self.session.answer(call, self._engine.options.request_timeout))
+            if self._error is not None:
+                raise changed(self._error)
+
+    async def confirm(self) -> None:
+        """Raises the failure of a write, if there is one."""
+        async with self._turn:
+            await self._confirm()
+
+    async def ask(self, op: Operation[Q, A], request: Q) -> A:
+        """Sends a request when every write before it has succeeded, and returns its reply."""
+        async with self._turn:
+            await self._confirm()
+            with naming(self.op, self.route):
+                return await self._exchange(op, Call(op.type, encode(op, request)))
+
+    async def commit(self, op: Operation[Q, A], request: Q) -> None:
+        async with self._turn:
+            await self._confirm()
+            with naming(self.op, self.route):
+                await self._exchange(op, Call(op.type, encode(op, request)), commits=True)
+            self._committed = True
+
+    def _stop(self, error: FitzError) -> None:
+        self._error = error
+        while self._writes:
+            _, call = self._writes.pop()  # first those that wait to be sent, so that none gets the place of another
+            self.session.give_up(call, error)
+            call.reply.exception()  # nobody waits for it
+
+    def end(self) -> None:
+        """Rolls back what is not committed, also behind a COMMIT that has failed: that may not have been accepted."""
+        self._stop(failure("handle.stale", "the transaction has ended"))
+        if self._roll_back is not None:
+            if not self._committed:
+                self._roll_back()
+            self._count(-1)
