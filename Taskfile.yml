@@ -6,7 +6,7 @@ vars:
   COMMIT:
     sh: git rev-parse --short=12 HEAD 2>/dev/null || echo unknown
   LDFLAGS: -X github.com/fitzwire/fitz/internal/version.Commit={{.COMMIT}}
-  BINARIES: ./broker/cmd/fitzd ./codegen/cmd/fitzgen ./tools/cmd/fitz ./tools/cmd/fitz-up ./conformance/cmd/fitz-conformance
+  BINARIES: ./broker/cmd/fitzd ./codegen/cmd/fitzgen ./tools/cmd/fitz ./tools/cmd/fitz-up ./sdk-templates/go/examples/shop ./conformance/cmd/fitz-conformance
   CONFORMANCE: .task/conformance/fitz-conformance run --programs .task/conformance
   # Packages whose tests run whole programs: built by the test, in real time, or once for each of many faults.
   PROGRAMS: /(conformance|conformance/(engine|mutants)|codegen/selftest|tools/cmd/(fitz|fitz-up|fuzzall)|tools/internal/(fleet|realtime))$
@@ -23,7 +23,7 @@ tasks:
       - go build -ldflags "{{.LDFLAGS}}" -tags testclock -o bin/ ./broker/cmd/fitzd-test
 
   up:
-    desc: Run the broker and a fleet that balances itself; arguments after -- go to fitzd
+    desc: Run the broker, a shop that uses all domains, and a fleet that balances itself; arguments after -- go to fitzd
     env: {FITZ_LANGUAGES: all}
     deps: [build]
     interactive: true
@@ -175,7 +175,7 @@ tasks:
   page:programs:
     internal: true
     cmds:
-      - go build -ldflags "{{.LDFLAGS}}" -o bin/ ./broker/cmd/fitzd ./tools/cmd/fitz
+      - go build -ldflags "{{.LDFLAGS}}" -o bin/ ./broker/cmd/fitzd ./tools/cmd/fitz ./sdk-templates/go/examples/shop
 
   # Runs a script of the package of the page. Where a program is missing that is left out, and with CI=true a failure.
   page:npm:

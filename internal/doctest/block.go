@@ -30,6 +30,9 @@ func (b Block) Language() string {
 // Runs reports whether the block is marked to be run.
 func (b Block) Runs() bool { return slices.Contains(strings.Fields(b.Info), "run") }
 
+// Excerpt reports whether the block is marked as a part of a program, without which it does not compile.
+func (b Block) Excerpt() bool { return b.Info == "go excerpt" }
+
 const fence = "```"
 
 // Blocks takes the fenced blocks out of a document. A block that is not closed is an error, and so is a mark that means nothing.
@@ -51,8 +54,8 @@ func Blocks(file, text string) ([]Block, error) {
 		return nil, fmt.Errorf("%v: the block is not closed", open)
 	}
 	for _, b := range blocks {
-		if b.Language() == "go" && b.Info != "go" && b.Info != "go run" {
-			return nil, fmt.Errorf("%v: %q is neither go nor go run", b, b.Info)
+		if b.Language() == "go" && b.Info != "go" && b.Info != "go run" && !b.Excerpt() {
+			return nil, fmt.Errorf("%v: %q is none of go, go run and go excerpt", b, b.Info)
 		}
 	}
 	return blocks, nil

@@ -215,6 +215,9 @@ func TestGoBlocks(t *testing.T) {
 	var imports, table strings.Builder
 	var tests, programs []string
 	for i, b := range blocks(t, "go") {
+		if b.Excerpt() {
+			continue // TestExcerpts finds it in a program that is compiled
+		}
 		name := fmt.Sprintf("block%d", i)
 		source, err := Wrap(b, name)
 		if err != nil {

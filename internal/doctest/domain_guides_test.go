@@ -38,6 +38,25 @@ func TestGuidesShowTheirExamples(t *testing.T) {
 	}
 }
 
+// Every excerpt is a part of the shop, and the guide shows the rule of retention with which that runs.
+func TestExcerpts(t *testing.T) {
+	const guide = "docs/guides/a-small-system.md"
+	program := read(t, "sdk-templates/go/examples/shop/main.go")
+	excerpts := slices.DeleteFunc(blocks(t, "go"), func(b Block) bool { return !b.Excerpt() })
+	for _, b := range excerpts {
+		if !strings.Contains(program, b.Text) {
+			t.Errorf("%v: the shop does not have\n%s", b, b.Text)
+		}
+	}
+	if len(excerpts) == 0 {
+		t.Error("no excerpts")
+	}
+	_, rest, _ := strings.Cut(read(t, guide), "--stream-retention '")
+	if rule, _, _ := strings.Cut(rest, "'"); !strings.Contains(read(t, "tools/cmd/fitz-up/main.go"), `shopRetention = "`+rule+`"`) {
+		t.Errorf("%s has the rule %q, and fitz-up another", guide, rule)
+	}
+}
+
 // In each language of FITZ_LANGUAGES the programs print what their guides show, and the guides link to them.
 func TestGuideExamples(t *testing.T) {
 	if testing.Short() {

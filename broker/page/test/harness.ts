@@ -1,4 +1,4 @@
-// Real programs and a real browser for the tests. They run in broker/page, after the task has built fitzd and fitz.
+// Real programs and a real browser for the tests. They run in broker/page, after the task has built fitzd, fitz and shop.
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -77,7 +77,13 @@ export class World {
 
   /** Starts the command line tool, and returns what kills it. */
   fitz(...args: string[]): () => Promise<void> {
-    const child = spawn('../../bin/fitz', [...args, '--url', `fitz://${this.#addresses.tcp}`], { stdio: 'ignore' });
+    return this.run('fitz', ...args);
+  }
+
+  /** Starts a program that is a client of the broker, and returns what kills it. */
+  run(program: string, ...args: string[]): () => Promise<void> {
+    const env = { ...process.env, FITZ_URL: `fitz://${this.#addresses.tcp}` };
+    const child = spawn(`../../bin/${program}`, args, { env, stdio: 'ignore' });
     this.#ends.push(() => kill(child));
     return () => kill(child);
   }

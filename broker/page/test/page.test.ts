@@ -67,6 +67,20 @@ test('the demo fleet moves', async (t) => {
   await eventually(() => rows(page, held, 'renewals'), /[1-9]/); // which only a listing shows
 });
 
+test('the shop of the demo shows in every tab', async (t) => {
+  const world = await start(t);
+  const page = await world.open(browser, '#/notices');
+  await eventually(text(page, '#notices .state'), /^ready/);
+  world.run('shop');
+  await eventually(() => rows(page, '#notices .main', 'route', 'body'), /notice:\/\/shop\/news\/\w+ order \d+ sold/);
+  await page.getByRole('tab', { name: 'Streams' }).click();
+  await eventually(() => rows(page, '#streams .main', 'route', 'next'), /stream:\/\/shop\/sales\/\w+ [1-9]/);
+  await page.getByRole('tab', { name: 'Queues' }).click();
+  await eventually(() => rows(page, '#queues .main', 'route', 'reserved'), /queue:\/\/shop\/orders\/\w+ [1-3]/);
+  await page.getByRole('tab', { name: 'Leases' }).click();
+  await eventually(() => rows(page, held, 'route', 'holder'), /lease:\/\/shop\/shelves\/\w+ (mia|noor|omar)/);
+});
+
 test('a restart of the broker shows stale, and the page recovers', async (t) => {
   const world = await start(t);
   await hold(await world.client(), 'lease://acme/a/before');

@@ -1,4 +1,5 @@
-// Command fitz-up runs a broker with something to look at: fitzd and the fleet of the demo, in the foreground.
+// Command fitz-up runs a broker with something to look at: fitzd, the shop of docs/guides/a-small-system.md and the fleet
+// of the demo, in the foreground.
 //
 // Its arguments go to fitzd. It ends everything that it started when it is interrupted, and when the broker ends by
 // itself. A broker that is killed is started again at the same addresses, so that the fleet can be seen to come back.
@@ -29,7 +30,9 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/internal/languages"
+	"github.com/fitzwire/fitz/tools/internal/fleet"
 )
 
 // demoWorkers are the workers of the fleet that are processes of their own, to be killed.
@@ -37,6 +40,10 @@ var demoWorkers = []string{"ada", "grace", "linus"}
 
 // demoArgs are the arguments of the demo that shows the fleet, and adds to it workers that come, go and are killed.
 var demoArgs = []string{"demo", "--workers", "2", "--churn", "20s"}
+
+// shopRetention keeps the sales of the shop from growing. It names no age, which would remove sales that are not booked
+// yet while nothing runs.
+const shopRetention = "stream://shop/sales/*=bytes=5000"
 
 // Times of the start and of an orderly end.
 const (
@@ -91,7 +98,7 @@ type stack struct {
 	workers          []*worker
 }
 
-// worker is a worker of the fleet that is a process of its own, to be killed.
+// worker is a worker of the fleet that is a process of its own, to be killed, or the shop.
 type worker struct {
 	name, again string // again is the command that starts another one
 	*process
@@ -123,14 +130,38 @@ func (s *stack) run(ctx context.Context) (int, error) {
 	for _, name := range demoWorkers {
 		s.addWorker(name, s.fitzName(), s.fitz("demo", "--worker", "--name", name))
 	}
+	s.addWorker("shop", filepath.Join(filepath.Base(s.bin), "shop"), exec.Command(filepath.Join(s.bin, "shop")))
 	s.describe()
 	for _, why := range missing {
 		fmt.Fprintln(s.out, "up     no worker in", why)
 	}
 	show := s.fitz(append(demoArgs[:len(demoArgs):len(demoArgs)], "--url", "fitz://"+s.at.TCP)...)
-	show.Stdout = struct{ io.Writer }{s.out} // not a terminal, so that it prints lines below the description
+	show.Stdout = &summary{out: s.out} // not a terminal, so that it prints lines below the description
 	s.demo = start(show)
 	return s.watch(ctx, written)
+}
+
+// summary passes on the lines of the demo, except those about single leases, which would push the description off the
+// screen within a second.
+type summary struct {
+	out  io.Writer
+	line []byte // that is not complete yet
+}
+
+func (s *summary) Write(p []byte) (int, error) {
+	for _, b := range p {
+		if s.line = append(s.line, b); b != '\n' {
+			continue
+		}
+		kind, _, _ := strings.Cut(string(s.line), " ")
+		if !slices.Contains([]fleet.Kind{fleet.Taken, fleet.Moved, fleet.Freed}, fleet.Kind(kind)) {
+			if _, err := s.out.Write(s.line); err != nil {
+				return 0, err
+			}
+		}
+		s.line = s.line[:0]
+	}
+	return len(p), nil
 }
 
 // addWorker starts a worker. Program is how people call its program here.
@@ -150,7 +181,7 @@ func (s *stack) startBroker(ctx context.Context) error {
 	if err := os.Remove(s.addressFile); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	args := append([]string{"--addresses-file", s.addressFile}, s.brokerArgs...)
+	args := append([]string{"--addresses-file", s.addressFile, "--" + settings.SettingStreamRetention.Flag, shopRetention}, s.brokerArgs...)
 	for flag, address := range map[string]string{"--tcp": s.at.TCP, "--http": s.at.HTTP, "--admin": s.at.Admin} {
 		if address != "" {
 			args = append(args, flag, address)
@@ -246,7 +277,8 @@ func waitForAddresses(ctx context.Context, file string, broker *process) (addres
 		case <-ctx.Done():
 			return addresses{}, errors.New("interrupted before the broker was ready")
 		case <-broker.done:
-			return addresses{}, errors.New("the broker did not start; its ports can be changed: ./task up -- --tcp localhost:5191 --http localhost:5190 --admin localhost:5192")
+			return addresses{}, errors.New("the broker did not start; beside another one it needs its own ports and data: " +
+				"./task up -- --tcp localhost:5191 --http localhost:5190 --admin localhost:5192 --data-dir .task/up")
 		case <-timeout.C:
 			return addresses{}, fmt.Errorf("the broker was not ready within %v", startTimeout)
 		case <-poll.C:
@@ -271,26 +303,23 @@ func (s *stack) fitzName() string { return filepath.Join(filepath.Base(s.bin), "
 
 func (s *stack) describe() {
 	fmt.Fprintf(s.out, `
-The broker runs.
+The broker runs. Its data stays in ./fitz-data, unless you have named another place.
   live page  http://%s/
   TCP        fitz://%s
   WebSocket  ws://%s/ws
-  admin      http://%s   (/healthz /readyz /metrics /v1/leases?family=1&selector=lease://**)
+  admin      http://%[1]s   (/healthz /readyz /metrics /v1/status)
 
-A fleet shares the leases lease://demo/fleet/... These of its workers are processes of their own:
-`, s.at.Admin, s.at.TCP, s.at.HTTP, s.at.Admin)
+A shop uses all seven domains (docs/guides/a-small-system.md), and a fleet shares the leases lease://demo/fleet/...
+`, s.at.Admin, s.at.TCP, s.at.HTTP)
 	for _, w := range s.workers {
 		fmt.Fprintf(s.out, "  %-6s process %d\n", w.name, w.pid())
 	}
 	fmt.Fprintf(s.out, `
-Look at it on the live page, or from another terminal:
-  export FITZ_URL=fitz://%[1]s
-  %[2]s demo --workers 0      # the fleet as a table
-  %[2]s demo --worker         # one more worker
-  %[2]s lease watch 'lease://**'
-  %[2]s lease acquire lease://acme/renderers/1 -- sleep 5
-  kill -9 %[3]d          # a worker dies and stays away; the others take what it held
-  kill -9 %[4]d          # the broker dies and is started again; the fleet comes back
+Open the live page, and try in another terminal, after export FITZ_URL=fitz://%[1]s
+  %[2]s queue send queue://shop/orders/tea 100   # an order; the tab Notices reports its sale
+  %[2]s kv watch kv://shop/office/books          # the books of the shop, as they change
+  kill -9 %-39[3]d   # a worker dies and stays away; the others take what it held
+  kill -9 %-39[4]d   # the broker dies and is started again; no order is lost
 
 Ctrl-C stops everything. What happens in the fleet:
 `, s.at.TCP, s.fitzName(), s.workers[0].pid(), s.broker.pid())

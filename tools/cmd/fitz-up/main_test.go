@@ -5,6 +5,7 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -19,8 +20,20 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/internal/languages"
 )
+
+func TestSummary(t *testing.T) {
+	var out strings.Builder
+	s := &summary{out: &out}
+	for _, part := range []string{"joined ada\nta", "ken  00  ada\nmoved  00  ada -> grace\nfreed  00  grace\nle", "ft   ada\nfresh\n"} {
+		fmt.Fprint(s, part)
+	}
+	if want := "joined ada\nleft   ada\nfresh\n"; out.String() != want {
+		t.Errorf("got %q, want %q", &out, want)
+	}
+}
 
 // session is a running fitz-up.
 type session struct {
@@ -49,7 +62,8 @@ func inScratch(run func() int) int {
 
 // build builds the programs once.
 var build = sync.OnceValue(func() error {
-	text, err := exec.Command("go", "build", "-o", bin+"/", "github.com/fitzwire/fitz/broker/cmd/fitzd", "github.com/fitzwire/fitz/tools/cmd/fitz", "github.com/fitzwire/fitz/tools/cmd/fitz-up").CombinedOutput()
+	text, err := exec.Command("go", "build", "-o", bin+"/", "github.com/fitzwire/fitz/broker/cmd/fitzd", "github.com/fitzwire/fitz/tools/cmd/fitz", "github.com/fitzwire/fitz/tools/cmd/fitz-up",
+		"github.com/fitzwire/fitz/sdk-templates/go/examples/shop").CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("build: %w: %s", err, text)
 	}
@@ -62,7 +76,7 @@ func startUp(t *testing.T, written ...string) *session {
 	if err := build(); err != nil {
 		t.Fatal(err)
 	}
-	s := &session{t: t, cmd: exec.Command(filepath.Join(bin, "fitz-up"), "--tcp", "127.0.0.1:0", "--http", "127.0.0.1:0", "--admin", "127.0.0.1:0")}
+	s := &session{t: t, cmd: exec.Command(filepath.Join(bin, "fitz-up"), "--tcp", "127.0.0.1:0", "--http", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--data-dir", t.TempDir())}
 	s.cmd.Dir, s.cmd.Stderr = "../../..", &s.stderr
 	s.cmd.Env = append(os.Environ(), languages.Variable+"="+strings.Join(written, ","))
 	out, err := s.cmd.StdoutPipe()
@@ -134,12 +148,39 @@ func (s *session) end() {
 	}
 }
 
-// The fleet survives kill -9 of a worker, which is told and stays away, and of the broker, which comes back at the same address; everything ends at
-// an interrupt.
+// awaitSale orders what fitz-up proposes, and waits until the shop has sold it into a log that has a rule of retention.
+func (s *session) awaitSale(address, admin string) {
+	s.t.Helper()
+	ctx, stop := context.WithTimeout(s.t.Context(), 2*time.Minute)
+	defer stop()
+	client, err := fitz.Connect(ctx, address)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer client.Close()
+	id, err := client.Queue().Send(ctx, "queue://shop/orders/tea", []byte("100"), nil)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	for _, err := range client.Stream().Follow("stream://shop/sales/tea", &fitz.ReadOptions{Types: []string{fmt.Sprint(id)}}).All(ctx) {
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		break
+	}
+	status, err := exec.Command(filepath.Join(bin, "fitz"), "status", "--json", "--admin", admin).CombinedOutput()
+	if err != nil || !strings.Contains(string(status), "stream://shop/sales/*") {
+		s.t.Errorf("no rule of retention: %v: %s", err, status)
+	}
+}
+
+// The fleet survives kill -9 of a worker, which is told and stays away, and of the broker, which comes back at the same address, as does the shop;
+// everything ends at an interrupt.
 func TestUp(t *testing.T) {
 	t.Parallel()
 	s := startUp(t)
-	page, err := http.Get(s.find(`live page +(http://\S+)`))
+	admin := s.find(`live page +(http://\S+)/`)
+	page, err := http.Get(admin)
 	if err != nil || page.Body.Close() != nil || !strings.HasPrefix(page.Header.Get("Content-Type"), "text/html") {
 		t.Fatalf("the live page: %v, %v", page, err)
 	}
@@ -167,6 +208,7 @@ func TestUp(t *testing.T) {
 			t.Fatalf("nobody holds it: %s", text)
 		}
 	}
+	s.awaitSale(address, admin)
 	s.end()
 	if number, err := strconv.Atoi(again); err != nil || syscall.Kill(number, 0) == nil {
 		t.Errorf("the broker runs on (%v)", err)
@@ -184,7 +226,7 @@ func TestUpLanguages(t *testing.T) {
 		if l.Name != languages.Go {
 			names = append(names, l.Name)
 			started = append(started, `^up +worker `+l.Name+` is process (\d+)$`)
-			working = append(working, "^(taken|moved) .* "+l.Name+"$")
+			working = append(working, "^joined +"+l.Name+"$")
 		}
 	}
 	if len(names) == 0 {
@@ -193,7 +235,7 @@ func TestUpLanguages(t *testing.T) {
 	s := startUp(t, names...)
 	processes := s.findAll(append(started, working...)...)
 	for i, name := range names {
-		s.find(settled)
+		s.find(`^spread \d+ workers, 60 of 60 held, [1-9].* settled$`) // each has a share
 		s.signal(processes[i], syscall.SIGKILL)
 		s.findAll(`^up +worker `+name+` ended \(signal: killed\); start another one: .* `+name+`$`, `^left +`+name+`$`)
 	}
