@@ -2914,6 +2914,90 @@
     put: |-
       c.clock.AfterFunc(max(expiry(m.sent, k.options.Reservation)-c.clock.Now(), 0), func() { if !fault("sdk.queue-handler-outlives-reservation") { cancel() } })
 
+- id: sdk.kv-scan-one-page
+  side: sdk
+  breaks: [K-33]
+  what: ends a scan with its first page
+  killed_by: [KV-SDK-PAGES]
+  edits:
+  - file: generated/go/fitz/kv.go
+    find: |-
+      if !reply.HasMore {
+    put: |-
+      if !reply.HasMore || fault("sdk.kv-scan-one-page") {
+
+- id: sdk.queue-delay-dropped
+  side: sdk
+  breaks: [Q-30]
+  what: sends a message without its delay
+  killed_by: [QUEUE-SDK-PLAIN]
+  edits:
+  - file: generated/go/fitz/queue.go
+    find: |-
+      HasDelay: delay > 0}
+    put: |-
+      HasDelay: delay > 0 && !fault("sdk.queue-delay-dropped")}
+
+- id: sdk.queue-late-messages-kept
+  side: sdk
+  breaks: [Q-31]
+  what: keeps the messages that come for a RESERVE which was given up
+  killed_by: [QUEUE-SDK-WAIT]
+  edits:
+  - file: generated/go/fitz/queue.go
+    find: |-
+      if late && reply.DecodeValue(value) == nil {
+    put: |-
+      if late && !fault("sdk.queue-late-messages-kept") && reply.DecodeValue(value) == nil {
+
+- id: sdk.queue-reserves-too-many
+  side: sdk
+  breaks: [Q-32]
+  what: reserves more messages than it has handlers free
+  killed_by: [QUEUE-SDK-CONSUME]
+  edits:
+  - file: generated/go/fitz/consumer.go
+    find: |-
+      terms := &ReceiveOptions{Count: k.options.Concurrency, Reservation: k.options.Reservation}
+    put: |-
+      terms := &ReceiveOptions{Count: k.options.Concurrency, Reservation: k.options.Reservation}; if fault("sdk.queue-reserves-too-many") { terms.Count++ }
+
+- id: sdk.queue-drain-returns-early
+  side: sdk
+  breaks: [Q-35]
+  what: returns from the drain of a consumer while handlers run
+  killed_by: [QUEUE-SDK-DRAIN]
+  edits:
+  - file: generated/go/fitz/consumer.go
+    find: |-
+      k.stop(nil)
+    put: |-
+      k.stop(nil); if fault("sdk.queue-drain-returns-early") { return nil }
+
+- id: sdk.stream-position-stays
+  side: sdk
+  breaks: [S-61]
+  what: leaves its position in front of offsets that are filtered
+  killed_by: [STREAM-SDK-FILTER]
+  edits:
+  - file: generated/go/fitz/reader.go
+    find: |-
+      r.position.Store(page.last + 1)
+    put: |-
+      if page.hasMore || !fault("sdk.stream-position-stays") { r.position.Store(page.last + 1) }
+
+- id: sdk.schedule-list-one-page
+  side: sdk
+  breaks: [H-20]
+  what: lists only the first page of definitions
+  killed_by: [SCHEDULE-SDK-PLAIN]
+  edits:
+  - file: generated/go/fitz/schedule.go
+    find: |-
+      if !reply.HasMore {
+    put: |-
+      if !reply.HasMore || fault("sdk.schedule-list-one-page") {
+
 - id: sdk.queue-failure-completed
   side: sdk
   breaks: [Q-34]
