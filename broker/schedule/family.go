@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
@@ -50,9 +51,10 @@ type family struct {
 	accepted     map[string]*change         // the last of a path that is not flushed
 	count, bytes int64                      // with those
 
-	served minute        // the last whose round has begun (H-12)
-	round  *round        // nil when that has ended
-	lookAt clock.Instant // at the wall clock
+	served   minute        // the last whose round has begun (H-12)
+	round    *round        // nil when that has ended
+	receiver uint64        // of the last single occurrence
+	lookAt   clock.Instant // at the wall clock
 }
 
 // round is the walk through the definitions in one minute.
@@ -225,7 +227,9 @@ func (f *family) deliver(def *definition) {
 	f.metrics.OccurrencesTotal.Inc()
 	message := func() domain.Message { return &wire.ScheduleNotify{ConcreteRoute: def.Route, Payload: def.Payload} }
 	if def.Mode == wire.ScheduleDeliveryModeSingle {
+		def.receiver = cmp.Or(def.receiver, f.receiver) // or new definitions would all go to one registration, minute after minute
 		f.NotifyOne(def.route, &def.receiver, message)
+		f.receiver = def.receiver
 	} else {
 		f.Notify(def.route, message)
 	}

@@ -374,7 +374,7 @@ func TestSingle(t *testing.T) {
 	}
 	next("a", "", "")
 	s.create(single("a"), single("b"))
-	next("b", "a", "")
+	next("", "a", "b")
 	equal(t, s.cancel("b"), 0)
 	next("", "", "a")
 	workers[0].Full = true
@@ -389,6 +389,19 @@ func TestSingle(t *testing.T) {
 	workers[0].Full, workers[1].Full = false, false
 	workers[2].End()
 	next("a", "", "")
+}
+
+// H-09
+func TestSingleDefinitionsAreSpread(t *testing.T) {
+	w := inMemory(t, nil)
+	w.session().create(single("a"), single("b"), single("c"), single("d"))
+	first, second := w.subscriber(every), w.subscriber(every)
+	w.nextMinute()
+	first.hears("a c")
+	second.hears("b d")
+	w.nextMinute()
+	first.hears("b d")
+	second.hears("a c")
 }
 
 // H-11
