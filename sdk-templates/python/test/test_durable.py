@@ -210,13 +210,15 @@ async def test_a_consumer_remembers_a_bounded_number_of_failures(
 
 
 async def test_a_cancelled_end_of_a_block_cancels_a_handler_once(broker: dict[str, str]) -> None:
-    jobs, running, cleaned = route("queue"), asyncio.Event(), asyncio.Event()
+    jobs = route("queue")
+    running, cleaning, cleaned = asyncio.Event(), asyncio.Event(), asyncio.Event()
 
     async def handle(_: QueueMessage) -> None:
         try:
             running.set()
             await asyncio.Event().wait()
         finally:
+            cleaning.set()
             await client.kv.get(route("kv"), "a")  # a second cancellation would end this
             cleaned.set()
 
@@ -227,6 +229,7 @@ async def test_a_cancelled_end_of_a_block_cancels_a_handler_once(broker: dict[st
         with pytest.raises(TimeoutError):
             async with asyncio.timeout(0), consumer:
                 pass
+        await cleaning.wait()
         await consumer.aclose()
         await consumer.wait()
         assert cleaned.is_set()
