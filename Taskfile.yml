@@ -282,10 +282,10 @@ tasks:
         vars: {CLI_ARGS: --clients 80 calm log pause kill-1s}
 
   soak:
-    desc: Half an hour of load and faults, in which fitzd must not grow and after which it must keep nothing; arguments after -- go to tools/cmd/soak
+    desc: Half an hour of load in all domains, kills and other faults, in which fitzd must not grow or lose anything and after which it must keep nothing; arguments after -- go to tools/cmd/soak
     cmds:
       - mkdir -p .task/soak
-      - go build -o .task/soak/ ./broker/cmd/fitzd ./tools/cmd/soak
+      - go build -o .task/soak/ ./broker/cmd/fitzd ./broker/cmd/fitzd-slow ./tools/cmd/soak
       - .task/soak/soak {{.CLI_ARGS}}
 
   conformance:

@@ -7,9 +7,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
@@ -17,27 +20,41 @@ import (
 	"github.com/fitzwire/fitz/tools/internal/scrape"
 )
 
+// A broker is one process of fitzd-slow.
 type broker struct {
 	cmd       *exec.Cmd
+	delays    io.Writer
+	data      string
 	addresses map[string]string
 }
 
-func startBroker(ctx context.Context) (*broker, error) {
-	const anyPort = "127.0.0.1:0"
+// dataDir returns the data directory within the folder of a run.
+func dataDir(folder string) string { return filepath.Join(folder, "data") }
+
+// program returns a command of the folder of this program.
+func program(name string, args ...string) (*exec.Cmd, error) {
 	self, err := os.Executable()
+	cmd := exec.Command(filepath.Join(filepath.Dir(self), name), args...)
+	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	cmd.Env = []string{} // GOMEMLIMIT would level the heap goal, and so hide a leak
+	return cmd, err
+}
+
+func startBroker(ctx context.Context, folder string) (_ *broker, err error) {
+	const anyPort = "127.0.0.1:0"
+	file := filepath.Join(folder, "addresses.json")
+	defer os.Remove(file)
+	b := &broker{data: dataDir(folder)}
+	b.cmd, err = program("fitzd-slow", "--tcp", anyPort, "--http", anyPort, "--admin", anyPort, "--addresses-file", file, "--log-level", "error",
+		"--data-dir", b.data, "--stream-retention", fmt.Sprint("stream://soak/**=bytes=", 2*kept*bodyBytes),
+		// With the defaults the store would still be filling its buffers when the run ends, and would hardly compact.
+		"--limit", "storage_memtable_bytes=1048576", "--limit", "storage_cache_bytes=2097152")
 	if err != nil {
 		return nil, err
 	}
-	dir, err := os.MkdirTemp("", "fitz-soak-")
-	if err != nil {
+	if b.delays, err = b.cmd.StdinPipe(); err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(dir)
-	file := filepath.Join(dir, "addresses.json")
-	b := &broker{cmd: exec.Command(filepath.Join(filepath.Dir(self), "fitzd"),
-		"--tcp", anyPort, "--http", anyPort, "--admin", anyPort, "--addresses-file", file, "--log-level", "error", "--storage", "memory")}
-	b.cmd.Stderr = os.Stderr
-	b.cmd.Env = []string{} // GOMEMLIMIT would level the heap goal, and so hide a leak
 	if err := b.cmd.Start(); err != nil {
 		return nil, err
 	}
@@ -55,21 +72,57 @@ func startBroker(ctx context.Context) (*broker, error) {
 }
 
 func (b *broker) read(ctx context.Context) (reading, error) {
-	return scrape.Sums(ctx, b.addresses[settings.ListenerAdmin.Name], append([]string{heap, goroutines, descriptors}, holdings...)...)
+	names := slices.Concat([]string{heap, resident, goroutines, descriptors, storeFiles}, holdings)
+	m, err := scrape.Sums(ctx, b.addresses[settings.ListenerAdmin.Name], names...)
+	if err != nil {
+		return nil, err
+	}
+	// The directory is measured, and not the metric of it, which knows nothing of files that the store has forgotten.
+	return m, filepath.Walk(b.data, func(_ string, info fs.FileInfo, err error) error {
+		if err == nil {
+			m[stored] += float64(info.Size())
+		} else if !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		return nil
+	})
 }
 
-// pause stops the process for a moment, after which it meets all that has piled up.
-func (b *broker) pause() error {
-	err := b.cmd.Process.Signal(syscall.SIGSTOP)
-	time.Sleep(500 * time.Millisecond)
-	return errors.Join(err, b.cmd.Process.Signal(syscall.SIGCONT))
+// delay makes every write and flush take so much longer.
+func (b *broker) delay(d time.Duration) error {
+	_, err := fmt.Fprintln(b.delays, d)
+	return err
 }
 
-// stop fails unless the broker ends in order.
+// kill fails when the broker has ended by itself.
+func (b *broker) kill() error {
+	err := b.cmd.Process.Kill()
+	if _ = b.cmd.Wait(); b.cmd.ProcessState.Exited() {
+		return fmt.Errorf("the broker has ended: %v", b.cmd.ProcessState)
+	}
+	return err
+}
+
+// stop fails unless the broker ends in order, or was killed before.
 func (b *broker) stop() error {
+	if b.cmd.ProcessState != nil {
+		return nil
+	}
 	defer time.AfterFunc(patience, func() { _ = b.cmd.Process.Kill() }).Stop()
 	if err := errors.Join(b.cmd.Process.Signal(syscall.SIGTERM), b.cmd.Wait()); err != nil {
-		return fmt.Errorf("fitzd: %w", err)
+		return fmt.Errorf("the broker: %w", err)
+	}
+	return nil
+}
+
+// checkData runs fitzd check.
+func checkData(folder string) error {
+	cmd, err := program("fitzd", "check", dataDir(folder))
+	if err == nil {
+		err = cmd.Run()
+	}
+	if err != nil {
+		return fmt.Errorf("fitzd check: %w", err)
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/coder/websocket"
@@ -22,19 +23,71 @@ import (
 
 // A client speaks the bare protocol. An SDK would hide by its retries what the soak looks for, and cannot misbehave.
 type client struct {
-	socket *net.TCPConn
-	in     *bufio.Reader
-	web    *websocket.Conn // nil on TCP
+	socket   *net.TCPConn
+	in       *bufio.Reader
+	web      *websocket.Conn   // nil on TCP
+	replies  chan codec.Record // closed when nothing more is read
+	readErr  error             // why
+	cutAfter int               // requests, after the last of which send returns errCut; 0: never
+
+	writing sync.Mutex
+	mute    bool // calls are not answered
 }
 
-func (c *client) upgrade(ctx context.Context) (err error) {
-	dial := func(context.Context, string, string) (net.Conn, error) { return c.socket, nil }
-	c.web, _, err = websocket.Dial(ctx, "ws://"+c.socket.RemoteAddr().String()+"/ws",
+var (
+	errGone = errors.New("the connection has ended")
+	errCut  = errors.New("the link is cut")
+)
+
+func gone(err error) error {
+	if err != nil {
+		return fmt.Errorf("%w: %w", errGone, err)
+	}
+	return nil
+}
+
+// dial connects. The connection is closed when ctx ends.
+func (c *client) dial(ctx context.Context, address string, web bool) error {
+	socket, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return gone(err)
+	}
+	context.AfterFunc(ctx, func() { _ = socket.Close() })
+	c.socket, c.in, c.replies = socket.(*net.TCPConn), bufio.NewReader(socket), make(chan codec.Record)
+	if !web {
+		return nil
+	}
+	dial := func(context.Context, string, string) (net.Conn, error) { return socket, nil }
+	c.web, _, err = websocket.Dial(ctx, "ws://"+address+"/ws",
 		&websocket.DialOptions{HTTPClient: &http.Client{Transport: &http.Transport{DialContext: dial}}})
 	if err == nil {
 		c.web.SetReadLimit(bounds.FrameSendMax)
 	}
-	return err
+	return gone(err)
+}
+
+// listen reads until the connection or ctx ends. What pushed does not take is a reply, and nothing is read until that is received.
+func (c *client) listen(ctx context.Context, pushed func(codec.Record) bool) {
+	defer close(c.replies)
+	for {
+		message, err := c.read()
+		if c.readErr = gone(err); err != nil {
+			return
+		}
+		record, _, err := codec.NextRecord(message)
+		if c.readErr = err; err != nil {
+			return
+		}
+		if pushed(record) {
+			continue
+		}
+		select {
+		case c.replies <- record:
+		case <-ctx.Done():
+			c.readErr = gone(ctx.Err())
+			return
+		}
+	}
 }
 
 func (c *client) greet() error {
@@ -47,15 +100,13 @@ func (c *client) greet() error {
 	return c.send(wire.TypeClientHello, &wire.ClientHello{Capabilities: wire.CapLifecycle | wire.CapLiveInventory})
 }
 
+// write sends a transport message. The caller holds the lock, or has silenced the client.
 func (c *client) write(message []byte) error {
-	if err := c.socket.SetDeadline(time.Now().Add(patience)); err != nil {
-		return err
-	}
 	if c.web != nil {
-		return c.web.Write(context.Background(), websocket.MessageBinary, message)
+		return gone(c.web.Write(context.Background(), websocket.MessageBinary, message))
 	}
 	_, err := c.socket.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(message))), message...))
-	return err
+	return gone(err)
 }
 
 func (c *client) read() (message []byte, err error) {
@@ -80,62 +131,45 @@ type (
 	decoder interface{ DecodeValue([]byte) error }
 )
 
-func (c *client) send(t wire.MessageType, request encoder) error {
-	value, err := request.AppendValue(nil)
-	if err != nil {
+// post sends a record, unless the client is silenced.
+func (c *client) post(t wire.MessageType, m encoder) error {
+	value, err := m.AppendValue(nil)
+	c.writing.Lock()
+	defer c.writing.Unlock()
+	if err != nil || c.mute {
 		return err
 	}
 	return c.write(codec.AppendRecord(nil, uint16(t), value))
 }
 
-// next passes over changes and returns the value of the next other record, which must have that type.
+func (c *client) silence() {
+	c.writing.Lock()
+	defer c.writing.Unlock()
+	c.mute = true
+}
+
+// send sends a request, and gives the broker its time to answer.
+func (c *client) send(t wire.MessageType, request encoder) error {
+	if err := c.socket.SetDeadline(time.Now().Add(patience)); err != nil {
+		return gone(err)
+	}
+	if err := c.post(t, request); err != nil {
+		return err
+	}
+	if c.cutAfter--; c.cutAfter == 0 {
+		return errCut
+	}
+	return nil
+}
+
+// next returns the value of the next reply, which must have that type.
 func (c *client) next(t wire.MessageType) ([]byte, error) {
-	for {
-		message, err := c.read()
-		if err != nil {
-			return nil, err
-		}
-		record, _, err := codec.NextRecord(message)
-		if err != nil || record.Type == uint16(t) {
-			return record.Value, err
-		}
-		if record.Type != uint16(wire.TypeLeaseChanged) {
-			return nil, fmt.Errorf("got %q, want type %d", message, t)
-		}
+	record, open := <-c.replies
+	if !open {
+		return nil, c.readErr
 	}
-}
-
-var errRefused = errors.New("refused")
-
-func (c *client) receive(t wire.MessageType, reply decoder) error {
-	value, err := c.next(t)
-	if err != nil {
-		return err
+	if record.Type != uint16(t) {
+		return nil, fmt.Errorf("got type %d with %q, want type %d", record.Type, record.Value, t)
 	}
-	if refusal, ok := wire.DecodeRefusal(value); ok {
-		return fmt.Errorf("request of type %d %w: %s", t, errRefused, refusal.Message)
-	}
-	return reply.DecodeValue(value)
-}
-
-func (c *client) call(t wire.MessageType, request encoder, reply decoder) error {
-	if err := c.send(t, request); err != nil {
-		return err
-	}
-	return c.receive(t, reply)
-}
-
-const owner = "soak"
-
-// acquire waits in line for a route and returns the token.
-func (c *client) acquire(route string, ttl time.Duration) (uint64, error) {
-	var reply wire.LeaseAcquireReply
-	err := c.call(wire.TypeLeaseAcquire, &wire.LeaseAcquireRequest{Route: route, OwnerID: owner, TTL: uint64(ttl.Seconds()), Wait: bounds.LeaseWaitSecsMax}, &reply)
-	if err == nil && reply.Kind == wire.LeaseGrantKindQueued {
-		err = c.receive(wire.TypeLeaseAcquire, &reply)
-	}
-	if err == nil && reply.Kind != wire.LeaseGrantKindAcquired {
-		err = fmt.Errorf("%s: a grant of kind %d", route, reply.Kind)
-	}
-	return reply.FencingToken, err
+	return record.Value, nil
 }

@@ -5,8 +5,9 @@ package main
 import (
 	"context"
 	"errors"
-	"io"
+	"math/rand/v2"
 	"os"
+	"syscall"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -16,29 +17,93 @@ import (
 // A fault is the last act of a session that holds its contested route. Then its socket is closed.
 type fault func(*session) error
 
-var faults = []fault{fallSilent, vanish, reset, breakOff, sendGarbage, abandon, stopReading}
+// A disturbance is one step of the faults of a run.
+type disturbance func(context.Context, *lifetime) error
 
-// disturb hands out one fault after the other, and pauses the broker after the last.
-func (s *soak) disturb(ctx context.Context) error {
-	for i := 0; sleep(ctx, s.faultEvery) == nil; i = (i + 1) % (len(faults) + 1) {
-		if i < len(faults) {
-			for range cap(s.faults) - len(s.faults) {
-				s.faults <- faults[i]
-			}
-		} else if err := s.broker.pause(); err != nil {
-			return err
-		}
+var disturbances = []disturbance{
+	hit(cutLink), slowDisk, hit(fallSilent), hit(vanish), hit(reset), hangingDisk,
+	hit(cutLink), hit(breakOff), hit(sendGarbage), pause, hit(abandon), hit(stopReading),
+}
+
+// disturb waits, and makes the next disturbance.
+func (l *lifetime) disturb(ctx context.Context) error {
+	if err := sleep(ctx, l.faultEvery); err != nil {
+		return err
 	}
-	return context.Cause(ctx)
+	l.disturbed++
+	return disturbances[(l.disturbed-1)%len(disturbances)](ctx, l)
+}
+
+// hit hands a fault to whichever sessions come next.
+func hit(f fault) disturbance {
+	return func(_ context.Context, l *lifetime) error {
+		for range cap(l.faults) - len(l.faults) {
+			l.faults <- f
+		}
+		return nil
+	}
+}
+
+const (
+	moment    = 500 * time.Millisecond
+	slowDelay = 50 * time.Millisecond
+	hangDelay = max(bounds.CommandDeadlineKVMs, bounds.CommandDeadlineStreamMs)*time.Millisecond + time.Second
+)
+
+// pause stops the broker for a moment, after which it meets all that has piled up.
+func pause(ctx context.Context, l *lifetime) error {
+	l.strain.begin()
+	defer l.strain.end()
+	process := l.broker.cmd.Process
+	return errors.Join(process.Signal(syscall.SIGSTOP), sleep(ctx, moment), process.Signal(syscall.SIGCONT))
+}
+
+func slowDisk(ctx context.Context, l *lifetime) error {
+	l.strain.begin()
+	defer l.strain.end()
+	return errors.Join(l.broker.delay(slowDelay), sleep(ctx, l.faultEvery), l.broker.delay(0))
+}
+
+// hangingDisk lets the writes of a moment take longer than the requests that wait for them may.
+func hangingDisk(ctx context.Context, l *lifetime) error {
+	l.strain.begin()
+	defer l.strain.end()
+	return errors.Join(l.broker.delay(hangDelay), sleep(ctx, moment), l.broker.delay(0), sleep(ctx, hangDelay))
+}
+
+// crash kills the broker while its disk is slow, so that it has much that is accepted and not written.
+func crash(ctx context.Context, l *lifetime) error {
+	if err := errors.Join(l.broker.delay(slowDelay), sleep(ctx, moment+rand.N(moment))); err != nil {
+		return err
+	}
+	l.killed.Store(true)
+	return l.broker.kill()
+}
+
+// cutLink ends the connection behind some request of an act, whose reply is on its way or waits for the disk.
+func cutLink(s *session) (err error) {
+	for s.cutAfter = 1 + rand.N(10); err == nil; {
+		err = s.act()
+	}
+	if !errors.Is(err, errCut) {
+		return err
+	}
+	if rand.N(2) == 0 {
+		return reset(s)
+	}
+	return nil
 }
 
 func vanish(*session) error { return nil }
 
-func reset(s *session) error { return s.socket.SetLinger(0) }
+func reset(s *session) error { return gone(s.socket.SetLinger(0)) }
 
 // fallSilent lets the contested lease expire, and waits until the broker ends the connection.
 func fallSilent(s *session) error {
-	if _, err := io.Copy(io.Discard, s.socket); errors.Is(err, os.ErrDeadlineExceeded) {
+	s.silence()
+	for range s.replies {
+	}
+	if errors.Is(s.readErr, os.ErrDeadlineExceeded) {
 		return errors.New("the broker keeps a connection that it must close")
 	}
 	return nil
@@ -50,28 +115,34 @@ func breakOff(s *session) error {
 	if s.web != nil {
 		part = []byte{0x82, 0x80 | 100, 0, 0, 0, 0, 0}
 	}
+	s.silence()
 	_, err := s.socket.Write(part)
-	return err
+	return gone(err)
 }
 
 func sendGarbage(s *session) error {
+	s.silence()
 	if err := s.write([]byte{0xff}); err != nil {
 		return err
 	}
 	return fallSilent(s)
 }
 
-// abandon leaves a listing and a waiter behind.
+// abandon leaves a listing, a read-only transaction and a waiter behind.
 func abandon(s *session) error {
-	return errors.Join(
-		s.call(wire.TypeLeaseList, &wire.LeaseListRequest{Selector: "lease://**", Limit: 1}, new(wire.LeaseListReply)),
-		s.call(wire.TypeLeaseAcquire, &wire.LeaseAcquireRequest{Route: s.own[0].Route, OwnerID: "other", TTL: 1, Wait: bounds.LeaseWaitSecsMax}, new(wire.LeaseAcquireReply)))
+	if err := s.call(wire.TypeLeaseList, &wire.LeaseListRequest{Selector: "lease://**", Limit: 1}, nil); err != nil {
+		return err
+	}
+	if err := s.call(wire.TypeKVBegin, &wire.KVBeginRequest{Route: s.route("kv"), Mode: wire.KVTxModeReadOnly}, nil); err != nil && !errors.Is(err, errExcused) {
+		return err
+	}
+	return s.call(wire.TypeLeaseAcquire, &wire.LeaseAcquireRequest{Route: s.own[0].Route, OwnerID: "other", TTL: 1, Wait: bounds.LeaseWaitSecsMax}, nil)
 }
 
 // stopReading asks for many pages and reads none.
 func stopReading(s *session) (err error) {
 	for i := 0; i < 2*bounds.SessionAnswerFramesMax && err == nil; i++ {
-		err = s.send(wire.TypeLeaseList, &wire.LeaseListRequest{Selector: s.area + "*"})
+		err = s.send(wire.TypeLeaseList, &wire.LeaseListRequest{Selector: s.area() + "*"})
 	}
 	time.Sleep(time.Second)
 	return err

@@ -1,20 +1,25 @@
 //go:build unix
 
-// Command soak keeps a fitzd process under load and faults, and fails when it grows, keeps something of its clients or gives a
-// route to two of them. docs/development/testing-contract.md describes load, faults and verdict.
+// Command soak keeps a broker under load in all domains and under faults. It fails when that grows, loses what it has acknowledged,
+// refuses without a reason, keeps something of its clients or gives a route to two of them.
+// docs/development/testing-contract.md describes load, faults and verdict.
 //
 //	soak [--minutes M] [--sessions N] [--leases N] [--changes N] [--fault-every DURATION]
 //
-// fitzd must be in the folder of this program.
+// fitzd and fitzd-slow must be in the folder of this program.
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
+	"math/rand/v2"
 	"os"
 	"os/signal"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -29,7 +34,7 @@ type plan struct {
 	sessions, leases, changes int
 }
 
-// period is the time in which each session makes its two changes.
+// period is the time in which each session makes its two changes and one act.
 func (p plan) period() time.Duration {
 	return 2 * time.Second * time.Duration(p.sessions) / time.Duration(p.changes)
 }
@@ -51,7 +56,7 @@ func main() {
 	minutes := flag.Float64("minutes", 30, "time under load")
 	flag.IntVar(&p.sessions, "sessions", 2_000, "sessions")
 	flag.IntVar(&p.leases, "leases", 100_000, "leases that are held and renewed")
-	flag.IntVar(&p.changes, "changes", 5_000, "grants and releases a second")
+	flag.IntVar(&p.changes, "changes", 2_000, "grants and releases a second; there are half as many acts in the other domains")
 	flag.DurationVar(&p.faultEvery, "fault-every", 3*time.Second, "time between faults")
 	flag.Parse()
 	p.duration = time.Duration(*minutes * float64(time.Minute))
@@ -66,80 +71,202 @@ func main() {
 	fmt.Println("soak: passed")
 }
 
-// A soak is what all sessions share.
+// A soak is what lasts over all lifetimes of the broker.
 type soak struct {
 	plan
-	broker          *broker
-	ledger          *ledger
-	faults          chan fault // for whichever sessions come next
-	changed, struck atomic.Int64
+	folder        string
+	groups        []*group
+	agendas       []agenda // by seat
+	mail          *mail
+	numbers       atomic.Uint64 // of sessions, messages and routes
+	done, excused tally
+	disturbed     int
 }
 
-func run(p plan) (err error) {
+// A tally counts by name.
+type tally struct {
+	mu     sync.Mutex
+	counts reading
+}
+
+func (t *tally) add(name string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.counts == nil {
+		t.counts = reading{}
+	}
+	t.counts[name]++
+}
+
+func (t *tally) read() reading {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return maps.Clone(t.counts)
+}
+
+func newSoak(p plan, folder string) *soak {
+	s := &soak{plan: p, folder: folder, mail: newMail()}
+	for seat := range p.sessions {
+		s.agendas = append(s.agendas, agenda{})
+		if seat%rivals == 0 {
+			s.groups = append(s.groups, &group{number: seat / rivals})
+		}
+	}
+	return s
+}
+
+// run kills the broker again and again for a third of the time. The rest is one lifetime, because a killed process forgets its leaks.
+func run(p plan) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	b, err := startBroker(ctx)
+	folder, err := os.MkdirTemp("", "fitz-soak-")
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, b.stop()) }()
-	before, err := b.read(ctx)
+	s := newSoak(p, folder)
+	for began, kills := time.Now(), 1; err == nil && time.Since(began) < p.duration/3; kills++ {
+		if err = s.live(ctx, (*lifetime).short); err == nil {
+			fmt.Printf("%8v kill %d\n", time.Since(began).Round(time.Second), kills)
+		}
+	}
+	if err == nil {
+		err = errors.Join(s.live(ctx, (*lifetime).long), checkData(folder))
+	}
+	excused := s.excused.read()
+	for _, what := range slices.Sorted(maps.Keys(excused)) {
+		fmt.Printf("%.0f times %s\n", excused[what], what)
+	}
+	if err != nil {
+		return fmt.Errorf("%w\nthe data stays in %s", err, dataDir(folder))
+	}
+	return os.RemoveAll(folder)
+}
+
+// A lifetime is what the sessions of one broker process share.
+type lifetime struct {
+	*soak
+	broker *broker
+	before reading // the first session
+	ledger *ledger
+	faults chan fault // for whichever sessions come next
+	strain activity   // of the broker as a whole
+	killed atomic.Bool
+	fail   context.CancelCauseFunc // ends the load
+}
+
+// live starts the broker, audits what it has found, and runs f.
+func (s *soak) live(ctx context.Context, f func(*lifetime, context.Context) error) (err error) {
+	l := &lifetime{soak: s, ledger: newLedger(), faults: make(chan fault, max(1, s.sessions/100))}
+	for _, g := range s.groups {
+		g.hit = activity{} // the kill has ended those faults
+	}
+	if l.broker, err = startBroker(ctx, s.folder); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, l.broker.stop()) }()
+	if l.before, err = l.broker.read(ctx); err != nil {
+		return err
+	}
+	if err := l.alone(ctx, audit); err != nil {
+		return fmt.Errorf("after a start: %w", err)
+	}
+	return f(l, ctx)
+}
+
+// short is a lifetime that ends with SIGKILL after a few disturbances.
+func (l *lifetime) short(ctx context.Context) error {
+	return l.load(ctx, func(ctx context.Context) error {
+		for range 1 + rand.N(3) {
+			if err := l.disturb(ctx); err != nil {
+				return err
+			}
+		}
+		l.strain.begin()
+		return crash(ctx, l)
+	})
+}
+
+// long is the lifetime whose trends and leftovers are judged.
+func (l *lifetime) long(ctx context.Context) error {
+	var samples []sample
+	err := l.load(ctx, func(ctx context.Context) (err error) {
+		var disturbing sync.WaitGroup
+		defer disturbing.Wait()
+		ctx, stop := context.WithCancel(ctx)
+		defer stop()
+		disturbing.Go(func() {
+			for ctx.Err() == nil {
+				if err := l.disturb(ctx); err != nil && ctx.Err() == nil {
+					l.fail(err)
+				}
+			}
+		})
+		samples, err = l.observe(ctx, 2*l.duration/3)
+		return err
+	})
 	if err != nil {
 		return err
 	}
-	s := &soak{plan: p, broker: b, ledger: newLedger(), faults: make(chan fault, max(1, p.sessions/100))}
-	samples, err := s.load(ctx)
-	if err != nil {
-		return err
+	verdict := judge(os.Stdout, l.plan, samples)
+	if err := l.alone(ctx, tidy); err != nil {
+		return errors.Join(verdict, fmt.Errorf("after the load: %w", err))
 	}
-	return errors.Join(judge(os.Stdout, p, samples), eventually(ctx, func() error {
-		after, err := b.read(ctx)
-		return errors.Join(err, leftovers(before, after))
+	return errors.Join(verdict, eventually(ctx, func() error {
+		after, err := l.broker.read(ctx)
+		return errors.Join(err, leftovers(l.before, after))
 	}))
 }
 
-// load runs sessions and faults, and returns when the last session has disconnected. The first error ends all.
-func (s *soak) load(ctx context.Context) ([]sample, error) {
+// load runs the sessions, and beside them f once they have their leases. It returns when the last one has disconnected. The first
+// error ends all.
+func (l *lifetime) load(ctx context.Context, f func(context.Context) error) error {
 	var running sync.WaitGroup
 	defer running.Wait()
-	ctx, fail := context.WithCancelCause(ctx)
-	defer fail(nil)
-	for id := range s.sessions {
-		running.Go(func() { fail(fmt.Errorf("session %d: %w", id, s.work(ctx, id))) })
+	ctx, l.fail = context.WithCancelCause(ctx)
+	defer l.fail(nil)
+	l.strain.begin()
+	for seat := range l.sessions {
+		running.Go(func() {
+			if err := l.work(ctx, seat); !errors.Is(err, errGone) || !l.killed.Load() {
+				l.fail(fmt.Errorf("seat %d: %w", seat, err))
+			}
+		})
 	}
-	if err := s.awaitLeases(ctx); err != nil {
-		return nil, err
+	err := l.await(ctx, held, func(n float64) bool { return n >= float64(l.leases) })
+	l.strain.end()
+	if err == nil {
+		err = f(ctx)
 	}
-	running.Go(func() { fail(s.disturb(ctx)) })
-	return s.observe(ctx)
+	return cmp.Or(context.Cause(ctx), err)
 }
 
-func (s *soak) awaitLeases(ctx context.Context) error {
+// await waits until a metric is good.
+func (l *lifetime) await(ctx context.Context, name string, good func(float64) bool) error {
 	return eventually(ctx, func() error {
-		m, err := s.broker.read(ctx)
-		if err == nil && m[held] < float64(s.leases) {
-			return fmt.Errorf("only %.0f leases were acquired", m[held])
+		m, err := l.broker.read(ctx)
+		if err == nil && !good(m[name]) {
+			return fmt.Errorf("%s stays at %.0f", name, m[name])
 		}
 		return err
 	})
 }
 
-func (s *soak) observe(ctx context.Context) (samples []sample, err error) {
+func (l *lifetime) observe(ctx context.Context, duration time.Duration) (samples []sample, err error) {
 	const wanted, printEvery = 300, 10
-	fmt.Println("    time  sessions    leases  goroutines  heap goal MB     changes  sessions hit")
-	for began := time.Now(); time.Since(began) < s.duration; {
-		if err := sleep(ctx, s.duration/wanted); err != nil {
+	fmt.Println("    time  sessions    leases  goroutines  heap goal MB  resident MB  data MB     changes  sessions hit")
+	for began := time.Now(); time.Since(began) < duration; {
+		if err := sleep(ctx, duration/wanted); err != nil {
 			return nil, err
 		}
-		m, err := s.broker.read(ctx)
+		m, err := l.broker.read(ctx)
 		if err != nil {
 			return nil, err
 		}
-		m[changed], m[struck] = float64(s.changed.Load()), float64(s.struck.Load())
+		maps.Copy(m, l.done.read())
 		samples = append(samples, sample{time.Since(began), m})
 		if len(samples)%printEvery == 0 {
-			fmt.Printf("%8v %9.0f %9.0f %11.0f %13.1f %11.0f %13.0f\n",
-				time.Since(began).Round(time.Second), m[sessions], m[held], m[goroutines], m[heap]/1e6, m[changed], m[struck])
+			fmt.Printf("%8v %9.0f %9.0f %11.0f %13.1f %12.1f %8.1f %11.0f %13.0f\n", time.Since(began).Round(time.Second),
+				m[sessions], m[held], m[goroutines], m[heap]/1e6, m[resident]/1e6, m[stored]/1e6, m[changed], m[struck])
 		}
 	}
 	return samples, nil

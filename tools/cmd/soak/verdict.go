@@ -16,20 +16,35 @@ type reading map[string]float64
 const (
 	// heap is the goal of the collector: about twice what was live at the last collection, without the sawtooth of what is allocated.
 	heap        = "go_memstats_next_gc_bytes"
+	resident    = "process_resident_memory_bytes" // has what the engine of the store keeps beside the heap
 	goroutines  = "go_goroutines"
 	descriptors = "process_open_fds"
 	sessions    = "fitz_sessions"
 	held        = "fitz_lease_held"
+	connections = "fitz_connections"
+	queued      = "fitz_queue_messages"
+	storeFiles  = "fitz_storage_files"
+	stored      = "data directory"
+	published   = "notices"
+	echoes      = "notices that reach their publisher"
+	occurrences = "occurrences"
 	changed     = "changes"
 	struck      = "faults"
 )
 
-// holdings are zero in a broker without clients.
+// holdings are zero in a broker without clients, messages and schedules.
 var holdings = []string{
-	sessions, "fitz_connections", "fitz_sessions_preauth", "fitz_sessions_paused", "fitz_sessions_retained",
+	sessions, connections, "fitz_sessions_preauth", "fitz_sessions_paused", "fitz_sessions_retained",
 	"fitz_outbound_queue_bytes", "fitz_receive_buffer_bytes",
 	held, "fitz_lease_waiters", "fitz_lease_subscriptions", "fitz_lease_list_snapshots", "fitz_lease_charged_bytes",
 	"fitz_lease_fanout_jobs", "fitz_lease_mailbox_commands", "fitz_lease_mailbox_bytes",
+	"fitz_notice_subscriptions", "fitz_notice_charged_bytes", "fitz_notice_fanout_jobs", "fitz_notice_mailbox_commands", "fitz_notice_mailbox_bytes",
+	"fitz_rpc_workers", "fitz_rpc_free_credit", "fitz_rpc_waiting_calls", "fitz_rpc_running_calls",
+	"fitz_storage_pending_bytes", "fitz_storage_oldest_snapshot_seconds",
+	"fitz_kv_subscriptions", "fitz_kv_transactions", "fitz_kv_transaction_bytes",
+	"fitz_queue_subscriptions", queued, "fitz_queue_parked",
+	"fitz_stream_subscriptions", "fitz_stream_append_sessions", "fitz_stream_waiting_readers", "fitz_stream_retention_backlog",
+	"fitz_schedule_subscriptions", "fitz_schedule_definitions",
 }
 
 type sample struct {
@@ -39,13 +54,16 @@ type sample struct {
 
 const (
 	heapGrowthMax      = 10  // percent
+	residentGrowthMax  = 20  // percent
+	storedGrowthMax    = 25  // percent
 	goroutineGrowthMax = 2   // percent
 	loadMin            = 0.9 // of the plan: a broker that was spared proves nothing
+	actsMin            = 0.8 // of the plan: only successes count, and faults take some
 	samplesMin         = 30
 	scrapeGoroutines   = 3 // come and go with a request for the metrics
 )
 
-// judge prints its findings, and returns those that fail. The first third of a run is left out: tables and buffers grow in it.
+// judge prints its findings, and returns those that fail. The first third of a lifetime is left out: tables and buffers grow in it.
 func judge(w io.Writer, p plan, samples []sample) (err error) {
 	if len(samples) < samplesMin {
 		return fmt.Errorf("%d samples are too few for a slope", len(samples))
@@ -64,12 +82,22 @@ func judge(w io.Writer, p plan, samples []sample) (err error) {
 		check(got >= least, "%s: %.0f, at least %.0f", what, got, least)
 	}
 	first, last := samples[0], samples[len(samples)-1]
+	span := last.at - first.at
+	count := func(name string) float64 { return last.reading[name] - first.reading[name] }
 	level("heap", growth(samples, heap), heapGrowthMax)
+	level("resident memory", growth(samples, resident), residentGrowthMax)
+	level(stored, growth(samples, stored), storedGrowthMax)
 	level("goroutines", growth(samples, goroutines), goroutineGrowthMax)
 	enough("sessions", typical(samples, sessions), loadMin*float64(p.sessions))
 	enough("leases", typical(samples, held), loadMin*float64(p.leases))
-	enough("changes a second", (last.reading[changed]-first.reading[changed])/(last.at-first.at).Seconds(), loadMin*float64(p.changes))
-	enough("hit by faults", last.reading[struck]-first.reading[struck], 1)
+	enough("changes a second", count(changed)/span.Seconds(), loadMin*float64(p.changes))
+	for _, a := range acts {
+		enough(a.name+" a second", count(a.name)/span.Seconds(), actsMin*float64(p.changes/2)/float64(len(acts)))
+	}
+	enough(echoes, count(echoes), loadMin*count(published))
+	minutes := max(span-aftermath, 0) / time.Minute // that have surely begun and been served
+	enough(occurrences, count(occurrences), actsMin*float64(p.sessions)*float64(minutes))
+	enough("hit by faults", count(struck), 1)
 	return err
 }
 
@@ -98,9 +126,9 @@ func median(values []float64) float64 {
 	return values[len(values)/2]
 }
 
-// leftovers compares a broker after its last client with the same one before its first.
+// leftovers compares a broker after its last client with the same one before its first. The store may keep its files open.
 func leftovers(before, after reading) (err error) {
-	most := reading{goroutines: before[goroutines] + scrapeGoroutines, descriptors: before[descriptors]}
+	most := reading{goroutines: before[goroutines] + scrapeGoroutines, descriptors: before[descriptors] + after[storeFiles]}
 	for _, name := range append([]string{goroutines, descriptors}, holdings...) {
 		if after[name] > most[name] || after[name] < 0 {
 			err = errors.Join(err, fmt.Errorf("%s is %.0f after the last disconnect, and was %.0f at the start", name, after[name], before[name]))

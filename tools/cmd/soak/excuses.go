@@ -1,0 +1,112 @@
+//go:build unix
+
+package main
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// An excuse is a situation in which the reference lets the broker refuse a request.
+type excuse struct {
+	situation string
+	holds     func(s *session, asked, now time.Time) bool
+	refusals  refusals
+}
+
+// refusals are codes by request.
+type refusals map[wire.MessageType][]wire.Code
+
+// excuses has every error that a session may get. Any other fails the soak.
+var excuses = []excuse{
+	{"a rival writes (K-02, S-10)", rivalWrites, refusals{
+		wire.TypeKVBegin:     {wire.CodeKVIsolationConflict},
+		wire.TypeStreamBegin: {wire.CodeStreamSessionAlreadyActive},
+	}},
+	{"the deadline of KV has passed (E-11)", late(bounds.CommandDeadlineKVMs), refusals{
+		wire.TypeKVBegin:  {wire.CodeKVBusy},
+		wire.TypeKVCommit: {wire.CodeKVBackendError},
+	}},
+	{"the deadline of streams has passed (E-11)", late(bounds.CommandDeadlineStreamMs), refusals{
+		wire.TypeStreamBegin:  {wire.CodeStreamBusy},
+		wire.TypeStreamCommit: {wire.CodeStreamBackendError},
+		wire.TypeStreamRead:   {wire.CodeStreamBusy},
+	}},
+	{"the deadline of schedules has passed (E-11)", late(bounds.CommandDeadlineControlMs), refusals{
+		wire.TypeScheduleCreate: {wire.CodeScheduleBackendError, wire.CodeScheduleTimeout},
+		wire.TypeScheduleCancel: {wire.CodeScheduleBackendError, wire.CodeScheduleTimeout},
+	}},
+	{"its time can be over (Q-21, L-98)", expired, refusals{
+		wire.TypeQueueComplete: {wire.CodeQueueInflightExpired, wire.CodeQueueMessageNotFound},
+		wire.TypeLeaseRelease:  {wire.CodeLeaseNotFound, wire.CodeLeaseExpired},
+	}},
+	{"a fault has hit a worker (P-13, P-21)", rivalHit, refusals{
+		wire.TypeRPCCall: {wire.CodeRPCWorkerNotFound, wire.CodeRPCTimeout},
+	}},
+}
+
+// aftermath is how long the broker may need to notice a fault, or to catch up after it.
+const aftermath = 5 * time.Second
+
+func rivalHit(s *session, asked, _ time.Time) bool { return s.hit.since(asked.Add(-aftermath), 0) }
+
+// rivalWrites also holds for a rival whose link was cut in its transaction.
+func rivalWrites(s *session, asked, now time.Time) bool {
+	return s.writers.since(asked, 1) || rivalHit(s, asked, now)
+}
+
+// late holds when a request has taken its deadline, and the soak has given the broker a reason.
+func late(deadlineMs time.Duration) func(*session, time.Time, time.Time) bool {
+	return func(s *session, asked, now time.Time) bool {
+		return now.Sub(asked) >= deadlineMs*time.Millisecond && s.strain.since(asked.Add(-aftermath), 0)
+	}
+}
+
+func expired(s *session, _, now time.Time) bool { return now.After(s.expiry) }
+
+// errExcused ends what a session was doing, and nothing else.
+var errExcused = errors.New("refused for a reason")
+
+// refused returns errExcused and counts that, or the error that fails the soak.
+func (s *session) refused(t wire.MessageType, r wire.Refusal, asked, now time.Time) error {
+	for _, e := range excuses {
+		if slices.Contains(e.refusals[t], r.Code) && e.holds(s, asked, now) {
+			s.excused.add(fmt.Sprintf("%v, where %s", r.Code, e.situation))
+			return errExcused
+		}
+	}
+	return fmt.Errorf("a request of type %d is refused after %v, and nothing explains it: %v: %s", t, now.Sub(asked), r.Code, r.Message)
+}
+
+// An activity knows how many take part in something, and when the last one has left.
+type activity struct {
+	mu      sync.Mutex
+	running int
+	ended   time.Time
+}
+
+func (a *activity) begin() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.running++
+}
+
+func (a *activity) end() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.running--
+	a.ended = time.Now()
+}
+
+// since reports whether one has taken part at or after a time, not counting so many that still do.
+func (a *activity) since(t time.Time, except int) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.running > except || !a.ended.Before(t)
+}
