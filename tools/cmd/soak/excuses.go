@@ -42,9 +42,9 @@ var excuses = []excuse{
 		wire.TypeScheduleCreate: {wire.CodeScheduleBackendError, wire.CodeScheduleTimeout},
 		wire.TypeScheduleCancel: {wire.CodeScheduleBackendError, wire.CodeScheduleTimeout},
 	}},
-	{"its time can be over (Q-21, L-98)", expired, refusals{
+	{"its time can be over (Q-21, L-42)", expired, refusals{
 		wire.TypeQueueComplete: {wire.CodeQueueInflightExpired, wire.CodeQueueMessageNotFound},
-		wire.TypeLeaseRelease:  {wire.CodeLeaseNotFound, wire.CodeLeaseExpired},
+		wire.TypeLeaseRelease:  {wire.CodeLeaseNotFound},
 	}},
 	{"a fault has hit a worker (P-13, P-21)", rivalHit, refusals{
 		wire.TypeRPCCall: {wire.CodeRPCWorkerNotFound, wire.CodeRPCTimeout},
