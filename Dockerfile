@@ -17,7 +17,8 @@ WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-RUN go run ./tools/cmd/fitz-release build --target "$TARGETOS/$TARGETARCH" --commit "$COMMIT" --out /out && mkdir /out/state
+RUN go run ./tools/cmd/fitz-release build --target "$TARGETOS/$TARGETARCH" --commit "$COMMIT" --out /out
+RUN mkdir /out/state
 
 FROM scratch
 ARG COMMIT=unknown
