@@ -1,5 +1,5 @@
 #![cfg_attr(any(doc, doctest), doc = include_str!("../README.md"))]
-#![cfg_attr(not(any(doc, doctest)), doc = "Client of the Fitz lease broker.")]
+#![cfg_attr(not(any(doc, doctest)), doc = "Client of the Fitz broker.")]
 
 mod acquire;
 mod address;

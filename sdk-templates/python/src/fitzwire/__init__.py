@@ -1,4 +1,4 @@
-"""Client of the Fitz lease broker: leases that renew themselves, listings, and a live inventory."""
+"""Client of the Fitz broker: leases, notices, calls, KV, queues, streams and schedules."""
 
 import logging
 
