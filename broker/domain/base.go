@@ -49,6 +49,7 @@ type event struct {
 	wraps       bool    // it goes on with the registrations up to that
 }
 
+//lint:ignore U1000 it is called through the constraint of Durable, which staticcheck does not follow
 func (b *Base) base() *Base { return b }
 
 func (b *Base) init(d *Shared, number uint32, turns Turns) {

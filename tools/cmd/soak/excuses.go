@@ -62,9 +62,9 @@ func rivalWrites(s *session, asked, now time.Time) bool {
 }
 
 // late holds when a request has taken its deadline, and the soak has given the broker a reason.
-func late(deadlineMs time.Duration) func(*session, time.Time, time.Time) bool {
+func late(deadlineMs int64) func(*session, time.Time, time.Time) bool {
 	return func(s *session, asked, now time.Time) bool {
-		return now.Sub(asked) >= deadlineMs*time.Millisecond && s.strain.since(asked.Add(-aftermath), 0)
+		return now.Sub(asked) >= time.Duration(deadlineMs)*time.Millisecond && s.strain.since(asked.Add(-aftermath), 0)
 	}
 }
 
