@@ -724,7 +724,7 @@ clauses:
   ST-03: {proof: [{scenario: queue/QUEUE-RESTART}, {scenario: stream/STREAM-RESTART}, {scenario: storage/STORAGE-KILL}, {test: broker/store TestPowerCut}, {test: broker/store TestBufferedChangesAreFlushedInTime}, {test: broker/cmd/fitzd TestKilled}]}
   ST-04: {proof: [{scenario: storage/STORAGE-PIPELINE}, {test: broker/store TestLinearizable}, {test: broker/kv TestBeginWaitsForTheCommit}]}
   ST-05: {proof: [{test: broker/cmd/fitzd TestFailingDisk}, {test: broker/store TestFlippedBit}]}
-  ST-06: {proof: [{scenario: storage/STORAGE-FULL}, {test: broker/store TestReserve}, {test: broker/cmd/fitzd TestDiskFillsAndRecovers}]}
+  ST-06: {proof: [{scenario: storage/STORAGE-FULL}, {test: broker/store TestReserve}, {test: broker/store TestRemovalsLeaveTheReserve}, {test: broker/cmd/fitzd TestDiskFillsAndRecovers}]}
   ST-07: {proof: [{test: broker/cmd/fitzd TestOneOwner}, {test: broker/store TestFlippedBit}, {test: broker/store TestMissingFile}, {test: broker/store TestOtherVersion}]}
   ST-08: {proof: [{scenario: storage/STORAGE-MEMORY}, {test: broker/store TestModelInMemory}, {test: broker/cmd/fitzd TestNoWritableDirectory}, {test: broker/config TestStorageSettings}]}
   # stream.md

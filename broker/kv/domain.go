@@ -113,6 +113,9 @@ func (d *Domain) Commit(s peer.Session, call peer.Call, req wire.KVCommitRequest
 			t.persistence = req.Ext.Persistence
 		}
 		batch, reason := t.batch(), d.Store.Refusal(t.need)
+		if reason == "" && t.need == store.Removing && d.Store.Refusal(store.Adding) != "" {
+			batch = t.narrowed(batch)
+		}
 		t.family.Do(func() {
 			if reason != "" {
 				t.family.rollBack(t, refused)

@@ -156,3 +156,26 @@ func (t *transaction) batch() store.Batch {
 	}
 	return batch
 }
+
+// narrowed returns what a batch of removals does to the committed keys. The store writes a removal like a pair and keeps it as long as an
+// older snapshot, so that those of absent keys could use up the reserve (ST-06).
+func (t *transaction) narrowed(removals store.Batch) (batch store.Batch) {
+	for _, op := range removals {
+		if op.Verb == store.Delete {
+			if _, found := t.committed.Get(op.Key); found {
+				batch.Delete(op.Key)
+			}
+		} else if first := t.firstKey(op.Key, op.Value, false); first != nil {
+			batch.DeleteRange(first, append(t.firstKey(op.Key, op.Value, true), 0))
+		}
+	}
+	return batch
+}
+
+// firstKey returns the committed key with which a scan begins, or nil.
+func (t *transaction) firstKey(low, high []byte, reverse bool) []byte {
+	for key := range t.committed.Scan(low, high, reverse) {
+		return bytes.Clone(key)
+	}
+	return nil
+}

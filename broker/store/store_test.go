@@ -2,6 +2,7 @@ package store_test
 
 import (
 	"runtime"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -169,6 +170,39 @@ func TestReserve(t *testing.T) {
 	w.Fill(false)
 	w.Advance(time.Second)
 	c.expect(0, wire.TypeQueueEnqueue, enqueue(1), nil)
+}
+
+// ST-06: on a full disk a removal writes no more than the keys that it removes.
+func TestRemovalsLeaveTheReserve(t *testing.T) {
+	w := storetest.New(t, storetest.Options{})
+	c, long := client{t, w.Session()}, strings.Repeat("x", 10_000)
+	tx := c.begin(wire.KVTxModeReadWrite)
+	for _, key := range []string{"a", "b", "c", "d", "e", "f"} {
+		c.expect(0, wire.TypeKVPut, &wire.KVPutRequest{Tx: tx, Route: kvRoute, Key: []byte(key)}, nil)
+	}
+	c.expect(0, wire.TypeKVCommit, commit(tx), nil)
+	w.Fill(true)
+	w.Advance(time.Second)
+
+	tx = c.begin(wire.KVTxModeReadWrite)
+	for _, key := range []string{"f", long} {
+		c.expect(0, wire.TypeKVDelete, &wire.KVDeleteRequest{Tx: tx, Route: kvRoute, Key: []byte(key)}, nil)
+	}
+	for start, end := range map[string]string{"a" + long: "d" + long, "y" + long: "z" + long} {
+		c.expect(0, wire.TypeKVDeleteRange, &wire.KVDeleteRangeRequest{Tx: tx, Route: kvRoute, Start: []byte(start), End: []byte(end)}, nil)
+	}
+	w.Stall()
+	committed := c.Send(wire.TypeKVCommit, commit(tx))
+	w.Store.Sample()
+	if bytes := w.Metric("fitz_storage_pending_bytes"); bytes == 0 || bytes >= float64(len(long)) {
+		t.Errorf("removing four short keys writes %v bytes", bytes)
+	}
+	w.Resume()
+	var left wire.KVScanReply
+	c.expect(0, wire.TypeKVScan, &wire.KVScanRequest{Tx: c.begin(wire.KVTxModeReadOnly), Route: kvRoute}, &left)
+	if code := committed.Result(nil); code != 0 || len(left.Pairs) != 2 || string(left.Pairs[0].Key)+string(left.Pairs[1].Key) != "ae" {
+		t.Errorf("COMMIT has the result %v and leaves %q", code, left.Pairs)
+	}
 }
 
 // What waits for a stalled disk is bounded in bytes and in number.
