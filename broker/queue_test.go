@@ -212,6 +212,14 @@ func TestOperatorChangesAQueue(t *testing.T) {
 			t.Errorf("%s: %+v", query, failure)
 		}
 	}
+	for _, path := range []string{ // what seems to limit a change is not ignored
+		settings.AdminPathQueuePurge + named + "&dry_run=true",
+		settings.AdminPathQueuePurge + named + "&ids=1",
+		settings.AdminPathDeadDrop + named + "&ids=all&dry_run=true",
+		settings.AdminPathDeadRetry + named + "&ids=all&ids=1",
+	} {
+		ask(http.MethodPost, path, markAdmin, http.StatusBadRequest, &adminapi.Failure{})
+	}
 	change(settings.AdminPathDeadRetry+named+"&ids="+dead.Messages[0].ID+","+dead.Messages[2].ID+",999999", 2)
 	holds(adminapi.Queue{Ready: 3, Delayed: 1, Reserved: 1, Dead: 2})
 	change(settings.AdminPathDeadDrop+named+"&ids=all", 2)

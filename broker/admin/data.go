@@ -48,10 +48,10 @@ func (o Options) dataPages() map[string]http.Handler {
 		settings.AdminPathDeadLetters: listPage[adminapi.DeadLetter]{"messages", "selector", storageUnavailable, &route.Queue, o.DeadLetters},
 		settings.AdminPathStreams:     listPage[adminapi.Stream]{"streams", "selector", storageUnavailable, &route.Stream, o.Streams},
 		settings.AdminPathSchedules:   listPage[adminapi.Schedule]{"schedules", "selector", storageUnavailable, &route.Schedule, o.Schedules},
-		settings.AdminPathDeadRetry:   changePage{o.Log, o.RetryDead.run},
-		settings.AdminPathDeadDrop:    changePage{o.Log, o.DropDead.run},
-		settings.AdminPathQueuePurge:  changePage{o.Log, o.purge},
-		settings.AdminPathStreamDrop:  changePage{o.Log, o.dropRecords},
+		settings.AdminPathDeadRetry:   changePage{o.Log, o.RetryDead.run, []string{"route", "ids"}},
+		settings.AdminPathDeadDrop:    changePage{o.Log, o.DropDead.run, []string{"route", "ids"}},
+		settings.AdminPathQueuePurge:  changePage{o.Log, o.purge, []string{"route"}},
+		settings.AdminPathStreamDrop:  changePage{o.Log, o.dropRecords, []string{"selector", "before", "dry_run"}},
 	}
 }
 
@@ -82,12 +82,19 @@ func positive(query url.Values, name string) (uint32, *mistake) {
 type changePage struct {
 	log *slog.Logger
 	run func(ctx context.Context, family uint32, query url.Values) (adminapi.Changed, error)
+	// parameters are those beside family.
+	parameters []string
 }
 
 func (p changePage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	query, err := url.ParseQuery(r.URL.RawQuery)
 	family, wrong := positive(query, "family")
-	if err != nil { // the part that cannot be read may be the one that limits the change
+	for name, values := range query {
+		if len(values) > 1 || name != "family" && !slices.Contains(p.parameters, name) {
+			err = fmt.Errorf("the parameter %q is unknown or given twice", name)
+		}
+	}
+	if err != nil { // the part that is not understood may be the one that limits the change, such as dry_run
 		wrong = &mistake{"query", err}
 	}
 	if wrong != nil {
@@ -133,11 +140,6 @@ func (d Data) purge(ctx context.Context, family uint32, query url.Values) (admin
 }
 
 func (d Data) dropRecords(ctx context.Context, family uint32, query url.Values) (adminapi.Changed, error) {
-	for name, values := range query { // a slip in dry_run must not remove records
-		if len(values) > 1 || !slices.Contains([]string{"family", "selector", "before", "dry_run"}, name) {
-			return adminapi.Changed{}, &mistake{"query", fmt.Errorf("the parameter %q is unknown or given twice", name)}
-		}
-	}
 	sel, err := route.Stream.ParseSelector(query.Get("selector"))
 	if err != nil {
 		return adminapi.Changed{}, &mistake{"selector", err}
