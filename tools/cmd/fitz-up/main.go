@@ -315,14 +315,15 @@ A shop uses all seven domains (docs/guides/a-small-system.md), and a fleet share
 		fmt.Fprintf(s.out, "  %-6s process %d\n", w.name, w.pid())
 	}
 	fmt.Fprintf(s.out, `
-Open the live page, and try in another terminal, after export FITZ_URL=fitz://%[1]s
+Open the live page, and try in another terminal:
+  export FITZ_URL=fitz://%[1]s FITZ_ADMIN_URL=http://%[5]s
   %[2]s queue send queue://shop/orders/tea 100   # an order; the tab Notices reports its sale
   %[2]s kv watch kv://shop/office/books          # the books of the shop, as they change
   kill -9 %-39[3]d   # a worker dies and stays away; the others take what it held
   kill -9 %-39[4]d   # the broker dies and is started again; no order is lost
 
 Ctrl-C stops everything. What happens in the fleet:
-`, s.at.TCP, s.fitzName(), s.workers[0].pid(), s.broker.pid())
+`, s.at.TCP, s.fitzName(), s.workers[0].pid(), s.broker.pid(), s.at.Admin)
 }
 
 // process is one child in its own process group, so that a terminal's interrupt reaches only this command, which then

@@ -186,6 +186,11 @@ func TestUp(t *testing.T) {
 	}
 	address := s.find(`TCP +(fitz://\S+)`)
 	worker := s.find(`^  ada +process (\d+)$`)
+	list := exec.Command(filepath.Join(filepath.Dir(s.cmd.Path), "fitz"), "queue", "ls")
+	list.Env = strings.Fields(s.find(`^  export (.*)$`))
+	if text, err := list.CombinedOutput(); err != nil {
+		t.Errorf("with %v: %v: %s", list.Env, err, text)
+	}
 	broker := s.find(`kill -9 (\d+) .*broker dies`)
 	s.find(`^joined +ada$`) // a fleet can be settled before its last worker has come
 	s.find(settled)
