@@ -62,10 +62,6 @@ var tokenRemedy = fmt.Sprintf("broker and command need the same secret: make one
 
 // run runs a command that reads or changes data through the admin interface.
 func (c *admin) run(a *app, f func(context.Context, *asker) error) error {
-	if c.URL == "" && a.url != fitz.DefaultURL { // the default may be that of another broker, with the same routes
-		return usage("this command uses the admin interface, whose address does not follow from --url or %s: give --admin or set %s",
-			fitz.EnvURL, fitz.EnvAdminURL)
-	}
 	k, err := c.asker(a)
 	if err != nil {
 		return err
@@ -87,6 +83,10 @@ type asker struct {
 }
 
 func (c *admin) asker(a *app) (*asker, error) {
+	if c.URL == "" && a.url != fitz.DefaultURL { // the default may be that of another broker, with the same routes
+		return nil, usage("this command uses the admin interface, whose address does not follow from --url or %s: give --admin or set %s",
+			fitz.EnvURL, fitz.EnvAdminURL)
+	}
 	address, err := url.Parse(cmp.Or(c.URL, defaultAdminURL)) // an empty variable counts as not set
 	if err != nil || address.Host == "" || address.Scheme != "http" && address.Scheme != "https" {
 		return nil, usage("--admin: %s is no address such as %s", display.Text(c.URL), defaultAdminURL)

@@ -16,12 +16,15 @@ import (
 )
 
 // bytesArg is an argument that need not be UTF-8. The parser would mend a string.
-type bytesArg struct{ value string }
+type bytesArg struct {
+	value string
+	given bool
+}
 
 // Decode is part of kong.MapperValue.
 func (b *bytesArg) Decode(ctx *kong.DecodeContext) error {
 	token, err := ctx.Scan.PopValue("text")
-	b.value = fmt.Sprint(token.Value)
+	b.value, b.given = fmt.Sprint(token.Value), true
 	return err
 }
 

@@ -82,7 +82,7 @@ func (c *kvGetCmd) Run(a *app) error {
 
 type kvPutCmd struct {
 	Args     keyArgs  `embed:""`
-	Value    bytesArg `arg:"" optional:"" help:"The value, or - for standard input. Without it the value is empty."`
+	Value    bytesArg `arg:"" help:"The value, or - for standard input."`
 	Encoding encoding `embed:""`
 }
 

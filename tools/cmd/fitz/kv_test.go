@@ -29,7 +29,7 @@ func TestKeys(t *testing.T) {
 		step{line: "kv insert kv://r/a/k a 1"},
 		step{line: "kv insert kv://r/a/k a 2", code: exitFailure, message: "kv.key_exists"},
 		step{line: "kv put kv://r/a/k -- -b -1"},
-		step{line: "kv put kv://r/a/k ab"},
+		step{line: "kv put kv://r/a/k ab "},
 		step{line: "kv put kv://r/a/k \xff -", input: everyByte},
 		step{line: "kv get kv://r/a/k \xff --raw", out: everyByte},
 		step{line: "kv put kv://r/a/k /w== - --base64", input: "AP8K\nIA==\n"},

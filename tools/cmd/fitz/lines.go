@@ -110,7 +110,7 @@ type lineStore func(ctx context.Context, bodies [][]byte, unsure bool) (int, err
 
 // bodies are the arguments of a command that stores one body, or one for each line.
 type bodies struct {
-	Body     bytesArg `arg:"" optional:"" help:"The body, or - for standard input. Without it the body is empty."`
+	Body     bytesArg `arg:"" optional:"" help:"The body, or - for standard input. Only --lines does without it."`
 	Lines    bool     `help:"Each line of standard input is a body."`
 	Encoding encoding `embed:""`
 }
@@ -124,6 +124,9 @@ func (b *bodies) store(a *app, most int, begin func(*fitz.Client) lineStore) err
 		return a.read(func(ctx context.Context, client *fitz.Client) error {
 			return a.storeLines(ctx, b.Encoding, most, begin(client))
 		})
+	}
+	if !b.Body.given { // an empty one would take the place of what waits in a pipe
+		return usage("give a body, - for standard input, or --lines for each line of it")
 	}
 	body, err := a.body("body", b.Body, b.Encoding, most)
 	if err != nil {

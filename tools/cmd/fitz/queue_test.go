@@ -50,7 +50,7 @@ func TestLinesAreSentAgain(t *testing.T) {
 	sender.write(numbers(1, 3))
 	sender.messages.line("fitz: line 1: trying again")
 	sender.messages.line("fitz: line 3: trying again")
-	s.steps(step{line: "queue send queue://r/a/k", code: exitUnavailable, message: "queue.full"}, step{line: "queue receive queue://r/a/k", out: "1\n"})
+	s.steps(step{line: "queue send queue://r/a/k x", code: exitUnavailable, message: "queue.full"}, step{line: "queue receive queue://r/a/k", out: "1\n"})
 	sender.write("4\n")
 	sender.messages.line("fitz: line 4: trying again")
 	sender.signal(os.Interrupt)
@@ -141,7 +141,7 @@ func TestWatchOfQueues(t *testing.T) {
 	s := newSite(t)
 	watch := s.start("queue watch queue://r/** --count 1")
 	watch.messages.line("fitz: subscribed")
-	s.steps(step{line: "queue send queue://r/a/k --delay 1h"}, step{line: "queue send queue://r/a/k --delay 1h"}, step{line: "queue send queue://r/a/k"})
+	s.steps(step{line: "queue send queue://r/a/k x --delay 1h"}, step{line: "queue send queue://r/a/k x --delay 1h"}, step{line: "queue send queue://r/a/k x"})
 	watch.next("queue://r/a/k 1 ready, 2 delayed, 0 reserved")
 	watch.end(exitOK)
 }
@@ -181,8 +181,8 @@ func TestDeadLetters(t *testing.T) {
 		step{line: "queue receive queue://r/a/k --count 0", out: "a\n"},
 		step{line: "queue dead drop queue://r/a/k @", out: "would remove 4 dead letters of queue://r/a/k; --yes does it\n"},
 		step{line: "queue dead drop queue://r/a/k @ " + id[0] + " " + id[1], code: exitFailure, out: "removed 1 dead letter of queue://r/a/k\n", message: "1 of the 2"},
-		step{line: "queue send queue://r/a/k"},
-		step{line: "queue send queue://r/a/k --delay 1h"},
+		step{line: "queue send queue://r/a/k x"},
+		step{line: "queue send queue://r/a/k y --delay 1h"},
 		step{line: "queue purge queue://r/a/k @", out: "would remove 5 messages of queue://r/a/k; --yes does it\n"},
 		step{line: "queue dead drop queue://r/a/k @ --yes", out: "removed 3 dead letters of queue://r/a/k\n"},
 		step{line: "queue purge queue://r/a/k --yes", code: exitUsage, message: "give --admin"},

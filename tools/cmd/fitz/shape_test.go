@@ -221,6 +221,31 @@ func TestSameUnknownOutcome(t *testing.T) {
 	}
 }
 
+// The admin interface of this machine may be that of another broker than the one that --url names.
+func TestAdminDoesNotFollowFromURL(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	for _, u := range uses {
+		if strings.Contains(u.args, "@") {
+			line := strings.Replace(u.line(), " @", "", 1)
+			s.steps(step{line: line, code: exitUsage, message: "give --admin"})
+		}
+	}
+}
+
+// Who forgets the - or --lines does not get a success for an empty body.
+func TestStoredBodyIsNamed(t *testing.T) {
+	t.Parallel()
+	newSite(t).steps(
+		step{line: "kv put kv://r/a/k a", input: "b", code: exitUsage, message: "<value>"},
+		step{line: "kv insert kv://r/a/k a", input: "b", code: exitUsage, message: "<value>"},
+		step{line: "queue send queue://r/a/k", input: "b", code: exitUsage, message: "give a body"},
+		step{line: "stream append stream://r/a/k", input: "b", code: exitUsage, message: "give a body"},
+		step{line: "queue send queue://r/a/k ", input: "b"},
+		step{line: "queue receive queue://r/a/k --count 0", out: "\n"},
+	)
+}
+
 // What the guides show from the shell happens in a shell.
 func TestGuides(t *testing.T) {
 	t.Parallel()

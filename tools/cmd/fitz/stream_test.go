@@ -125,7 +125,7 @@ func TestLinesWithoutThePermissionToRead(t *testing.T) {
 	writer.write("2\n")
 	writer.line(`{"count":1,"offset":1`)
 	writer.end(exitOK)
-	s.steps(step{line: "stream append stream://r/a/k --expect 2"})
+	s.steps(step{line: "stream append stream://r/a/k  --expect 2"})
 }
 
 func TestLinesOfAStreamThatHasGoneBack(t *testing.T) {
