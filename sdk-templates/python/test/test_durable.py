@@ -160,6 +160,31 @@ async def test_a_value_of_another_type_fails_the_transaction_also_when_that_is_c
             await anext(aiter(client.stream.read("stream://**", types="ordered")))
 
 
+async def test_an_entry_of_another_type_is_invalid(broker: dict[str, str]) -> None:
+    text: Any = "text"
+    async with connected(broker) as client:
+        with pytest.raises(FitzError, match="entry must be a StreamEntry, not str"):
+            await client.stream.append(route("stream"), text)
+        with pytest.raises(FitzError, match="entry must be a ScheduleEntry, not str"):
+            await client.schedule.create(text)
+
+
+async def test_the_log_shows_where_a_handler_has_failed(
+    broker: dict[str, str], caplog: pytest.LogCaptureFixture
+) -> None:
+    queue, called = route("queue"), asyncio.Event()
+
+    async def mistaken(_: QueueMessage) -> None:
+        called.set()
+        raise KeyError(0)
+
+    async with connected(broker) as client:
+        await client.queue.send(queue, "")
+        async with client.queue.consume(queue, mistaken):
+            await called.wait()
+    assert "in mistaken" in caplog.text
+
+
 async def test_loops_that_are_left_end_what_they_hold_and_a_reader_goes_on(broker: dict[str, str]) -> None:
     keys, log = route("kv"), route("stream")
     async with connected(broker) as client:

@@ -519,7 +519,8 @@ def call_hook(hook: Callable[[A], T], argument: A) -> T | None:
 
 def log_event(event: FitzEvent) -> None:
     level = logging.WARNING if event.error else logging.DEBUG
-    log.log(level, "%s %r: %s", event.name, event.route, event.error, extra={"event": event})
+    crash = None if isinstance(event.error, FitzError) else event.error  # of a handler: its text alone may say nothing
+    log.log(level, "%s %r: %s", event.name, event.route, event.error, exc_info=crash, extra={"event": event})
 
 
 def follow(

@@ -11,6 +11,7 @@ from ._engine import Engine
 from ._error import changed
 from ._failures import naming, own_refusal, violation
 from ._gen import stream as wire
+from ._options import check_type
 from ._reader import Axis, Reading, StreamReader, StreamRecord, stream_record
 from ._transaction import transacting
 from ._window import Data, bytes_of
@@ -59,6 +60,8 @@ async def append(
         return wire.StreamRollbackRequest(append_session=begun.append_session)
 
     with transacting(engine, wire.STREAM_APPEND, route) as transaction, naming(wire.STREAM_APPEND, route):
+        for entry in entries:
+            check_type("entry", entry, StreamEntry)
         begun = await transaction.begin(
             wire.STREAM_BEGIN, wire.StreamBeginRequest(route=route), wire.STREAM_ROLLBACK, undo
         )

@@ -152,6 +152,11 @@ def check_ttl(ttl: Seconds) -> int:
     return check_seconds("ttl", ttl, 1, LEASE_TTL_SECS_MAX)
 
 
+def check_type(name: str, value: object, expected: type) -> None:
+    if not isinstance(value, expected):
+        raise invalid(f"{name} must be a {expected.__name__}, not {type(value).__name__}")
+
+
 def check_seconds(name: str, value: Seconds, least: int, most: int | None) -> int:
     """Returns a time in whole seconds, which is never rounded (L-102)."""
     number = isinstance(value, int | float)  # pyright: ignore[reportUnnecessaryIsInstance]

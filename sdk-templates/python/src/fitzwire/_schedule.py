@@ -13,6 +13,7 @@ from ._gen.routes import SCHEDULE_ROUTES
 from ._handle import Opening
 from ._notice import Notice, NoticeSubscription, decoders, subscribe
 from ._operation import Named
+from ._options import check_type
 from ._registration import Source
 from ._session import check
 from ._window import bytes_of
@@ -37,6 +38,8 @@ class ScheduleEntry:
 
 
 def on_wire(op: Named, entry: ScheduleEntry) -> wire.ScheduleEntry:
+    with naming(op, ""):
+        check_type("entry", entry, ScheduleEntry)
     with naming(op, entry.route):
         check(wire.SCHEDULE_CREATE, entry.route)
         payload = bytes_of(entry.payload, "payload")
