@@ -75,7 +75,7 @@ bounds:
      beyond: "reset (`connect timeout`)",
      because: "an idle connection must not hold a place"}
   session_in_flight_max:
-    {default: 256, unit: "executing requests", scope: "session", chosen_by: peer, operator_may_change: true, reaction: pause,
+    {default: 512, unit: "executing requests", scope: "session", chosen_by: peer, operator_may_change: true, reaction: pause,
      beyond: "stop reading the session",
      because: "a peer that reads must never be cut"}
   session_malformed_max:

@@ -139,7 +139,7 @@ clauses:
   K-24: {proof: [{scenario: kv/KV-BOUNDS}, {test: broker/kv TestTotalBytes}]}
   K-25: {proof: [{scenario: kv/KV-ENDS}, {test: broker/kv TestIdleAndAge}, {test: broker/kv TestAgePassesDuringAnOperation}]}
   K-30: {proof: [{scenario: kv/KV-SDK-GIVEN-UP}, {scenario: kv/KV-SDK-LEAVING}, {scenario: kv/KV-SDK-PLAIN}, {scenario: kv/KV-SDK-TRANSACTION}, {test: sdk-templates/go/package/tests TestUpdateThatPanics}]}
-  K-31: {proof: [{scenario: kv/KV-SDK-CONTENTION}, {scenario: kv/KV-SDK-GIVEN-UP}, {scenario: kv/KV-SDK-OUTCOMES}, {test: sdk-templates/go/package/tests TestUpdatesUnderContention}]}
+  K-31: {proof: [{scenario: kv/KV-SDK-CONTENTION}, {scenario: kv/KV-SDK-LINE}, {scenario: kv/KV-SDK-GIVEN-UP}, {scenario: kv/KV-SDK-OUTCOMES}, {test: sdk-templates/go/package/tests TestUpdatesUnderContention}]}
   K-32: {proof: [{scenario: kv/KV-SDK-TRANSACTION}, {scenario: kv/KV-SDK-WRITES}]}
   K-33: {proof: [{scenario: kv/KV-SDK-PAGES}, {scenario: kv/KV-SDK-SCAN}, {test: sdk-templates/go/package/tests TestUpdatesUnderContention}]}
   K-34: {proof: [{scenario: kv/KV-SDK-WATCH-PREFIX}, {scenario: kv/KV-SDK-WATCH}, {test: sdk-templates/go/package/tests TestWatchedPrefixIsBounded}]}
@@ -810,7 +810,7 @@ clauses:
   W-54: {proof: [{test: broker/session TestLabelsInFlight}, {test: broker/session TestLabelsOnControlRecordsAreDropped}]}
   W-55: {proof: [{test: broker/session TestLabelsInFlight}]}
   W-56: {proof: [{test: broker/session TestTooManyLabels}, {test: broker/lease TestUndeliverableQueuedAndSubscribe}]}
-  W-57: {proof: [{test: sdk-templates/go/package/tests TestNoCrosstalk}, {test: sdk-templates/go/package/tests TestAway}, {test: sdk-templates/go/package/tests TestStatusMissed}, {scenario: client/WIRE-IN-FLIGHT}]}
+  W-57: {proof: [{test: sdk-templates/go/package/tests TestNoCrosstalk}, {test: sdk-templates/go/package/tests TestAway}, {test: sdk-templates/go/package/tests TestStatusMissed}, {scenario: client/WIRE-IN-FLIGHT}, {scenario: queue/QUEUE-SDK-CROWDED}]}
   W-58: {proof: [{test: sdk-templates/go/package/tests TestNoCrosstalk}, {scenario: client/WIRE-REPLIES-MIXED}, {scenario: client/WIRE-GIVEN-UP}, {test: sdk-templates/go/package/tests TestHostileBroker}]}
   W-60: {proof: [{test: broker/session TestClosingRules}, {test: broker/session TestClientHelloTakesEffectBehindIt}, {test: broker/session TestFirstMessageNegotiates}, {test: broker/session TestHelloElsewhereIsNoFirstMessage}]}
   W-61: {proof: [{test: broker/session TestClientHelloForms}, {test: broker/session TestClientHelloWithoutLifecycle}, {test: broker/session TestFirstMessageWithoutLifecycle}]}

@@ -79,6 +79,19 @@ func TestCancelOfAHeldRequest(t *testing.T) {
 	})
 }
 
+// W-81: a session is still read while as many requests wait for the store as an SDK sends, or that would lose its leases.
+func TestRequestsOfAnSDKDoNotPauseReading(t *testing.T) {
+	run(t, nil, func(t *testing.T, w *world, dial func() *rawclient.Client) {
+		client, calls := negotiated(dial), holding(w)
+		for label := range uint64(bounds.SDKInFlightMax) {
+			client.Send(rawclient.Labelled(label+1, query(t)))
+			<-calls
+		}
+		client.Send(acquire(t, "other"))
+		client.Expect(0, wire.TypeLeaseAcquire)
+	})
+}
+
 // W-79, W-81: held requests, replies in line and an unanswered CANCEL count as executing. A parked request does not.
 func TestHeldRequestsPauseReading(t *testing.T) {
 	run(t, func(l *bounds.Limits) { l.SessionInFlightMax = 4 }, func(t *testing.T, w *world, dial func() *rawclient.Client) {

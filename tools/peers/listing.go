@@ -98,7 +98,7 @@ type renewer struct {
 
 func (r *renewer) run(h holder) error {
 	for {
-		for batch := range slices.Chunk(h.leases, bounds.SessionInFlightMax) {
+		for batch := range slices.Chunk(h.leases, bounds.SDKInFlightMax) {
 			n := int64(len(batch))
 			time.Sleep(time.Duration(r.planned.Add(n)-n)*time.Second/renewalRate - time.Since(r.began))
 			if err := exchange(h, renew, batch); err != nil || r.over.Load() {

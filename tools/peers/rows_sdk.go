@@ -111,7 +111,7 @@ func (b *bench) fill(s *server, from, to int, route func(int) string) (holders [
 		if err != nil {
 			return nil, err
 		}
-		for batch := range slices.Chunk(leases, bounds.SessionInFlightMax) {
+		for batch := range slices.Chunk(leases, bounds.SDKInFlightMax) {
 			if err := exchange(c, acquire, batch); err != nil {
 				return nil, err
 			}

@@ -1423,7 +1423,7 @@ function textOf(problem) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.1.0";
-var specFingerprint = 0x2582ab6165c5b597n;
+var specFingerprint = 0x67b8a64ea9680ca0n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -3343,7 +3343,8 @@ var Session = class {
       try {
         if (request.labelled !== void 0) return this.#send(call);
         const { type, value } = request;
-        const lane = type === leaseRenew.type || type === leaseRelease.type ? this.#keeping : this.#lane;
+        const keeps = request.keeps || type === leaseRenew.type || type === leaseRelease.type;
+        const lane = keeps ? this.#keeping : this.#lane;
         call.lane = lane;
         if (this.over !== void 0 || lane.inFlight < limits2.inFlight) return this.#send(call);
         if (lane === this.#lane) call.leave = this.client.enqueue(value.length);
@@ -3713,6 +3714,8 @@ var Client = class {
   observers = /* @__PURE__ */ new Set();
   /** Until their last handler has ended. @internal */
   workers = /* @__PURE__ */ new Set();
+  /** The end of the line of those who wait for a route (K-31). @internal */
+  writers = /* @__PURE__ */ new Map();
   /** Made by the first domain that needs it. @internal */
   window;
   /** By the type of their requests. @internal */

@@ -3,7 +3,7 @@ id: QUEUE-SDK-RESTART
 title: a consumer goes on after a restart and after refusals that pass, and ends at any other
 proves: [Q-32, Q-33]
 refuses: [Q-32]
-codes: [QUEUE_UNAUTHORIZED, QUEUE_FULL, QUEUE_BAD_REQUEST]
+codes: [QUEUE_UNAUTHORIZED, QUEUE_FULL, QUEUE_BAD_REQUEST, QUEUE_NOT_FOUND]
 subject: client
 time: virtual
 needs: [queue]
@@ -38,8 +38,11 @@ steps:
   - answer: {link: c1, dir: up, message: queue.reserve, form: refusal, value: {code: QUEUE_BAD_REQUEST, message: too many queues}}
   - advance: {ms: 376}
   - count: {link: c1, dir: down, message: queue.reserve, form: refusal, since: refusing, is: 3}
+  - answer: {link: c1, dir: up, message: queue.reserve, form: refusal, value: {code: QUEUE_NOT_FOUND, message: never sent}}
+  - advance: {ms: 1250}
+  - count: {link: c1, dir: down, message: queue.reserve, form: refusal, since: refusing, is: 4}
   # The handler that runs is not disturbed.
   - pending: ended
   - {do: queue.finish, of: k1, args: {message: $a}}
-  - {join: ended, err: QUEUE_BAD_REQUEST}
+  - {join: ended, err: QUEUE_NOT_FOUND}
   - count: {link: c1, dir: down, message: queue.complete, form: reply, is: 2}

@@ -103,7 +103,7 @@ func (k *QueueConsumer) run(messages []*QueueMessage) {
 		case err == nil:
 			failures = 0
 		case isUnsent(err) || isContext(err):
-		case passes(err) || CodeOf(err) == sdk.CodeQueueUnauthorized:
+		case passes(err) || CodeOf(err) == sdk.CodeQueueUnauthorized || CodeOf(err) == sdk.CodeQueueBadRequest:
 			c.event(Event{Name: sdk.EventQueueRequestFailed, Route: k.selector, Err: err})
 			_ = sleep(k.serving, c.clock, c.delay(sdk.DefaultGapBackoff, failures)) // the loop sees its end
 			failures++

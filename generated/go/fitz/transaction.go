@@ -62,24 +62,90 @@ func (c *Client) transact(
 	if err != nil {
 		return err
 	}
+	t, err := c.openTransaction(ctx, route, begin, value, rollback)
+	if err != nil {
+		return err
+	}
+	defer t.end()
+	return body(ctx, t)
+}
+
+// openTransaction sends BEGIN until it is the turn of the caller, at most for the request timeout (K-31).
+func (c *Client) openTransaction(
+	ctx context.Context, route string, begin step, value []byte, rollback func() step,
+) (*transaction, error) {
 	until := c.clock.Now() + c.options.limits.RequestTimeout
-	for attempt := 0; ; attempt++ {
+	for attempt, inLine := 0, false; ; attempt++ {
 		s, err := c.ready(ctx, len(value), 0)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		t := &transaction{session: s, rollback: rollback}
 		if err = t.begin(ctx, begin, value); err == nil {
-			defer t.end()
-			return body(ctx, t)
+			return t, nil
+		}
+		if taken(err) && !inLine {
+			leave, err := c.writers.enter(ctx, route)
+			if err != nil {
+				return nil, err
+			}
+			defer leave()
+			inLine = true
 		}
 		if !contended(err) || c.clock.Now() >= until {
-			return err
+			return nil, err
 		}
 		if err := c.pause(ctx, c.delay(sdk.DefaultContentionBackoff, attempt)); err != nil {
-			return err
+			return nil, err
 		}
 	}
+}
+
+// writers are the callers that wait for a route which has another writer. Only the first of each route repeats its
+// BEGIN: the requests of the writer would wait behind those of all the others (K-31).
+type writers struct {
+	mu    sync.Mutex
+	lines map[string]*writerLine // by route
+}
+
+type writerLine struct {
+	first   chan struct{} // holds something for the first
+	members int
+}
+
+// enter waits until the caller is the first of a route.
+func (w *writers) enter(ctx context.Context, route string) (leave func(), err error) {
+	line := w.count(route, 1)
+	select {
+	case line.first <- struct{}{}:
+		return func() {
+			<-line.first
+			w.count(route, -1)
+		}, nil
+	case <-ctx.Done():
+		w.count(route, -1)
+		return nil, ctx.Err()
+	}
+}
+
+// count changes the length of a line, which exists while it has members.
+func (w *writers) count(route string, change int) *writerLine {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	line := w.lines[route]
+	if line == nil {
+		line = &writerLine{first: make(chan struct{}, 1)}
+		w.lines[route] = line
+	}
+	if line.members += change; line.members == 0 {
+		delete(w.lines, route)
+	}
+	return line
+}
+
+// taken reports whether a BEGIN has failed because its route has another writer.
+func taken(err error) bool {
+	return CodeOf(err) == sdk.CodeKVIsolationConflict || CodeOf(err) == sdk.CodeStreamSessionAlreadyActive
 }
 
 // contended reports whether a BEGIN that failed with err is sent again (K-31).

@@ -102,6 +102,8 @@ pub(crate) struct Core {
     pub runtime: Handle,
     /// Who holds a key or asks for it, and who waits for that.
     pub lines: Mutex<HashMap<Key, Arc<tokio::sync::Mutex<()>>>>,
+    /// The lines of those who wait for a route that has another writer (K-31).
+    pub writers: Mutex<HashMap<String, Weak<tokio::sync::Mutex<()>>>>,
     /// Every acquire that is under way has one more reference.
     pub acquiring: Arc<()>,
     /// Places of the listings of observers (OB-29).
@@ -660,6 +662,7 @@ impl Client {
             owner,
             runtime: Handle::current(),
             lines: Mutex::default(),
+            writers: Mutex::default(),
             acquiring: Arc::default(),
             listings: Arc::new(Semaphore::new(usize::try_from(SDK_LIST_PARALLEL_MAX).unwrap_or(usize::MAX))),
             publishing: tokio::sync::Mutex::default(),

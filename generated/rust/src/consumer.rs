@@ -192,7 +192,9 @@ impl Consumer {
                     self.start(messages);
                 }
                 Err(error) if error.is_unsent() => {}
-                Err(error) if error.passes() || error.code() == Code::QueueUnauthorized => {
+                Err(error)
+                    if error.passes() || matches!(error.code(), Code::QueueUnauthorized | Code::QueueBadRequest) =>
+                {
                     report(&self.selector, &error);
                     core.clock().sleep(core.delay(GAP_BACKOFF, failures)).await;
                     failures = failures.saturating_add(1);

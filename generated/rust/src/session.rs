@@ -29,7 +29,7 @@ use crate::generated::lease::{
 };
 use crate::generated::names::{LeaseLostReason, SubscriptionLostReason, event};
 use crate::generated::notice::{NoticeLost, NoticeNotify, NoticePublishRequest, NoticeUnsubscribeRequest};
-use crate::generated::queue::{QueueNotify, QueueReserveRequest};
+use crate::generated::queue::{QueueCompleteRequest, QueueExtendRequest, QueueNotify, QueueReserveRequest};
 use crate::generated::registry::{RECORDS, domain};
 use crate::generated::rpc::{RpcInvoke, RpcLifecycle, RpcResponse};
 use crate::generated::schedule::ScheduleNotify;
@@ -114,9 +114,11 @@ struct Lane {
     line: BTreeSet<u64>,
 }
 
-/// Returns the lane of a request. What keeps and frees leases waits for no other request (W-57).
+/// Returns the lane of a request. What keeps and frees leases and reservations waits for no other request (W-57).
 fn lane(kind: u16) -> usize {
-    usize::from([LeaseRenewRequest::TYPE, LeaseReleaseRequest::TYPE].contains(&kind))
+    let leases = [LeaseRenewRequest::TYPE, LeaseReleaseRequest::TYPE];
+    let reservations = [QueueExtendRequest::TYPE, QueueCompleteRequest::TYPE];
+    usize::from(leases.contains(&kind) || reservations.contains(&kind))
 }
 
 /// The bytes that a session has sent without a label: publishes, calls and answers (N-12).
@@ -289,7 +291,7 @@ impl Session {
         );
         let lane = lane(kind);
         let waits = !at_once && state.lanes[lane].in_flight >= self.core.options.in_flight;
-        // The queue is bounded but for the requests that keep and free leases: they are no more than there are leases.
+        // The queue is bounded but for the requests that keep and free something: they are no more than what is held.
         let place = if waits && lane == 0 { Some(self.core.enqueue(value.len())?) } else { None };
         let (reply, answer) = oneshot::channel();
         let reply = Some(reply);

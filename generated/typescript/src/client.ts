@@ -149,6 +149,8 @@ export class Client implements AsyncDisposable {
   /** Of observers (OB-29). @internal */ readonly listings: Places = new Places(sdkListParallelMax);
   /** @internal */ readonly observers: Set<{ close(): void }> = new Set();
   /** Until their last handler has ended. @internal */ readonly workers: Set<Serving> = new Set();
+  /** The end of the line of those who wait for a route (K-31). @internal */
+  readonly writers: Map<string, Promise<unknown>> = new Map();
   /** Made by the first domain that needs it. @internal */ window: Window | undefined;
   /** By the type of their requests. @internal */ readonly senders: Map<number, Sender> = new Map();
   /** The operations of domains that are imports of their own, by name. @internal */

@@ -55,6 +55,8 @@ export interface Follow {
   readonly sent?: () => void;
   /** Once it is sent it does not count as in flight (W-57). */
   readonly parked?: boolean;
+  /** It keeps or frees a reservation, and so goes with the requests that do that for leases (W-57). */
+  readonly keeps?: boolean;
   /** How long the broker may hold the last reply back, besides the request timeout. */
   readonly waitMs?: number;
   /** Whether another reply follows this one. A request with it is cancelled when it is given up. */
@@ -195,10 +197,11 @@ export class Session implements Receiver {
       try {
         if (request.labelled !== undefined) return this.#send(call);
         const { type, value } = request;
-        const lane = type === leaseRenew.type || type === leaseRelease.type ? this.#keeping : this.#lane;
+        const keeps = request.keeps || type === leaseRenew.type || type === leaseRelease.type;
+        const lane = keeps ? this.#keeping : this.#lane;
         call.lane = lane;
         if (this.over !== undefined || lane.inFlight < limits.inFlight) return this.#send(call);
-        // The queue is bounded but for the requests that keep and free leases: they are no more than there are leases.
+        // The queue is bounded but for the requests that keep and free something: they are no more than what is held.
         if (lane === this.#lane) call.leave = this.client.enqueue(value.length);
         lane.line.add(call);
       } catch (error) {

@@ -27,6 +27,7 @@ type Client struct {
 	lease    *LeaseClient
 	notice   NoticeClient
 	rpc      RPCClient
+	writers  writers
 	status   *feed[ConnStatus]
 	events   chan Event
 	listings chan struct{} // holds something for every listing of an observer (OB-29)
@@ -83,6 +84,7 @@ func Connect(ctx context.Context, url string, opts ...Option) (*Client, error) {
 		changed: make(chan struct{}),
 	}
 	c.life, c.stop = context.WithCancelCause(context.Background())
+	c.writers.lines = map[string]*writerLine{}
 	c.lease = &LeaseClient{client: c, lines: map[leaseKey][]chan struct{}{}}
 	c.notice.client, c.rpc.client = c, c
 	go c.report()

@@ -25,7 +25,7 @@ type session struct {
 	done      chan struct{} // closed at the end
 	wake      chan struct{} // holds something when there is something to write
 	slots     chan struct{} // holds something for every request in flight
-	keeping   chan struct{} // the same for those that keep and free leases, which wait for no other (W-57)
+	keeping   chan struct{} // the same for those that keep and free something, which wait for no other (W-57)
 	leaving   chan wire.Goaway
 
 	taking     context.Context // ends when consumers reserve nothing more in it
@@ -222,10 +222,11 @@ func (s *session) await(ctx context.Context, r *request, overdue <-chan struct{}
 }
 
 // slot waits until another request may be in flight. The queue is bounded but for the requests that keep and free
-// leases: they are no more than there are leases, and none may be left out.
+// leases and reservations: they are no more than there are of those, and none may be left out.
 func (s *session) slot(ctx context.Context, r *request, overdue <-chan struct{}) error {
 	r.slots = s.slots
-	if r.typ == wire.TypeLeaseRenew || r.typ == wire.TypeLeaseRelease {
+	switch r.typ {
+	case wire.TypeLeaseRenew, wire.TypeLeaseRelease, wire.TypeQueueExtend, wire.TypeQueueComplete:
 		r.slots = s.keeping
 	}
 	select {

@@ -61,6 +61,9 @@ internal sealed class Engine
     /// <summary>Until their last handler has ended.</summary>
     public HashSet<Worker> Workers { get; } = [];
 
+    /// <summary>The end of the line of those who wait for a route that has another writer (K-31).</summary>
+    public Dictionary<string, Task> Writers { get; } = [];
+
     /// <summary>Ends when the client is closed.</summary>
     public Life Life { get; } = new();
 

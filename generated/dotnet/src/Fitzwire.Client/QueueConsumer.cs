@@ -95,7 +95,8 @@ internal sealed class Consumer(Engine engine, string selector, QueueHandler hand
             catch (Exception error) when (error is OperationCanceledException || Failures.IsUnsent(error))
             {
             }
-            catch (FitzException error) when (Failures.Passes(error) || error is UnauthorizedException)
+            catch (FitzException error) when (
+                Failures.Passes(error) || error is UnauthorizedException or { Code: ErrorCodes.QueueBadRequest })
             {
                 engine.Event(new(FitzTelemetry.QueueRequestFailedEvent, selector, Error: error));
                 await engine.Clock.Delay(engine.Delay(Defaults.GapBackoff, failures++), _serving.Token).Quietly();

@@ -89,7 +89,7 @@ internal sealed class Session
     private readonly Deferred _greeted = new();
     private readonly Deferred _disconnected = new();
     private readonly Dictionary<ulong, Call> _pending = []; // by label, until the last reply
-    private readonly Lane _keeping = new(); // of what keeps and frees leases, which waits for no other request (W-57)
+    private readonly Lane _keeping = new(); // of what keeps and frees something, which waits for no other one (W-57)
     private readonly Lane _others = new();
     private readonly Queue<Task> _pauses = [];
     private TimeSpan _pauseLeft;
@@ -195,8 +195,8 @@ internal sealed class Session
         }
         else
         {
-            // The queue is bounded but for the requests that keep and free leases: they are no more than there are
-            // leases.
+            // The queue is bounded but for the requests that keep and free something: they are no more than what is
+            // held.
             if (lane == _others) call.Place = Engine.Enqueue(request.Value.Length);
             lane.Line.Add(call);
         }
@@ -234,7 +234,9 @@ internal sealed class Session
     private Lane LaneOf(Call call)
     {
         int type = call.Request.Type;
-        return type == Operations.LeaseRenew.Type || type == Operations.LeaseRelease.Type ? _keeping : _others;
+        bool ofLease = type == Operations.LeaseRenew.Type || type == Operations.LeaseRelease.Type;
+        bool ofReservation = type == Operations.QueueExtend.Type || type == Operations.QueueComplete.Type;
+        return ofLease || ofReservation ? _keeping : _others;
     }
 
     /// <summary>Sends a request without waiting for its answer.</summary>

@@ -60,7 +60,7 @@ class Consumer:
                 self._running.update(Delivery(self, message) for message in await self._reserve())
                 failures = 0
             except FitzError as error:
-                if is_transient(error) or error.code == "queue.unauthorized":  # permissions are granted later
+                if is_transient(error) or error.code in ("queue.unauthorized", "queue.bad_request"):
                     engine.event(FitzEvent(name="fitz.queue.request_failed", route=self._selector, error=error))
                     await sleep(engine.clock, engine.delay(GAP_BACKOFF, failures))
                     failures += 1

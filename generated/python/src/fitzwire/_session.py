@@ -24,7 +24,7 @@ from ._gen.errors import REFUSALS
 from ._gen.lease import LEASE_RELEASE, LEASE_RENEW
 from ._gen.names import LeaseLostReason, OperationName
 from ._gen.notice import NOTICE_PUBLISH
-from ._gen.queue import QUEUE_RESERVE
+from ._gen.queue import QUEUE_COMPLETE, QUEUE_EXTEND, QUEUE_RESERVE
 from ._gen.registry import RECORD_CLASSES
 from ._gen.session import (
     CANCEL,
@@ -69,9 +69,9 @@ WANTED: Final = Capability.CORRELATION | Capability.LIFECYCLE | Capability.LIVE_
 SILENCE: Final = SDK_PEER_TIMEOUT_MS / HEARTBEAT_MS
 """How many heartbeats may pass without an answer."""
 
-KEEPING: Final = (LEASE_RENEW.type, LEASE_RELEASE.type)
-"""The requests that keep and free leases. They wait for no other ones, and are no more than there are leases, so that
-they need no place in a queue (W-57).
+KEEPING: Final = (LEASE_RENEW.type, LEASE_RELEASE.type, QUEUE_EXTEND.type, QUEUE_COMPLETE.type)
+"""The requests that keep and free leases and reservations. They wait for no other ones, and are no more than there are
+of those, so that they need no place in a queue (W-57).
 """
 
 

@@ -113,7 +113,7 @@ export class QueueMessage {
     const { client } = this.session;
     const sent = client.clock.now();
     await client.operation(queueExtend, this.route, () =>
-      this.session.exchange(queueExtend, { ...this.#key, reservation: reservationOf(ms) }, signal),
+      this.session.exchange(queueExtend, { ...this.#key, reservation: reservationOf(ms) }, signal, { keeps: true }),
     );
     this.sent = sent;
   }
@@ -121,7 +121,9 @@ export class QueueMessage {
   /** Sends COMPLETE. @internal */
   async remove(signal?: AbortSignal): Promise<void> {
     const { client } = this.session;
-    await client.operation(queueComplete, this.route, () => this.session.exchange(queueComplete, this.#key, signal));
+    await client.operation(queueComplete, this.route, () =>
+      this.session.exchange(queueComplete, this.#key, signal, { keeps: true }),
+    );
   }
 
   /** Ends the reservation as soon as the wire allows, and does not wait. @internal */

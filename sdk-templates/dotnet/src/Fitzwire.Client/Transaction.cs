@@ -44,7 +44,7 @@ internal sealed class Transaction(Session session, string name, string route)
         string route = begin.Subject(request);
         return engine.ScopeAsync(name, route, async () =>
         {
-            (Transaction transaction, TReply begun) = await engine.Loop.Do(BeginAsync).ConfigureAwait(Loop.IsCurrent);
+            (Transaction transaction, TReply begun) = await engine.Loop.Do(OpenAsync).ConfigureAwait(Loop.IsCurrent);
             try
             {
                 return await body(transaction, begun).ConfigureAwait(Loop.IsCurrent);
@@ -55,8 +55,22 @@ internal sealed class Transaction(Session session, string name, string route)
             }
         });
 
-        async Task<(Transaction, TReply)> BeginAsync()
+        async Task<(Transaction, TReply)> OpenAsync()
         {
+            var left = new Deferred();
+            try
+            {
+                return await BeginAsync(left.Task);
+            }
+            finally
+            {
+                left.SetResult();
+            }
+        }
+
+        async Task<(Transaction, TReply)> BeginAsync(Task left)
+        {
+            bool inLine = false;
             byte[] value = Session.Encode(begin, request);
             TimeSpan until = engine.Clock.Now + engine.Options.RequestTimeout;
             for (int attempt = 0; ; attempt++)
@@ -73,6 +87,11 @@ internal sealed class Transaction(Session session, string name, string route)
                 {
                     Exception error = transaction.Rejected(problem);
                     transaction.End(null);
+                    if (IsTaken(error) && !inLine)
+                    {
+                        inLine = true;
+                        await engine.Clock.OrCancelled(LineUp(engine, route, left), cancellationToken);
+                    }
                     if (!IsContention(error) || engine.Clock.Now >= until) throw error;
                 }
                 await engine.PauseAsync(Defaults.ContentionBackoff, attempt, cancellationToken);
@@ -84,6 +103,31 @@ internal sealed class Transaction(Session session, string name, string route)
             }
         }
     }
+
+    /// <summary>
+    /// Waits until those have left who have waited longer for a route. Only the first repeats its BEGIN: the requests
+    /// of the writer would wait behind those of all the others.
+    /// </summary>
+    private static Task LineUp(Engine engine, string route, Task left)
+    {
+        Task before = engine.Writers.GetValueOrDefault(route, Task.CompletedTask);
+        var last = new Deferred();
+        engine.Writers[route] = last.Task;
+        _ = LeaveAsync();
+        return before;
+
+        async Task LeaveAsync()
+        {
+            await before;
+            await left;
+            if (engine.Writers[route] == last.Task) engine.Writers.Remove(route);
+            last.SetResult();
+        }
+    }
+
+    /// <summary>Whether a BEGIN has failed because its route has another writer.</summary>
+    private static bool IsTaken(Exception error) =>
+        error is FitzException { Code: ErrorCodes.KvIsolationConflict or ErrorCodes.StreamSessionAlreadyActive };
 
     /// <summary>Whether a BEGIN that has failed is sent again (K-31).</summary>
     private static bool IsContention(Exception error) => (error as FitzException)?.Code

@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Generator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
-from weakref import WeakSet
+from weakref import WeakSet, WeakValueDictionary
 
 from ._address import Address, parse_address
 from ._calls import Calls
@@ -83,6 +83,8 @@ class Engine:
         self.listings: asyncio.Semaphore = asyncio.Semaphore(SDK_LIST_PARALLEL_MAX)
         """Places of the listings of observers (OB-29)."""
         self.keys: Keys = Keys(self)
+        self.writers: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
+        """The lines of those who wait for a route (K-31)."""
         self.workers: set[Worker] = set()
         """Until their last handler has ended."""
         self.consumers: set[Consumer] = set()

@@ -3,7 +3,7 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from collections.abc import Callable, Generator
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from typing import Any, Final, TypeVar
 
 from ._engine import Engine
@@ -18,14 +18,10 @@ Q = TypeVar("Q")
 A = TypeVar("A")
 R = TypeVar("R")
 
-CONTENDED: Final[tuple[ErrorCode, ...]] = (
-    "kv.isolation_conflict",
-    "kv.busy",
-    "stream.session_already_active",
-    "stream.busy",
-    "conn.lost",
-    "conn.goaway",
-)
+TAKEN: Final[tuple[ErrorCode, ...]] = ("kv.isolation_conflict", "stream.session_already_active")
+"""A BEGIN fails with these when its route has another writer."""
+
+CONTENDED: Final[tuple[ErrorCode, ...]] = (*TAKEN, "kv.busy", "stream.busy", "conn.lost", "conn.goaway")
 """After these a BEGIN is sent again (K-31)."""
 
 
@@ -60,15 +56,20 @@ class Transaction:
 
     async def begin(self, op: Operation[Q, A], request: Q, rollback: OneWay[R], undo: Callable[[A], R]) -> A:
         """Sends BEGIN until it has its turn. undo makes the ROLLBACK of a reply."""
-        engine, attempt = self._engine, 0
+        engine, attempt, in_line = self._engine, 0, False
         late = engine.clock.now() + engine.options.request_timeout
-        with naming(self.op, self.route):
+        with naming(self.op, self.route), ExitStack() as leaving:
             value = encode(op, request)
             while True:
                 self.session = await engine.ready(len(value))
                 try:
                     return await self._begin(op, value, lambda begun: self.session.insist(rollback, undo(begun)))
                 except FitzError as error:
+                    if error.code in TAKEN and not in_line:
+                        # Only the first repeats its BEGIN: the requests of the writer would wait behind all others.
+                        line = engine.writers.setdefault(self.route, asyncio.Lock())
+                        in_line = await line.acquire()
+                        leaving.callback(line.release)
                     if error.code not in CONTENDED or engine.clock.reached(late):
                         raise
                 await engine.pause(engine.delay(CONTENTION_BACKOFF, attempt))

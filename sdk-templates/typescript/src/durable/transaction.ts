@@ -26,42 +26,73 @@ export interface Terms<Q, Begun> {
   readonly rollback: (session: Session, begun: Begun) => void;
 }
 
+/** A BEGIN fails with one of these when its route has another writer. */
+const taken: readonly (ErrorCode | undefined)[] = ['kv.isolation_conflict', 'stream.session_already_active'];
+
 /** A BEGIN that fails with one of these is sent again (K-31). */
-const contended: readonly (ErrorCode | undefined)[] = [
-  'kv.isolation_conflict',
-  'kv.busy',
-  'stream.session_already_active',
-  'stream.busy',
-  'conn.lost',
-  'conn.goaway',
-];
+const contended: typeof taken = [...taken, 'kv.busy', 'stream.busy', 'conn.lost', 'conn.goaway'];
 
 /** Runs a function in a transaction, which is rolled back unless the function commits it (K-30, S-60). */
 export async function transact<Q, Begun, T>(
   client: Client,
-  { name, begin, request, rollback }: Terms<Q, Begun>,
+  terms: Terms<Q, Begun>,
   signal: AbortSignal | undefined,
   body: (transaction: Transaction, begun: Begun) => Promise<T>,
 ): Promise<T> {
-  const { length } = encode(begin, request);
-  const until = client.clock.now() + client.limits.requestTimeoutMs;
-  for (let attempt = 0; ; attempt++) {
-    const session = await client.ready(signal, () => length);
-    const transaction = new Transaction(session, name, begin.subject(request), signal);
-    const undo = (begun: Begun): void => rollback(session, begun);
-    let begun: Begun | undefined;
-    try {
-      begun = await transaction.read(begin, () => request, undefined, { arrived: whenLate(begin, undo) });
-      return await body(transaction, begun);
-    } catch (error) {
-      if (begun !== undefined || !contended.includes(codeOf(error)) || client.clock.now() >= until) throw error;
-    } finally {
-      transaction.end();
-      // Also behind a COMMIT that has failed: the broker may not have accepted that.
-      if (begun !== undefined && !transaction.committed) undo(begun);
-    }
-    await client.pause(client.delay(contentionBackoff, attempt), signal);
+  const { transaction, begun } = await open(client, terms, signal);
+  try {
+    return await body(transaction, begun);
+  } finally {
+    transaction.end();
+    // Also behind a COMMIT that has failed: the broker may not have accepted that.
+    if (!transaction.committed) terms.rollback(transaction.session, begun);
   }
+}
+
+/** Sends BEGIN until it is the turn of the caller, at most for the request timeout (K-31). */
+async function open<Q, Begun>(
+  client: Client,
+  { name, begin, request, rollback }: Terms<Q, Begun>,
+  signal: AbortSignal | undefined,
+): Promise<{ transaction: Transaction; begun: Begun }> {
+  const { length } = encode(begin, request);
+  const route = begin.subject(request);
+  const until = client.clock.now() + client.limits.requestTimeoutMs;
+  let left: Deferred<void> | undefined; // while it is in line
+  try {
+    for (let attempt = 0; ; attempt++) {
+      const session = await client.ready(signal, () => length);
+      const transaction = new Transaction(session, name, route, signal);
+      const arrived = whenLate(begin, (begun) => rollback(session, begun));
+      try {
+        return { transaction, begun: await transaction.read(begin, () => request, undefined, { arrived }) };
+      } catch (error) {
+        transaction.end();
+        if (left === undefined && taken.includes(codeOf(error))) {
+          left = new Deferred();
+          await orAbort(lineUp(client, route, left.promise), signal);
+        }
+        if (!contended.includes(codeOf(error)) || client.clock.now() >= until) throw error;
+      }
+      await client.pause(client.delay(contentionBackoff, attempt), signal);
+    }
+  } finally {
+    left?.resolve();
+  }
+}
+
+/**
+ * Waits until those have left who have waited longer for a route. Only the first repeats its BEGIN: the requests of the
+ * writer would wait behind those of all the others.
+ */
+function lineUp({ writers }: Client, route: string, left: Promise<void>): Promise<unknown> {
+  const before = writers.get(route) ?? Promise.resolve();
+  const last: Promise<void> = before.then(async () => {
+    await left;
+    if (writers.get(route) === last) writers.delete(route);
+  });
+  writers.set(route, last);
+  return before;
 }
 
 /**

@@ -100,7 +100,8 @@ export class QueueConsumer implements AsyncDisposable {
         failures = 0;
       } catch (error) {
         if (!(error instanceof FitzError) || isUnsent(error)) continue; // the session or the consumer takes no more
-        if (!isTransient(error) && error.code !== 'queue.unauthorized') return this.#stop(error);
+        const mendable = error.code === 'queue.unauthorized' || error.code === 'queue.bad_request'; // by an operator
+        if (!isTransient(error) && !mendable) return this.#stop(error);
         this.#report(this.#selector, error);
         await sleep(client.clock, client.delay(gapBackoff, failures++), signal).catch(() => {});
       }
