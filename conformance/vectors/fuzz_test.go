@@ -14,7 +14,8 @@ import (
 func FuzzAgree(f *testing.F) {
 	s := spec(f)
 	for _, v := range all(f) {
-		if len(v.Bytes) <= allPrefixes {
+		// The rejected vectors are changes of the accepted ones, and as seeds they would use up a short run.
+		if v.Verdict == oracle.Accept && len(v.Bytes) <= allPrefixes {
 			f.Add(v.Dir == oracle.Up, []byte(v.Bytes))
 		}
 	}
