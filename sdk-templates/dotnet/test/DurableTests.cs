@@ -27,6 +27,7 @@ public sealed class DurableTests : IAsyncLifetime
         _peer.On(KvRollback, _ => new());
         _peer.On(KvSubscribe, _ => new() { SubscriptionId = 1 });
         _peer.On(KvUnsubscribe, _ => new());
+        _peer.On(QueueEnqueue, _ => new() { MessageId = 1 });
         _peer.On(QueueReserve, _ => new() { Messages = [new() { MessageId = 1, Token = 1, Body = [] }] });
         _peer.On(QueueExtend, _ => new());
         _peer.On(QueueComplete, _ => new());
@@ -170,12 +171,11 @@ public sealed class DurableTests : IAsyncLifetime
     [Fact]
     public Task ATransactionWaitsForRoomAlsoWhileTheClientDrains() => RunAsync(async () =>
     {
-        _peer.Hold = QueueComplete.Type;
-        QueueMessage message = (await _client.Queue.ReceiveAsync(Jobs))[0];
+        _peer.Hold = QueueEnqueue.Type;
         Task[] others = [];
         await _client.Kv.UpdateAsync(Keys, async tx =>
         {
-            others = [.. Enumerable.Range(0, 4).Select(_ => message.CompleteAsync()), _client.DrainAsync()];
+            others = [.. Enumerable.Range(0, 4).Select(_ => _client.Queue.SendAsync(Jobs, "")), _client.DrainAsync()];
             await _time.Loop.Idle();
             Task put = tx.PutAsync("k", "v");
             Assert.Equal((ConnState.Draining, 1), (_client.Status.State, _client.GetStats().Queued));
