@@ -65,6 +65,9 @@ func (x *exec) advance(ctx context.Context, side string, d time.Duration) error 
 	if side == "driver" {
 		return x.advanceDriver(ctx, d, "all")
 	}
+	if err := x.settle(ctx, "broker"); err != nil { // a frame that a link has seen reaches the broker before its time goes on
+		return err
+	}
 	x.pass(d)
 	err := x.controls(func(c *brokerproc.Control) error {
 		_, err := c.Advance(ctx, d)
