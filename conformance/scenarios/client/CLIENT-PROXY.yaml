@@ -5,6 +5,7 @@ proves: [A-06, C-60, W-35]
 codes: [conn.refused]
 subject: client
 time: virtual
+budget_ms: 30000
 needs: [lease]
 steps:
   - connect: c1

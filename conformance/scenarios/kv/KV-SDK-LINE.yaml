@@ -5,6 +5,7 @@ proves: [K-31]
 codes: [KV_ISOLATION_CONFLICT]
 subject: client
 time: virtual
+budget_ms: 30000
 needs: [kv]
 vars: {R: "kv://$REALM/a/b"}
 steps:
