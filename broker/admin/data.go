@@ -48,10 +48,10 @@ func (o Options) dataPages() map[string]http.Handler {
 		settings.AdminPathDeadLetters: listPage[adminapi.DeadLetter]{"messages", "selector", storageUnavailable, &route.Queue, o.DeadLetters},
 		settings.AdminPathStreams:     listPage[adminapi.Stream]{"streams", "selector", storageUnavailable, &route.Stream, o.Streams},
 		settings.AdminPathSchedules:   listPage[adminapi.Schedule]{"schedules", "selector", storageUnavailable, &route.Schedule, o.Schedules},
-		settings.AdminPathDeadRetry:   changePage{o.Log, o.RetryDead.run, []string{"route", "ids"}},
-		settings.AdminPathDeadDrop:    changePage{o.Log, o.DropDead.run, []string{"route", "ids"}},
-		settings.AdminPathQueuePurge:  changePage{o.Log, o.purge, []string{"route"}},
-		settings.AdminPathStreamDrop:  changePage{o.Log, o.dropRecords, []string{"selector", "before", "dry_run"}},
+		settings.AdminPathDeadRetry:   changePage{o.Log, o.RetryDead.run},
+		settings.AdminPathDeadDrop:    changePage{o.Log, o.DropDead.run},
+		settings.AdminPathQueuePurge:  changePage{o.Log, o.purge},
+		settings.AdminPathStreamDrop:  changePage{o.Log, o.dropRecords},
 	}
 }
 
@@ -82,15 +82,13 @@ func positive(query url.Values, name string) (uint32, *mistake) {
 type changePage struct {
 	log *slog.Logger
 	run func(ctx context.Context, family uint32, query url.Values) (adminapi.Changed, error)
-	// parameters are those beside family.
-	parameters []string
 }
 
 func (p changePage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	query, err := url.ParseQuery(r.URL.RawQuery)
 	family, wrong := positive(query, "family")
 	for name, values := range query {
-		if len(values) > 1 || name != "family" && !slices.Contains(p.parameters, name) {
+		if len(values) > 1 || !slices.Contains(settings.AdminPaths[r.URL.Path].Parameters, name) {
 			err = fmt.Errorf("the parameter %q is unknown or given twice", name)
 		}
 	}

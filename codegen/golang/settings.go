@@ -62,6 +62,7 @@ func (g settingsGen) constants() {
 		jen.Id("Open").Bool().Comment("it needs no admin token"),
 		jen.Id("Guarded").Bool().Comment("it needs the admin token also where none is configured"),
 		jen.Id("Changes").Bool().Comment("it answers POST instead of GET"),
+		jen.Id("Parameters").Index().String().Comment("the names of those of its query"),
 	)
 	g.f.Line()
 	g.f.Add(doc("AdminPaths are all of them."))
@@ -71,6 +72,13 @@ func (g settingsGen) constants() {
 			p.flag("Open", path.Open)
 			p.flag("Guarded", path.Guarded)
 			p.flag("Changes", path.Changes)
+			if len(path.Parameters) > 0 {
+				p.add("Parameters", jen.Index().String().ValuesFunc(func(names *jen.Group) {
+					for _, parameter := range path.Parameters {
+						names.Lit(parameter.Name)
+					}
+				}))
+			}
 			v.Line().Lit(path.Path).Op(":").Values(p.line()...)
 		}
 		v.Line()

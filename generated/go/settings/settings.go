@@ -61,9 +61,10 @@ const (
 
 // AdminPath describes how a path of the admin listener is asked.
 type AdminPath struct {
-	Open    bool // it needs no admin token
-	Guarded bool // it needs the admin token also where none is configured
-	Changes bool // it answers POST instead of GET
+	Open       bool     // it needs no admin token
+	Guarded    bool     // it needs the admin token also where none is configured
+	Changes    bool     // it answers POST instead of GET
+	Parameters []string // the names of those of its query
 }
 
 // AdminPaths are all of them.
@@ -72,19 +73,19 @@ var AdminPaths = map[string]AdminPath{
 	"/readyz":                  {Open: true},
 	"/metrics":                 {},
 	"/v1/status":               {},
-	"/v1/leases":               {},
-	"/v1/notice/subscriptions": {},
-	"/v1/rpc/workers":          {},
+	"/v1/leases":               {Parameters: []string{"family", "selector", "limit"}},
+	"/v1/notice/subscriptions": {Parameters: []string{"family", "pattern", "limit"}},
+	"/v1/rpc/workers":          {Parameters: []string{"family", "pattern", "limit"}},
 	"/v1/backup":               {Guarded: true},
-	"/v1/kv/routes":            {},
-	"/v1/queues":               {},
-	"/v1/queues/dead":          {Guarded: true},
-	"/v1/queues/dead/retry":    {Guarded: true, Changes: true},
-	"/v1/queues/dead/drop":     {Guarded: true, Changes: true},
-	"/v1/queues/purge":         {Guarded: true, Changes: true},
-	"/v1/streams":              {},
-	"/v1/streams/drop":         {Guarded: true, Changes: true},
-	"/v1/schedules":            {},
+	"/v1/kv/routes":            {Parameters: []string{"family", "selector", "limit"}},
+	"/v1/queues":               {Parameters: []string{"family", "selector", "limit"}},
+	"/v1/queues/dead":          {Guarded: true, Parameters: []string{"family", "selector", "limit"}},
+	"/v1/queues/dead/retry":    {Guarded: true, Changes: true, Parameters: []string{"family", "route", "ids"}},
+	"/v1/queues/dead/drop":     {Guarded: true, Changes: true, Parameters: []string{"family", "route", "ids"}},
+	"/v1/queues/purge":         {Guarded: true, Changes: true, Parameters: []string{"family", "route"}},
+	"/v1/streams":              {Parameters: []string{"family", "selector", "limit"}},
+	"/v1/streams/drop":         {Guarded: true, Changes: true, Parameters: []string{"family", "selector", "before", "dry_run"}},
+	"/v1/schedules":            {Parameters: []string{"family", "selector", "limit"}},
 	"/":                        {Open: true},
 	"/page.js":                 {Open: true},
 	"/page.css":                {Open: true},
