@@ -54,7 +54,7 @@ public class CloseTests
         if (when == "an attempt hangs") broker.BlackHole(true);
         if (when is "connects again" or "an attempt hangs") await time.PassAsync(TimeSpan.FromSeconds(1));
         TimeSpan began = time.Now;
-        await time.UntilAsync(client.DisposeAsync().AsTask());
+        await time.UntilAsync(() => client.DisposeAsync().AsTask());
         Assert.True(time.Now - began <= TimeSpan.FromSeconds(5));
         Assert.Equal(0, time.Pending);
         foreach (Task task in waiting) await task.Quietly().WaitAsync(TimeSpan.FromMinutes(1));

@@ -53,7 +53,7 @@ internal static class Schedules
     public static Task RunAsync(int normal, Func<ManualTime, Chance, Task> run) => RunAsync(normal, async chance =>
     {
         var time = new ManualTime();
-        await time.UntilAsync(time.Loop.Do(() => run(time, chance)));
+        await time.UntilAsync(() => run(time, chance));
         Assert.Equal(0, time.Pending);
     });
 
@@ -61,7 +61,7 @@ internal static class Schedules
     public static Task OnceAsync(Func<ManualTime, Task> run)
     {
         var time = new ManualTime();
-        return time.UntilAsync(time.Loop.Do(() => run(time)));
+        return time.UntilAsync(() => run(time));
     }
 
     public static Task Delay(this ManualTime time, TimeSpan delay) => new Clock(time.Loop, time).Delay(delay);

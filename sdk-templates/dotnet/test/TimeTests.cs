@@ -29,6 +29,18 @@ public class TimeTests
     }
 
     [Fact]
+    public async Task TheManualTimePassesNoFurtherThanItIsTold()
+    {
+        var time = new ManualTime();
+        using ITimer later = time.CreateTimer(_ => { }, null, TimeSpan.FromDays(1), TimeSpan.FromDays(1));
+        for (int seconds = 1; seconds <= 10_000; seconds++) // the end of a step used to race with the next timer
+        {
+            await time.PassAsync(TimeSpan.FromSeconds(1));
+            Assert.Equal(TimeSpan.FromSeconds(seconds), time.Now);
+        }
+    }
+
+    [Fact]
     public async Task ALeaseIsLostWhileTheThreadPoolIsStarved()
     {
         var broker = new TestBroker();

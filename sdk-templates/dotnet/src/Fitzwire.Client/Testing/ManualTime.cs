@@ -69,11 +69,15 @@ public sealed class ManualTime : TimeProvider
     /// <summary>
     /// Lets time pass, from timer to timer: what one causes in clients has happened before the next one is due.
     /// </summary>
-    public Task PassAsync(TimeSpan time) => UntilAsync(new Clock(Loop, this).Delay(time));
+    public Task PassAsync(TimeSpan time) => UntilAsync(() => new Clock(Loop, this).Delay(time));
 
-    /// <summary>Lets time pass until a task has ended, and throws what it has failed with.</summary>
-    public Task UntilAsync(Task task) => Loop.Do(async () =>
+    /// <summary>
+    /// Starts a task, lets time pass until it has ended, and throws what it has failed with. The task runs on the loop:
+    /// one that ends elsewhere would race with the next timer.
+    /// </summary>
+    internal Task UntilAsync(Func<Task> start) => Loop.CallAsync(async () =>
     {
+        Task task = start();
         for (; ; )
         {
             await Loop.Idle();
