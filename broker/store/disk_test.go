@@ -108,6 +108,76 @@ func expectRefused(tb testing.TB, err error, texts ...string) {
 	}
 }
 
+// logs returns the names of the logs among the contents of a directory.
+func logs(all map[string]string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { return path.Ext(name) != ".log" })
+}
+
+func write(t *testing.T, e store.Engine, n uint64, value []byte) {
+	t.Helper()
+	if err := e.Apply([]store.Batch{{{Key: store.KVPairs.At(1, "r/a/k", n), Value: value}}}, true); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// A flush that changes the size of the log is twice as slow.
+func TestLogGrowsInSteps(t *testing.T) {
+	files, sizes := vfs.NewCrashableMem(), map[int]bool{}
+	e := must(disk.Open(directory(files)))
+	defer e.Close()
+	for n := range uint64(20) {
+		write(t, e, n, []byte("value"))
+		all := contents(files)
+		sizes[len(all[logs(all)[0]])] = true
+	}
+	survivors := must(readAll(must(disk.Open(directory(clone(files, 0))))))
+	if len(sizes) != 1 || len(survivors) != 20 {
+		t.Fatalf("20 flushes have left the sizes %v and %d pairs", sizes, len(survivors))
+	}
+}
+
+// A power cut can keep the zeros of a log and take its first record. Pebble accepts such an end only in the last log.
+func TestLogOfZeros(t *testing.T) {
+	files := vfs.NewCrashableMem()
+	e := must(disk.Open(directory(files)))
+	defer e.Close()
+	cut := clone(files, 100)
+	write(t, e, 0, []byte("value"))
+	all := contents(files)
+	replace(cut, logs(all)[0], strings.Repeat("\x00", len(all[logs(all)[0]])))
+	for n := range uint64(3) {
+		e := must(disk.Open(directory(cut)))
+		write(t, e, n, []byte("value"))
+		cut = clone(cut, 0)
+		if found := must(readAll(e)); len(found) != int(n)+1 {
+			t.Fatalf("start %d has %d pairs", n+1, len(found))
+		}
+	}
+}
+
+// Each call of the system for a block of a table took an eighth of the time of a busy stream.
+func TestTablesAreWrittenInSteps(t *testing.T) {
+	files, value := vfs.NewMem(), make([]byte, 4096)
+	var writes atomic.Int64
+	o := directory(storetest.Watch(files, func(op errorfs.Op) error {
+		if op.Kind == errorfs.OpFileWrite && path.Ext(op.Path) == ".sst" {
+			writes.Add(1)
+		}
+		return nil
+	}))
+	o.Limits.StorageMemtableBytes = bounds.StorageMemtableBytes
+	e, random := must(disk.Open(o)), rand.NewChaCha8([32]byte{})
+	for n := range uint64(20) {
+		_, _ = random.Read(value) // it never fails
+		write(t, e, n, value)
+	}
+	must(readAll(e))
+	found := must(readAll(must(disk.Open(o)))) // a start writes the log out as a table
+	if len(found) != 20 || writes.Load() == 0 || writes.Load() > 10 {
+		t.Fatalf("%d pairs of a block each were written with %d calls", len(found), writes.Load())
+	}
+}
+
 // ST-07: a flipped bit in any kind of file changes nothing that is read, or the start or the read fails, and fitzd check with it.
 func TestFlippedBit(t *testing.T) {
 	whole, want := filled(t)
@@ -117,7 +187,8 @@ func TestFlippedBit(t *testing.T) {
 	eachSeed(t, func(tb testing.TB, seed uint64) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		for name, content := range before {
-			files, flipped, bit := clone(whole, 100), []byte(content), random.IntN(8*len(content))
+			used := min(len(strings.TrimRight(content, "\x00"))+64, len(content)) // most of a log is zeros
+			files, flipped, bit := clone(whole, 100), []byte(content), random.IntN(8*used)
 			flipped[bit/8] ^= 1 << (bit % 8)
 			replace(files, name, string(flipped))
 			if err := openDamaged(tb, files, want); err != nil {

@@ -1,6 +1,8 @@
 package disk
 
 import (
+	"bufio"
+	"errors"
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -11,6 +13,7 @@ import (
 type guarded struct {
 	vfs.FS
 	fail func(error)
+	step int64 // in which logs and tables grow
 }
 
 func (g guarded) check(err error) error {
@@ -35,11 +38,28 @@ func (g guarded) Create(name string, category vfs.DiskWriteCategory) (vfs.File, 
 			return nil, err
 		}
 	}
-	return g.file(g.FS.Create(name, category))
+	f, err := g.file(g.FS.Create(name, category))
+	switch {
+	case err != nil:
+		return nil, err
+	case strings.HasSuffix(name, ".log"):
+		return &logFile{File: f, step: g.step}, nil
+	case strings.HasSuffix(name, ".sst"):
+		return tableFile{f, bufio.NewWriterSize(f, int(g.step))}, nil
+	}
+	return f, nil
 }
 
 func (g guarded) ReuseForWrite(from, to string, category vfs.DiskWriteCategory) (vfs.File, error) {
-	return g.file(g.FS.ReuseForWrite(from, to, category))
+	f, err := g.file(g.FS.ReuseForWrite(from, to, category))
+	if err != nil {
+		return nil, err
+	}
+	info, err := f.Stat()
+	if g.check(err) != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return &logFile{File: f, step: g.step, size: info.Size()}, nil
 }
 
 // OpenDir leaves its own error to Pebble: nothing has been written.
@@ -61,6 +81,59 @@ func (f guardedFile) Write(p []byte) (int, error) {
 	return n, f.fs.check(err)
 }
 
+func (f guardedFile) WriteAt(p []byte, offset int64) (int, error) {
+	n, err := f.File.WriteAt(p, offset)
+	return n, f.fs.check(err)
+}
+
 func (f guardedFile) Sync() error     { return f.fs.check(f.File.Sync()) }
 func (f guardedFile) SyncData() error { return f.fs.check(f.File.SyncData()) }
 func (f guardedFile) Close() error    { return f.fs.check(f.File.Close()) }
+
+// stepMax is the step of the files of all but a small disk.
+const stepMax = 256 << 10
+
+// logFile is a log that is filled with zeros ahead of its records. A flush that changes the size of a file, or uses a block for the first time, must also
+// write its metadata, and takes up to twice as long. Pebble avoids that by reusing logs, but has none of full size before it has written
+// several memtables, which with little load is never. Zeros end a log as the rest of an old one does.
+type logFile struct {
+	vfs.File
+	step, size, written, flushed int64
+}
+
+func (f *logFile) Write(p []byte) (int, error) {
+	n, err := f.File.Write(p)
+	f.written += int64(n)
+	return n, err
+}
+
+// SyncData grows the file unless flushes are so large that writing their bytes twice would cost more than it saves.
+func (f *logFile) SyncData() error {
+	if f.written > f.size && f.written-f.flushed < f.step/2 {
+		if _, err := f.WriteAt(make([]byte, f.step), f.written); err != nil {
+			return err
+		}
+		f.size = f.written + f.step
+	}
+	f.flushed = f.written
+	return f.File.SyncData()
+}
+
+// tableFile gathers the blocks of a table, for each of which Pebble would call the system.
+type tableFile struct {
+	vfs.File
+	buffer *bufio.Writer
+}
+
+func (f tableFile) Write(p []byte) (int, error) { return f.buffer.Write(p) }
+
+func (f tableFile) Sync() error     { return errors.Join(f.buffer.Flush(), f.File.Sync()) }
+func (f tableFile) SyncData() error { return errors.Join(f.buffer.Flush(), f.File.SyncData()) }
+func (f tableFile) Close() error    { return errors.Join(f.buffer.Flush(), f.File.Close()) }
+
+func (f tableFile) SyncTo(length int64) (whole bool, err error) {
+	if err := f.buffer.Flush(); err != nil {
+		return false, err
+	}
+	return f.File.SyncTo(length)
+}
