@@ -74,7 +74,7 @@ func (r result) speeds() (worst, middle, best float64) {
 
 // plotRatios has a logarithmic axis, on which half as fast and twice as fast are equally far from level.
 func plotRatios(rep *report, t theme) []byte {
-	const left, right, top, pitch = 420.0, 770.0, 68.0, 26.0
+	const work, left, right, top, pitch = 134.0, 504.0, 796.0, 68.0, 26.0
 	rows, low, high := rep.Measured(), -1.0, 1.0
 	for _, r := range rows {
 		worst, _, best := r.speeds()
@@ -86,7 +86,11 @@ func plotRatios(rep *report, t theme) []byte {
 		"One core for the server, one for the client. Bars are medians, lines the range of the rounds. To the right Fitz is faster.", rep.Trial)
 	for tick := math.Exp2(low); tick <= math.Exp2(high); tick *= 2 {
 		c.line(x(tick), top, x(tick), bottom, 1, t.grid)
-		c.text(x(tick), bottom+18, "middle", t.faint, fmt.Sprintf("%.3g×", tick))
+		label := fmt.Sprint(tick)
+		if tick < 1 {
+			label = fmt.Sprint("1/", 1/tick)
+		}
+		c.text(x(tick), bottom+18, "middle", t.faint, label)
 	}
 	for i, r := range rows {
 		y, color := top+pitch*(float64(i)+0.5), t.colors[0]
@@ -94,7 +98,8 @@ func plotRatios(rep *report, t theme) []byte {
 		if middle < 1 {
 			color = t.colors[1]
 		}
-		c.text(plotMargin, y+4, "start", t.ink, r.Work)
+		c.text(plotMargin, y+4, "start", t.faint, r.Name)
+		c.text(work, y+4, "start", t.ink, r.Work)
 		c.text(left-14, y+4, "end", t.faint, r.Peer)
 		c.rect(min(x(1), x(middle)), y-7, math.Abs(x(middle)-x(1)), 14, color)
 		c.line(x(worst), y, x(best), y, 1.5, t.ink)
