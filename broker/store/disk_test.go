@@ -108,6 +108,9 @@ func expectRefused(tb testing.TB, err error, texts ...string) {
 	}
 }
 
+// unpadded returns a file without the zeros at its end, which can be most of a log.
+func unpadded(content string) string { return strings.TrimRight(content, "\x00") }
+
 // logs returns the names of the logs among the contents of a directory.
 func logs(all map[string]string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { return path.Ext(name) != ".log" })
@@ -136,6 +139,25 @@ func TestLogGrowsInSteps(t *testing.T) {
 	}
 }
 
+// nearlyFull is a large file system with little room.
+type nearlyFull struct{ vfs.FS }
+
+func (nearlyFull) GetDiskUsage(string) (vfs.DiskUsage, error) {
+	return vfs.DiskUsage{AvailBytes: 80 << 10, TotalBytes: 1 << 30}, nil
+}
+
+// ST-06: the last free bytes are for removals.
+func TestLogOfAFullDiskHasNoZeros(t *testing.T) {
+	files := vfs.NewMem()
+	e := must(disk.Open(directory(nearlyFull{files})))
+	defer e.Close()
+	write(t, e, 0, []byte("value"))
+	all := contents(files)
+	if log := all[logs(all)[0]]; log != unpadded(log) {
+		t.Fatalf("one write has made a log of %d bytes", len(log))
+	}
+}
+
 // A power cut can keep the zeros of a log and take its first record. Pebble accepts such an end only in the last log.
 func TestLogOfZeros(t *testing.T) {
 	files := vfs.NewCrashableMem()
@@ -145,6 +167,7 @@ func TestLogOfZeros(t *testing.T) {
 	write(t, e, 0, []byte("value"))
 	all := contents(files)
 	replace(cut, logs(all)[0], strings.Repeat("\x00", len(all[logs(all)[0]])))
+	cut = clone(cut, 100) // in which they are flushed
 	for n := range uint64(3) {
 		e := must(disk.Open(directory(cut)))
 		write(t, e, n, []byte("value"))
@@ -187,7 +210,7 @@ func TestFlippedBit(t *testing.T) {
 	eachSeed(t, func(tb testing.TB, seed uint64) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		for name, content := range before {
-			used := min(len(strings.TrimRight(content, "\x00"))+64, len(content)) // most of a log is zeros
+			used := min(len(unpadded(content))+64, len(content))
 			files, flipped, bit := clone(whole, 100), []byte(content), random.IntN(8*used)
 			flipped[bit/8] ^= 1 << (bit % 8)
 			replace(files, name, string(flipped))
@@ -231,14 +254,16 @@ func openDamaged(tb testing.TB, files vfs.FS, want pairs) error {
 	return err
 }
 
-// ST-07: the same for a file that is missing, empty or cut short.
+// ST-07: the same for a file that is missing, empty, cut short, or has zeros for its end.
 func TestMissingFile(t *testing.T) {
 	whole, want := filled(t)
 	for _, name := range must(whole.List("data/db")) {
 		name = "data/db/" + name
-		for _, left := range []int{-1, 0, 1} {
-			files, content := clone(whole, 100), contents(whole)[name]
-			if replace(files, name, content[:max(left, 0)*len(content)/2]); left < 0 {
+		content := contents(whole)[name]
+		half := content[:len(unpadded(content))/2]
+		for i, left := range []string{"", "", half, half + strings.Repeat("\x00", len(content)-len(half))} {
+			files := clone(whole, 100)
+			if replace(files, name, left); i == 0 {
 				_ = files.Remove(name)
 			}
 			if err := openDamaged(t, files, want); err != nil {

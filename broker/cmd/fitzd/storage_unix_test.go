@@ -67,6 +67,7 @@ func TestFailingDisk(t *testing.T) {
 		answered int // at most, after the trigger
 	}{
 		"write of the log":      {fault{File: ".log", Kind: errorfs.OpFileWrite}, true, 0},
+		"zeros of the log":      {fault{File: ".log", Kind: errorfs.OpFileWriteAt}, true, untilItEnds},
 		"flush of the log":      {fault{File: ".log", Kind: errorfs.OpFileSync}, true, 0},
 		"flush in an idle time": {fault{File: ".log", Kind: errorfs.OpFileSync}, false, 1},
 		"write of VERSION":      {fault{File: "VERSION", Kind: errorfs.OpFileWriteAt}, true, 0},

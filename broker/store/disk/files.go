@@ -13,6 +13,7 @@ import (
 type guarded struct {
 	vfs.FS
 	fail func(error)
+	dir  string
 	step int64 // in which logs and tables grow
 }
 
@@ -43,7 +44,7 @@ func (g guarded) Create(name string, category vfs.DiskWriteCategory) (vfs.File, 
 	case err != nil:
 		return nil, err
 	case strings.HasSuffix(name, ".log"):
-		return &logFile{File: f, step: g.step}, nil
+		return &logFile{File: f, fs: g}, nil
 	case strings.HasSuffix(name, ".sst"):
 		return tableFile{f, bufio.NewWriterSize(f, int(g.step))}, nil
 	}
@@ -59,7 +60,7 @@ func (g guarded) ReuseForWrite(from, to string, category vfs.DiskWriteCategory) 
 	if g.check(err) != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	return &logFile{File: f, step: g.step, size: info.Size()}, nil
+	return &logFile{File: f, fs: g, size: info.Size()}, nil
 }
 
 // OpenDir leaves its own error to Pebble: nothing has been written.
@@ -90,15 +91,18 @@ func (f guardedFile) Sync() error     { return f.fs.check(f.File.Sync()) }
 func (f guardedFile) SyncData() error { return f.fs.check(f.File.SyncData()) }
 func (f guardedFile) Close() error    { return f.fs.check(f.File.Close()) }
 
-// stepMax is the step of the files of all but a small disk.
+// stepMax is the step of the files, unless memtables are small.
 const stepMax = 256 << 10
 
-// logFile is a log that is filled with zeros ahead of its records. A flush that changes the size of a file, or uses a block for the first time, must also
-// write its metadata, and takes up to twice as long. Pebble avoids that by reusing logs, but has none of full size before it has written
-// several memtables, which with little load is never. Zeros end a log as the rest of an old one does.
+// logFile is a log that is filled with zeros ahead of its records. A flush that changes the size of a file, or uses a block for the first
+// time, must also write its metadata, and takes two to three times as long. Pebble avoids that by reusing logs, but has none of full size
+// before it has written several memtables, which with little load is never. Zeros end a log as the rest of an old one does.
+//
+// Pebble promises WriteAt only for files of OpenReadWrite. It works for the others as long as none is opened for appending.
 type logFile struct {
 	vfs.File
-	step, size, written, flushed int64
+	fs                     guarded
+	size, written, flushed int64
 }
 
 func (f *logFile) Write(p []byte) (int, error) {
@@ -107,13 +111,16 @@ func (f *logFile) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// SyncData grows the file unless flushes are so large that writing their bytes twice would cost more than it saves.
+// SyncData grows the file, unless flushes are so large that writing their bytes twice would cost more than it saves, or the zeros would
+// take room that removals and the next start need (ST-06).
 func (f *logFile) SyncData() error {
-	if f.written > f.size && f.written-f.flushed < f.step/2 {
-		if _, err := f.WriteAt(make([]byte, f.step), f.written); err != nil {
-			return err
+	if step := f.fs.step; f.written > f.size && f.written-f.flushed < step/2 {
+		if usage, unknown := f.fs.GetDiskUsage(f.fs.dir); unknown != nil || usage.AvailBytes > uint64(reserveUnits*step) {
+			if _, err := f.WriteAt(make([]byte, step), f.written); err != nil {
+				return err
+			}
+			f.size = f.written + step
 		}
-		f.size = f.written + f.step
 	}
 	f.flushed = f.written
 	return f.File.SyncData()

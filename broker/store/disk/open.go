@@ -261,7 +261,7 @@ func (e *engine) tuning(readOnly bool) *pebble.Options {
 	unit := int64(min(max(total/store.ReserveShare/reserveUnits, smallestUnit), largestUnit))
 	memtable := min(e.Limits.StorageMemtableBytes, unit)
 	o := &pebble.Options{
-		FS: guarded{e.FS, e.Fail, min(unit/4, stepMax)}, Lock: e.lock, ReadOnly: readOnly, Merger: merger, Logger: logger{e},
+		FS: guarded{e.FS, e.Fail, e.Dir, min(memtable/4, stepMax)}, Lock: e.lock, ReadOnly: readOnly, Merger: merger, Logger: logger{e},
 		FormatMajorVersion: pebble.FormatTableFormatV6,              // with a checksum of the footer
 		CacheSize:          e.Limits.StorageCacheBytes + 2*memtable, // memtables are charged to it
 		MemTableSize:       uint64(memtable), MemTableStopWritesThreshold: memtables,

@@ -70,6 +70,7 @@ public sealed class ManualTime : TimeProvider
 
     /// <summary>
     /// Lets time pass, from timer to timer: what one causes in clients has happened before the next one is due.
+    /// It does not wait for code of the program, such as handlers and token sources, which runs on the thread pool.
     /// </summary>
     public Task PassAsync(TimeSpan time) => UntilAsync(() => new Clock(Loop, this).Delay(time));
 
