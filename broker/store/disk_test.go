@@ -52,13 +52,10 @@ func filled(t *testing.T) (*vfs.MemFS, pairs) {
 	for range 2 {
 		e := must(disk.Open(directory(files)))
 		for range 20 {
-			var batch store.Batch
-			key, value := store.KVPairs.At(1, "r/a/k", uint64(len(all))), make([]byte, 300)
+			n, value := uint64(len(all)), make([]byte, 300)
 			_, _ = random.Read(value) // it never fails
-			batch.Set(key, value)
-			if all[string(key)] = string(value); e.Apply([]store.Batch{batch}, true) != nil {
-				t.Fatal("a write has failed")
-			}
+			write(t, e, n, value)
+			all[string(keyOf(n))] = string(value)
 		}
 		if err := e.Close(); err != nil {
 			t.Fatal(err)
@@ -116,9 +113,11 @@ func logs(all map[string]string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { return path.Ext(name) != ".log" })
 }
 
+func keyOf(n uint64) []byte { return store.KVPairs.At(1, "r/a/k", n) }
+
 func write(t *testing.T, e store.Engine, n uint64, value []byte) {
 	t.Helper()
-	if err := e.Apply([]store.Batch{{{Key: store.KVPairs.At(1, "r/a/k", n), Value: value}}}, true); err != nil {
+	if err := e.Apply([]store.Batch{{{Key: keyOf(n), Value: value}}}, true); err != nil {
 		t.Fatal(err)
 	}
 }
