@@ -12,8 +12,8 @@ import (
 // once, when at least a quarter of them are ready in that queue.
 const readAhead = 64
 
-// cache has small bodies that were read ahead, each in the place of its id. It needs no lock and is never stale: a body does not change,
-// and no id is used again.
+// cache has small bodies that were read ahead or have just come, each in the place of its id. It needs no lock and is never stale: a body
+// does not change, and no id is used again.
 type cache [bounds.QueueCacheBodiesMax]atomic.Pointer[cached]
 
 type cached struct {
@@ -22,6 +22,12 @@ type cached struct {
 }
 
 func (c *cache) place(id uint64) *atomic.Pointer[cached] { return &c[id%uint64(len(c))] }
+
+func (c *cache) put(id uint64, body []byte) {
+	if len(body) <= bounds.QueueCacheBodyMax {
+		c.place(id).Store(&cached{id, body})
+	}
+}
 
 func (c *cache) get(id uint64) (body []byte, found bool) {
 	if entry := c.place(id).Load(); entry != nil && entry.id == id {
@@ -61,6 +67,6 @@ func (f *family) readFrom(m *message) {
 		if !ok || len(body) > bounds.QueueCacheBodyMax {
 			return
 		}
-		f.domain.bodies.place(id).Store(&cached{id, bytes.Clone(body)})
+		f.domain.bodies.put(id, bytes.Clone(body))
 	}
 }

@@ -15,3 +15,13 @@ func (d *Domain) Clients() (n int) {
 	}
 	return n
 }
+
+// ReadAhead is readAhead.
+const ReadAhead = readAhead
+
+// Evict empties the cache of bodies, as later messages would.
+func (d *Domain) Evict() {
+	for i := range d.bodies {
+		d.bodies[i].Store(nil)
+	}
+}

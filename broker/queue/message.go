@@ -179,6 +179,9 @@ func (f *family) enqueue(s peer.Session, call peer.Call, r pattern.Route, body [
 	batch := make(store.Batch, 0, 2)
 	m.save(&batch, first, delaySecs)
 	batch.Set(m.bodyKey(), body)
+	if first == ready && q.counts[ready]+q.counts[storing] <= readAhead { // its consumers keep up
+		f.domain.bodies.put(m.id, body)
+	}
 	c, request := f.client(s), f.Hold(s, call)
 	c.storing[q] = m
 	f.Submit(batch, domain.Ms(f.Limits.QueueLossWindowMs), func() {

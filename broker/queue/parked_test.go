@@ -172,12 +172,16 @@ func TestBodiesAreReadByTheSessionThatGetsThem(t *testing.T) {
 	s.Slow = true
 	reads := w.countReads()
 	line := []reserving{s.reserve(jobs, 1, 30), s.reserve(jobs, 1, 30)}
-	producer.enqueue(jobs, "a")
+	w.Stall()
+	producer.offer(jobs, "a", 0)
+	w.Queue.Evict()
+	w.Resume()
 	equal(t, producer.try(jobs, "b", 1), 0)
 	w.Advance(time.Second)
 	w.Stall()
 	s.offer(mail, "c", 0)
 	line = append(line, s.reserve(mail, 1, 0))
+	w.Queue.Evict()
 	w.Resume()
 	equal(t, reads.Load(), 0)
 	w.counts(jobs, 0, 0, 2, 0)

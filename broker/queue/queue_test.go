@@ -470,6 +470,7 @@ func TestMissingBodyEndsTheProcess(t *testing.T) {
 	w.Store.Flush()
 	_, err := w.Queue.Check()
 	equal(t, fmt.Sprint(err), store.Damage(key).Error())
+	w.Queue.Evict()
 	defer func() { equal(t, fmt.Sprint(recover()), store.Damage(key).Error()) }()
 	s.reserve(jobs, 1, 0)
 }

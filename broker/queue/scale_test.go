@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -46,7 +47,7 @@ func TestWorkFollowsTheMessagesReturned(t *testing.T) {
 	}
 	s.reserve(jobs, batch, 0).gets("")
 	equal(t, w.Metric("fitz_queue_examined_total"), float64(total))
-	equal(t, reads.Load(), int64(total))
+	equal(t, reads.Load(), int64(total-queue.ReadAhead)) // the first came to a short queue
 	w.Check()
 }
 
@@ -68,6 +69,7 @@ func TestReadAhead(t *testing.T) {
 			s := w.session()
 			body := func(i int) string { return fmt.Sprintf("%0*d", c.bytes, i) }
 			w.many(c.messages, func(i int) *request { return s.offer(numbered(i%c.queues), body(i), 0) })
+			w.Queue.Evict()
 			reads := w.countReads()
 			for i := range c.messages {
 				s.reserve(numbered(i%c.queues), 1, 0).gets(body(i))
@@ -79,6 +81,25 @@ func TestReadAhead(t *testing.T) {
 			w.Advance(10 * time.Second)
 			s.reserve(numbered(0), 1, 0).gets(body(0))
 		})
+	}
+}
+
+// The store is not asked for a body that has just come, unless that is large or delayed.
+func TestFreshBodiesAreNotRead(t *testing.T) {
+	w := inMemory(t, nil)
+	s, reads := w.session(), w.countReads()
+	for _, c := range []struct {
+		bytes int
+		delay uint64
+		reads int64
+	}{{0, 0, 0}, {bounds.QueueCacheBodyMax, 0, 0}, {bounds.QueueCacheBodyMax + 1, 0, 1}, {1, 1, 1}} {
+		body := strings.Repeat("x", c.bytes)
+		equal(t, s.try(jobs, body, c.delay), 0)
+		w.Advance(time.Second)
+		m := s.reserve(jobs, 1, 0).messages()[0]
+		equal(t, string(m.Body), body)
+		equal(t, s.complete(m), 0)
+		equal(t, reads.Swap(0), c.reads)
 	}
 }
 

@@ -129,15 +129,25 @@ func (s *Session) replyInLineLocked(call peer.Call, value []byte) {
 	}
 	line := s.held.lines[call.Type]
 	at := slices.IndexFunc(line, func(p place) bool { return p.ticket == call.Ticket })
-	line[at].reply = slices.Clone(value)
-	s.chargeLinesLocked(int64(len(value)))
-	for !s.ending && len(line) > 0 && line[0].reply != nil {
-		reply := line[0].reply
-		line[0].reply, line = nil, line[1:]
+	if at > 0 {
+		line[at].reply = slices.Clone(value)
+		s.chargeLinesLocked(int64(len(value)))
+		return
+	}
+	for {
+		if line[0] = (place{}); len(line) == 1 {
+			line = line[:0] // with its memory, for the next request
+		} else {
+			line = line[1:]
+		}
 		s.held.lines[call.Type] = line
 		s.held.executing--
-		s.chargeLinesLocked(-int64(len(reply)))
-		s.enqueueLocked(late, 0, call.Type, reply)
+		s.enqueueLocked(late, 0, call.Type, value)
+		if s.ending || len(line) == 0 || line[0].reply == nil {
+			return
+		}
+		value = line[0].reply
+		s.chargeLinesLocked(-int64(len(value)))
 	}
 }
 

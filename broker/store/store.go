@@ -298,8 +298,13 @@ func (s *Store) Sample() {
 	if s.Refusal(Reading) != "" {
 		return
 	}
-	m, status, stalls, now := s.metrics, s.Status(), s.engine.Stats().Stalls, s.clock.Now()
+	m, status, stats, now := s.metrics, s.Status(), s.engine.Stats(), s.clock.Now()
 	m.Open.Set(1)
+	if stats.FlushBlocks {
+		m.FlushBlocks.Set(1)
+	} else {
+		m.FlushBlocks.Set(0)
+	}
 	m.Bytes.Set(float64(status.Bytes))
 	m.Files.Set(float64(status.Files))
 	m.FreeBytes.Set(float64(status.FreeBytes))
@@ -307,8 +312,8 @@ func (s *Store) Sample() {
 	m.PendingBytes.Set(float64(s.pending.Load()))
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	m.WriteStallsTotal.Add(float64(stalls - s.stalls))
-	s.stalls = stalls
+	m.WriteStallsTotal.Add(float64(stats.Stalls - s.stalls))
+	s.stalls = stats.Stalls
 	m.WritingSeconds.Set(now.Sub(min(now, s.writing)).Seconds())
 	oldest := now
 	for _, taken := range s.snapshots {

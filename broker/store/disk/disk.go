@@ -37,6 +37,9 @@ type engine struct {
 	stalls  atomic.Uint64
 	running atomic.Bool // errors are not returned by the start any more
 
+	aio      aio
+	blocking atomic.Bool
+
 	reclaim    *time.Timer
 	reclaiming sync.Mutex // held from Reclaim until its timer has done
 }
@@ -108,15 +111,18 @@ func (e *engine) Reclaim() {
 
 func (e *engine) Stats() store.Stats {
 	m := e.db.Metrics()
-	return store.Stats{Kind: "local", Bytes: m.DiskSpaceUsage(), Files: uint64(m.Total().TablesCount + m.WAL.Files), Stalls: e.stalls.Load()}
+	return store.Stats{
+		Kind: "local", Bytes: m.DiskSpaceUsage(), Files: uint64(m.Total().TablesCount + m.WAL.Files), Stalls: e.stalls.Load(),
+		FlushBlocks: e.blocking.Load(),
+	}
 }
 
 func (e *engine) Close() (err error) {
 	if e.reclaim != nil && !e.reclaim.Stop() {
 		e.reclaiming.Lock()
 	}
-	if e.db != nil {
-		err = e.db.Close()
+	if err = e.aio.close(); e.db != nil {
+		err = errors.Join(err, e.db.Close())
 	}
 	if e.witness != nil {
 		err = errors.Join(err, e.witness.Sync(), e.witness.Close())

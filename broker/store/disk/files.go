@@ -3,7 +3,9 @@ package disk
 import (
 	"bufio"
 	"errors"
+	"io/fs"
 	"strings"
+	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
@@ -15,6 +17,9 @@ type guarded struct {
 	fail func(error)
 	dir  string
 	step int64 // in which logs and tables grow
+
+	aio      *aio
+	blocking *atomic.Bool // the last flush of a log was made without aio
 }
 
 func (g guarded) check(err error) error {
@@ -44,7 +49,7 @@ func (g guarded) Create(name string, category vfs.DiskWriteCategory) (vfs.File, 
 	case err != nil:
 		return nil, err
 	case strings.HasSuffix(name, ".log"):
-		return &logFile{File: f, fs: g}, nil
+		return &logFile{File: f, fs: g, name: name}, nil
 	case strings.HasSuffix(name, ".sst"):
 		return tableFile{f, bufio.NewWriterSize(f, int(g.step))}, nil
 	}
@@ -60,7 +65,7 @@ func (g guarded) ReuseForWrite(from, to string, category vfs.DiskWriteCategory) 
 	if g.check(err) != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	return &logFile{File: f, fs: g, size: info.Size()}, nil
+	return &logFile{File: f, fs: g, name: to, size: info.Size()}, nil
 }
 
 // OpenDir leaves its own error to Pebble: nothing has been written.
@@ -102,6 +107,7 @@ const stepMax = 256 << 10
 type logFile struct {
 	vfs.File
 	fs                     guarded
+	name                   string
 	size, written, flushed int64
 }
 
@@ -123,7 +129,21 @@ func (f *logFile) SyncData() error {
 		}
 	}
 	f.flushed = f.written
-	return f.File.SyncData()
+	return f.flush()
+}
+
+func (f *logFile) flush() (err error) {
+	begun := false
+	if f.fs.FS == vfs.Default { // any other file system must see the flush
+		begun, err = f.fs.aio.syncData(f.Fd())
+	}
+	switch f.fs.blocking.Store(!begun); {
+	case !begun:
+		return f.File.SyncData()
+	case err != nil:
+		return f.fs.check(&fs.PathError{Op: "fdatasync", Path: f.name, Err: err})
+	}
+	return nil
 }
 
 // tableFile gathers the blocks of a table, for each of which Pebble would call the system.

@@ -8,11 +8,13 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/internal/backup"
@@ -136,7 +138,11 @@ func own(o Options, create bool, start func(*engine) error) (_ store.Engine, err
 	if err := makeDir(o.FS, o.dbDir()); err != nil {
 		return nil, e.unwritable(err)
 	}
-	if e.lock, err = pebble.LockDirectory(o.dbDir(), o.FS); errors.As(err, new(*fs.PathError)) {
+	clock.Poll(bounds.PredecessorWaitMs*time.Millisecond, func() bool {
+		e.lock, err = pebble.LockDirectory(o.dbDir(), o.FS)
+		return err == nil || errors.As(err, new(*fs.PathError))
+	})
+	if errors.As(err, new(*fs.PathError)) {
 		return nil, e.unwritable(err)
 	} else if err != nil {
 		return nil, fmt.Errorf("%s: another process owns the data; stop it, or use another --data-dir or --storage memory", o.FS.PathJoin(o.dbDir(), "LOCK"))
@@ -261,7 +267,7 @@ func (e *engine) tuning(readOnly bool) *pebble.Options {
 	unit := int64(min(max(total/store.ReserveShare/reserveUnits, smallestUnit), largestUnit))
 	memtable := min(e.Limits.StorageMemtableBytes, unit)
 	o := &pebble.Options{
-		FS: guarded{e.FS, e.Fail, e.Dir, min(memtable/4, stepMax)}, Lock: e.lock, ReadOnly: readOnly, Merger: merger, Logger: logger{e},
+		FS: guarded{e.FS, e.Fail, e.Dir, min(memtable/4, stepMax), &e.aio, &e.blocking}, Lock: e.lock, ReadOnly: readOnly, Merger: merger, Logger: logger{e},
 		FormatMajorVersion: pebble.FormatTableFormatV6,              // with a checksum of the footer
 		CacheSize:          e.Limits.StorageCacheBytes + 2*memtable, // memtables are charged to it
 		MemTableSize:       uint64(memtable), MemTableStopWritesThreshold: memtables,
