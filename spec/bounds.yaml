@@ -562,6 +562,10 @@ bounds:
     {default: 67108864, unit: "bytes", scope: "broker", chosen_by: local, operator_may_change: true, reaction: evict,
      beyond: "blocks are read from the disk again",
      because: "Beside the cache of the system."}
+  kv_cache_bytes:
+    {default: 67108864, unit: "bytes of pairs that were read", scope: "broker", chosen_by: local, operator_may_change: true, reaction: evict,
+     beyond: "pairs are searched in the store again",
+     because: "That search takes almost as long as all the rest of a GET."}
   storage_memtable_bytes:
     {default: 33554432, unit: "bytes", scope: "broker", chosen_by: local, operator_may_change: true, reaction: none, least: 65536,
      beyond: "written to a table file",

@@ -7,6 +7,7 @@ package kv
 import (
 	"context"
 	"fmt"
+	"sync"
 	"sync/atomic"
 
 	"github.com/fitzwire/fitz/broker/clock"
@@ -142,10 +143,23 @@ func (d *Domain) Get(s peer.Session, call peer.Call, req wire.KVGetRequestView, 
 			d.DeclineBound(s, call, beyondBound)
 			return
 		}
-		value, found := t.get(t.key(req.Key))
-		s.Reply(call, domain.Encode(&wire.KVGetReply{HasValue: found, Value: value}))
+		g := gets.Get().(*get)
+		g.bytes = store.KVPairs.AppendKey(g.bytes[:0], t.family.Number, t.route.Path(), req.Key)
+		g.reply.Value, g.reply.HasValue = t.get(g.bytes)
+		g.bytes = domain.Append(g.bytes[:0], &g.reply)
+		s.Reply(call, g.bytes)
+		g.reply.Value = nil
+		gets.Put(g)
 	})
 }
+
+// get is the memory of a GET, which allocates nothing when its pair is in the cache.
+type get struct {
+	bytes []byte // the key, then the encoded reply
+	reply wire.KVGetReply
+}
+
+var gets = sync.Pool{New: func() any { return new(get) }}
 
 // Scan is K-10 to K-12.
 func (d *Domain) Scan(s peer.Session, call peer.Call, req wire.KVScanRequestView, beyondBound error) {

@@ -99,8 +99,13 @@ const nameOffset = 5 // behind table and family
 
 // Key returns a key in memory of its own.
 func (t Table) Key(family uint32, name string, suffix []byte) []byte {
-	key := append(make([]byte, 0, nameOffset+len(name)+1+len(suffix)), byte(t))
-	return append(append(append(binary.BigEndian.AppendUint32(key, family), name...), 0), suffix...)
+	return t.AppendKey(make([]byte, 0, nameOffset+len(name)+1+len(suffix)), family, name, suffix)
+}
+
+// AppendKey is Key behind other bytes.
+func (t Table) AppendKey(dst []byte, family uint32, name string, suffix []byte) []byte {
+	dst = binary.BigEndian.AppendUint32(append(dst, byte(t)), family)
+	return append(append(append(dst, name...), 0), suffix...)
 }
 
 // At returns the key whose suffix is a number. Such keys have the order of their numbers.

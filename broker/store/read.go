@@ -17,12 +17,24 @@ import (
 type Reader struct {
 	source Source
 	store  *Store
+	sees   uint64 // a write of the cache that the source is sure to show; present for the store itself
 }
+
+const present = math.MaxUint64
 
 // Get returns the value of a key, which must not be changed.
 func (r Reader) Get(key []byte) (value []byte, found bool) {
+	cache := r.store.cache
+	cached, sees := cacheable(key), min(r.sees, cache.written.Load())
+	if cached {
+		if value, found = cache.get(key, sees); found {
+			return value, true
+		}
+	}
 	value, found, err := r.source.Get(key)
-	r.store.Fail(err)
+	if r.store.Fail(err); found && cached {
+		cache.add(key, value, sees)
+	}
 	return value, found
 }
 
@@ -55,7 +67,8 @@ type Snapshot struct{ Reader }
 
 // Snapshot returns the present moment.
 func (s *Store) Snapshot() *Snapshot {
-	snapshot := &Snapshot{Reader{s.engine.Snapshot(), s}}
+	sees := s.cache.written.Load() // first, so that the snapshot is no older
+	snapshot := &Snapshot{Reader{s.engine.Snapshot(), s, sees}}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.snapshots[snapshot] = s.clock.Now()

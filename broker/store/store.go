@@ -56,6 +56,7 @@ type Store struct {
 	metrics *metrics.Storage
 	fail    func(error)
 	engine  Engine
+	cache   *cache
 
 	closed        atomic.Pointer[string] // why nothing is accepted; nil while it serves
 	pending       atomic.Int64           // bytes
@@ -85,7 +86,7 @@ type Store struct {
 // New returns a store that is not open. fail gets every error of the engine and must not return (ST-05).
 func New(limits *bounds.Limits, c clock.Clock, m *metrics.Storage, fail func(error)) *Store {
 	s := &Store{limits: limits, clock: c, metrics: m, fail: fail, writing: clock.Never, flushAt: clock.Never, snapshots: map[*Snapshot]clock.Instant{}}
-	s.work.L, s.copying = &s.mu, make(chan struct{}, 1)
+	s.work.L, s.copying, s.cache = &s.mu, make(chan struct{}, 1), newCache(limits.KVCacheBytes)
 	s.Refuse("the store is being opened")
 	return s
 }
@@ -104,7 +105,7 @@ type Loader interface {
 
 // Open takes over an engine, and accepts requests when the domains are loaded. Close must follow either way.
 func (s *Store) Open(e Engine, domains ...Loader) error {
-	s.engine, s.Reader = e, Reader{e, s}
+	s.engine, s.Reader = e, Reader{e, s, present}
 	s.measure()
 	s.flusher.Go(s.run)
 	for _, d := range domains {
@@ -227,7 +228,7 @@ func (s *Store) apply(batches []Batch, flush bool) {
 		return
 	}
 	began := s.clock.Now()
-	s.Fail(s.engine.Apply(batches, flush))
+	s.cache.around(batches, func() { s.Fail(s.engine.Apply(batches, flush)) })
 	if flush {
 		s.metrics.FlushSeconds.Observe(s.clock.Now().Sub(began).Seconds())
 		s.metrics.FlushBatches.Observe(float64(s.unflushed))

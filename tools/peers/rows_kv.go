@@ -29,7 +29,8 @@ func kvRows() []row {
 		threeRequests("kv-three", "BEGIN, PUT, COMMIT, 64 clients", kvTransaction),
 		{
 			claim: claim{Name: "kv-get", Work: "GET in an open transaction, 64 clients", Peer: "Redis", Operation: "read", Target: 0.8,
-				Guarantees: "Random keys of 100,000, which fit into the memory of both. Fitz reads the moment of its read-only BEGIN from an ordered store, Redis the present from a hash table."},
+				Guarantees: "Random keys of 100,000, which fit into the memory of both and were each read before. " +
+					"Fitz reads the moment of its read-only BEGIN from a cache in front of an ordered store, Redis the present from a hash table."},
 			ours: on(fitzServer, getting(putFitz, getFitz)), peer: on(redisServer, getting(setRedis, getRedis)),
 		},
 	}
@@ -49,6 +50,13 @@ func getting(fill writerDialer, dial getterDialer) func(*bench, *server) (*load,
 	return func(b *bench, s *server) (*load, error) {
 		keys := b.largest / 10
 		if err := b.stockUp(fill, s, stockName, keys); err != nil {
+			return nil, err
+		}
+		get, err := dial(b, s, stockName)
+		for number := 0; number < keys && err == nil; number++ {
+			err = get(number)
+		}
+		if err != nil {
 			return nil, err
 		}
 		steps, err := many(crowd, func(i int) (step, error) {

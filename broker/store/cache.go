@@ -1,0 +1,102 @@
+package store
+
+import (
+	"bytes"
+	"hash/maphash"
+	"slices"
+	"sync"
+	"sync/atomic"
+)
+
+// cache has pairs of KV that were read, because a search in the engine takes almost as long as all the rest of a GET.
+//
+// Writes are numbered. A write removes its keys from the cache before it can be read, so an entry is right from the last write that may have
+// changed it until now. A reader knows a write that it is sure to see, and uses or adds only entries that are no younger.
+type cache struct {
+	limit   int64
+	seed    maphash.Seed
+	written atomic.Uint64 // the last write that can be read
+
+	mu      sync.Mutex
+	entries map[uint64]entry // by the hash of the key
+	bytes   int64
+	touched [1 << 12]uint64 // the last write of any key whose hash ends so
+	cleared uint64          // the last write that has deleted a range
+}
+
+type entry struct {
+	pair   []byte // key, then value
+	keyLen int
+	since  uint64
+}
+
+func (e entry) size() int64 { return int64(cap(e.pair) + Overhead) }
+
+func newCache(limit int64) *cache {
+	return &cache{limit: limit, seed: maphash.MakeSeed(), entries: map[uint64]entry{}}
+}
+
+func cacheable(key []byte) bool { return len(key) > 0 && Table(key[0]) == KVPairs }
+
+// get returns the value that a key has for a reader that sees that write.
+func (c *cache) get(key []byte, sees uint64) (value []byte, found bool) {
+	hash := maphash.Bytes(c.seed, key)
+	c.mu.Lock()
+	e, found := c.entries[hash]
+	found = found && c.cleared <= e.since && e.since <= sees
+	c.mu.Unlock()
+	if !found || !bytes.Equal(e.pair[:e.keyLen], key) {
+		return nil, false
+	}
+	return slices.Clip(e.pair[e.keyLen:]), true
+}
+
+// add keeps what such a reader has found, unless it may have changed since. Entries that are picked at random make room.
+func (c *cache) add(key, value []byte, sees uint64) {
+	hash, e := maphash.Bytes(c.seed, key), entry{pair: slices.Concat(key, value), keyLen: len(key)}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if e.since = max(c.cleared, c.touched[hash%uint64(len(c.touched))]); e.since > sees || e.size() > c.limit {
+		return
+	}
+	if c.remove(hash); c.bytes+e.size() > c.limit {
+		for other := range c.entries {
+			if c.remove(other); c.bytes+e.size() <= c.limit {
+				break
+			}
+		}
+	}
+	c.entries[hash], c.bytes = e, c.bytes+e.size()
+}
+
+func (c *cache) remove(hash uint64) {
+	if e, found := c.entries[hash]; found {
+		delete(c.entries, hash)
+		c.bytes -= e.size()
+	}
+}
+
+// around calls write, which makes the batches readable. One goroutine does so.
+func (c *cache) around(batches []Batch, write func()) {
+	number := c.written.Load() + 1
+	for _, b := range batches {
+		for _, op := range b {
+			if cacheable(op.Key) {
+				c.forget(op, number)
+			}
+		}
+	}
+	write()
+	c.written.Store(number)
+}
+
+func (c *cache) forget(op Op, write uint64) {
+	hash := maphash.Bytes(c.seed, op.Key)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if op.Verb == DeleteRange {
+		c.cleared = write
+	}
+	c.remove(hash)
+	c.touched[hash%uint64(len(c.touched))] = write
+}
