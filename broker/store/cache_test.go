@@ -1,0 +1,181 @@
+package store_test
+
+import (
+	"runtime"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/metrics"
+)
+
+// cached is a store whose engine counts its searches, and lets something happen right behind one of its calls.
+type cached struct {
+	*testing.T
+	*store.Store
+	searches atomic.Int64
+	behind   atomic.Pointer[func()]
+}
+
+type watchedEngine struct {
+	store.Engine
+	c *cached
+}
+
+func (e watchedEngine) Get(key []byte) ([]byte, bool, error) {
+	e.c.searches.Add(1)
+	defer e.c.called()
+	return e.Engine.Get(key)
+}
+
+func (e watchedEngine) Apply(batches []store.Batch, flush bool) error {
+	defer e.c.called()
+	return e.Engine.Apply(batches, flush)
+}
+
+func (e watchedEngine) Snapshot() store.Source {
+	defer e.c.called()
+	return e.Engine.Snapshot()
+}
+
+func (c *cached) called() {
+	if f := c.behind.Swap(nil); f != nil {
+		(*f)()
+	}
+}
+
+func (c *cached) behindNextCall(f func()) { c.behind.Store(&f) }
+
+func newCached(t *testing.T, bytes int64) *cached {
+	limits := bounds.Default()
+	limits.KVCacheBytes = bytes
+	c := &cached{T: t, Store: store.New(&limits, clock.System(), metrics.NewStorage(prometheus.NewRegistry()), func(err error) { panic(err) })}
+	if err := c.Open(watchedEngine{store.Memory(1 << 30), c}); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Store.Close)
+	return c
+}
+
+func pairKey(n int) []byte { return store.KVPairs.At(1, "r/a/k", uint64(n)) }
+
+func setting(n int, value string) store.Op {
+	return store.Op{Verb: store.Set, Key: pairKey(n), Value: []byte(value)}
+}
+
+func (c *cached) write(ops ...store.Op) {
+	c.Submit(store.Change{Batch: ops})
+	c.Flush()
+}
+
+// reads asks twice, so that the second answer can be from the cache.
+func (c *cached) reads(r store.Reader, n int, want string) {
+	c.Helper()
+	for range 2 {
+		if got, found := r.Get(pairKey(n)); string(got) != want || found != (want != "") {
+			c.Errorf("key %d has %q, %t; want %q", n, got, found, want)
+		}
+	}
+}
+
+// K-03, K-04: wherever a write comes between, every reader has the value of its own moment.
+func TestCacheShowsEachReaderItsMoment(t *testing.T) {
+	for name, change := range map[string]struct {
+		store.Op
+		leaves string
+	}{
+		"set":    {setting(1, "new"), "new"},
+		"delete": {store.Op{Verb: store.Delete, Key: pairKey(1)}, ""},
+		"range":  {store.Op{Verb: store.DeleteRange, Key: pairKey(0), Value: pairKey(2)}, ""},
+	} {
+		for when, interleave := range map[string]func(c *cached, old store.Reader){
+			"behind a read": func(c *cached, old store.Reader) {
+				c.reads(old, 1, "old")
+				c.write(change.Op)
+			},
+			"in a read": func(c *cached, _ store.Reader) {
+				c.behindNextCall(func() { c.write(change.Op) })
+				c.Get(pairKey(1))
+			},
+			"around a read": func(c *cached, old store.Reader) {
+				c.behindNextCall(func() {
+					c.reads(old, 1, "old")
+					c.reads(c.Reader, 1, change.leaves)
+				})
+				c.write(change.Op)
+			},
+			"in the taking of a snapshot": func(c *cached, _ store.Reader) {
+				c.behindNextCall(func() {
+					c.write(change.Op)
+					c.reads(c.Reader, 1, change.leaves)
+				})
+				c.reads(c.Snapshot().Reader, 1, "old")
+			},
+		} {
+			t.Run(name+" "+when, func(t *testing.T) {
+				c := newCached(t, bounds.KVCacheBytes)
+				c.write(setting(1, "old"))
+				old := c.Snapshot().Reader
+				interleave(c, old)
+				for range 2 {
+					c.reads(c.Reader, 1, change.leaves)
+					c.reads(old, 1, "old")
+					c.reads(c.Snapshot().Reader, 1, change.leaves)
+				}
+			})
+		}
+	}
+}
+
+func TestCacheKeepsWhatFitsItsBound(t *testing.T) {
+	const keys = 100
+	size := int64(len(pairKey(0)) + len("value") + store.Overhead)
+	for _, x := range []struct{ bytes, least, most int64 }{{2 * keys * size, 0, 0}, {10 * size, keys - 10, keys}, {size - 1, keys, keys}} {
+		c := newCached(t, x.bytes)
+		for n := range keys {
+			c.write(setting(n, "value"))
+		}
+		for range 2 {
+			c.searches.Store(0)
+			for n := range keys {
+				c.Get(pairKey(n))
+			}
+		}
+		if got := c.searches.Load(); got < x.least || got > x.most {
+			t.Errorf("%d bytes: %d of %d keys are searched again", x.bytes, got, keys)
+		}
+	}
+}
+
+// A scan does not use the cache, so it shows what a GET of the same snapshot must find.
+func TestCacheBesideAWriter(t *testing.T) {
+	c := newCached(t, 4*store.Overhead)
+	var over atomic.Bool
+	var readers sync.WaitGroup
+	for n := range 4 {
+		readers.Go(func() {
+			for !over.Load() && !t.Failed() {
+				s, want := c.Snapshot(), ""
+				for _, value := range s.Scan(pairKey(n), pairKey(n+1), false) {
+					want = string(value)
+				}
+				c.reads(s.Reader, n, want)
+				s.Close()
+				runtime.Gosched()
+			}
+		})
+	}
+	for i := range 5000 {
+		if c.write(setting(i%4, strconv.Itoa(i))); i%7 == 0 {
+			c.write(store.Op{Verb: store.DeleteRange, Key: pairKey(1), Value: pairKey(3)})
+		}
+	}
+	over.Store(true)
+	readers.Wait()
+}
