@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/queue"
+	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"

@@ -359,13 +359,18 @@ func (m *model) inspect(n name) {
 }
 
 func (m *model) drop() {
-	family, selector, before := m.anyName().family, m.anySelector(), m.Uint64N(12)
+	family, selector, before := m.anyName().family, m.anySelector(), m.Uint64N(12)<<m.IntN(3)
 	_, err := m.Stream.Drop(context.Background(), family, m.selector(selector), before, time.Time{}, false)
 	equal(m.t, "drop", err, nil)
 	flushed := !m.Dark()
 	for n, f := range m.fronts {
 		if n.family == family && matches(selector, n.path, inResource) {
-			upTo := min(before, uint64(len(m.of(n))))
+			upTo := uint64(0)
+			for _, e := range m.of(n) {
+				if e.at[axisOf(selector)] < before {
+					upTo++
+				}
+			}
 			if f.most = max(f.most, upTo); flushed {
 				f.least = max(f.least, upTo)
 			}

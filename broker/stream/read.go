@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
-	"math/bits"
 	"slices"
 	"sort"
 	"strings"
@@ -33,7 +32,7 @@ func (f *family) whenFlushed(s peer.Session, call peer.Call, unflushed bool, rea
 func (d *Domain) Read(s peer.Session, call peer.Call, sel pattern.Selector, req wire.StreamReadRequestView) {
 	p := &page{mask: sel.Clone().Masks()[0], from: req.FromOffset, next: req.FromOffset, maxBytes: req.MaxBytes}
 	p.limit = min(req.Limit, bounds.StreamReadItemsMax)
-	p.axis = min(axis(bits.TrailingZeros8(p.mask.Wild)), inResource)
+	p.axis = axisFor(sel)
 	if !req.HasMaxBytes {
 		p.maxBytes = ^uint64(0)
 	}

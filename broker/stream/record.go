@@ -2,6 +2,7 @@ package stream
 
 import (
 	"encoding/binary"
+	"math/bits"
 	"strings"
 
 	"github.com/fitzwire/fitz/broker/domain"
@@ -19,6 +20,11 @@ const (
 	inArea
 	inResource
 )
+
+// axisFor returns the axis on which the offsets of a selector count.
+func axisFor(sel pattern.Selector) axis {
+	return min(axis(bits.TrailingZeros8(sel.Masks()[0].Wild)), inResource)
+}
 
 // offsets are those of one record, by axis.
 type offsets [inResource + 1]uint64

@@ -178,6 +178,7 @@ func (f *family) retained(c *cut, began clock.Instant) {
 type cut struct {
 	resource                *resource
 	from, end               uint64 // offsets that it may remove
+	axis                    axis   // of before
 	before, horizon, excess uint64
 
 	to, bytes, oldestMs uint64 // what read has found
@@ -199,7 +200,7 @@ func (c *cut) read(f *family) {
 		rec := f.stored(key, value)
 		at := rec.offsets(key)
 		c.oldestMs = rec.agesFromMs()
-		goes := at[inResource] < c.before || rec.before(c.horizon) || c.bytes < c.excess
+		goes := at[c.axis] < c.before || rec.before(c.horizon) || c.bytes < c.excess
 		if c.more = goes && (c.to-c.from >= bounds.StorageSliceMax || c.bytes >= cutBytesMax); c.more || !goes {
 			break
 		}
@@ -233,13 +234,13 @@ func (f *family) apply(c *cut, done func()) {
 	f.Submit(c.batch, store.Buffered, done)
 }
 
-// Drop removes the flushed records in front of an offset or a time from the resources that match, for the admin interface. With dry it only
-// counts them.
+// Drop removes the flushed records in front of an offset or a time from the resources that match, for the admin interface. The offset counts
+// as that of a READ with the selector, so that the position of a consumer removes nothing that it has not read. With dry it only counts.
 func (d *Domain) Drop(ctx context.Context, number uint32, sel pattern.Selector, offset uint64, at time.Time, dry bool) (total adminapi.Changed, err error) {
 	each := func(r *resource) bool {
 		f := d.Find(number).Family
 		for from, more := uint64(0), true; more && ctx.Err() == nil; {
-			c := &cut{resource: r, before: offset, horizon: uint64(max(at.UnixMilli(), 0))}
+			c := &cut{resource: r, axis: axisFor(sel), before: offset, horizon: uint64(max(at.UnixMilli(), 0))}
 			f.Do(func() { c.from, c.end = max(from, r.first), r.readable })
 			if c.read(f); !dry {
 				written := make(chan struct{})

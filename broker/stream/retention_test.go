@@ -241,7 +241,7 @@ func TestReadRacesWithACut(t *testing.T) {
 				w.write(path, "gone", "gone")
 			}
 			w.write(log, "a", "b")
-			w.during(pair, func() { w.drop("**", 4) })
+			w.during(pair, func() { w.drop("**", 8) })
 			end := map[bool]string{true: "a b @6", false: "a b @10"}[selector == log]
 			if got := strings.ReplaceAll(w.read(from(selector, 0)).String(), "gone ", ""); got != end {
 				t.Errorf("%s with a drop at pair %d: %s", selector, pair, got)
@@ -269,8 +269,9 @@ func TestDrop(t *testing.T) {
 	equal(t, "offset 0", drop(t.Context(), 1, 0, time.Time{}, false), "{0 0} <nil>")
 	equal(t, "time of the first", drop(t.Context(), 1, 0, storetest.Start, false), "{0 0} <nil>")
 	equal(t, "dry run", drop(t.Context(), 1, everything, time.Time{}, true), fmt.Sprint("{", many+2, " ", 2*many+12, "} <nil>"))
-	equal(t, "offset 1", drop(t.Context(), 1, 1, time.Time{}, false), "{2 3} <nil>")
-	equal(t, "time", drop(t.Context(), 1, 0, storetest.Start.Add(time.Second), false), fmt.Sprint("{", many-1, " ", 2*many-2, "} <nil>"))
+	equal(t, "offset 1", drop(t.Context(), 1, 1, time.Time{}, false), "{1 2} <nil>")
+	equal(t, "offset of the realm", drop(t.Context(), 1, many+1, time.Time{}, true), fmt.Sprint("{", many, " ", 2*many-1, "} <nil>"))
+	equal(t, "time", drop(t.Context(), 1, 0, storetest.Start.Add(time.Second), false), fmt.Sprint("{", many, " ", 2*many-1, "} <nil>"))
 	w.crash()
 	w.expect(from("**", 0), fmt.Sprint("a not flushed @", many+3))
 	w.Check()

@@ -62,6 +62,7 @@ type World struct {
 func New(tb testing.TB, o Options) *World {
 	w := &World{tb: tb, options: o, Limits: bounds.Default(), random: rand.New(rand.NewPCG(o.Seed, 0))}
 	w.Limits.StorageMemtableBytes, w.Limits.StorageCacheBytes = 1<<16, 1<<20 // so that short histories have table files
+	w.Limits.KVCacheBytes = 1 << 10                                          // and evict pairs
 	if o.Limits != nil {
 		o.Limits(&w.Limits)
 	}

@@ -290,7 +290,7 @@ func (c *streamLsCmd) Run(a *app) error {
 
 type streamDropCmd struct {
 	Selector string       `arg:"" help:"stream://realm/area/resource, where * matches one segment and ** the rest."`
-	Before   string       `required:"" placeholder:"N|TIME" help:"Remove what is in front of this offset of each stream, or older than a time such as 2026-01-02T15:04:05Z."`
+	Before   string       `required:"" placeholder:"N|TIME" help:"Remove what is in front of this position, as read --from counts it for the selector, or older than a time such as 2026-01-02T15:04:05Z."`
 	Confirm  confirmation `embed:""`
 	In       familyAdmin  `embed:""`
 }
