@@ -7,11 +7,8 @@ import (
 	"net"
 	"strconv"
 	"syscall"
-	"time"
 
-	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/config"
-	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
 // Addresses of the name localhost, in the order in which they are bound.
@@ -23,19 +20,15 @@ const portAttempts = 16
 // listen opens the sockets of a listener: one, or for localhost one for each loopback address that this machine has, with the
 // same port.
 func listen(ctx context.Context, l config.Listener) ([]net.Listener, error) {
-	patience := bounds.PredecessorWaitMs * time.Millisecond
-	if l.Port == 0 { // no broker before this one has left it
-		patience = 0
-	}
 	if l.Host != "localhost" {
-		socket, err := open(ctx, l.Host, l.Port, patience)
+		socket, err := open(ctx, l.Host, l.Port)
 		if err != nil {
 			return nil, bindError(l, err)
 		}
 		return []net.Listener{socket}, nil
 	}
 	for attempt := 1; ; attempt++ {
-		sockets, err := listenLoopback(ctx, l.Port, patience)
+		sockets, err := listenLoopback(ctx, l.Port)
 		if err == nil {
 			return sockets, nil
 		}
@@ -46,11 +39,11 @@ func listen(ctx context.Context, l config.Listener) ([]net.Listener, error) {
 }
 
 // listenLoopback opens a port at every loopback address. With port 0 the first address picks it.
-func listenLoopback(ctx context.Context, port uint16, patience time.Duration) ([]net.Listener, error) {
+func listenLoopback(ctx context.Context, port uint16) ([]net.Listener, error) {
 	var sockets []net.Listener
 	var missing error
 	for _, host := range loopbacks {
-		socket, err := open(ctx, host, port, patience)
+		socket, err := open(ctx, host, port)
 		if isMissing(err) {
 			missing = err
 			continue
@@ -75,13 +68,9 @@ func isMissing(err error) bool {
 	return errors.Is(err, syscall.EADDRNOTAVAIL) || errors.Is(err, syscall.EAFNOSUPPORT)
 }
 
-func open(ctx context.Context, host string, port uint16, patience time.Duration) (socket net.Listener, err error) {
+func open(ctx context.Context, host string, port uint16) (net.Listener, error) {
 	var config net.ListenConfig
-	clock.Poll(patience, func() bool {
-		socket, err = config.Listen(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(int(port))))
-		return !errors.Is(err, syscall.EADDRINUSE)
-	})
-	return socket, err
+	return config.Listen(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(int(port))))
 }
 
 // bindError is one line that names what is in the way and how to change it.

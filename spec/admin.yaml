@@ -219,7 +219,7 @@ paths:
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
       - {name: selector, type: string, required: true, example: "stream://acme/**", doc: "The streams."}
-      - {name: before, type: string, required: true, example: "100", doc: "An offset as a READ of the selector counts it, or a time in RFC 3339."}
+      - {name: before, type: string, required: true, example: "100", doc: "A position, as from_offset of a READ with the selector, or a time in RFC 3339."}
       - {name: dry_run, type: string, example: "true", doc: "With true, nothing is removed and the answer is what would be."}
     answers:
       - {status: 200, type: changed, doc: The change is flushed., example: {count: 3, bytes: 120}}

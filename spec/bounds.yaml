@@ -67,9 +67,9 @@ bounds:
      beyond: "connection reset, until then it counts for connections_max",
      because: "the system would keep what the peer does not take for minutes"}
   predecessor_wait_ms:
-    {default: 1000, unit: "ms", scope: "address or data directory that is taken at the start", chosen_by: local, reaction: refuse,
+    {default: 1000, unit: "ms", scope: "start at a data directory that another process owns", chosen_by: local, reaction: refuse,
      beyond: "the start ends",
-     because: "A broker that was killed keeps both until the system has ended it, which takes some tens of milliseconds once it has flushed."}
+     because: "A broker that was killed keeps its directory and its addresses until the system has ended it, which takes some tens of milliseconds once it has flushed."}
   log_buffer_bytes:
     {default: 1048576, unit: "bytes of lines that are not written yet", scope: "log of the broker", chosen_by: local, reaction: drop,
      beyond: "line dropped and counted",
@@ -659,7 +659,7 @@ bounds:
      beyond: "they are read again",
      because: "Sixteen backlogs can be read at a time."}
   queue_cache_body_max:
-    {default: 4096, unit: "bytes", scope: "body in that cache", chosen_by: local, reaction: none,
+    {default: 4096, unit: "bytes", scope: "body that counts for queue_cache_bodies_max", chosen_by: local, reaction: none,
      beyond: "it is read alone",
      because: "A larger one fills a block of a table file by itself."}
   queue_parked_retry_ms:

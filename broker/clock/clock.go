@@ -46,14 +46,6 @@ type Timer interface {
 	Reset(d time.Duration) bool
 }
 
-// Poll calls done until it returns true, or until d of real time has passed. It is for what another process does without notice.
-func Poll(d time.Duration, done func() bool) {
-	const pause = 5 * time.Millisecond
-	for began := time.Now(); !done() && time.Since(began) < d; {
-		time.Sleep(pause)
-	}
-}
-
 var processStart = time.Now()
 
 type system struct{}

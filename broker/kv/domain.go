@@ -153,7 +153,7 @@ func (d *Domain) Get(s peer.Session, call peer.Call, req wire.KVGetRequestView, 
 	})
 }
 
-// get is the memory of a GET, which allocates nothing when its pair is in the cache.
+// get is the memory of a GET. It is reused, because one whose pair is in the cache has little else to do.
 type get struct {
 	bytes []byte // the key, then the encoded reply
 	reply wire.KVGetReply

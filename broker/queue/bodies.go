@@ -12,6 +12,9 @@ import (
 // once, when at least a quarter of them are ready in that queue.
 const readAhead = 64
 
+// The consumers of a queue with at most shortQueue messages to hand out keep up, and will ask for a new body before it has left the cache.
+const shortQueue = 64
+
 // cache has small bodies that were read ahead or have just come, each in the place of its id. It needs no lock and is never stale: a body
 // does not change, and no id is used again.
 type cache [bounds.QueueCacheBodiesMax]atomic.Pointer[cached]

@@ -16,8 +16,8 @@ func (d *Domain) Clients() (n int) {
 	return n
 }
 
-// ReadAhead is readAhead.
-const ReadAhead = readAhead
+// ShortQueue is shortQueue.
+const ShortQueue = shortQueue
 
 // Evict empties the cache of bodies, as later messages would.
 func (d *Domain) Evict() {

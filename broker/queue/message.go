@@ -179,7 +179,7 @@ func (f *family) enqueue(s peer.Session, call peer.Call, r pattern.Route, body [
 	batch := make(store.Batch, 0, 2)
 	m.save(&batch, first, delaySecs)
 	batch.Set(m.bodyKey(), body)
-	if first == ready && q.counts[ready]+q.counts[storing] <= readAhead { // its consumers keep up
+	if first == ready && q.counts[ready]+q.counts[storing] <= shortQueue {
 		f.domain.bodies.put(m.id, body)
 	}
 	c, request := f.client(s), f.Hold(s, call)

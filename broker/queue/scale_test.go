@@ -47,7 +47,7 @@ func TestWorkFollowsTheMessagesReturned(t *testing.T) {
 	}
 	s.reserve(jobs, batch, 0).gets("")
 	equal(t, w.Metric("fitz_queue_examined_total"), float64(total))
-	equal(t, reads.Load(), int64(total-queue.ReadAhead)) // the first came to a short queue
+	equal(t, reads.Load(), int64(total-queue.ShortQueue)) // the first came to a short queue
 	w.Check()
 }
 

@@ -135,7 +135,8 @@ func (s *Session) replyInLineLocked(call peer.Call, value []byte) {
 		return
 	}
 	for {
-		if line[0] = (place{}); len(line) == 1 {
+		line[0] = place{}
+		if len(line) == 1 {
 			line = line[:0] // with its memory, for the next request
 		} else {
 			line = line[1:]

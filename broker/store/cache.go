@@ -20,9 +20,14 @@ type cache struct {
 	mu      sync.Mutex
 	entries map[uint64]entry // by the hash of the key
 	bytes   int64
-	touched [1 << 12]uint64 // the last write of any key whose hash ends so
-	cleared uint64          // the last write that has deleted a range
+	touched marks // the last write of a key
+	cleared marks // the last write that has deleted a range of a route
 }
+
+// marks has a number for each hash. Hashes that share a place have the latest number of them all, which costs a search and nothing else.
+type marks [1 << 12]uint64
+
+func (m *marks) of(hash uint64) *uint64 { return &m[hash%uint64(len(m))] }
 
 type entry struct {
 	pair   []byte // key, then value
@@ -36,14 +41,21 @@ func newCache(limit int64) *cache {
 	return &cache{limit: limit, seed: maphash.MakeSeed(), entries: map[uint64]entry{}}
 }
 
-func cacheable(key []byte) bool { return len(key) > 0 && Table(key[0]) == KVPairs }
+func cacheable(key []byte) bool { return len(key) > nameOffset && Table(key[0]) == KVPairs }
+
+// routeOf returns what all keys of the route of a key begin with.
+func routeOf(key []byte) []byte { return key[:nameOffset+bytes.IndexByte(key[nameOffset:], 0)+1] }
+
+func (c *cache) hashes(key []byte) (hash, route uint64) {
+	return maphash.Bytes(c.seed, key), maphash.Bytes(c.seed, routeOf(key))
+}
 
 // get returns the value that a key has for a reader that sees that write.
 func (c *cache) get(key []byte, sees uint64) (value []byte, found bool) {
-	hash := maphash.Bytes(c.seed, key)
+	hash, route := c.hashes(key)
 	c.mu.Lock()
 	e, found := c.entries[hash]
-	found = found && c.cleared <= e.since && e.since <= sees
+	found = found && *c.cleared.of(route) <= e.since && e.since <= sees
 	c.mu.Unlock()
 	if !found || !bytes.Equal(e.pair[:e.keyLen], key) {
 		return nil, false
@@ -53,20 +65,23 @@ func (c *cache) get(key []byte, sees uint64) (value []byte, found bool) {
 
 // add keeps what such a reader has found, unless it may have changed since. Entries that are picked at random make room.
 func (c *cache) add(key, value []byte, sees uint64) {
-	hash, e := maphash.Bytes(c.seed, key), entry{pair: slices.Concat(key, value), keyLen: len(key)}
+	hash, route := c.hashes(key)
+	e := entry{pair: slices.Concat(key, value), keyLen: len(key)}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if e.since = max(c.cleared, c.touched[hash%uint64(len(c.touched))]); e.since > sees || e.size() > c.limit {
+	e.since = max(*c.cleared.of(route), *c.touched.of(hash))
+	if e.since > sees || e.size() > c.limit {
 		return
 	}
-	if c.remove(hash); c.bytes+e.size() > c.limit {
-		for other := range c.entries {
-			if c.remove(other); c.bytes+e.size() <= c.limit {
-				break
-			}
+	c.remove(hash)
+	c.bytes += e.size()
+	for other := range c.entries {
+		if c.bytes <= c.limit {
+			break
 		}
+		c.remove(other)
 	}
-	c.entries[hash], c.bytes = e, c.bytes+e.size()
+	c.entries[hash] = e
 }
 
 func (c *cache) remove(hash uint64) {
@@ -91,12 +106,18 @@ func (c *cache) around(batches []Batch, write func()) {
 }
 
 func (c *cache) forget(op Op, write uint64) {
-	hash := maphash.Bytes(c.seed, op.Key)
+	hash, route := c.hashes(op.Key)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if op.Verb == DeleteRange {
-		c.cleared = write
+	switch {
+	case op.Verb != DeleteRange:
+		c.remove(hash)
+		*c.touched.of(hash) = write
+	case bytes.HasPrefix(op.Value, routeOf(op.Key)):
+		*c.cleared.of(route) = write
+	default: // it reaches into other routes
+		for i := range c.cleared {
+			c.cleared[i] = write
+		}
 	}
-	c.remove(hash)
-	c.touched[hash%uint64(len(c.touched))] = write
 }

@@ -3,6 +3,7 @@ package store_test
 import (
 	"runtime"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -93,6 +94,7 @@ func TestCacheShowsEachReaderItsMoment(t *testing.T) {
 		"set":    {setting(1, "new"), "new"},
 		"delete": {store.Op{Verb: store.Delete, Key: pairKey(1)}, ""},
 		"range":  {store.Op{Verb: store.DeleteRange, Key: pairKey(0), Value: pairKey(2)}, ""},
+		"routes": {store.Op{Verb: store.DeleteRange, Key: store.KVPairs.Key(1, "r/a/a", nil), Value: pairKey(2)}, ""},
 	} {
 		for when, interleave := range map[string]func(c *cached, old store.Reader){
 			"behind a read": func(c *cached, old store.Reader) {
@@ -135,11 +137,12 @@ func TestCacheShowsEachReaderItsMoment(t *testing.T) {
 
 func TestCacheKeepsWhatFitsItsBound(t *testing.T) {
 	const keys = 100
-	size := int64(len(pairKey(0)) + len("value") + store.Overhead)
-	for _, x := range []struct{ bytes, least, most int64 }{{2 * keys * size, 0, 0}, {10 * size, keys - 10, keys}, {size - 1, keys, keys}} {
+	value := strings.Repeat("v", 127-len(pairKey(0))) // the pair is allocated with a byte more
+	size := int64(len(pairKey(0)) + len(value) + store.Overhead)
+	for _, x := range []struct{ bytes, least, most int64 }{{2 * keys * size, 0, 0}, {keys * size, 1, keys / 2}, {size - 1, keys, keys}} {
 		c := newCached(t, x.bytes)
 		for n := range keys {
-			c.write(setting(n, "value"))
+			c.write(setting(n, value))
 		}
 		for range 2 {
 			c.searches.Store(0)
@@ -150,6 +153,19 @@ func TestCacheKeepsWhatFitsItsBound(t *testing.T) {
 		if got := c.searches.Load(); got < x.least || got > x.most {
 			t.Errorf("%d bytes: %d of %d keys are searched again", x.bytes, got, keys)
 		}
+	}
+}
+
+// Routes can share a mark, but not all of many.
+func TestRangeLeavesOtherRoutesInTheCache(t *testing.T) {
+	c := newCached(t, bounds.KVCacheBytes)
+	c.write(setting(1, "value"))
+	for family := range uint32(10) {
+		c.write(store.Op{Verb: store.DeleteRange, Key: store.KVPairs.At(2+family, "r/a/k", 0), Value: store.KVPairs.At(2+family, "r/a/k", 2)})
+		c.reads(c.Reader, 1, "value")
+	}
+	if got := c.searches.Load(); got > 5 {
+		t.Errorf("%d searches", got)
 	}
 }
 

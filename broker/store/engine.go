@@ -36,7 +36,7 @@ type Source interface {
 type Stats struct {
 	Kind                 string // value of the setting storage
 	Bytes, Files, Stalls uint64
-	FlushBlocks          bool // a thread has waited for the last flush
+	FlushBlocking        bool // a thread has waited for the last flush
 }
 
 // Verb is what an Op does.

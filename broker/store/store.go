@@ -301,10 +301,10 @@ func (s *Store) Sample() {
 	}
 	m, status, stats, now := s.metrics, s.Status(), s.engine.Stats(), s.clock.Now()
 	m.Open.Set(1)
-	if stats.FlushBlocks {
-		m.FlushBlocks.Set(1)
+	if stats.FlushBlocking {
+		m.FlushBlocking.Set(1)
 	} else {
-		m.FlushBlocks.Set(0)
+		m.FlushBlocking.Set(0)
 	}
 	m.Bytes.Set(float64(status.Bytes))
 	m.Files.Set(float64(status.Files))

@@ -3,6 +3,7 @@ package stream
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -181,7 +182,7 @@ func (f *family) commit(a *appender, call peer.Call, sync bool) {
 	if r == nil {
 		r = f.create(a.route)
 	}
-	c, batch := f.number(r, a), a.records
+	c, batch := f.number(r, a), slices.Grow(a.records, int(inResource)+1) // references and head
 	a.records = nil
 	value := c.encode()
 	for axis := range inResource {

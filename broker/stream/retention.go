@@ -234,8 +234,8 @@ func (f *family) apply(c *cut, done func()) {
 	f.Submit(c.batch, store.Buffered, done)
 }
 
-// Drop removes the flushed records in front of an offset or a time from the resources that match, for the admin interface. The offset counts
-// as that of a READ with the selector, so that the position of a consumer removes nothing that it has not read. With dry it only counts.
+// Drop removes the flushed records in front of an offset or a time from the resources that match, for the admin interface. The offset is on
+// the axis of the selector (S-20), so that the position of a consumer removes nothing that it has not read. With dry it only counts.
 func (d *Domain) Drop(ctx context.Context, number uint32, sel pattern.Selector, offset uint64, at time.Time, dry bool) (total adminapi.Changed, err error) {
 	each := func(r *resource) bool {
 		f := d.Find(number).Family

@@ -145,21 +145,15 @@ func TestDiskFillsAndRecovers(t *testing.T) {
 
 // A broker that is killed keeps its addresses and its directory for a moment, in which a script has started the next.
 func TestStartRightAfterKill(t *testing.T) {
-	for _, taken := range []string{"address", "directory"} {
-		dir := filepath.Join(t.TempDir(), "data")
-		old := serve(t, fault{}, dir)
-		var args []string
-		if taken == "address" {
-			dir, args = filepath.Join(t.TempDir(), "data"), []string{"--tcp", old.addresses["tcp"]}
-		}
-		next := launch(t, fault{}, "", append(args, "--data-dir", dir)...)
-		select { // nothing shows that it waits, but one that does not has ended by then
-		case <-next.ended:
-		case <-time.After(bounds.PredecessorWaitMs * time.Millisecond / 5):
-		}
-		_ = old.command.Process.Kill()
-		next.await().stop()
+	dir := filepath.Join(t.TempDir(), "data")
+	old := serve(t, fault{}, dir)
+	next := launch(t, fault{}, "", "--data-dir", dir, "--tcp", old.addresses["tcp"])
+	select { // nothing shows that it waits, but one that does not has ended by then
+	case <-next.ended:
+	case <-time.After(bounds.PredecessorWaitMs * time.Millisecond / 5):
 	}
+	_ = old.command.Process.Kill() // await shows what has gone wrong
+	next.await().stop()
 }
 
 // ST-07: a second broker, a check and a restore are refused until the owner has ended, which a broker that drains has not.

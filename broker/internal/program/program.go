@@ -14,6 +14,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/store/disk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/version"
 )
@@ -65,6 +66,9 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errors io.
 	stderr.report = func(lines int64) { log.Warn("lines dropped", "lines", lines) }
 	for _, warning := range c.Warnings {
 		log.Warn(warning)
+	}
+	if action == config.CheckData || action == config.Serve && c.Storage == config.StorageLocal {
+		disk.AwaitEnd(c.DataDir) // of a broker that has just been killed
 	}
 	switch action {
 	case config.Check:

@@ -76,7 +76,7 @@ func TestFlushLeavesNoPageUnwritten(t *testing.T) {
 		}
 		for range 40 { // beyond a step of zeros
 			flushOne(t, e)
-			if n := unwritten(e.files(".log")[0]); n > 0 || e.Stats().FlushBlocks != refused {
+			if n := unwritten(e.files(".log")[0]); n > 0 || e.Stats().FlushBlocking != refused {
 				t.Fatalf("refused %t: %d pages are not written, %+v", refused, n, e.Stats())
 			}
 		}
@@ -109,6 +109,21 @@ func TestFailureIsReported(t *testing.T) {
 	request := iocb{opcode: iocbWrite, fd: uint32(w.Fd()), buffer: uint64(uintptr(unsafe.Pointer(&tallyKey[0]))), length: 1}
 	if begun, err := a.do(request); !begun || !errors.Is(err, unix.EPIPE) {
 		t.Errorf("got %t, %v", begun, err)
+	}
+}
+
+// ST-05: a flush that was begun and has failed ends the process, and is not made again the other way.
+func TestFailedFlushIsFinal(t *testing.T) {
+	var failed error
+	files := errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if op.Kind == errorfs.OpFileSyncData {
+			t.Error("the flush is made again")
+		}
+		return nil
+	}))
+	g := guarded{FS: files, fail: func(err error) { failed = err }, flushAsync: func(vfs.File) (bool, error) { return true, unix.EIO }}
+	if err := must(g.Create("1.log", vfs.WriteCategoryUnspecified)).SyncData(); !errors.Is(failed, unix.EIO) || err != failed {
+		t.Errorf("the process ends with %v, and Pebble gets %v", failed, err)
 	}
 }
 

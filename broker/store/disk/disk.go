@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/fitzwire/fitz/broker/store"
 )
@@ -38,7 +39,7 @@ type engine struct {
 	running atomic.Bool // errors are not returned by the start any more
 
 	aio      aio
-	blocking atomic.Bool
+	blocking atomic.Bool // it has not made the last flush
 
 	reclaim    *time.Timer
 	reclaiming sync.Mutex // held from Reclaim until its timer has done
@@ -79,6 +80,15 @@ func (e *engine) commit(b *pebble.Batch, flush bool) (err error) {
 	return errors.Join(b.Commit(&pebble.WriteOptions{Sync: flush}), b.Close())
 }
 
+// flushAsync flushes a log of the machine without a waiting thread, where the system can. Any other file system must see its flushes.
+func (e *engine) flushAsync(log vfs.File) (begun bool, err error) {
+	if e.FS == vfs.Default {
+		begun, err = e.aio.syncData(log.Fd())
+	}
+	e.blocking.Store(!begun)
+	return begun, err
+}
+
 // recovered makes an error of a panic, which is how Pebble reports some failures of the disk and some damage.
 func recovered(err *error) {
 	if cause := recover(); cause != nil {
@@ -113,7 +123,7 @@ func (e *engine) Stats() store.Stats {
 	m := e.db.Metrics()
 	return store.Stats{
 		Kind: "local", Bytes: m.DiskSpaceUsage(), Files: uint64(m.Total().TablesCount + m.WAL.Files), Stalls: e.stalls.Load(),
-		FlushBlocks: e.blocking.Load(),
+		FlushBlocking: e.blocking.Load(),
 	}
 }
 

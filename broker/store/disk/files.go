@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io/fs"
 	"strings"
-	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
@@ -18,8 +17,7 @@ type guarded struct {
 	dir  string
 	step int64 // in which logs and tables grow
 
-	aio      *aio
-	blocking *atomic.Bool // the last flush of a log was made without aio
+	flushAsync func(log vfs.File) (begun bool, err error)
 }
 
 func (g guarded) check(err error) error {
@@ -129,15 +127,7 @@ func (f *logFile) SyncData() error {
 		}
 	}
 	f.flushed = f.written
-	return f.flush()
-}
-
-func (f *logFile) flush() (err error) {
-	begun := false
-	if f.fs.FS == vfs.Default { // any other file system must see the flush
-		begun, err = f.fs.aio.syncData(f.Fd())
-	}
-	switch f.fs.blocking.Store(!begun); {
+	switch begun, err := f.fs.flushAsync(f.File); {
 	case !begun:
 		return f.File.SyncData()
 	case err != nil:

@@ -14,7 +14,6 @@ import (
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/internal/backup"
@@ -126,6 +125,27 @@ func (e *engine) fill(from io.Reader) error {
 	return createWitness(e.FS, e.witnessFile(), e.writes)
 }
 
+// AwaitEnd gives a process that owns a directory of the machine predecessor_wait_ms to end. It changes nothing, and leaves every error to
+// what opens the directory.
+func AwaitEnd(dir string) {
+	const pause = 20 * time.Millisecond
+	o, began := Options{Dir: dir, FS: vfs.Default}, time.Now()
+	owned := func() bool {
+		lock, err := pebble.LockDirectory(o.dbDir(), o.FS)
+		if err == nil {
+			_ = lock.Close() // nothing was written
+		}
+		return err != nil && !errors.As(err, new(*fs.PathError))
+	}
+	if !exists(o.FS, o.FS.PathJoin(o.dbDir(), "LOCK")) || !owned() {
+		return
+	}
+	for owned() && time.Since(began) < bounds.PredecessorWaitMs*time.Millisecond {
+		time.Sleep(pause)
+	}
+	time.Sleep(pause) // the system closes its sockets after it has freed the lock
+}
+
 // own takes the lock of a directory and calls start.
 func own(o Options, create bool, start func(*engine) error) (_ store.Engine, err error) {
 	if o.FS == nil {
@@ -138,11 +158,7 @@ func own(o Options, create bool, start func(*engine) error) (_ store.Engine, err
 	if err := makeDir(o.FS, o.dbDir()); err != nil {
 		return nil, e.unwritable(err)
 	}
-	clock.Poll(bounds.PredecessorWaitMs*time.Millisecond, func() bool {
-		e.lock, err = pebble.LockDirectory(o.dbDir(), o.FS)
-		return err == nil || errors.As(err, new(*fs.PathError))
-	})
-	if errors.As(err, new(*fs.PathError)) {
+	if e.lock, err = pebble.LockDirectory(o.dbDir(), o.FS); errors.As(err, new(*fs.PathError)) {
 		return nil, e.unwritable(err)
 	} else if err != nil {
 		return nil, fmt.Errorf("%s: another process owns the data; stop it, or use another --data-dir or --storage memory", o.FS.PathJoin(o.dbDir(), "LOCK"))
@@ -267,7 +283,8 @@ func (e *engine) tuning(readOnly bool) *pebble.Options {
 	unit := int64(min(max(total/store.ReserveShare/reserveUnits, smallestUnit), largestUnit))
 	memtable := min(e.Limits.StorageMemtableBytes, unit)
 	o := &pebble.Options{
-		FS: guarded{e.FS, e.Fail, e.Dir, min(memtable/4, stepMax), &e.aio, &e.blocking}, Lock: e.lock, ReadOnly: readOnly, Merger: merger, Logger: logger{e},
+		FS:   guarded{FS: e.FS, fail: e.Fail, dir: e.Dir, step: min(memtable/4, stepMax), flushAsync: e.flushAsync},
+		Lock: e.lock, ReadOnly: readOnly, Merger: merger, Logger: logger{e},
 		FormatMajorVersion: pebble.FormatTableFormatV6,              // with a checksum of the footer
 		CacheSize:          e.Limits.StorageCacheBytes + 2*memtable, // memtables are charged to it
 		MemTableSize:       uint64(memtable), MemTableStopWritesThreshold: memtables,
