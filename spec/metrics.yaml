@@ -77,7 +77,7 @@ metrics:
     - {name: fitz_storage_files, type: gauge, doc: "Files of the store."}
     - {name: fitz_storage_free_bytes, type: gauge, doc: "Free space of the file system."}
     - {name: fitz_storage_reserve_bytes, type: gauge, doc: "Free space below which nothing is added."}
-    - {name: fitz_storage_flush_blocking, type: gauge, doc: "1 when a thread has waited for the last flush, because the system offers no asynchronous one. That is as safe, and takes more processor time."}
+    - {name: fitz_storage_flush_blocking, type: gauge, doc: "1 when a thread has waited for the last flush of several changes, because the system offers no asynchronous one. That is as safe, and takes more processor time."}
     - {name: fitz_storage_write_stalls_total, type: counter, doc: "Times that the engine made writes wait for its background work."}
     - {name: fitz_storage_oldest_snapshot_seconds, type: gauge, doc: "Age of the oldest read-only transaction or backup, which keeps old data from being freed."}
   kv:

@@ -19,9 +19,10 @@ type cache struct {
 
 	mu      sync.Mutex
 	entries map[uint64]entry // by the hash of the key
-	bytes   int64
-	touched marks // the last write of a key
-	cleared marks // the last write that has deleted a range of a route
+	bytes   int64            // of their pairs
+	slots   int              // the most entries that the map has had; it never shrinks
+	touched marks            // the last write of a key
+	cleared marks            // the last write that has deleted a range of a route
 }
 
 // marks has a number for each hash. Hashes that share a place have the latest number of them all, which costs a search and nothing else.
@@ -35,7 +36,10 @@ type entry struct {
 	since  uint64
 }
 
-func (e entry) size() int64 { return int64(cap(e.pair) + Overhead) }
+// slotBytes is about the most that a map takes for an entry, while others come and go.
+const slotBytes = 128
+
+func (e entry) size() int64 { return int64(cap(e.pair)) }
 
 func newCache(limit int64) *cache {
 	return &cache{limit: limit, seed: maphash.MakeSeed(), entries: map[uint64]entry{}}
@@ -70,13 +74,16 @@ func (c *cache) add(key, value []byte, sees uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e.since = max(*c.cleared.of(route), *c.touched.of(hash))
-	if e.since > sees || e.size() > c.limit {
+	if e.since > sees || e.size()+slotBytes > c.limit {
 		return
 	}
 	c.remove(hash)
-	c.bytes += e.size()
+	if len(c.entries) < c.slots/2 { // the room of the map is better used for pairs
+		c.entries, c.bytes, c.slots = map[uint64]entry{}, 0, 0
+	}
+	c.bytes, c.slots = c.bytes+e.size(), max(c.slots, len(c.entries)+1)
 	for other := range c.entries {
-		if c.bytes <= c.limit {
+		if c.bytes+int64(c.slots)*slotBytes <= c.limit {
 			break
 		}
 		c.remove(other)

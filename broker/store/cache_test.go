@@ -137,8 +137,8 @@ func TestCacheShowsEachReaderItsMoment(t *testing.T) {
 
 func TestCacheKeepsWhatFitsItsBound(t *testing.T) {
 	const keys = 100
-	value := strings.Repeat("v", 127-len(pairKey(0))) // the pair is allocated with a byte more
-	size := int64(len(pairKey(0)) + len(value) + store.Overhead)
+	value := strings.Repeat("v", 1000)
+	size := int64(len(pairKey(0)) + len(value))
 	for _, x := range []struct{ bytes, least, most int64 }{{2 * keys * size, 0, 0}, {keys * size, 1, keys / 2}, {size - 1, keys, keys}} {
 		c := newCached(t, x.bytes)
 		for n := range keys {
@@ -152,6 +152,36 @@ func TestCacheKeepsWhatFitsItsBound(t *testing.T) {
 		}
 		if got := c.searches.Load(); got < x.least || got > x.most {
 			t.Errorf("%d bytes: %d of %d keys are searched again", x.bytes, got, keys)
+		}
+	}
+}
+
+// The memory that many small pairs have made the cache take is not taken a second time by large ones.
+func TestCacheStaysWithinItsMemory(t *testing.T) {
+	const bound, small, large = 4 << 20, 100_000, 200
+	c, value := newCached(t, bound), strings.Repeat("v", 60_000)
+	var batch store.Batch
+	for n := range small + large {
+		if n < small {
+			batch = append(batch, setting(n, "v"))
+		} else {
+			batch = append(batch, setting(n, value))
+		}
+	}
+	c.write(batch...)
+	live := func() int64 {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&m)
+		return int64(m.HeapAlloc)
+	}
+	c.Flush() // the store lets go of the batch
+	before := live()
+	for n := range small + large {
+		if c.Get(pairKey(n)); n == small-1 || n >= small && n%20 == 0 {
+			if taken := live() - before; taken > bound+bound/8 {
+				t.Fatalf("%d bytes behind key %d", taken, n)
+			}
 		}
 	}
 }

@@ -36,7 +36,7 @@ type Source interface {
 type Stats struct {
 	Kind                 string // value of the setting storage
 	Bytes, Files, Stalls uint64
-	FlushBlocking        bool // a thread has waited for the last flush
+	FlushBlocking        bool // a thread has waited for the last flush of several changes
 }
 
 // Verb is what an Op does.

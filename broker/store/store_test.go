@@ -62,7 +62,6 @@ func expectMetric(t *testing.T, w *storetest.World, name string, want float64) {
 func TestOneFlushForManyChanges(t *testing.T) {
 	w := storetest.New(t, storetest.Options{})
 	client{t, w.Session()}.expect(0, wire.TypeQueueEnqueue, enqueue(1), nil)
-	expectMetric(t, w, "fitz_storage_flush_blocking", 1) // as on every simulated file system
 	before := w.Metric("fitz_storage_flush_seconds")
 	w.Stall()
 	var requests []*storetest.Request
@@ -73,6 +72,7 @@ func TestOneFlushForManyChanges(t *testing.T) {
 	w.Advance(2 * time.Second)
 	expectMetric(t, w, "fitz_storage_writing_seconds", 2)
 	w.Resume()
+	expectMetric(t, w, "fitz_storage_flush_blocking", 1) // as on every simulated file system
 	for _, r := range requests {
 		if code := r.Result(nil); code != 0 {
 			t.Fatal(code)

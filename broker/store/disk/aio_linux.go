@@ -1,7 +1,6 @@
 package disk
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"sync"
@@ -60,7 +59,7 @@ func (a *aio) do(request iocb) (begun bool, err error) {
 	}
 	request.flags, request.signal = iocbSignals, a.request.signal
 	*a.request = request
-	// Neither call waits, so the scheduler need not know of them.
+	// This call and that of takeEvent do not wait, so the scheduler need not know of them.
 	if n, _, _ := unix.RawSyscall(unix.SYS_IO_SUBMIT, a.context, 1, uintptr(unsafe.Pointer(&a.request))); n != 1 {
 		return false, nil
 	}
@@ -69,8 +68,7 @@ func (a *aio) do(request iocb) (begun bool, err error) {
 		return true, err
 	}
 	var event ioEvent
-	n, _, errno := unix.RawSyscall6(unix.SYS_IO_GETEVENTS, a.context, 0, 1, uintptr(unsafe.Pointer(&event)), 0, 0)
-	switch {
+	switch n, errno := a.takeEvent(&event); {
 	case n != 1:
 		return true, fmt.Errorf("the result of a flush is missing: %w", errno)
 	case event.result < 0:
@@ -79,29 +77,40 @@ func (a *aio) do(request iocb) (begun bool, err error) {
 	return true, nil
 }
 
+// takeEvent returns 1 with the result of a request that has ended, or 0.
+func (a *aio) takeEvent(event *ioEvent) (n uintptr, errno unix.Errno) {
+	n, _, errno = unix.RawSyscall6(unix.SYS_IO_GETEVENTS, a.context, 0, 1, uintptr(unsafe.Pointer(event)), 0, 0)
+	return n, errno
+}
+
 func (a *aio) open() {
-	a.tried = true
 	fd, err := unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC)
-	if err != nil {
+	if err != nil { // a descriptor may be free for the next flush
 		return
 	}
-	if _, _, errno := unix.Syscall(unix.SYS_IO_SETUP, 1, uintptr(unsafe.Pointer(&a.context)), 0); errno != 0 {
-		_ = unix.Close(fd) // nothing was written to it
-		return
+	a.tried, a.signal, a.request = true, os.NewFile(uintptr(fd), "eventfd"), &iocb{signal: uint32(fd)}
+	_, _, errno := unix.Syscall(unix.SYS_IO_SETUP, 1, uintptr(unsafe.Pointer(&a.context)), 0)
+	if errno == 0 {
+		_, errno = a.takeEvent(new(ioEvent)) // a filter may allow one call and not the other
 	}
-	a.signal, a.request = os.NewFile(uintptr(fd), "eventfd"), &iocb{signal: uint32(fd)}
+	if errno != 0 && errno != unix.EINTR {
+		a.release()
+	}
+}
+
+// release leaves what it cannot free to the end of the process: no data depends on it.
+func (a *aio) release() {
+	_, _, _ = unix.Syscall(unix.SYS_IO_DESTROY, a.context, 0, 0)
+	_ = a.signal.Close()
+	a.signal = nil
 }
 
 // close waits for a flush that is begun. No later one begins.
-func (a *aio) close() (err error) {
+func (a *aio) close() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.tried = true; a.signal == nil {
-		return nil
+	if a.signal != nil {
+		a.release()
 	}
-	if _, _, errno := unix.Syscall(unix.SYS_IO_DESTROY, a.context, 0, 0); errno != 0 {
-		err = os.NewSyscallError("io_destroy", errno)
-	}
-	err, a.signal = errors.Join(err, a.signal.Close()), nil
-	return err
+	a.tried = true
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"unsafe"
 
@@ -24,11 +25,7 @@ func must[T any](v T, err error) T {
 
 func needAIO(t *testing.T) *aio {
 	a := new(aio)
-	t.Cleanup(func() {
-		if err := a.close(); err != nil {
-			t.Error(err)
-		}
-	})
+	t.Cleanup(a.close)
 	if a.open(); a.signal == nil {
 		t.Skip("the system has no asynchronous calls")
 	}
@@ -46,9 +43,10 @@ func openEngine(t *testing.T, files vfs.FS) *engine {
 	return e.(*engine)
 }
 
-func flushOne(t *testing.T, e *engine) {
+func flush(t *testing.T, e *engine, changes int) {
 	t.Helper()
-	if err := e.Apply([]store.Batch{{{Verb: store.Set, Key: []byte("key"), Value: make([]byte, 10_000)}}}, true); err != nil {
+	batch := store.Batch{{Verb: store.Set, Key: []byte("key"), Value: make([]byte, 5000)}}
+	if err := e.Apply(slices.Repeat([]store.Batch{batch}, changes), true); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -72,14 +70,21 @@ func TestFlushLeavesNoPageUnwritten(t *testing.T) {
 	for _, refused := range []bool{false, true} {
 		e := openEngine(t, nil)
 		if refused {
-			_ = e.aio.close()
+			e.aio.close()
 		}
 		for range 40 { // beyond a step of zeros
-			flushOne(t, e)
+			flush(t, e, 2)
 			if n := unwritten(e.files(".log")[0]); n > 0 || e.Stats().FlushBlocking != refused {
 				t.Fatalf("refused %t: %d pages are not written, %+v", refused, n, e.Stats())
 			}
 		}
+	}
+}
+
+func TestSingleChangeIsFlushedByItsThread(t *testing.T) {
+	e := openEngine(t, nil)
+	if flush(t, e, 1); e.aio.tried || e.Stats().FlushBlocking || unwritten(e.files(".log")[0]) > 0 {
+		t.Errorf("asynchronous %t, %+v", e.aio.tried, e.Stats())
 	}
 }
 
@@ -92,7 +97,7 @@ func TestOtherFileSystemSeesEveryFlush(t *testing.T) {
 		return nil
 	})))
 	before := flushes
-	if flushOne(t, e); flushes != before+1 {
+	if flush(t, e, 2); flushes != before+1 {
 		t.Errorf("it has seen %d", flushes-before)
 	}
 }

@@ -6,4 +6,4 @@ package disk
 type aio struct{}
 
 func (*aio) syncData(uintptr) (begun bool, err error) { return false, nil }
-func (*aio) close() error                             { return nil }
+func (*aio) close()                                   {}

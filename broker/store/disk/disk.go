@@ -39,7 +39,8 @@ type engine struct {
 	running atomic.Bool // errors are not returned by the start any more
 
 	aio      aio
-	blocking atomic.Bool // it has not made the last flush
+	shared   atomic.Bool // the last write has several changes
+	blocking atomic.Bool // the last flush of such a write was made without aio
 
 	reclaim    *time.Timer
 	reclaiming sync.Mutex // held from Reclaim until its timer has done
@@ -48,6 +49,7 @@ type engine struct {
 func (e *engine) Apply(batches []store.Batch, flush bool) error {
 	b := e.db.NewBatch()
 	e.writes++
+	e.shared.Store(len(batches) > 1)
 	err := b.Merge(tallyKey, tally{1, e.writes}.encode(), nil)
 	for _, batch := range batches {
 		for _, op := range batch {
@@ -81,7 +83,13 @@ func (e *engine) commit(b *pebble.Batch, flush bool) (err error) {
 }
 
 // flushAsync flushes a log of the machine without a waiting thread, where the system can. Any other file system must see its flushes.
+//
+// It leaves out the flush of a single change. That has nothing to gain, and a runtime whose processors are all busy notices the end of an
+// asynchronous flush as late as a request: after up to 10 ms.
 func (e *engine) flushAsync(log vfs.File) (begun bool, err error) {
+	if !e.shared.Load() {
+		return false, nil
+	}
 	if e.FS == vfs.Default {
 		begun, err = e.aio.syncData(log.Fd())
 	}
@@ -131,8 +139,9 @@ func (e *engine) Close() (err error) {
 	if e.reclaim != nil && !e.reclaim.Stop() {
 		e.reclaiming.Lock()
 	}
-	if err = e.aio.close(); e.db != nil {
-		err = errors.Join(err, e.db.Close())
+	e.aio.close()
+	if e.db != nil {
+		err = e.db.Close()
 	}
 	if e.witness != nil {
 		err = errors.Join(err, e.witness.Sync(), e.witness.Close())

@@ -281,8 +281,8 @@ type Storage struct {
 	FreeBytes prometheus.Gauge
 	// ReserveBytes is fitz_storage_reserve_bytes: free space below which nothing is added.
 	ReserveBytes prometheus.Gauge
-	// FlushBlocking is fitz_storage_flush_blocking: 1 when a thread has waited for the last flush, because the system
-	// offers no asynchronous one. That is as safe, and takes more processor time.
+	// FlushBlocking is fitz_storage_flush_blocking: 1 when a thread has waited for the last flush of several changes,
+	// because the system offers no asynchronous one. That is as safe, and takes more processor time.
 	FlushBlocking prometheus.Gauge
 	// WriteStallsTotal is fitz_storage_write_stalls_total: times that the engine made writes wait for its background work.
 	WriteStallsTotal prometheus.Counter
@@ -305,7 +305,7 @@ func NewStorage(reg prometheus.Registerer) *Storage {
 		Files:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_files", Help: "Files of the store."}),
 		FreeBytes:             factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_free_bytes", Help: "Free space of the file system."}),
 		ReserveBytes:          factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_reserve_bytes", Help: "Free space below which nothing is added."}),
-		FlushBlocking:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_flush_blocking", Help: "1 when a thread has waited for the last flush, because the system offers no asynchronous one. That is as safe, and takes more processor time."}),
+		FlushBlocking:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_flush_blocking", Help: "1 when a thread has waited for the last flush of several changes, because the system offers no asynchronous one. That is as safe, and takes more processor time."}),
 		WriteStallsTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_write_stalls_total", Help: "Times that the engine made writes wait for its background work."}),
 		OldestSnapshotSeconds: factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_oldest_snapshot_seconds", Help: "Age of the oldest read-only transaction or backup, which keeps old data from being freed."}),
 	}
