@@ -39,7 +39,7 @@ func New(env domain.Env, m *metrics.KV) *Domain {
 		RequestsTotal: m.RequestsTotal, FailuresTotal: m.FailuresTotal, Latency: m.LatencySeconds,
 		Subscriptions: m.Subscriptions, Dropped: m.NotifyDroppedTotal, Ended: m.SubEndedTotal,
 	}, func() *family {
-		return &family{domain: d, sessions: map[uint64]map[uint64]*transaction{}, writers: map[string]*transaction{}}
+		return &family{domain: d, sessions: map[uint64][]*transaction{}, writers: map[string]*transaction{}}
 	})
 	for _, reason := range []string{requested, idle, aged, overBudget, refused, sessionEnded} {
 		m.RollbacksTotal.WithLabelValues(reason)
@@ -101,7 +101,7 @@ func otherRoute(text []byte) string {
 func (d *Domain) abandon(s peer.Session, id uint64) {
 	b := d.Mailbox(s.Family())
 	b.Do(func() {
-		if t := b.Family.sessions[s.Number()][id]; t != nil {
+		if t := b.Family.find(s.Number(), id, d.Clock.Now()); t != nil {
 			b.Family.rollBack(t, refused)
 		}
 	})

@@ -1,6 +1,9 @@
 package kv
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
@@ -23,8 +26,8 @@ const (
 type family struct {
 	domain.Base
 	domain   *Domain
-	sessions map[uint64]map[uint64]*transaction // by number of the session, and id
-	writers  map[string]*transaction            // by path, until their COMMIT is done
+	sessions map[uint64][]*transaction // by number of the session, in the order of their ids
+	writers  map[string]*transaction   // by path, until their COMMIT is done
 	wheel    domain.Wheel[*transaction]
 	lastID   uint64
 	open     int64
@@ -58,17 +61,21 @@ func (f *family) add(t *transaction) {
 	} else {
 		t.committed, f.writers[t.route.Path()] = f.Store.Reader, t // the only writer needs no snapshot
 	}
-	if f.sessions[t.session.Number()] == nil {
-		f.sessions[t.session.Number()] = map[uint64]*transaction{}
-	}
-	f.sessions[t.session.Number()][t.id] = t
+	f.sessions[t.session.Number()] = append(f.sessions[t.session.Number()], t)
 	f.wheel.Add(t)
 }
 
+func byID(t *transaction, id uint64) int { return cmp.Compare(t.id, id) }
+
 // find returns an open transaction of a session, or nil (K-05).
 func (f *family) find(session, id uint64, now clock.Instant) *transaction {
-	t := f.sessions[session][id]
-	if t != nil && min(t.idleAt, t.agedAt) <= now {
+	open := f.sessions[session]
+	at, found := slices.BinarySearchFunc(open, id, byID)
+	if !found {
+		return nil
+	}
+	t := open[at]
+	if min(t.idleAt, t.agedAt) <= now {
 		f.expire(t)
 		return nil
 	}
@@ -103,7 +110,9 @@ func (f *family) rollBack(t *transaction, reason string) {
 
 func (f *family) end(t *transaction) {
 	open := f.sessions[t.session.Number()]
-	if delete(open, t.id); len(open) == 0 {
+	if at, _ := slices.BinarySearchFunc(open, t.id, byID); len(open) > 1 {
+		f.sessions[t.session.Number()] = slices.Delete(open, at, at+1)
+	} else {
 		delete(f.sessions, t.session.Number()) // not left to Drop, which may have run while the BEGIN waited
 	}
 	f.wheel.Remove(t)
@@ -142,7 +151,7 @@ func (f *family) Serve(now clock.Instant) {
 
 // Drop is part of domain.DurableFamily.
 func (f *family) Drop(session uint64) {
-	for _, t := range f.sessions[session] {
+	for _, t := range slices.Clone(f.sessions[session]) {
 		f.rollBack(t, sessionEnded)
 	}
 }

@@ -3,6 +3,7 @@ package queue
 import (
 	"math"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/domain"
@@ -47,6 +48,11 @@ func (f *family) reserve(r *request) {
 		r.at = f.Clock.Now().Add(domain.Ms(f.Limits.CommandDeadlineQueueMs))
 		f.wheel.Add(r)
 	}
+	if c := r.client; r.after == nil && len(c.behind)+len(c.parked) == 0 && f.nextReady(r.filed.Selector) != nil {
+		f.examine(r) // it is answered before its command returns
+		return
+	}
+	r.filed.Selector = r.filed.Selector.Clone()
 	r.client.behind = append(r.client.behind, r)
 	f.advance(r.client)
 	r.waited = true
@@ -114,7 +120,7 @@ func (f *family) grant(r *request, only *queue) {
 		if room -= r.size(m); room < 0 {
 			break
 		}
-		m.session, m.token, m.at = r.client.session.Number(), f.token(), expiry
+		m.session, m.token, m.at = r.client.session.Number(), f.tokens.Uint64(), expiry
 		taken = append(taken, reservation{m, m.token, m.leadsBacklog()})
 		if f.move(m, reserved); r.routed() && q.ready.Len() > 0 {
 			q.leaveGroups()
@@ -137,28 +143,40 @@ func (r *request) size(m *message) int {
 	return messageFrame + int(m.size)
 }
 
+// delivery is the memory of a reply, which is reused.
+type delivery struct {
+	routed wire.QueueReserveRoutedReply
+	plain  wire.QueueReserveReply
+	value  []byte
+}
+
+var deliveries = sync.Pool{New: func() any { return new(delivery) }}
+
 // deliver reads the bodies and answers, without the lock.
 func (f *family) deliver(r *request, taken []reservation) {
-	var routed wire.QueueReserveRoutedReply
-	var plain wire.QueueReserveReply
+	d := deliveries.Get().(*delivery)
 	for _, x := range taken {
 		m := x.message
 		switch body, found := m.body(x.ahead); {
 		case !found: // purged, or expired and completed by another, while the disk was slow
 		case r.routed():
-			routed.Messages = append(routed.Messages, wire.QueueRoutedMessage{ConcreteRoute: m.queue.route.Text(), MessageID: m.id, Token: x.token, Body: body})
+			d.routed.Messages = append(d.routed.Messages, wire.QueueRoutedMessage{ConcreteRoute: m.queue.route.Text(), MessageID: m.id, Token: x.token, Body: body})
 		default:
-			plain.Messages = append(plain.Messages, wire.QueueReservedMessage{MessageID: m.id, Token: x.token, Body: body})
+			d.plain.Messages = append(d.plain.Messages, wire.QueueReservedMessage{MessageID: m.id, Token: x.token, Body: body})
 		}
 	}
-	var reply domain.Message = &plain
+	var reply domain.Message = &d.plain
 	if r.routed() {
-		reply = &routed
+		reply = &d.routed
 	}
-	if !r.client.session.Reply(r.call, domain.Encode(reply)) {
+	if d.value = domain.Append(d.value[:0], reply); !r.client.session.Reply(r.call, d.value) {
 		f.Do(func() { f.undo(taken) })
 	}
+	d.plain.Messages, d.routed.Messages = emptied(d.plain.Messages), emptied(d.routed.Messages)
+	deliveries.Put(d)
 }
+
+func emptied[T any](s []T) []T { return slices.Delete(s, 0, len(s)) }
 
 // undo returns the reservations of a reply that was not taken.
 func (f *family) undo(taken []reservation) {

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"math"
+	"runtime"
 	"sync"
 	"time"
 
@@ -325,6 +326,11 @@ func (s *Session) loseLocked(typ wire.MessageType, value []byte, queued bool) bo
 // requests that had arrived leave together; when the socket takes them too slowly, a writer goroutine goes on.
 func (s *Session) flush() {
 	s.mu.Lock()
+	if s.out.head != nil && s.held.executing > 0 { // the disk takes longest, so the store goes first, and flushes while these are written
+		s.mu.Unlock()
+		runtime.Gosched()
+		s.mu.Lock()
+	}
 	s.out.corked, s.out.since = false, s.records
 	if s.out.flushing || s.out.head == nil {
 		s.mu.Unlock()

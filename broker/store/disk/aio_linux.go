@@ -1,9 +1,11 @@
 package disk
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"sync"
+	"syscall"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -17,8 +19,9 @@ type aio struct {
 	mu      sync.Mutex
 	tried   bool // the context is made for the first flush, because its end delays that of the process
 	context uintptr
-	signal  *os.File // an eventfd; nil without a context
-	request *iocb    // on the heap, where it does not move
+	signal  *os.File        // an eventfd; nil without a context
+	poller  syscall.RawConn // of signal
+	request *iocb           // on the heap, where it does not move
 }
 
 // iocb and ioEvent are the structures of linux/aio_abi.h.
@@ -59,18 +62,24 @@ func (a *aio) do(request iocb) (begun bool, err error) {
 	}
 	request.flags, request.signal = iocbSignals, a.request.signal
 	*a.request = request
-	// This call and that of takeEvent do not wait, so the scheduler need not know of them.
-	if n, _, _ := unix.RawSyscall(unix.SYS_IO_SUBMIT, a.context, 1, uintptr(unsafe.Pointer(&a.request))); n != 1 {
-		return false, nil
-	}
-	var count [8]byte
-	if _, err := a.signal.Read(count[:]); err != nil {
-		return true, err
-	}
 	var event ioEvent
-	switch n, errno := a.takeEvent(&event); {
-	case n != 1:
-		return true, fmt.Errorf("the result of a flush is missing: %w", errno)
+	var ended uintptr
+	var errno unix.Errno
+	// The signal is never read: each of its increments wakes the poller. No call here waits, so the scheduler need not know of them.
+	err = a.poller.Read(func(uintptr) bool {
+		if !begun {
+			n, _, _ := unix.RawSyscall(unix.SYS_IO_SUBMIT, a.context, 1, uintptr(unsafe.Pointer(&a.request)))
+			begun = n == 1
+			return !begun
+		}
+		ended, errno = a.takeEvent(&event)
+		return ended == 1 || errno != 0 && errno != unix.EINTR
+	})
+	switch {
+	case !begun:
+		return false, nil
+	case ended != 1:
+		return true, fmt.Errorf("the result of a flush is missing: %w", cmp.Or(err, error(errno)))
 	case event.result < 0:
 		return true, unix.Errno(-event.result)
 	}
@@ -89,6 +98,7 @@ func (a *aio) open() {
 		return
 	}
 	a.tried, a.signal, a.request = true, os.NewFile(uintptr(fd), "eventfd"), &iocb{signal: uint32(fd)}
+	a.poller, _ = a.signal.SyscallConn() // fails only for nil
 	_, _, errno := unix.Syscall(unix.SYS_IO_SETUP, 1, uintptr(unsafe.Pointer(&a.context)), 0)
 	if errno == 0 {
 		_, errno = a.takeEvent(new(ioEvent)) // a filter may allow one call and not the other
