@@ -477,7 +477,7 @@ types:
       - {name: problem, type: string, optional: true, doc: "Why data cannot be added now."}
       - {name: bytes, type: u64, doc: "Bytes that it takes."}
       - {name: files, type: u64, doc: "Its files."}
-      - {name: free_bytes, type: u64, doc: "Free space of the file system."}
+      - {name: free_bytes, type: u64, doc: "Free space of the file system, without what the engine's list of files may yet take."}
       - {name: reserve_bytes, type: u64, doc: "Free space below which nothing is added."}
   kv_status:
     doc: What the KV domain holds.

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/store"
@@ -20,6 +21,7 @@ import (
 type cached struct {
 	*testing.T
 	*store.Store
+	metrics  *metrics.Storage
 	searches atomic.Int64
 	behind   atomic.Pointer[func()]
 }
@@ -56,7 +58,8 @@ func (c *cached) behindNextCall(f func()) { c.behind.Store(&f) }
 func newCached(t *testing.T, bytes int64) *cached {
 	limits := bounds.Default()
 	limits.KVCacheBytes = bytes
-	c := &cached{T: t, Store: store.New(&limits, clock.System(), metrics.NewStorage(prometheus.NewRegistry()), func(err error) { panic(err) })}
+	c := &cached{T: t, metrics: metrics.NewStorage(prometheus.NewRegistry())}
+	c.Store = store.New(&limits, clock.System(), c.metrics, func(err error) { panic(err) })
 	if err := c.Open(watchedEngine{store.Memory(1 << 30), c}); err != nil {
 		t.Fatal(err)
 	}
@@ -64,10 +67,8 @@ func newCached(t *testing.T, bytes int64) *cached {
 	return c
 }
 
-func pairKey(n int) []byte { return store.KVPairs.At(1, "r/a/k", uint64(n)) }
-
-func setting(n int, value string) store.Op {
-	return store.Op{Verb: store.Set, Key: pairKey(n), Value: []byte(value)}
+func setting(n uint64, value string) store.Op {
+	return store.Op{Verb: store.Set, Key: keyOf(n), Value: []byte(value)}
 }
 
 func (c *cached) write(ops ...store.Op) {
@@ -76,10 +77,10 @@ func (c *cached) write(ops ...store.Op) {
 }
 
 // reads asks twice, so that the second answer can be from the cache.
-func (c *cached) reads(r store.Reader, n int, want string) {
+func (c *cached) reads(r store.Reader, n uint64, want string) {
 	c.Helper()
 	for range 2 {
-		if got, found := r.Get(pairKey(n)); string(got) != want || found != (want != "") {
+		if got, found := r.Get(keyOf(n)); string(got) != want || found != (want != "") {
 			c.Errorf("key %d has %q, %t; want %q", n, got, found, want)
 		}
 	}
@@ -92,9 +93,9 @@ func TestCacheShowsEachReaderItsMoment(t *testing.T) {
 		leaves string
 	}{
 		"set":    {setting(1, "new"), "new"},
-		"delete": {store.Op{Verb: store.Delete, Key: pairKey(1)}, ""},
-		"range":  {store.Op{Verb: store.DeleteRange, Key: pairKey(0), Value: pairKey(2)}, ""},
-		"routes": {store.Op{Verb: store.DeleteRange, Key: store.KVPairs.Key(1, "r/a/a", nil), Value: pairKey(2)}, ""},
+		"delete": {store.Op{Verb: store.Delete, Key: keyOf(1)}, ""},
+		"range":  {store.Op{Verb: store.DeleteRange, Key: keyOf(0), Value: keyOf(2)}, ""},
+		"routes": {store.Op{Verb: store.DeleteRange, Key: store.KVPairs.Key(1, "r/a/a", nil), Value: keyOf(2)}, ""},
 	} {
 		for when, interleave := range map[string]func(c *cached, old store.Reader){
 			"behind a read": func(c *cached, old store.Reader) {
@@ -103,7 +104,7 @@ func TestCacheShowsEachReaderItsMoment(t *testing.T) {
 			},
 			"in a read": func(c *cached, _ store.Reader) {
 				c.behindNextCall(func() { c.write(change.Op) })
-				c.Get(pairKey(1))
+				c.Get(keyOf(1))
 			},
 			"around a read": func(c *cached, old store.Reader) {
 				c.behindNextCall(func() {
@@ -138,20 +139,24 @@ func TestCacheShowsEachReaderItsMoment(t *testing.T) {
 func TestCacheKeepsWhatFitsItsBound(t *testing.T) {
 	const keys = 100
 	value := strings.Repeat("v", 1000)
-	size := int64(len(pairKey(0)) + len(value))
+	size := int64(len(keyOf(0)) + len(value))
 	for _, x := range []struct{ bytes, least, most int64 }{{2 * keys * size, 0, 0}, {keys * size, 1, keys / 2}, {size - 1, keys, keys}} {
 		c := newCached(t, x.bytes)
-		for n := range keys {
+		for n := range uint64(keys) {
 			c.write(setting(n, value))
 		}
 		for range 2 {
 			c.searches.Store(0)
-			for n := range keys {
-				c.Get(pairKey(n))
+			for n := range uint64(keys) {
+				c.Get(keyOf(n))
 			}
 		}
 		if got := c.searches.Load(); got < x.least || got > x.most {
 			t.Errorf("%d bytes: %d of %d keys are searched again", x.bytes, got, keys)
+		}
+		hits, misses := testutil.ToFloat64(c.metrics.KVCacheHitsTotal), testutil.ToFloat64(c.metrics.KVCacheMissesTotal)
+		if again := float64(c.searches.Load()); misses != keys+again || hits != keys-again {
+			t.Errorf("%d bytes: %g hits and %g misses, with %g keys searched again", x.bytes, hits, misses, again)
 		}
 	}
 }
@@ -161,7 +166,7 @@ func TestCacheStaysWithinItsMemory(t *testing.T) {
 	const bound, small, large = 4 << 20, 100_000, 200
 	c, value := newCached(t, bound), strings.Repeat("v", 60_000)
 	var batch store.Batch
-	for n := range small + large {
+	for n := range uint64(small + large) {
 		if n < small {
 			batch = append(batch, setting(n, "v"))
 		} else {
@@ -177,8 +182,8 @@ func TestCacheStaysWithinItsMemory(t *testing.T) {
 	}
 	c.Flush() // the store lets go of the batch
 	before := live()
-	for n := range small + large {
-		if c.Get(pairKey(n)); n == small-1 || n >= small && n%20 == 0 {
+	for n := range uint64(small + large) {
+		if c.Get(keyOf(n)); n == small-1 || n >= small && n%20 == 0 {
 			if taken := live() - before; taken > bound+bound/8 {
 				t.Fatalf("%d bytes behind key %d", taken, n)
 			}
@@ -204,11 +209,11 @@ func TestCacheBesideAWriter(t *testing.T) {
 	c := newCached(t, 4*store.Overhead)
 	var over atomic.Bool
 	var readers sync.WaitGroup
-	for n := range 4 {
+	for n := range uint64(4) {
 		readers.Go(func() {
 			for !over.Load() && !t.Failed() {
 				s, want := c.Snapshot(), ""
-				for _, value := range s.Scan(pairKey(n), pairKey(n+1), false) {
+				for _, value := range s.Scan(keyOf(n), keyOf(n+1), false) {
 					want = string(value)
 				}
 				c.reads(s.Reader, n, want)
@@ -218,8 +223,8 @@ func TestCacheBesideAWriter(t *testing.T) {
 		})
 	}
 	for i := range 5000 {
-		if c.write(setting(i%4, strconv.Itoa(i))); i%7 == 0 {
-			c.write(store.Op{Verb: store.DeleteRange, Key: pairKey(1), Value: pairKey(3)})
+		if c.write(setting(uint64(i%4), strconv.Itoa(i))); i%7 == 0 {
+			c.write(store.Op{Verb: store.DeleteRange, Key: keyOf(1), Value: keyOf(3)})
 		}
 	}
 	over.Store(true)

@@ -28,8 +28,10 @@ func (r Reader) Get(key []byte) (value []byte, found bool) {
 	cached, sees := cacheable(key), min(r.sees, cache.written.Load())
 	if cached {
 		if value, found = cache.get(key, sees); found {
+			r.store.metrics.KVCacheHitsTotal.Inc()
 			return value, true
 		}
+		r.store.metrics.KVCacheMissesTotal.Inc()
 	}
 	value, found, err := r.source.Get(key)
 	if r.store.Fail(err); found && cached {

@@ -105,9 +105,15 @@ func TestDiskFillsAndRecovers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("broker/store TestReserve has the rule; this adds real files and their compactions")
 	}
-	dir, small := filepath.Join(t.TempDir(), "data"), fault{Size: 8 << 20}
+	t.Run("long values", func(t *testing.T) { fillAndRecover(t, 8<<20, 2<<20, 16, 30_000) })
+	// The engine's list of files has two keys of every table, and becomes as large as the data.
+	t.Run("long keys", func(t *testing.T) { fillAndRecover(t, 32<<20, 4<<20, bounds.KVKeyBytesMax, 0) })
+}
+
+func fillAndRecover(t *testing.T, size uint64, leastStored, keyBytes, valueBytes int) {
+	dir, small := filepath.Join(t.TempDir(), "data"), fault{Size: size}
 	p := serve(t, small, dir)
-	c, value, stored := p.dial(), make([]byte, 30_000), 0
+	c, pair, stored := p.dial(), make([]byte, keyBytes+valueBytes), 0
 	transact := func(mutate func(tx uint64)) bool {
 		var begun wire.KVBeginReply
 		c.call(wire.TypeKVBegin, &wire.KVBeginRequest{Route: kvRoute, Mode: wire.KVTxModeReadWrite, Persistence: wire.KVPersistenceSync}, &begun)
@@ -115,8 +121,9 @@ func TestDiskFillsAndRecovers(t *testing.T) {
 		return c.call(wire.TypeKVCommit, &wire.KVCommitRequest{Tx: begun.Tx, Route: kvRoute}, nil)
 	}
 	put := func(tx uint64) {
-		rand.Read(value) // so that nothing is compressed, and every table has keys of the whole range
-		c.call(wire.TypeKVPut, &wire.KVPutRequest{Tx: tx, Route: kvRoute, Key: fmt.Appendf(nil, "%x", value[:8]), Value: value}, nil)
+		rand.Read(pair) // so that nothing is compressed, and every table has keys of the whole range
+		pair[0] &= 0x7f
+		c.call(wire.TypeKVPut, &wire.KVPutRequest{Tx: tx, Route: kvRoute, Key: pair[:keyBytes], Value: pair[keyBytes:]}, nil)
 	}
 	for transact(put) {
 		stored++
@@ -128,7 +135,7 @@ func TestDiskFillsAndRecovers(t *testing.T) {
 	c.useVolatile()
 	c.close()
 	p.kill()
-	if summary := checkData(t, dir); !strings.Contains(summary, fmt.Sprintf("kv: %d keys", stored)) || stored*len(value) < int(small.Size/4) {
+	if summary := checkData(t, dir); !strings.Contains(summary, fmt.Sprintf("kv: %d keys", stored)) || stored*len(pair) < leastStored {
 		t.Fatalf("%d values were stored:\n%s", stored, summary)
 	}
 

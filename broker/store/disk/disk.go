@@ -26,17 +26,22 @@ const (
 	reclaimDelay = time.Second
 )
 
+// manifestRoom is by how many times its size the list of files can grow without new data: compactions double it, and then, or at a start,
+// Pebble writes a new one beside it and keeps the old.
+const manifestRoom = 3
+
 // engine implements store.Engine.
 type engine struct {
 	source
 	Options
-	db      *pebble.DB
-	lock    *pebble.Lock
-	witness *witness
-	writes  uint64 // calls of Apply in the life of the directory
-	ranges  int
-	stalls  atomic.Uint64
-	running atomic.Bool // errors are not returned by the start any more
+	db       *pebble.DB
+	lock     *pebble.Lock
+	witness  *witness
+	writes   uint64 // calls of Apply in the life of the directory
+	ranges   int
+	stalls   atomic.Uint64
+	manifest atomic.Uint64 // bytes
+	running  atomic.Bool   // errors are not returned by the start any more
 
 	aio      aio
 	shared   atomic.Bool // the last write has several changes
@@ -107,12 +112,15 @@ func recovered(err *error) {
 func (e *engine) Snapshot() store.Source { return source{e.db.NewSnapshot()} }
 
 // Space reports no free bytes for a file system that does not answer: that is no failed write, and ends no lease.
+//
+// It leaves out what the list of files may yet take. That has the first and the last key of every table, so with long keys it can be
+// larger than the reserve (ST-06).
 func (e *engine) Space() (free, total uint64) {
 	usage, err := e.FS.GetDiskUsage(e.Dir)
 	if err != nil {
 		return 0, math.MaxUint64
 	}
-	return usage.AvailBytes, usage.TotalBytes
+	return usage.AvailBytes - min(usage.AvailBytes, manifestRoom*e.manifest.Load()), usage.TotalBytes
 }
 
 func (e *engine) Reclaim() {

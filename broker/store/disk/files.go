@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"strings"
+	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
@@ -18,6 +19,7 @@ type guarded struct {
 	step int64 // in which logs and tables grow
 
 	flushAsync func(log vfs.File) (begun bool, err error)
+	manifest   *atomic.Uint64 // gets the size of the list of files
 }
 
 func (g guarded) check(err error) error {
@@ -50,6 +52,8 @@ func (g guarded) Create(name string, category vfs.DiskWriteCategory) (vfs.File, 
 		return &logFile{File: f, fs: g, name: name}, nil
 	case strings.HasSuffix(name, ".sst"):
 		return tableFile{f, bufio.NewWriterSize(f, int(g.step))}, nil
+	case strings.HasPrefix(g.PathBase(name), "MANIFEST-"):
+		return &manifestFile{File: f, flushed: g.manifest}, nil
 	}
 	return f, nil
 }
@@ -134,6 +138,23 @@ func (f *logFile) SyncData() error {
 		return f.fs.check(&fs.PathError{Op: "fdatasync", Path: f.name, Err: err})
 	}
 	return nil
+}
+
+// manifestFile is a list of files that reports its size.
+type manifestFile struct {
+	vfs.File
+	written uint64
+	flushed *atomic.Uint64
+}
+
+func (f *manifestFile) Write(p []byte) (int, error) {
+	f.written += uint64(len(p))
+	return f.File.Write(p)
+}
+
+func (f *manifestFile) Sync() error {
+	f.flushed.Store(f.written)
+	return f.File.Sync()
 }
 
 // tableFile gathers the blocks of a table, for each of which Pebble would call the system.

@@ -283,7 +283,7 @@ func (e *engine) tuning(readOnly bool) *pebble.Options {
 	unit := int64(min(max(total/store.ReserveShare/reserveUnits, smallestUnit), largestUnit))
 	memtable := min(e.Limits.StorageMemtableBytes, unit)
 	o := &pebble.Options{
-		FS:   guarded{FS: e.FS, fail: e.Fail, dir: e.Dir, step: min(memtable/4, stepMax), flushAsync: e.flushAsync},
+		FS:   guarded{FS: e.FS, fail: e.Fail, dir: e.Dir, step: min(memtable/4, stepMax), flushAsync: e.flushAsync, manifest: &e.manifest},
 		Lock: e.lock, ReadOnly: readOnly, Merger: merger, Logger: logger{e},
 		FormatMajorVersion: pebble.FormatTableFormatV6,              // with a checksum of the footer
 		CacheSize:          e.Limits.StorageCacheBytes + 2*memtable, // memtables are charged to it
