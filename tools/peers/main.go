@@ -136,12 +136,18 @@ func run(o *options) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	rep, err := newReport(o)
-	if err != nil {
+	before, ticksErr := readTicks()
+	if err := errors.Join(err, ticksErr); err != nil {
 		return err
 	}
 	if err := rep.measure(ctx, o, chosen); err != nil {
 		return err
 	}
+	after, err := readTicks()
+	if err != nil {
+		return err
+	}
+	rep.Stolen = (after.stolen - before.stolen) / max(after.all-before.all, 1)
 	if err := rep.save(o.out); err != nil {
 		return err
 	}

@@ -26,6 +26,7 @@ type report struct {
 	Date     string
 	Machine  string
 	Busy     float64 // cores that others used just before the run
+	Stolen   float64 // part of the time of all cores that the host of a virtual machine took during the run
 	Flush    float64 // nanoseconds in which the disk takes a record
 	Versions map[string]string
 	Flags    string
@@ -244,20 +245,24 @@ func describeMachine() (string, error) {
 // busyCores watches the machine for a moment. The load average would still show the build of this program.
 func busyCores() (float64, error) {
 	const moment, tick = 500 * time.Millisecond, 10 * time.Millisecond
-	before, beforeErr := busyTicks()
+	before, beforeErr := readTicks()
 	time.Sleep(moment)
-	after, err := busyTicks()
-	return float64(after-before) / float64(moment/tick), errors.Join(beforeErr, err)
+	after, err := readTicks()
+	return (after.busy - before.busy) / float64(moment/tick), errors.Join(beforeErr, err)
 }
 
-func busyTicks() (int64, error) {
+// ticks are times of all cores since the start of the machine.
+type ticks struct{ busy, stolen, all float64 }
+
+func readTicks() (ticks, error) {
 	stat, err := os.ReadFile("/proc/stat")
 	if err != nil {
-		return 0, err
+		return ticks{}, err
 	}
-	var user, nice, system int64
-	_, err = fmt.Sscanf(string(stat), "cpu %d %d %d", &user, &nice, &system)
-	return user + nice + system, err
+	var user, nice, system, idle, waiting, hard, soft, stolen float64
+	_, err = fmt.Sscanf(string(stat), "cpu %f %f %f %f %f %f %f %f", &user, &nice, &system, &idle, &waiting, &hard, &soft, &stolen)
+	busy := user + nice + system
+	return ticks{busy, stolen, busy + idle + waiting + hard + soft + stolen}, err
 }
 
 var peerModules = map[string]string{
