@@ -1,9 +1,11 @@
 package disk
 
 import (
+	"encoding/binary"
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"testing"
 	"unsafe"
@@ -114,6 +116,29 @@ func TestFailureIsReported(t *testing.T) {
 	request := iocb{opcode: iocbWrite, fd: uint32(w.Fd()), buffer: uint64(uintptr(unsafe.Pointer(&tallyKey[0]))), length: 1}
 	if begun, err := a.do(request); !begun || !errors.Is(err, unix.EPIPE) {
 		t.Errorf("got %t, %v", begun, err)
+	}
+}
+
+// The poller may wake without an end. A request that waits for a pipe ends only when the test says so.
+func TestSignalAloneIsNoEnd(t *testing.T) {
+	const iocbPoll = 5 // IOCB_CMD_POLL
+	a, ended := needAIO(t), make(chan error, 1)
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	go func() {
+		_, err := a.do(iocb{opcode: iocbPoll, fd: uint32(r.Fd()), buffer: unix.POLLIN})
+		ended <- err
+	}()
+	for range 10_000 { // nothing shows that one was noticed
+		must(a.signal.Write(binary.NativeEndian.AppendUint64(nil, 1)))
+		runtime.Gosched()
+	}
+	early := len(ended) > 0
+	if err := errors.Join(w.Close(), <-ended); early || err != nil {
+		t.Errorf("ended early %t, %v", early, err)
 	}
 }
 
