@@ -544,7 +544,7 @@ bounds:
      because: "What a crash can take of changes that were answered before their flush."}
   storage_reserve_bytes:
     {default: 1073741824, unit: "bytes free, at most a tenth of the file system", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse,
-     beyond: "what adds data is not accepted (ST-06)",
+     beyond: "what adds data is not accepted; below half of it writes wait for the background work (ST-06)",
      because: "The engine needs room to free room."}
   storage_memory_bytes_max:
     {default: 1073741824, unit: "bytes", scope: "storage memory", chosen_by: peer, operator_may_change: true, reaction: refuse,

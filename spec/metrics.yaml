@@ -78,8 +78,8 @@ metrics:
     - {name: fitz_storage_free_bytes, type: gauge, doc: "Free space of the file system, without what the engine's list of files may yet take."}
     - {name: fitz_storage_reserve_bytes, type: gauge, doc: "Free space below which nothing is added."}
     - {name: fitz_storage_flush_blocking, type: gauge, doc: "1 when a thread has waited for the last flush of several changes, because the system offers no asynchronous one. That is as safe, and takes more processor time."}
-    - {name: fitz_storage_kv_cache_hits_total, type: counter, doc: "Reads of a KV key that kv_cache_bytes has answered."}
-    - {name: fitz_storage_kv_cache_misses_total, type: counter, doc: "Reads of a KV key that went to the engine: first ones, those after a write, those of absent keys, and those for which kv_cache_bytes is too small."}
+    - {name: fitz_storage_kv_cache_hits_total, type: counter, doc: "Reads of a KV key that were answered from the cache."}
+    - {name: fitz_storage_kv_cache_misses_total, type: counter, doc: "Reads of a KV key that is present and was not in the cache: the first after a start or a write, and those for which kv_cache_bytes is too small."}
     - {name: fitz_storage_write_stalls_total, type: counter, doc: "Times that the engine made writes wait for its background work."}
     - {name: fitz_storage_oldest_snapshot_seconds, type: gauge, doc: "Age of the oldest read-only transaction or backup, which keeps old data from being freed."}
   kv:

@@ -5,6 +5,7 @@
 package kv
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -117,6 +118,7 @@ func (d *Domain) Commit(s peer.Session, call peer.Call, req wire.KVCommitRequest
 		if reason == "" && t.need == store.Removing && d.Store.Refusal(store.Adding) != "" {
 			batch = t.narrowed(batch)
 		}
+		reason = cmp.Or(reason, d.Store.NoRoom(batch))
 		t.family.Do(func() {
 			if reason != "" {
 				t.family.rollBack(t, refused)

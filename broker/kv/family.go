@@ -108,6 +108,7 @@ func (f *family) rollBack(t *transaction, reason string) {
 	f.domain.metrics.RollbacksTotal.WithLabelValues(reason).Inc()
 }
 
+// end closes a transaction that is open.
 func (f *family) end(t *transaction) {
 	open := f.sessions[t.session.Number()]
 	if at, _ := slices.BinarySearchFunc(open, t.id, byID); len(open) > 1 {
@@ -151,7 +152,7 @@ func (f *family) Serve(now clock.Instant) {
 
 // Drop is part of domain.DurableFamily.
 func (f *family) Drop(session uint64) {
-	for _, t := range slices.Clone(f.sessions[session]) {
+	for _, t := range slices.Clone(f.sessions[session]) { // end changes the list
 		f.rollBack(t, sessionEnded)
 	}
 }

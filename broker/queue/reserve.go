@@ -49,10 +49,10 @@ func (f *family) reserve(r *request) {
 		f.wheel.Add(r)
 	}
 	if c := r.client; r.after == nil && len(c.behind)+len(c.parked) == 0 && f.nextReady(r.filed.Selector) != nil {
-		f.examine(r) // it is answered before its command returns
+		f.examine(r) // with a ready message it is not parked
 		return
 	}
-	r.filed.Selector = r.filed.Selector.Clone()
+	r.filed.Selector = r.filed.Selector.Clone() // it may outlast the buffer of its command
 	r.client.behind = append(r.client.behind, r)
 	f.advance(r.client)
 	r.waited = true
@@ -176,6 +176,7 @@ func (f *family) deliver(r *request, taken []reservation) {
 	deliveries.Put(d)
 }
 
+// emptied keeps the memory of a slice, and none of the bodies to which it points.
 func emptied[T any](s []T) []T { return slices.Delete(s, 0, len(s)) }
 
 // undo returns the reservations of a reply that was not taken.

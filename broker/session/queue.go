@@ -326,7 +326,8 @@ func (s *Session) loseLocked(typ wire.MessageType, value []byte, queued bool) bo
 // requests that had arrived leave together; when the socket takes them too slowly, a writer goroutine goes on.
 func (s *Session) flush() {
 	s.mu.Lock()
-	if s.out.head != nil && s.held.executing > 0 { // the disk takes longest, so the store goes first, and flushes while these are written
+	if s.out.head != nil && s.held.executing > 0 {
+		// A held request mostly waits for the disk. Let the store go first, so that the disk works while these frames are written.
 		s.mu.Unlock()
 		runtime.Gosched()
 		s.mu.Lock()

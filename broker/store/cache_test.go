@@ -154,8 +154,9 @@ func TestCacheKeepsWhatFitsItsBound(t *testing.T) {
 		if got := c.searches.Load(); got < x.least || got > x.most {
 			t.Errorf("%d bytes: %d of %d keys are searched again", x.bytes, got, keys)
 		}
+		c.Get(keyOf(keys)) // an absent key is neither
 		hits, misses := testutil.ToFloat64(c.metrics.KVCacheHitsTotal), testutil.ToFloat64(c.metrics.KVCacheMissesTotal)
-		if again := float64(c.searches.Load()); misses != keys+again || hits != keys-again {
+		if again := float64(c.searches.Load() - 1); misses != keys+again || hits != keys-again {
 			t.Errorf("%d bytes: %g hits and %g misses, with %g keys searched again", x.bytes, hits, misses, again)
 		}
 	}

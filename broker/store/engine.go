@@ -16,10 +16,12 @@ type Engine interface {
 	Apply(batches []Batch, flush bool) error
 	// Snapshot returns the present moment.
 	Snapshot() Source
-	// Space returns the free bytes and the size of what holds the data.
+	// Space returns the bytes that are free for further data, and the size of what holds the data.
 	Space() (free, total uint64)
 	// Reclaim begins to free the space of what was deleted.
 	Reclaim()
+	// Rest waits for a moment if work in the background may free space, and reports whether it has.
+	Rest() bool
 	Stats() Stats
 }
 

@@ -31,10 +31,10 @@ func (r Reader) Get(key []byte) (value []byte, found bool) {
 			r.store.metrics.KVCacheHitsTotal.Inc()
 			return value, true
 		}
-		r.store.metrics.KVCacheMissesTotal.Inc()
 	}
 	value, found, err := r.source.Get(key)
 	if r.store.Fail(err); found && cached {
+		r.store.metrics.KVCacheMissesTotal.Inc()
 		cache.add(key, value, sees)
 	}
 	return value, found

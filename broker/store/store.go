@@ -134,8 +134,28 @@ func (s *Store) Refusal(need Need) string {
 		return "storage behind: storage_pending_bytes_max is reached"
 	case need == Adding && s.full():
 		return "storage full: less than storage_reserve_bytes is free"
+	case need == Removing && s.free.Load() < s.reserve.Load()/2 && s.hasSnapshots():
+		return "storage full: a read-only transaction or a backup keeps what is removed"
 	}
 	return ""
+}
+
+// writeRoom is how many times its size a change can take, in logs, tables and their list, until the engine has merged it with the rest.
+const writeRoom = 8
+
+// NoRoom returns why the free space is too small for a batch, or the empty text. One of the size of a request is never too large, so
+// that there is always a way to remove data (ST-06).
+func (s *Store) NoRoom(b Batch) string {
+	if size := b.size(); size > bounds.RecordValueMax && s.free.Load() < writeRoom*uint64(size+s.pending.Load()) {
+		return "storage full: too little is free for so large a change"
+	}
+	return ""
+}
+
+func (s *Store) hasSnapshots() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.snapshots) > 0
 }
 
 // full is ST-06.
@@ -206,6 +226,9 @@ func (s *Store) write(group []Change, flush bool) {
 			s.flushed = append(s.flushed, c.Flushed)
 		}
 	}
+	if len(batches) > 0 {
+		s.makeRoom(bytes)
+	}
 	s.apply(batches, flush || within == 0)
 	s.flushWithin(within)
 	s.account(bytes)
@@ -219,6 +242,18 @@ func (s *Store) write(group []Change, flush bool) {
 			f()
 		}
 		s.flushed = nil
+	}
+}
+
+// makeRoom lets the engine catch up before a write would take half of the reserve. A removal takes space before it frees any, and can be
+// written faster than it is merged (ST-06).
+func (s *Store) makeRoom(bytes int64) {
+	for s.free.Load() < s.reserve.Load()/2+writeRoom*uint64(bytes) {
+		s.apply(nil, true) // what is answered already must not wait (ST-03)
+		rested := s.engine.Rest()
+		if s.measure(); !rested {
+			return
+		}
 	}
 }
 

@@ -1,6 +1,8 @@
 package store_test
 
 import (
+	"bytes"
+	"fmt"
 	"runtime"
 	"strings"
 	"sync"
@@ -171,6 +173,113 @@ func TestReserve(t *testing.T) {
 	w.Fill(false)
 	w.Advance(time.Second)
 	c.expect(0, wire.TypeQueueEnqueue, enqueue(1), nil)
+}
+
+// ST-06: beside a snapshot a removal frees nothing, so it may take half of the reserve and no more.
+func TestRemovalBesideASnapshot(t *testing.T) {
+	w := storetest.New(t, storetest.Options{})
+	c := client{t, w.Session()}
+	snapshot := c.begin(wire.KVTxModeReadOnly)
+	remove := &wire.KVDeleteRequest{Tx: c.begin(wire.KVTxModeReadWrite), Route: kvRoute}
+	leave := func(free uint64, want wire.Code) {
+		t.Helper()
+		w.Leave(free)
+		w.Advance(time.Second)
+		w.Store.Status() // looks at the space, as a write would
+		c.expect(want, wire.TypeKVDelete, remove, nil)
+	}
+	leave(bounds.StorageReserveBytes/2, 0)
+	leave(bounds.StorageReserveBytes/2-1, wire.CodeKVBusy)
+	c.expect(0, wire.TypeKVCommit, commit(snapshot), nil)
+	leave(0, 0)
+}
+
+// ST-06: what is too large for the free space is refused as a whole, and a smaller part of it is not.
+func TestLargeChangeNeedsRoom(t *testing.T) {
+	w := storetest.New(t, storetest.Options{})
+	c, keys := client{t, w.Session()}, bounds.RecordValueMax/bounds.KVKeyBytesMax+1
+	transact := func(want wire.Code, n int, mutate func(tx uint64, key []byte)) {
+		t.Helper()
+		tx := c.begin(wire.KVTxModeReadWrite)
+		for i := range n {
+			mutate(tx, bytes.Repeat([]byte{byte(i)}, bounds.KVKeyBytesMax))
+		}
+		c.expect(want, wire.TypeKVCommit, commit(tx), nil)
+	}
+	transact(0, keys, func(tx uint64, key []byte) {
+		c.expect(0, wire.TypeKVPut, &wire.KVPutRequest{Tx: tx, Route: kvRoute, Key: key}, nil)
+	})
+	w.Fill(true)
+	w.Advance(time.Second)
+	remove := func(tx uint64, key []byte) {
+		c.expect(0, wire.TypeKVDelete, &wire.KVDeleteRequest{Tx: tx, Route: kvRoute, Key: key}, nil)
+	}
+	transact(wire.CodeKVBusy, keys, remove)
+	transact(0, keys/2, remove)
+	transact(0, keys, remove) // half of them are absent
+}
+
+// ST-06: so is a commit of a stream, whose session stays usable.
+func TestLargeAppendNeedsRoom(t *testing.T) {
+	const records, size = 100, 30_000
+	w := storetest.New(t, storetest.Options{Limits: func(l *bounds.Limits) { l.StorageReserveBytes = size }})
+	c := client{t, w.Session()}
+	var begun wire.StreamBeginReply
+	c.expect(0, wire.TypeStreamBegin, &wire.StreamBeginRequest{Route: streamRoute}, &begun)
+	for i := range uint64(records) {
+		c.expect(0, wire.TypeStreamAppend, &wire.StreamAppendRequest{AppendSession: begun.AppendSession, ExpectedOffset: i, Body: make([]byte, size)}, nil)
+	}
+	w.Leave(2 * records * size)
+	w.Advance(time.Second)
+	c.expect(wire.CodeStreamBusy, wire.TypeStreamCommit, &wire.StreamCommitRequest{AppendSession: begun.AppendSession}, nil)
+	w.Fill(false)
+	w.Advance(time.Second)
+	c.expect(0, wire.TypeStreamCommit, &wire.StreamCommitRequest{AppendSession: begun.AppendSession}, nil)
+}
+
+// merging is an engine that has no free space until it has rested often enough.
+type merging struct {
+	store.Engine
+	rests atomic.Int64 // that are left
+	calls []string
+}
+
+func (m *merging) Space() (free, total uint64) {
+	if total = 1 << 40; m.rests.Load() > 0 {
+		return 0, total
+	}
+	return total, total
+}
+
+func (m *merging) Rest() bool {
+	m.calls = append(m.calls, "rest")
+	return m.rests.Add(-1) >= 0
+}
+
+func (m *merging) Apply(batches []store.Batch, flush bool) error {
+	m.calls = append(m.calls, fmt.Sprint(len(batches), flush))
+	return m.Engine.Apply(batches, flush)
+}
+
+// ST-06, ST-03: deep in the reserve a write waits for the engine, and what was answered before is flushed first.
+func TestWriteWaitsForRoom(t *testing.T) {
+	limits, m := bounds.Default(), &merging{Engine: store.Memory(1 << 30)}
+	s := store.New(&limits, clock.NewManual(time.Time{}), metrics.NewStorage(prometheus.NewRegistry()), func(err error) { panic(err) })
+	if err := s.Open(m); err != nil {
+		t.Fatal(err)
+	}
+	write := func(size int) {
+		done := make(chan struct{})
+		s.Submit(store.Change{Batch: store.Batch{{Key: keyOf(0), Value: make([]byte, size)}}, Within: store.Buffered, Done: func() { close(done) }})
+		<-done
+	}
+	m.rests.Store(2)
+	write(1 << 20) // after so much the store looks at the space
+	write(1)
+	s.Close()
+	if got, want := strings.Join(m.calls, ", "), "1 false, 0 true, rest, rest, 1 false, 0 true"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
 }
 
 // ST-06: on a full disk a removal writes no more than the keys that it removes.

@@ -173,6 +173,10 @@ func (f *family) append(a *appender, call peer.Call, expected uint64, rec record
 var committed = domain.Encode(&wire.StreamCommitReply{})
 
 func (f *family) commit(a *appender, call peer.Call, sync bool) {
+	if reason := f.Store.NoRoom(a.records); reason != "" {
+		f.Decline(a.session, call, wire.CodeStreamBusy, reason)
+		return
+	}
 	a.committing = len(a.records) > 0
 	if f.end(a); !a.committing {
 		a.session.Reply(call, committed)

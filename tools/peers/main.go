@@ -136,8 +136,11 @@ func run(o *options) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	rep, err := newReport(o)
-	before, ticksErr := readTicks()
-	if err := errors.Join(err, ticksErr); err != nil {
+	if err != nil {
+		return err
+	}
+	before, err := readTicks()
+	if err != nil {
 		return err
 	}
 	if err := rep.measure(ctx, o, chosen); err != nil {

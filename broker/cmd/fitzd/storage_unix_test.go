@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	mathrand "math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -105,27 +106,24 @@ func TestDiskFillsAndRecovers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("broker/store TestReserve has the rule; this adds real files and their compactions")
 	}
-	t.Run("long values", func(t *testing.T) { fillAndRecover(t, 8<<20, 2<<20, 16, 30_000) })
+	t.Run("long values", func(t *testing.T) { filling{disk: 8 << 20, fits: 2 << 20, key: 16, value: 30_000}.run(t) })
 	// The engine's list of files has two keys of every table, and becomes as large as the data.
-	t.Run("long keys", func(t *testing.T) { fillAndRecover(t, 32<<20, 4<<20, bounds.KVKeyBytesMax, 0) })
+	t.Run("long keys", func(t *testing.T) { filling{disk: 32 << 20, fits: 4 << 20, key: bounds.KVKeyBytesMax}.run(t) })
 }
 
-func fillAndRecover(t *testing.T, size uint64, leastStored, keyBytes, valueBytes int) {
-	dir, small := filepath.Join(t.TempDir(), "data"), fault{Size: size}
+// filling has the bytes of a disk, of the pairs that it takes at least, and of each key and value.
+type filling struct{ disk, fits, key, value int }
+
+func (f filling) run(t *testing.T) {
+	dir, small := filepath.Join(t.TempDir(), "data"), fault{Size: uint64(f.disk)}
 	p := serve(t, small, dir)
-	c, pair, stored := p.dial(), make([]byte, keyBytes+valueBytes), 0
-	transact := func(mutate func(tx uint64)) bool {
-		var begun wire.KVBeginReply
-		c.call(wire.TypeKVBegin, &wire.KVBeginRequest{Route: kvRoute, Mode: wire.KVTxModeReadWrite, Persistence: wire.KVPersistenceSync}, &begun)
-		mutate(begun.Tx)
-		return c.call(wire.TypeKVCommit, &wire.KVCommitRequest{Tx: begun.Tx, Route: kvRoute}, nil)
-	}
+	c, pair, stored := p.dial(), make([]byte, f.key+f.value), 0
 	put := func(tx uint64) {
 		rand.Read(pair) // so that nothing is compressed, and every table has keys of the whole range
-		pair[0] &= 0x7f
-		c.call(wire.TypeKVPut, &wire.KVPutRequest{Tx: tx, Route: kvRoute, Key: pair[:keyBytes], Value: pair[keyBytes:]}, nil)
+		pair[0] &= 0x7f // in front of the end of the range that is deleted
+		c.call(wire.TypeKVPut, &wire.KVPutRequest{Tx: tx, Route: kvRoute, Key: pair[:f.key], Value: pair[f.key:]}, nil)
 	}
-	for transact(put) {
+	for c.transact(put) {
 		stored++
 	}
 	if errors.Is(c.err, errGone) {
@@ -135,18 +133,79 @@ func fillAndRecover(t *testing.T, size uint64, leastStored, keyBytes, valueBytes
 	c.useVolatile()
 	c.close()
 	p.kill()
-	if summary := checkData(t, dir); !strings.Contains(summary, fmt.Sprintf("kv: %d keys", stored)) || stored*len(pair) < leastStored {
-		t.Fatalf("%d values were stored:\n%s", stored, summary)
+	if summary := checkData(t, dir); !strings.Contains(summary, fmt.Sprintf("kv: %d keys", stored)) || stored*len(pair) < f.fits {
+		t.Fatalf("%d pairs were stored:\n%s", stored, summary)
 	}
 
 	p = serve(t, small, dir)
 	c = p.dial()
-	transact(func(tx uint64) {
+	c.transact(func(tx uint64) {
 		c.call(wire.TypeKVDeleteRange, &wire.KVDeleteRangeRequest{Tx: tx, Route: kvRoute, End: []byte{0xff}}, nil)
 	})
 	p.until("free", func(s adminapi.Status) bool { return s.Storage.Bytes < small.Size/4 && s.Storage.Problem == "" })
-	transact(put)
+	c.transact(put)
 	c.expectSuccess()
+	c.close()
+}
+
+func (c *caller) transact(mutate func(tx uint64)) bool {
+	var begun wire.KVBeginReply
+	c.call(wire.TypeKVBegin, &wire.KVBeginRequest{Route: kvRoute, Mode: wire.KVTxModeReadWrite, Persistence: wire.KVPersistenceSync}, &begun)
+	if mutate(begun.Tx); errors.As(c.err, new(refusal)) {
+		refused := c.err
+		c.err = nil
+		c.call(wire.TypeKVRollback, &wire.KVRollbackRequest{Tx: begun.Tx, Route: kvRoute}, nil)
+		c.err = refused
+	}
+	return c.call(wire.TypeKVCommit, &wire.KVCommitRequest{Tx: begun.Tx, Route: kvRoute}, nil)
+}
+
+// ST-06: a DELETE takes as much space as its key until it is merged, and frees none while a snapshot is open. Neither fills the disk.
+func TestDeletesOnAFullDisk(t *testing.T) {
+	if testing.Short() {
+		t.Skip("broker/store has the rules; this adds real files and their compactions")
+	}
+	const keyBytes, together = 500, 100
+	small := fault{Size: 12 << 20}
+	p := serve(t, small, filepath.Join(t.TempDir(), "data"))
+	c, reader := p.dial(), p.dial()
+	each := func(number int, mutate func(tx uint64, key []byte)) bool {
+		return c.transact(func(tx uint64) {
+			random, key := mathrand.NewChaCha8([32]byte{byte(number), byte(number >> 8)}), make([]byte, keyBytes)
+			for range together {
+				_, _ = random.Read(key) // never fails
+				mutate(tx, key)
+			}
+		})
+	}
+	put := func(tx uint64, key []byte) {
+		c.call(wire.TypeKVPut, &wire.KVPutRequest{Tx: tx, Route: kvRoute, Key: key}, nil)
+	}
+	remove := func(tx uint64, key []byte) {
+		c.call(wire.TypeKVDelete, &wire.KVDeleteRequest{Tx: tx, Route: kvRoute, Key: key}, nil)
+	}
+	stored, removed := 0, 0
+	for each(stored, put) {
+		stored++
+	}
+	c.expectRefusal(wire.CodeKVBusy, "storage_reserve_bytes")
+
+	var snapshot wire.KVBeginReply
+	reader.call(wire.TypeKVBegin, &wire.KVBeginRequest{Route: kvRoute, Mode: wire.KVTxModeReadOnly}, &snapshot)
+	for removed < stored && each(removed, remove) {
+		removed++
+	}
+	if removed < stored { // it depends on how far the merging is; a DELETE that lies beside its key takes next to nothing
+		c.expectRefusal(wire.CodeKVBusy, "a read-only transaction")
+	}
+	reader.call(wire.TypeKVRollback, &wire.KVRollbackRequest{Tx: snapshot.Tx, Route: kvRoute}, nil)
+	reader.close()
+
+	for removed < stored && each(removed, remove) {
+		removed++
+	}
+	c.expectSuccess()
+	p.until("free", func(s adminapi.Status) bool { return s.Storage.Problem == "" })
 	c.close()
 }
 

@@ -63,22 +63,23 @@ func (a *aio) do(request iocb) (begun bool, err error) {
 	request.flags, request.signal = iocbSignals, a.request.signal
 	*a.request = request
 	var event ioEvent
-	var ended uintptr
+	var events uintptr
 	var errno unix.Errno
-	// The signal is never read: each of its increments wakes the poller. No call here waits, so the scheduler need not know of them.
-	err = a.poller.Read(func(uintptr) bool {
+	// Read forgets earlier signals at its start, so the request is submitted in its first call. Every signal wakes the poller, although
+	// the counter is never reset. No call here waits, so the scheduler need not know of them.
+	err = a.poller.Read(func(uintptr) (done bool) {
 		if !begun {
-			n, _, _ := unix.RawSyscall(unix.SYS_IO_SUBMIT, a.context, 1, uintptr(unsafe.Pointer(&a.request)))
-			begun = n == 1
-			return !begun
+			submitted, _, _ := unix.RawSyscall(unix.SYS_IO_SUBMIT, a.context, 1, uintptr(unsafe.Pointer(&a.request)))
+			begun = submitted == 1
+			return !begun // refused
 		}
-		ended, errno = a.takeEvent(&event)
-		return ended == 1 || errno != 0 && errno != unix.EINTR
+		events, errno = a.takeEvent(&event)
+		return events == 1 || errno != 0 && errno != unix.EINTR
 	})
 	switch {
 	case !begun:
 		return false, nil
-	case ended != 1:
+	case events != 1:
 		return true, fmt.Errorf("the result of a flush is missing: %w", cmp.Or(err, error(errno)))
 	case event.result < 0:
 		return true, unix.Errno(-event.result)

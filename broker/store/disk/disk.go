@@ -26,22 +26,22 @@ const (
 	reclaimDelay = time.Second
 )
 
-// manifestRoom is by how many times its size the list of files can grow without new data: compactions double it, and then, or at a start,
-// Pebble writes a new one beside it and keeps the old.
+// Without new data, Pebble's list of files can take manifestRoom times its size more: compactions double it, and the next list, which is
+// begun then or at a start, grows as large beside it.
 const manifestRoom = 3
 
 // engine implements store.Engine.
 type engine struct {
 	source
 	Options
-	db       *pebble.DB
-	lock     *pebble.Lock
-	witness  *witness
-	writes   uint64 // calls of Apply in the life of the directory
-	ranges   int
-	stalls   atomic.Uint64
-	manifest atomic.Uint64 // bytes
-	running  atomic.Bool   // errors are not returned by the start any more
+	db            *pebble.DB
+	lock          *pebble.Lock
+	witness       *witness
+	writes        uint64 // calls of Apply in the life of the directory
+	ranges        int
+	stalls        atomic.Uint64
+	manifestBytes atomic.Uint64
+	running       atomic.Bool // errors are not returned by the start any more
 
 	aio      aio
 	shared   atomic.Bool // the last write has several changes
@@ -120,7 +120,7 @@ func (e *engine) Space() (free, total uint64) {
 	if err != nil {
 		return 0, math.MaxUint64
 	}
-	return usage.AvailBytes - min(usage.AvailBytes, manifestRoom*e.manifest.Load()), usage.TotalBytes
+	return usage.AvailBytes - min(usage.AvailBytes, manifestRoom*e.manifestBytes.Load()), usage.TotalBytes
 }
 
 func (e *engine) Reclaim() {
@@ -134,6 +134,18 @@ func (e *engine) Reclaim() {
 		}
 	})
 }
+
+// Rest polls, because the events of Pebble come before its work has ended.
+func (e *engine) Rest() bool {
+	m := e.db.Metrics()
+	busy := m.Flush.NumInProgress > 0 || m.Compact.NumInProgress > 0
+	if busy {
+		time.Sleep(restTime)
+	}
+	return busy
+}
+
+const restTime = 5 * time.Millisecond
 
 func (e *engine) Stats() store.Stats {
 	m := e.db.Metrics()

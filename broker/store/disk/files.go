@@ -18,8 +18,8 @@ type guarded struct {
 	dir  string
 	step int64 // in which logs and tables grow
 
-	flushAsync func(log vfs.File) (begun bool, err error)
-	manifest   *atomic.Uint64 // gets the size of the list of files
+	flushAsync    func(log vfs.File) (begun bool, err error)
+	manifestBytes *atomic.Uint64
 }
 
 func (g guarded) check(err error) error {
@@ -53,7 +53,7 @@ func (g guarded) Create(name string, category vfs.DiskWriteCategory) (vfs.File, 
 	case strings.HasSuffix(name, ".sst"):
 		return tableFile{f, bufio.NewWriterSize(f, int(g.step))}, nil
 	case strings.HasPrefix(g.PathBase(name), "MANIFEST-"):
-		return &manifestFile{File: f, flushed: g.manifest}, nil
+		return &manifestFile{File: f, size: g.manifestBytes}, nil
 	}
 	return f, nil
 }
@@ -140,11 +140,11 @@ func (f *logFile) SyncData() error {
 	return nil
 }
 
-// manifestFile is a list of files that reports its size.
+// manifestFile is a list of files. It reports its size only with a flush, so that a new one counts when it is whole.
 type manifestFile struct {
 	vfs.File
 	written uint64
-	flushed *atomic.Uint64
+	size    *atomic.Uint64
 }
 
 func (f *manifestFile) Write(p []byte) (int, error) {
@@ -153,7 +153,7 @@ func (f *manifestFile) Write(p []byte) (int, error) {
 }
 
 func (f *manifestFile) Sync() error {
-	f.flushed.Store(f.written)
+	f.size.Store(f.written)
 	return f.File.Sync()
 }
 

@@ -283,7 +283,7 @@ func (e *engine) tuning(readOnly bool) *pebble.Options {
 	unit := int64(min(max(total/store.ReserveShare/reserveUnits, smallestUnit), largestUnit))
 	memtable := min(e.Limits.StorageMemtableBytes, unit)
 	o := &pebble.Options{
-		FS:   guarded{FS: e.FS, fail: e.Fail, dir: e.Dir, step: min(memtable/4, stepMax), flushAsync: e.flushAsync, manifest: &e.manifest},
+		FS:   guarded{FS: e.FS, fail: e.Fail, dir: e.Dir, step: min(memtable/4, stepMax), flushAsync: e.flushAsync, manifestBytes: &e.manifestBytes},
 		Lock: e.lock, ReadOnly: readOnly, Merger: merger, Logger: logger{e},
 		FormatMajorVersion: pebble.FormatTableFormatV6,              // with a checksum of the footer
 		CacheSize:          e.Limits.StorageCacheBytes + 2*memtable, // memtables are charged to it
@@ -301,7 +301,9 @@ func (e *engine) tuning(readOnly bool) *pebble.Options {
 		},
 	}
 	o.Levels[0].FilterPolicy = bloom.FilterPolicy(10)
-	o.TargetFileSizes[0] = min(unit/4, 2<<20)
+	for level := range o.TargetFileSizes { // a compaction copies about a dozen tables, for which half of the reserve must be enough
+		o.TargetFileSizes[level] = min(min(unit/4, 2<<20)<<level, unit/2, 32<<20)
+	}
 	o.LBaseMaxBytes, o.MaxManifestFileSize = min(2*unit, 64<<20), min(unit, 16<<20)
 	o.EnsureDefaults()
 	return o

@@ -159,7 +159,14 @@ func (w *World) Resume() {
 }
 
 // Fill sets whether the disk reports no free space (ST-06). The store notices it after a tenth of a second.
-func (w *World) Fill(full bool) { w.gate.full.Store(full) }
+func (w *World) Fill(full bool) {
+	if w.Leave(diskBytes); full {
+		w.Leave(0)
+	}
+}
+
+// Leave fills the disk up to that many free bytes.
+func (w *World) Leave(free uint64) { w.gate.used.Store(diskBytes - free) }
 
 // Settle returns when nothing is left to do at the present time, but for a write that is stalled.
 func (w *World) Settle() {
@@ -229,17 +236,14 @@ type gate struct {
 	mu               sync.Mutex
 	opened           sync.Cond
 	stalled, holding bool
-	full             atomic.Bool
+	used             atomic.Uint64
 	onRead           atomic.Pointer[func(key []byte)]
 }
 
-// Space is that of a large disk, which is empty or full.
-func (g *gate) Space() (free, total uint64) {
-	if total = 1 << 40; g.full.Load() {
-		return 0, total
-	}
-	return total, total
-}
+// diskBytes is the size of a large disk.
+const diskBytes = 1 << 40
+
+func (g *gate) Space() (free, total uint64) { return diskBytes - g.used.Load(), diskBytes }
 
 func (g *gate) Apply(batches []store.Batch, flush bool) error {
 	g.mu.Lock()

@@ -324,7 +324,7 @@ const (
 	// StorageFlushMs: ms, per broker. An operator may change it. Beyond it: ST-03.
 	StorageFlushMs = 100
 	// StorageReserveBytes: bytes free, at most a tenth of the file system, per broker. An operator may change it. Beyond
-	// it: what adds data is not accepted (ST-06).
+	// it: what adds data is not accepted; below half of it writes wait for the background work (ST-06).
 	StorageReserveBytes = 1073741824
 	// StorageMemoryBytesMax: bytes, per storage memory. An operator may change it. Beyond it: as a file system of that size
 	// (ST-06).
@@ -693,7 +693,7 @@ var All = []Bound{
 	{Name: "notice_family_bytes_max", Default: NoticeFamilyBytesMax, Least: 1, Unit: "bytes of registrations: 3 × text + (segments + 2) × pattern_segment_overhead each", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "3006", Because: "the asker has a reply to carry the refusal"},
 	{Name: "pattern_segment_overhead", Default: PatternSegmentOverhead, Unit: "bytes", Scope: "segment of a registration", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "it only measures or schedules"},
 	{Name: "storage_flush_ms", Default: StorageFlushMs, Least: 1, Unit: "ms", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "ST-03", Because: "What a crash can take of changes that were answered before their flush."},
-	{Name: "storage_reserve_bytes", Default: StorageReserveBytes, Least: 1, Unit: "bytes free, at most a tenth of the file system", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "what adds data is not accepted (ST-06)", Because: "The engine needs room to free room."},
+	{Name: "storage_reserve_bytes", Default: StorageReserveBytes, Least: 1, Unit: "bytes free, at most a tenth of the file system", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "what adds data is not accepted; below half of it writes wait for the background work (ST-06)", Because: "The engine needs room to free room."},
 	{Name: "storage_memory_bytes_max", Default: StorageMemoryBytesMax, Least: 1, Unit: "bytes", Scope: "storage memory", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "as a file system of that size (ST-06)", Because: "Without a disk nothing else bounds the data."},
 	{Name: "storage_pending_bytes_max", Default: StoragePendingBytesMax, Least: 1, Unit: "bytes accepted and not written", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "changes are not accepted", Because: "A slow disk must not fill the memory."},
 	{Name: "storage_waiting_max", Default: StorageWaitingMax, Least: 1, Unit: "requests that wait for the store", Scope: "family and domain", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "not accepted", Because: "They outlast their sessions until their deadline."},

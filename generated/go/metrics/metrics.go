@@ -285,10 +285,10 @@ type Storage struct {
 	// FlushBlocking is fitz_storage_flush_blocking: 1 when a thread has waited for the last flush of several changes,
 	// because the system offers no asynchronous one. That is as safe, and takes more processor time.
 	FlushBlocking prometheus.Gauge
-	// KVCacheHitsTotal is fitz_storage_kv_cache_hits_total: reads of a KV key that kv_cache_bytes has answered.
+	// KVCacheHitsTotal is fitz_storage_kv_cache_hits_total: reads of a KV key that were answered from the cache.
 	KVCacheHitsTotal prometheus.Counter
-	// KVCacheMissesTotal is fitz_storage_kv_cache_misses_total: reads of a KV key that went to the engine: first ones,
-	// those after a write, those of absent keys, and those for which kv_cache_bytes is too small.
+	// KVCacheMissesTotal is fitz_storage_kv_cache_misses_total: reads of a KV key that is present and was not in the cache:
+	// the first after a start or a write, and those for which kv_cache_bytes is too small.
 	KVCacheMissesTotal prometheus.Counter
 	// WriteStallsTotal is fitz_storage_write_stalls_total: times that the engine made writes wait for its background work.
 	WriteStallsTotal prometheus.Counter
@@ -312,8 +312,8 @@ func NewStorage(reg prometheus.Registerer) *Storage {
 		FreeBytes:             factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_free_bytes", Help: "Free space of the file system, without what the engine's list of files may yet take."}),
 		ReserveBytes:          factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_reserve_bytes", Help: "Free space below which nothing is added."}),
 		FlushBlocking:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_flush_blocking", Help: "1 when a thread has waited for the last flush of several changes, because the system offers no asynchronous one. That is as safe, and takes more processor time."}),
-		KVCacheHitsTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_kv_cache_hits_total", Help: "Reads of a KV key that kv_cache_bytes has answered."}),
-		KVCacheMissesTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_kv_cache_misses_total", Help: "Reads of a KV key that went to the engine: first ones, those after a write, those of absent keys, and those for which kv_cache_bytes is too small."}),
+		KVCacheHitsTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_kv_cache_hits_total", Help: "Reads of a KV key that were answered from the cache."}),
+		KVCacheMissesTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_kv_cache_misses_total", Help: "Reads of a KV key that is present and was not in the cache: the first after a start or a write, and those for which kv_cache_bytes is too small."}),
 		WriteStallsTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_write_stalls_total", Help: "Times that the engine made writes wait for its background work."}),
 		OldestSnapshotSeconds: factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_oldest_snapshot_seconds", Help: "Age of the oldest read-only transaction or backup, which keeps old data from being freed."}),
 	}
