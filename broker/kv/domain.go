@@ -118,9 +118,8 @@ func (d *Domain) Commit(s peer.Session, call peer.Call, req wire.KVCommitRequest
 		if reason == "" && t.need == store.Removing && d.Store.Refusal(store.Adding) != "" {
 			batch = t.narrowed(batch)
 		}
-		reason = cmp.Or(reason, d.Store.NoRoom(batch))
 		t.family.Do(func() {
-			if reason != "" {
+			if reason := cmp.Or(reason, d.Store.NoRoom(batch)); reason != "" {
 				t.family.rollBack(t, refused)
 				d.Decline(s, call, wire.CodeKVBusy, reason)
 				return

@@ -134,6 +134,8 @@ func (s *Store) Refusal(need Need) string {
 		return "storage behind: storage_pending_bytes_max is reached"
 	case need == Adding && s.full():
 		return "storage full: less than storage_reserve_bytes is free"
+	case need >= Removing && s.exceedsRoom(s.pending.Load()):
+		return textBehind
 	case need == Removing && s.free.Load() < s.reserve.Load()/2 && s.hasSnapshots():
 		return "storage full: a read-only transaction or a backup keeps what is removed"
 	}
@@ -143,11 +145,21 @@ func (s *Store) Refusal(need Need) string {
 // writeRoom is how many times its size a change can take, in logs, tables and their list, until the engine has merged it with the rest.
 const writeRoom = 8
 
-// NoRoom returns why the free space is too small for a batch, or the empty text. One of the size of a request is never too large, so
-// that there is always a way to remove data (ST-06).
+const textBehind = "storage behind: too little is free for more than what is being written"
+
+// exceedsRoom is false for the size of one request, so that there is always a way to remove data (ST-06).
+func (s *Store) exceedsRoom(bytes int64) bool {
+	return bytes > bounds.RecordValueMax && s.free.Load() < writeRoom*uint64(bytes)
+}
+
+// NoRoom returns why the free space is too small for a batch, or the empty text. It is called in the turn that submits the batch.
 func (s *Store) NoRoom(b Batch) string {
-	if size := b.size(); size > bounds.RecordValueMax && s.free.Load() < writeRoom*uint64(size+s.pending.Load()) {
+	switch size := b.size(); {
+	case len(b) == 0:
+	case s.exceedsRoom(size):
 		return "storage full: too little is free for so large a change"
+	case s.exceedsRoom(size + s.pending.Load()):
+		return textBehind
 	}
 	return ""
 }

@@ -237,6 +237,28 @@ func TestLargeAppendNeedsRoom(t *testing.T) {
 	c.expect(0, wire.TypeStreamCommit, &wire.StreamCommitRequest{AppendSession: begun.AppendSession}, nil)
 }
 
+// ST-06: many small changes at once take no more room than a large one may.
+func TestSmallChangesShareTheRoom(t *testing.T) {
+	const size = 30_000
+	w := storetest.New(t, storetest.Options{Limits: func(l *bounds.Limits) { l.StorageReserveBytes = size }})
+	c := client{t, w.Session()}
+	tx := c.begin(wire.KVTxModeReadWrite)
+	c.expect(0, wire.TypeKVPut, put(tx, 2*size), nil)
+	w.Leave(80 * size)
+	w.Advance(time.Second)
+	w.Stall()
+	for range 9 {
+		c.Send(wire.TypeQueueEnqueue, enqueue(size))
+	}
+	c.expect(wire.CodeKVBusy, wire.TypeKVCommit, commit(tx), nil)
+	last := c.Send(wire.TypeQueueEnqueue, enqueue(size))
+	c.expect(wire.CodeQueueFull, wire.TypeQueueEnqueue, enqueue(size), nil)
+	if w.Resume(); last.Result(nil) != 0 {
+		t.Error("the tenth is refused")
+	}
+	c.expect(0, wire.TypeQueueEnqueue, enqueue(size), nil)
+}
+
 // merging is an engine that has no free space until it has rested often enough.
 type merging struct {
 	store.Engine
