@@ -2,7 +2,7 @@ package queue
 
 import (
 	"crypto/sha256"
-	"math/rand/v2"
+	"encoding/binary"
 
 	"github.com/tidwall/btree"
 
@@ -29,9 +29,9 @@ type family struct {
 	aroused    []*queue              // in which messages have become ready in this step
 	busy       domain.Queue[*client] // with work that is left to a later step
 	wheel      domain.Wheel[timed]
-	tokens     *rand.ChaCha8 // that nobody can guess from others
-	sequence   uint64        // orders parked requests, and queues in their groups
-	indexBytes int64
+	secret     [sha256.Size]byte // from which tokens are drawn
+	sequence   uint64            // orders parked requests, and queues in their groups
+	indexBytes int64
 }
 
 // newFamily is called for one family at a time.
@@ -39,8 +39,14 @@ func (d *Domain) newFamily() *family {
 	d.seed = sha256.Sum256(d.seed[:])
 	return &family{
 		domain: d, queues: domain.NewTable[*queue](), groups: map[pattern.Mask]*group{}, clients: map[uint64]*client{},
-		line: subscription.New[*request](), parkedOn: map[string]int64{}, tokens: rand.NewChaCha8(sha256.Sum256(append(d.seed[:], 0))),
+		line: subscription.New[*request](), parkedOn: map[string]int64{}, secret: sha256.Sum256(append(d.seed[:], 0)),
 	}
+}
+
+// token returns one that nobody can guess from others.
+func (f *family) token() uint64 {
+	f.secret = sha256.Sum256(f.secret[:])
+	return binary.BigEndian.Uint64(f.secret[:])
 }
 
 // timed is a message, a queue, a request or a client.

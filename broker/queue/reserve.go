@@ -120,7 +120,7 @@ func (f *family) grant(r *request, only *queue) {
 		if room -= r.size(m); room < 0 {
 			break
 		}
-		m.session, m.token, m.at = r.client.session.Number(), f.tokens.Uint64(), expiry
+		m.session, m.token, m.at = r.client.session.Number(), f.token(), expiry
 		taken = append(taken, reservation{m, m.token, m.leadsBacklog()})
 		if f.move(m, reserved); r.routed() && q.ready.Len() > 0 {
 			q.leaveGroups()
