@@ -2531,10 +2531,10 @@
   edits:
   - file: broker/kv/family.go
     find: |-
-      t := f.sessions[session][id]
+      open := f.sessions[session]
     put: |-
-      t := f.sessions[session][id]
-      for _, open := range f.sessions { if fault("kv.foreign-transaction") && open[id] != nil { t = open[id] } }
+      open := f.sessions[session]
+      for _, other := range f.sessions { if _, has := slices.BinarySearchFunc(other, id, byID); has && fault("kv.foreign-transaction") { open = other } }
 
 - id: kv.insert-replaces
   side: broker
