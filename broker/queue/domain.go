@@ -80,7 +80,7 @@ func (d *Domain) Enqueue(s peer.Session, call peer.Call, r pattern.Route, req wi
 // Reserve is.
 func (d *Domain) Reserve(s peer.Session, call peer.Call, sel pattern.Selector, req wire.QueueReserveRequestView) {
 	r := &request{time: seconds(req.Reservation), batch: max(int(req.Batch), 1), wait: seconds(min(req.Wait, bounds.QueueWaitSecsMax))}
-	r.filed.Selector, r.filed.Value = sel, r // borrowed; see reserve
+	r.filed.Selector, r.filed.Value = sel.Clone(), r
 	need := store.Reading
 	if d.Limits.QueueAttemptsMax > 0 { // the end of each reservation may be a change
 		need = store.Removing

@@ -48,11 +48,6 @@ func (f *family) reserve(r *request) {
 		r.at = f.Clock.Now().Add(domain.Ms(f.Limits.CommandDeadlineQueueMs))
 		f.wheel.Add(r)
 	}
-	if c := r.client; r.after == nil && len(c.behind)+len(c.parked) == 0 && f.nextReady(r.filed.Selector) != nil {
-		f.examine(r) // with a ready message it is not parked
-		return
-	}
-	r.filed.Selector = r.filed.Selector.Clone() // it may outlast the buffer of its command
 	r.client.behind = append(r.client.behind, r)
 	f.advance(r.client)
 	r.waited = true

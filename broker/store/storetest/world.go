@@ -160,8 +160,10 @@ func (w *World) Resume() {
 
 // Fill sets whether the disk reports no free space (ST-06). The store notices it after a tenth of a second.
 func (w *World) Fill(full bool) {
-	if w.Leave(diskBytes); full {
+	if full {
 		w.Leave(0)
+	} else {
+		w.Leave(diskBytes)
 	}
 }
 
