@@ -37,7 +37,7 @@ type Vector struct {
 	Clauses []string `json:"clauses"` // rules that the vector shows
 
 	// Of accepted vectors.
-	Value     map[string]any `json:"value,omitempty"`     // of a record by field names, see docs/guides/use-the-vectors.md
+	Value     map[string]any `json:"value,omitempty"`     // of a record by field names, see docs/conformance/vectors.md
 	Records   []RecordJSON   `json:"records,omitempty"`   // of a transport message
 	Canonical bool           `json:"canonical,omitempty"` // encoding the value gives these bytes; otherwise they are one of several ways to write it
 

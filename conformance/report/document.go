@@ -1,6 +1,6 @@
 // Package report makes reports of one run of the conformance suite: text for terminals while it runs and at its end, JSON, JUnit XML for
 // continuous integration, and one HTML page that shows every failure with its frames. All of them show one Document, which is the JSON
-// report; README.md beside this file describes its keys.
+// report; docs/conformance/reports.md describes its keys.
 package report
 
 import (

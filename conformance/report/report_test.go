@@ -330,13 +330,13 @@ func TestModel(t *testing.T) {
 			t.Errorf("the report has no %s", key)
 		}
 	}
-	text, err := os.ReadFile("README.md")
+	text, err := os.ReadFile("../../docs/conformance/reports.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, key := range slices.Concat(document, keys(Case{}), keys(Entry{}), keys(engine.Vectors{}), keys(Link{}), keys(Span{})) {
 		if !bytes.Contains(text, []byte("`"+key+"`")) {
-			t.Errorf("README.md does not describe %s", key)
+			t.Errorf("reports.md does not describe %s", key)
 		}
 	}
 	for _, e := range link(t, "c1", "x", 2).Entries {

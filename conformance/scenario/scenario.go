@@ -1,6 +1,6 @@
 // Package scenario reads the scenarios of the conformance suite: YAML files that define in a language-neutral way what is done to a broker
 // and its clients and what must be seen. The package knows the format (types, JSON schema, loader, variables, matchers) and nothing of
-// how a scenario is run. conformance/scenarios/README.md is the reference of the format for people who write scenarios.
+// how a scenario is run. docs/conformance/scenario-format.md is the reference of the format for people who write scenarios.
 package scenario
 
 import (

@@ -54,7 +54,7 @@ func TestScenariosLoad(t *testing.T) {
 
 // Every action has an example in the reference of the format, and the examples are right by the schema and the checks.
 func TestReferenceShowsEveryAction(t *testing.T) {
-	text, err := os.ReadFile("../scenarios/README.md")
+	text, err := os.ReadFile("../../docs/conformance/scenario-format.md")
 	if err != nil {
 		t.Fatal(err)
 	}

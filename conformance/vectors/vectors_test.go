@@ -154,7 +154,7 @@ func TestCheckRead(t *testing.T) {
 
 // The guide shows vectors as they are.
 func TestGuide(t *testing.T) {
-	content, err := os.ReadFile("../../docs/guides/use-the-vectors.md")
+	content, err := os.ReadFile("../../docs/conformance/vectors.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/fitzwire/fitz/conformance/brokerproc"
 )
 
-const brokerGuide = "docs/guides/test-your-own-broker.md"
+const brokerGuide = "docs/conformance/test-a-broker.md"
 
 // A broker at an address, and one that another command starts, get the verdicts that the guide names.
 func TestBrokerGuide(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	clientGuide = "docs/guides/test-your-own-client.md"
+	clientGuide = "docs/conformance/test-a-client.md"
 
 	driverLines = 60
 

@@ -35,11 +35,12 @@ const (
 
 	developmentFiles = "docs/development/*.md"
 	referenceFiles   = "docs/reference/*.md"
-	architecture     = "docs/architecture.md"
+	conformanceFiles = "docs/conformance/*.md"
+	scenarioPage     = "docs/conformance/scenario-format.md"
 	glossary         = "docs/glossary.md"
 	migration        = "docs/migration.md"
 	suitePage        = "docs/development/conformance.md"
-	driverPage       = "docs/development/driver-protocol.md"
+	driverPage       = "docs/conformance/driver-protocol.md"
 
 	brokerText     = "docs/guides/run-the-broker.md"
 	productionText = "docs/guides/run-the-broker-in-production.md"
@@ -60,8 +61,8 @@ func read(t testing.TB, name string) string {
 // documents are the names of all documents that are tested, below the root of the module.
 func documents(t testing.TB) []string {
 	t.Helper()
-	names := []string{readme, sdkReadme, architecture, glossary, migration}
-	for _, pattern := range []string{guideFiles, developmentFiles, referenceFiles} {
+	names := []string{readme, sdkReadme, glossary, migration}
+	for _, pattern := range []string{guideFiles, conformanceFiles, developmentFiles, referenceFiles} {
 		pages, err := filepath.Glob(filepath.Join(root, pattern))
 		if err != nil || len(pages) == 0 {
 			t.Fatalf("no %s: %v", pattern, err)

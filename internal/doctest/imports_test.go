@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	boundaries = "docs/development/domain-boundaries-spec.md"
+	importFile = "internal/doctest/testdata/imports.md"
 	modulePath = "github.com/fitzwire/fitz/"
 )
 
@@ -181,7 +181,7 @@ func forbiddenImports(tree fs.FS, folders []string, rules []importRule) (problem
 // Every package imports only what the table of the boundaries lets it (design: each layer imports only what is below it; generated code
 // imports runtimes and never the other way round).
 func TestImports(t *testing.T) {
-	rules, err := importRules(read(t, boundaries))
+	rules, err := importRules(read(t, importFile))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -71,7 +71,7 @@ func TestNamesExist(t *testing.T) {
 				kind, known = "test", tests
 			case metricName.MatchString(said):
 				kind, word, known = "metric", metricName.FindStringSubmatch(said)[1], metrics
-			case boundName.MatchString(said) && name != driverPage: // which names arguments in the same form
+			case boundName.MatchString(said) && name != driverPage && name != scenarioPage: // these name arguments in the same form
 				kind, known = "bound", bounds
 			default:
 				continue

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	requirementsPage = "docs/development/client-requirements.md"
+	requirementsPage = "docs/conformance/client-requirements.md"
 	vectorFolder     = "generated/vectors"
 	scenarioFolder   = "conformance/scenarios"
 )

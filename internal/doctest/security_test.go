@@ -11,7 +11,7 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-const securityPage = "SECURITY.md"
+const securityPage = "docs/development/threat-model.md"
 
 // threat is one row of the table of threats.
 type threat struct{ name, bounds, happens, tests string }

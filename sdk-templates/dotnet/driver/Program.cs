@@ -1,4 +1,4 @@
-// The conformance driver of the .NET SDK (docs/development/driver-protocol.md). It is built on the public SDK and the
+// The conformance driver of the .NET SDK (docs/conformance/driver-protocol.md). It is built on the public SDK and the
 // public test kit only, acts and reports, and decides nothing.
 using System.Globalization;
 using System.Text;

@@ -75,7 +75,7 @@ func TestNoCommand(t *testing.T) {
 
 // The reference names every command, and no other.
 func TestReferenceNamesEveryCommand(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/development/driver-protocol.md")
+	text, err := os.ReadFile("../../../docs/conformance/driver-protocol.md")
 	if err != nil {
 		t.Fatal(err)
 	}

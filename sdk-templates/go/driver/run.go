@@ -1,4 +1,4 @@
-// Package driver is the conformance driver of the Go SDK (docs/development/driver-protocol.md). It is built on the
+// Package driver is the conformance driver of the Go SDK (docs/conformance/driver-protocol.md). It is built on the
 // public SDK and the public test kit only, acts and reports, and decides nothing. It is no part of the SDK and may
 // change at any time.
 package driver

@@ -1,4 +1,4 @@
-"""The conformance driver of the Python SDK (docs/development/driver-protocol.md).
+"""The conformance driver of the Python SDK (docs/conformance/driver-protocol.md).
 
 It is built on the public SDK and the public test kit only, acts and reports, and decides nothing.
 """

@@ -1,4 +1,4 @@
-// The conformance driver of the TypeScript SDK (docs/development/driver-protocol.md). It is built on the public SDK and the
+// The conformance driver of the TypeScript SDK (docs/conformance/driver-protocol.md). It is built on the public SDK and the
 // public test kit only, acts and reports, and decides nothing.
 import { createInterface } from 'node:readline';
 import { Driver } from './driver.js';

@@ -1,5 +1,5 @@
 // Command fitz-driver is the conformance driver of the Go SDK: it does what a test runner tells it on standard input and reports on standard
-// output, one JSON object in a line. docs/development/driver-protocol.md describes the commands.
+// output, one JSON object in a line. docs/conformance/driver-protocol.md describes the commands.
 package main
 
 import (
