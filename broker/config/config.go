@@ -78,7 +78,7 @@ type Config struct {
 	StreamRetention               stream.Rules
 	StreamErrorForm               string
 	Backup                        string // the file of Restore
-	// Warnings are things that have no effect in this build, one line each.
+	// Warnings name settings that have no effect or were adjusted, one line each.
 	Warnings []string
 
 	file    string
@@ -151,21 +151,24 @@ const fromDefault = "default"
 
 // lookup returns the value of a setting from the strongest source that has one.
 func (b *builder) lookup(s settings.Setting) (given, bool) {
-	v, ok := b.find(s.Flag, s.Env, s.Aliases, s.Name)
+	v, ok := b.find(s.Type, s.Flag, s.Env, s.Aliases, s.Name)
 	if ok && v.pairs == nil && (s.Type == typeTextMap || s.Type == typeNumberMap) {
 		v.pairs = pairsIn(v.list, v.from, s.Type == typeNumberMap)
 	}
 	return v, ok
 }
 
-func (b *builder) find(flag, env string, aliases []string, key string) (given, bool) {
+func (b *builder) find(typ, flag, env string, aliases []string, key string) (given, bool) {
 	if v, ok := b.flags.values[flag]; ok {
-		text := strings.Join(v, ",")
-		return given{text: text, list: splitList(text), from: "--" + flag}, true
+		var list []string
+		for _, text := range v {
+			list = append(list, splitValue(typ, text)...)
+		}
+		return given{text: strings.Join(v, ","), list: list, from: "--" + flag}, true
 	}
 	for _, name := range append([]string{env}, aliases...) {
 		if v := b.env(name); v != "" {
-			return given{text: v, list: splitList(v), from: name}, true
+			return given{text: v, list: splitValue(typ, v), from: name}, true
 		}
 	}
 	if v, ok := b.file.values[key]; ok {
@@ -379,7 +382,7 @@ var portAlias = map[string]string{
 
 // defaultListener adds a listener of the specification. standard has their defaults.
 func (b *builder) defaultListener(l settings.Listener, standard Listener) {
-	v, ok := b.find(l.Flag, l.Env, nil, l.Name)
+	v, ok := b.find("", l.Flag, l.Env, nil, l.Name)
 	if !ok {
 		v = given{text: l.Address, from: fromDefault}
 	}

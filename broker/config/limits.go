@@ -63,7 +63,7 @@ func (b *builder) limits() {
 		case strings.HasSuffix(name, "_ms") && n > longestMs:
 			err = fmt.Errorf("limit %s: %d is too long", name, n)
 		default:
-			err = b.config.Limits.Set(name, n)
+			err = b.setLimit(name, n, from)
 		}
 		if err != nil {
 			b.problem(from, "%v", err)
@@ -122,8 +122,9 @@ func (b *builder) checkLimits(set map[string]string) {
 			continue
 		}
 		usual, _ := l.Get(name)
-		if err := l.Set(name, usual*l.HeartbeatMs/bounds.HeartbeatMs); err != nil { // W-66: they follow the announced heartbeat
-			b.problem(set["heartbeat_ms"], "limit heartbeat_ms %d is too short: %v", l.HeartbeatMs, err)
+		scaled := usual * l.HeartbeatMs / bounds.HeartbeatMs // W-66: they follow the announced heartbeat
+		if err := b.setLimit(name, scaled, set["heartbeat_ms"]); err != nil {
+			b.problem(set["heartbeat_ms"], "limit heartbeat_ms %d: %v", l.HeartbeatMs, err)
 			return
 		}
 	}

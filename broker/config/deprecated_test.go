@@ -1,0 +1,68 @@
+package config_test
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+)
+
+func TestRemovedLimitsAreIgnoredWithAWarning(t *testing.T) {
+	file := written(t, "limits: {obs_dirty_max: 4096}\n")
+	env := map[string]string{"FITZ_LIMITS": "obs_coalesce_ms=25"}
+	c := load(t, []string{"--config", file, "--limit", "sdk_settle_ms=1000"}, env)
+	want := []string{
+		file + ":1: limit obs_dirty_max is deprecated and has no effect",
+		"FITZ_LIMITS: limit obs_coalesce_ms is deprecated and has no effect",
+		"--limit: limit sdk_settle_ms is deprecated and has no effect",
+	}
+	if c.Limits != bounds.Default() || !slices.Equal(c.Warnings, want) {
+		t.Errorf("warnings %q, limits %+v", c.Warnings, c.Limits)
+	}
+}
+
+func TestValuesBelowANarrowedRangeAreClamped(t *testing.T) {
+	for _, c := range []struct {
+		given, name string
+		want        int64
+	}{
+		{"connect_wait_ms=500", "connect_wait_ms", 1000},
+		{"frame_recv_max=4096", "frame_recv_max", 4644},
+		{"token_bytes_max=1", "token_bytes_max", 128},
+		{"heartbeat_ms=300", "session_idle_ms", 1000},
+	} {
+		loaded := load(t, []string{"--limit", c.given}, nil)
+		got, _ := loaded.Limits.Get(c.name)
+		if got != c.want || !strings.Contains(strings.Join(loaded.Warnings, "\n"), "--limit: limit "+c.name) {
+			t.Errorf("%s: %s is %d, warnings %q", c.given, c.name, got, loaded.Warnings)
+		}
+	}
+}
+
+func TestCommasInsideOfAnItem(t *testing.T) {
+	for text, want := range map[string][]string{
+		"a,b":                           {"a", "b"},
+		"CN=idp,O=acme":                 {"CN=idp,O=acme"},
+		"CN=idp, O=Acme, Inc.":          {"CN=idp, O=Acme, Inc."},
+		"a, CN=idp,O=acme,https://b":    {"a", "CN=idp,O=acme", "https://b"},
+		"https://a/?t=1,https://b/?t=2": {"https://a/?t=1", "https://b/?t=2"},
+	} {
+		flag := load(t, []string{"--issuer", text}, nil).Auth.Issuers
+		variable := load(t, nil, map[string]string{"FITZ_ISSUERS": text}).Auth.Issuers
+		if !slices.Equal(flag, want) || !slices.Equal(variable, want) {
+			t.Errorf("%q: the flag gives %q, the variable %q", text, flag, variable)
+		}
+	}
+	c := load(t, []string{"--issuer", "CN=a,O=x", "--issuer", "CN=b,O=x", "--families", "2",
+		"--family", "acme, inc=1", "--family", "a=1,b=2", "--family", "CN=c,O=x=2"}, nil)
+	families := map[string]uint32{"acme, inc": 1, "a": 1, "b": 2, "CN=c,O=x": 2}
+	if len(c.Auth.Issuers) != 2 || !maps.Equal(c.Auth.FamilyMap, families) {
+		t.Errorf("issuers %q, families %v", c.Auth.Issuers, c.Auth.FamilyMap)
+	}
+	sets := load(t, []string{"--jwks", "a=https://a/keys?use=x,y", "--jwks", "b=f,c=g"}, nil).Auth.JWKS
+	if !maps.Equal(sets, map[string]string{"a": "https://a/keys?use=x,y", "b": "f", "c": "g"}) {
+		t.Errorf("key sets %v", sets)
+	}
+}
