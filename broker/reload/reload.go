@@ -5,7 +5,6 @@ package reload
 
 import (
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"sync"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/generated/go/metrics"
+	"github.com/fitzwire/fitz/internal/input"
 )
 
 // Kinds of files, as they appear in logs and metrics.
@@ -84,6 +84,7 @@ func (s sight) same(o sight) bool {
 
 // Open reads all files, each of at most that many bytes, and parses them. Parse gets the contents in the order of the paths and must
 // not put any of it into its error, which is logged. The error names the file when one cannot be read.
+// Each content is decoded as input.Text does, unless the kind is KindHMACSecret.
 func Open[T any](o Options, parse func(content [][]byte) (T, error), most int64, paths ...string) (*Source[T], error) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
@@ -165,7 +166,7 @@ func (s *Source[T]) load() error {
 	content := make([][]byte, len(s.paths))
 	for i, path := range s.paths {
 		var err error
-		if content[i], err = read(path, s.most); err != nil {
+		if content[i], err = read(path, s.most, s.options.Kind); err != nil {
 			s.unread = err.Error()
 			return err
 		}
@@ -194,7 +195,7 @@ func look(path string) sight {
 }
 
 // read returns the content of a file of at most that many bytes. Something that is not a file is not opened: a pipe would block.
-func read(path string, most int64) ([]byte, error) {
+func read(path string, most int64, kind string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, err
@@ -202,17 +203,8 @@ func read(path string, most int64) ([]byte, error) {
 	if !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file", path)
 	}
-	file, err := os.Open(path)
-	if err != nil {
-		return nil, err
+	if kind == KindHMACSecret { // a key, whose bytes count as they are
+		return input.ReadFile(path, most)
 	}
-	defer func() { _ = file.Close() }() // only read
-	content, err := io.ReadAll(io.LimitReader(file, most+1))
-	if err != nil {
-		return nil, err
-	}
-	if int64(len(content)) > most {
-		return nil, fmt.Errorf("%s is larger than %d bytes", path, most)
-	}
-	return content, nil
+	return input.ReadText(path, most)
 }

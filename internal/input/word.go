@@ -1,0 +1,83 @@
+package input
+
+import (
+	"fmt"
+	"strings"
+)
+
+// quotes are the pairs that can enclose a value, including those that word processors substitute.
+var quotes = [][2]string{{`"`, `"`}, {"'", "'"}, {"“", "”"}, {"‘", "’"}}
+
+// Clean removes the white space and one pair of quotes around a value. Environment files and cmd.exe leave both.
+func Clean(text string) string {
+	text = strings.TrimFunc(text, invisible)
+	for _, pair := range quotes {
+		inner, opened := strings.CutPrefix(text, pair[0])
+		inner, closed := strings.CutSuffix(inner, pair[1])
+		if opened && closed && !strings.Contains(inner, pair[1]) {
+			return inner
+		}
+	}
+	return text
+}
+
+// Bool reads true, yes, on or 1, and false, no, off or 0, in any case.
+func Bool(text string) (bool, error) {
+	switch strings.ToLower(Clean(text)) {
+	case "true", "yes", "on", "1":
+		return true, nil
+	case "false", "no", "off", "0":
+		return false, nil
+	}
+	return false, fmt.Errorf("%q is not true or false", text)
+}
+
+// Enum returns the one of values that text spells in any case.
+func Enum(text string, values ...string) (string, error) {
+	for _, value := range values {
+		if strings.EqualFold(Clean(text), value) {
+			return value, nil
+		}
+	}
+	return "", fmt.Errorf("%q is not one of %s", text, strings.Join(values, ", "))
+}
+
+// Suggestion returns "; did you mean NAME?" for the known name nearest to a misspelt one, or "" if none is near.
+func Suggestion(name string, known []string) string {
+	const longest = 100 // beyond any known name; it bounds the cost of comparing
+	if len(name) > longest {
+		return ""
+	}
+	name = strings.ToLower(name)
+	nearest, least := "", len(name)/3+1
+	for _, candidate := range known {
+		if d := distance(name, strings.ToLower(candidate)); d < least {
+			nearest, least = candidate, d
+		}
+	}
+	if nearest == "" {
+		return ""
+	}
+	return "; did you mean " + nearest + "?"
+}
+
+// distance is the Levenshtein distance in bytes.
+func distance(a, b string) int {
+	row := make([]int, len(b)+1)
+	for j := range row {
+		row[j] = j
+	}
+	for i := range len(a) {
+		diagonal := row[0]
+		row[0] = i + 1
+		for j := range len(b) {
+			replace := diagonal
+			if a[i] != b[j] {
+				replace++
+			}
+			diagonal = row[j+1]
+			row[j+1] = min(replace, row[j]+1, row[j+1]+1)
+		}
+	}
+	return row[len(b)]
+}

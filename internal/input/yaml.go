@@ -1,0 +1,54 @@
+package input
+
+import (
+	"bytes"
+	"io"
+	"regexp"
+	"sort"
+	"strings"
+	"unicode/utf8"
+
+	"gopkg.in/yaml.v3"
+)
+
+var yamlPrefix = regexp.MustCompile(`^yaml: (line \d+: )?`)
+
+// YAMLSyntax returns the line and the cause of the first syntax error in text, or 0 if there is none. The cause quotes
+// nothing of text.
+//
+// The parser names no line for some errors, and the start of the enclosing block for others. So this searches for the
+// fewest lines that fail the same way as the whole text.
+func YAMLSyntax(text []byte) (line int, cause string) {
+	whole := yamlError(text)
+	if whole == "" {
+		return 0, ""
+	}
+	lines := bytes.SplitAfter(text, []byte("\n"))
+	at := sort.Search(len(lines)-1, func(i int) bool { return yamlError(bytes.Join(lines[:i+1], nil)) == whole })
+	cause = yamlPrefix.ReplaceAllString(whole, "")
+	switch content := lines[at]; {
+	case !utf8.Valid(content):
+		cause = "the text is not UTF-8: save it as UTF-8"
+	case strings.HasPrefix(cause, "unknown anchor"):
+		cause = "anchors and aliases are not supported: quote a text that begins with *" // it could be a secret
+	case bytes.HasPrefix(bytes.TrimLeft(content, " "), []byte("\t")):
+		cause = "a tab in the indentation: YAML needs spaces"
+	case strings.Contains(cause, "escape"), strings.Contains(cause, "hexdecimal"):
+		cause += ": put a value with backslashes in single quotes"
+	}
+	return at + 1, cause
+}
+
+// yamlError returns the parser's message for text, or "".
+func yamlError(text []byte) string {
+	// The parser takes a mark in the first line for none, and then names another line.
+	decoder := yaml.NewDecoder(io.MultiReader(strings.NewReader("\n"), bytes.NewReader(text)))
+	for {
+		switch err := decoder.Decode(new(yaml.Node)); {
+		case err == io.EOF:
+			return ""
+		case err != nil:
+			return err.Error()
+		}
+	}
+}
