@@ -1,8 +1,7 @@
 //go:build unix
 
 // Command fleet runs a broker and eight worker processes with many clients each, lets something go wrong, and checks
-// that the fleet survives it. docs/development/testing-contract.md lists the scenarios and what must be true after
-// each.
+// that the fleet survives it.
 //
 //	fleet [--clients N] [--proxy] [--kill DURATION] [SCENARIO ...]
 //
@@ -13,6 +12,27 @@
 //
 // FITZ_LANGUAGES has the languages of the workers, with commas; all means every language whose toolchain is there.
 // Without it all are written in Go. With other languages the command is started in the root of the source tree.
+//
+// # Scenarios
+//
+// Every client observes some routes and competes for one of them. The proxy accepts connections while the broker is
+// down. Reported times count from the end of the fault.
+//
+//	calm                        no fault
+//	log                         nothing reads the broker's log
+//	pause                       the broker is stopped for 1.5 s while clients connect
+//	kill-1s, kill-5s, kill-40s  the broker is killed and restarts after that time
+//	secret, keys                as kill-1s with a new secret or key; clients get the new JWT, or the broker the key, 2 s later
+//	clock                       as kill-1s with a JWT whose issuer's clock is 2 s beyond the broker's leeway
+//	hole, hole-kill             one worker's connections are black-holed; hole-kill also kills the broker
+//
+// The exit status is 0 if, after the fault:
+//
+//   - every client is ready, every route is held and every observer agrees with a listing, also after half of the
+//     workers have closed and their rivals have taken over;
+//   - the broker retains no client state once the last client has closed;
+//   - within one broker lifetime no route had two live handles and its fencing tokens only grew. Across a restart,
+//     only black-holed holders still trusted their leases, and not beyond their local deadline.
 //
 // # Workers
 //

@@ -2,11 +2,49 @@
 
 // Command soak keeps a broker under load in all domains and under faults. It fails when that grows, loses what it has acknowledged,
 // refuses without a reason, keeps something of its clients or gives a route to two of them.
-// docs/development/testing-contract.md describes load, faults and verdict.
 //
 //	soak [--minutes M] [--sessions N] [--leases N] [--changes N] [--fault-every DURATION]
 //
-// fitzd and fitzd-slow must be in the folder of this program.
+// fitzd and fitzd-slow must be in the folder of this program. The data directory is in TMPDIR, which should be on a
+// disk, and is kept after a failure.
+//
+// # Load
+//
+// 2,000 sessions, a fifth of them over WebSocket, hold and renew 100,000 leases. Groups of four share a route in each
+// domain and compete for its lease, which makes 2,000 changes a second. 1,000 times a second a session publishes, calls,
+// commits to KV, sends and handles a message, appends and reads, or replaces a schedule. Every session subscribes in
+// every domain. The broker is fitzd-slow: fitzd on a file system that adds delays on command, with a 1 MiB memtable so
+// that it compacts constantly.
+//
+// # Faults
+//
+// One fault is injected every 3 s:
+//
+//   - One session in a hundred fails while it holds its lease. Its connection is cut after a random request (COMMIT
+//     included), or it goes silent, closes, resets, truncates a message, sends garbage, stops reading, or abandons a
+//     listing, a transaction and a waiter. A new session with new routes replaces it.
+//   - Disk writes and fsyncs take 50 ms longer, or hang for 5 s, past the request deadlines.
+//   - The broker is stopped for half a second. In the first third of the run it also gets SIGKILL every few faults,
+//     while its disk is slow. SIGKILL loses nothing that the kernel already has; broker/store tests power loss.
+//
+// # Pass criteria
+//
+// A restart hides leaks, so the last two thirds of the run are one broker lifetime, and the last two thirds of that
+// give the trends. The exit status is 0 if:
+//
+//   - every error is one that excuses.go allows for the request and situation, and no healthy session was closed except
+//     by a kill;
+//   - nothing acknowledged was lost, as checked by each request and by an audit after each start and at the end: commits
+//     are atomic, streams have no gaps or repeats, schedules exist until cancelled, and every message was delivered with
+//     its body and one id, and never after its completion;
+//   - no route had two holders, fencing tokens only grew, notices arrived in order without gaps, and every call got its
+//     own response;
+//   - the heap's trend rose by at most 10%, resident memory by 20%, the data directory by 25% and goroutines by 2%. In a
+//     run of a few minutes the store is still filling, so this can fail;
+//   - sessions, leases and changes reached 90% of the target and each other domain's successes 80%, which needs an idle
+//     machine;
+//   - after the last disconnect the broker retains no client state, goroutines and file descriptors (except the store's)
+//     are back at their initial counts, the broker exits cleanly, and fitzd check finds no corruption.
 package main
 
 import (
