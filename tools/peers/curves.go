@@ -120,8 +120,8 @@ func (c *costs) grow(b *bench, s *server, thing string, add func(from, to int) e
 		}
 		have, bytes = n, bytes+grown
 		c.memory.add("a "+thing, bytes/float64(n))
-		_, pairErr := b.point(c.pair, "beside "+thing+"s", pair)
-		_, err = b.point(c.fanOut, "beside "+thing+"s", watch)
+		_, pairErr := b.point(c.pair, "with "+thing+"s", pair)
+		_, err = b.point(c.fanOut, "with "+thing+"s", watch)
 		for _, f := range more {
 			err = errors.Join(err, f(n))
 		}
@@ -186,7 +186,7 @@ func (c *costs) overRegistrations(b *bench) error {
 	if err != nil {
 		return err
 	}
-	return c.grow(b, s, "registration", func(from, to int) (err error) {
+	return c.grow(b, s, "subscription", func(from, to int) (err error) {
 		for ; from < to && err == nil; from += bounds.SubsPerSessionMax {
 			err = b.register(s, from, min(to, from+bounds.SubsPerSessionMax))
 		}

@@ -17,25 +17,27 @@ import (
 var (
 	//go:embed page.tmpl
 	pageText string
-	//go:embed obstacles.md
-	obstaclesText string
+	//go:embed notes.md
+	notesText string
 )
 
 var page = template.Must(template.New(pageFile).Funcs(template.FuncMap{
 	"nanoseconds":  nanoseconds,
 	"percent":      percent,
 	"size":         func(n int) string { return count(float64(n)) },
-	"obstacle":     func(row string) string { return obstacles()[row] },
+	"note":         func(row string) string { return notes()[row] },
 	"reconcileMin": func() int { return bounds.ObsReconcileMinMs / 1000 },
 	"reconcileMax": func() int { return bounds.ObsReconcileMaxMs / 1000 },
 }).Parse(pageText))
 
-// obstacles returns the sections of obstacles.md by the name of their row.
-func obstacles() map[string]string {
+// notes returns the sections of notes.md by row name, each as one line for a table cell.
+func notes() map[string]string {
 	texts := map[string]string{}
-	for _, section := range strings.Split(obstaclesText, "\n## ")[1:] {
-		name, text, _ := strings.Cut(section, "\n")
-		texts[name] = strings.TrimSpace(text)
+	for _, section := range strings.Split(notesText, "\n## ")[1:] {
+		names, text, _ := strings.Cut(section, "\n")
+		for _, name := range strings.Fields(names) {
+			texts[name] = strings.Join(strings.Fields(text), " ")
+		}
 	}
 	return texts
 }
@@ -85,11 +87,6 @@ func render(dir string) error {
 	for name, content := range files {
 		if err := os.WriteFile(filepath.Join(dir, name), content, 0o644); err != nil {
 			return err
-		}
-	}
-	for _, r := range rep.Missed() {
-		if obstacles()[r.Name] == "" {
-			fmt.Printf("%s misses its target and has no section in tools/peers/obstacles.md\n", r.Name)
 		}
 	}
 	measured := len(rep.Measured())

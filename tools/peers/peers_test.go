@@ -114,8 +114,13 @@ func TestFailedReceiverEndsTheRound(t *testing.T) {
 	}
 }
 
-func TestObstaclesNameRows(t *testing.T) {
-	for name := range obstacles() {
+func TestEveryRowHasANote(t *testing.T) {
+	for _, r := range allRows() {
+		if notes()[r.Name] == "" {
+			t.Errorf("notes.md lacks the row %q", r.Name)
+		}
+	}
+	for name := range notes() {
 		if !slices.Contains(rowNames(), name) {
 			t.Errorf("no row is %q", name)
 		}

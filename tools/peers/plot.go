@@ -111,7 +111,7 @@ func plotRatios(rep *report, t theme) []byte {
 
 func plotCurves(rep *report, t theme) []byte {
 	const top, pitch = 84, 230
-	c := newCanvas(t, float64(top+pitch*((len(rep.Curves)+1)/2)-20), "Cost over the number of leases or registrations",
+	c := newCanvas(t, float64(top+pitch*((len(rep.Curves)+1)/2)-20), "Cost over the number of leases or subscriptions",
 		"Each step to the right is ten times as many. A level line is a cost that does not depend on them.", rep.Trial)
 	for i, curve := range rep.Curves {
 		c.panel(float64(plotMargin+i%2*plotWidth/2), float64(top+i/2*pitch), curve)

@@ -21,7 +21,7 @@ import (
 	"github.com/fitzwire/fitz/internal/version"
 )
 
-// A report is one run. The page is made of it and of obstacles.md.
+// A report is one run. The page is made of it and of notes.md.
 type report struct {
 	Date     string
 	Machine  string
@@ -121,11 +121,15 @@ func (r result) Figure(rs rounds) string {
 		return "–"
 	}
 	all := rs.figures()
-	text := count(median(all)) + "/s"
+	return r.Median(rs) + " ±" + percent((slices.Max(all)-slices.Min(all))/2/median(all))
+}
+
+// Median returns the median of a side, with its unit.
+func (r result) Median(rs rounds) string {
 	if r.Timed {
-		text = nanoseconds(median(all))
+		return nanoseconds(median(rs.figures()))
 	}
-	return text + " ±" + percent((slices.Max(all)-slices.Min(all))/2/median(all))
+	return count(median(rs.figures())) + "/s"
 }
 
 // ratios divides rounds that were neighbours in time.

@@ -32,9 +32,15 @@ func (r *restart) String() string {
 	} else if r.Took < restartTarget {
 		outcome = "reached"
 	}
-	return fmt.Sprintf("Killed with %g GB of values and records and %s messages, %s on disk, the broker served a value, a record and a message again after %s, with %s of processor time. "+
-		"Less than %v with %d GB: %s.", r.Gigabytes, count(float64(r.Messages)), scaled(float64(r.OnDisk), "B", "kB", "MB", "GB"),
-		nanoseconds(float64(r.Took)), nanoseconds(float64(r.CPU)), restartTarget, restartGigabytes, outcome)
+	return fmt.Sprintf("%s Less than %v with %d GB: %s.", r.Summary(), restartTarget, restartGigabytes, outcome)
+}
+
+// Summary describes the measurement without its target.
+func (r *restart) Summary() string {
+	return fmt.Sprintf("Killed with %g GB of values and records and %s queued messages (%s on disk), "+
+		"the broker served all three again after %s, using %s of CPU.",
+		r.Gigabytes, count(float64(r.Messages)), scaled(float64(r.OnDisk), "B", "kB", "MB", "GB"),
+		nanoseconds(float64(r.Took)), nanoseconds(float64(r.CPU)))
 }
 
 func (r *restart) measure(b *bench) error {

@@ -48,7 +48,7 @@ func besideRows() (rows []row) {
 	for _, d := range domainLoads() {
 		n := &neighbour{domainLoad: d}
 		rows = append(rows, row{
-			claim: claim{Name: "beside-" + d.name, Work: "p99 of the others beside " + d.name, Peer: "Fitz, beside a burner", Operation: "pass",
+			claim: claim{Name: "beside-" + d.name, Work: "p99 under load on " + d.name, Peer: "Fitz, CPU burner", Operation: "pass",
 				Timed: true, Tail: true, Target: 2, Guarantees: "The worst of the six; [all of them](#beside-a-busy-domain) are below."},
 			ours: on(fitzServer, n.inBroker), peer: on(fitzServer, n.asBurner),
 		})

@@ -24,7 +24,7 @@ func kvRows() []row {
 	return []row{
 		put(claim{Name: "kv-put-1", Work: "one PUT with sync, 1 client", Peer: "etcd", Target: 1, Guarantees: etcdTerms}, 1, flushing+etcdServer, putEtcd),
 		put(claim{Name: "kv-put-64", Work: "one PUT with sync, 64 clients", Peer: "etcd", Target: 3, Guarantees: etcdTerms}, crowd, flushing+etcdServer, putEtcd),
-		put(claim{Name: "kv-set-64", Work: "one PUT with sync, 64 clients", Peer: "Redis, flushing", Target: 0.5,
+		put(claim{Name: "kv-set-64", Work: "one PUT with sync, 64 clients", Peer: "Redis, fsync", Target: 0.5,
 			Guarantees: putTerms + "Redis needs one `SET`, with `appendfsync always`, and keeps all data in memory."}, crowd, flushing+redisServer, setRedis),
 		threeRequests("kv-three", "BEGIN, PUT, COMMIT, 64 clients", kvTransaction),
 		{

@@ -30,7 +30,7 @@ func leaseRows() []row {
 		lockRow(claim{Name: "pair-64", Work: "acquire and release, 64 deep", Operation: "pair", Target: 1,
 			Guarantees: "As above, but so many leases are held at once that they pass through the ordered maps."}, pairs(deeper)),
 		{
-			claim: claim{Name: "expire-16", Work: "acquire only, leases end by their ttl, 16 deep", Peer: "Redis", Operation: "grant", Target: 0.9,
+			claim: claim{Name: "expire-16", Work: "acquire only, leases expire, 16 deep", Peer: "Redis", Operation: "grant", Target: 0.9,
 				Guarantees: "A ttl of 1 s, measured while leases expire. Fitz keeps them in order and removes each at its deadline; Redis removes keys by sampling, and may fall behind."},
 			ours: on(fitzServer, expireFitz), peer: on(redisServer, expireRedis), floor: on(echoServer, lockers((*bench).dialEcho, grants)),
 		},

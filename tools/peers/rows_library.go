@@ -30,7 +30,7 @@ func libraryRows() []row {
 
 func matchRow(thousands int) row {
 	return row{
-		claim: claim{Name: fmt.Sprintf("match-%dk", thousands), Work: fmt.Sprintf("wildcard match, %d k registrations", thousands),
+		claim: claim{Name: fmt.Sprintf("match-%dk", thousands), Work: fmt.Sprintf("wildcard match, %d k subscriptions", thousands),
 			Peer: "NATS gsl", Operation: "route", Target: 2.5,
 			Guarantees: "Both split the same text. The index of leases knows three segments and yields in the order of registration; `gsl` knows any depth and takes a read lock. NATS core itself routes with another list, which has a cache."},
 		ours: matching(1000*thousands, func() matcher { return newIndex() }),

@@ -19,12 +19,12 @@ func queueRows() []row {
 		return row{claim: c, ours: on(fitzServer, working(dialFitzQueue)), peer: on(kind, working(dialJetQueue))}
 	}
 	return []row{
-		work(claim{Name: "queue-sync", Peer: "JetStream, flushing", Target: 10,
+		work(claim{Name: "queue-sync", Peer: "JetStream, fsync", Target: 10,
 			Guarantees: workTerms + "the work queue of JetStream, with `sync_always`, flushes each write of its own."}, flushing+jetStreamServer),
 		work(claim{Name: "queue-plain", Peer: "JetStream", Target: 1,
 			Guarantees: workTerms + "the work queue of JetStream, as it comes, flushes every two minutes."}, jetStreamServer),
 		{
-			claim: claim{Name: "queue-send", Work: "send with flush, 1 client", Peer: "Redis, flushing", Operation: "message", Target: 0.7,
+			claim: claim{Name: "queue-send", Work: "send with fsync, 1 client", Peer: "Redis, fsync", Operation: "message", Target: 0.7,
 				Guarantees: "One request and one flush on both sides. Redis: `XADD` with `appendfsync always`, with all data in memory."},
 			ours: on(fitzServer, writing(enqueueFitz, 1, 1)), peer: on(flushing+redisServer, writing(addRedis, 1, 1)),
 		},

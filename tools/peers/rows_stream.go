@@ -32,9 +32,9 @@ func streamRows() []row {
 		return row{claim: c, ours: on(fitzServer, followFitz(resources)), peer: on(jetStreamServer, followJetStream)}
 	}
 	return []row{
-		commit(claim{Name: "stream-64", Peer: "JetStream, flushing", Target: 5,
+		commit(claim{Name: "stream-64", Peer: "JetStream, fsync", Target: 5,
 			Guarantees: appendTerms + "JetStream, with `sync_always`, needs one, and has a stream for each writer."}, flushing+jetStreamServer, publishJetStream),
-		commit(claim{Name: "stream-xadd-64", Peer: "Redis, flushing", Target: 0.5,
+		commit(claim{Name: "stream-xadd-64", Peer: "Redis, fsync", Target: 0.5,
 			Guarantees: appendTerms + "Redis needs one `XADD`, with `appendfsync always`, and keeps all data in memory."}, flushing+redisServer, addRedis),
 		threeRequests("stream-three", "BEGIN, APPEND, COMMIT, 64 writers", streamTransaction),
 		{
