@@ -16,11 +16,10 @@ func TestSDKReadme(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := sdkFile(t, files, "README.md")
+	text := strings.Join(strings.Fields(sdkFile(t, files, "README.md")), " ")
 	for _, want := range []string{
-		"(L-02)", "same broker process", "(L-103)", "(A-40 to A-44)", "`lease://*/renderers/*#read`", "It gives no ownership", "not a tenant", "narrowest pattern", "no secrets",
-		"(OB-70 to OB-75)", "stale at any time", "invalidate the view", "a new subscription and a new listing", "Nothing is replayed", "clamp(expected ttl / 2, 7 s, 60 s)", "± 20 %",
-		"go get " + sdkPath, spec.SDK.URLEnv,
+		"same broker process", "same family", "machine is suspended", "narrowest pattern", "no secrets", "view is advisory",
+		"clamp(expected TTL / 2, 7 s, 60 s) ± 20 %", "docs/guides/leases.md#", sdkPath, spec.SDK.URLEnv,
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("README.md lacks %q", want)

@@ -11,7 +11,7 @@ import (
 	"github.com/fitzwire/fitz/sdk-templates/docs"
 )
 
-// Readme makes the README of an SDK from README.md.tmpl in files, with the text that all of them share with the guide of the broker. The
+// Readme makes the README of an SDK from README.md.tmpl in files, with the closing section that all of them share. The
 // source is what the manifest shows, the path is below the output folder, and programs import the SDK by the last argument.
 func Readme(p *descriptor.Protocol, files fs.FS, source, path, importPath string) (output.File, error) {
 	templates := template.New("").Funcs(template.FuncMap{"default": func(name string) (string, error) { return shownDefault(p, name) }})

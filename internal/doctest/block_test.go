@@ -71,15 +71,3 @@ func TestSpans(t *testing.T) {
 		t.Errorf("%v, %v", got, err)
 	}
 }
-
-func TestShared(t *testing.T) {
-	before, shared, after, err := Shared("a\n<!-- boundary: begin; b -->\nc\n<!-- boundary: end -->\nd\n")
-	if err != nil || before != "a\n<!-- boundary: begin; b -->\n" || shared != "c\n" || after != "<!-- boundary: end -->\nd\n" {
-		t.Errorf("%q %q %q %v", before, shared, after, err)
-	}
-	for _, text := range []string{"", "<!-- boundary: begin -->\nc\n", "<!-- boundary: end -->", strings.Repeat("<!-- boundary: begin -->\nc\n<!-- boundary: end -->\n", 2)} {
-		if _, _, _, err := Shared(text); err == nil {
-			t.Errorf("%q is taken", text)
-		}
-	}
-}

@@ -6,11 +6,11 @@ import (
 	"github.com/fitzwire/fitz/internal/languages"
 )
 
-const chooseGuide = "docs/guides/choose-an-sdk.md"
+const quickstartGuide = "docs/guides/quickstart.md"
 
 // The guide has the first program of the README of each SDK, which the tests of that SDK run.
 func TestChooseGuide(t *testing.T) {
-	guide, err := Blocks(chooseGuide, read(t, chooseGuide))
+	guide, err := Blocks(quickstartGuide, read(t, quickstartGuide))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -21,7 +21,7 @@ func TestChooseGuide(t *testing.T) {
 	for _, l := range languages.Table {
 		name := l.Generated() + "/README.md"
 		if l.Name == languages.Go {
-			name = sdkGuide
+			name = sdkReadme
 		}
 		all, err := Blocks(name, read(t, name))
 		if err != nil {
@@ -32,7 +32,7 @@ func TestChooseGuide(t *testing.T) {
 			first++
 		}
 		if !programs[all[first].Text] {
-			t.Errorf("%s lacks the program at %v", chooseGuide, all[first])
+			t.Errorf("%s lacks the program at %v", quickstartGuide, all[first])
 		}
 	}
 }

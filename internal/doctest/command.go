@@ -90,20 +90,3 @@ func Spans(file, text string) ([]Command, error) {
 	}
 	return commands, nil
 }
-
-// Marks around a text that two documents share. What follows the word begin belongs to the mark.
-const (
-	sharedBegin = "<!-- boundary: begin"
-	sharedEnd   = "<!-- boundary: end -->"
-)
-
-// Shared returns what is in front of, between and behind the marks of the shared text.
-func Shared(text string) (before, shared, after string, err error) {
-	before, rest, found := strings.Cut(text, sharedBegin)
-	mark, rest, closed := strings.Cut(rest, "-->\n")
-	shared, after, ended := strings.Cut(rest, sharedEnd)
-	if !found || !closed || !ended || strings.Contains(after, sharedBegin) {
-		return "", "", "", errors.New("the marks of the shared text are not there exactly once")
-	}
-	return before + sharedBegin + mark + "-->\n", shared, sharedEnd + after, nil
-}

@@ -3,7 +3,6 @@ package doctest
 import (
 	"bytes"
 	"context"
-	"flag"
 	"fmt"
 	"go/format"
 	"io"
@@ -24,13 +23,11 @@ import (
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
 
-var write = flag.Bool("write", false, "write the shared text into the guide of the broker")
-
 const (
 	root       = "../.."
 	readme     = "README.md"
 	sdkReadme  = "generated/go/fitz/README.md"
-	sdkGuide   = "docs/guides/use-the-sdk.md"
+	leaseGuide = "docs/guides/leases.md"
 	guideFiles = "docs/guides/*.md"
 
 	developmentFiles = "docs/development/*.md"
@@ -42,8 +39,9 @@ const (
 	suitePage        = "docs/development/conformance.md"
 	driverPage       = "docs/conformance/driver-protocol.md"
 
-	brokerText     = "docs/guides/run-the-broker.md"
-	productionText = "docs/guides/run-the-broker-in-production.md"
+	operatingFiles = "docs/operating/*.md"
+	securityGuide  = "docs/operating/security.md"
+	publicBroker   = "docs/coming-from-public-fitz.md"
 	toolTimeout    = 3 * time.Minute
 )
 
@@ -61,8 +59,8 @@ func read(t testing.TB, name string) string {
 // documents are the names of all documents that are tested, below the root of the module.
 func documents(t testing.TB) []string {
 	t.Helper()
-	names := []string{readme, sdkReadme, glossary, migration}
-	for _, pattern := range []string{guideFiles, conformanceFiles, developmentFiles, referenceFiles} {
+	names := []string{readme, sdkReadme, glossary, migration, publicBroker}
+	for _, pattern := range []string{guideFiles, operatingFiles, conformanceFiles, developmentFiles, referenceFiles} {
 		pages, err := filepath.Glob(filepath.Join(root, pattern))
 		if err != nil || len(pages) == 0 {
 			t.Fatalf("no %s: %v", pattern, err)
@@ -297,7 +295,7 @@ func TestQuickStart(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds programs")
 	}
-	for _, name := range []string{sdkGuide, sdkReadme} {
+	for _, name := range []string{quickstartGuide, sdkReadme} {
 		t.Run(filepath.Base(name), func(t *testing.T) { testQuickStart(t, name) })
 	}
 }
@@ -339,59 +337,9 @@ func testQuickStart(t *testing.T, name string) {
 	}
 }
 
-// The guide of the broker and the README of the SDK carry one text (L-02, A-40 to A-44, OB-70 to OB-75).
-func TestSharedText(t *testing.T) {
-	_, want, _, err := Shared(read(t, sdkReadme))
-	if err != nil {
-		t.Fatal(err)
-	}
-	before, have, after, err := Shared(read(t, brokerText))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if *write {
-		if err := os.WriteFile(filepath.Join(root, brokerText), []byte(before+want+after), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	if have != want || len(want) < 1000 {
-		t.Errorf("%s does not carry the text of %s; go test ./internal/doctest -run TestSharedText -write copies it", brokerText, sdkReadme)
-	}
-}
-
-// What the documents for users must say of observation across realms (A-44): each clause in the text that guide and README share, and the
-// advice of A-44 in the guide for production too.
-func TestDisclosure(t *testing.T) {
-	_, shared, _, err := Shared(read(t, brokerText))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for clause, phrases := range map[string][]string{
-		"L-02": {"One broker process is one universe"},
-		"A-40": {"`*` or `**`", "explicit authority to observe across realms"},
-		"A-41": {"that a route exists and is held", "logical owner id", "holder incarnation", "time of acquisition", "remaining time", "number of renewals", "every later change", "how many changes the whole family has had"},
-		"A-42": {"gives no ownership", "write access to the exact route"},
-		"A-43": {"stays inside the family", "not a tenant"},
-		"A-44": {"narrowest pattern that serves it", "no secrets into route segments or owner ids"},
-	} {
-		for _, phrase := range phrases {
-			if !strings.Contains(strings.Join(strings.Fields(shared), " "), phrase) {
-				t.Errorf("%s: the shared text lacks %q", clause, phrase)
-			}
-		}
-	}
-	production := strings.Join(strings.Fields(read(t, productionText)), " ")
-	for _, phrase := range []string{"narrowest pattern that serves it", "no secrets into them", "(" + path.Base(brokerText) + "#deployment-boundary-disclosure-and-the-worth-of-a-view)"} {
-		if !strings.Contains(production, phrase) {
-			t.Errorf("%s lacks %q", productionText, phrase)
-		}
-	}
-}
-
 // The numbers of the guide are those of the SDK (OB-40, OB-41, L-95, L-96).
 func TestGuideNumbers(t *testing.T) {
-	text := read(t, sdkGuide)
+	text := read(t, leaseGuide)
 	seconds := func(d time.Duration) string { return fmt.Sprintf("%g s", d.Seconds()) }
 	spread := func(d time.Duration) string {
 		return fmt.Sprintf("| %s | %s to %s |", seconds(d), seconds(time.Duration(float64(d)*(1-fitz.DefaultReconcileJitter))), seconds(time.Duration(float64(d)*(1+fitz.DefaultReconcileJitter))))
@@ -403,12 +351,12 @@ func TestGuideNumbers(t *testing.T) {
 		"| 30 s " + spread(15*time.Second),
 		"| from " + seconds(2*fitz.DefaultReconcileMax) + " " + spread(fitz.DefaultReconcileMax),
 		fmt.Sprintf("at least %d ms, at most %s", fitz.DefaultLostMarginMin.Milliseconds(), seconds(fitz.DefaultLostMarginMax)),
-		fmt.Sprintf("± %g %%", 100*fitz.DefaultRenewJitter),
+		fmt.Sprintf("± %g%%", 100*fitz.DefaultRenewJitter),
 		fmt.Sprintf("sees %d renewals", fitz.DefaultRenewFraction),
-		seconds(fitz.DefaultAcquireWait) + " is served by asking the broker again",
+		"For a wait longer than " + seconds(fitz.DefaultAcquireWait),
 	} {
 		if !strings.Contains(strings.Join(strings.Fields(text), " "), want) {
-			t.Errorf("%s lacks %q", sdkGuide, want)
+			t.Errorf("%s lacks %q", leaseGuide, want)
 		}
 	}
 }

@@ -40,7 +40,7 @@ func TestGuidesShowTheirExamples(t *testing.T) {
 
 // Every excerpt is a part of the shop, and the guide shows the rule of retention with which that runs.
 func TestExcerpts(t *testing.T) {
-	const guide = "docs/guides/a-small-system.md"
+	const guide = "docs/guides/example-shop.md"
 	program := read(t, "sdk-templates/go/examples/shop/main.go")
 	excerpts := slices.DeleteFunc(blocks(t, "go"), func(b Block) bool { return !b.Excerpt() })
 	for _, b := range excerpts {

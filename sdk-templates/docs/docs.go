@@ -8,8 +8,9 @@ import "embed"
 //go:embed *.md.tmpl
 var Templates embed.FS
 
-// Boundary defines the template "boundary": the text about deployment, disclosure and views that the README of every SDK and the guide of the
-// broker share (L-02, A-40 to A-44, OB-70 to OB-75). It needs the function default, which writes a default of the SDKs by name.
+// Boundary defines the template "boundary": the closing section of every SDK README, which sums up the deployment
+// boundary, disclosure and advisory views (L-02, A-44, OB-70). Its argument is the relative path of docs/. It needs the
+// function default, which formats an SDK default by name.
 //
 //go:embed boundary.tmpl
 var Boundary string

@@ -1,4 +1,4 @@
-// Command fitz-up runs a broker with something to look at: fitzd, the shop of docs/guides/a-small-system.md and the fleet
+// Command fitz-up runs a broker with something to look at: fitzd, the shop of docs/guides/example-shop.md and the fleet
 // of the demo, in the foreground.
 //
 // Its arguments go to fitzd. It ends everything that it started when it is interrupted, and when the broker ends by
@@ -309,7 +309,7 @@ The broker runs. Its data stays in ./fitz-data, unless you have named another pl
   WebSocket  ws://%s/ws
   admin      http://%[1]s   (/healthz /readyz /metrics /v1/status)
 
-A shop uses all seven domains (docs/guides/a-small-system.md), and a fleet shares the leases lease://demo/fleet/...
+A shop uses all seven domains (docs/guides/example-shop.md), and a fleet shares the leases lease://demo/fleet/...
 `, s.at.Admin, s.at.TCP, s.at.HTTP)
 	for _, w := range s.workers {
 		fmt.Fprintf(s.out, "  %-6s process %d\n", w.name, w.pid())

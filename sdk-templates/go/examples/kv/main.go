@@ -57,7 +57,7 @@ func configure(ctx context.Context, kv *fitz.KVClient) error {
 		for _, change := range changes {
 			fmt.Printf("%s is %s\n", change.Key, change.Value)
 			if string(change.Value) == "green" {
-				return nil // a service would watch on
+				return nil // a service would keep watching
 			}
 		}
 		// This could be any other program.
@@ -120,7 +120,7 @@ func listUsers(ctx context.Context, kv *fitz.KVClient) error {
 	return err
 }
 
-// page returns keys from start on, and the start of the next page, which is empty behind the last one.
+// page returns up to size keys from start, and the next page's start, which is empty after the last page.
 func page(ctx context.Context, kv *fitz.KVClient, route, prefix, start string, size int) ([]string, string, error) {
 	var keys []string
 	for pair, err := range kv.Scan(ctx, route, &fitz.ScanOptions{Prefix: prefix, Start: start, PageSize: size + 1}) {

@@ -43,18 +43,18 @@ func run(ctx context.Context, client *fitz.Client) error {
 		}
 		fmt.Printf("booked %s\n", m.Body)
 		if string(m.Body) == "milk" {
-			return errors.New("a failure behind the work, so that the message comes again")
+			return errors.New("simulated failure after the work, to force a redelivery")
 		}
 		return nil
 	}, nil)
 	if err != nil {
 		return err
 	}
-	<-again // a service would wait for its signal to stop
+	<-again // a service would wait for a shutdown signal
 	return consumer.Drain(ctx)
 }
 
-// book stores an order under the id of its message, and reports whether that is new.
+// book stores an order under its message ID, and reports whether the ID was new.
 func book(ctx context.Context, kv *fitz.KVClient, m *fitz.QueueMessage) (bool, error) {
 	err := kv.Insert(ctx, "kv://acme/shop/orders", strconv.FormatUint(m.ID, 10), m.Body, nil)
 	if errors.Is(err, fitz.ErrKVKeyExists) {

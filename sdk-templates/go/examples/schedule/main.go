@@ -60,7 +60,7 @@ func feed(ctx context.Context, client *fitz.Client) error {
 		if _, err := client.Queue().Send(ctx, "queue://acme/ops/reports", occurrence.Body, nil); err != nil {
 			return err
 		}
-		break // a service would go on
+		break // a service would keep running
 	}
 	return nil
 }

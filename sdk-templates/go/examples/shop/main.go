@@ -1,4 +1,4 @@
-// Command shop is a small system that uses all seven domains. docs/guides/a-small-system.md walks through it.
+// Command shop is a small system that uses all seven domains. docs/guides/example-shop.md walks through it.
 //
 // It runs until it is interrupted, with the broker of FITZ_URL. Several may run at once.
 package main
@@ -73,12 +73,12 @@ func (s shop) run(ctx context.Context) {
 	parts.Wait()
 }
 
-// keep starts a part again when it has failed. No part remembers anything that is not in the broker.
+// keep restarts a part whenever it fails. All state is in the broker.
 func keep(ctx context.Context, part func(context.Context) error) {
 	for ctx.Err() == nil {
 		if err := part(ctx); ctx.Err() == nil {
 			log.Println("a part starts again after:", err)
-			_ = pause(ctx, time.Second) // the loop sees the end of ctx
+			_ = pause(ctx, time.Second) // the loop checks ctx
 		}
 	}
 }
@@ -92,7 +92,7 @@ func pause(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// feed turns each occurrence of the schedule into the orders of a minute.
+// feed turns each occurrence of the schedule into a minute's orders.
 func (s shop) feed(ctx context.Context) error {
 	occurrences, err := s.client.Schedule().Subscribe(ctx, customers, nil)
 	if err != nil {
@@ -118,7 +118,7 @@ func (s shop) feed(ctx context.Context) error {
 	return nil
 }
 
-// order makes up the orders of a span of time. They wait in the broker until their wave is due.
+// order generates the orders for a time span, as delayed messages that become ready in waves.
 func (s shop) order(ctx context.Context, span time.Duration) error {
 	items := slices.Collect(maps.Keys(catalogue))
 	for delay := time.Duration(0); delay < span; delay += waveEvery {
@@ -180,7 +180,7 @@ func (s shop) pack(ctx context.Context, order *fitz.QueueMessage) error {
 	}
 	quantity, err := strconv.ParseUint(string(order.Body), 10, 16)
 	if err != nil || quantity == 0 || price == 0 {
-		// An error would bring the order back for ever.
+		// Returning an error would redeliver the order forever.
 		return s.client.Notice().Publish(ctx, news+item, fmt.Appendf(nil, "order %s refused: %.20q", id, order.Body))
 	}
 	if err := pause(ctx, s.packing); err != nil { // the work
@@ -199,7 +199,7 @@ func (s shop) keepBooks(ctx context.Context) error {
 	})
 }
 
-// project books every sale behind the position that the books have.
+// project books every sale after the stored position.
 func (s shop) project(ctx context.Context) error {
 	var position uint64
 	err := s.client.KV().View(ctx, books, func(tx *fitz.KVTransaction) (err error) {
@@ -231,7 +231,7 @@ func (s shop) project(ctx context.Context) error {
 
 var errMoved = errors.New("the books are at another position")
 
-// book adds a sale to the total of its item and moves the position behind it, both or neither.
+// book atomically adds a sale to its item's total and advances the position.
 func (s shop) book(ctx context.Context, position uint64, sale fitz.StreamRecord) (total uint64, err error) {
 	key := "cents/" + path.Base(sale.Route)
 	cents, err := strconv.ParseUint(string(sale.Body), 10, 64)

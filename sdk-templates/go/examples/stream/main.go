@@ -54,7 +54,7 @@ func run(ctx context.Context, client *fitz.Client) error {
 	return nil
 }
 
-// order changes the state and notes the event in one transaction. Events are numbered like the offsets of their log.
+// order changes the state and records the event in one transaction. An event's number is its stream offset.
 func order(ctx context.Context, kv *fitz.KVClient, item string) error {
 	return kv.Update(ctx, "kv://acme/shop/state", nil, func(tx *fitz.KVTransaction) error {
 		value, found, err := tx.Get(ctx, "events")
@@ -65,14 +65,14 @@ func order(ctx context.Context, kv *fitz.KVClient, item string) error {
 		if err != nil {
 			return err
 		}
-		// A write that fails makes those behind it fail, so that one error is enough.
+		// A failed write also fails the later ones, so checking the last is enough.
 		_ = tx.Put(ctx, "order/"+item, []byte("open"))
 		_ = tx.Put(ctx, fmt.Sprintf("outbox/%020d", n), []byte(item))
 		return tx.Put(ctx, "events", strconv.AppendUint(nil, n+1, 10))
 	})
 }
 
-// relay moves the outbox into the log. After a crash at any place it runs again, and no event is there twice.
+// relay moves the outbox into the stream. It can be rerun after a crash at any point without duplicating events.
 func relay(ctx context.Context, client *fitz.Client) error {
 	const state, events = "kv://acme/shop/state", "stream://acme/shop/events"
 	info, err := client.Stream().Info(ctx, events)
@@ -96,7 +96,7 @@ func relay(ctx context.Context, client *fitz.Client) error {
 	})
 }
 
-// project applies so many further records to a view. A service would not count, and follow for ever.
+// project applies the given number of records to a view. A service would follow forever.
 func project(ctx context.Context, client *fitz.Client, records int) error {
 	const view = "kv://acme/shop/view"
 	value, found, err := client.KV().Get(ctx, view, "position")
@@ -126,7 +126,7 @@ func project(ctx context.Context, client *fitz.Client, records int) error {
 	return nil
 }
 
-// replay makes a message of every record of one type.
+// replay enqueues every record of one type.
 func replay(ctx context.Context, client *fitz.Client) error {
 	reader := client.Stream().Read("stream://acme/shop/*", &fitz.ReadOptions{Types: []string{"ordered"}})
 	for record, err := range reader.All(ctx) {
