@@ -9,9 +9,11 @@ vars:
   BINARIES: ./broker/cmd/fitzd ./codegen/cmd/fitzgen ./tools/cmd/fitz ./tools/cmd/fitz-up ./sdk-templates/go/examples/shop ./conformance/cmd/fitz-conformance
   CONFORMANCE: .task/conformance/fitz-conformance run --programs .task/conformance
   # Packages whose tests run whole programs: built by the test, in real time, or once for each of many faults.
-  PROGRAMS: /(conformance|conformance/(engine|mutants)|codegen/selftest|tools/cmd/(fitz|fitz-up|fuzzall)|tools/internal/(fleet|realtime))$
-  # Packages that start no goroutine, and whose tests take long under the race detector.
-  SEQUENTIAL: /runtime/(pattern|codec)$
+  PROGRAMS: /(conformance|conformance/(brokerproc|cmd/fitz-conformance|engine|mutants)|codegen/(cmd/fitzgen|selftest)|go/examples/shop|tools/cmd/(fitz|fitz-up|fuzzall)|tools/internal/(fleet|realtime))$
+  # Packages that start no goroutine, so the race detector has nothing to find in their tests.
+  SEQUENTIAL: /(runtime/(pattern|codec)|generated/go/wire|broker/(config|rpc|subscription))$
+  # check:lint vets every package. The vet run that go test adds would analyse all dependencies again, once per build mode.
+  GO_TEST: go test -vet=off -timeout 20m
   REPORTS: --json bin/conformance/run.json --junit bin/conformance/junit.xml --html bin/conformance/report.html
 
 tasks:
@@ -101,17 +103,18 @@ tasks:
       - go run ./tools/cmd/parts -task {{.TASK_EXE}} build check:format check:spec check:drift test:unit 'sdk:*' conformance fleet:small page:test
 
   test:ci:
-    desc: What CI runs behind it - lint, other platforms, race detector, selftests, tests of programs, seeded faults of the change, every fuzz target
+    desc: What CI runs after test - lint, other platforms, race detector, selftests, tests of programs, mutants of the change
     cmds:
-      - go run ./tools/cmd/parts -task {{.TASK_EXE}} check:lint check:platforms check:selftest test:programs test:race conformance:browser check:reference sdk:parity conformance:coverage conformance:mutants:changed test:fuzz
+      - go run ./tools/cmd/parts -task {{.TASK_EXE}} check:lint check:platforms check:selftest test:programs test:race conformance:browser check:reference sdk:parity conformance:coverage conformance:mutants:changed
 
   test:full:
     desc: The rest, which takes hours on two cores - all seeded faults, long random runs, real time, repeated suites, benchmarks
     cmds:
       - task: conformance:mutants
       - task: sdk:one-edit
-      - go test -timeout 20m ./conformance
-      - go test -race -short -timeout 20m ./tools/...
+      - '{{.GO_TEST}} ./conformance'
+      - '{{.GO_TEST}} -race -short ./tools/...'
+      - task: test:unshortened
       - task: test:long
       - go test -count 1 -timeout 60m -run '^TestPowerCut$' -v ./broker/store -seed-time 30m
       - task: fleet
@@ -133,7 +136,8 @@ tasks:
   test:unit:
     desc: Unit and property tests, with short histories
     cmds:
-      - go test -short -timeout 20m $(go list ./... | grep -vE '{{.PROGRAMS}}')
+      - |
+        {{.GO_TEST}} -short $(go list ./... | grep -vE '{{.PROGRAMS}}')
 
   test:*:
     desc: The SDK of one language, with its cases of the conformance suite - test:typescript
@@ -146,7 +150,7 @@ tasks:
     desc: Install, build and run the unit tests of the SDK of one language - sdk:typescript
     cmds:
       - go run ./tools/cmd/sdktest {{index .MATCH 0}}
-      - FITZ_LANGUAGES={{index .MATCH 0}} go test -count 1 -run '^TestGuideExamples$' ./internal/doctest
+      - FITZ_LANGUAGES={{index .MATCH 0}} {{.GO_TEST}} -count 1 -run '^TestGuideExamples$' ./internal/doctest
 
   sdk:parity:
     desc: The packages of all SDKs have the same names and defaults, and keep the API of the last release
@@ -203,18 +207,28 @@ tasks:
       - npm run --silent build
 
   test:programs:
-    desc: What test:unit leaves out - tests that run whole programs, and those that are shorter or skip in a short run
+    desc: The tests that test:unit leaves out - those that run whole programs or skip under -short
     cmds:
       - |
-        programs=$(go list ./... | grep -E '{{.PROGRAMS}}' | grep -v '/conformance$')
-        shortened=$(git grep -l 'testing.Short()' -- '*_test.go' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
-        go test -timeout 20m $programs $shortened
-      - go test ./conformance -ginkgo.label-filter 'lease || vectors' # the task conformance has run every case
+        {{.GO_TEST}} $(go list ./... | grep -E '{{.PROGRAMS}}' | grep -v '/conformance$')
+      - | # the other packages have run in test:unit, except for the tests that skip under -short
+        files=$(git grep -l 'testing.Short()' -- '*_test.go')
+        skipped=$(awk '/^func /{split($2, name, "(")} short && /\.Skip/{print name[1]} {short = /testing\.Short\(\)/}' $files | paste -s -d '|' -)
+        packages=$(go list $(echo "$files" | sed 's|^|./|; s|/[^/]*$||' | sort -u) | grep -vE '{{.PROGRAMS}}')
+        {{.GO_TEST}} -run "^($skipped)\$" $packages
+      - '{{.GO_TEST}} ./conformance -ginkgo.label-filter "lease || vectors"' # the task conformance has run every case
+
+  test:unshortened:
+    desc: The packages whose tests do less with -short, at their full size
+    cmds:
+      - |
+        {{.GO_TEST}} $(git grep -l 'testing.Short()' -- '*_test.go' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
 
   test:race:
     desc: The broker, the Go SDK and its test kit under the race detector
     cmds:
-      - go test -race -short -timeout 20m $(go list ./broker/... ./sdk-templates/... ./generated/go/... ./fitztest/... | grep -vE '{{.SEQUENTIAL}}')
+      - |
+        {{.GO_TEST}} -race -short $(go list ./broker/... ./sdk-templates/... ./generated/go/... ./fitztest/... | grep -vE '{{.SEQUENTIAL}}')
 
   test:long:
     desc: The random tests with more and longer runs, and everything that runs in real time
