@@ -280,7 +280,7 @@ func TestMissingFile(t *testing.T) {
 // ST-07: a directory of another version is left as it is.
 func TestOtherVersion(t *testing.T) {
 	files, want := filled(t)
-	for _, version := range []string{"0", "2"} {
+	for _, version := range []string{"0", fmt.Sprint(store.Formats().Latest() + 1)} {
 		replace(files, "data/VERSION", "fitz data "+version+"\nanything\n")
 		expectRefused(t, openDamaged(t, files, want), "data/VERSION", "has format "+version, "run the fitzd that wrote it")
 	}
@@ -320,9 +320,11 @@ func TestUnreadableFile(t *testing.T) {
 	}
 }
 
-func backupOf(all pairs) []byte {
+func backupOf(all pairs) []byte { return backupIn(store.Formats().Latest(), all) }
+
+func backupIn(format int, all pairs) []byte {
 	var out bytes.Buffer
-	_ = backup.Write(&out, func(yield func(key, value []byte) bool) { // a buffer takes everything
+	_ = backup.Write(&out, format, func(yield func(key, value []byte) bool) { // a buffer takes everything
 		for _, key := range slices.Sorted(maps.Keys(all)) {
 			yield([]byte(key), []byte(all[key]))
 		}

@@ -80,11 +80,11 @@ func (b Batch) size() int64 {
 	return int64(n)
 }
 
-// Table is the first byte of a key. A key goes on with its family, a name, a zero byte, which no route contains, and a suffix. A change
-// of a layout needs a new version of the directory and of the backup.
+// Table is the first byte of a key. A key goes on with its family, a name, a zero byte, which no route contains, and a suffix. Every
+// new table or layout needs a new entry in Formats.
 type Table byte
 
-// The tables. The byte 0 belongs to the engine.
+// The tables. The byte 0 belongs to the engine and to migrations.
 const (
 	KVPairs        Table = 'k' // path, key: value
 	QueueBodies    Table = 'b' // id: body

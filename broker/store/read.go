@@ -105,5 +105,5 @@ func (s *Store) Backup(ctx context.Context, w io.Writer) error {
 	}
 	snapshot := s.FlushedSnapshot()
 	defer snapshot.Close()
-	return backup.Write(w, snapshot.Scan([]byte{1}, []byte{math.MaxUint8}, false))
+	return backup.Write(w, Formats().Latest(), snapshot.Scan([]byte{1}, []byte{lastByte}, false))
 }

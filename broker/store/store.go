@@ -181,7 +181,12 @@ func (s *Store) full() bool {
 func (s *Store) measure() {
 	free, total := s.engine.Space()
 	s.free.Store(free)
-	s.reserve.Store(min(uint64(s.limits.StorageReserveBytes), total/ReserveShare))
+	s.reserve.Store(reserveOf(s.limits, total))
+}
+
+// reserveOf returns the reserve of a file system with a total size.
+func reserveOf(limits *bounds.Limits, total uint64) uint64 {
+	return min(uint64(limits.StorageReserveBytes), total/ReserveShare)
 }
 
 // Submit gives a change the next place in the one order (ST-02). It does not wait.

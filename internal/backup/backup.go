@@ -1,5 +1,6 @@
-// Package backup is the format of a backup: a line with its version, pairs of key and value, each behind its length as a varint, an empty key,
-// and the SHA-256 of all that.
+// Package backup is the format of a backup: a heading, pairs of key and value, each behind its length as a varint, an empty key,
+// and the SHA-256 of all that. This framing is the same for every data format, so that any release of fitz can verify a backup of
+// a later broker. From data format 2 on, the first pair names the format.
 package backup
 
 import (
@@ -9,6 +10,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash"
 	"io"
 	"iter"
 
@@ -16,6 +18,11 @@ import (
 )
 
 const heading = "fitz backup 1\n"
+
+// formatKey is the key of the pair that names the format; its value is empty. Release 0.1.0 does not know this pair and would
+// restore it as a row. So it looks like a malformed row of the queue's id table, which that release quotes in its error message
+// instead of serving data that it cannot read.
+const formatKey = "i\x00\x00\x00\x00this backup has format %d and needs a newer fitzd"
 
 // partMax bounds a key or a value, which has at most the bytes of a request and of its route.
 const partMax = 2 * bounds.RecordValueMax
@@ -27,9 +34,12 @@ func appendPart(dst, part []byte) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(part))), part...)
 }
 
-// Write writes a backup of the pairs.
-func Write(w io.Writer, pairs iter.Seq2[[]byte, []byte]) error {
+// Write writes a backup of pairs that have a data format.
+func Write(w io.Writer, format int, pairs iter.Seq2[[]byte, []byte]) error {
 	sum, buffer := sha256.New(), []byte(heading)
+	if format > 1 {
+		buffer = appendPart(appendPart(buffer, fmt.Appendf(nil, formatKey, format)), nil)
+	}
 	for key, value := range pairs {
 		if buffer = appendPart(appendPart(buffer, key), value); len(buffer) >= partMax {
 			sum.Write(buffer)
@@ -45,31 +55,65 @@ func Write(w io.Writer, pairs iter.Seq2[[]byte, []byte]) error {
 	return err
 }
 
-// Read calls take for each pair, which it may keep. The pairs are right only if Read returns nil.
+// Reader reads one backup.
+type Reader struct {
+	Format int // of the data, from 1 on
+
+	from       *bufio.Reader
+	sum        hash.Hash
+	key, value []byte // the next pair; the key is empty at the end
+}
+
+// NewReader reads a backup as far as its format.
+func NewReader(from io.Reader) (*Reader, error) {
+	r := &Reader{Format: 1, from: bufio.NewReader(from), sum: sha256.New()}
+	if line, _ := r.from.ReadSlice('\n'); string(line) != heading {
+		return nil, errors.New("this is no backup, or one of a newer fitzd")
+	}
+	r.sum.Write([]byte(heading))
+	if err := r.advance(); err != nil {
+		return nil, err
+	}
+	var format int
+	if _, err := fmt.Sscanf(string(r.key), formatKey, &format); err != nil {
+		return r, nil // the pair is a row of format 1
+	}
+	if format < 2 {
+		return nil, ErrDamaged
+	}
+	r.Format = format
+	return r, r.advance()
+}
+
+func (r *Reader) advance() (err error) {
+	r.key, err = readPart(r.from, r.sum)
+	if err == nil && len(r.key) > 0 {
+		r.value, err = readPart(r.from, r.sum)
+	}
+	return err
+}
+
+// Read is Reader.Each for a backup of any format.
 func Read(from io.Reader, take func(key, value []byte) error) error {
-	r, sum := bufio.NewReader(from), sha256.New()
-	if line, _ := r.ReadSlice('\n'); string(line) != heading {
-		return errors.New("this is no backup, or one of a newer fitzd")
+	r, err := NewReader(from)
+	if err != nil {
+		return err
 	}
-	sum.Write([]byte(heading))
-	for {
-		key, err := readPart(r, sum)
-		if err != nil {
+	return r.Each(take)
+}
+
+// Each calls take for each pair, which it may keep. The pairs are right only if Each returns nil.
+func (r *Reader) Each(take func(key, value []byte) error) error {
+	for len(r.key) > 0 {
+		if err := take(r.key, r.value); err != nil {
 			return err
 		}
-		if len(key) == 0 {
-			break
-		}
-		value, err := readPart(r, sum)
-		if err == nil {
-			err = take(key, value)
-		}
-		if err != nil {
+		if err := r.advance(); err != nil {
 			return err
 		}
 	}
-	end, err := io.ReadAll(io.LimitReader(r, sha256.Size+1))
-	if err == nil && !bytes.Equal(end, sum.Sum(nil)) {
+	end, err := io.ReadAll(io.LimitReader(r.from, sha256.Size+1))
+	if err == nil && !bytes.Equal(end, r.sum.Sum(nil)) {
 		return ErrDamaged
 	}
 	return err

@@ -45,6 +45,9 @@ type fault struct {
 	Dir      string
 	ReadOnly bool // as under ProtectSystem=strict
 	Nobody   bool // the user is that of the image
+
+	Newer     bool // the program has one more format
+	KillAtRow int  // its migration is killed at that row
 }
 
 func init() {
@@ -57,7 +60,7 @@ func init() {
 	}
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, program.Signals()...)
-	fitzd := program.Program{Name: "fitzd", FS: f.files()}
+	fitzd := program.Program{Name: "fitzd", FS: f.files(), Formats: f.formats()}
 	os.Exit(fitzd.Run(os.Args[1:], os.Getenv, os.Stdout, os.Stderr, signals))
 }
 

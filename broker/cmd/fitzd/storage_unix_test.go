@@ -241,7 +241,7 @@ func TestOneOwner(t *testing.T) {
 	owner.expectExit(program.ExitDone)
 	serve(t, fault{}, dir).stop()
 
-	writeFile(t, filepath.Join(dir, "VERSION"), []byte("fitz data 2\n"))
+	writeFile(t, filepath.Join(dir, "VERSION"), []byte("fitz data 999\n"))
 	launch(t, fault{}, "", "--data-dir", dir).expectExit(program.ExitConfig, filepath.Join(dir, "VERSION"), "run the fitzd that wrote it")
 }
 

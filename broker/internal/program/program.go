@@ -14,6 +14,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/disk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/version"
@@ -34,6 +35,8 @@ type Program struct {
 	Options []broker.Option
 	// FS has the data directory; nil is the file system of the machine.
 	FS vfs.FS
+	// Formats replaces store.Formats() in tests of migrations.
+	Formats store.History
 	// Started, when not nil, is called with the running broker; what it returns is called when the broker has ended.
 	Started func(b *broker.Broker) (ended func())
 	// Hurried, when not nil, is called when a second signal ends the grace of the first; what it returns is called when the broker has ended.

@@ -16,7 +16,7 @@ import (
 // directory describes the data directory. A failure of it ends the process with one line in the log (ST-05).
 func (p *Program) directory(c *config.Config, log *slog.Logger, stderr *output) disk.Options {
 	var first sync.Mutex // others that fail wait for the exit
-	return disk.Options{Dir: c.DataDir, Limits: &c.Limits, FS: p.FS, Fail: func(err error) {
+	return disk.Options{Dir: c.DataDir, Limits: &c.Limits, FS: p.FS, Log: log, Formats: p.Formats, Fail: func(err error) {
 		first.Lock()
 		log.Error("the store has failed", "dir", c.DataDir, "error", err)
 		stderr.close()

@@ -37,6 +37,7 @@ type engine struct {
 	db            *pebble.DB
 	lock          *pebble.Lock
 	witness       *witness
+	format        int    // that the file VERSION names
 	writes        uint64 // calls of Apply in the life of the directory
 	ranges        int
 	stalls        atomic.Uint64
@@ -55,7 +56,22 @@ func (e *engine) Apply(batches []store.Batch, flush bool) error {
 	b := e.db.NewBatch()
 	e.writes++
 	e.shared.Store(len(batches) > 1)
-	err := b.Merge(tallyKey, tally{1, e.writes}.encode(), nil)
+	err := errors.Join(b.Merge(tallyKey, tally{1, e.writes}.encode(), nil), e.add(b, batches))
+	if err == nil {
+		err = e.commit(b, flush)
+	}
+	if err == nil && flush && e.witness != nil {
+		err = e.witness.write(e.format, e.writes)
+	}
+	if err == nil && e.ranges >= rangesMax {
+		e.ranges = 0
+		_, err = e.db.AsyncFlush()
+	}
+	return err
+}
+
+// add appends the operations of the batches to b.
+func (e *engine) add(b *pebble.Batch, batches []store.Batch) (err error) {
 	for _, batch := range batches {
 		for _, op := range batch {
 			switch op.Verb {
@@ -68,16 +84,6 @@ func (e *engine) Apply(batches []store.Batch, flush bool) error {
 				err = errors.Join(err, b.DeleteRange(op.Key, op.Value, nil))
 			}
 		}
-	}
-	if err == nil {
-		err = e.commit(b, flush)
-	}
-	if err == nil && flush && e.witness != nil {
-		err = e.witness.write(e.writes)
-	}
-	if err == nil && e.ranges >= rangesMax {
-		e.ranges = 0
-		_, err = e.db.AsyncFlush()
 	}
 	return err
 }

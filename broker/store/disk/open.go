@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
+	"log/slog"
 	"slices"
 	"strings"
 	"time"
@@ -16,7 +16,6 @@ import (
 
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
-	"github.com/fitzwire/fitz/internal/backup"
 )
 
 // Options describe a data directory.
@@ -26,13 +25,17 @@ type Options struct {
 	FS     vfs.FS // nil: that of the machine
 	// Fail gets the errors of background work and must not return (ST-05).
 	Fail func(error)
+	// Log gets the progress of a migration. Nil discards it.
+	Log *slog.Logger
+	// Formats replaces store.Formats() in tests of migrations.
+	Formats store.History
 }
 
 func (o *Options) dbDir() string       { return o.FS.PathJoin(o.Dir, "db") }
 func (o *Options) witnessFile() string { return o.FS.PathJoin(o.Dir, "VERSION") }
 
-// Open opens a directory, or creates it. Nothing in it is changed before it is found whole (ST-07). The error is store.ErrUnwritable when
-// there is no data and none can be written.
+// Open opens and migrates a directory, or creates it. Nothing in it is changed before it is found whole (ST-07). The error is
+// store.ErrUnwritable when there is no data and none can be written.
 func Open(o Options) (store.Engine, error) {
 	return own(o, true, func(e *engine) error {
 		exists, err := e.verify()
@@ -42,7 +45,7 @@ func Open(o Options) (store.Engine, error) {
 		if err := e.openForWriting(exists); err != nil {
 			return refused(err)
 		}
-		return nil
+		return e.migrate()
 	})
 }
 
@@ -54,75 +57,29 @@ func (e *engine) openForWriting(served bool) (err error) {
 		err = e.open(false)
 	}
 	if err == nil && !served {
-		err = createWitness(e.FS, e.witnessFile(), 0)
+		err = e.createWitness()
 	}
 	if err != nil {
 		return err
 	}
-	f, err := e.FS.OpenReadWrite(e.witnessFile(), vfs.WriteCategoryUnspecified)
-	if err == nil {
-		e.witness = &witness{f}
-	}
-	return err
+	return e.openWitness()
 }
 
-// Check opens a directory for reading only, when every checksum is right.
-func Check(o Options) (store.Engine, error) {
-	return own(o, false, func(e *engine) error {
+// Check opens a directory for reading only, when every checksum is right. Data of an older format is migrated in memory.
+func Check(o Options) (data store.Engine, err error) {
+	_, err = own(o, false, func(e *engine) (err error) {
 		if exists, err := e.verify(); err != nil {
 			return err
 		} else if !exists {
 			return fmt.Errorf("%s is no data directory", e.Dir)
 		}
-		return e.checkTables()
-	})
-}
-
-// Restore makes a data directory of a backup. The directory holds no data before, and none after an error.
-func Restore(o Options, from io.Reader) error {
-	fresh := false
-	e, err := own(o, true, func(e *engine) error {
-		o = e.Options
-		names, err := e.FS.List(e.dbDir())
-		if _, absent := e.FS.Stat(e.witnessFile()); err != nil || absent == nil || len(names) > 1 { // beside the lock
-			return fmt.Errorf("%s holds data; move it away, or name another directory", e.Dir)
+		if err := e.checkTables(); err != nil {
+			return err
 		}
-		fresh = true
-		return e.fill(from)
+		data, err = e.previewMigration()
+		return err
 	})
-	if err == nil {
-		return e.Close()
-	} else if fresh {
-		return errors.Join(err, o.FS.RemoveAll(o.dbDir()))
-	}
-	return err
-}
-
-func (e *engine) fill(from io.Reader) error {
-	if err := e.open(false); err != nil {
-		return err
-	}
-	var batch store.Batch
-	apply := func(flush bool) error {
-		defer func() { batch = nil }()
-		return e.Apply([]store.Batch{batch}, flush)
-	}
-	err := apply(true) // from here on a start refuses the directory until it has its witness
-	if err == nil {
-		err = backup.Read(from, func(key, value []byte) error {
-			if batch.Set(key, value); len(batch) < bounds.StorageSliceMax {
-				return nil
-			}
-			return apply(false)
-		})
-	}
-	if err == nil {
-		err = apply(true)
-	}
-	if err != nil {
-		return err
-	}
-	return createWitness(e.FS, e.witnessFile(), e.writes)
+	return data, err
 }
 
 // AwaitEnd gives a process that owns a directory of the machine predecessor_wait_ms to end. It changes nothing, and leaves every error to
@@ -151,7 +108,13 @@ func own(o Options, create bool, start func(*engine) error) (_ store.Engine, err
 	if o.FS == nil {
 		o.FS = vfs.Default
 	}
-	e := &engine{Options: o}
+	if o.Log == nil {
+		o.Log = slog.New(slog.DiscardHandler)
+	}
+	if o.Formats == nil {
+		o.Formats = store.Formats()
+	}
+	e := &engine{Options: o, format: o.Formats.Latest()}
 	if _, err := o.FS.Stat(o.dbDir()); err != nil && !create {
 		return nil, fmt.Errorf("%s is no data directory: %w", o.Dir, err)
 	}
@@ -202,7 +165,7 @@ func makeDir(files vfs.FS, name string) error {
 
 // verify opens the data for reading, and compares it with the witness. False: the directory has never been in service.
 func (e *engine) verify() (served bool, err error) {
-	flushed, err := readWitness(e.FS, e.witnessFile())
+	flushed, err := e.readWitness()
 	if served = !errors.Is(err, fs.ErrNotExist); served && err != nil {
 		return true, err
 	}

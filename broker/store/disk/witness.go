@@ -16,25 +16,24 @@ import (
 // ST-07 forbids that. So every write is counted in the data, which shows a hole, and the number of flushed writes is noted beside the data,
 // which shows a missing end.
 
-// format is the version of the directory: of this package and of the tables of package store.
-const format = 1
-
 // witness is the file VERSION. It is overwritten after each flush, within one sector, and not flushed itself: a power cut can leave an
 // older number, never a newer one.
 type witness struct{ vfs.File }
 
-func witnessText(flushed uint64) []byte {
+func witnessText(format int, flushed uint64) []byte {
 	text := fmt.Appendf(nil, "fitz data %d\nflushed %020d\n", format, flushed)
 	return fmt.Appendf(text, "crc32 %08x\n", crc32.ChecksumIEEE(text))
 }
 
-func (w *witness) write(flushed uint64) error {
-	_, err := w.WriteAt(witnessText(flushed), 0)
+func (w *witness) write(format int, flushed uint64) error {
+	_, err := w.WriteAt(witnessText(format, flushed), 0)
 	return err
 }
 
-func readWitness(files vfs.FS, name string) (flushed uint64, err error) {
-	f, err := files.Open(name)
+// readWitness sets e.format. It rejects a format that this program does not know (ST-09).
+func (e *engine) readWitness() (flushed uint64, err error) {
+	name, latest := e.witnessFile(), e.Formats.Latest()
+	f, err := e.FS.Open(name)
 	if err != nil {
 		return 0, refused(err)
 	}
@@ -42,28 +41,38 @@ func readWitness(files vfs.FS, name string) (flushed uint64, err error) {
 	if err = errors.Join(err, f.Close()); err != nil {
 		return 0, refused(err)
 	}
-	version := format
+	version := latest
 	_, _ = fmt.Sscanf(string(text), "fitz data %d\nflushed %d\n", &version, &flushed) // the comparison below finds what fails
 	switch {
-	case version != format:
-		return 0, fmt.Errorf("%s: the data has format %d, and this fitzd reads format %d; run the fitzd that wrote it, or restore a backup", name, version, format)
-	case string(text) != string(witnessText(flushed)):
+	case version < 1 || version > latest:
+		return 0, fmt.Errorf("%s: the data has format %d, and this fitzd reads format %d; run the fitzd that wrote it, or restore a backup", name, version, latest)
+	case string(text) != string(witnessText(version, flushed)):
 		return 0, damaged(name, errors.New("wrong checksum"))
 	}
+	e.format = version
 	return flushed, nil
 }
 
 // createWitness makes the file appear whole.
-func createWitness(files vfs.FS, name string, flushed uint64) error {
+func (e *engine) createWitness() error {
+	files, name := e.FS, e.witnessFile()
 	f, err := files.Create(name+".new", vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(witnessText(flushed))
+	_, err = f.Write(witnessText(e.format, e.writes))
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return err
 	}
 	return errors.Join(files.Rename(name+".new", name), syncDir(files, files.PathDir(name)))
+}
+
+func (e *engine) openWitness() error {
+	f, err := e.FS.OpenReadWrite(e.witnessFile(), vfs.WriteCategoryUnspecified)
+	if err == nil {
+		e.witness = &witness{f}
+	}
+	return err
 }
 
 func syncDir(files vfs.FS, name string) error {

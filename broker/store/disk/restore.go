@@ -1,0 +1,78 @@
+package disk
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/internal/backup"
+)
+
+// Restore makes a data directory of a backup, in the latest format. The directory holds no data before, and none after an error.
+func Restore(o Options, from io.Reader) error {
+	fresh := false
+	e, err := own(o, true, func(e *engine) error {
+		o = e.Options
+		names, err := e.FS.List(e.dbDir())
+		if _, absent := e.FS.Stat(e.witnessFile()); err != nil || absent == nil || len(names) > 1 { // beside the lock
+			return fmt.Errorf("%s holds data; move it away, or name another directory", e.Dir)
+		}
+		fresh = true
+		return e.fill(from)
+	})
+	if err == nil {
+		return e.Close()
+	} else if fresh {
+		return errors.Join(err, o.FS.RemoveAll(o.dbDir()))
+	}
+	return err
+}
+
+func (e *engine) fill(from io.Reader) error {
+	r, err := backup.NewReader(from)
+	if err != nil {
+		return err
+	}
+	if r.Format > e.format {
+		return fmt.Errorf("the backup has format %d, and this fitzd reads formats up to %d; restore it with a newer fitzd", r.Format, e.format)
+	}
+	if err := e.open(false); err != nil {
+		return err
+	}
+	if err := e.Apply(nil, true); err != nil { // from here on a start refuses the directory until it has its witness
+		return err
+	}
+	if err := e.copyRows(r); err != nil {
+		return err
+	}
+	if err := e.migration().Run(r.Format, func() error { return nil }); err != nil {
+		return err
+	}
+	return e.createWitness()
+}
+
+// copyRows stores and syncs the rows of a backup. It rejects a table that the backup's format does
+// not have, because no domain would read it (ST-11).
+func (e *engine) copyRows(r *backup.Reader) error {
+	tables := e.Formats.Tables(r.Format)
+	var batch store.Batch
+	err := r.Each(func(key, value []byte) error {
+		if !slices.Contains(tables, store.Table(key[0])) {
+			return fmt.Errorf("the table %q is unknown in format %d: the backup is damaged, or another program wrote it", key[0], r.Format)
+		}
+		batch.Set(key, value)
+		if len(batch) < bounds.StorageSliceMax {
+			return nil
+		}
+		full := batch
+		batch = nil
+		return e.Apply([]store.Batch{full}, false)
+	})
+	if err != nil {
+		return err
+	}
+	return e.Apply([]store.Batch{batch}, true)
+}

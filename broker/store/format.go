@@ -1,0 +1,67 @@
+package store
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Format describes how one format of the stored data differs from the previous one. An additive
+// format has no steps: its code reads the older rows as they are.
+type Format struct {
+	Adds    []Table // new tables
+	Steps   []Step  // convert data of the previous format, in this order
+	Removes []Table // tables that the steps leave empty
+}
+
+// History lists the formats from 1 on.
+type History []Format
+
+// Formats returns the formats of this program, which writes the last one. Every new table or layout
+// appends a format. Existing entries never change, because a later release may have to resume an
+// interrupted migration. See docs/development/change-a-layout.md.
+func Formats() History {
+	return History{
+		{Adds: []Table{ // 1
+			KVPairs, QueueBodies, QueueMessages, QueueIDs, StreamHeads, StreamRecords, StreamCommits, Schedules,
+			ScheduleClaims,
+		}},
+	}
+}
+
+// Latest returns the number of the last format.
+func (h History) Latest() int { return len(h) }
+
+// Tables returns the tables of a format.
+func (h History) Tables(format int) (tables []Table) {
+	for _, f := range h[:format] {
+		tables = append(tables, f.Adds...)
+		tables = slices.DeleteFunc(tables, func(t Table) bool { return slices.Contains(f.Removes, t) })
+	}
+	return tables
+}
+
+// CheckTables returns an error if data has a row outside the tables of the latest format. It reads
+// at most one row.
+func (h History) CheckTables(data Source) error {
+	tables := h.Tables(h.Latest())
+	for t := Table(1); t < lastByte; t++ {
+		if slices.Contains(tables, t) {
+			continue
+		}
+		found := false
+		err := data.Scan([]byte{byte(t)}, []byte{byte(t) + 1}, false, func(_, _ []byte) bool {
+			found = true
+			return false
+		})
+		if err != nil {
+			return err
+		}
+		if found {
+			return fmt.Errorf("the table %q is unknown in format %d; restore a backup with fitzd restore", byte(t), h.Latest())
+		}
+	}
+	return nil
+}
+
+// lastByte is the exclusive upper limit of all tables.
+const lastByte = 0xff
