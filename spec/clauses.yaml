@@ -727,6 +727,10 @@ clauses:
   ST-06: {proof: [{scenario: storage/STORAGE-FULL}, {test: broker/store TestReserve}, {test: broker/store TestRemovalsLeaveTheReserve}, {test: broker/cmd/fitzd TestDiskFillsAndRecovers}]}
   ST-07: {proof: [{test: broker/cmd/fitzd TestOneOwner}, {test: broker/store TestFlippedBit}, {test: broker/store TestMissingFile}, {test: broker/store TestOtherVersion}]}
   ST-08: {proof: [{scenario: storage/STORAGE-MEMORY}, {test: broker/store TestModelInMemory}, {test: broker/cmd/fitzd TestNoWritableDirectory}, {test: broker/config TestStorageSettings}]}
+  ST-09: {proof: [{test: broker/store TestLayoutsArePinned}, {test: broker/store TestEveryTableBelongsToAFormat}, {test: broker/store TestPowerCutDuringMigration}, {test: broker/cmd/fitzd TestKilledDuringMigration}]}
+  ST-10: {proof: [{test: broker/store TestPowerCutDuringMigration}, {test: broker/store TestMigrationTouchesOnlyWhatChanges}, {test: broker/store TestMigrationResumesWhenThereIsRoom}, {test: broker/store TestCheckPreviewsTheMigration}, {test: broker/cmd/fitzd TestKilledDuringMigration}]}
+  ST-11: {proof: [{test: broker/store TestPowerCutDuringMigratingRestore}, {test: broker/store TestBackupWithUnknownTableOrFormat}, {test: broker/internal/datafixture TestFixturesSurviveAMigration}]}
+  ST-12: {proof: [{test: broker/internal/datafixture TestFixturesOpenWhole}]}
   # stream.md
   S-01: {proof: [{scenario: stream/STREAM-SCOPES}, {test: broker/stream TestSelectorsOfTheReference}, {test: broker/stream TestSelectorsThatAreRefused}]}
   S-02: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-GLOBAL}, {scenario: stream/STREAM-NOTIFY}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestAliases}, {test: broker TestStreamPermissions}]}
