@@ -80,6 +80,14 @@ type runCommand struct {
 	HTML          string        `help:"Write one page with every failure and its frames to this file; - is the output." placeholder:"FILE" name:"html"`
 	Traces        bool          `help:"Keep the frames of cases that pass too."`
 	Quiet         bool          `help:"Print only what is no pass." short:"q"`
+
+	NoDriver bool `help:"Deprecated: use --subject broker."`
+	budget
+}
+
+// budget keeps the flag --budget of earlier versions working.
+type budget struct {
+	Budget time.Duration `help:"Deprecated and ignored: a slow machine does not fail a run." placeholder:"60s"`
 }
 
 type listCommand struct{ selection }
@@ -170,6 +178,12 @@ func (l *listCommand) run(root string, stdout io.Writer) error {
 }
 
 func (r *runCommand) run(ctx context.Context, root string, stdout, stderr io.Writer) error {
+	if r.NoDriver {
+		if r.Subject == string(scenario.Client) {
+			return &usageError{errors.New("--no-driver leaves no case for --subject client")}
+		}
+		r.Subject = string(scenario.Broker)
+	}
 	tree, err := open(root)
 	if err != nil {
 		return err

@@ -28,6 +28,8 @@ type mutantsCommand struct {
 	Quiet        bool     `help:"Print only what is not killed." short:"q"`
 	Programs     string   `help:"Keep the builds in this folder, so that the next run builds only what was changed." placeholder:"DIR"`
 	Discover     bool     `help:"Run, with each of the faults, every scenario that names a clause which it breaks, and print which of them notice it, instead of judging."`
+
+	budget
 }
 
 func (m *mutantsCommand) run(ctx context.Context, root string, stdout io.Writer) error {
