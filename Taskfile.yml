@@ -92,6 +92,11 @@ tasks:
       - task: page:npm
         vars: {SCRIPT: drift, WHAT: drift of the script of the live page}
 
+  check:compat:
+    desc: SDKs and programs keep everything that a release offered (includes sdk:parity); for a part, -- --only go,programs
+    cmds:
+      - go run ./tools/cmd/sdkparity --quiet {{.CLI_ARGS}}
+
   check:selftest:
     desc: Remove the subject of each named check in a copy and expect the check to fail
     cmds:
@@ -105,7 +110,7 @@ tasks:
   test:ci:
     desc: What CI runs after test - lint, other platforms, race detector, selftests, tests of programs, mutants of the change
     cmds:
-      - go run ./tools/cmd/parts -task {{.TASK_EXE}} check:lint check:platforms check:selftest test:programs test:race conformance:browser check:reference sdk:parity conformance:coverage conformance:mutants:changed
+      - go run ./tools/cmd/parts -task {{.TASK_EXE}} check:lint check:platforms check:selftest test:programs test:race conformance:browser check:reference check:compat conformance:coverage conformance:mutants:changed
 
   test:full:
     desc: The rest, which takes hours on two cores - all seeded faults, long random runs, real time, repeated suites, benchmarks
@@ -153,7 +158,7 @@ tasks:
       - FITZ_LANGUAGES={{index .MATCH 0}} {{.GO_TEST}} -count 1 -run '^TestGuideExamples$' ./internal/doctest
 
   sdk:parity:
-    desc: The packages of all SDKs have the same names and defaults, and keep the API of the last release
+    desc: Print the matrix of names and defaults in all SDKs, with the checks of check:compat
     cmds:
       - go run ./tools/cmd/sdkparity {{.CLI_ARGS}}
 
@@ -309,6 +314,11 @@ tasks:
     cmds:
       - task: conformance:build
       - GOGC=400 {{.CONFORMANCE}} {{.REPORTS}} {{.CLI_ARGS}}
+
+  conformance:run:
+    desc: Deprecated name of the task conformance
+    cmds:
+      - task: conformance
 
   sdk:one-edit:
     desc: An operation that is added to a copy of the specification is a documented method of every SDK and passes the conformance suite

@@ -40,12 +40,13 @@ def function(kind: str, name: str, value: Any) -> Lines:
     kept = [one for one in parameters if one.kind != one.KEYWORD_ONLY or one.default is one.empty]
     text = ", ".join(str(one if one.default is one.empty else one.replace(default=...)) for one in kept)
     yield kind, name, f"{'async ' * inspect.iscoroutinefunction(value)}({text}) -> {signature.return_annotation}"
-    owner = f"{name.rpartition('.')[2]}_options" if kind == "member" else name
+    owner = f"{name.rpartition('.')[2]}_options"  # shared by the methods of that name in all classes
     for one in parameters:
         if one.default is one.empty or (one in kept and one.default is None):
             continue
-        yield kind, f"{owner}.{one.name}", one.annotation
+        yield "other", f"{name}({one.name})", one.annotation
         if kind == "member":
+            yield kind, f"{owner}.{one.name}", one.annotation
             yield "type", owner, "parameters"
             yield from values("default", f"{owner}.{one.name}", one.default)
 
@@ -91,6 +92,7 @@ def declaration(name: str, value: Any) -> Lines:
         yield "type", name, getattr(value, "__name__", "")
     elif name.islower():  # a class that is called like a function
         yield "member", name, [base.__name__ for base in value.__bases__]
+        yield from function("other", name, value)
     elif sdk.FitzError in value.__mro__[1:]:
         yield "class", name, [base.__name__ for base in value.__bases__]
         yield from members(name, value)

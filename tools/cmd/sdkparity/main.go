@@ -1,8 +1,9 @@
 // Command sdkparity packs the SDKs, reads the API of each package, and prints one matrix of all of them. It fails when
-// they differ in more than the idioms of their languages and the entries of exceptions.yaml, or when one lacks a part
-// of the API of the last release. It runs in the root of the source tree.
+// they differ in more than the idioms of their languages and the entries of exceptions.yaml. It also fails when an SDK
+// or a program lacks something that a release offered, as recorded in the folder released. It runs in the root of the
+// source tree.
 //
-//	sdkparity [--quiet] [--record]
+//	sdkparity [--quiet] [--record] [--only go,python,programs]
 //
 // The program in sdk-templates/<language>/api prints an API as lines of kind, name and detail, with tabs between them
 // and with names as that language has them:
@@ -14,11 +15,12 @@
 //	error     code          number or 0, class, retry and outcome
 //	default   Type.name     what an option resolves to when it is not given; times in seconds or with a unit
 //	constant  name          a default of the specification, in the same form
-//	other     name          signature of what is only compared with the last release, such as the test kit
+//	other     name          signature of what is only compared with the record, such as the test kit
 package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -39,9 +41,11 @@ import (
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	c := command{out: os.Stdout, version: wire.SpecVersion, exceptions: exceptionsFile}
+	c := command{out: os.Stdout, version: wire.SpecVersion, exceptions: exceptionsFile, equivalents: equivalentsFile}
+	c.readPrograms = readPrograms
+	flag.StringVar(&c.only, "only", "", "read only these `surfaces`, separated by commas: languages, or programs")
 	flag.BoolVar(&c.quiet, "quiet", false, "do not print the matrix")
-	flag.BoolVar(&c.record, "record", false, "keep the APIs as those of the last release")
+	flag.BoolVar(&c.record, "record", false, "add the surfaces to the records of the releases")
 	flag.Parse()
 	if err := c.run(ctx); err != nil {
 		fmt.Fprintln(os.Stderr, "sdkparity:", err)
@@ -53,6 +57,9 @@ type command struct {
 	out           io.Writer
 	version       string
 	exceptions    []byte
+	equivalents   []byte
+	only          string
+	readPrograms  func(context.Context) ([]line, error)
 	quiet, record bool
 }
 
@@ -61,14 +68,16 @@ type line struct{ kind, name, detail string }
 
 func (l line) String() string { return strings.TrimSpace(l.kind + "\t" + l.name + "\t" + l.detail) }
 
-// api is that of the packages of one language.
+// api is the surface of one language's packages, or that of the programs.
 type api struct {
-	*languages.Language
+	Name  string
 	lines []line // sorted
 }
 
 func (c *command) run(ctx context.Context) error {
-	chosen, missing, err := languages.Choose(ctx, []string{languages.All})
+	names := strings.Split(cmp.Or(c.only, languages.All+","+programs), ",")
+	withPrograms := slices.Contains(names, programs)
+	chosen, missing, err := languages.Choose(ctx, slices.DeleteFunc(names, func(name string) bool { return name == programs }))
 	if err != nil {
 		return err
 	}
@@ -81,21 +90,30 @@ func (c *command) run(ctx context.Context) error {
 	apis, failures := make([]api, len(chosen)), make([]error, len(chosen))
 	var group sync.WaitGroup
 	for i, l := range chosen {
-		apis[i].Language = l
+		apis[i].Name = l.Name
 		group.Go(func() { apis[i].lines, failures[i] = c.read(ctx, l) })
 	}
+	others := api{Name: programs}
+	if withPrograms {
+		others.lines, err = c.readPrograms(ctx)
+	}
 	group.Wait()
-	if err := errors.Join(failures...); err != nil {
+	if err := errors.Join(append(failures, err)...); err != nil {
 		return err
 	}
-	m, err := compare(apis, c.exceptions, len(missing) == 0)
+	m, err := compare(apis, c.exceptions, len(chosen) == len(languages.Table))
 	if err != nil {
 		return err
 	}
 	if !c.quiet {
 		m.print(c.out)
 	}
-	fmt.Fprintln(c.out, m.summary())
+	if len(apis) > 1 {
+		fmt.Fprintln(c.out, m.summary())
+	}
+	if withPrograms {
+		apis = append(apis, others)
+	}
 	broken, err := c.guard(ctx, apis)
 	if err != nil {
 		return err
@@ -140,7 +158,7 @@ func parse(source, text string) ([]line, error) {
 	for _, one := range slices.Compact(slices.Sorted(strings.SplitSeq(strings.TrimSpace(text), "\n"))) {
 		kind, rest, _ := strings.Cut(strings.TrimSpace(one), "\t")
 		name, detail, _ := strings.Cut(rest, "\t")
-		if _, known := sectionOf[kind]; !known || name == "" {
+		if _, known := sectionOf[kind]; !known && !slices.Contains(programKinds, kind) || name == "" {
 			return nil, fmt.Errorf("%s: %q is no line of an API", source, one)
 		}
 		lines = append(lines, line{kind, name, detail})

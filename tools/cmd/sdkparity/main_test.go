@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -37,6 +38,7 @@ constant|MaxFrame|1000000
 class|KvException
 value|StaleReason.NoPass
 error|kv.busy|7 KvException Backoff Rejected`,
+	programs: "flag|fitz --url|value",
 }
 
 const sampleExceptions = `[{why: Platform., only: {go: [connect_options.hooks, hooks, timer.*]},
@@ -50,14 +52,17 @@ func git(t *testing.T, line string) {
 	}
 }
 
-// tree enters a repository with two languages, whose programs print a file.
+// tree enters a repository with two languages, whose programs print a file, and with a record of the samples.
 func tree(t *testing.T) {
 	t.Chdir(t.TempDir())
 	git(t, "init")
-	git(t, "commit --allow-empty -m first")
+	git(t, "commit --allow-empty -m empty")
 	before, show := languages.Table, []string{"cat", "api/lines"}
 	t.Cleanup(func() { languages.Table = before })
 	languages.Table = []languages.Language{{Name: "go", API: show}, {Name: "dotnet", API: show}}
+	expect(t, command{version: "0.9.0", record: true}, "", "", true, "wrote")
+	git(t, "add .")
+	git(t, "commit -m first")
 }
 
 // expect runs the command on the samples, in which a text is replaced, and looks for want in its output or error.
@@ -75,6 +80,16 @@ func expect(t *testing.T, c command, old, new string, passes bool, want string) 
 	}
 	var out bytes.Buffer
 	c.out, c.exceptions = &out, []byte(sampleExceptions)
+	if c.equivalents == nil {
+		c.equivalents = equivalentsFile
+	}
+	c.readPrograms = func(context.Context) ([]line, error) {
+		text, err := os.ReadFile("sdk-templates/programs/api/lines")
+		if err != nil {
+			return nil, err
+		}
+		return parse(programs, string(text))
+	}
 	err := c.run(t.Context())
 	if got := strings.Join(strings.Fields(fmt.Sprint(&out, err)), " "); (err == nil) != passes ||
 		!strings.Contains(got, want) {
@@ -109,22 +124,39 @@ func TestParity(t *testing.T) {
 	}
 }
 
-func TestGuard(t *testing.T) {
+func TestGuardAllowsOnlyAdditionsInEveryVersion(t *testing.T) {
 	tree(t)
-	expect(t, command{version: "0.9.0"}, "", "", true, "API guard: no release to compare with: go, dotnet")
-	git(t, "tag v0.9.0")
-	expect(t, command{version: "0.9.0"}, "", "", false, "go: the API of v0.9.0 was not recorded")
-	for _, c := range []struct{ last, compatible, breaking string }{
-		{"0.9.0", "0.9.1", "0.10.0"}, {"0.10.0", "0.10.0", "1.0.0"}, {"1.2.3", "1.3.0", "2.0.0"},
-	} {
-		expect(t, command{version: c.last, record: true}, "", "", true, "wrote")
-		next, gone := command{version: c.compatible}, "go: removed or changed since "+c.last
-		expect(t, command{version: c.compatible, record: true}, "kit.Start", "kit.Begin", false, gone)
-		expect(t, next, "other|", "other|kit.Stop\nother|", true, "go: 0 removed or changed since "+c.last)
-		expect(t, next, "\nother|kit.Start|func()", "", false, gone+": other kit.Start")
-		expect(t, next, "func(string)", "func(int)", false, gone+": member WithOwnerID func(string)")
-		expect(t, command{version: c.breaking}, "func(string)", "func(int)", true, "allowed in "+c.breaking)
+	for _, version := range []string{"0.9.0", "0.10.0", "1.0.0"} {
+		c := command{version: version}
+		expect(t, c, "other|", "other|kit.Stop\nother|", true, "go: 0 of 13 lines removed or changed")
+		expect(t, c, "\nother|kit.Start|func()", "", false, "go: removed: other kit.Start")
+		expect(t, c, "func(string)", "func(int)", false, "go: changed: member WithOwnerID func(string) is: func(int)")
+		expect(t, c, "flag|fitz --url", "flag|fitz --address", false, "programs: removed: flag fitz --url")
+		expect(t, command{version: version, record: true}, "kit.Start", "kit.Begin", false, "go: removed: other kit.Start")
 	}
+	expect(t, command{only: "programs"}, "kit.Start", "kit.Begin", true, "programs: 0 of 1 lines")
+	expect(t, command{only: "cobol"}, "", "", false, `no SDK for the language "cobol"`)
+
+	c := command{equivalents: []byte(`[{why: An alias., surface: go, name: WithOwnerID, recorded: func(string), current: func(ID)}]`)}
+	expect(t, c, "func(string)", "func(ID)", true, "")
+	expect(t, c, "func(string)", "func(int)", false, "go: changed")
+}
+
+func TestRecordOnlyGrows(t *testing.T) {
+	tree(t)
+	git(t, "tag v0.10.0")
+	expect(t, command{}, "", "", false, "go: the API of v0.10.0 was not recorded")
+	expect(t, command{version: "0.10.0", record: true}, "other|", "other|kit.Stop\nother|", true, "wrote")
+	expect(t, command{}, "", "", false, "go: removed: other kit.Stop")
+	git(t, "add .")
+	git(t, "commit -m second")
+
+	git(t, "checkout v0.10.0 -- "+recordFolder)
+	expect(t, command{}, "", "", false, "a record only grows, but it has lost: other kit.Stop")
+	git(t, "commit -m third")
+	expect(t, command{record: true}, "", "", false, "a record only grows, but it has lost: other kit.Stop")
+	git(t, "rm "+recordFolder+"/dotnet.txt")
+	expect(t, command{}, "", "", false, "dotnet: the record "+recordFolder+"/dotnet.txt is missing")
 }
 
 func TestMissingToolchain(t *testing.T) {

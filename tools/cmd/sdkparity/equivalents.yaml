@@ -1,0 +1,9 @@
+# Recorded signatures that are written differently today, although no program can notice: for example, a compiler
+# prints a type in another way. An entry cannot excuse a name that is gone.
+#
+#   - why: the reason that no program breaks
+#     surface: go, typescript, python, rust, dotnet or programs
+#     name: the second column of the recorded line
+#     recorded: its third column
+#     current: what stands for it today
+[]

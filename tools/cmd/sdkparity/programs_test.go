@@ -1,0 +1,96 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestRenamedDeclarationsAreFound(t *testing.T) {
+	renames := map[string]struct{ old, want string }{
+		"spec/metrics.yaml":           {"name: fitz_ready", "removed: metric fitz_ready gauge"},
+		"spec/broker.yaml":            {"FITZ_JWT_JWKS_MAP", "removed: variable fitzd FITZ_JWT_JWKS_MAP"},
+		"spec/bounds.yaml":            {"\n  connect_wait_ms", "removed: limit connect_wait_ms"},
+		"spec/sdk.yaml":               {"FITZ_CA_FILE", "removed: variable clients FITZ_CA_FILE"},
+		"generated/docs/openapi.json": {`"uptime_seconds`, "removed: field GET /v1/status 200 $.uptime_seconds"},
+		"Taskfile.yml":                {"\n  check:drift", "removed: task check:drift"},
+	}
+	renamed := t.TempDir()
+	t.Chdir("../../..")
+	_, recorded, err := api{Name: programs}.readRecord()
+	if err != nil {
+		t.Fatal(err)
+	}
+	findings := func() string {
+		var s surface
+		if err := s.declarations(); err != nil {
+			t.Fatal(err)
+		}
+		lines, err := parse(programs, s.String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return strings.ReplaceAll(strings.Join(api{programs, lines}.broken(recorded, nil), "\n"), "\t", " ")
+	}
+	before := findings()
+	for file, rename := range renames {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		writeFile(t, filepath.Join(renamed, file), strings.ReplaceAll(string(text), rename.old, rename.old+"2"))
+	}
+	t.Chdir(renamed)
+	after := findings()
+	for file, rename := range renames {
+		if strings.Contains(before, rename.want) || !strings.Contains(after, rename.want) {
+			t.Errorf("%s: want %q after the rename, and only then", file, rename.want)
+		}
+	}
+}
+
+func TestFieldsAndExitCodesAreReadFromSource(t *testing.T) {
+	dir := t.TempDir()
+	writeFile(t, filepath.Join(dir, "main.go"), `package main
+const exitLost = 75
+type item struct { ID int "json:\"id,omitempty\"" }
+type getCmd struct{}
+func show(any) {}
+func withBytes(object map[string]any, name string) {}
+func other() { show(map[string]any{"unreachable": 1}) }
+func environment() string { return "FITZ_ROUTE=" }
+func (getCmd) Run() int {
+	object := map[string]any{"route": environment(), "items": []item{}}
+	object["ok"] = true
+	withBytes(object, "body")
+	return exitLost
+}`)
+	p := goPackage{ImportPath: "m/tools/cmd/fitz", Dir: dir, GoFiles: []string{"main.go"}}
+	p.Module.Path, p.Module.Main = "m", true
+	code, err := loadSource([]goPackage{p})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var s surface
+	code.describe(&s, "fitz get", []string{"(*m/tools/cmd/fitz.getCmd).Run"}, nil)
+	lines, err := parse(programs, s.String())
+	var got []string
+	for _, l := range lines {
+		got = append(got, strings.ReplaceAll(strings.TrimPrefix(l.String(), "json\tfitz get "), "\t", " "))
+	}
+	const want = "exit fitz 75 exitLost, body, body_base64, id, items, ok, route, variable fitz FITZ_ROUTE"
+	if strings.Join(got, ", ") != want {
+		t.Errorf("%q, %v", got, err)
+	}
+}
+
+func writeFile(t *testing.T, file, text string) {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
