@@ -827,8 +827,8 @@
   killed_by: [A-13-EXPIRY]
   edits:
   - file: broker/auth/token.go
-    find: expires <= now.Unix()
-    put: expires <= now.Unix() && !fault("auth.expiry-ignored")
+    find: '!now.Before(expires)'
+    put: '!now.Before(expires) && !fault("auth.expiry-ignored")'
 
 - id: auth.not-before-ignored
   side: broker
@@ -837,8 +837,8 @@
   killed_by: [A-13-EXPIRY]
   edits:
   - file: broker/auth/token.go
-    find: .Unix() < begins
-    put: .Unix() < begins && !fault("auth.not-before-ignored")
+    find: .Before(begins)
+    put: .Before(begins) && !fault("auth.not-before-ignored")
 
 - id: auth.no-leeway
   side: broker
@@ -847,7 +847,7 @@
   killed_by: [A-07-REASONS]
   edits:
   - file: broker/auth/token.go
-    find: now.Add(bounds.TokenNbfLeewayMs*time.Millisecond)
+    find: now.Add(bounds.TokenNbfLeewayMs * time.Millisecond)
     put: 'now.Add(map[bool]time.Duration{false: bounds.TokenNbfLeewayMs * time.Millisecond}[fault("auth.no-leeway")])'
 
 - id: auth.signature-ignored

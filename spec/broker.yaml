@@ -14,7 +14,7 @@ settings:
   auth:               {type: enum, values: [anonymous, token], default: anonymous, flag: auth, env: FITZ_AUTH, doc: "Who may connect to listeners that do not say otherwise: everybody, or who has a token."}
   hmac_secret:        {type: secret, env: FITZ_JWT_HMAC_SECRET, doc: Secret of HS256 tokens.}
   hmac_secret_file:   {type: path, flag: hmac-secret-file, env: FITZ_HMAC_SECRET_FILE, doc: "File that holds the secret of HS256 tokens; it is read again when it changes."}
-  jwks:               {type: text_map, flag: jwks, env: FITZ_JWKS, aliases: [FITZ_JWT_JWKS_MAP], doc: "Key sets of RS256 tokens by issuer: a file, or a URL with https."}
+  jwks:               {type: text_map, flag: jwks, env: FITZ_JWKS, aliases: [FITZ_JWT_JWKS_MAP], doc: "Key sets of RS256, ES256 and EdDSA tokens by issuer: a file, or a URL with https."}
   issuers:            {type: list, flag: issuer, env: FITZ_ISSUERS, doc: "Issuers of HS256 tokens; without one the issuer of a token must be the empty text."}
   audiences:          {type: list, default: "fitz,fitz-broker", flag: audience, env: FITZ_AUDIENCES, aliases: [FITZ_JWT_AUDIENCES, FITZ_JWT_AUDIENCE], doc: "Audiences of which a token must name one."}
   families:           {type: number, default: 1, flag: families, env: FITZ_FAMILIES, aliases: [FITZ_ROUTE_FAMILIES], doc: Number of families.}
@@ -23,7 +23,8 @@ settings:
   organisation_claim: {type: text, flag: organisation-claim, env: FITZ_ORGANISATION_CLAIM, aliases: [FITZ_AUTH_ORG_CLAIM], doc: Claim that names the family before the other one where a token has it.}
   custom_claim:       {type: text, flag: custom-claim, env: FITZ_CUSTOM_CLAIM, aliases: [FITZ_AUTH_CUSTOM_CLAIM], doc: Claim object that holds permissions.}
   permissions_claim:  {type: text, flag: permissions-claim, env: FITZ_PERMISSIONS_CLAIM, aliases: [FITZ_AUTH_PERMISSIONS_CLAIM], doc: Claim that holds permissions.}
-  role_claim:         {type: text, default: roles, flag: role-claim, env: FITZ_ROLE_CLAIM, aliases: [FITZ_AUTH_ROLE_CLAIM], doc: Claim that holds roles.}
+  role_claim:         {type: text, default: roles, flag: role-claim, env: FITZ_ROLE_CLAIM, aliases: [FITZ_AUTH_ROLE_CLAIM], doc: "Claim that holds roles. Like every claim name it may be nested, such as realm_access.roles."}
+  scope_prefixes:     {type: list, flag: scope-prefix, env: FITZ_SCOPE_PREFIXES, doc: "URLs that may precede a scope, such as https://fitz.example.com in https://fitz.example.com/lease.read. A scope with any other URL is ignored."}
   tls_cert:           {type: path, flag: tls-cert, env: FITZ_TLS_CERT, doc: "Certificate chain as PEM: TLS for listeners that do not say otherwise. It is read again when it changes."}
   tls_key:            {type: path, flag: tls-key, env: FITZ_TLS_KEY, doc: Private key of the certificate as PEM.}
   tls_client_ca:      {type: path, flag: tls-client-ca, env: FITZ_TLS_CLIENT_CA, doc: Certificates as PEM that sign client certificates.}

@@ -25,7 +25,7 @@ clauses:
   A-07: {proof: [{scenario: auth/A-07-REASONS}, {test: broker/session TestRefusalOfAFirstMessage}]}
   A-10: {proof: [{test: broker/auth TestClauseA10}, {test: broker/auth TestTokenBytesMax}, {test: broker/auth TestChangedTokensAreRefused}, {test: broker/auth FuzzDecodeToken}]}
   A-11: {proof: [{scenario: auth/A-11-SIGNATURE}, {test: broker/auth TestClauseA11}, {test: broker/auth TestKeysInTheHeaderAreIgnored}]}
-  A-12: {proof: [{test: broker/auth TestClauseA12}, {test: broker/auth TestKeySetsBelongToTheirIssuer}, {test: broker/auth TestKeySets}, {test: broker/auth FuzzKeySet}]}
+  A-12: {proof: [{test: broker/auth TestClauseA12}, {test: broker/auth TestKeySetsBelongToTheirIssuer}, {test: broker/auth TestKeySets}, {test: broker/auth TestEachKeyVerifiesOneAlgorithm}, {test: broker/auth TestUnusableKeysAreSkipped}, {test: broker/auth TestKeySetMediaTypes}, {test: broker/auth FuzzKeySet}]}
   A-13: {proof: [{scenario: auth/A-13-EXPIRY}, {test: broker/auth TestClausesA13AndA14}, {test: broker/auth TestTimeOfDayDecides}]}
   A-14: {proof: [{test: broker/auth TestClausesA13AndA14}, {test: broker/auth TestTimeOfDayDecides}, {scenario: auth/A-13-EXPIRY}]}
   A-15: {proof: [{test: broker/auth TestClauseA15}]}
@@ -38,12 +38,13 @@ clauses:
   A-22: {proof: [{test: broker/auth TestClauseA22}, {test: broker TestMostFamilies}]}
   A-23: {proof: [{test: broker/auth TestClauseA23}, {test: broker TestCrossRealmGrant}]}
   A-24: {proof: [{scenario: auth/A-24-APART}, {test: broker TestFamiliesNeverMeet}, {test: broker TestCursorsBelongToTheirFamily}, {test: broker/lease TestMostFamilies}, {test: broker/lease TestBoundsAreThoseOfOneFamily}]}
-  A-30: {proof: [{scenario: auth/A-30-SOURCES}, {test: broker/auth TestClauseA30}, {test: broker/auth TestClauseA30Forms}]}
+  A-25: {proof: [{scenario: auth/A-25-NESTED}, {test: broker/auth TestNestedClaims}]}
+  A-30: {proof: [{test: broker/auth TestEntriesOfOtherServicesGrantNothing}, {scenario: auth/A-30-SOURCES}, {test: broker/auth TestClauseA30}, {test: broker/auth TestClauseA30Forms}]}
   A-31: {proof: [{test: broker/auth TestClauseA31}]}
   A-32: {proof: [{test: broker/auth TestClausesA32AndA34}, {test: broker/auth FuzzPermission}]}
   A-33: {proof: [{test: broker/auth TestClauseA33}]}
   A-34: {proof: [{scenario: auth/A-34-ACCESS}, {test: broker/auth TestClausesA32AndA34}, {test: broker/auth TestLevelsAreThoseOfOneGrant}]}
-  A-35: {proof: [{test: broker/auth TestClauseA35}]}
+  A-35: {proof: [{test: broker/auth TestClauseA35}, {test: broker/auth TestScopePrefixes}]}
   A-36: {proof: [{test: broker/auth TestClauseA36}, {test: broker/session TestAnonymousListenersTakeAnyToken}]}
   A-37: {proof: [{scenario: auth/A-37-CONTAINED}, {test: broker/auth TestClauseA37}, {test: broker/auth TestIndexAgreesWithEveryGrantAlone}, {test: broker/auth TestGrantsAreNeverUnited}, {test: broker/auth TestContainmentNeverWidens}, {test: sdk-templates/go/runtime/pattern TestContainments}, {test: sdk-templates/go/runtime/pattern TestEveryPatternOfDepth3}]}
   A-38: {proof: [{test: broker/session TestDenials}, {test: broker/session TestClauseW39}]}

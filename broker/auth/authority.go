@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,7 +20,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
 
-// Config is the configuration of tokens. Keys are either one secret (HS256) or sets of public keys by issuer (RS256).
+// Config is the configuration of tokens. Keys are either one secret (HS256) or sets of public keys by issuer (RS256, ES256, EdDSA).
 //
 // Audiences, Families and names of claims that are left out are the defaults of their settings.
 type Config struct {
@@ -38,8 +39,10 @@ type Config struct {
 	Families uint32
 	// FamilyMap gives each value of the identity claim its family.
 	FamilyMap map[string]uint32
-	// Names of claims. One that has no default is not looked at when it is empty.
+	// Names of claims, which may be nested. One that has no default is not looked at when it is empty.
 	FamilyClaim, OrganisationClaim, CustomClaim, PermissionsClaim, RoleClaim string
+	// ScopePrefixes are the URLs that may precede a coarse scope, as in https://fitz.example.com/lease.read.
+	ScopePrefixes []string
 }
 
 // withDefaults fills in what was left out as the settings do.
@@ -62,6 +65,9 @@ type Options struct {
 	Metrics *metrics.Auth
 	// Reload counts what happens to key files.
 	Reload *metrics.Reload
+	// FetchLater makes New leave key sets with a URL to [Authority.Fetch]. Until that has succeeded,
+	// tokens of their issuers are rejected.
+	FetchLater bool
 }
 
 // Authority verifies tokens. It is safe for concurrent use.
@@ -102,6 +108,11 @@ func New(o Options) (*Authority, error) {
 	}
 	if err := a.loadKeys(); err != nil {
 		return nil, err
+	}
+	if !o.FetchLater {
+		if err := a.Fetch(context.Background()); err != nil {
+			return nil, err
+		}
 	}
 	return a, nil
 }
@@ -210,8 +221,8 @@ func (a *Authority) Verify(token []byte) (*Token, Reason) {
 
 // verifySecret checks.
 func (a *Authority) verifySecret(t *Token) Reason {
-	switch algorithm, _ := text(t.Header, "alg"); {
-	case algorithm != jwt.SigningMethodHS256.Name:
+	switch {
+	case t.method != jwt.SigningMethodHS256:
 		return ReasonAlgorithm
 	case !a.secret(func(secret []byte) bool { return jwt.SigningMethodHS256.Verify(t.signed, t.signature, secret) == nil }):
 		return ReasonSignature
@@ -228,7 +239,7 @@ func (a *Authority) verifySecret(t *Token) Reason {
 
 // verifyKey checks A-12. The issuer decides whose keys count, so the claims are decoded first.
 func (a *Authority) verifyKey(t *Token) Reason {
-	if algorithm, _ := text(t.Header, "alg"); algorithm != jwt.SigningMethodRS256.Name {
+	if !slices.Contains(keyMethods, t.method) {
 		return ReasonAlgorithm
 	}
 	if reason := t.decodeClaims(a.limits.TokenJSONDepthMax); reason != "" {
@@ -241,15 +252,7 @@ func (a *Authority) verifyKey(t *Token) Reason {
 	}
 	var reason Reason
 	set.try(func(k keys) bool {
-		key, known := k.find(t.Header)
-		switch {
-		case !known:
-			reason = ReasonKey
-		case jwt.SigningMethodRS256.Verify(t.signed, t.signature, key) != nil:
-			reason = ReasonSignature
-		default:
-			reason = ""
-		}
+		reason = k.verify(t)
 		return reason == ""
 	})
 	if reason == ReasonKey {
@@ -274,14 +277,14 @@ func (a *Authority) checkClaims(claims map[string]any, now time.Time) Reason {
 
 // familyOf returns the family of the identity that a token names.
 func (c *Config) familyOf(claims map[string]any) (uint32, bool) {
-	identity, ok := text(claims, c.identityClaim(claims))
+	identity, ok := findText(claims, c.identityClaim(claims))
 	family, known := c.FamilyMap[identity]
 	return family, ok && known
 }
 
 // identityClaim is the name of the claim that names the identity.
 func (c *Config) identityClaim(claims map[string]any) string {
-	if _, present := claims[c.OrganisationClaim]; present && c.OrganisationClaim != "" {
+	if _, present := findClaim(claims, c.OrganisationClaim); present && c.OrganisationClaim != "" {
 		return c.OrganisationClaim
 	}
 	return c.FamilyClaim
@@ -291,7 +294,7 @@ func (c *Config) identityClaim(claims map[string]any) string {
 func (c Config) Identity(claims map[string]any) (value, claim string) {
 	c = c.withDefaults()
 	claim = c.identityClaim(claims)
-	value, _ = text(claims, claim)
+	value, _ = findText(claims, claim)
 	return value, claim
 }
 

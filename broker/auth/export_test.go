@@ -1,16 +1,20 @@
 package auth
 
-import "github.com/fitzwire/fitz/generated/go/bounds"
+import (
+	"crypto"
 
-// ParseKeys returns the bits of the keys of a set by their ids.
-func ParseKeys(text []byte) (map[string]int, error) {
+	"github.com/fitzwire/fitz/generated/go/bounds"
+)
+
+// ParseKeys returns the usable keys of a set.
+func ParseKeys(text []byte) ([]crypto.PublicKey, error) {
 	limits := bounds.Default()
-	found, err := parseKeys(text, &limits)
-	bits := map[string]int{}
-	for id, key := range found {
-		bits[id] = key.N.BitLen()
+	found, _, err := parseKeys(text, &limits)
+	var public []crypto.PublicKey
+	for _, k := range found {
+		public = append(public, k.public)
 	}
-	return bits, err
+	return public, err
 }
 
 // Shared is how many different permissions an authority remembers.

@@ -1,6 +1,7 @@
 package auth_test
 
 import (
+	"crypto/rsa"
 	"errors"
 	"slices"
 	"strings"
@@ -58,9 +59,9 @@ func FuzzKeySet(f *testing.F) {
 		if (err == nil) != (len(found) > 0) {
 			t.Fatalf("%d keys, error %v", len(found), err)
 		}
-		for _, bits := range found {
-			if bits < 2048 || bits > 8192 {
-				t.Fatalf("a key of %d bits", bits)
+		for _, public := range found {
+			if k, ok := public.(*rsa.PublicKey); ok && (k.N.BitLen() < 2048 || k.N.BitLen() > 8192) {
+				t.Fatalf("a key of %d bits", k.N.BitLen())
 			}
 		}
 	})

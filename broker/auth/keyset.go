@@ -18,6 +18,7 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/reload"
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/input"
 )
 
 const (
@@ -40,9 +41,11 @@ type keySet struct {
 	url    string
 	newest atomic.Pointer[keys] // of the URL
 	asked  chan struct{}        // an unknown key id was met
+	// skipped are the unusable keys of the last load. Loads of one set never overlap.
+	skipped []skippedKey
 }
 
-// openKeySets loads the key set of every issuer, in order, so that the first error is always the same.
+// openKeySets reads the key set files and checks the URLs, in order, so that the first error is always the same.
 func (a *Authority) openKeySets() error {
 	a.sets = make(map[string]*keySet, len(a.config.JWKS))
 	for _, issuer := range slices.Sorted(maps.Keys(a.config.JWKS)) {
@@ -60,18 +63,43 @@ func (a *Authority) openKeySet(issuer, place string) (*keySet, error) {
 	var err error
 	if !strings.Contains(place, schemeEnd) {
 		set.file, err = reload.Open(a.reloading(reload.KindJWKS), func(content [][]byte) (keys, error) {
-			found, err := parseKeys(content[0], &a.limits)
-			if err != nil {
-				err = fmt.Errorf("%s: %w", place, err)
-			}
-			return found, err
+			return a.parseKeySet(set, place, content[0])
 		}, a.limits.JwksResponseBytesMax, place)
 		return set, err
 	}
-	if set.url, err = checkURL(place); err != nil {
-		return nil, err
+	set.url, err = checkURL(place)
+	return set, err
+}
+
+// parseKeySet returns the usable keys of a set. It warns of the others only when they change,
+// because a set is fetched repeatedly and many providers list an encryption key in it.
+func (a *Authority) parseKeySet(set *keySet, place string, text []byte) (keys, error) {
+	found, skipped, err := parseKeys(text, &a.limits)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", place, err)
 	}
-	return set, a.fetch(context.Background(), set)
+	if !slices.Equal(skipped, set.skipped) {
+		for _, k := range skipped {
+			a.log.Warn("key skipped", "issuer", set.issuer, "key", k.position, "reason", k.reason)
+		}
+	}
+	set.skipped = skipped
+	return found, nil
+}
+
+// Fetch fetches the key sets with a URL that are not loaded yet, and stops at the first failure.
+// Call it again until it succeeds, and before Run.
+func (a *Authority) Fetch(ctx context.Context) error {
+	for _, issuer := range slices.Sorted(maps.Keys(a.sets)) {
+		set := a.sets[issuer]
+		if set.file != nil || set.newest.Load() != nil {
+			continue
+		}
+		if err := a.fetch(ctx, set); err != nil {
+			return fmt.Errorf("jwks of issuer %q: %w", issuer, err)
+		}
+	}
+	return nil
 }
 
 // checkURL accepts https, and http to this machine: keys that can be replaced on the way are no keys.
@@ -100,7 +128,11 @@ func (s *keySet) try(f func(keys) bool) {
 		s.file.Try(f)
 		return
 	}
-	f(*s.newest.Load())
+	var fetched keys
+	if newest := s.newest.Load(); newest != nil {
+		fetched = *newest
+	}
+	f(fetched)
 }
 
 // ask starts a refresh in the background for a key that is not known, where there is a URL.
@@ -193,7 +225,7 @@ const (
 
 // fetch takes the key set of a URL into service.
 func (a *Authority) fetch(ctx context.Context, set *keySet) error {
-	found, err := a.fetchKeys(ctx, set.url)
+	found, err := a.fetchKeys(ctx, set)
 	result := RefreshDone
 	if err != nil {
 		result = RefreshFailed
@@ -204,12 +236,13 @@ func (a *Authority) fetch(ctx context.Context, set *keySet) error {
 	return err
 }
 
-func (a *Authority) fetchKeys(ctx context.Context, place string) (keys, error) {
+func (a *Authority) fetchKeys(ctx context.Context, set *keySet) (keys, error) {
+	place := set.url
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, place, nil)
 	if err != nil {
 		return nil, err
 	}
-	request.Header.Set("Accept", "application/json")
+	request.Header.Set("Accept", "application/jwk-set+json, application/json")
 	response, err := client.Do(request)
 	if err != nil {
 		return nil, err
@@ -218,13 +251,16 @@ func (a *Authority) fetchKeys(ctx context.Context, place string) (keys, error) {
 	if response.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("%s answered %s", place, response.Status)
 	}
-	text, err := io.ReadAll(io.LimitReader(response.Body, a.limits.JwksResponseBytesMax+1))
+	body, err := io.ReadAll(io.LimitReader(response.Body, a.limits.JwksResponseBytesMax+1))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", place, err)
 	}
-	found, err := parseKeys(text, &a.limits)
+	if int64(len(body)) > a.limits.JwksResponseBytesMax { // before decoding, which may shorten it
+		return nil, fmt.Errorf("%s: the key set is larger than jwks_response_bytes_max %d", place, a.limits.JwksResponseBytesMax)
+	}
+	text, err := input.Text(body)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", place, err)
 	}
-	return found, nil
+	return a.parseKeySet(set, place, text)
 }

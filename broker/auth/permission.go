@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -78,26 +79,36 @@ func rightsOf(access string) (rights, bool) {
 	}
 }
 
-// parseCoarse classifies an entry of `scp` or `scope` such as lease.read or api/lease.read (A-35). False: it is not of that form.
-func parseCoarse(entry string) (Grant, bool) {
-	if prefix, rest, found := strings.Cut(entry, "/"); found {
-		if prefix == "" {
-			return Grant{}, false
+// isPattern reports whether an entry starts with the scheme of a domain. Other entries are coarse
+// scopes or belong to other services.
+func isPattern(entry string) bool {
+	scheme, _, found := strings.Cut(entry, schemeEnd)
+	_, known := domainOf(scheme)
+	return found && known
+}
+
+// coarsePattern returns the entry that a scope such as lease.read or api/lease.read stands for (A-35).
+// It returns false for any other scope. A prefix that contains a slash must be configured.
+func coarsePattern(scope string, prefixes []string) (string, bool) {
+	if slash := strings.LastIndexByte(scope, '/'); slash >= 0 {
+		prefix := scope[:slash]
+		plain := prefix != "" && !strings.Contains(prefix, "/")
+		if !plain && !slices.Contains(prefixes, prefix) && !slices.Contains(prefixes, prefix+"/") {
+			return "", false
 		}
-		entry = rest
+		scope = scope[slash+1:]
 	}
-	scheme, access, _ := strings.Cut(entry, ".")
-	if access != "read" && access != "write" {
-		return Grant{}, false
+	scheme, access, _ := strings.Cut(scope, ".")
+	if _, known := domainOf(scheme); !known || access != "read" && access != "write" {
+		return "", false
 	}
-	return ParseGrant(scheme + schemeEnd + "**#" + access)
+	return scheme + schemeEnd + "**#" + access, true
 }
 
 // place is somewhere in a token where permissions may be, and what holds for them there (A-30, A-35).
 type place struct {
 	object, claim string // object: the claim is a member of that claim, "" when it is at the top
 	array, text   bool   // forms that are allowed: an array of entries, entries in one text with spaces between them
-	roles         bool   // entries that are no patterns mean something to others and are ignored
 	coarse        bool   // entries may be coarse
 }
 
@@ -107,9 +118,9 @@ func (c *Config) places() []place {
 		{object: c.CustomClaim, claim: "permissions", array: true},
 		{claim: "permissions", array: true},
 		{claim: c.PermissionsClaim, array: true},
-		{claim: c.RoleClaim, array: true, roles: true},
-		{claim: "scp", array: true, text: true, roles: true, coarse: true},
-		{claim: "scope", text: true, roles: true, coarse: true},
+		{claim: c.RoleClaim, array: true},
+		{claim: "scp", array: true, text: true, coarse: true},
+		{claim: "scope", text: true, coarse: true},
 	}
 	if c.CustomClaim == "" {
 		all = all[1:]
@@ -126,7 +137,7 @@ func (c *Config) grantsOf(claims map[string]any, most int64) ([]Grant, Reason) {
 		case !ok:
 			return nil, ReasonPermissionsMalformed
 		default:
-			return p.grants(value, most)
+			return p.grants(value, most, c.ScopePrefixes)
 		}
 	}
 	return nil, ReasonPermissionsMissing
@@ -138,7 +149,7 @@ func (p place) find(claims map[string]any) (value any, present, ok bool) {
 		return nil, false, false // not configured
 	}
 	if p.object != "" {
-		object, present := claims[p.object]
+		object, present := findClaim(claims, p.object)
 		if !present {
 			return nil, false, false
 		}
@@ -146,7 +157,7 @@ func (p place) find(claims map[string]any) (value any, present, ok bool) {
 			return nil, true, false
 		}
 	}
-	value, present = claims[p.claim]
+	value, present = findClaim(claims, p.claim)
 	switch value.(type) {
 	case []any:
 		return value, present, p.array
@@ -157,36 +168,33 @@ func (p place) find(claims map[string]any) (value any, present, ok bool) {
 	}
 }
 
-// grants reads the entries at the place (A-30, A-31, A-35).
-func (p place) grants(value any, most int64) ([]Grant, Reason) {
+// grants reads the entries at the place, and ignores those of other services (A-30, A-31, A-35).
+func (p place) grants(value any, most int64, scopePrefixes []string) ([]Grant, Reason) {
 	entries, ok := entriesOf(value)
-	switch {
-	case !ok:
+	if !ok {
 		return nil, ReasonPermissionsMalformed
-	case int64(len(entries)) > most:
+	}
+	var own []string
+	for _, entry := range entries {
+		if isPattern(entry) {
+			own = append(own, entry)
+		} else if expanded, ok := coarsePattern(entry, scopePrefixes); ok && p.coarse {
+			own = append(own, expanded)
+		}
+	}
+	switch {
+	case len(own) == 0:
+		return nil, ReasonPermissionsMissing
+	case int64(len(own)) > most:
 		return nil, ReasonTooManyPermissions
 	}
-	grants := make([]Grant, 0, len(entries))
-	for _, entry := range entries {
-		g, ok := p.grant(entry)
-		switch {
-		case ok:
-			grants = append(grants, g)
-		case !p.roles || strings.Contains(entry, schemeEnd):
+	grants := make([]Grant, len(own))
+	for i, entry := range own {
+		if grants[i], ok = ParseGrant(entry); !ok {
 			return nil, ReasonPermissionsMalformed
 		}
 	}
-	if len(grants) == 0 {
-		return nil, ReasonPermissionsMissing
-	}
 	return grants, ""
-}
-
-func (p place) grant(entry string) (Grant, bool) {
-	if g, ok := parseCoarse(entry); ok && p.coarse {
-		return g, true
-	}
-	return ParseGrant(entry)
 }
 
 // entriesOf returns the entries of an array of texts, or of a text with spaces between them.

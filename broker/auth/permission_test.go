@@ -179,12 +179,12 @@ func TestClauseA30Forms(t *testing.T) {
 		reason  auth.Reason
 	}{
 		{"permissions in one text", config(), object{"permissions": "lease://**#read"}, auth.ReasonPermissionsMalformed},
-		{"a role among permissions", config(), object{"permissions": []string{"lease://**#read", "admin"}}, auth.ReasonPermissionsMalformed},
-		{"a coarse entry among permissions", config(), object{"permissions": []string{"lease.read"}}, auth.ReasonPermissionsMalformed},
+		{"a role among permissions", config(), object{"permissions": []string{"lease://**#read", "admin"}}, ""},
+		{"a coarse entry among permissions", config(), object{"permissions": []string{"lease.read"}}, auth.ReasonPermissionsMissing},
 		{"roles that are ignored", config(), object{"permissions": nil, "roles": []string{"admin", "lease://**#read", ""}}, ""},
 		{"roles alone", config(), object{"permissions": nil, "roles": []string{"admin", "lease.read"}}, auth.ReasonPermissionsMissing},
 		{"roles and a malformed pattern", config(), object{"permissions": nil, "roles": []string{"lease://**", "lease://a//b"}}, auth.ReasonPermissionsMalformed},
-		{"roles and something with a scheme", config(), object{"permissions": nil, "roles": []string{"lease://**", "https://example.com/admin"}}, auth.ReasonPermissionsMalformed},
+		{"roles and something with a scheme", config(), object{"permissions": nil, "roles": []string{"lease://**", "https://example.com/admin"}}, ""},
 		{"roles in one text", config(), object{"permissions": nil, "roles": "lease://**"}, auth.ReasonPermissionsMalformed},
 		{"roles of another name", renamed, object{"permissions": nil, "groups": []string{"lease://**"}}, ""},
 		{"roles that are not configured", renamed, object{"permissions": nil, "roles": []string{"lease://**"}}, auth.ReasonPermissionsMissing},
@@ -201,7 +201,7 @@ func TestClauseA30Forms(t *testing.T) {
 	}
 }
 
-// A-31: permissions_max entries, whatever they are.
+// A-31: permissions_max entries, not counting those of other services.
 func TestClauseA31(t *testing.T) {
 	limits := bounds.Default()
 	limits.PermissionsMax = 3
@@ -211,10 +211,10 @@ func TestClauseA31(t *testing.T) {
 	}
 	for _, list := range []func(n int) object{
 		func(n int) object { return object{"permissions": repeat("lease://**", n)} },
-		func(n int) object { return object{"permissions": nil, "roles": append(repeat("x", n-1), "lease://**")} },
+		func(n int) object { return object{"permissions": nil, "roles": append(repeat("lease://**", n), "x")} },
 		func(n int) object { return object{"permissions": nil, "scp": repeat("lease.read", n)} },
 		func(n int) object {
-			return object{"permissions": nil, "scope": strings.Join(append(repeat("x", n-1), "lease.read"), "  ")}
+			return object{"permissions": nil, "scope": strings.Join(append(repeat("lease.read", n), "x"), "  ")}
 		},
 	} {
 		want(t, a, hs256(t, claims(list(3))), "")
@@ -280,8 +280,6 @@ func TestClausesA32AndA34(t *testing.T) {
 		{"lease://r/a#b/k#read", "lease://r/a#b/k", "r"},
 		{"lease://r/a/k#read#write", "lease://r/a/k#read", "w"},
 		{"lease://r/a#b/k", "", "-"},
-		{"#read", "", "-"},
-		{"", "", "-"},
 		{longest + "#write", longest, "w"},
 		{longest + "x#read", "", "-"},
 		{longest, longest, "rwa"},
@@ -323,9 +321,14 @@ func TestClauseA33(t *testing.T) {
 		{"65 segments", "rpc://" + strings.Repeat("a/", 64) + "a", false},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			reason := auth.ReasonPermissionsMalformed
+			if _, ok := auth.ParseGrant(test.entry); ok != test.ok {
+				t.Errorf("ParseGrant returns %t", ok)
+			}
+			reason := auth.ReasonPermissionsMissing // the entry belongs to another service
 			if test.ok {
 				reason = ""
+			} else if strings.HasPrefix(test.entry, "lease://") || strings.HasPrefix(test.entry, "rpc://") {
+				reason = auth.ReasonPermissionsMalformed
 			}
 			want(t, open(t, config()), hs256(t, claims(object{"permissions": []string{test.entry}})), reason)
 		})

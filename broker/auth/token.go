@@ -2,10 +2,12 @@ package auth
 
 import (
 	"bytes"
-	"encoding/base64"
 	"encoding/json"
-	"strconv"
+	"errors"
+	"math"
 	"time"
+
+	"github.com/golang-jwt/jwt/v5"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
@@ -14,13 +16,25 @@ import (
 type Token struct {
 	// Header and Claims are its JSON objects. Numbers are json.Number.
 	Header, Claims map[string]any
-	claims         []byte // the text of Claims
-	signed         string // what the signature is of
+	claims         []byte            // the text of Claims
+	method         jwt.SigningMethod // that the header names; nil when it names no known one
+	signed         string            // what the signature is of
 	signature      []byte
 }
 
-// encoding is base64url without padding; bits that represent nothing must be zero.
-var encoding = base64.RawURLEncoding.Strict()
+// parser accepts base64url without padding, in which unused bits are zero.
+var parser = jwt.NewParser(jwt.WithStrictDecoding())
+
+// rawClaims makes the parser keep the claims as text, for decodeClaims.
+type rawClaims struct {
+	jwt.MapClaims // stays empty; it supplies the methods of jwt.Claims
+	text          []byte
+}
+
+func (c *rawClaims) UnmarshalJSON(text []byte) error {
+	c.text = bytes.Clone(text)
+	return nil
+}
 
 // Decode takes a compact token apart. The error names a reason and nothing of the token. most bounds the token in bytes, depth its JSON
 // in levels.
@@ -44,27 +58,29 @@ func open(token []byte, most, depth int64) (*Token, Reason) {
 	case int64(len(token)) > most:
 		return nil, ReasonTokenTooLong
 	}
-	parts := bytes.SplitN(token, []byte("."), 4)
-	if len(parts) != 3 {
+	header, ok := checkedHeader(token, depth)
+	if !ok || bytes.ContainsAny(token, "\r\n") { // base64 decoders skip line breaks
 		return nil, ReasonTokenMalformed
 	}
-	var raw [3][]byte
-	for i, part := range parts {
-		var ok bool
-		if raw[i], ok = decodePart(part); !ok {
-			return nil, ReasonTokenMalformed
-		}
-	}
-	t := &Token{claims: raw[1], signed: string(token[:len(parts[0])+1+len(parts[1])]), signature: raw[2]}
-	var err error
-	if t.Header, err = decodeObject(raw[0], depth); err != nil {
+	var claims rawClaims
+	parsed, parts, err := parser.ParseUnverified(string(token), &claims)
+	if err != nil && !errors.Is(err, jwt.ErrTokenUnverifiable) { // an unknown algorithm has its own reason
 		return nil, ReasonTokenMalformed
 	}
-	// An extension that must be understood is not (RFC 7515 section 4.1.11).
-	if _, critical := t.Header["crit"]; critical {
-		return nil, ReasonTokenMalformed
+	signed := parts[0] + "." + parts[1]
+	return &Token{Header: header, claims: claims.text, method: parsed.Method, signed: signed, signature: parsed.Signature}, ""
+}
+
+// checkedHeader decodes the header before the parser does, which limits neither depth nor duplicate names.
+func checkedHeader(token []byte, depth int64) (map[string]any, bool) {
+	segment, _, _ := bytes.Cut(token, []byte("."))
+	raw, err := parser.DecodeSegment(string(segment))
+	if err != nil {
+		return nil, false
 	}
-	return t, ""
+	header, err := decodeObject(raw, depth)
+	_, critical := header["crit"] // the broker understands no extension (RFC 7515 section 4.1.11)
+	return header, err == nil && !critical
 }
 
 func (t *Token) decodeClaims(depth int64) Reason {
@@ -75,55 +91,51 @@ func (t *Token) decodeClaims(depth int64) Reason {
 	return ""
 }
 
-// decodePart decodes one part. Line breaks, which the decoder of the library skips, are refused.
-func decodePart(part []byte) ([]byte, bool) {
-	if bytes.ContainsAny(part, "\r\n") {
-		return nil, false
-	}
-	raw, err := encoding.AppendDecode(nil, part)
-	return raw, err == nil
-}
-
 // text returns a claim or header that is a string.
 func text(object map[string]any, name string) (string, bool) {
 	value, ok := object[name].(string)
 	return value, ok
 }
 
-// checkTime checks exp, without leeway, and nbf. Both are whole seconds, so the whole seconds of now decide.
+// checkTime checks exp, without leeway, and nbf.
 func checkTime(claims map[string]any, now time.Time) Reason {
 	if _, present := claims["exp"]; !present {
 		return ReasonExpiryMissing
 	}
-	expires, ok := seconds(claims["exp"])
+	expires, ok := NumericDate(claims["exp"])
 	if !ok {
 		return ReasonTokenMalformed
 	}
-	if expires <= now.Unix() {
+	if !now.Before(expires) {
 		return ReasonExpired
 	}
 	if _, present := claims["nbf"]; !present {
 		return ""
 	}
-	begins, ok := seconds(claims["nbf"])
+	begins, ok := NumericDate(claims["nbf"])
 	switch {
 	case !ok:
 		return ReasonTokenMalformed
-	case now.Add(bounds.TokenNbfLeewayMs*time.Millisecond).Unix() < begins:
+	case now.Add(bounds.TokenNbfLeewayMs * time.Millisecond).Before(begins):
 		return ReasonNotYetValid
 	default:
 		return ""
 	}
 }
 
-// seconds reads an integer. A number with a fraction or an exponent is none.
-func seconds(value any) (int64, bool) {
-	number, ok := value.(json.Number)
-	if !ok {
-		return 0, false
+// farSeconds is later than any clock and still within the range of time.Time.
+const farSeconds = 1 << 50
+
+// NumericDate reads a claim such as exp: seconds since the epoch, with an optional fraction (RFC 7519
+// section 2). It returns false unless the claim is a number whose whole part fits 64 bits.
+func NumericDate(claim any) (time.Time, bool) {
+	number, _ := claim.(json.Number)
+	seconds, err := number.Float64()
+	if err != nil || math.Abs(seconds) > math.MaxInt64 {
+		return time.Time{}, false
 	}
-	n, err := strconv.ParseInt(number.String(), 10, 64)
-	return n, err == nil
+	whole, fraction := math.Modf(max(-farSeconds, min(seconds, farSeconds)))
+	return time.Unix(int64(whole), int64(fraction*float64(time.Second))), true
 }
 
 // hasAudience reports whether aud, a string or an array of strings, names one of them.

@@ -48,7 +48,8 @@ func TestClauseA10(t *testing.T) {
 		{"no dots", "token", auth.ReasonTokenMalformed},
 		{"an empty header", "." + parts[1] + "." + parts[2], auth.ReasonTokenMalformed},
 		{"empty claims", signed(parts[0] + "."), auth.ReasonTokenMalformed},
-		{"empty claims that are not signed", parts[0] + ".." + parts[2], auth.ReasonSignature},
+		{"empty claims that are not signed", parts[0] + ".." + parts[2], auth.ReasonTokenMalformed},
+		{"claims that are too deep and not signed", replacePart(good, 1, encode(t, nested(100))), auth.ReasonSignature},
 		{"an empty signature", parts[0] + "." + parts[1] + ".", auth.ReasonSignature},
 		{"padding", good + "=", auth.ReasonTokenMalformed},
 		{"padding of a header", signed(base64.URLEncoding.EncodeToString([]byte(`{"alg":"HS256" }`)) + "." + parts[1]), auth.ReasonTokenMalformed},
@@ -248,8 +249,12 @@ func TestClausesA13AndA14(t *testing.T) {
 		{"no end", object{"exp": nil}, 0, auth.ReasonExpiryMissing},
 		{"null", object{"exp": null}, 0, auth.ReasonTokenMalformed},
 		{"a text", object{"exp": fmt.Sprint(at + 60)}, 0, auth.ReasonTokenMalformed},
-		{"a fraction", object{"exp": float64(at) + 60.5}, 0, auth.ReasonTokenMalformed},
-		{"an exponent", object{"exp": jsonNumber("4e9")}, 0, auth.ReasonTokenMalformed},
+		{"a fraction", object{"exp": float64(at) + 60.5}, 0, ""},
+		{"a nanosecond before a fraction", object{"exp": float64(at) + 0.5}, time.Second/2 - 1, ""},
+		{"at a fraction", object{"exp": float64(at) + 0.5}, time.Second / 2, auth.ReasonExpired},
+		{"beyond floating point", object{"exp": jsonNumber("1e999")}, 0, auth.ReasonTokenMalformed},
+		{"the smallest", object{"exp": jsonNumber("-9223372036854775808")}, 0, auth.ReasonExpired},
+		{"an exponent", object{"exp": jsonNumber("4e9")}, 0, ""},
 		{"more than 64 bits", object{"exp": jsonNumber("92233720368547758080")}, 0, auth.ReasonTokenMalformed},
 		{"the largest", object{"exp": jsonNumber("9223372036854775807")}, 0, ""},
 
@@ -262,7 +267,8 @@ func TestClausesA13AndA14(t *testing.T) {
 		{"the largest nbf", object{"nbf": jsonNumber("9223372036854775807")}, 0, auth.ReasonNotYetValid},
 		{"valid from a text", object{"nbf": "0"}, 0, auth.ReasonTokenMalformed},
 		{"valid from null", object{"nbf": null}, 0, auth.ReasonTokenMalformed},
-		{"valid from a fraction", object{"nbf": 0.5}, 0, auth.ReasonTokenMalformed},
+		{"valid from a fraction", object{"nbf": 0.5}, 0, ""},
+		{"valid a fraction beyond the leeway", object{"nbf": float64(at+leeway) + 0.5}, 0, auth.ReasonNotYetValid},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			time := clock.NewManual(now)

@@ -61,6 +61,7 @@ func (b *builder) tokens() {
 		CustomClaim:       b.setting(settings.SettingCustomClaim).text,
 		PermissionsClaim:  b.setting(settings.SettingPermissionsClaim).text,
 		RoleClaim:         b.setting(settings.SettingRoleClaim).text,
+		ScopePrefixes:     b.setting(settings.SettingScopePrefixes).list,
 	}
 	c.FamilyMap = b.familyMap(c.Families)
 	b.onlyOne(settings.SettingHmacSecret, settings.SettingHmacSecretFile, settings.SettingJwks)

@@ -1423,7 +1423,7 @@ function textOf(problem) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.1.0";
-var specFingerprint = 0xaf9aac2805183ca2n;
+var specFingerprint = 0xcc2337bc94fc820cn;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

@@ -22,7 +22,7 @@ steps:
     without: [exp]
   - mint: text
     claims: {exp: "7258118400"}
-  - mint: broken
+  - mint: fraction
     claims: {exp: 7258118400.5}
   - mint: from_now
     valid_in_ms: 0
@@ -35,7 +35,7 @@ steps:
   - mint: word
     claims: {nbf: soon}
   - each:
-      in: [$second, $from_now, $leeway]
+      in: [$second, $fraction, $from_now, $leeway]
       var: token
       steps:
         - set: {n: {$sum: [$n, 1]}}
@@ -46,7 +46,7 @@ steps:
           args: {route: "lease://$REALM/q/a"}
           ok: {held: false}
   - each:
-      in: [$now, $past, $never, $text, $broken, $later, $minute, $word]
+      in: [$now, $past, $never, $text, $later, $minute, $word]
       var: token
       steps:
         - set: {n: {$sum: [$n, 1]}}

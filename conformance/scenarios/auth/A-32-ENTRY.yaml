@@ -37,14 +37,16 @@ steps:
   - mint: segments
     permissions: ["lease://a//b#read"]
   - mint: one_of
-    permissions: ["lease://$REALM/q/*#*", "nothing"]
+    permissions: ["lease://$REALM/q/*#*", "lease://a//b"]
+  - mint: foreign
+    permissions: ["lease://$REALM/q/*#*", "read:users", "jobs://**#read", "lease.read"]
   - mint: star_in
     permissions: ["lease://a*/b/c#read"]
   - set: {over: {$repeat: {text: a, times: $bound.permission_bytes_max}}}
   - mint: over_long
     permissions: ["lease://$over/*/a#read"]
   - each:
-      in: [$star, $deep]
+      in: [$star, $deep, $foreign]
       var: token
       steps:
         - set: {n: {$sum: [$n, 1]}}

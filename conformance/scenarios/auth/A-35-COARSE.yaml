@@ -9,6 +9,7 @@ time: virtual
 auth: [token]
 auth_reason: it is about tokens
 labels: [on, off]
+broker: {settings: {scope_prefixes: ["https://fitz.example"]}}
 vars:
   n: 0
 steps:
@@ -21,6 +22,12 @@ steps:
   - mint: prefix
     without: [permissions]
     claims: {scp: "api/lease.read"}
+  - mint: url
+    without: [permissions]
+    claims: {scope: "https://fitz.example/lease.read https://other.example/lease.write"}
+  - mint: other_url
+    without: [permissions]
+    claims: {scope: "https://other.example/lease.read"}
   - mint: kv
     without: [permissions]
     claims: {scope: "kv.read schedule.write"}
@@ -39,7 +46,7 @@ steps:
     without: [permissions]
     claims: {scope: "jobs.read"}
   - each:
-      in: [$read, $prefix]
+      in: [$read, $prefix, $url]
       var: token
       steps:
         - set: {n: {$sum: [$n, 1]}}
@@ -56,7 +63,7 @@ steps:
     token: $kv
   - {do: lease.query, on: elsewhere, args: {route: "lease://$REALM/q/a"}, err: LEASE_UNAUTHORIZED}
   - each:
-      in: [$roles, $top, $twice, $star, $unknown]
+      in: [$roles, $top, $twice, $star, $unknown, $other_url]
       var: token
       steps:
         - set: {n: {$sum: [$n, 1]}}

@@ -191,7 +191,7 @@ var (
 		Type:    "text_map",
 		Flag:    "jwks",
 		Env:     "FITZ_JWKS",
-		Doc:     "Key sets of RS256 tokens by issuer: a file, or a URL with https.",
+		Doc:     "Key sets of RS256, ES256 and EdDSA tokens by issuer: a file, or a URL with https.",
 		Aliases: []string{"FITZ_JWT_JWKS_MAP"},
 	}
 	SettingIssuers = Setting{
@@ -266,8 +266,15 @@ var (
 		Default: "roles",
 		Flag:    "role-claim",
 		Env:     "FITZ_ROLE_CLAIM",
-		Doc:     "Claim that holds roles.",
+		Doc:     "Claim that holds roles. Like every claim name it may be nested, such as realm_access.roles.",
 		Aliases: []string{"FITZ_AUTH_ROLE_CLAIM"},
+	}
+	SettingScopePrefixes = Setting{
+		Name: "scope_prefixes",
+		Type: "list",
+		Flag: "scope-prefix",
+		Env:  "FITZ_SCOPE_PREFIXES",
+		Doc:  "URLs that may precede a scope, such as https://fitz.example.com in https://fitz.example.com/lease.read. A scope with any other URL is ignored.",
 	}
 	SettingTlsCert = Setting{
 		Name: "tls_cert",
@@ -423,6 +430,7 @@ var All = []Setting{
 	SettingCustomClaim,
 	SettingPermissionsClaim,
 	SettingRoleClaim,
+	SettingScopePrefixes,
 	SettingTlsCert,
 	SettingTlsKey,
 	SettingTlsClientCa,

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.1.0"
-	SpecFingerprint uint64 = 0xaf9aac2805183ca2
+	SpecFingerprint uint64 = 0xcc2337bc94fc820c
 	HelloVersion           = 1
 )
 

@@ -128,6 +128,8 @@ type inspectCmd struct {
 	CustomClaim       string `name:"custom-claim" placeholder:"NAME" help:"Claim object that holds permissions."`
 	PermissionsClaim  string `name:"permissions-claim" placeholder:"NAME" help:"Claim that holds permissions."`
 	RoleClaim         string `name:"role-claim" placeholder:"NAME" help:"Claim that holds roles (default ${token_role_claim})."`
+
+	ScopePrefix []string `name:"scope-prefix" placeholder:"URL" help:"URLs that the broker accepts before a scope."`
 }
 
 // Help is the long help text.
@@ -207,7 +209,7 @@ func (c *inspectCmd) read(a *app) ([]byte, error) {
 func (c *inspectCmd) config() auth.Config {
 	return auth.Config{
 		Issuers: c.Issuer, Audiences: c.Audience, FamilyClaim: c.FamilyClaim, OrganisationClaim: c.OrganisationClaim,
-		CustomClaim: c.CustomClaim, PermissionsClaim: c.PermissionsClaim, RoleClaim: c.RoleClaim}
+		CustomClaim: c.CustomClaim, PermissionsClaim: c.PermissionsClaim, RoleClaim: c.RoleClaim, ScopePrefixes: c.ScopePrefix}
 }
 
 // look reads the content of a token.
@@ -242,15 +244,11 @@ func (c *inspectCmd) look(token *auth.Token, now time.Time) inspection {
 	return shown
 }
 
-// instant is the time of a claim in whole seconds.
+// instant is the time of a claim, if RFC 3339 can express it.
 func instant(claim any) (time.Time, bool) {
-	number, ok := claim.(json.Number)
-	if !ok {
-		return time.Time{}, false
-	}
-	seconds, err := strconv.ParseInt(number.String(), 10, 64)
-	t := time.Unix(seconds, 0).UTC()
-	return t, err == nil && t.Year() >= 1 && t.Year() <= 9999
+	t, ok := auth.NumericDate(claim)
+	t = t.UTC()
+	return t, ok && t.Year() >= 1 && t.Year() <= 9999
 }
 
 // verify checks a token as a broker does that knows its family.

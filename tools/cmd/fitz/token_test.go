@@ -198,7 +198,7 @@ func TestInspectVerifies(t *testing.T) {
 		"no family":             {func(c *devtoken.Claims) { c.Family = "" }, []string{"--secret-file", right}, "family unknown"},
 		"a family elsewhere":    {func(c *devtoken.Claims) { c.Family = ""; c.Extra = map[string]any{"org": "dev"} }, []string{"--secret-file", right, "--family-claim", "org"}, ""},
 		"no permissions":        {func(c *devtoken.Claims) { c.Permissions = nil }, []string{"--secret-file", right}, "permissions missing"},
-		"malformed permissions": {func(c *devtoken.Claims) { c.Permissions = []string{"x"} }, []string{"--secret-file", right}, "permissions malformed"},
+		"malformed permissions": {func(c *devtoken.Claims) { c.Permissions = []string{"lease://a//b"} }, []string{"--secret-file", right}, "permissions malformed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := tokens(t, nil, "", append([]string{"inspect", "--json", inspected(t, test.change)}, test.args...)...)

@@ -3,7 +3,7 @@
 import type { Backoff } from '../operation.js';
 
 export const specVersion = '0.1.0';
-export const specFingerprint = 0xaf9aac2805183ca2n;
+export const specFingerprint = 0xcc2337bc94fc820cn;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -8,7 +8,7 @@ from typing import Final
 from .._operation import Backoff
 
 SPEC_VERSION: Final = "0.1.0"
-SPEC_FINGERPRINT: Final = 0xAF9AAC2805183CA2
+SPEC_FINGERPRINT: Final = 0xCC2337BC94FC820C
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
