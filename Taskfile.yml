@@ -81,9 +81,10 @@ tasks:
         cmd: CGO_ENABLED=0 GOOS={{.ITEM}} go vet -gcflags 'all=-N -l -dwarf=false' ./... # it needs the types of what is imported, not good code
 
   check:spec:
-    desc: Rules over the specification, its clauses and invariants
+    desc: Rules over the specification, its clauses and invariants; no change breaks a released client or broker
     cmds:
       - go run ./codegen/cmd/fitzgen check
+      - go run ./codegen/cmd/fitzgen breaking
 
   check:drift:
     desc: generated/ and the script of the live page are what gen makes
@@ -245,6 +246,7 @@ tasks:
       - go test -count 1 -timeout 60m -run '^TestScanWhileOthersWrite$' ./broker/kv -keys 1000000
       - go test -count 1 -timeout 120m -run '^TestKilled$' -v ./broker/cmd/fitzd -kills {{.KILLS | default "1000"}}
       - go test -count 1 -timeout 120m -run '^(TestModel|TestLongFilteredRead)$' -v ./broker/stream -crashes {{.CRASHES | default "100000"}} -records 10000000
+      - go test -count 1 -timeout 60m -run '^TestVerdictAgreesWithCodecs$' ./codegen/internal/breaking -edits {{.EDITS | default "600"}}
       - go test -count 1 -timeout 60m ./broker/queue ./broker/schedule ./internal/cron -full
       - FITZ_SCHEDULES={{.SCHEDULES | default "10000"}} go test -count 1 -timeout 60m ./sdk-templates/go/fitz
       - FITZ_SCHEDULES={{.SCHEDULES | default "10000"}} FITZ_REQUESTS=100000 FITZ_FUZZ_SECONDS=600 go run ./tools/cmd/sdktest all

@@ -188,6 +188,7 @@ func field(v node) *model.Field {
 		Length:       v.get("length").str(),
 		LaterIgnored: v.get("later_bytes").str() == "ignored",
 		MaxBytes:     v.get("max_bytes").str(),
+		Needs:        v.get("needs").str(),
 		Presence:     presence(v.get("presence")),
 	}
 	if inner, ok := strings.CutPrefix(f.Type, "list<"); ok {

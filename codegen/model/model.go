@@ -396,6 +396,7 @@ type Field struct {
 	MaxBytes     string // bound of the bytes of an endpoint
 	Form         string // how the end of a list is known: counted (a count in front), flagged (a bool8 in front of each item), until_end
 	Count        string // integer type of the count of a counted list
+	Needs        string // capability that a broker must have before a client sets this option
 	Presence     Presence
 }
 

@@ -57,6 +57,16 @@ type maker struct {
 	err     error
 }
 
+// DomainVectors makes the golden vectors of one domain.
+func (s *Spec) DomainVectors(name string) ([]Vector, error) {
+	for _, d := range s.domains {
+		if d.name == name {
+			return s.domainVectors(d)
+		}
+	}
+	return nil, fmt.Errorf("oracle: no domain %s", name)
+}
+
 func (s *Spec) domainVectors(d *domain) ([]Vector, error) {
 	k := &maker{s: s, ids: map[string]bool{}}
 	for _, m := range s.messages {

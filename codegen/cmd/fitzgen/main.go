@@ -1,7 +1,7 @@
 // Command fitzgen checks a specification and generates code and documentation from it.
 //
 // Exit codes: 0 everything is in order, 1 the tool failed, 2 wrong usage, 3 generated files differ from the specification,
-// 100 the specification has findings.
+// 100 the specification has findings or breaks a release.
 package main
 
 import (
@@ -44,6 +44,7 @@ type command struct {
 func commands() []command {
 	return []command{
 		{"check", "Check the specification with its schemas and rules.", &checkCmd{}},
+		{"breaking", "Find changes that break released clients or brokers.", &breakingCmd{}},
 		{"gen", "Generate everything from the specification.", &genCmd{}},
 		{"drift", "Compare the generated files with the specification.", &driftCmd{}},
 		{"selftest", "Break the subject of each check in a copy and expect the check to fail.", &selftestCmd{}},
