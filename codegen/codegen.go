@@ -7,6 +7,7 @@ import (
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/dotnet"
 	"github.com/fitzwire/fitz/codegen/golang"
+	"github.com/fitzwire/fitz/codegen/internal/wireshark"
 	"github.com/fitzwire/fitz/codegen/model"
 	"github.com/fitzwire/fitz/codegen/output"
 	"github.com/fitzwire/fitz/codegen/pages"
@@ -37,6 +38,7 @@ func Generate(spec *model.Spec, templates fs.FS) ([]output.File, error) {
 		func() ([]output.File, error) { return dotnet.Package.Copies(p, templates) },
 		func() ([]output.File, error) { return dotnet.Print(p) },
 		func() ([]output.File, error) { return pages.Print(p) },
+		func() ([]output.File, error) { return wireshark.Print(p) },
 		func() ([]output.File, error) { return vectors(spec) },
 	)
 	if err != nil {
