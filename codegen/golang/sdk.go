@@ -202,6 +202,13 @@ func (g sdkGen) tables() {
 		g.f.Var().Id(name).Op("=").Map(jen.String()).Add(value).Values(p.block()...)
 		g.f.Line()
 	}
+	table("ClassParents", "ClassParents has the parent of each error class but the root.", jen.String(), func(p *pairs) {
+		for _, c := range g.Classes {
+			if c.Parent != "" {
+				p.add("Class"+c.Name, jen.Id("Class"+c.Parent))
+			}
+		}
+	})
 	table("CodeClasses", "CodeClasses are the classes of codes, and of refusals that name their domain alone (E-05).", jen.String(), func(p *pairs) {
 		for _, e := range g.Errors {
 			p.add("Code"+g.exported(strings.ToLower(e.Name)), jen.Id("Class"+e.Class))

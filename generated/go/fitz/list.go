@@ -8,6 +8,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"iter"
+	"sync/atomic"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -74,6 +75,8 @@ type ListOptions struct {
 type Pager[T any] struct {
 	start Cursor
 	fetch func(ctx context.Context, after Cursor) (Page[T], error)
+
+	closed atomic.Bool
 }
 
 // All yields the items of all pages. An error is yielded once, last.
@@ -97,6 +100,10 @@ func (p *Pager[T]) All(ctx context.Context) iter.Seq2[T, error] {
 func (p *Pager[T]) Pages(ctx context.Context) iter.Seq2[Page[T], error] {
 	return func(yield func(Page[T], error) bool) {
 		for after := p.start; ; {
+			if p.closed.Load() {
+				yield(Page[T]{}, errPagerClosed)
+				return
+			}
 			page, err := p.fetch(ctx, after)
 			if err == nil {
 				err = after.follows(page.Cursor)
@@ -138,7 +145,7 @@ func (l *LeaseClient) List(selector string, o *ListOptions) *Pager[LeaseEntry] {
 
 // list lists in one session, or in whatever sessions a client has.
 func (c *Client) list(via sdk.Caller, selector string, o ListOptions) *Pager[LeaseEntry] {
-	return &Pager[LeaseEntry]{o.Cursor, func(ctx context.Context, after Cursor) (Page[LeaseEntry], error) {
+	return &Pager[LeaseEntry]{start: o.Cursor, fetch: func(ctx context.Context, after Cursor) (Page[LeaseEntry], error) {
 		return c.leasePage(ctx, via, selector, after, o.PageSize)
 	}}
 }

@@ -325,6 +325,45 @@ const (
 	SpanPrefix      = TelemetrySystem + "."
 )
 
+// ClassParents has the parent of each error class but the root.
+var ClassParents = map[string]string{
+	ClassConfigError:        ClassFitzError,
+	ClassConnectionError:    ClassFitzError,
+	ClassConnectionLost:     ClassConnectionError,
+	ClassConnectionRefused:  ClassConnectionError,
+	ClassConnectionDraining: ClassConnectionError,
+	ClassConnectionClosed:   ClassConnectionError,
+	ClassAuthError:          ClassFitzError,
+	ClassTimeoutError:       ClassFitzError,
+	ClassProtocolError:      ClassFitzError,
+	ClassOverloadedError:    ClassFitzError,
+	ClassStaleHandleError:   ClassFitzError,
+	ClassSubscriptionLost:   ClassFitzError,
+	ClassLeaseLost:          ClassFitzError,
+	ClassInventoryTooLarge:  ClassFitzError,
+	ClassServerError:        ClassFitzError,
+	ClassLeaseError:         ClassServerError,
+	ClassKvError:            ClassServerError,
+	ClassStreamError:        ClassServerError,
+	ClassNoticeError:        ClassServerError,
+	ClassQueueError:         ClassServerError,
+	ClassRpcError:           ClassServerError,
+	ClassScheduleError:      ClassServerError,
+	ClassSelectorInvalid:    ClassServerError,
+	ClassSubscriptionLimit:  ClassServerError,
+	ClassCursorInvalid:      ClassServerError,
+	ClassUnauthorized:       ClassServerError,
+	ClassRequestCancelled:   ClassServerError,
+	ClassBrokerUnavailable:  ClassServerError,
+	ClassLeaseHeld:          ClassLeaseError,
+	ClassLeaseFenced:        ClassLeaseError,
+	ClassLeaseExpired:       ClassLeaseError,
+	ClassLeaseNotFound:      ClassLeaseError,
+	ClassLeaseBadRequest:    ClassLeaseError,
+	ClassLeaseTimeout:       ClassLeaseError,
+	ClassLeaseQueueFull:     ClassLeaseError,
+}
+
 // CodeClasses are the classes of codes, and of refusals that name their domain alone (E-05).
 var CodeClasses = map[string]string{
 	CodeKVTransactionNotFound:              ClassKvError,

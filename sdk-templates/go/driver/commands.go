@@ -151,6 +151,9 @@ func stats(_ context.Context, c *call) (result, error) {
 			}
 		}
 	}
+	for _, deprecated := range []string{"subscriptions", "observers", "sockets"} {
+		delete(out, deprecated)
+	}
 	out["commands"], out["timers"] = len(c.calls)-1, c.time.clock().Pending()
 	out["tasks"] = max(0, runtime.NumGoroutine()-c.started-len(c.calls))
 	return out, nil

@@ -1,6 +1,7 @@
 package fitz
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"regexp"
@@ -63,6 +64,9 @@ type Error struct {
 	Text    string // text for people
 	Err     error  // cause, or nil
 
+	// Deprecated: Use Text, which has the same value.
+	Message string
+
 	fromBroker bool
 }
 
@@ -75,8 +79,8 @@ func (e *Error) Error() string {
 	if e.Op != "" {
 		text = e.Op + " " + strconv.Quote(e.Route) + ": " + text
 	}
-	if e.Text != "" {
-		text += ": " + e.Text
+	if message := cmp.Or(e.Text, e.Message); message != "" {
+		text += ": " + message
 	}
 	return text
 }
@@ -170,7 +174,9 @@ func (e *SubscriptionLost) meaning() *Error { return local(sdk.CodeSubLost, "", 
 // local makes an error of a condition that the SDK finds by itself.
 func local(code Code, message string, cause error) *Error {
 	c := sdk.Conditions[string(code)]
-	return &Error{Code: code, Retry: Retry(c.Retry), Outcome: Outcome(c.Outcome), Text: message, Err: cause}
+	return &Error{
+		Code: code, Retry: Retry(c.Retry), Outcome: Outcome(c.Outcome), Text: message, Message: message, Err: cause,
+	}
 }
 
 // invalid is config.invalid because of err.
@@ -206,7 +212,7 @@ func in(op, route string, err error) error {
 func refused(typ wire.MessageType, refusal wire.Refusal) *Error {
 	e := &Error{
 		Number: uint32(refusal.Code), Retry: sdk.RetryNever, Outcome: sdk.OutcomeRejected, Text: refusal.Message,
-		fromBroker: true,
+		Message: refusal.Message, fromBroker: true,
 	}
 	info, known := refusal.Code.Info()
 	switch {

@@ -32,6 +32,9 @@ type Limits struct {
 	QueueBytes     int64         // of those requests
 	MaxFrame       int64         // bytes of a transport message that is received
 	StatusEvents   int           // changes of a status that are kept for each reader
+
+	// Deprecated: These fields are ignored, because the broker announces its heartbeat.
+	Settle, PingInterval, PingTimeout time.Duration
 }
 
 // options is what the options of Connect make.

@@ -39,6 +39,22 @@ func ParseSelector(text string) (Selector, error) {
 // String returns the text that was parsed. It is the identity of a subscription and never rewritten.
 func (s Selector) String() string { return s.parsed.Text() }
 
+// MarshalText implements encoding.TextMarshaler: a selector is stored as its text.
+func (s Selector) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
+
+// UnmarshalText implements encoding.TextUnmarshaler with ParseSelector. The empty string is the zero Selector.
+func (s *Selector) UnmarshalText(text []byte) error {
+	if len(text) == 0 {
+		*s = Selector{}
+		return nil
+	}
+	parsed, err := ParseSelector(string(text))
+	if err == nil {
+		*s = parsed
+	}
+	return err
+}
+
 // Matches reports whether a concrete route is one of those that the selector selects. A text that is no route of
 // its scheme is not.
 func (s Selector) Matches(text string) bool {

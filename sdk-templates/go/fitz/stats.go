@@ -1,8 +1,8 @@
 package fitz
 
-// ClientStats is what a client is at work on at one moment. Of a client that is closed all numbers are 0 but the last
-// three, which count since Connect. It is for watching and for tests that nothing is left behind; the numbers are read
-// one after the other.
+// ClientStats is what a client is at work on at one moment. Of a client that is closed all numbers are 0 but
+// Sessions, UnknownRecords and LateReplies, which count since Connect. It is for watching and for tests that nothing is
+// left behind; the numbers are read one after the other.
 type ClientStats struct {
 	Pending       int // requests that are sent and whose last reply has not arrived, the given-up ones included
 	GivenUp       int // those of them that were given up
@@ -15,6 +15,11 @@ type ClientStats struct {
 	Sessions       uint64 // opened
 	UnknownRecords uint64 // records that the client does not know and has ignored (W-05)
 	LateReplies    uint64 // replies of requests that were given up (W-58)
+
+	// Deprecated: Use Registrations. These count the subscriptions of the current session and the open observers.
+	Subscriptions, Observers int
+	// Deprecated: These fields are always 0.
+	Sockets, Timers int
 }
 
 // Stats returns what the client is at work on.
@@ -22,6 +27,9 @@ func (c *Client) Stats() ClientStats {
 	out := ClientStats{
 		Acquiring: int(c.lease.acquiring.Load()),
 		Sessions:  c.Status().Sessions, UnknownRecords: c.unknownRecords.Load(), LateReplies: c.lateReplies.Load(),
+	}
+	for range c.observers.Range {
+		out.Observers++
 	}
 	c.mu.Lock()
 	s := c.latest
@@ -39,6 +47,7 @@ func (c *Client) Stats() ClientStats {
 	for _, r := range s.registrations {
 		for _, w := range r.watchers {
 			if w.unread != nil {
+				out.Subscriptions++
 				out.Buffered += w.unread()
 			}
 		}

@@ -14,22 +14,22 @@ import (
 
 // SubscribeOptions says how to subscribe. Nil and zero fields mean the defaults.
 type SubscribeOptions struct {
-	// Buffer is how many items are kept for the reader, at most 65,536. One more ends a subscription to leases, and
-	// drops the oldest of any other.
+	// Buffer is how many items are kept for the reader, at most 65,536; a larger value is clamped. One more item ends a
+	// subscription to leases, and drops the oldest of any other.
 	Buffer int
 }
 
 // complete fills in the defaults.
 func (o *SubscribeOptions) complete() SubscribeOptions {
 	out := *cmp.Or(o, &SubscribeOptions{})
-	out.Buffer = cmp.Or(out.Buffer, sdk.DefaultSubscriptionBuffer)
+	out.Buffer = min(cmp.Or(out.Buffer, sdk.DefaultSubscriptionBuffer), 1<<16)
 	return out
 }
 
 // check returns the size of the buffer, or what is wrong with it or with the selector.
 func (o *SubscribeOptions) check(op *sdk.Operation, selector string) (int, error) {
 	buffer, err := o.complete().Buffer, op.Check(selector)
-	if buffer < 0 || buffer > 1<<16 {
+	if buffer < 0 {
 		err = errors.New("buffer: out of its range")
 	}
 	if err != nil {

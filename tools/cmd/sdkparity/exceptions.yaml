@@ -98,3 +98,18 @@
     typescript: [condition_code.*, refusal_code.*, meaning.*]
     python: [seconds]
     dotnet: [kv_key.*]
+
+- why: Go marshals a value as text through two methods.
+  only: {go: [selector.marshal_text, selector.unmarshal_text]}
+
+- why: Deprecated names of an earlier Go SDK.
+  only:
+    go: [
+      client_stats.observers, client_stats.sockets, client_stats.subscriptions, client_stats.timers,
+      connect_options.ping_interval, connect_options.ping_timeout, connect_options.service_name, connect_options.settle,
+      error.message, observe_options.coalesce, observe_options.list_timeout, observe_options.repair_limit,
+      observer_status.repairs, pager.close, selector.exact, selector.masks, selector.route, selector.select,
+      spec.ping_interval, spec.ping_timeout, spec.settle,
+      spec.failure_backoff.cap, spec.failure_backoff.factor, spec.failure_backoff.first,
+      spec.pass_backoff.cap, spec.pass_backoff.factor, spec.pass_backoff.first,
+    ]
