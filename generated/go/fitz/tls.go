@@ -7,7 +7,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"os"
 	"time"
 )
 
@@ -54,7 +53,7 @@ func (t tlsOptions) config(a address, wall func() time.Time) (*tls.Config, error
 		config.NextProtos = []string{"http/1.1"} // what a WebSocket begins with
 	}
 	if t.caFile != "" {
-		pem, err := os.ReadFile(t.caFile)
+		pem, err := readTextFile(t.caFile)
 		if err != nil {
 			return nil, fmt.Errorf("TLS: %w", err)
 		}
@@ -66,10 +65,23 @@ func (t tlsOptions) config(a address, wall func() time.Time) (*tls.Config, error
 	if t.certFile == "" {
 		return config, nil
 	}
-	pair, err := tls.LoadX509KeyPair(t.certFile, t.keyFile)
+	pair, err := t.keyPair()
 	if err != nil {
 		return nil, fmt.Errorf("TLS: certificate %s with key %s: %w", t.certFile, t.keyFile, err)
 	}
 	config.Certificates = []tls.Certificate{pair}
 	return config, nil
+}
+
+// keyPair reads the client's certificate and key.
+func (t tlsOptions) keyPair() (tls.Certificate, error) {
+	cert, err := readTextFile(t.certFile)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	key, err := readTextFile(t.keyFile)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(cert, key)
 }
