@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,7 +23,7 @@ const Local = "local"
 
 // Read puts together what a source tree holds.
 func Read(tree *kit.Tree) (Input, error) {
-	files := os.DirFS(tree.Root)
+	files := kit.Files(tree.Root)
 	in := Input{HasTest: tests(files)}
 	spec, list, err := load.FS(files, "spec/fitz.yaml")
 	if err != nil {

@@ -5,12 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path"
 	"slices"
 	"strings"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/fitzwire/fitz/internal/input"
 )
 
 // States of a known failure.
@@ -31,9 +32,12 @@ type Known struct {
 	Owner   string `yaml:"owner" json:"owner"`     // who mends it
 }
 
+// knownFileMax limits the size of a file of known failures.
+const knownFileMax = 16 << 20
+
 // LoadKnown reads a file of known failures: a list of entries. All keys of an entry are needed.
 func LoadKnown(name string) ([]Known, error) {
-	text, err := os.ReadFile(name)
+	text, err := input.ReadText(name, knownFileMax)
 	if err != nil {
 		return nil, err
 	}

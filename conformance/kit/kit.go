@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net"
 	"net/url"
 	"os"
@@ -21,6 +22,7 @@ import (
 	"github.com/fitzwire/fitz/conformance/oracle"
 	"github.com/fitzwire/fitz/conformance/scenario"
 	"github.com/fitzwire/fitz/conformance/vectors"
+	"github.com/fitzwire/fitz/internal/input"
 	"github.com/fitzwire/fitz/internal/languages"
 )
 
@@ -70,10 +72,16 @@ func (m Mistakes) Error() string {
 	return strings.Join(lines, "\n")
 }
 
+// fileMax limits the size of a file of the tree.
+const fileMax = 64 << 20
+
+// Files returns the text files below dir.
+func Files(dir string) fs.FS { return input.TextDir(dir, fileMax) }
+
 // Open reads a tree. Scenario files with mistakes are left out; Mistakes has them.
 func Open(root string) (*Tree, error) {
 	t := &Tree{Root: root}
-	specFiles := os.DirFS(filepath.Join(root, "spec"))
+	specFiles := Files(filepath.Join(root, "spec"))
 	var err error
 	if t.Spec, err = oracle.Load(specFiles); err != nil {
 		return nil, err
@@ -82,7 +90,7 @@ func Open(root string) (*Tree, error) {
 		return nil, err
 	}
 	folder := filepath.Join("conformance", "scenarios")
-	scenarios, mistakes, err := scenario.Load(os.DirFS(filepath.Join(root, folder)), t.Catalog)
+	scenarios, mistakes, err := scenario.Load(Files(filepath.Join(root, folder)), t.Catalog)
 	if err != nil {
 		return nil, err
 	}
@@ -90,14 +98,14 @@ func Open(root string) (*Tree, error) {
 		mistakes[i].Pos.File = filepath.Join(folder, mistakes[i].Pos.File)
 	}
 	t.Scenarios, t.Mistakes = scenarios, mistakes
-	t.Vectors, err = vectors.All(os.DirFS(filepath.Join(root, "generated", "vectors")))
+	t.Vectors, err = vectors.All(Files(filepath.Join(root, "generated", "vectors")))
 	return t, err
 }
 
 // Config is a configuration with everything that comes of the tree.
 func (t *Tree) Config() engine.Config {
 	return engine.Config{
-		Spec: t.Spec, SpecFiles: os.DirFS(filepath.Join(t.Root, "spec")), Scenarios: t.Scenarios, Vectors: t.Vectors,
+		Spec: t.Spec, SpecFiles: Files(filepath.Join(t.Root, "spec")), Scenarios: t.Scenarios, Vectors: t.Vectors,
 	}
 }
 

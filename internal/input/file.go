@@ -54,3 +54,33 @@ func ReadText(path string, limit int64) ([]byte, error) {
 	}
 	return text, nil
 }
+
+// ReadAllText returns the Text of r, which may have at most limit bytes.
+func ReadAllText(r io.Reader, limit int64) ([]byte, error) {
+	content, err := ReadAll(r, limit)
+	if err != nil {
+		return nil, err
+	}
+	return Text(content)
+}
+
+// TextDir is os.DirFS for a tree of text files: fs.ReadFile reads them as ReadText does.
+func TextDir(dir string, limit int64) fs.FS { return textDir{os.DirFS(dir), limit} }
+
+type textDir struct {
+	fs.FS
+	limit int64
+}
+
+func (d textDir) ReadFile(name string) ([]byte, error) {
+	file, err := d.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = file.Close() }() // only read
+	text, err := ReadAllText(file, d.limit)
+	if err != nil {
+		return nil, &fs.PathError{Op: "read", Path: name, Err: err}
+	}
+	return text, nil
+}

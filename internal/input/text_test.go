@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -79,6 +80,9 @@ func TestFileAboveItsLimitIsRejected(t *testing.T) {
 	}
 	if got, err := input.ReadText(path, 5); err != nil || string(got) != "12345" {
 		t.Errorf("at the limit: %q, %v", got, err)
+	}
+	if _, err := fs.ReadFile(input.TextDir(filepath.Dir(path), 4), "file"); !errors.As(err, new(*input.TooLargeError)) {
+		t.Errorf("in a tree: %v", err)
 	}
 	_, err := input.ReadText(path, 4)
 	if tooLarge := new(input.TooLargeError); !errors.As(err, &tooLarge) || err.Error() != "read "+path+": larger than 4 bytes" {

@@ -42,23 +42,28 @@ func Enum(text string, values ...string) (string, error) {
 	return "", fmt.Errorf("%q is not one of %s", text, strings.Join(values, ", "))
 }
 
-// Suggestion returns "; did you mean NAME?" for the known name nearest to a misspelt one, or "" if none is near.
+// Suggestion returns "; did you mean NAME?" for the Nearest name, or "" if there is none.
 func Suggestion(name string, known []string) string {
+	if nearest := Nearest(name, known); nearest != "" {
+		return "; did you mean " + nearest + "?"
+	}
+	return ""
+}
+
+// Nearest returns the known name that a misspelt one most likely means, or "" if none is near.
+func Nearest(name string, known []string) string {
 	const longest = 100 // beyond any known name; it bounds the cost of comparing
 	if len(name) > longest {
 		return ""
 	}
 	name = strings.ToLower(name)
-	nearest, least := "", len(name)/3+1
+	nearest, least := "", max(len(name)/3, 2)+1
 	for _, candidate := range known {
-		if d := distance(name, strings.ToLower(candidate)); d < least {
+		if d := distance(name, strings.ToLower(candidate)); d < least && d < len(name) {
 			nearest, least = candidate, d
 		}
 	}
-	if nearest == "" {
-		return ""
-	}
-	return "; did you mean " + nearest + "?"
+	return nearest
 }
 
 // distance is the Levenshtein distance in bytes.

@@ -23,6 +23,7 @@ import (
 	"github.com/fitzwire/fitz/conformance/report"
 	"github.com/fitzwire/fitz/conformance/scenario"
 	"github.com/fitzwire/fitz/generated/go/wire"
+	"github.com/fitzwire/fitz/internal/input"
 	"github.com/fitzwire/fitz/internal/languages"
 	"github.com/fitzwire/fitz/internal/version"
 )
@@ -69,15 +70,15 @@ type runCommand struct {
 	TokenBroker   string        `help:"Addresses of the listeners that want a token, of a broker that runs: tcp://host:port,ws://host:port." placeholder:"ADDRESS"`
 	TokenSecret   string        `help:"Secret of HS256 by which the broker verifies tokens (default: the one of spec/broker.yaml)." placeholder:"TEXT" env:"FITZ_CONFORMANCE_TOKEN_SECRET"`
 	Seed          string        `help:"Seed of everything random (default: drawn, and printed)." placeholder:"N"`
-	Programs      string        `help:"Keep the programs that are built in this folder, so that the next run builds only what was changed." placeholder:"DIR"`
+	Programs      string        `help:"Keep the programs that are built in this folder, so that the next run builds only what was changed." placeholder:"DIR" type:"file"`
 	Slots         int           `help:"Cases at a time (default: two for each processor)." default:"0"`
 	NoVectors     bool          `help:"Leave the golden vectors out."`
-	Known         string        `help:"File of known failures (default: conformance/known-failures.yaml for the default driver and broker, none for others)." placeholder:"FILE"`
+	Known         string        `help:"File of known failures (default: conformance/known-failures.yaml for the default driver and broker, none for others)." placeholder:"FILE" type:"file"`
 	HelloTimeout  time.Duration `help:"Time from the start of a driver to its hello." default:"10s"`
 	AnswerTimeout time.Duration `help:"Time for answers that a driver owes at once." default:"2s"`
-	JSON          string        `help:"Write everything that was found out to this file; - is the output." placeholder:"FILE" name:"json"`
-	JUnit         string        `help:"Write the cases as JUnit XML to this file; - is the output." placeholder:"FILE" name:"junit"`
-	HTML          string        `help:"Write one page with every failure and its frames to this file; - is the output." placeholder:"FILE" name:"html"`
+	JSON          string        `help:"Write everything that was found out to this file; - is the output." placeholder:"FILE" type:"file" name:"json"`
+	JUnit         string        `help:"Write the cases as JUnit XML to this file; - is the output." placeholder:"FILE" type:"file" name:"junit"`
+	HTML          string        `help:"Write one page with every failure and its frames to this file; - is the output." placeholder:"FILE" type:"file" name:"html"`
 	Traces        bool          `help:"Keep the frames of cases that pass too."`
 	Quiet         bool          `help:"Print only what is no pass." short:"q"`
 
@@ -104,7 +105,7 @@ func main() {
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	var line commandLine
 	helped := false
-	parser, err := kong.New(&line, kong.Name("fitz-conformance"),
+	parser, err := kong.New(&line, kong.Name("fitz-conformance"), input.Flags(),
 		kong.Description("Judges brokers and clients of the protocol by the scenarios of the conformance suite. "+
 			"Exit codes: 0 all passed, 1 the tool failed, 2 wrong flags, 100 cases failed."),
 		kong.Writers(stdout, stderr), kong.Exit(func(int) { helped = true }))
@@ -201,7 +202,7 @@ func (r *runCommand) run(ctx context.Context, root string, stdout, stderr io.Wri
 	if err != nil {
 		return err
 	}
-	clauses, err := report.LoadClauses(os.DirFS(filepath.Join(tree.Root, "docs", "protocol")))
+	clauses, err := report.LoadClauses(kit.Files(filepath.Join(tree.Root, "docs", "protocol")))
 	if err != nil {
 		return err
 	}

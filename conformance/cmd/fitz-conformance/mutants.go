@@ -11,6 +11,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/fitzwire/fitz/conformance/kit"
 	"github.com/fitzwire/fitz/conformance/mutants"
 	"github.com/fitzwire/fitz/internal/change"
 	"github.com/fitzwire/fitz/internal/plainjson"
@@ -37,7 +38,7 @@ func (m *mutantsCommand) run(ctx context.Context, root string, stdout io.Writer)
 	if err != nil {
 		return err
 	}
-	seeded, err := mutants.Load(os.DirFS(tree.Root))
+	seeded, err := mutants.Load(kit.Files(tree.Root))
 	if err != nil {
 		return err
 	}
