@@ -1,7 +1,6 @@
 package broker
 
 import (
-	"bytes"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -13,6 +12,7 @@ import (
 	"github.com/fitzwire/fitz/broker/reload"
 	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/input"
 )
 
 // keys are what the broker proves itself and others with. All of it is read before the first address is bound.
@@ -109,6 +109,9 @@ func (b *Broker) guard(listener *transport.Listener, l config.Listener) {
 	listener.Mistaken = func(remote net.Addr) { log.Debug("a peer speaks TLS to a plain listener", "remote", remote) }
 }
 
+// adminTokenFileMax has room for the longest token in UTF-16, with white space around it.
+const adminTokenFileMax = 4 * config.AdminTokenMax
+
 // openAdminToken finds out what the admin interface asks for.
 func (b *Broker) openAdminToken() error {
 	c := b.config
@@ -119,12 +122,12 @@ func (b *Broker) openAdminToken() error {
 		return nil
 	}
 	source, err := reload.Open(b.reloading(reload.KindAdminToken), func(content [][]byte) (string, error) {
-		token := string(bytes.TrimRight(content[0], "\r\n"))
+		token := input.Clean(string(content[0]))
 		if err := config.CheckAdminToken(token); err != nil {
 			return "", fmt.Errorf("%s: %w", c.AdminTokenFile, err)
 		}
 		return token, nil
-	}, config.AdminTokenMax+2, c.AdminTokenFile)
+	}, adminTokenFileMax, c.AdminTokenFile)
 	if err != nil {
 		return placed(c.AdminTokenFrom, err)
 	}

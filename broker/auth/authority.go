@@ -1,7 +1,6 @@
 package auth
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -18,6 +17,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/metrics"
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/input"
 )
 
 // Config is the configuration of tokens. Keys are either one secret (HS256) or sets of public keys by issuer (RS256, ES256, EdDSA).
@@ -311,9 +311,12 @@ func (c Config) Grants(claims map[string]any, limits bounds.Limits) ([]Grant, er
 // openSecret reads the secret from its file.
 func (a *Authority) openSecret() error {
 	source, err := reload.Open(a.reloading(reload.KindHMACSecret), func(content [][]byte) ([]byte, error) {
-		secret := bytes.TrimRight(content[0], "\r\n") // editors leave a line break
+		secret, warning := input.Secret(content[0])
 		if len(secret) == 0 {
 			return nil, fmt.Errorf("%s holds no secret", a.config.HMACSecretFile)
+		}
+		if warning != "" {
+			a.log.Warn("the secret file has stray bytes", "file", a.config.HMACSecretFile, "detail", warning)
 		}
 		a.warnOfShortSecret(secret)
 		return secret, nil

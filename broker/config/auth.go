@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/auth"
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/input"
 )
 
 // Ways of authentication of a listener.
@@ -32,15 +34,15 @@ func (b *builder) defaultAuth() given {
 		return v
 	}
 	required, name := b.alias(aliasAuthRequired)
-	switch strings.ToLower(required) {
-	case "":
+	switch tokens, err := input.Bool(required); {
+	case required == "":
 		return v
-	case "true", "1":
+	case err != nil:
+		b.problem(name, "%v", err)
+	case tokens:
 		v = given{text: AuthToken, from: name}
-	case "false", "0":
-		v = given{text: AuthAnonymous, from: name}
 	default:
-		b.problem(name, "%q is not true or false", required)
+		v = given{text: AuthAnonymous, from: name}
 	}
 	b.config.values[s.Name] = v.text
 	return v
@@ -62,6 +64,9 @@ func (b *builder) tokens() {
 		PermissionsClaim:  b.setting(settings.SettingPermissionsClaim).text,
 		RoleClaim:         b.setting(settings.SettingRoleClaim).text,
 		ScopePrefixes:     b.setting(settings.SettingScopePrefixes).list,
+	}
+	if warning := input.SecretWarning(c.HMACSecret); warning != "" {
+		b.warn(b.config.secrets[settings.SettingHmacSecret.Name], "%s", warning)
 	}
 	c.FamilyMap = b.familyMap(c.Families)
 	b.onlyOne(settings.SettingHmacSecret, settings.SettingHmacSecretFile, settings.SettingJwks)
@@ -98,7 +103,11 @@ func (b *builder) keySets() map[string]string {
 			b.problem(p.from, "%s: an issuer without a file or URL", s.Name)
 			continue
 		}
-		sets[p.name] = p.value
+		if strings.Contains(p.value, "://") {
+			sets[p.name] = input.Clean(p.value)
+		} else {
+			sets[p.name] = b.path(s.Name, given{text: p.value, from: p.from})
+		}
 	}
 	return sets
 }
@@ -106,7 +115,7 @@ func (b *builder) keySets() map[string]string {
 // families is the number of families. One that is wrong counts as the largest, so that nothing is judged by a number that was not given.
 func (b *builder) families() uint32 {
 	v := b.setting(settings.SettingFamilies)
-	n, err := decimal(v.text)
+	n, err := input.Number(v.text)
 	most := b.config.Limits.FamiliesMax
 	switch {
 	case b.missing(settings.SettingFamilies):
@@ -131,7 +140,7 @@ func (b *builder) familyMap(families uint32) map[string]uint32 {
 	s := settings.SettingFamilyMap
 	numbers := map[string]uint32{}
 	for _, p := range b.pairsOf(s) {
-		n, err := decimal(p.value)
+		n, err := input.Number(p.value)
 		switch {
 		case err != nil:
 			b.problem(p.from, "%s: the family of %q: %v", s.Name, p.name, err)
@@ -172,6 +181,7 @@ func (b *builder) checkTokens() {
 // adminToken reads the token of the admin interface.
 func (b *builder) adminToken() {
 	v := b.secret(settings.SettingAdminToken)
+	v.text = cmp.Or(input.Clean(v.text), v.text) // a blank token is an error, not an absent one
 	file := b.setting(settings.SettingAdminTokenFile)
 	b.config.AdminToken, b.config.AdminTokenFile, b.config.AdminTokenFrom = v.text, file.text, v.from
 	if file.text != "" {

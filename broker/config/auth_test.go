@@ -52,7 +52,7 @@ func TestTokenAliases(t *testing.T) {
 	if address(c, "tcp") != "0.0.0.0:4191" || c.InsecureAnonymous {
 		t.Errorf("%+v", c.Listeners)
 	}
-	if len(c.Warnings) != 0 || c.AuthFrom != "FITZ_JWT_HMAC_SECRET" {
+	if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "white space (20)") || c.AuthFrom != "FITZ_JWT_HMAC_SECRET" {
 		t.Errorf("%q, keys of %s", c.Warnings, c.AuthFrom)
 	}
 	c = load(t, nil, map[string]string{"FITZ_AUTH_REQUIRED": "TRUE", "FITZ_JWT_JWKS_MAP": "https://a.example/=/keys/a.json,https://b.example/=https://b.example/keys?x=1",
@@ -154,7 +154,7 @@ func TestTokenMistakes(t *testing.T) {
 		{"family above the number", token, keyed("FITZ_FAMILY_MAP", "dev=2"), `FITZ_FAMILY_MAP: family_map: the family 2 of "dev" is not from 1 to families 1`},
 		{"family 0", file("families: 2\nfamily_map:\n  dev: 1\n  ops: 0\n"), nil, `:4: family_map: the family 0 of "ops" is not from 1 to families 2`},
 		{"family that is no number", nil, map[string]string{"FITZ_FAMILY_MAP": "dev=x"}, `FITZ_FAMILY_MAP: family_map: the family of "dev": "x" is not a whole number`},
-		{"family that is text", file("family_map: {dev: \"1\"}\n"), nil, ":1: the entry of family_map must be a whole number"},
+		{"family that is text", file("family_map: {dev: \"one\"}\n"), nil, ":1: the entry of family_map must be a whole number"},
 		{"family twice", []string{"--family", "dev=1", "--family", "dev=1"}, nil, `--family: family_map: "dev" is listed twice`},
 		{"family twice in the file", file("family_map:\n  dev: 1\n  dev: 1\n"), nil, ":3: dev is repeated, first in line 2"},
 		{"list of families", file("family_map: [dev]\n"), nil, ":1: family_map must be a mapping"},

@@ -31,12 +31,12 @@ type commands struct {
 }
 
 type checkCommand struct {
-	Dir string `arg:"" completes:"files" help:"The data directory."`
+	Dir string `arg:"" type:"file" completes:"files" help:"The data directory."`
 }
 
 type restoreCommand struct {
-	File string `arg:"" completes:"files" help:"The backup, or - for standard input."`
-	Dir  string `arg:"" completes:"files" help:"A directory that holds no data."`
+	File string `arg:"" type:"file" completes:"files" help:"The backup, or - for standard input."`
+	Dir  string `arg:"" type:"file" completes:"files" help:"A directory that holds no data."`
 }
 
 type completionCommand struct {
@@ -131,7 +131,7 @@ func fileParts() []cliref.Part {
 			keys.Items = append(keys.Items, settingItem(s))
 		}
 	}
-	limits := cliref.Part{Heading: "LIMITS", Text: "Keys below " + settings.SettingLimits.Name + ", each a whole number."}
+	limits := cliref.Part{Heading: "LIMITS", Text: "Keys below " + settings.SettingLimits.Name + ", each a whole number, a size such as 64MiB or a duration such as 5s."}
 	defaults := bounds.Default()
 	for _, b := range bounds.All {
 		if n, ok := defaults.Get(b.Name); ok && b.OperatorMayChange {

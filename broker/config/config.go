@@ -16,6 +16,7 @@ import (
 	"github.com/fitzwire/fitz/broker/stream"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/input"
 )
 
 // Transports of listeners.
@@ -114,10 +115,20 @@ func (p Problem) String() string {
 // Problems are all mistakes of a configuration. They are an error.
 type Problems []Problem
 
+// Limits of what Error shows, so that the wrong file given as a configuration does not flood the log.
+const (
+	problemsShown = 100
+	problemRunes  = 1000
+)
+
+// Error returns the first problems, one a line, and the number of the others.
 func (p Problems) Error() string {
-	lines := make([]string, len(p))
-	for i, problem := range p {
-		lines[i] = problem.String()
+	var lines []string
+	for _, problem := range p[:min(len(p), problemsShown)] {
+		lines = append(lines, fmt.Sprintf("%.*s", problemRunes, problem))
+	}
+	if len(p) > problemsShown {
+		lines = append(lines, fmt.Sprintf("and %d more", len(p)-problemsShown))
 	}
 	return strings.Join(lines, "\n")
 }
@@ -152,6 +163,7 @@ const fromDefault = "default"
 // lookup returns the value of a setting from the strongest source that has one.
 func (b *builder) lookup(s settings.Setting) (given, bool) {
 	v, ok := b.find(s.Type, s.Flag, s.Env, s.Aliases, s.Name)
+	v.text = spelled(s.Values, v.text)
 	if ok && v.pairs == nil && (s.Type == typeTextMap || s.Type == typeNumberMap) {
 		v.pairs = pairsIn(v.list, v.from, s.Type == typeNumberMap)
 	}
@@ -168,6 +180,9 @@ func (b *builder) find(typ, flag, env string, aliases []string, key string) (giv
 	}
 	for _, name := range append([]string{env}, aliases...) {
 		if v := b.env(name); v != "" {
+			if typ != typeSecret && typ != typePath { // their exact bytes may be in use
+				v = input.Clean(v)
+			}
 			return given{text: v, list: splitValue(typ, v), from: name}, true
 		}
 	}
@@ -243,6 +258,9 @@ func (b *builder) setting(s settings.Setting) given {
 	if !ok {
 		v = given{text: s.Default, list: splitList(s.Default), from: fromDefault}
 	}
+	if s.Type == typePath {
+		v.text = b.path(s.Name, v)
+	}
 	b.config.values[s.Name] = v.text
 	if s.Type == typeList {
 		b.config.values[s.Name] = quoted(v.list)
@@ -279,20 +297,19 @@ func (b *builder) enum(s settings.Setting) string {
 
 func (b *builder) boolean(s settings.Setting) bool {
 	v := b.setting(s)
-	switch v.text {
-	case "true", "1":
-		return true
-	case "false", "0":
-		return false
+	value, err := input.Bool(v.text)
+	if err != nil {
+		b.problem(v.from, "%s %v", s.Name, err)
 	}
-	b.problem(v.from, "%s %q is not true or false", s.Name, v.text)
-	return false
+	b.config.values[s.Name] = strconv.FormatBool(value)
+	return value
 }
 
 // build fills the configuration.
 func (b *builder) build() {
 	c := b.config
 	hello := b.hello(b.setting(settings.SettingHello))
+	c.values[settings.SettingHello.Name] = helloText(hello)
 	c.InsecureAnonymous = b.boolean(settings.SettingInsecureAnonymous)
 	c.AddressesFile = b.setting(settings.SettingAddressesFile).text
 	c.LogJSON = b.enum(settings.SettingLogFormat) == "json"
@@ -321,7 +338,7 @@ func (b *builder) build() {
 func (b *builder) origins() {
 	v := b.setting(settings.SettingWebsocketOrigins)
 	for _, text := range v.list {
-		origin, err := normalizeOrigin(text)
+		origin, err := normalizeOrigin(strings.TrimSuffix(text, "/")) // as an address bar shows it
 		if err != nil {
 			b.problem(v.from, "%s: %v", settings.SettingWebsocketOrigins.Name, err)
 			continue
@@ -361,7 +378,7 @@ func (b *builder) aliases() {
 func (b *builder) alias(sets string) (value, name string) {
 	for _, a := range settings.Aliases {
 		if a.Sets == sets {
-			return b.env(a.Name), a.Name
+			return input.Clean(b.env(a.Name)), a.Name
 		}
 	}
 	return "", ""
@@ -390,7 +407,8 @@ func (b *builder) defaultListener(l settings.Listener, standard Listener) {
 		v = b.withAliases(v, ok, portName)
 	}
 	b.config.values[l.Name] = v.text
-	if v.text == AddressOff {
+	if isOff(v.text) {
+		b.config.values[l.Name] = AddressOff
 		return
 	}
 	listener := standard
@@ -421,6 +439,8 @@ func (b *builder) withAliases(v given, inFile bool, portName string) given {
 // fileListener adds a listener of the file. standard has its defaults.
 func (b *builder) fileListener(l fileListener, standard Listener) {
 	where := l.from
+	l.Transport.text = spelled([]string{TransportTCP, TransportWebSocket, TransportAdmin}, l.Transport.text)
+	l.Auth.text = spelled(settings.SettingAuth.Values, l.Auth.text)
 	switch {
 	case l.Transport.text != TransportTCP && l.Transport.text != TransportWebSocket && l.Transport.text != TransportAdmin:
 		b.problem(orPlace(l.Transport.from, where), "transport %q is not tcp, websocket or admin", l.Transport.text)

@@ -218,16 +218,16 @@ http: "somewhere"
 unknown: 1
 log_level: loud
 log_level: info
-insecure_anonymous: "yes"
-websocket_origins: https://a.example
+insecure_anonymous: "maybe"
+websocket_origins: https://a.example, https://b.example
 limits:
   heartbeat_ms: 010
-  session_idle_ms: 1_000
+  session_idle_ms: 1,000
   no_such_limit: 5
   record_value_max: 5
   connections_max: 0
   connections_max: 1
-  frame_recv_max: "7"
+  frame_recv_max: [7]
 config: other.yaml
 listeners:
   - {transport: udp, address: "localhost:1"}
@@ -254,7 +254,7 @@ addresses_file:
 		":12: limit",
 		":13: limit",
 		":14: connections_max is repeated, first in line 13",
-		":15: frame_recv_max must be a whole number",
+		":15: frame_recv_max must be a number, a size or a duration",
 		":16: unknown key config",
 		`:18: transport "udp" is not tcp, websocket or admin`,
 		":19: listener without an address",

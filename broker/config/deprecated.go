@@ -1,7 +1,6 @@
 package config
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -23,16 +22,13 @@ var narrowedLimits = []string{
 // setLimit changes a limit. It warns about a removed limit and ignores it, and it warns about a value below a narrowed
 // range and uses the minimum.
 func (b *builder) setLimit(name string, value int64, from string) error {
-	warn := func(format string, args ...any) {
-		b.config.Warnings = append(b.config.Warnings, Problem{from, fmt.Sprintf(format, args...)}.String())
-	}
 	if slices.Contains(removedLimits, name) {
-		warn("limit %s is deprecated and has no effect", name)
+		b.warn(from, "limit %s is deprecated and has no effect", name)
 		return nil
 	}
 	for _, limit := range bounds.All {
 		if limit.Name == name && value > 0 && value < limit.Least && slices.Contains(narrowedLimits, name) {
-			warn("limit %s %d is below the minimum; using %d", name, value, limit.Least)
+			b.warn(from, "limit %s %d is below the minimum; using %d", name, value, limit.Least)
 			value = limit.Least
 		}
 	}

@@ -6,13 +6,14 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"slices"
+	"strconv"
 	"strings"
 
 	"gopkg.in/yaml.v3"
 
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/input"
 )
 
 // largestFile bounds what is read of a configuration file.
@@ -59,10 +60,14 @@ const (
 	typeTextMap   = "text_map"
 	typeNumberMap = "number_map"
 	typeSecret    = "secret"
+	typePath      = "path"
 )
 
 // tagText is what a text is to the YAML reader.
 const tagText = "!!str"
+
+// tagAny stands for a scalar of any type, whose value is checked later.
+const tagAny = ""
 
 // keyListeners is the list of further listeners.
 const keyListeners = "listeners"
@@ -73,7 +78,7 @@ func readFile(path string, problems *Problems) *file {
 	if path == "" {
 		return r.out
 	}
-	text, err := readAtMost(path, largestFile)
+	text, err := input.ReadText(path, largestFile)
 	if err != nil {
 		*problems = append(*problems, Problem{path, "cannot be read: " + reason(err)})
 		return r.out
@@ -84,30 +89,18 @@ func readFile(path string, problems *Problems) *file {
 	case err == io.EOF:
 		return r.out // nothing but comments
 	case err != nil:
-		*problems = append(*problems, yamlProblem(path, err))
+		*problems = append(*problems, syntaxProblem(path, text))
 		return r.out
 	}
 	r.root(document.Content[0])
 	switch err := decoder.Decode(&second); {
+	case err == nil && isEmpty(second.Content[0]) && decoder.Decode(new(yaml.Node)) == io.EOF: // a closing ---
 	case err == nil:
 		r.problem(&second, "a second document; the file must hold one")
 	case err != io.EOF:
-		*problems = append(*problems, yamlProblem(path, err))
+		*problems = append(*problems, syntaxProblem(path, text))
 	}
 	return r.out
-}
-
-func readAtMost(path string, most int64) ([]byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = f.Close() }() // only read from
-	text, err := io.ReadAll(io.LimitReader(f, most+1))
-	if err == nil && int64(len(text)) > most {
-		err = fmt.Errorf("larger than %d bytes", most)
-	}
-	return text, err
 }
 
 // reason is an error without the path that is printed beside it.
@@ -119,19 +112,23 @@ func reason(err error) string {
 	return err.Error()
 }
 
-// yamlProblem turns "yaml: line 3: text" into a place and a text.
-func yamlProblem(path string, err error) Problem {
-	text := strings.TrimPrefix(err.Error(), "yaml: ")
-	if strings.HasPrefix(text, "unknown anchor") {
-		text = "anchors and aliases are not supported: quote a text that begins with *" // it could be a secret
-	}
-	if rest, ok := strings.CutPrefix(text, "line "); ok {
-		if line, what, ok := strings.Cut(rest, ": "); ok {
-			return Problem{path + ":" + line, what}
-		}
-	}
-	return Problem{path, text}
+// syntaxProblem describes the first syntax error of a file that has one.
+func syntaxProblem(path string, text []byte) Problem {
+	line, cause := input.YAMLSyntax(text)
+	return Problem{fmt.Sprintf("%s:%d", path, line), cause}
 }
+
+// unknownKey reports a key that is not one of known. It is quoted if it has characters that are easy to miss.
+func (r *reader) unknownKey(at *yaml.Node, known ...string) {
+	key := at.Value
+	if quoted := strconv.Quote(key); quoted != `"`+key+`"` {
+		key = quoted
+	}
+	r.problem(at, "unknown key %s%s", key, input.Suggestion(at.Value, known))
+}
+
+// isEmpty reports whether n has no value, as when all lines below a key are commented out.
+func isEmpty(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.Tag == "!!null" }
 
 func (r *reader) place(n *yaml.Node) string { return fmt.Sprintf("%s:%d", r.path, n.Line) }
 
@@ -149,7 +146,7 @@ func (r *reader) mapping(n *yaml.Node, what string, f func(key string, at, value
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key, value := n.Content[i], n.Content[i+1]
 		switch {
-		case key.Kind != yaml.ScalarNode || key.Tag != "!!str":
+		case key.Kind != yaml.ScalarNode || key.Tag != tagText && key.Tag != "!!int": // a tenant may be named 1234
 			r.problem(key, "a key must be text")
 			continue
 		case seen[key.Value] != 0:
@@ -165,7 +162,7 @@ func (r *reader) mapping(n *yaml.Node, what string, f func(key string, at, value
 }
 
 func (r *reader) root(n *yaml.Node) {
-	if n.Kind == yaml.ScalarNode && n.Tag == "!!null" {
+	if isEmpty(n) {
 		return
 	}
 	r.mapping(n, "the file", func(key string, at, value *yaml.Node) {
@@ -176,12 +173,16 @@ func (r *reader) root(n *yaml.Node) {
 			return
 		}
 		if i := slices.IndexFunc(settings.Listeners, func(l settings.Listener) bool { return l.Name == key }); i >= 0 {
+			if value.Tag == "!!bool" && isOff(value.Value) {
+				r.out.values[key] = given{text: AddressOff, from: r.place(value)}
+				return
+			}
 			r.scalar(key, value, "!!str", "text such as "+settings.Listeners[i].Address)
 			return
 		}
 		i := slices.IndexFunc(settings.All, func(s settings.Setting) bool { return s.Name == key })
 		if i < 0 || key == settings.SettingConfig.Name {
-			r.problem(at, "unknown key %s", key)
+			r.unknownKey(at, rootKeys()...)
 			return
 		}
 		r.setting(settings.All[i], value)
@@ -189,10 +190,13 @@ func (r *reader) root(n *yaml.Node) {
 }
 
 func (r *reader) setting(s settings.Setting, n *yaml.Node) {
+	if isEmpty(n) && slices.Contains([]string{"limits", typeTextMap, typeNumberMap}, s.Type) {
+		return
+	}
 	switch s.Type {
 	case "limits":
 		r.mapping(n, s.Name, func(name string, _, value *yaml.Node) {
-			if v, ok := r.text(name, value, "!!int", "a whole number"); ok {
+			if v, ok := r.text(name, value, tagAny, "a number, a size or a duration"); ok {
 				r.out.limits = append(r.out.limits, fileLimit{name, v})
 			}
 		})
@@ -236,28 +240,51 @@ func (r *reader) pairs(key string, n *yaml.Node, tag, form string) {
 
 // word reads a value of an enumeration, which need not be quoted also when it looks like a number.
 func (r *reader) word(s settings.Setting, key string, n *yaml.Node) (given, bool) {
-	if n.Kind == yaml.ScalarNode && slices.Contains(s.Values, n.Value) {
-		return given{text: n.Value, from: r.place(n)}, true
+	if word := spelled(s.Values, n.Value); n.Kind == yaml.ScalarNode && slices.Contains(s.Values, word) {
+		return given{text: word, from: r.place(n)}, true
 	}
 	return r.text(key, n, tagText, "one of "+strings.Join(s.Values, ", "))
 }
 
 // text returns a scalar of that type.
 func (r *reader) text(key string, n *yaml.Node, tag, form string) (given, bool) {
-	if n.Kind != yaml.ScalarNode || n.Tag != tag || n.Value == "" {
+	if n.Kind != yaml.ScalarNode || !fits(n, tag) || n.Value == "" {
+		if form == "text" && n.Value != "" && !isEmpty(n) {
+			form += ": put it in quotes"
+		}
 		r.problem(n, "%s must be %s", key, form)
 		return given{}, false
 	}
 	return given{text: n.Value, from: r.place(n)}, true
 }
 
+// fits reports whether a scalar can be read as the type tag. Quotes around a number or a boolean do not matter.
+func fits(n *yaml.Node, tag string) bool {
+	var err error
+	switch {
+	case n.Tag == tag, tag == tagAny:
+	case tag == "!!int":
+		_, err = input.Number(n.Value)
+	case tag == "!!bool":
+		_, err = input.Bool(n.Value)
+	default:
+		return false
+	}
+	return err == nil
+}
+
+// list reads a list. A single item needs no brackets, unless it has a comma and so could be meant as several.
 func (r *reader) list(key string, n *yaml.Node) {
-	if n.Kind != yaml.SequenceNode {
-		r.problem(n, "%s must be a list", key)
+	items := n.Content
+	switch {
+	case n.Kind == yaml.ScalarNode && n.Tag == tagText && !strings.Contains(n.Value, ","):
+		items = []*yaml.Node{n}
+	case n.Kind != yaml.SequenceNode:
+		r.problem(n, "%s must be a list, such as [a, b]", key)
 		return
 	}
 	v := given{from: r.place(n)}
-	for _, item := range n.Content {
+	for _, item := range items {
 		if text, ok := r.text("an item of "+key, item, "!!str", "text"); ok {
 			v.list = append(v.list, text.text)
 		}
@@ -290,7 +317,7 @@ func (r *reader) listenerKey(l *fileListener, key string, at, value *yaml.Node) 
 		l.tls.from = r.place(at)
 		r.listenerTLS(&l.tls, value)
 	case target == nil:
-		r.problem(at, "unknown key %s", key)
+		r.unknownKey(at, "transport", "address", "auth", "hello", "tls")
 	default:
 		if v, ok := r.text(key, value, "!!str", "text"); ok {
 			*target = v
@@ -300,14 +327,14 @@ func (r *reader) listenerKey(l *fileListener, key string, at, value *yaml.Node) 
 
 // listenerTLS reads the key tls of a listener: off, or a mapping.
 func (r *reader) listenerTLS(t *fileTLS, n *yaml.Node) {
-	if n.Kind == yaml.ScalarNode && n.Value == tlsOff {
+	if n.Kind == yaml.ScalarNode && isOff(n.Value) {
 		t.off = true
 		return
 	}
 	r.mapping(n, "tls", func(key string, at, value *yaml.Node) {
 		part := t.parts.part(key)
 		if part == nil {
-			r.problem(at, "unknown key %s", key)
+			r.unknownKey(at, "cert", "key", "client_ca", "client_auth", "min_version")
 			return
 		}
 		var v given

@@ -11,52 +11,41 @@ import (
 	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/input"
 )
 
 func normalizeOrigin(text string) (string, error) { return transport.NormalizeOrigin(text) }
 
 // parseHello reads the setting `hello` (compat.md section 2).
 func parseHello(text string) (session.Hello, error) {
-	switch text {
-	case "immediate":
+	word := strings.ToLower(input.Clean(text))
+	switch {
+	case word == "immediate":
 		return session.Hello{Mode: session.HelloImmediate}, nil
-	case "off":
+	case isOff(word):
 		return session.Hello{Mode: session.HelloOff}, nil
 	}
-	number, isDelayed := strings.CutPrefix(text, "delayed(")
+	number, isDelayed := strings.CutPrefix(word, "delayed(")
 	number, closed := strings.CutSuffix(number, ")")
 	if !isDelayed || !closed {
 		return session.Hello{}, fmt.Errorf("hello %q is not immediate, delayed(ms) or off", text)
 	}
-	ms, err := decimal(number)
+	ms, err := input.DurationIn(number, time.Millisecond)
 	if err != nil || ms < settings.HelloDelayMinMs || ms > settings.HelloDelayMaxMs {
 		return session.Hello{}, fmt.Errorf("hello %q: the delay is not a number from %d to %d", text, settings.HelloDelayMinMs, settings.HelloDelayMaxMs)
 	}
 	return session.Hello{Mode: session.HelloDelayed, Delay: time.Duration(ms) * time.Millisecond}, nil
 }
 
-// decimal reads a number without sign, leading zeros or separators, so that 010 and 1_000 are mistakes and not other numbers.
-func decimal(text string) (int64, error) {
-	if len(text) > 1 && text[0] == '0' {
-		return 0, fmt.Errorf("%q has a leading zero", text)
-	}
-	for _, r := range text {
-		if r < '0' || r > '9' {
-			return 0, fmt.Errorf("%q is not a whole number", text)
-		}
-	}
-	n, err := strconv.ParseInt(text, 10, 64)
-	if err != nil {
-		return 0, fmt.Errorf("%q is not a whole number that fits", text)
-	}
-	return n, nil
-}
-
 // limits applies the bounds that the operator changes, weakest source first, and checks them against each other.
 func (b *builder) limits() {
 	set := map[string]string{} // name to place
 	apply := func(name, value, from string) {
-		n, err := decimal(value)
+		if err := unknownLimit(name); err != nil {
+			b.problem(from, "%v", err)
+			return
+		}
+		n, err := limitValue(name, value)
 		switch {
 		case err != nil:
 			err = fmt.Errorf("limit %s: %w", name, err)
@@ -81,13 +70,13 @@ func (b *builder) limits() {
 		apply(aliasLossWindow, value, from)
 	}
 	if value, from := b.alias(aliasIdleSeconds); value != "" {
-		if n, err := decimal(value); err == nil && n > 0 {
-			value += "000"
+		if n, err := input.Number(value); err == nil && n > 0 {
+			value = strconv.FormatInt(n, 10) + "000"
 		}
 		apply(aliasIdleSeconds, value, from)
 	}
 	s := settings.SettingLimits
-	b.pairs(splitList(b.env(s.Env)), s.Env, apply)
+	b.pairs(splitList(input.Clean(b.env(s.Env))), s.Env, apply)
 	b.pairs(splitList(strings.Join(b.flags.values[s.Flag], ",")), "--"+s.Flag, apply)
 	b.checkLimits(set)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/internal/cliref"
+	"github.com/fitzwire/fitz/internal/input"
 )
 
 // flags are the flags that were given, by name.
@@ -42,6 +43,7 @@ func Load(args []string, env func(name string) string, out io.Writer) (*Config, 
 	b := &builder{flags: given, env: env, config: &Config{Limits: bounds.Default(), values: map[string]string{}, secrets: map[string]string{}}}
 	b.file = &file{}
 	path, _ := b.lookup(settings.SettingConfig)
+	path.text = b.path(settings.SettingConfig.Name, path)
 	b.config.file = path.text
 	b.file = readFile(path.text, &b.problems)
 	b.build()
@@ -61,6 +63,7 @@ func parseFlags(args []string, out io.Writer) (*flags, error) {
 		kong.Writers(out, out),
 		kong.Exit(func(int) { helped = true }),
 		kong.Vars{"shells": cliref.Shells},
+		input.Flags(),
 	)
 	if err != nil {
 		return nil, err

@@ -47,8 +47,6 @@ func (c *Config) Print(w io.Writer) error {
 // printed returns a value as YAML; empty when there is none.
 func printed(s settings.Setting, value string) string {
 	switch s.Type {
-	case "bool":
-		return strconv.FormatBool(value == "true" || value == "1")
 	case typeList:
 		return "[" + value + "]"
 	case typeTextMap, typeNumberMap:
@@ -56,7 +54,7 @@ func printed(s settings.Setting, value string) string {
 			return ""
 		}
 		return "{" + value + "}"
-	case "number":
+	case "bool", "number":
 		return value
 	default:
 		if value == "" {

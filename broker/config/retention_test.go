@@ -37,7 +37,7 @@ func TestWrongStreamRetention(t *testing.T) {
 		"stream://** age=1h":                     "stream://** age",
 		"stream://a/b/**=age=1h":                 "shape",
 		"queue://**=age=1h":                      "scheme",
-		"stream://**=age=3d":                     `age "3d"`,
+		"stream://**=age=3y":                     `age "3y"`,
 		"stream://**=age=1h,bytes=5":             "stream_retention: bytes: ",
 		"stream://**=age=1h,stream://**=bytes=5": "listed twice",
 	} {

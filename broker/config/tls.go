@@ -100,7 +100,10 @@ func (b *builder) tls(p tlsParts, where, prefix string) *TLS {
 		b.problem(at, "TLS needs both %scert and %skey", prefix, prefix)
 		return nil
 	}
-	t := &TLS{CertFile: p.cert.text, KeyFile: p.key.text, ClientCAFile: p.clientCA.text, From: p.cert.from, ClientCAFrom: p.clientCA.from}
+	t := &TLS{
+		CertFile: b.path(prefix+"cert", p.cert), KeyFile: b.path(prefix+"key", p.key),
+		ClientCAFile: b.path(prefix+"client_ca", p.clientCA), From: p.cert.from, ClientCAFrom: p.clientCA.from,
+	}
 	t.ClientAuth = b.oneOf(settings.SettingTlsClientAuth, prefix+"client_auth", p.clientAuth)
 	t.MinVersion = b.oneOf(settings.SettingTlsMinVersion, prefix+"min_version", p.minVersion)
 	switch {

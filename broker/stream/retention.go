@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/route"
+	"github.com/fitzwire/fitz/internal/input"
 )
 
 // Rule is one entry of the setting stream_retention (S-34). A limit of 0 is none.
@@ -24,20 +26,24 @@ type Rule struct {
 	Bytes    uint64
 }
 
-// ParseRule reads a selector and what it keeps, such as "age=72h bytes=1000000".
+// ParseRule reads a selector and what it keeps, such as "age=7d bytes=1GB".
 func ParseRule(selector, keeps string) (rule Rule, err error) {
 	if rule.Selector, err = route.Stream.ParseSelector(selector); err != nil {
 		return rule, err
 	}
-	for word := range strings.FieldsSeq(keeps) {
-		switch name, value, _ := strings.Cut(word, "="); {
+	for _, word := range ruleWords(keeps) {
+		name, value, _ := strings.Cut(word, "=")
+		switch name = strings.ToLower(strings.TrimSpace(name)); {
 		case name == "age" && rule.Age == 0:
-			if rule.Age, err = time.ParseDuration(value); err != nil || rule.Age < time.Second {
-				return rule, fmt.Errorf("age %q is not a time from 1s on, such as 90m or 72h", value)
+			if rule.Age, err = input.Duration(value); err != nil {
+				return rule, fmt.Errorf("age %w", err)
+			}
+			if rule.Age < time.Second {
+				return rule, fmt.Errorf("age %q is not a time from 1s on, such as 90m or 7d", value)
 			}
 		case name == "bytes" && rule.Bytes == 0:
-			if rule.Bytes, err = strconv.ParseUint(value, 10, 63); err != nil || rule.Bytes == 0 {
-				return rule, fmt.Errorf("bytes %q is not a number from 1 on", value)
+			if rule.Bytes, err = ruleBytes(value); err != nil {
+				return rule, fmt.Errorf("bytes %w", err)
 			}
 		default:
 			return rule, fmt.Errorf("%q is not age=TIME or bytes=NUMBER, each at most once", word)
@@ -47,6 +53,27 @@ func ParseRule(selector, keeps string) (rule Rule, err error) {
 		return rule, errors.New("the rule needs age=TIME, bytes=NUMBER or both")
 	}
 	return rule, nil
+}
+
+// ruleName matches the start of a NAME=VALUE in a rule.
+var ruleName = regexp.MustCompile(`(?:^|[\s\p{Zs},]+)(\w+\s*=)`)
+
+// ruleWords splits a rule before each name, so that a value can have spaces, as in "age=7 days".
+func ruleWords(keeps string) []string {
+	lines := ruleName.ReplaceAllString(strings.TrimSpace(keeps), "\n$1")
+	return strings.FieldsFunc(lines, func(r rune) bool { return r == '\n' })
+}
+
+// ruleBytes reads a size of at least one byte. Leading zeros do not count.
+func ruleBytes(value string) (uint64, error) {
+	size, err := strconv.ParseInt(value, 10, 64)
+	if err != nil {
+		size, err = input.Size(value)
+	}
+	if err == nil && size < 1 {
+		err = fmt.Errorf("%q is not a number from 1 on", value)
+	}
+	return uint64(size), err
 }
 
 // String returns the rule as the setting has it.

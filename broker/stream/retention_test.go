@@ -18,18 +18,21 @@ import (
 
 func TestParseRule(t *testing.T) {
 	for keeps, want := range map[string]string{
-		"age=1s":              "stream://r/**=age=1s",
-		" bytes=1   age=90m ": "stream://r/**=age=1h30m0s bytes=1",
-		"age=2562047h":        "stream://r/**=age=2562047h0m0s",
-		"":                    "needs age",
-		"age=999ms":           "from 1s on",
-		"age=-1h":             "from 1s on",
-		"age=7d":              "such as 90m",
-		"age":                 "such as 90m",
-		"bytes=0":             "from 1 on",
-		"bytes=1GB":           "from 1 on",
-		"age=1h age=2h":       "at most once",
-		"count=5":             "is not age=TIME",
+		"age=1s":                      "stream://r/**=age=1s",
+		" bytes=1   age=90m ":         "stream://r/**=age=1h30m0s bytes=1",
+		"age=2562047h":                "stream://r/**=age=2562047h0m0s",
+		"":                            "needs age",
+		"age=999ms":                   "from 1s on",
+		"age=-1h":                     "from 1s on",
+		"age=7d":                      "stream://r/**=age=168h0m0s",
+		"Age = 7 days, bytes=1.5 KiB": "stream://r/**=age=168h0m0s bytes=1536",
+		"bytes=010":                   "stream://r/**=bytes=10",
+		"age":                         "not a duration",
+		"bytes=0":                     "from 1 on",
+		"bytes=1GB":                   "stream://r/**=bytes=1000000000",
+		"bytes=1G":                    "ambiguous",
+		"age=1h age=2h":               "at most once",
+		"count=5":                     "is not age=TIME",
 	} {
 		rule, err := stream.ParseRule("stream://r/**", keeps)
 		if err == nil && rule.String() != want || err != nil && !strings.Contains(err.Error(), want) {

@@ -10,12 +10,12 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
-	"os"
 	"slices"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/input"
 )
 
 // healthTimeout is how long the broker may take to answer. Container engines give up after 30 s by default.
@@ -96,12 +96,15 @@ func localAddress(c *config.Config, l config.Listener) (string, error) {
 	return net.JoinHostPort(host, port), nil
 }
 
+// addressesFileMax limits the size of the addresses file.
+const addressesFileMax = 1 << 20
+
 // boundAddress looks a listener up in the addresses file.
 func boundAddress(path, name string) (string, error) {
 	if path == "" {
 		return "", fmt.Errorf("its port is 0 and there is no --%s", settings.SettingAddressesFile.Flag)
 	}
-	text, err := os.ReadFile(path)
+	text, err := input.ReadText(path, addressesFileMax)
 	if err != nil {
 		return "", err
 	}

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -17,6 +18,7 @@ import (
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/disk"
 	"github.com/fitzwire/fitz/generated/go/wire"
+	"github.com/fitzwire/fitz/internal/envnames"
 	"github.com/fitzwire/fitz/internal/version"
 )
 
@@ -48,6 +50,12 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errors io.
 	stderr := newOutput(errors)
 	defer stderr.close()
 	c, action, err := config.Load(args, env, stdout)
+	unknown := unknownVariables(env)
+	if err != nil || action == config.Print { // there is no log then, and a misspelt name may be the cause
+		for _, warning := range unknown {
+			fmt.Fprintf(stderr, "%s: %s\n", p.Name, warning)
+		}
+	}
 	if err != nil {
 		p.Complain(stderr, err)
 		return ExitConfig
@@ -67,7 +75,7 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errors io.
 	}
 	log := logger(c, stderr)
 	stderr.report = func(lines int64) { log.Warn("lines dropped", "lines", lines) }
-	for _, warning := range c.Warnings {
+	for _, warning := range append(unknown, c.Warnings...) {
 		log.Warn(warning)
 	}
 	if action == config.CheckData || action == config.Serve && c.Storage == config.StorageLocal {
@@ -90,6 +98,16 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errors io.
 		return ExitFailed
 	}
 	return ExitDone
+}
+
+// unknownVariables returns warnings about the process's environment, as far as env shows it.
+func unknownVariables(env func(string) string) []string {
+	var environ []string
+	for _, entry := range os.Environ() {
+		name, _, _ := strings.Cut(entry, "=")
+		environ = append(environ, name+"="+env(name))
+	}
+	return envnames.Warnings(environ)
 }
 
 // Signals are those that end a broker program: SIGINT and SIGTERM, and SIGUSR1 where the system has it, which means that another broker

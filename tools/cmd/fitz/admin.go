@@ -1,18 +1,17 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
-	"os"
 	"strings"
 
 	"github.com/alecthomas/kong"
@@ -20,13 +19,14 @@ import (
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/input"
 	"github.com/fitzwire/fitz/tools/internal/display"
 )
 
 // admin is how a command reaches the admin interface.
 type admin struct {
 	URL       string `name:"admin" env:"${env_admin_url}" placeholder:"URL" help:"Address of the admin interface, http:// or https:// (default ${default_admin_url})."`
-	TokenFile string `name:"admin-token-file" env:"${env_admin_token_file}" placeholder:"FILE" completes:"files" help:"File with the admin token. The token itself can be in the environment variable ${env_admin_token}."`
+	TokenFile string `name:"admin-token-file" env:"${env_admin_token_file}" placeholder:"FILE" type:"file" completes:"files" help:"File with the admin token. The token itself can be in the environment variable ${env_admin_token}."`
 }
 
 // familyAdmin is admin for a command that concerns one family.
@@ -50,7 +50,9 @@ const (
 	// answerBytesMax bounds an answer that is no listing and no backup. The state grows with the families and listeners of a broker.
 	answerBytesMax = 4 << 20
 	// adminTokenMax bounds the content of a token file.
-	adminTokenMax = 8 << 10
+	adminTokenMax = 16 << 10
+	// pemFileMax limits the size of a file with certificates or a key.
+	pemFileMax = 4 << 20
 )
 
 // needsToken ends the help of the commands whose paths always ask for the token.
@@ -83,11 +85,11 @@ type asker struct {
 }
 
 func (c *admin) asker(a *app) (*asker, error) {
-	if c.URL == "" && a.url != fitz.DefaultURL { // the default may be that of another broker, with the same routes
+	if input.Clean(c.URL) == "" && a.url != fitz.DefaultURL { // the default may be that of another broker, with the same routes
 		return nil, usage("this command uses the admin interface, whose address does not follow from --url or %s: give --admin or set %s",
 			fitz.EnvURL, fitz.EnvAdminURL)
 	}
-	address, err := url.Parse(cmp.Or(c.URL, defaultAdminURL)) // an empty variable counts as not set
+	address, err := url.Parse(a.security.adminURL(c.URL))
 	if err != nil || address.Host == "" || address.Scheme != "http" && address.Scheme != "https" {
 		return nil, usage("--admin: %s is no address such as %s", display.Text(c.URL), defaultAdminURL)
 	}
@@ -119,19 +121,12 @@ func (c *admin) asker(a *app) (*asker, error) {
 // token is the admin token, empty without one.
 func (c *admin) token(a *app) (string, error) {
 	if c.TokenFile == "" {
-		return a.variable(settings.SettingAdminToken.Env), nil
+		return input.Clean(a.variable(settings.SettingAdminToken.Env)), nil
 	}
-	file, err := os.Open(c.TokenFile)
-	if err != nil {
-		return "", usage("--admin-token-file: %w", err)
-	}
-	defer func() { _ = file.Close() }() // it was only read
-	content, err := io.ReadAll(io.LimitReader(file, adminTokenMax+1))
-	switch token := strings.TrimRight(string(content), "\r\n"); {
+	content, err := input.ReadText(c.TokenFile, adminTokenMax)
+	switch token := input.Clean(string(content)); {
 	case err != nil:
 		return "", usage("--admin-token-file: %w", err)
-	case len(content) > adminTokenMax:
-		return "", usage("--admin-token-file: %s is larger than %d bytes", display.Text(c.TokenFile), adminTokenMax)
 	case token == "" || strings.ContainsAny(token, "\r\n\x00 "):
 		return "", usage("--admin-token-file: %s does not hold one token", display.Text(c.TokenFile))
 	default:
@@ -143,7 +138,7 @@ func (c *admin) token(a *app) (string, error) {
 func (s *security) adminTLS() (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: s.ServerName}
 	if s.CAFile != "" {
-		pem, err := os.ReadFile(s.CAFile)
+		pem, err := input.ReadText(s.CAFile, pemFileMax)
 		if err != nil {
 			return nil, usage("--ca-file: %w", err)
 		}
@@ -156,7 +151,15 @@ func (s *security) adminTLS() (*tls.Config, error) {
 		return nil, usage("--client-cert and --client-key belong together")
 	}
 	if s.ClientCert != "" {
-		pair, err := tls.LoadX509KeyPair(s.ClientCert, s.ClientKey)
+		cert, err := input.ReadText(s.ClientCert, pemFileMax)
+		if err != nil {
+			return nil, usage("--client-cert: %w", err)
+		}
+		key, err := input.ReadText(s.ClientKey, pemFileMax)
+		if err != nil {
+			return nil, usage("--client-key: %w", err)
+		}
+		pair, err := tls.X509KeyPair(cert, key)
 		if err != nil {
 			return nil, usage("--client-cert: %w", err)
 		}
@@ -207,6 +210,8 @@ func (b answerBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
+var errRequestTooLarge = errors.New("the request exceeds the broker's limit http_header_bytes_max")
+
 // refusedRequest is the error for an answer that is no success.
 func refusedRequest(response *http.Response) error {
 	err := fmt.Errorf("the admin interface answers %s", response.Status)
@@ -217,6 +222,8 @@ func refusedRequest(response *http.Response) error {
 	switch response.StatusCode {
 	case http.StatusBadRequest:
 		return &failure{code: exitUsage, err: err}
+	case http.StatusRequestHeaderFieldsTooLarge:
+		return &failure{code: exitUsage, err: fmt.Errorf("%w: %w", err, errRequestTooLarge)}
 	case http.StatusUnauthorized:
 		return &failure{code: exitUnavailable, err: fmt.Errorf("%w (%s)", err, tokenRemedy)}
 	case http.StatusServiceUnavailable:

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -19,6 +18,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/cliref"
+	"github.com/fitzwire/fitz/internal/envnames"
+	"github.com/fitzwire/fitz/internal/input"
 	"github.com/fitzwire/fitz/internal/plainjson"
 	"github.com/fitzwire/fitz/internal/version"
 	"github.com/fitzwire/fitz/tools/internal/display"
@@ -176,7 +177,7 @@ func usage(format string, args ...any) error {
 // newParser returns the parser that fills a grammar.
 func newParser(g *grammar, options ...kong.Option) (*kong.Kong, error) {
 	return kong.New(g, append(options,
-		kong.Name("fitz"), kong.Description(description),
+		kong.Name("fitz"), kong.Description(description), input.Flags(),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: 120}),
 		kong.Vars{"shells": cliref.Shells, "env_url": fitz.EnvURL, "default_url": fitz.DefaultURL, "longest_turn": fitz.DefaultAcquireWait.String(),
 			"concurrency": strconv.Itoa(fitz.DefaultRPCConcurrency), "queue_concurrency": strconv.Itoa(fitz.DefaultQueueConcurrency),
@@ -203,7 +204,11 @@ func run(ctx context.Context, s stdio) int {
 		return a.report(usage("%w (see fitz --help)", err))
 	}
 	g.Security.note(parsed.Path)
-	a.url, a.json, a.security = cmp.Or(g.URL, fitz.DefaultURL), g.JSON, g.Security // an empty variable counts as not set
+	a.url, a.json, a.security = g.Security.brokerURL(g.URL), g.JSON, g.Security
+	a.security.ServerName = input.Clean(a.security.ServerName)
+	for _, warning := range envnames.Warnings(s.environ) {
+		a.note("%s", warning)
+	}
 	if a.json && a.security.given["raw"] {
 		return a.report(usage("--raw and --json exclude each other"))
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 type backupCmd struct {
-	File  string `arg:"" completes:"files" help:"File to write, or - for standard output."`
+	File  string `arg:"" type:"file" completes:"files" help:"File to write, or - for standard output."`
 	Admin admin  `embed:""`
 }
 

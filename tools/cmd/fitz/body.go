@@ -12,6 +12,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"github.com/fitzwire/fitz/internal/input"
 	"github.com/fitzwire/fitz/tools/internal/display"
 )
 
@@ -73,6 +74,11 @@ func (a *app) body(what string, argument bytesArg, e encoding, most int) ([]byte
 	text, err := io.ReadAll(io.LimitReader(a.stdin, textMax+1))
 	if err != nil {
 		return nil, err
+	}
+	if e.used() && len(text) <= textMax { // digits are text; any other body keeps every byte
+		if text, err = input.Text(text); err != nil {
+			return nil, usage("%s: %w", what, err)
+		}
 	}
 	return e.decode(what, string(text), most)
 }

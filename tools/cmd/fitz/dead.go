@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"encoding/base64"
+	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -61,12 +61,36 @@ func (d *deadArgs) each(ctx context.Context, k *asker, take func(m adminapi.Dead
 	return found, err
 }
 
-// change changes the dead letters that are named, and returns their number.
-func (d *deadArgs) change(ctx context.Context, k *asker, path string) (uint64, error) {
+// idsPerRequest is how many ids of 20 digits fit the default http_header_bytes_max alongside the longest admin token.
+const idsPerRequest = 400
+
+// change changes the dead letters that are named, and returns their number. The ids are part of the URL, so many of
+// them take several requests, and smaller ones if the broker's limit is lower.
+func (d *deadArgs) change(ctx context.Context, k *asker, path string) (count uint64, err error) {
+	var ids []string
+	for _, id := range slices.Compact(slices.Sorted(slices.Values(d.IDs))) {
+		ids = append(ids, strconv.FormatUint(id, 10))
+	}
+	if len(ids) == 0 {
+		ids = []string{"all"}
+	}
 	query := d.In.query("route", d.Route)
-	query.Set("ids", cmp.Or(strings.Join(slices.Sorted(maps.Keys(d.ids())), ","), "all"))
-	changed, err := k.change(ctx, path, query)
-	return changed.Count, err
+	for size := idsPerRequest; len(ids) > 0; {
+		size = min(size, len(ids))
+		query.Set("ids", strings.Join(ids[:size], ","))
+		changed, err := k.change(ctx, path, query)
+		switch {
+		case errors.Is(err, errRequestTooLarge) && size > 1:
+			size /= 2
+		case err != nil && count > 0:
+			return count, fmt.Errorf("%w (after %s)", err, counted(count, "dead letter"))
+		case err != nil:
+			return 0, err
+		default:
+			count, ids = count+changed.Count, ids[size:]
+		}
+	}
+	return count, nil
 }
 
 func deadObject(m adminapi.DeadLetter) map[string]any {

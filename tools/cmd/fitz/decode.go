@@ -1,10 +1,10 @@
 package main
 
 import (
-	"io"
 	"strings"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/internal/input"
 	"github.com/fitzwire/fitz/tools/internal/decode"
 )
 
@@ -27,11 +27,11 @@ const inputMax = 8 * bounds.FrameRecvMax
 func (c *decodeCmd) Run(a *app) error {
 	text := strings.Join(c.Hex, " ")
 	if text == "-" {
-		input, err := io.ReadAll(io.LimitReader(a.stdin, inputMax))
+		digits, err := input.ReadAllText(a.stdin, inputMax)
 		if err != nil {
-			return err
+			return usage("standard input: %w", err)
 		}
-		text = string(input)
+		text = string(digits)
 	}
 	data, err := decode.Hex(text)
 	if err != nil {

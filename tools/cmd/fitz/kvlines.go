@@ -84,7 +84,7 @@ var budget = fmt.Sprintf("%d operations or %d MiB", bounds.KVTxMutationsMax, bou
 
 type kvApplyCmd struct {
 	Route    string   `arg:"" help:"kv://realm/area/resource"`
-	File     string   `arg:"" optional:"" default:"-" completes:"files" help:"File with the operations, or - for standard input."`
+	File     string   `arg:"" optional:"" default:"-" type:"file" completes:"files" help:"File with the operations, or - for standard input."`
 	Encoding encoding `embed:""`
 }
 
@@ -106,14 +106,14 @@ func (c *kvApplyCmd) Run(a *app) error {
 	if err := checkRoute(&route.KV, c.Route); err != nil {
 		return err
 	}
-	input, err := a.input(c.File)
+	source, err := a.input(c.File)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = input.Close() }() // it was only read
+	defer func() { _ = source.Close() }() // it was only read
 	return a.change(func(ctx context.Context, client *fitz.Client) error {
 		var b batch
-		err := readLines(ctx, input, c.parse, func(operations []operation) error {
+		err := readLines(ctx, source, documentLines, c.parse, func(operations []operation) error {
 			for _, o := range operations {
 				if !b.add(o) {
 					return usage("line %d: a transaction holds at most %s", o.line, budget)
@@ -139,10 +139,10 @@ func (c *kvApplyCmd) parse(number int, text string) (o operation, err error) {
 	if err != nil || len(words) == 0 {
 		return o, err
 	}
-	o = operation{line: number, name: words[0]}
+	o = operation{line: number, name: strings.ToLower(words[0])}
 	wanted, known := operands[o.name]
 	if !known {
-		return o, fmt.Errorf("%.40q is none of put, insert, del and del-range", o.name)
+		return o, fmt.Errorf("%.40q is none of put, insert, del and del-range", words[0])
 	}
 	if len(words) != 1+len(wanted) {
 		return o, fmt.Errorf("%s takes %s; a word with spaces needs double quotes", o.name, strings.Join(wanted, " and "))
@@ -204,7 +204,7 @@ func (c *kvExportCmd) Run(a *app) error {
 
 type kvImportCmd struct {
 	Route string `arg:"" help:"kv://realm/area/resource"`
-	File  string `arg:"" optional:"" default:"-" completes:"files" help:"What export has printed, or - for standard input."`
+	File  string `arg:"" optional:"" default:"-" type:"file" completes:"files" help:"What export has printed, or - for standard input."`
 }
 
 // Help is the long help text.
@@ -220,11 +220,11 @@ func (c *kvImportCmd) Run(a *app) error {
 	if err := checkRoute(&route.KV, c.Route); err != nil {
 		return err
 	}
-	input, err := a.input(c.File)
+	source, err := a.input(c.File)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = input.Close() }() // it was only read
+	defer func() { _ = source.Close() }() // it was only read
 	return a.change(func(ctx context.Context, client *fitz.Client) error {
 		var b batch
 		several := false
@@ -237,7 +237,7 @@ func (c *kvImportCmd) Run(a *app) error {
 			}
 			return a.done(map[string]any{"route": c.Route, "count": len(b.operations)})
 		}
-		err := readLines(ctx, input, c.parse, func(operations []operation) error {
+		err := readLines(ctx, source, documentLines, c.parse, func(operations []operation) error {
 			for _, o := range operations {
 				for !b.add(o) {
 					several = true
@@ -269,6 +269,9 @@ func (c *kvImportCmd) parse(number int, text string) (o operation, err error) {
 		ValueData *[]byte `json:"value_base64"`
 	}
 	if err := json.Unmarshal([]byte(text), &pair); err != nil {
+		if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) {
+			err = fmt.Errorf("byte %d: %w (each object must be on one line)", syntax.Offset, err)
+		}
 		return o, fmt.Errorf("%w: %w", errNoPair, err)
 	}
 	key, hasKey := either(pair.Key, pair.KeyData)

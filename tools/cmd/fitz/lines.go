@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -9,9 +10,11 @@ import (
 	"os"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/internal/input"
 )
 
 const (
@@ -38,9 +41,17 @@ func (a *app) input(name string) (io.ReadCloser, error) {
 	return file, nil
 }
 
+// A lineKind says which bytes of a line are data.
+type lineKind int
+
+const (
+	bodyLines     lineKind = iota // all of them but the line end
+	documentLines                 // not the marks that editors and shells add
+)
+
 // scanLines calls take for each line. One that a failure of the input has cut short is none.
-func scanLines(input io.Reader, take func(number int, text string) error) error {
-	lines := bufio.NewReaderSize(input, textMax)
+func scanLines(source io.Reader, kind lineKind, take func(number int, text string) error) error {
+	lines := bufio.NewReaderSize(input.NewReader(source), textMax)
 	for number := 1; ; number++ {
 		line, end := lines.ReadSlice('\n')
 		switch {
@@ -48,6 +59,8 @@ func scanLines(input io.Reader, take func(number int, text string) error) error 
 			return usage("line %d: longer than %d bytes", number, textMax)
 		case end == io.EOF && len(line) == 0:
 			return nil
+		case end == input.ErrUTF32, end == input.ErrUnmarkedUTF16, end == input.ErrBrokenUTF16:
+			return usage("line %d: %w; for binary data use base64", number, end)
 		case end != nil && end != io.EOF:
 			return end
 		}
@@ -55,8 +68,10 @@ func scanLines(input io.Reader, take func(number int, text string) error) error 
 		if whole {
 			text = strings.TrimSuffix(text, "\r")
 		}
-		if err := take(number, text); err != nil {
-			return usage("line %d: %w", number, err)
+		for i, text := range kind.split(text, number == 1, whole) {
+			if err := take(number+i, text); err != nil {
+				return usage("line %d: %w", number+i, err)
+			}
 		}
 		if !whole {
 			return nil // a terminal would be read again
@@ -64,16 +79,31 @@ func scanLines(input io.Reader, take func(number int, text string) error) error 
 	}
 }
 
+// split returns the lines in text, which is the first of its input or not, and has ended with LF or not.
+func (k lineKind) split(text string, first, whole bool) []string {
+	if k == bodyLines {
+		return []string{text}
+	}
+	text = strings.TrimPrefix(text, input.BOM) // of a file that was appended to another
+	switch {
+	case !whole && text == "\x1a": // cmd.exe's copy appends it
+		return nil
+	case !whole && first: // without any LF, CR is the line end
+		return strings.Split(text, "\r")
+	}
+	return []string{text}
+}
+
 // readLines parses lines and hands take those that have come, without waiting for more. It ends behind the last good line, or at once
 // with ctx: the goroutine that reads then ends with its read, which nothing can interrupt.
-func readLines[T any](ctx context.Context, input io.Reader, parse func(number int, text string) (T, error), take func([]T) error) error {
+func readLines[T any](ctx context.Context, source io.Reader, kind lineKind, parse func(number int, text string) (T, error), take func([]T) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	items := make(chan T, linesAhead)
 	var end error
 	go func() {
 		defer close(items)
-		end = scanLines(input, func(number int, text string) error {
+		end = scanLines(source, kind, func(number int, text string) error {
 			item, err := parse(number, text)
 			if err != nil {
 				return err
@@ -142,8 +172,15 @@ func (b *bodies) store(a *app, most int, begin func(*fitz.Client) lineStore) err
 func (a *app) storeLines(ctx context.Context, e encoding, most int, store lineStore) error {
 	s := &storing{app: a, store: store}
 	parse := func(_ int, text string) ([]byte, error) { return e.decode("body", text, most) }
-	err := readLines(ctx, a.stdin, parse, func(bodies [][]byte) error { return s.all(ctx, bodies) })
+	var last []byte
+	err := readLines(ctx, a.stdin, bodyLines, parse, func(bodies [][]byte) error {
+		last = bodies[len(bodies)-1]
+		return s.all(ctx, bodies)
+	})
 	if err == nil {
+		if s.stored == 1 && !e.used() && utf8.Valid(last) && bytes.Contains(bytes.TrimRight(last, "\r"), []byte("\r")) {
+			a.note("the input was stored as one body: a carriage return alone does not end a line")
+		}
 		return nil
 	}
 	progress := counted(s.stored, "line") + " stored"

@@ -7,15 +7,16 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/internal/input"
 )
 
 // security is how a command proves who it is and what it trusts.
 type security struct {
-	TokenFile  string `name:"token-file" env:"${env_token_file}" placeholder:"FILE" completes:"files" help:"File with the token that the broker asks for, read before every attempt to connect. The token itself can be in the environment variable ${env_token}; no flag takes it, because others on the machine see flags."`
-	CAFile     string `name:"ca-file" env:"${env_ca_file}" placeholder:"FILE" completes:"files" help:"Certificates in PEM that are trusted instead of those of the machine. Addresses with TLS are fitzs://, tls:// and wss://."`
+	TokenFile  string `name:"token-file" env:"${env_token_file}" placeholder:"FILE" type:"file" completes:"files" help:"File with the token that the broker asks for, read before every attempt to connect. The token itself can be in the environment variable ${env_token}; no flag takes it, because others on the machine see flags."`
+	CAFile     string `name:"ca-file" env:"${env_ca_file}" placeholder:"FILE" type:"file" completes:"files" help:"Certificates in PEM that are trusted instead of those of the machine. Addresses with TLS are fitzs://, tls:// and wss://."`
 	ServerName string `name:"server-name" env:"${env_server_name}" placeholder:"NAME" help:"Name that the certificate of the broker must have, instead of the host of the address."`
-	ClientCert string `name:"client-cert" env:"${env_client_cert}" placeholder:"FILE" completes:"files" help:"Certificate in PEM that is shown to the broker."`
-	ClientKey  string `name:"client-key" env:"${env_client_key}" placeholder:"FILE" completes:"files" help:"Key of the certificate in PEM."`
+	ClientCert string `name:"client-cert" env:"${env_client_cert}" placeholder:"FILE" type:"file" completes:"files" help:"Certificate in PEM that is shown to the broker."`
+	ClientKey  string `name:"client-key" env:"${env_client_key}" placeholder:"FILE" type:"file" completes:"files" help:"Key of the certificate in PEM."`
 
 	given map[string]bool // flags of the command line
 }
@@ -75,7 +76,7 @@ func (a *app) options() ([]fitz.Option, error) {
 
 // tokenOption is where the token comes from, nil without one.
 func (a *app) tokenOption() (fitz.Option, error) {
-	file, token := a.security.TokenFile, a.variable(fitz.EnvToken)
+	file, token := a.security.TokenFile, input.Clean(a.variable(fitz.EnvToken))
 	switch {
 	case file == "" && token == "":
 		return nil, nil

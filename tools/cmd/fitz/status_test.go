@@ -95,7 +95,7 @@ func TestStatusToken(t *testing.T) {
 		"large file":    {nil, []string{"--admin-token-file", fileWith(t, strings.Repeat("x", adminTokenMax+1))}, exitUsage, "larger"},
 		"missing file":  {inEnvironment, []string{"--admin-token-file", filepath.Join(t.TempDir(), "none")}, exitUsage, "no such file"},
 		"missing admin": {nil, []string{"--admin", "http://127.0.0.1:1"}, exitUnavailable, "cannot be reached"},
-		"no address":    {nil, []string{"--admin", "localhost:4192"}, exitUsage, "is no address"},
+		"no address":    {nil, []string{"--admin", "fitz://127.0.0.1:1"}, exitUsage, "is no address"},
 		"with a path":   {nil, []string{"--admin", at + "/v1"}, exitUsage, "only scheme, host and port"},
 		"with a user":   {nil, []string{"--admin", strings.Replace(at, "//", "//u:zq@", 1)}, exitUsage, "only scheme, host and port"},
 		"short watch":   {nil, []string{"--watch", "1ms"}, exitUsage, "less than"},

@@ -51,7 +51,7 @@ func TestLinesComeInBatches(t *testing.T) {
 	input, w := pipe(t)
 	parsed, sizes := make(chan int, 2*linesAhead), []int{}
 	_, _ = w.WriteString("first\n")
-	err := readLines(t.Context(), input, func(number int, _ string) (int, error) {
+	err := readLines(t.Context(), input, bodyLines, func(number int, _ string) (int, error) {
 		parsed <- number
 		return number, nil
 	}, func(batch []int) error {

@@ -1,12 +1,9 @@
 package main
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -18,6 +15,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/internal/devtoken"
+	"github.com/fitzwire/fitz/internal/input"
 	"github.com/fitzwire/fitz/tools/internal/display"
 )
 
@@ -28,7 +26,7 @@ var secretEnv = settings.SettingHmacSecret.Env
 const secretMax = 64 << 10
 
 type mintCmd struct {
-	SecretFile string        `name:"secret-file" placeholder:"PATH" help:"File that holds the secret; a line break at its end does not count. Without it the secret is that of the environment variable ${token_secret_env}."`
+	SecretFile string        `name:"secret-file" type:"file" placeholder:"PATH" help:"File that holds the secret; a line break at its end does not count. Without it the secret is that of the environment variable ${token_secret_env}."`
 	Family     string        `name:"family" required:"" placeholder:"NAME" help:"Value of the claim that the broker finds the family by."`
 	Permission []string      `name:"permission" required:"" sep:"none" placeholder:"PATTERN#ACCESS" help:"What the token permits; may be given several times. ACCESS is read, write or *; without #ACCESS it is *."`
 	Subject    string        `name:"subject" default:"${token_subject}" placeholder:"NAME" help:"Who the token is for."`
@@ -51,7 +49,7 @@ func (c *mintCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	if secret == nil {
+	if len(secret) == 0 {
 		return usage("no secret: give --secret-file or set %s", secretEnv)
 	}
 	token, err := devtoken.Mint(secret, devtoken.Claims{
@@ -88,38 +86,30 @@ func (c *mintCmd) check() error {
 	return nil
 }
 
-// secret returns the secret of a file, or of the environment when no file is named; nil when there is none.
+// secret returns the secret of a file, or of the environment when no file is named; empty when there is none.
 func (a *app) secret(path string) ([]byte, error) {
-	if path == "" {
-		for _, variable := range a.environ {
-			if value, found := strings.CutPrefix(variable, secretEnv+"="); found && value != "" {
-				return []byte(value), nil
-			}
+	secret, from := []byte(a.variable(secretEnv)), secretEnv
+	warning := input.SecretWarning(secret)
+	if path != "" {
+		content, err := input.ReadFile(path, secretMax)
+		if err != nil {
+			return nil, usage("--secret-file: %w", err)
 		}
-		return nil, nil
+		secret, warning = input.Secret(content)
+		from = path
+		if len(secret) == 0 {
+			return nil, usage("--secret-file: %s holds no secret", path)
+		}
 	}
-	file, err := os.Open(path)
-	if err != nil {
-		return nil, usage("--secret-file: %w", err)
+	if warning != "" {
+		a.note("%s: %s", from, warning)
 	}
-	defer func() { _ = file.Close() }() // only read
-	content, err := io.ReadAll(io.LimitReader(file, secretMax+1))
-	if err != nil {
-		return nil, usage("--secret-file: %w", err)
-	}
-	content = bytes.TrimRight(content, "\r\n")
-	switch {
-	case len(content) == 0:
-		return nil, usage("--secret-file: %s holds no secret", path)
-	case len(content) > secretMax:
-		return nil, usage("--secret-file: %s holds more than %d bytes", path, secretMax)
-	}
-	return content, nil
+	return secret, nil
 }
 
 type inspectCmd struct {
 	Token      string   `arg:"" optional:"" default:"-" help:"The token, or - to read it from standard input."`
-	SecretFile string   `name:"secret-file" placeholder:"PATH" help:"Verify the token with the secret in this file, as a broker does."`
+	SecretFile string   `name:"secret-file" type:"file" placeholder:"PATH" help:"Verify the token with the secret in this file, as a broker does."`
 	Issuer     []string `name:"issuer" placeholder:"NAME" help:"Issuers that the broker accepts; without one the issuer must be the empty text."`
 	Audience   []string `name:"audience" placeholder:"NAME" help:"Audiences that the broker accepts (default ${token_audiences})."`
 
@@ -195,14 +185,13 @@ func (c *inspectCmd) Run(a *app) error {
 // read returns the token of the argument or of standard input.
 func (c *inspectCmd) read(a *app) ([]byte, error) {
 	if c.Token != "-" {
-		return []byte(c.Token), nil
+		return []byte(input.Clean(c.Token)), nil
 	}
-	most := bounds.Default().TokenBytesMax
-	text, err := io.ReadAll(io.LimitReader(a.stdin, most+2)) // a line break may follow
+	text, err := input.ReadAllText(a.stdin, 4*bounds.Default().TokenBytesMax) // room for UTF-16 and white space
 	if err != nil {
-		return nil, err
+		return nil, usage("standard input: %w", err)
 	}
-	return bytes.TrimRight(text, "\r\n"), nil
+	return []byte(input.Clean(string(text))), nil
 }
 
 // config is that of a broker with the settings that were given.

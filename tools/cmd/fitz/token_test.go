@@ -110,7 +110,7 @@ func TestMintRefuses(t *testing.T) {
 		"an empty secret":          {[]string{"FITZ_JWT_HMAC_SECRET="}, valid, "no secret"},
 		"a missing file":           {nil, append(valid, "--secret-file", "missing/file"), "missing/file"},
 		"an empty file":            {nil, append(valid, "--secret-file", secretFile(t, "\n")), "holds no secret"},
-		"a file that is too large": {nil, append(valid, "--secret-file", secretFile(t, strings.Repeat("x", secretMax+1))), "more than"},
+		"a file that is too large": {nil, append(valid, "--secret-file", secretFile(t, strings.Repeat("x", secretMax+1))), "larger than"},
 		"no family":                {withSecret, []string{"mint", "--permission", "lease://**"}, "--family"},
 		"an empty family":          {withSecret, []string{"mint", "--family", "", "--permission", "lease://**"}, "--family"},
 		"no permission":            {withSecret, []string{"mint", "--family", "dev"}, "--permission"},

@@ -1,0 +1,90 @@
+package config
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/input"
+)
+
+// warn adds a warning about what was given at a place.
+func (b *builder) warn(where, format string, args ...any) {
+	b.config.Warnings = append(b.config.Warnings, Problem{where, fmt.Sprintf(format, args...)}.String())
+}
+
+// path returns the path that the value of the setting name means.
+func (b *builder) path(name string, v given) string {
+	path, warning, err := input.Path(v.text, b.env)
+	if err != nil {
+		b.problem(v.from, "%s: %v", name, err)
+		return v.text
+	}
+	if warning != "" {
+		b.warn(v.from, "%s: %s", name, warning)
+	}
+	return path
+}
+
+// spelled returns the value of an enumeration as the specification spells it, or text if it is none of them.
+func spelled(values []string, text string) string {
+	if value, err := input.Enum(text, values...); err == nil {
+		return value
+	}
+	if strings.EqualFold(text, "warning") && slices.Contains(values, "warn") {
+		return "warn"
+	}
+	return text
+}
+
+// isOff reports whether text switches something off.
+func isOff(text string) bool {
+	on, err := input.Bool(text)
+	return err == nil && !on && input.Clean(text) != "0" // which could be meant as a port
+}
+
+// limitValue reads the value of a limit in the limit's unit.
+func limitValue(name, text string) (int64, error) {
+	var unit string
+	if at := slices.IndexFunc(bounds.All, func(b bounds.Bound) bool { return b.Name == name }); at >= 0 {
+		unit = bounds.All[at].Unit
+	}
+	switch {
+	case strings.HasSuffix(name, "_ms"):
+		return input.DurationIn(text, time.Millisecond)
+	case unit == "s":
+		return input.DurationIn(text, time.Second)
+	case strings.Contains(name, "_bytes"), strings.HasPrefix(unit, "bytes"):
+		return input.Size(text)
+	}
+	return input.Number(text)
+}
+
+// unknownLimit returns an error that suggests the nearest name if there is no limit of that name.
+func unknownLimit(name string) error {
+	var names []string
+	for _, b := range bounds.All {
+		names = append(names, b.Name)
+	}
+	if slices.Contains(names, name) || slices.Contains(removedLimits, name) {
+		return nil
+	}
+	return fmt.Errorf("limit %q is unknown%s", name, input.Suggestion(name, names))
+}
+
+// rootKeys returns the keys at the top of the configuration file.
+func rootKeys() []string {
+	keys := []string{keyListeners}
+	for _, l := range settings.Listeners {
+		keys = append(keys, l.Name)
+	}
+	for _, s := range settings.All {
+		if s.Name != settings.SettingConfig.Name {
+			keys = append(keys, s.Name)
+		}
+	}
+	return keys
+}

@@ -1,0 +1,33 @@
+package main
+
+import (
+	"cmp"
+
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/internal/input"
+)
+
+// brokerURL completes the address of --url. Without a scheme it is TCP, or WebSocket if it has a path or that port.
+func (s *security) brokerURL(text string) string {
+	address := input.URL(text, func(port, path string) string {
+		if path != "" || port == sdk.WebSocketPort {
+			return s.withTLS("ws")
+		}
+		return s.withTLS(sdk.Scheme)
+	})
+	return cmp.Or(address, fitz.DefaultURL) // an empty variable counts as not set
+}
+
+// adminURL completes the address of --admin.
+func (s *security) adminURL(text string) string {
+	return cmp.Or(input.URL(text, func(_, _ string) string { return s.withTLS("http") }), defaultAdminURL)
+}
+
+// withTLS returns the TLS form of a scheme if any TLS flag is set, so that a token is not sent in clear text then.
+func (s *security) withTLS(scheme string) string {
+	if s.CAFile != "" || s.ServerName != "" || s.ClientCert != "" {
+		return scheme + "s"
+	}
+	return scheme
+}
