@@ -123,6 +123,8 @@ func TestSyntaxErrorsGiveTheirPlace(t *testing.T) {
 		{"a: 1\nb: \"open\nc: 1\n", 2, "end of stream"},
 		{"a:\n\tb: 1\nc: 1\n", 2, "tab"},
 		{"a: 1\n# caf\xe9 noir\nb: 1\n", 2, "not UTF-8"},
+		{"a:\u00a01\nb: 1\n", 1, "no-break space"},
+		{"a: 1\nb:\u00a01\nc: 1\n", 2, "no-break space"},
 		{"a: 1\nb: *hush\nc: 1\n", 2, "aliases"},
 		{"a: \"C:\\data\"\n", 1, "single quotes"},
 	} {

@@ -76,7 +76,7 @@ func WithTokenSource(source func(context.Context) (string, error)) Option {
 // that cannot be read, is empty, or is longer than token_bytes_max is a source that fails.
 func WithTokenFile(name string) Option {
 	return WithTokenSource(func(context.Context) (string, error) {
-		content, err := os.ReadFile(name)
+		content, err := readTextFile(name)
 		token := strings.TrimSpace(string(content))
 		if err == nil && (token == "" || len(token) > bounds.TokenBytesMax) {
 			err = fmt.Errorf("%s: not a token of 1 to %d bytes", name, bounds.TokenBytesMax)
