@@ -9,7 +9,7 @@ vars:
   BINARIES: ./broker/cmd/fitzd ./codegen/cmd/fitzgen ./tools/cmd/fitz ./tools/cmd/fitz-up ./sdk-templates/go/examples/shop ./conformance/cmd/fitz-conformance
   CONFORMANCE: .task/conformance/fitz-conformance run --programs .task/conformance
   # Packages whose tests run whole programs: built by the test, in real time, or once for each of many faults.
-  PROGRAMS: /(conformance|conformance/(brokerproc|cmd/fitz-conformance|engine|mutants)|codegen/(cmd/fitzgen|selftest)|go/examples/shop|tools/cmd/(fitz|fitz-up|fuzzall)|tools/internal/(fleet|realtime))$
+  PROGRAMS: /(conformance|conformance/(brokerproc|cmd/fitz-conformance|engine|mutants)|codegen/(cmd/fitzgen|selftest)|go/examples/shop|tools/cmd/(fitz|fitz-release|fitz-up|fuzzall)|tools/internal/(fleet|realtime))$
   # Packages that start no goroutine, so the race detector has nothing to find in their tests.
   SEQUENTIAL: /(runtime/(pattern|codec)|generated/go/wire|broker/(config|rpc|subscription))$
   # check:lint vets every package. The vet run that go test adds would analyse all dependencies again, once per build mode.

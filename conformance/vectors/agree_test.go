@@ -188,9 +188,16 @@ func TestGoPairs(t *testing.T) {
 		}
 	}
 	labels := map[oracle.Direction][]byte{oracle.Up: goLabel(t, wire.TypeCorrelate, &wire.Correlate{ID: 9}), oracle.Down: goLabel(t, wire.TypeCorrelated, &wire.Correlated{ID: 9})}
+	// The pairs grow with the square of the protocol. A short run takes every sixteenth, so that each kind still
+	// comes first and second many times.
+	stride := 1
+	if testing.Short() {
+		stride = 16
+	}
 	messages := 0
-	for _, first := range chosen {
-		for _, second := range chosen {
+	for i, first := range chosen {
+		for j := i % stride; j < len(chosen); j += stride {
+			second := chosen[j]
 			for _, dir := range []oracle.Direction{oracle.Up, oracle.Down} {
 				for _, before := range [][2][]byte{{nil, nil}, {labels[dir], nil}, {nil, labels[dir]}, {labels[dir], labels[dir]}} {
 					message := slices.Concat(before[0], first.Bytes, before[1], second.Bytes)
