@@ -183,7 +183,7 @@ func vectors(t testing.TB) map[string][][]byte {
 	return byID
 }
 
-// The vectors of wire.md section 12 that a session can show, sent and expected exactly as they are written.
+// The vectors of spec/fixtures/vectors.md that a session can show, sent and expected exactly as they are written.
 func TestWireVectors(t *testing.T) {
 	v := vectors(t)
 	each(t, func(t *testing.T, _ *broker.Broker, dial func() *rawclient.Client) {

@@ -19,11 +19,11 @@ type failure struct {
 	ingress bool
 }
 
-// durableForms returns the rows of errors.md section 5 for the requests of the durable domains: the form of each, and a malformed value.
+// durableForms returns the rows of spec/fixtures/error-forms.md for the requests of the durable domains: the form of each, and a malformed value.
 func durableForms(t *testing.T) (forms map[wire.MessageType]string, malformed []failure) {
 	forms = map[wire.MessageType]string{}
 	rows := reference.Rows(t, func(d *reference.Docs) ([]reference.Row, error) {
-		table, err := d.Table("errors.md", "5", "operations", "form", "code of a malformed value", "code of a bad route or pattern")
+		table, err := d.Table("fixtures/error-forms.md", "", "operations", "form", "code of a malformed value", "code of a bad route or pattern")
 		return table.Rows, err
 	})
 	for _, row := range rows {

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=schema/bounds.schema.json
-# Every bound of the protocol: docs/protocol/limits.md tells the same table to people.
+# Every limit of the protocol. generated/docs/limits.md is generated from this file.
 # Fields: unit and scope say what is counted, chosen_by whose value is compared, reaction and because what happens beyond it.
 bounds:
   record_value_max:

@@ -244,62 +244,6 @@ clauses:
   L-106: {proof: [{scenario: client/SCOPED-ENDS}]}
   L-107: {proof: [{scenario: client/HANDLE-RELEASE}, {scenario: client/HANDLE-REFUSED}]}
   L-102: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {scenario: client/HANDLE-WHOLE-SECONDS}]}
-  LV-01: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestLeaseVectors}]}
-  LV-02: {proof: [{test: codegen/golang/wiretest TestVectors}]}
-  LV-03: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestLeaseVectors}]}
-  LV-04: {proof: [{test: codegen/golang/wiretest TestVectors}]}
-  LV-05: {proof: [{test: codegen/golang/wiretest TestVectors}]}
-  LV-06: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestLeaseVectors}]}
-  LV-07: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestLeaseVectors}]}
-  LV-08: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestLeaseVectors}]}
-  LV-09: {proof: [{test: codegen/golang/wiretest TestVectors}]}
-  LV-10: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestLeaseVectors}]}
-  LV-11: {proof: [{test: codegen/golang/wiretest TestVectors}]}
-  LV-12: {proof: [{test: codegen/golang/wiretest TestVectors}]}
-  LV-13: {proof: [{test: codegen/golang/wiretest TestVectors}]}
-  LV-14: {proof: [{test: codegen/golang/wiretest TestVectors}]}
-  LV-15: {proof: [{test: codegen/golang/wiretest TestVectors}]}
-  LV-16: {proof: [{test: codegen/golang/wiretest TestVectors}]}
-  LV-17: {proof: [{test: codegen/golang/wiretest TestVectors}]}
-  LV-18: {proof: [{test: codegen/golang/wiretest TestVectors}]}
-  LV-19: {proof: [{test: codegen/golang/wiretest TestVectors}]}
-  AC-P01: {proof: [{test: broker/lease TestOneGrammar}, {test: sdk-templates/go/runtime/pattern TestCanonicalMasks}, {test: sdk-templates/go/runtime/pattern TestMatches}, {scenario: subscription/SUB-SELECTORS}]}
-  AC-P02: {proof: [{test: broker/lease TestOneGrammar}, {test: sdk-templates/go/runtime/pattern TestInvalidRoutes}, {test: broker/lease TestAcquireChecksBeforeTheDomain}, {scenario: lease/LEASE-ROUTES}]}
-  AC-P03: {proof: [{test: broker/lease TestOneGrammar}, {scenario: lease/LEASE-ROUTES}]}
-  AC-P04: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}, {test: sdk-templates/go/runtime/pattern TestEveryPatternOfDepth3}, {test: broker/auth TestClauseA37}]}
-  AC-P05: {proof: [{test: broker/lease TestIdentityOfALease}, {test: broker/lease TestRegistrationsEndWithTheSession}, {test: broker/lease TestCursorMisuseTable}, {test: broker TestFamiliesNeverMeet}]}
-  AC-P06: {proof: [{test: broker/lease TestListShapes}, {test: sdk-templates/go/runtime/pattern TestContainments}, {test: internal/doctest TestDisclosure}, {test: broker TestCrossRealmGrant}]}
-  AC-I01: {proof: [{test: broker/lease TestListPoint}, {test: broker/lease TestListShapes}, {scenario: listing/LIST-SELECTORS}]}
-  AC-I02: {proof: [{test: broker/lease TestNothingTreatsAnExpiredLeaseAsHeld}, {test: broker/lease TestListDeadlineFilterAndLateFields}, {test: broker/lease TestWaitersAreInvisible}, {scenario: listing/LIST-HELD}]}
-  AC-I03: {proof: [{test: broker/lease TestListOnlyHeld}, {scenario: listing/LIST-HELD}]}
-  AC-I04: {proof: [{test: broker/lease TestAcquireTable}, {test: broker/lease TestLogicalOwnerOnly}, {test: broker/session TestIncarnation}, {scenario: listing/LIST-ITEM}]}
-  AC-I05: {proof: [{test: broker TestRestartIsAnEmptyUniverse}, {test: broker TestSessionEndsWithEverything}, {test: broker/session TestIncarnation}, {scenario: lease/LEASE-INCARNATION}]}
-  AC-I06: {proof: [{test: broker/lease TestObservationChangesNothing}, {test: codegen/golang/wiretest TestVectors}, {scenario: listing/LIST-ITEM}]}
-  AC-I07: {proof: [{test: broker/lease TestPagingUnderChurn}, {test: broker/lease TestListShapes}, {test: broker/lease TestListEmptyPageWithNext}, {scenario: listing/LIST-SNAPSHOT}]}
-  AC-I08: {proof: [{test: broker/lease TestCursorForm}, {test: broker/lease TestCursorMisuseTable}, {test: broker/lease TestEveryPageIsAuthorized}, {scenario: listing/LC-05}]}
-  AC-I09: {proof: [{test: broker/lease TestStop}, {test: broker/lease TestMailboxBounds}, {scenario: listing/LIST-REFUSES}]}
-  AC-S01: {proof: [{test: broker/lease TestEveryCauseNotifies}, {test: broker/lease TestOverlappingRegistrations}, {scenario: lease/LEASE-NOTIFY}]}
-  AC-S02: {proof: [{test: broker/lease TestEveryCauseNotifies}, {test: broker/lease TestCloseSession}, {test: broker/lease TestUndeliverableGrantToWaiters}, {scenario: lease/LEASE-CLOSE}]}
-  AC-S03: {proof: [{test: broker/lease TestNoNotifyWithoutChange}, {test: broker/lease TestWaitersAreInvisible}, {scenario: lease/LEASE-NOTIFY-NONE}]}
-  AC-S04: {proof: [{test: broker/lease TestRenewReplacesTheDeadline}, {test: broker/lease TestListDeadlineFilterAndLateFields}, {scenario: lease/LEASE-RENEW}]}
-  AC-S05: {proof: [{test: broker/lease TestUnsubscribe}, {test: broker/lease TestOverlappingRegistrations}, {test: broker/lease TestRegistrationCaps}, {scenario: subscription/SUB-IDENTITY}]}
-  AC-S06: {proof: [{test: broker/lease TestRegistrationCaps}, {scenario: subscription/SUB-CAPS}]}
-  AC-S07: {proof: [{test: broker/lease TestUnsubscribe}, {test: broker/lease TestRegistrationsEndWithTheSession}, {scenario: subscription/SUB-UNSUBSCRIBE}]}
-  AC-S08: {proof: [{test: broker/subscription TestProbesDoNotGrowWithRegistrations}, {test: broker/lease TestProbesPerChange}, {test: broker/lease TestSlicedFanout}, {scenario: subscription/SUB-FANOUT}]}
-  AC-B01: {proof: [{test: sdk-templates/go/fitz TestObserverModel}, {scenario: observer/OBS-003}, {scenario: observer/OBS-004}, {scenario: observer/OBS-005}, {scenario: observer/OBS-006}]}
-  AC-B02: {proof: [{test: sdk-templates/go/fitz TestObserverModel}, {scenario: observer/OBS-002}, {scenario: observer/OBS-079}]}
-  AC-B03: {proof: [{test: internal/languages TestTable}, {test: internal/languages TestChoose}, {test: conformance TestConformance}]}
-  AC-B04: {proof: [{test: sdk-templates/go/fitz TestObserverModel}, {test: fitztest TestObserverSchedules}, {test: broker/lease TestObservationChangesNothing}]}
-  AC-B05: {proof: [{test: sdk-templates/go/fitz TestObserverModel}, {test: fitztest TestObserverSchedules}, {scenario: observer/OBS-040}, {scenario: observer/OBS-041}, {scenario: observer/OBS-042}]}
-  AC-B06: {proof: [{test: internal/doctest TestGuideNumbers}, {scenario: observer/OBS-031}, {scenario: observer/OBS-032}, {scenario: observer/OBS-053}]}
-  AC-B07: {proof: [{test: broker TestRestartIsAnEmptyUniverse}, {test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-TWO-BROKERS}]}
-  AC-B08: {proof: [{test: fitztest TestInventoryIsData}, {test: broker/lease TestObservationChangesNothing}, {test: broker/lease TestRenewReleaseQueryTable}, {scenario: lease/LEASE-OWNER}]}
-  AC-B09: {proof: [{test: broker TestRestartIsAnEmptyUniverse}, {scenario: lease/LEASE-RESTART}]}
-  AC-X01: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}, {test: broker/lease TestCursorMisuseTable}, {test: broker/lease TestLeaseAndWaiterBounds}]}
-  AC-X02: {proof: [{test: conformance TestConformance}]}
-  AC-X03: {proof: [{test: broker/lease TestListShapes}, {test: broker/lease TestListExaminedBound}, {test: broker/lease TestMillionLeasesAreListedUnderRenewals}, {test: broker/subscription TestProbesDoNotGrowWithRegistrations}]}
-  AC-X04: {proof: [{test: internal/languages TestTable}, {test: internal/languages TestChoose}, {test: conformance TestConformance}]}
-  AC-X05: {proof: [{test: internal/doctest TestLaws}, {test: internal/doctest TestImports}, {test: internal/doctest TestClientRequirements}, {test: internal/doctest TestGoBlocks}, {test: internal/doctest TestBrokerWithoutList}]}
   LI-01: {proof: [{test: broker/lease TestRevision}, {scenario: listing/LIVE-REVISION}]}
   LI-02: {proof: [{test: broker/lease TestRevision}, {scenario: listing/LIVE-RESTART}]}
   LI-03: {proof: [{test: broker/lease TestRevisionOfPages}, {scenario: listing/LIVE-PAGES}]}
@@ -367,64 +311,6 @@ clauses:
   OB-73: {proof: [{test: internal/doctest TestGuideNumbers}, {test: internal/doctest TestSharedText}]}
   OB-74: {proof: [{test: internal/doctest TestSharedText}, {test: codegen/golang TestSDKReadme}]}
   OB-75: {proof: [{test: internal/doctest TestSharedText}, {test: codegen/golang TestSDKReadme}]}
-  OBS-001: {proof: [{scenario: observer/OBS-001}]}
-  OBS-002: {proof: [{scenario: observer/OBS-002}]}
-  OBS-003: {proof: [{scenario: observer/OBS-003}]}
-  OBS-004: {proof: [{scenario: observer/OBS-004}]}
-  OBS-005: {proof: [{scenario: observer/OBS-005}]}
-  OBS-006: {proof: [{scenario: observer/OBS-006}]}
-  OBS-007: {proof: [{scenario: observer/OBS-007}]}
-  OBS-008: {proof: [{scenario: observer/OBS-008}]}
-  OBS-009: {proof: [{scenario: observer/OBS-009}]}
-  OBS-011: {proof: [{scenario: observer/OBS-011}]}
-  OBS-014: {proof: [{scenario: observer/OBS-014}]}
-  OBS-015: {proof: [{scenario: observer/OBS-015}]}
-  OBS-016: {proof: [{scenario: observer/OBS-016}]}
-  OBS-020: {proof: [{scenario: observer/OBS-020}]}
-  OBS-021: {proof: [{scenario: observer/OBS-021}]}
-  OBS-022: {proof: [{scenario: observer/OBS-022}]}
-  OBS-023: {proof: [{scenario: observer/OBS-023}]}
-  OBS-024: {proof: [{scenario: observer/OBS-024}]}
-  OBS-025: {proof: [{scenario: observer/OBS-025}]}
-  OBS-028: {proof: [{scenario: observer/OBS-028}]}
-  OBS-030: {proof: [{scenario: observer/OBS-030}]}
-  OBS-031: {proof: [{scenario: observer/OBS-031}]}
-  OBS-032: {proof: [{scenario: observer/OBS-032}]}
-  OBS-040: {proof: [{scenario: observer/OBS-040}]}
-  OBS-041: {proof: [{scenario: observer/OBS-041}]}
-  OBS-042: {proof: [{scenario: observer/OBS-042}]}
-  OBS-043: {proof: [{scenario: observer/OBS-043}]}
-  OBS-044: {proof: [{scenario: observer/OBS-044}]}
-  OBS-045: {proof: [{scenario: observer/OBS-045}]}
-  OBS-046: {proof: [{scenario: observer/OBS-046}]}
-  OBS-047: {proof: [{scenario: observer/OBS-047}]}
-  OBS-048: {proof: [{scenario: observer/OBS-048}]}
-  OBS-049: {proof: [{scenario: observer/OBS-049}]}
-  OBS-051: {proof: [{scenario: observer/OBS-051}]}
-  OBS-052: {proof: [{scenario: observer/OBS-052}]}
-  OBS-053: {proof: [{scenario: observer/OBS-053}]}
-  OBS-060: {proof: [{scenario: observer/OBS-060}]}
-  OBS-063: {proof: [{scenario: observer/OBS-063}]}
-  OBS-066: {proof: [{scenario: observer/OBS-066}]}
-  OBS-070: {proof: [{scenario: observer/OBS-070}]}
-  OBS-071: {proof: [{scenario: observer/OBS-071}]}
-  OBS-072: {proof: [{scenario: observer/OBS-072}]}
-  OBS-073: {proof: [{scenario: observer/OBS-073}]}
-  OBS-074: {proof: [{scenario: observer/OBS-074}]}
-  OBS-075: {proof: [{scenario: observer/OBS-075}]}
-  OBS-076: {proof: [{scenario: observer/OBS-076}]}
-  OBS-077: {proof: [{scenario: observer/OBS-077}]}
-  OBS-078: {proof: [{scenario: observer/OBS-078}]}
-  OBS-079: {proof: [{scenario: observer/OBS-079}]}
-  OBS-080: {proof: [{scenario: observer/OBS-080}, {scenario: auth/OBS-080-TOKEN}]}
-  OBS-081: {proof: [{scenario: observer/OBS-081}]}
-  OBS-082: {proof: [{scenario: observer/OBS-082}]}
-  OBS-090: {proof: [{scenario: observer/OBS-090}]}
-  OBS-091: {proof: [{scenario: auth/OBS-091}]}
-  OBS-092: {proof: [{scenario: auth/OBS-092}]}
-  OBS-093: {proof: [{scenario: observer/OBS-093}]}
-  OBS-094: {proof: [{scenario: observer/OBS-094}]}
-  OBS-095: {proof: [{scenario: observer/OBS-095}]}
   # queue.md
   Q-01: {proof: [{test: broker/queue TestIdsAndTokens}, {scenario: queue/QUEUE-ORDER}]}
   Q-02: {proof: [{test: broker/queue TestLargestBodyFitsEveryReply}, {scenario: queue/QUEUE-VALUES}]}
@@ -476,41 +362,6 @@ clauses:
   R-22: {proof: [{test: sdk-templates/go/runtime/pattern TestEveryPatternOfDepth3}, {test: sdk-templates/go/runtime/pattern TestFlexibleSelectors}, {scenario: listing/LIST-POINT}]}
   R-23: {proof: [{test: sdk-templates/go/runtime/pattern TestEveryPatternOfDepth3}, {test: sdk-templates/go/runtime/pattern TestFlexibleSelectors}]}
   R-24: {proof: [{test: sdk-templates/go/runtime/pattern TestEveryPatternOfDepth3}]}
-  C3-01: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-02: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-03: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-04: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-05: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-06: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-07: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-08: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-09: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-10: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-11: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-12: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-13: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-14: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-15: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-16: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-17: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-18: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-19: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-20: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-21: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-22: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-23: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-24: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-25: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-26: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-27: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-28: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-29: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-30: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-31: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-32: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-33: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-34: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
-  C3-35: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
   R-30: {proof: [{test: sdk-templates/go/runtime/pattern TestEveryPatternOfDepth3}, {test: sdk-templates/go/runtime/pattern TestEveryPatternOfDepth4}]}
   R-31: {proof: [{test: sdk-templates/go/runtime/pattern TestGrantsOfAnyDepth}]}
   R-32: {proof: [{test: sdk-templates/go/runtime/pattern TestFlexibleContainmentByEnumeration}, {test: sdk-templates/go/runtime/pattern TestContainmentSegmentsBound}, {test: sdk-templates/go/runtime/pattern TestContainmentStatesBound}]}
@@ -519,149 +370,6 @@ clauses:
   R-35: {proof: [{test: broker/subscription TestTrieAgreesWithMatches}, {test: broker/subscription TestMatchYieldsEachRegistrationOnceInOrder}, {test: broker/lease TestOverlappingRegistrations}]}
   R-36: {proof: [{test: broker/lease TestRegistrationsEndWithTheSession}]}
   R-40: {proof: [{test: sdk-templates/go/runtime/pattern TestTableTextsInEveryDomain}, {test: internal/reference TestGrammarsAgreeWithDepths}, {scenario: subscription/SUB-SELECTORS}]}
-  RV-01: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-02: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-03: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-04: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-05: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-06: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-07: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-08: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-09: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-10: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-11: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-12: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-13: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-14: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-15: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-16: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-17: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-18: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-19: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-20: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-21: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-22: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-23: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-24: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-25: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-26: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-27: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-28: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-29: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-30: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-31: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-32: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-33: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-34: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-35: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-36: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-37: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-38: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-39: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-40: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-41: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-42: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-43: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RV-44: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
-  RI-01: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-02: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-03: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-04: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-05: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-06: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-07: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-08: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-09: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-10: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-11: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-12: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-13: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-14: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-15: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-16: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-17: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-18: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-19: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-20: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-21: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-22: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-23: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-24: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-25: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-26: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-27: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-28: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-29: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-30: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-31: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-32: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-33: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-34: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-35: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-36: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-37: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-38: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-39: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-40: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-41: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-42: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-43: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-44: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RI-45: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
-  RC-01: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-02: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-03: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-04: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-05: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-06: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-07: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-08: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-09: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-10: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-11: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-12: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-13: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-14: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-15: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-16: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-17: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-18: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-19: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-20: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-21: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-22: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-23: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-24: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-25: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-26: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-27: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-28: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-29: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-30: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-31: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-32: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-33: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-34: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-35: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-36: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-37: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-38: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RC-39: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
-  RM-01: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
-  RM-02: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
-  RM-03: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
-  RM-04: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
-  RM-05: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
-  RM-06: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
-  RM-07: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}, {test: broker/subscription TestMatchYieldsEachRegistrationOnceInOrder}]}
-  RM-08: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
-  RM-09: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
-  RM-10: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
-  RM-11: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
-  RM-12: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
-  RM-13: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
-  RM-14: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
-  RM-15: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
   # rpc.md
   P-01: {proof: [{scenario: rpc/RPC-PLAIN}, {scenario: rpc/RPC-REFUSED}]}
   P-02: {proof: [{scenario: rpc/RPC-DENIED}, {scenario: rpc/RPC-PLAIN}, {scenario: rpc/RPC-REFUSED}]}
@@ -849,6 +557,283 @@ clauses:
   W-95: {proof: [{test: broker/lease TestUnsubscribe}, {test: broker/lease TestSlicedFanout}, {scenario: subscription/SUB-UNSUBSCRIBE}, {test: sdk-templates/go/package/tests TestSharedRegistrations}]}
   W-96: {proof: [{test: broker/lease TestProbesPerChange}, {test: broker/lease TestFanoutSliceBound}, {scenario: subscription/SUB-FANOUT}]}
   W-97: {proof: [{test: broker/lease TestSubscribeReplyComesFirst}, {test: broker/lease TestSlowConsumer}, {scenario: subscription/SUB-SESSION}]}
+  # fixtures/acceptance.md
+  AC-P01: {proof: [{test: broker/lease TestOneGrammar}, {test: sdk-templates/go/runtime/pattern TestCanonicalMasks}, {test: sdk-templates/go/runtime/pattern TestMatches}, {scenario: subscription/SUB-SELECTORS}]}
+  AC-P02: {proof: [{test: broker/lease TestOneGrammar}, {test: sdk-templates/go/runtime/pattern TestInvalidRoutes}, {test: broker/lease TestAcquireChecksBeforeTheDomain}, {scenario: lease/LEASE-ROUTES}]}
+  AC-P03: {proof: [{test: broker/lease TestOneGrammar}, {scenario: lease/LEASE-ROUTES}]}
+  AC-P04: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}, {test: sdk-templates/go/runtime/pattern TestEveryPatternOfDepth3}, {test: broker/auth TestClauseA37}]}
+  AC-P05: {proof: [{test: broker/lease TestIdentityOfALease}, {test: broker/lease TestRegistrationsEndWithTheSession}, {test: broker/lease TestCursorMisuseTable}, {test: broker TestFamiliesNeverMeet}]}
+  AC-P06: {proof: [{test: broker/lease TestListShapes}, {test: sdk-templates/go/runtime/pattern TestContainments}, {test: internal/doctest TestDisclosure}, {test: broker TestCrossRealmGrant}]}
+  AC-I01: {proof: [{test: broker/lease TestListPoint}, {test: broker/lease TestListShapes}, {scenario: listing/LIST-SELECTORS}]}
+  AC-I02: {proof: [{test: broker/lease TestNothingTreatsAnExpiredLeaseAsHeld}, {test: broker/lease TestListDeadlineFilterAndLateFields}, {test: broker/lease TestWaitersAreInvisible}, {scenario: listing/LIST-HELD}]}
+  AC-I03: {proof: [{test: broker/lease TestListOnlyHeld}, {scenario: listing/LIST-HELD}]}
+  AC-I04: {proof: [{test: broker/lease TestAcquireTable}, {test: broker/lease TestLogicalOwnerOnly}, {test: broker/session TestIncarnation}, {scenario: listing/LIST-ITEM}]}
+  AC-I05: {proof: [{test: broker TestRestartIsAnEmptyUniverse}, {test: broker TestSessionEndsWithEverything}, {test: broker/session TestIncarnation}, {scenario: lease/LEASE-INCARNATION}]}
+  AC-I06: {proof: [{test: broker/lease TestObservationChangesNothing}, {test: codegen/golang/wiretest TestVectors}, {scenario: listing/LIST-ITEM}]}
+  AC-I07: {proof: [{test: broker/lease TestPagingUnderChurn}, {test: broker/lease TestListShapes}, {test: broker/lease TestListEmptyPageWithNext}, {scenario: listing/LIST-SNAPSHOT}]}
+  AC-I08: {proof: [{test: broker/lease TestCursorForm}, {test: broker/lease TestCursorMisuseTable}, {test: broker/lease TestEveryPageIsAuthorized}, {scenario: listing/LC-05}]}
+  AC-I09: {proof: [{test: broker/lease TestStop}, {test: broker/lease TestMailboxBounds}, {scenario: listing/LIST-REFUSES}]}
+  AC-S01: {proof: [{test: broker/lease TestEveryCauseNotifies}, {test: broker/lease TestOverlappingRegistrations}, {scenario: lease/LEASE-NOTIFY}]}
+  AC-S02: {proof: [{test: broker/lease TestEveryCauseNotifies}, {test: broker/lease TestCloseSession}, {test: broker/lease TestUndeliverableGrantToWaiters}, {scenario: lease/LEASE-CLOSE}]}
+  AC-S03: {proof: [{test: broker/lease TestNoNotifyWithoutChange}, {test: broker/lease TestWaitersAreInvisible}, {scenario: lease/LEASE-NOTIFY-NONE}]}
+  AC-S04: {proof: [{test: broker/lease TestRenewReplacesTheDeadline}, {test: broker/lease TestListDeadlineFilterAndLateFields}, {scenario: lease/LEASE-RENEW}]}
+  AC-S05: {proof: [{test: broker/lease TestUnsubscribe}, {test: broker/lease TestOverlappingRegistrations}, {test: broker/lease TestRegistrationCaps}, {scenario: subscription/SUB-IDENTITY}]}
+  AC-S06: {proof: [{test: broker/lease TestRegistrationCaps}, {scenario: subscription/SUB-CAPS}]}
+  AC-S07: {proof: [{test: broker/lease TestUnsubscribe}, {test: broker/lease TestRegistrationsEndWithTheSession}, {scenario: subscription/SUB-UNSUBSCRIBE}]}
+  AC-S08: {proof: [{test: broker/subscription TestProbesDoNotGrowWithRegistrations}, {test: broker/lease TestProbesPerChange}, {test: broker/lease TestSlicedFanout}, {scenario: subscription/SUB-FANOUT}]}
+  AC-B01: {proof: [{test: sdk-templates/go/fitz TestObserverModel}, {scenario: observer/OBS-003}, {scenario: observer/OBS-004}, {scenario: observer/OBS-005}, {scenario: observer/OBS-006}]}
+  AC-B02: {proof: [{test: sdk-templates/go/fitz TestObserverModel}, {scenario: observer/OBS-002}, {scenario: observer/OBS-079}]}
+  AC-B03: {proof: [{test: internal/languages TestTable}, {test: internal/languages TestChoose}, {test: conformance TestConformance}]}
+  AC-B04: {proof: [{test: sdk-templates/go/fitz TestObserverModel}, {test: fitztest TestObserverSchedules}, {test: broker/lease TestObservationChangesNothing}]}
+  AC-B05: {proof: [{test: sdk-templates/go/fitz TestObserverModel}, {test: fitztest TestObserverSchedules}, {scenario: observer/OBS-040}, {scenario: observer/OBS-041}, {scenario: observer/OBS-042}]}
+  AC-B06: {proof: [{test: internal/doctest TestGuideNumbers}, {scenario: observer/OBS-031}, {scenario: observer/OBS-032}, {scenario: observer/OBS-053}]}
+  AC-B07: {proof: [{test: broker TestRestartIsAnEmptyUniverse}, {test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-TWO-BROKERS}]}
+  AC-B08: {proof: [{test: fitztest TestInventoryIsData}, {test: broker/lease TestObservationChangesNothing}, {test: broker/lease TestRenewReleaseQueryTable}, {scenario: lease/LEASE-OWNER}]}
+  AC-B09: {proof: [{test: broker TestRestartIsAnEmptyUniverse}, {scenario: lease/LEASE-RESTART}]}
+  AC-X01: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}, {test: broker/lease TestCursorMisuseTable}, {test: broker/lease TestLeaseAndWaiterBounds}]}
+  AC-X02: {proof: [{test: conformance TestConformance}]}
+  AC-X03: {proof: [{test: broker/lease TestListShapes}, {test: broker/lease TestListExaminedBound}, {test: broker/lease TestMillionLeasesAreListedUnderRenewals}, {test: broker/subscription TestProbesDoNotGrowWithRegistrations}]}
+  AC-X04: {proof: [{test: internal/languages TestTable}, {test: internal/languages TestChoose}, {test: conformance TestConformance}]}
+  AC-X05: {proof: [{test: internal/doctest TestLaws}, {test: internal/doctest TestImports}, {test: internal/doctest TestClientRequirements}, {test: internal/doctest TestGoBlocks}, {test: internal/doctest TestBrokerWithoutList}]}
+  # fixtures/observer.md
+  OBS-001: {proof: [{scenario: observer/OBS-001}]}
+  OBS-002: {proof: [{scenario: observer/OBS-002}]}
+  OBS-003: {proof: [{scenario: observer/OBS-003}]}
+  OBS-004: {proof: [{scenario: observer/OBS-004}]}
+  OBS-005: {proof: [{scenario: observer/OBS-005}]}
+  OBS-006: {proof: [{scenario: observer/OBS-006}]}
+  OBS-007: {proof: [{scenario: observer/OBS-007}]}
+  OBS-008: {proof: [{scenario: observer/OBS-008}]}
+  OBS-009: {proof: [{scenario: observer/OBS-009}]}
+  OBS-011: {proof: [{scenario: observer/OBS-011}]}
+  OBS-014: {proof: [{scenario: observer/OBS-014}]}
+  OBS-015: {proof: [{scenario: observer/OBS-015}]}
+  OBS-016: {proof: [{scenario: observer/OBS-016}]}
+  OBS-020: {proof: [{scenario: observer/OBS-020}]}
+  OBS-021: {proof: [{scenario: observer/OBS-021}]}
+  OBS-022: {proof: [{scenario: observer/OBS-022}]}
+  OBS-023: {proof: [{scenario: observer/OBS-023}]}
+  OBS-024: {proof: [{scenario: observer/OBS-024}]}
+  OBS-025: {proof: [{scenario: observer/OBS-025}]}
+  OBS-028: {proof: [{scenario: observer/OBS-028}]}
+  OBS-030: {proof: [{scenario: observer/OBS-030}]}
+  OBS-031: {proof: [{scenario: observer/OBS-031}]}
+  OBS-032: {proof: [{scenario: observer/OBS-032}]}
+  OBS-040: {proof: [{scenario: observer/OBS-040}]}
+  OBS-041: {proof: [{scenario: observer/OBS-041}]}
+  OBS-042: {proof: [{scenario: observer/OBS-042}]}
+  OBS-043: {proof: [{scenario: observer/OBS-043}]}
+  OBS-044: {proof: [{scenario: observer/OBS-044}]}
+  OBS-045: {proof: [{scenario: observer/OBS-045}]}
+  OBS-046: {proof: [{scenario: observer/OBS-046}]}
+  OBS-047: {proof: [{scenario: observer/OBS-047}]}
+  OBS-048: {proof: [{scenario: observer/OBS-048}]}
+  OBS-049: {proof: [{scenario: observer/OBS-049}]}
+  OBS-051: {proof: [{scenario: observer/OBS-051}]}
+  OBS-052: {proof: [{scenario: observer/OBS-052}]}
+  OBS-053: {proof: [{scenario: observer/OBS-053}]}
+  OBS-060: {proof: [{scenario: observer/OBS-060}]}
+  OBS-063: {proof: [{scenario: observer/OBS-063}]}
+  OBS-066: {proof: [{scenario: observer/OBS-066}]}
+  OBS-070: {proof: [{scenario: observer/OBS-070}]}
+  OBS-071: {proof: [{scenario: observer/OBS-071}]}
+  OBS-072: {proof: [{scenario: observer/OBS-072}]}
+  OBS-073: {proof: [{scenario: observer/OBS-073}]}
+  OBS-074: {proof: [{scenario: observer/OBS-074}]}
+  OBS-075: {proof: [{scenario: observer/OBS-075}]}
+  OBS-076: {proof: [{scenario: observer/OBS-076}]}
+  OBS-077: {proof: [{scenario: observer/OBS-077}]}
+  OBS-078: {proof: [{scenario: observer/OBS-078}]}
+  OBS-079: {proof: [{scenario: observer/OBS-079}]}
+  OBS-080: {proof: [{scenario: observer/OBS-080}, {scenario: auth/OBS-080-TOKEN}]}
+  OBS-081: {proof: [{scenario: observer/OBS-081}]}
+  OBS-082: {proof: [{scenario: observer/OBS-082}]}
+  OBS-090: {proof: [{scenario: observer/OBS-090}]}
+  OBS-091: {proof: [{scenario: auth/OBS-091}]}
+  OBS-092: {proof: [{scenario: auth/OBS-092}]}
+  OBS-093: {proof: [{scenario: observer/OBS-093}]}
+  OBS-094: {proof: [{scenario: observer/OBS-094}]}
+  OBS-095: {proof: [{scenario: observer/OBS-095}]}
+  # fixtures/routes.md
+  C3-01: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-02: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-03: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-04: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-05: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-06: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-07: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-08: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-09: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-10: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-11: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-12: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-13: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-14: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-15: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-16: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-17: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-18: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-19: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-20: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-21: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-22: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-23: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-24: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-25: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-26: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-27: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-28: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-29: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-30: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-31: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-32: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-33: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-34: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  C3-35: {proof: [{test: sdk-templates/go/runtime/pattern TestCanonicalMasks}]}
+  RV-01: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-02: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-03: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-04: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-05: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-06: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-07: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-08: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-09: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-10: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-11: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-12: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-13: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-14: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-15: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-16: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-17: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-18: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-19: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-20: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-21: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-22: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-23: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-24: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-25: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-26: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-27: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-28: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-29: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-30: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-31: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-32: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-33: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-34: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-35: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-36: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-37: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-38: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-39: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-40: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-41: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-42: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-43: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RV-44: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}]}
+  RI-01: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-02: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-03: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-04: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-05: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-06: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-07: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-08: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-09: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-10: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-11: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-12: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-13: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-14: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-15: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-16: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-17: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-18: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-19: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-20: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-21: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-22: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-23: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-24: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-25: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-26: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-27: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-28: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-29: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-30: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-31: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-32: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-33: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-34: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-35: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-36: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-37: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-38: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-39: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-40: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-41: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-42: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-43: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-44: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RI-45: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}]}
+  RC-01: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-02: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-03: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-04: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-05: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-06: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-07: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-08: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-09: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-10: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-11: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-12: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-13: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-14: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-15: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-16: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-17: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-18: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-19: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-20: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-21: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-22: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-23: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-24: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-25: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-26: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-27: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-28: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-29: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-30: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-31: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-32: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-33: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-34: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-35: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-36: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-37: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-38: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RC-39: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}]}
+  RM-01: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
+  RM-02: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
+  RM-03: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
+  RM-04: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
+  RM-05: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
+  RM-06: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
+  RM-07: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}, {test: broker/subscription TestMatchYieldsEachRegistrationOnceInOrder}]}
+  RM-08: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
+  RM-09: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
+  RM-10: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
+  RM-11: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
+  RM-12: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
+  RM-13: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
+  RM-14: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
+  RM-15: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
+  # fixtures/vectors.md
   V-01: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestTCPMessageVectors}]}
   V-02: {proof: [{test: codegen/golang/wiretest TestVectors}]}
   V-03: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestWireVectors}]}
@@ -865,3 +850,22 @@ clauses:
   V-14: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestWireVectors}]}
   V-15: {proof: [{test: codegen/golang/wiretest TestVectors}]}
   V-16: {proof: [{test: codegen/golang/wiretest TestVectors}]}
+  LV-01: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestLeaseVectors}]}
+  LV-02: {proof: [{test: codegen/golang/wiretest TestVectors}]}
+  LV-03: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestLeaseVectors}]}
+  LV-04: {proof: [{test: codegen/golang/wiretest TestVectors}]}
+  LV-05: {proof: [{test: codegen/golang/wiretest TestVectors}]}
+  LV-06: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestLeaseVectors}]}
+  LV-07: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestLeaseVectors}]}
+  LV-08: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestLeaseVectors}]}
+  LV-09: {proof: [{test: codegen/golang/wiretest TestVectors}]}
+  LV-10: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestLeaseVectors}]}
+  LV-11: {proof: [{test: codegen/golang/wiretest TestVectors}]}
+  LV-12: {proof: [{test: codegen/golang/wiretest TestVectors}]}
+  LV-13: {proof: [{test: codegen/golang/wiretest TestVectors}]}
+  LV-14: {proof: [{test: codegen/golang/wiretest TestVectors}]}
+  LV-15: {proof: [{test: codegen/golang/wiretest TestVectors}]}
+  LV-16: {proof: [{test: codegen/golang/wiretest TestVectors}]}
+  LV-17: {proof: [{test: codegen/golang/wiretest TestVectors}]}
+  LV-18: {proof: [{test: codegen/golang/wiretest TestVectors}]}
+  LV-19: {proof: [{test: codegen/golang/wiretest TestVectors}]}

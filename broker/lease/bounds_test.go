@@ -21,7 +21,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// Every bound of leases and waiters, at its value and one above it (lease.md section 15).
+// Every bound of leases and waiters, at its value and one above it.
 // AC-X01.
 func TestLeaseAndWaiterBounds(t *testing.T) {
 	lease := newHarness(t)

@@ -1,5 +1,5 @@
-// Package pages makes what people read: the reference of messages, limits, errors and selectors, the description of the admin interface,
-// and the README of each SDK.
+// Package pages makes what people read: the reference of messages, limits, errors, selectors, permissions, settings and
+// metrics, the description of the admin interface, and the README of each SDK.
 package pages
 
 import (
@@ -23,7 +23,7 @@ import (
 
 // Print makes every page of a protocol.
 func Print(p *descriptor.Protocol) ([]output.File, error) {
-	templates, err := template.New("").Funcs(template.FuncMap{"md": prose, "code": codeSpan}).ParseFS(docs.Templates, "*.md.tmpl")
+	templates, err := template.New("").Funcs(template.FuncMap{"md": prose, "code": codeSpan, "codes": codeList}).ParseFS(docs.Templates, "*.md.tmpl")
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +37,10 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 		return nil, err
 	}
 	files := []output.File{{Path: openAPIPath, Origin: output.FromPrinter, Source: "admin", Content: append(api, '\n')}}
-	for name, value := range map[string]any{"messages": g.messages(), "limits": g.limits(), "errors": g.errors(), "selectors": selectors} {
+	for name, value := range map[string]any{
+		"messages": g.messages(), "limits": g.limits(), "errors": g.errors(), "selectors": selectors,
+		"permissions": g.permissions(), "settings": p.Spec, "metrics": p.Spec,
+	} {
 		var out bytes.Buffer
 		source := name + ".md.tmpl"
 		if err := templates.ExecuteTemplate(&out, source, value); err != nil {
@@ -155,6 +158,7 @@ type messagesDoc struct {
 	head
 	Domains []domainDoc
 	Rows    []rowDoc
+	Wire    model.Wire
 }
 
 type rowDoc struct {
@@ -192,7 +196,7 @@ type fieldDoc struct{ Offset, Size, Path, Type, Bound, Presence, Doc string }
 type exampleDoc struct{ Hex, Text string }
 
 func (g pages) messages() messagesDoc {
-	out := messagesDoc{head: headOf(g.Protocol)}
+	out := messagesDoc{head: headOf(g.Protocol), Wire: g.Wire}
 	for _, d := range g.Domains {
 		out.Domains = append(out.Domains, g.domain(d))
 	}
@@ -262,7 +266,7 @@ func (g pages) facts(r *descriptor.Record) []string {
 			add("bytes after the last field are ignored")
 		}
 		if m.Overflow != "" {
-			add("when it finds no room: %s", markdown(strings.ReplaceAll(m.Overflow, "_", " ")))
+			add("if the outbound queue is full: %s", markdown(strings.ReplaceAll(m.Overflow, "_", " ")))
 		}
 		add("malformed: %s", g.mistake(m.Malformed, r.Domain.Mistakes.Malformed))
 	}
@@ -290,23 +294,23 @@ func (g pages) operationFacts(op *descriptor.Operation) []string {
 		add("a second reply follows when %s is %s", codeSpan(op.Deferred.Field), codeSpans(op.Deferred.After, " or "))
 	}
 	if op.Parks {
-		add("the reply may come late")
+		add("the request may be parked (long polling)")
 	}
 	if op.NoReply {
-		add("a success is not answered")
+		add("success has no reply")
 	}
 	if op.ReadOnly {
-		add("reads only")
+		add("read-only")
 	}
 	if len(op.Idempotent) > 0 {
-		add("repeating it changes nothing; the same is what agrees in %s", codeSpans(op.Idempotent, ", "))
+		add("idempotent for equal %s", codeSpans(op.Idempotent, ", "))
 	}
 	add("malformed: %s; bad route or selector: %s; denied: %s; not accepted: %s", g.mistake(op.Mistakes.Malformed, ""), g.mistake(op.Mistakes.Route, ""),
 		g.mistake(op.Mistakes.Denied, ""), g.mistake(op.Mistakes.NotAccepted, ""))
 	if len(op.Errors) > 0 {
-		add("refused with %s", g.codes(op.Operation.Errors))
+		add("errors: %s", g.codes(op.Operation.Errors))
 	}
-	add("refusals have the %s form", codeSpan(op.Envelope))
+	add("errors use the %s form", codeSpan(op.Envelope))
 	return out
 }
 
@@ -348,7 +352,7 @@ func (g pages) value(r *descriptor.Record, heading string) valueDoc {
 	}
 	t := fieldTable{g: g, fixed: true}
 	if r.Part == descriptor.ReplyPart {
-		t.row("status", "u8", "1", "0", "", "Kind of the envelope.", 1, 1)
+		t.row("status", "u8", "1", "0", "", "Envelope status.", 1, 1)
 	}
 	t.record(r, "")
 	out.Fields = t.rows
@@ -454,7 +458,7 @@ func (t *fieldTable) choice(f *descriptor.Field, path, presence string) {
 func (t *fieldTable) list(f *descriptor.Field, path, presence string) {
 	switch f.Form {
 	case "flagged":
-		t.row(path+" more", "bool8", "1", t.g.boundWords(f), "in front of each item, 0 at the end", f.Doc, 1, 1)
+		t.row(path+" more", "bool8", "1", t.g.boundWords(f), "before each item, 0 at the end", f.Doc, 1, 1)
 	case "until_end":
 		t.fixed = false
 	default:
@@ -494,7 +498,7 @@ func (g pages) boundWords(f *descriptor.Field) string {
 	case f.Const != nil:
 		out = append(out, "= "+fmt.Sprint(f.Const.Value))
 	case f.Above == "clamp" && f.Max != nil:
-		out = append(out, "≤ "+limitWords(f.Max)+", more counts as that")
+		out = append(out, "≤ "+limitWords(f.Max)+", clamped")
 	case f.Min != nil && f.Max != nil:
 		out = append(out, limitWords(f.Min)+" to "+limitWords(f.Max))
 	case f.Max != nil:
@@ -516,7 +520,7 @@ func (g pages) boundWords(f *descriptor.Field) string {
 		out = append(out, fmt.Sprintf("≤ %s bytes", limitWords(&descriptor.Limit{Value: uint64(f.Bytes.Default), Bound: f.Bytes})))
 	}
 	if f.Above == "cut" {
-		out = append(out, "cut by the sender")
+		out = append(out, "truncated by the sender")
 	}
 	return strings.Join(out, ", ")
 }
@@ -589,6 +593,8 @@ type errorsDoc struct {
 	Texts     []*model.FixedText
 	Reasons   []*model.ReasonTable
 	Closes    []*model.CloseReason
+	Forms     []*model.AnswerForm
+	Requests  []requestErrorsDoc
 }
 
 type codeDoc struct {
@@ -608,6 +614,7 @@ type envelopeDoc struct {
 
 func (g pages) errors() errorsDoc {
 	out := errorsDoc{head: headOf(g.Protocol), Classes: g.Classes, Texts: g.Wire.FixedTexts, Closes: g.Wire.CloseReasons}
+	out.Forms, out.Requests = g.Wire.Forms, g.requestErrors()
 	for _, e := range g.Errors {
 		out.Codes = append(out.Codes, codeDoc{e, descriptor.Dotted(e.Name)})
 	}
@@ -683,7 +690,7 @@ func (g pages) schemeRow(s *model.Scheme) schemeRow {
 	}
 	var notes []string
 	if s.Schemeless {
-		notes = append(notes, "a text without "+codeSpan(g.Routes.Separator)+" gets the scheme in front")
+		notes = append(notes, "the scheme is added to a route without "+codeSpan(g.Routes.Separator))
 	}
 	if len(s.Reserved) > 0 {
 		notes = append(notes, fmt.Sprintf("from segment %d on %s are reserved", s.ReservedFrom+1, codeSpans(s.Reserved, " and ")))

@@ -50,7 +50,8 @@ func referenceRead(c *checker) {
 	if c.spec.Reference == "" {
 		return // the schema asks for it
 	}
-	rows, err := reference.New(below{c.fsys, path.Join(c.spec.Dir, c.spec.Reference)}).Rules()
+	pages := below{c.fsys, path.Join(c.spec.Dir, c.spec.Reference)}
+	rows, err := reference.New(pages).WithFixtures(below{c.fsys, c.spec.Dir}).Rules()
 	if err != nil {
 		c.add(c.spec.Pos, fmt.Sprintf("the reference %s cannot be read: %v", c.spec.Reference, err), "correct the folder or its tables")
 		return

@@ -22,7 +22,7 @@ const (
 // Clause is one rule of the reference.
 type Clause struct {
 	ID    string
-	File  string   // of docs/protocol
+	File  string   // of docs/protocol, or fixtures/NAME of spec
 	Later string   // what it waits for; "" when it is built
 	Tests []string // the Go tests that spec/clauses.yaml names: "broker/lease TestGrant"
 }

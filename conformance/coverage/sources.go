@@ -61,7 +61,11 @@ func clauses(files fs.FS, spec *model.Spec) ([]Clause, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := reference.New(docs).Rules()
+	specFiles, err := fs.Sub(files, "spec")
+	if err != nil {
+		return nil, err
+	}
+	all, err := reference.New(docs).WithFixtures(specFiles).Rules()
 	if err != nil {
 		return nil, err
 	}

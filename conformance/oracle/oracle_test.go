@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/reference"
 )
 
@@ -267,22 +269,19 @@ func TestSchemeless(t *testing.T) {
 	}
 }
 
-// The bounds and codes are those of the reference.
+// The oracle and the generator read the same limits and codes from the spec.
 func TestRegistries(t *testing.T) {
 	s := project(t)
-	for _, row := range reference.Rows(t, (*reference.Docs).Limits) {
-		if got := s.Bound(row.Name); got != row.Value {
-			t.Errorf("%s: %d, want %d", row.Name, got, row.Value)
+	for _, b := range bounds.All {
+		if got := s.Bound(b.Name); got != b.Default {
+			t.Errorf("%s: %d, want %d", b.Name, got, b.Default)
 		}
 	}
-	for _, row := range reference.Rows(t, (*reference.Docs).Codes) {
-		if row.Name == "reserved" {
-			continue
-		}
-		byName, found := s.Error(row.Name)
-		byNumber, _ := s.Error(row.First)
-		if !found || byName != byNumber || int64(byName.Number) != int64(row.First) || byName.Retry != row.Retry {
-			t.Errorf("%s: %+v, %+v", row.Name, byName, byNumber)
+	for _, c := range wire.Codes {
+		byName, found := s.Error(c.Name)
+		byNumber, _ := s.Error(uint32(c.Code))
+		if !found || byName != byNumber || int64(byName.Number) != int64(c.Code) || byName.Retry != string(c.Retry) {
+			t.Errorf("%s: %+v, %+v", c.Name, byName, byNumber)
 		}
 	}
 	if _, found := s.Error(uint64(4242)); found {

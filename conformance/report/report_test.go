@@ -551,11 +551,11 @@ func TestLimits(t *testing.T) {
 }
 
 func TestClauses(t *testing.T) {
-	all, err := LoadClauses(os.DirFS("../../docs/protocol"))
+	all, err := LoadClauses(os.DirFS("../.."))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for id, part := range map[string]string{"L-20": "nobody holds", "W-50": "CORRELATE stands immediately", "OB-10": "", "E-01": "", "D-10": "where a mistake is", "RI-25": ""} {
+	for id, part := range map[string]string{"L-20": "nobody holds", "W-50": "CORRELATE immediately precedes", "OB-10": "", "E-01": "", "D-10": "offset of an error", "RI-25": ""} {
 		if text := all[id]; text == "" || !strings.Contains(text, part) {
 			t.Errorf("%s: %q", id, text)
 		}

@@ -1,5 +1,5 @@
-// Package reference reads the tables of the protocol reference in docs/protocol, so that tests and checks use them as fixtures
-// and never repeat them. It knows the form of the tables, not their content.
+// Package reference reads the rule tables in docs/protocol and the hand-written fixtures in spec/fixtures, so that tests
+// and checks never repeat them. It knows the form of the tables, not their content.
 //
 // Every loader returns an error when its table is missing, has no rows, or has a cell that it cannot read; it never skips a row.
 package reference
@@ -17,11 +17,27 @@ import (
 // Dir is the folder of the reference below the module root.
 const Dir = "docs/protocol"
 
+// FixtureDir is the folder of the fixtures below the module root.
+const FixtureDir = "spec/fixtures"
+
+// fixturePrefix starts the name of every fixture file, as in "fixtures/routes.md".
+const fixturePrefix = "fixtures/"
+
 // Docs is one copy of the reference. Its methods read the files anew on every call.
-type Docs struct{ files fs.FS }
+type Docs struct{ files, spec fs.FS }
 
 // New returns the reference whose Markdown files are at the root of files.
-func New(files fs.FS) *Docs { return &Docs{files} }
+func New(files fs.FS) *Docs { return &Docs{files: files} }
+
+// WithFixtures returns the reference together with the Markdown files in the folder "fixtures" of spec.
+func (d *Docs) WithFixtures(spec fs.FS) *Docs { return &Docs{d.files, spec} }
+
+func (d *Docs) read(file string) ([]byte, error) {
+	if d.spec != nil && strings.HasPrefix(file, fixturePrefix) {
+		return fs.ReadFile(d.spec, file)
+	}
+	return fs.ReadFile(d.files, file)
+}
 
 // Find returns the reference of the module that the working directory belongs to: it walks up to go.mod.
 func Find() (*Docs, error) {
@@ -31,7 +47,8 @@ func Find() (*Docs, error) {
 	}
 	for {
 		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
-			return New(os.DirFS(filepath.Join(dir, filepath.FromSlash(Dir)))), nil
+			pages := os.DirFS(filepath.Join(dir, filepath.FromSlash(Dir)))
+			return New(pages).WithFixtures(os.DirFS(filepath.Join(dir, "spec"))), nil
 		} else if !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
@@ -67,12 +84,20 @@ func Rows[T any](t TB, load func(*Docs) ([]T, error)) []T {
 
 // Source is a place in the reference.
 type Source struct {
-	File string // name below Dir, such as "routes.md"
+	File string // name below Dir, such as "routes.md", or of a fixture, such as "fixtures/routes.md"
 	Line int    // from 1
 }
 
 // String returns the place in the form file:line.
-func (s Source) String() string { return fmt.Sprintf("%s/%s:%d", Dir, s.File, s.Line) }
+func (s Source) String() string { return fmt.Sprintf("%s:%d", pathOf(s.File), s.Line) }
+
+// pathOf returns the path of a page or fixture below the module root.
+func pathOf(file string) string {
+	if name, ok := strings.CutPrefix(file, fixturePrefix); ok {
+		return FixtureDir + "/" + name
+	}
+	return Dir + "/" + file
+}
 
 func (s Source) errorf(format string, args ...any) error {
 	return fmt.Errorf("%s: "+format, append([]any{s}, args...)...)
@@ -96,18 +121,22 @@ type Table struct {
 	Rows    []Row
 }
 
-// Files returns the names of all files of the reference, sorted.
+// Files returns the names of all files of the reference: the pages, sorted, then the fixtures, sorted.
 func (d *Docs) Files() ([]string, error) {
 	names, err := fs.Glob(d.files, "*.md")
 	if err == nil && len(names) == 0 {
 		err = fmt.Errorf("%s has no Markdown files", Dir)
 	}
-	return names, err
+	if err != nil || d.spec == nil {
+		return names, err
+	}
+	fixtures, err := fs.Glob(d.spec, fixturePrefix+"*.md")
+	return append(names, fixtures...), err
 }
 
 // Tables returns all tables of a file.
 func (d *Docs) Tables(file string) ([]Table, error) {
-	text, err := fs.ReadFile(d.files, file)
+	text, err := d.read(file)
 	if err != nil {
 		return nil, err
 	}
@@ -135,12 +164,12 @@ func (d *Docs) Table(file, section string, header ...string) (Table, error) {
 			return t, nil
 		}
 	}
-	return Table{}, fmt.Errorf("%s/%s: section %s has no table %q", Dir, file, section, header)
+	return Table{}, fmt.Errorf("%s: section %s has no table %q", pathOf(file), section, header)
 }
 
 // Section returns the text of a section of a file without the heading line and without its subsections.
 func (d *Docs) Section(file, section string) (string, error) {
-	text, err := fs.ReadFile(d.files, file)
+	text, err := d.read(file)
 	if err != nil {
 		return "", err
 	}
@@ -157,7 +186,7 @@ func (d *Docs) Section(file, section string) (string, error) {
 		}
 	}
 	if !found {
-		return "", fmt.Errorf("%s/%s: no section %s", Dir, file, section)
+		return "", fmt.Errorf("%s: no section %s", pathOf(file), section)
 	}
 	return out.String(), nil
 }

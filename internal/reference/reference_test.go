@@ -11,8 +11,7 @@ import (
 const (
 	leastRV, leastRI, leastRC, leastRM, leastC3 = 44, 45, 39, 15, 35
 	leastLC, leastV, leastLV                    = 11, 16, 19
-	leastLimits, leastCodes, leastConditions    = 169, 86, 12
-	leastMessages, leastRules                   = 73, 780
+	leastRules                                  = 780
 )
 
 func docs(t *testing.T) *Docs {
@@ -47,13 +46,9 @@ func TestTablesAreComplete(t *testing.T) {
 	series(t, "V", leastV, Rows(t, (*Docs).WireVectors), func(r Vector) string { return r.ID })
 	series(t, "LV", leastLV, Rows(t, (*Docs).LeaseVectors), func(r Vector) string { return r.ID })
 	for name, size := range map[string][2]int{
-		"limits":     {len(Rows(t, (*Docs).Limits)), leastLimits},
-		"codes":      {len(Rows(t, (*Docs).Codes)), leastCodes},
-		"conditions": {len(Rows(t, (*Docs).Conditions)), leastConditions},
-		"messages":   {len(Rows(t, (*Docs).Messages)), leastMessages},
-		"rules":      {len(Rows(t, (*Docs).Rules)), leastRules},
-		"domains":    {len(Rows(t, (*Docs).Domains)), 7},
-		"reasons":    {len(Rows(t, (*Docs).ReasonWords)), 14},
+		"rules":   {len(Rows(t, (*Docs).Rules)), leastRules},
+		"domains": {len(Rows(t, (*Docs).Domains)), 7},
+		"reasons": {len(Rows(t, (*Docs).ReasonWords)), 14},
 	} {
 		if size[0] < size[1] {
 			t.Errorf("%s: %d rows, want at least %d", name, size[0], size[1])
@@ -76,7 +71,7 @@ func TestRulesCoverThePrefixesOfTheIndex(t *testing.T) {
 	}
 	for _, row := range index.Rows {
 		for prefix := range strings.SplitSeq(row.Cells[2], ", ") {
-			if prefix != "names" && counts[prefix] == 0 {
+			if prefix != "—" && counts[prefix] == 0 {
 				t.Errorf("%s: no rule %s-…", row, prefix)
 			}
 		}
@@ -97,7 +92,7 @@ func TestRulesHavePlaces(t *testing.T) {
 	lines := make(map[string][]string)
 	for _, r := range Rows(t, (*Docs).Rules) {
 		if lines[r.File] == nil {
-			text, err := d.files.(interface{ ReadFile(string) ([]byte, error) }).ReadFile(r.File)
+			text, err := d.read(r.File)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -187,64 +182,6 @@ func TestDomains(t *testing.T) {
 	}
 }
 
-func TestLimits(t *testing.T) {
-	limits := make(map[string]Limit)
-	for _, l := range Rows(t, (*Docs).Limits) {
-		if _, twice := limits[l.Name]; twice {
-			t.Errorf("%s: %s twice", l.Source, l.Name)
-		}
-		limits[l.Name] = l
-		if l.Unit == "" || l.Scope == "" || l.Beyond == "" {
-			t.Errorf("incomplete limit %+v", l)
-		}
-	}
-	if l := limits["frame_recv_max"]; l.Value != 1048576 || !l.Settable || !l.Numeric() || l.PickedBy != "peer" {
-		t.Errorf("frame_recv_max: %+v", l)
-	}
-	if l := limits["kv_value_bytes_max"]; l.Value != 65515 || l.Settable || l.Numeric() || strings.Join(l.Minus, "") != "RK" {
-		t.Errorf("kv_value_bytes_max: %+v", l)
-	}
-}
-
-func TestCodes(t *testing.T) {
-	codes := make(map[uint32]Code)
-	for _, c := range Rows(t, (*Docs).Codes) {
-		if _, twice := codes[c.First]; twice {
-			t.Errorf("%s: %d twice", c.Source, c.First)
-		}
-		codes[c.First] = c
-		if c.Name == "" || c.Retry == "" || c.Outcome == "" || (c.Domain == "") == (c.CarriedBy == "") {
-			t.Errorf("incomplete code %+v", c)
-		}
-	}
-	if c := codes[5001]; c.Name != "LEASE_HELD" || c.Domain != "lease" || c.Retry != "backoff" || c.Outcome != "rejected" || c.Extension() {
-		t.Errorf("5001: %+v", c)
-	}
-	if c := codes[9208]; c.Last != 9299 || c.Name != "reserved" || !c.Extension() {
-		t.Errorf("9208: %+v", c)
-	}
-}
-
-func TestMessages(t *testing.T) {
-	seen := make(map[string]Message)
-	for _, m := range Rows(t, (*Docs).Messages) {
-		key := fmt.Sprintf("%d %s", m.First, m.Direction)
-		if _, twice := seen[key]; twice {
-			t.Errorf("%s: %s twice", m.Source, key)
-		}
-		seen[key] = m
-	}
-	if m := seen["401 C→S"]; m.Name != "LEASE_RENEW" || m.Alias != "extend" || m.Class != "request" || m.Where != "lease.md" {
-		t.Errorf("401: %+v", m)
-	}
-	if m := seen["250 "]; !m.Reserved || m.Last != 254 || m.Name != "TRANSFER" {
-		t.Errorf("250: %+v", m)
-	}
-	if m := seen["302 both"]; m.Class != "request" {
-		t.Errorf("302: %+v", m)
-	}
-}
-
 func TestVectors(t *testing.T) {
 	for _, v := range append(Rows(t, (*Docs).WireVectors), Rows(t, (*Docs).LeaseVectors)...) {
 		if v.What == "" || len(v.Bytes) == 0 || len(v.Hex) != len(v.Bytes) {
@@ -271,10 +208,10 @@ func TestCursorMisuseReasons(t *testing.T) {
 
 // Nothing in a broken reference may be read as a smaller, valid one.
 func TestBrokenTablesAreErrors(t *testing.T) {
-	const ok = "## 7.3 x\n\n| id | grant | request | contained |\n|---|---|---|---|\n| RC-01 | `a` | `b` | yes |\n"
+	const ok = "## 6. x\n\n| id | grant | request | contained |\n|---|---|---|---|\n| RC-01 | `a` | `b` | yes |\n"
 	for name, text := range map[string]string{
-		"no table":         "## 7.3 x\n\ntext\n",
-		"other section":    strings.Replace(ok, "7.3", "7.5", 1),
+		"no table":         "## 6. x\n\ntext\n",
+		"other section":    strings.Replace(ok, "6.", "8.", 1),
 		"other columns":    strings.Replace(ok, "grant", "granted", 1),
 		"no rows":          strings.Join(strings.SplitAfter(ok, "\n")[:4], ""),
 		"no rows, more":    strings.Join(strings.SplitAfter(ok, "\n")[:4], "") + "\ntext\n",
@@ -286,7 +223,7 @@ func TestBrokenTablesAreErrors(t *testing.T) {
 		"no code span":     strings.Replace(ok, "`b`", "b", 1),
 		"answer":           strings.Replace(ok, "yes", "perhaps", 1),
 		"open code block":  ok + "\n```\n",
-		"within code only": "## 7.3 x\n```\n" + ok[9:] + "```\n",
+		"within code only": "## 6. x\n```\n" + ok[8:] + "```\n",
 	} {
 		d := New(fstest.MapFS{routesFile: {Data: []byte(text)}})
 		if rows, err := d.Containments(); err == nil {
@@ -313,11 +250,6 @@ func TestUnreadableCellsAreErrors(t *testing.T) {
 	for _, cell := range []string{"", "`", "``", "text", "`a` `b`", "`a` followed by 3 times `x` (5 bytes)", "`a` followed by nothing", "`a` followed by byte 0xG0"} {
 		if text, err := expandText(cell); err == nil {
 			t.Errorf("%q is read as %q", cell, text)
-		}
-	}
-	for _, cell := range []string{"", "x", "5–4", "–", "1-2"} {
-		if a, b, err := numbers(cell); err == nil {
-			t.Errorf("%q is read as %d to %d", cell, a, b)
 		}
 	}
 	if cells, err := splitCells(`| a \| b | c |`); err != nil || len(cells) != 2 || cells[0] != "a | b" {

@@ -4,157 +4,8 @@ import (
 	"encoding/hex"
 	"fmt"
 	"regexp"
-	"strconv"
 	"strings"
 )
-
-// Limit is one row of limits.md.
-type Limit struct {
-	Source
-	Name     string
-	Settable bool     // marked *: the operator or the application may change it
-	Default  string   // as written
-	Value    int64    // the number in Default
-	Minus    []string // lengths that Default subtracts from Value: R = bytes of the route, K = bytes of the key
-	Unit     string
-	Scope    string
-	PickedBy string // "peer" or "local"
-	Beyond   string // what happens beyond it, "—" if nothing
-}
-
-// Numeric reports whether the default is a plain number.
-func (l Limit) Numeric() bool { return len(l.Minus) == 0 }
-
-// Limits returns the table of bounds.
-func (d *Docs) Limits() ([]Limit, error) {
-	t, err := d.Table("limits.md", "", "name", "default", "unit", "scope", "picked by", "beyond it")
-	return load(t, err, func(row Row) (v Limit, err error) {
-		v = Limit{Source: row.Source, Default: row.Cells[1], Unit: row.Cells[2], Scope: row.Cells[3], PickedBy: row.Cells[4], Beyond: row.Cells[5]}
-		v.Name, v.Settable = strings.CutSuffix(row.ID(), " *")
-		if !limitName.MatchString(v.Name) {
-			return v, fmt.Errorf("name %q", v.Name)
-		}
-		if v.PickedBy != "peer" && v.PickedBy != "local" {
-			return v, fmt.Errorf("picked by %q", v.PickedBy)
-		}
-		terms := strings.Split(v.Default, " − ")
-		v.Minus = terms[1:]
-		for _, term := range v.Minus {
-			if term != "R" && term != "K" {
-				return v, fmt.Errorf("default %q", v.Default)
-			}
-		}
-		v.Value, err = strconv.ParseInt(strings.ReplaceAll(terms[0], ",", ""), 10, 64)
-		return v, err
-	})
-}
-
-var limitName = regexp.MustCompile(`^[a-z][a-z0-9_]*$`)
-
-// Code is one row of the error registry (errors.md sections 3 and 4).
-type Code struct {
-	Source
-	First, Last uint32 // equal, except for a range of reserved codes
-	Name        string // "reserved" for a range
-	Domain      string // section 3: the domain
-	CarriedBy   string // section 4: the message that carries it
-	Retry       string // retry class
-	Outcome     string // "rejected", "unknown" or "—"
-	Meaning     string
-}
-
-// Extension reports whether the code is of the extension range.
-func (c Code) Extension() bool { return c.CarriedBy != "" }
-
-// Codes returns the error registry: the public ranges, then the extension range.
-func (d *Docs) Codes() ([]Code, error) {
-	t, err := d.Table("errors.md", "3", "code", "NAME", "domain", "retry", "outcome", "meaning")
-	public, err := load(t, err, func(row Row) (Code, error) {
-		v, err := readCode(row)
-		v.Domain = row.Cells[2]
-		return v, err
-	})
-	if err != nil {
-		return nil, err
-	}
-	t, err = d.Table("errors.md", "4", "code", "NAME", "carried by", "retry", "outcome", "meaning")
-	extension, err := load(t, err, func(row Row) (Code, error) {
-		v, err := readCode(row)
-		v.CarriedBy = row.Cells[2]
-		return v, err
-	})
-	return append(public, extension...), err
-}
-
-func readCode(row Row) (v Code, err error) {
-	v = Code{Source: row.Source, Name: row.Cells[1], Retry: row.Cells[3], Outcome: row.Cells[4], Meaning: row.Cells[5]}
-	v.First, v.Last, err = numbers(row.ID())
-	return v, err
-}
-
-// numbers reads "17" or "17–19".
-func numbers(cell string) (first, last uint32, err error) {
-	low, high, isRange := strings.Cut(cell, "–")
-	if !isRange {
-		high = low
-	}
-	a, err := strconv.ParseUint(low, 10, 32)
-	if err != nil {
-		return 0, 0, err
-	}
-	b, err := strconv.ParseUint(high, 10, 32)
-	if err == nil && b < a {
-		err = fmt.Errorf("range %q", cell)
-	}
-	return uint32(a), uint32(b), err
-}
-
-// Condition is one row of the SDK-local conditions (errors.md section 4), which are never on the wire.
-type Condition struct {
-	Source
-	Names   []string // such as "config.invalid"; one row may hold several
-	Retry   string
-	Outcome string
-	When    string
-}
-
-// Conditions returns the SDK-local conditions.
-func (d *Docs) Conditions() ([]Condition, error) {
-	t, err := d.Table("errors.md", "4", "name", "retry", "outcome", "when")
-	return load(t, err, func(row Row) (Condition, error) {
-		return Condition{row.Source, strings.Split(row.ID(), ", "), row.Cells[1], row.Cells[2], row.Cells[3]}, nil
-	})
-}
-
-// Message is one row of the message registry (wire.md section 11).
-type Message struct {
-	Source
-	First, Last uint32 // equal, except for a range of reserved numbers
-	Name        string // such as "LEASE_RENEW"; of a reserved range, the capability that it is reserved for
-	Alias       string // a second name: "extend" of LEASE_RENEW
-	Reserved    bool
-	Direction   string // "C→S", "S→C" or "both"
-	Class       string // "request", "reply", "push" or "control"
-	AnsweredBy  string // as written, "—" if by nothing
-	Where       string // a file of the reference, or a section number of wire.md
-}
-
-// Messages returns the message registry. A number that both sides send has one row for each direction.
-func (d *Docs) Messages() ([]Message, error) {
-	t, err := d.Table("wire.md", "11", "type", "name", "dir", "class", "answered by", "file")
-	return load(t, err, func(row Row) (v Message, err error) {
-		v = Message{Source: row.Source, Direction: row.Cells[2], Class: row.Cells[3], AnsweredBy: row.Cells[4], Where: row.Cells[5]}
-		v.Name, v.Reserved = strings.CutPrefix(row.Cells[1], "reserved, ")
-		if name, alias, found := strings.Cut(v.Name, " ("); found {
-			v.Name, v.Alias = name, strings.TrimSuffix(alias, ")")
-		}
-		if v.Reserved != (v.Class == "") || v.Reserved != (v.Direction == "") {
-			return v, fmt.Errorf("message %q has the direction %q and the class %q", v.Name, v.Direction, v.Class)
-		}
-		v.First, v.Last, err = numbers(row.ID())
-		return v, err
-	})
-}
 
 // CursorMisuse is one row of the LC table (lease.md section 8.4).
 type CursorMisuse struct {
@@ -190,14 +41,14 @@ type Vector struct {
 	Bytes [][]byte // the same, decoded
 }
 
-// WireVectors returns the V table (wire.md section 12).
-func (d *Docs) WireVectors() ([]Vector, error) { return d.vectors("wire.md", "12") }
+// WireVectors returns the V table (fixtures/vectors.md).
+func (d *Docs) WireVectors() ([]Vector, error) { return d.vectors("1") }
 
-// LeaseVectors returns the LV table (lease.md section 14).
-func (d *Docs) LeaseVectors() ([]Vector, error) { return d.vectors("lease.md", "14") }
+// LeaseVectors returns the LV table (fixtures/vectors.md).
+func (d *Docs) LeaseVectors() ([]Vector, error) { return d.vectors("2") }
 
-func (d *Docs) vectors(file, section string) ([]Vector, error) {
-	t, err := d.Table(file, section, "id", "what", "hex")
+func (d *Docs) vectors(section string) ([]Vector, error) {
+	t, err := d.Table(fixturePrefix+"vectors.md", section, "id", "what", "hex")
 	return load(t, err, func(row Row) (v Vector, err error) {
 		v = Vector{Source: row.Source, ID: row.ID(), What: row.Cells[1]}
 		for part := range strings.SplitSeq(row.Cells[2], ", ") {

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-const routesFile = "routes.md"
+const routesFile = fixturePrefix + "routes.md"
 
-// Domain is the grammar of one domain (routes.md section 1).
+// Domain is the grammar of one domain (fixtures/routes.md section 1).
 type Domain struct {
 	Source
 	Name     string
@@ -41,7 +41,7 @@ func (d *Docs) Domains() ([]Domain, error) {
 	return slices.Concat(groups...), err
 }
 
-// ReasonWord is one reason word of a route or selector text that is refused (routes.md section 3).
+// ReasonWord is one reason word of a route or selector text that is refused (fixtures/routes.md section 2).
 type ReasonWord struct {
 	Source
 	Step int
@@ -50,7 +50,7 @@ type ReasonWord struct {
 
 // ReasonWords returns the reason words in the order of the checks.
 func (d *Docs) ReasonWords() ([]ReasonWord, error) {
-	t, err := d.Table(routesFile, "3", "step", "reason word", "check")
+	t, err := d.Table(routesFile, "2", "step", "reason word", "check")
 	groups, err := load(t, err, func(row Row) ([]ReasonWord, error) {
 		step, err := strconv.Atoi(row.Cells[0])
 		if err != nil {
@@ -85,7 +85,7 @@ func readUse(cell string) (Use, error) {
 	return "", fmt.Errorf("use %q", cell)
 }
 
-// ValidRoute is one row of the RV table (routes.md section 7.1). Exactly one of Exact, Flexible and Masks is set.
+// ValidRoute is one row of the RV table (fixtures/routes.md section 4). Exactly one of Exact, Flexible and Masks is set.
 type ValidRoute struct {
 	Source
 	ID       string
@@ -99,7 +99,7 @@ type ValidRoute struct {
 
 // ValidRoutes returns the RV table.
 func (d *Docs) ValidRoutes() ([]ValidRoute, error) {
-	t, err := d.Table(routesFile, "7.1", "id", "domain", "use", "text", "result")
+	t, err := d.Table(routesFile, "4", "id", "domain", "use", "text", "result")
 	return load(t, err, func(row Row) (v ValidRoute, err error) {
 		v = ValidRoute{Source: row.Source, ID: row.ID(), Domain: row.Cells[1]}
 		if v.Use, err = readUse(row.Cells[2]); err != nil {
@@ -133,7 +133,7 @@ func readMasks(cell string) ([]string, error) {
 	return masks, nil
 }
 
-// InvalidRoute is one row of the RI table (routes.md section 7.2). Text is expanded and may be invalid UTF-8.
+// InvalidRoute is one row of the RI table (fixtures/routes.md section 5). Text is expanded and may be invalid UTF-8.
 type InvalidRoute struct {
 	Source
 	ID     string
@@ -145,7 +145,7 @@ type InvalidRoute struct {
 
 // InvalidRoutes returns the RI table.
 func (d *Docs) InvalidRoutes() ([]InvalidRoute, error) {
-	t, err := d.Table(routesFile, "7.2", "id", "domain", "use", "text", "reason")
+	t, err := d.Table(routesFile, "5", "id", "domain", "use", "text", "reason")
 	return load(t, err, func(row Row) (v InvalidRoute, err error) {
 		v = InvalidRoute{Source: row.Source, ID: row.ID(), Domain: row.Cells[1]}
 		if v.Use, err = readUse(row.Cells[2]); err != nil {
@@ -209,15 +209,15 @@ func integer(text string) (int64, error) {
 var boundary = regexp.MustCompile(`(?m)^Boundary: (.+ bytes\)) and ([0-9]+) (\w+) segments are valid\.$`)
 
 // Boundary returns the two longest valid texts: the longest lease route in bytes and the longest notice route in segments
-// (routes.md section 7.2, last line). Their ids are "boundary bytes" and "boundary segments".
+// (fixtures/routes.md section 5, last line). Their ids are "boundary bytes" and "boundary segments".
 func (d *Docs) Boundary() ([]ValidRoute, error) {
-	text, err := d.Section(routesFile, "7.2")
+	text, err := d.Section(routesFile, "5")
 	if err != nil {
 		return nil, err
 	}
 	m := boundary.FindStringSubmatch(text)
 	if m == nil {
-		return nil, fmt.Errorf("%s/%s: section 7.2 has no line that begins with Boundary", Dir, routesFile)
+		return nil, fmt.Errorf("%s: section 5 has no line that begins with Boundary", pathOf(routesFile))
 	}
 	long, err := expandText(m[1])
 	if err != nil {
@@ -235,7 +235,7 @@ func (d *Docs) Boundary() ([]ValidRoute, error) {
 	}, nil
 }
 
-// Containment is one row of the RC table (routes.md section 7.3).
+// Containment is one row of the RC table (fixtures/routes.md section 6).
 type Containment struct {
 	Source
 	ID             string
@@ -245,7 +245,7 @@ type Containment struct {
 
 // Containments returns the RC table.
 func (d *Docs) Containments() ([]Containment, error) {
-	t, err := d.Table(routesFile, "7.3", "id", "grant", "request", "contained")
+	t, err := d.Table(routesFile, "6", "id", "grant", "request", "contained")
 	return load(t, err, func(row Row) (v Containment, err error) {
 		v = Containment{Source: row.Source, ID: row.ID()}
 		if v.Grant, err = code(row.Cells[1]); err != nil {
@@ -266,7 +266,7 @@ func yesNo(cell string) (bool, error) {
 	return cell == "yes", nil
 }
 
-// Match is one row of the RM table (routes.md section 7.4).
+// Match is one row of the RM table (fixtures/routes.md section 7).
 type Match struct {
 	Source
 	ID             string
@@ -277,7 +277,7 @@ type Match struct {
 
 // Matches returns the RM table.
 func (d *Docs) Matches() ([]Match, error) {
-	t, err := d.Table(routesFile, "7.4", "id", "pattern", "route", "match")
+	t, err := d.Table(routesFile, "7", "id", "pattern", "route", "match")
 	return load(t, err, func(row Row) (v Match, err error) {
 		v = Match{Source: row.Source, ID: row.ID()}
 		if v.Pattern, err = code(row.Cells[1]); err != nil {
@@ -293,7 +293,7 @@ func (d *Docs) Matches() ([]Match, error) {
 	})
 }
 
-// Masks is one row of the C3 table (routes.md section 4): the canonical masks of a path at depth 3.
+// Masks is one row of the C3 table (fixtures/routes.md section 3): the canonical masks of a path at depth 3.
 type Masks struct {
 	Source
 	ID    string
@@ -303,7 +303,7 @@ type Masks struct {
 
 // CanonicalMasks returns the C3 table.
 func (d *Docs) CanonicalMasks() ([]Masks, error) {
-	t, err := d.Table(routesFile, "4", "id", "path", "canonical masks")
+	t, err := d.Table(routesFile, "3", "id", "path", "canonical masks")
 	return load(t, err, func(row Row) (v Masks, err error) {
 		v = Masks{Source: row.Source, ID: row.ID()}
 		if v.Path, err = code(row.Cells[1]); err != nil {

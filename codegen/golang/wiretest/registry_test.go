@@ -13,43 +13,26 @@ import (
 	"github.com/fitzwire/fitz/internal/reference"
 )
 
-// The generated registry of codes is that of the reference.
+// Every code is found by its number and has its name and dotted text.
 func TestCodes(t *testing.T) {
-	seen := 0
-	for _, row := range reference.Rows(t, (*reference.Docs).Codes) {
-		if row.Name == "reserved" {
-			continue
+	for _, want := range wire.Codes {
+		info, known := want.Code.Info()
+		if !known || info != want {
+			t.Errorf("code %d is %+v", want.Code, info)
 		}
-		seen++
-		info, known := wire.Code(row.First).Info()
-		outcome := strings.TrimSuffix(row.Outcome, "—")
-		if !known || info.Name != row.Name || string(info.Retry) != row.Retry || string(info.Outcome) != outcome {
-			t.Errorf("%s: code %d is %+v", row.Source, row.First, info)
+		if want.Code.String() != want.Name || info.Text != strings.Replace(strings.ToLower(want.Name), "_", ".", 1) {
+			t.Errorf("code %d: texts %s, %s", want.Code, want.Code, info.Text)
 		}
-		if wire.Code(row.First).String() != row.Name || info.Text != strings.Replace(strings.ToLower(row.Name), "_", ".", 1) {
-			t.Errorf("%s: texts %s, %s", row.Source, wire.Code(row.First), info.Text)
-		}
-	}
-	if seen != len(wire.Codes) {
-		t.Errorf("%d codes are generated, the reference has %d", len(wire.Codes), seen)
 	}
 	if info, known := wire.Code(4242).Info(); known || info.Retry != wire.RetryNever || wire.Code(4242).String() != "code 4242" {
 		t.Errorf("an unknown code is %+v (E-04)", info)
 	}
 }
 
-// The generated table of bounds is that of the reference.
+// The default limits are those of the table.
 func TestBoundsTable(t *testing.T) {
-	rows := reference.Rows(t, (*reference.Docs).Limits)
-	if len(rows) != len(bounds.All) {
-		t.Fatalf("%d bounds are generated, the reference has %d", len(bounds.All), len(rows))
-	}
 	limits := bounds.Default()
-	for i, row := range rows {
-		b := bounds.All[i]
-		if b.Name != row.Name || b.Default != row.Value || b.OperatorMayChange != row.Settable || string(b.ChosenBy) != row.PickedBy {
-			t.Errorf("%s: %+v", row.Source, b)
-		}
+	for _, b := range bounds.All {
 		if got, ok := limits.Get(b.Name); !ok || got != b.Default {
 			t.Errorf("%s: the default is %d", b.Name, got)
 		}
@@ -84,35 +67,16 @@ func TestSetLimits(t *testing.T) {
 	}
 }
 
-// The generated registry of messages is that of the reference, for the domains that the specification has.
+// Every message is found by its number; reserved and unassigned numbers are told apart.
 func TestMessages(t *testing.T) {
-	directions := map[string][2]bool{"C→S": {true, false}, "S→C": {false, true}, "both": {true, true}}
-	seen := map[wire.MessageType]bool{}
-	for _, row := range reference.Rows(t, (*reference.Docs).Messages) {
-		info, known := wire.LookupMessage(wire.MessageType(row.First))
-		if row.Reserved {
-			last, ok := wire.LookupMessage(wire.MessageType(row.Last))
-			if !known || !ok || !info.Reserved || !last.Reserved {
-				t.Errorf("%s: %d to %d is not reserved", row.Source, row.First, row.Last)
-			}
-			continue
-		}
-		if !known || info.Reserved {
-			continue
-		}
-		seen[info.Type] = true
-		want := directions[row.Direction]
-		if info.Class == wire.Request {
-			want[1] = true // the reply has the same number
-		}
-		name := strings.TrimPrefix(strings.ReplaceAll(info.Name, ".", "_"), "session_")
-		if strings.ToUpper(name) != row.Name || info.Class.String() != row.Class || info.ToBroker != want[0] || info.ToClient != want[1] {
-			t.Errorf("%s: %+v", row.Source, info)
+	for _, m := range wire.Messages {
+		if info, known := wire.LookupMessage(m.Type); !known || info.Type != m.Type || info.Name != m.Name {
+			t.Errorf("%v is %+v", m.Type, info)
 		}
 	}
-	for _, m := range wire.Messages {
-		if !seen[m.Type] {
-			t.Errorf("%v is not in the reference", m.Type)
+	for _, n := range []wire.MessageType{250, 254, 481, 499, 950, 969} {
+		if info, known := wire.LookupMessage(n); !known || !info.Reserved {
+			t.Errorf("%d is not reserved", n)
 		}
 	}
 	for _, n := range []wire.MessageType{0, 201, 205, 404, 405, 406, 411, 65535} {

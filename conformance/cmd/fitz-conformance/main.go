@@ -202,7 +202,7 @@ func (r *runCommand) run(ctx context.Context, root string, stdout, stderr io.Wri
 	if err != nil {
 		return err
 	}
-	clauses, err := report.LoadClauses(kit.Files(filepath.Join(tree.Root, "docs", "protocol")))
+	clauses, err := report.LoadClauses(kit.Files(tree.Root))
 	if err != nil {
 		return err
 	}

@@ -6,27 +6,24 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/internal/reference"
 	"github.com/fitzwire/fitz/sdk-templates/go/runtime/pattern"
 )
 
-// grammars returns the grammars of all domains by name. Depths and bounds are those of the reference.
+// grammars returns the grammars of all domains by name. Depths are those of the fixtures.
 func grammars(t reference.TB) map[string]*pattern.Grammar {
 	t.Helper()
-	limits := make(map[string]int)
-	for _, l := range reference.Rows(t, (*reference.Docs).Limits) {
-		limits[l.Name] = int(l.Value)
-	}
 	out := make(map[string]*pattern.Grammar)
 	for _, d := range reference.Rows(t, (*reference.Docs).Domains) {
 		g := &pattern.Grammar{
 			Scheme:                 d.Name,
 			Depth:                  d.Depth,
-			MaxBytes:               limits["route_bytes_max"],
-			MaxSegments:            limits["route_segments_max"],
+			MaxBytes:               bounds.RouteBytesMax,
+			MaxSegments:            bounds.RouteSegmentsMax,
 			AllowSchemeless:        d.Name == "kv",
-			ContainmentSegmentsMax: limits["containment_segments_max"],
-			ContainmentStatesMax:   limits["containment_states_max"],
+			ContainmentSegmentsMax: bounds.ContainmentSegmentsMax,
+			ContainmentStatesMax:   bounds.ContainmentStatesMax,
 		}
 		if d.Name == "stream" {
 			g.Reserved, g.ReservedFrom = []string{"__realm__", "__area__"}, 1

@@ -29,7 +29,7 @@ func TestReasonsAreTheWordsOfTheReference(t *testing.T) {
 	}
 }
 
-// RV, and the boundary line of routes.md section 7.2.
+// RV, and the boundary line of spec/fixtures/routes.md.
 // Clauses: R-01, RV-01 to RV-44.
 func TestValidRoutes(t *testing.T) {
 	all := grammars(t)

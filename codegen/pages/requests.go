@@ -1,0 +1,79 @@
+package pages
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/fitzwire/fitz/codegen/descriptor"
+	"github.com/fitzwire/fitz/codegen/model"
+)
+
+// requests returns every request of the protocol, ordered by message number.
+func (g pages) requests() []*descriptor.Operation {
+	var out []*descriptor.Operation
+	for _, d := range g.Domains {
+		out = append(out, d.Requests()...)
+	}
+	slices.SortStableFunc(out, func(a, b *descriptor.Operation) int { return cmp.Compare(a.Number, b.Number) })
+	return out
+}
+
+// permissionsDoc is the data of permissions.md.
+type permissionsDoc struct {
+	head
+	Rows []permissionDoc
+}
+
+type permissionDoc struct {
+	Number                       int
+	Name, Anchor, Access, Target string
+}
+
+func (g pages) permissions() permissionsDoc {
+	out := permissionsDoc{head: headOf(g.Protocol)}
+	for _, op := range g.requests() {
+		row := permissionDoc{Number: op.Number, Name: op.Request.Path, Anchor: anchor(op.Request.Path), Access: "none"}
+		if op.Access != nil {
+			row.Access, row.Target = op.Access.Level, accessTarget(op.Access)
+		}
+		out.Rows = append(out.Rows, row)
+	}
+	return out
+}
+
+// accessTarget says what a permission must cover.
+func accessTarget(a *model.Access) string {
+	switch {
+	case a.Level == "session":
+		return "—"
+	case a.As == "everything":
+		return "all routes of the domain"
+	case a.As == "contained":
+		return "every route that " + codeSpan(a.On) + " can match"
+	case a.As == "exact":
+		return "the exact " + codeSpan(a.On)
+	}
+	return "each route in the request"
+}
+
+// requestErrorsDoc is the error form of one request and the codes that it can get before its domain runs.
+type requestErrorsDoc struct {
+	Number                                            int
+	Name, Form, Malformed, Route, Denied, NotAccepted string
+}
+
+func (g pages) requestErrors() []requestErrorsDoc {
+	var out []requestErrorsDoc
+	for _, op := range g.requests() {
+		m := op.Mistakes
+		out = append(out, requestErrorsDoc{
+			Number: op.Number, Name: op.Request.Path, Form: op.Envelope,
+			Malformed: g.mistake(m.Malformed, ""), Route: g.mistake(m.Route, ""),
+			Denied: g.mistake(m.Denied, ""), NotAccepted: g.mistake(m.NotAccepted, ""),
+		})
+	}
+	return out
+}
+
+// codeList formats words as code spans, separated by commas.
+func codeList(words []string) string { return codeSpans(words, ", ") }
