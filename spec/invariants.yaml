@@ -59,7 +59,7 @@ invariants:
   # A client that knows the parts depends on them.
   - number: 9
     name: one_logical_broker
-    doc: "A cluster looks like one broker: no message that a client sees tells of its parts."
+    doc: "A cluster looks like one broker: no client-visible message reveals its nodes."
     state: enforced
     checks:
       - rule: WORD_TOPOLOGY
@@ -88,7 +88,7 @@ invariants:
   # One peer must not be able to end the work of all others.
   - number: 13
     name: bounded_memory
-    doc: "Nothing that a peer sends can make memory grow without a bound: every field of variable size and every table keyed by what a peer sends has a named bound."
+    doc: "A peer cannot make memory grow without limit: every variable-size field and every table keyed by peer input has a named limit."
     state: enforced
     checks:
       - rule: BOUND_MISSING
@@ -99,7 +99,7 @@ invariants:
       - test: codegen/golang/wiretest TestBounds
       - test: codegen/golang/wiretest TestListBounds
       - test: codegen/golang/wiretest TestCountIsNoAllocation
-      - test: internal/reference TestBoundsAgreeWithLimits
+      - test: codegen/golang/wiretest TestBoundsTable
       - test: broker/lease TestRegistrationBounds
       - test: broker/notice TestRegistrationBounds
       - test: broker/notice TestJobsAreBounded

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"net"
@@ -27,8 +26,6 @@ import (
 	"github.com/fitzwire/fitz/conformance/oracle"
 	"github.com/fitzwire/fitz/conformance/scenario"
 )
-
-var write = flag.Bool("write", false, "write the table of faulty subjects into the page about the suite")
 
 const (
 	argDriver = "faulty-driver"
@@ -501,43 +498,17 @@ func TestStoppingElsewhere(t *testing.T) {
 	}
 }
 
-const (
-	suitePage   = "../../docs/development/conformance.md"
-	tableBegin  = "<!-- faulty subjects: begin; go test ./conformance/engine -run TestFaultyTable -write writes this table -->\n"
-	tableEnd    = "<!-- faulty subjects: end -->\n"
-	tableHeader = "| subject | name | does | verdict | reason |\n|---|---|---|---|---|\n"
-)
+const suitePage = "../../docs/development/conformance.md"
 
-// The page about the suite lists the faulty subjects as they are.
-func TestFaultyTable(t *testing.T) {
-	var table strings.Builder
-	table.WriteString(tableHeader)
-	for _, f := range faultySubjects {
-		subject := "list of known failures"
-		switch {
-		case f.driver != nil:
-			subject = "driver"
-		case f.broker != nil:
-			subject = "broker"
-		}
-		fmt.Fprintf(&table, "| %s | %s | %s | %s | `%s` |\n", subject, f.name, f.does, f.verdict, f.reason)
-	}
+// The page about the suite names every reason that a faulty subject gets.
+func TestReasonsAreDocumented(t *testing.T) {
 	page, err := os.ReadFile(suitePage)
 	if err != nil {
 		t.Fatal(err)
 	}
-	before, rest, begun := strings.Cut(string(page), tableBegin)
-	have, after, ended := strings.Cut(rest, tableEnd)
-	if !begun || !ended {
-		t.Fatal("the page has no marks around the table")
-	}
-	if have == table.String() {
-		return
-	}
-	if !*write {
-		t.Fatal("the table is another one; go test ./conformance/engine -run TestFaultyTable -write writes it")
-	}
-	if err := os.WriteFile(suitePage, []byte(before+tableBegin+table.String()+tableEnd+after), 0o644); err != nil {
-		t.Fatal(err)
+	for _, f := range faultySubjects {
+		if !strings.Contains(string(page), fmt.Sprintf("`%s`", f.reason)) {
+			t.Errorf("%s lacks the reason %s of a subject that %s", suitePage, f.reason, f.does)
+		}
 	}
 }

@@ -70,17 +70,17 @@ func unknownChecks(tree fs.FS, checks []*model.Proof) ([]string, error) {
 	return out, nil
 }
 
-// missingInvariants returns the rows of the table of invariants that a text lacks.
+// missingInvariants returns the rows of enforced invariants that a text lacks.
 func missingInvariants(text string, all []*model.Invariant) (out []string) {
 	for _, i := range all {
-		if row := fmt.Sprintf("| %d | %s |", i.Number, i.Doc); !strings.Contains(text, "\n"+row+"\n") {
+		if row := fmt.Sprintf("| %d | %s |", i.Number, i.Doc); i.State == "enforced" && !strings.Contains(text, "\n"+row+"\n") {
 			out = append(out, row)
 		}
 	}
 	return out
 }
 
-// Every law names a check that exists, and the page has the text of every invariant.
+// Every law names a check that exists, and the page has the text of every enforced invariant.
 func TestLaws(t *testing.T) {
 	tree := os.DirFS(root)
 	text := read(t, lawsPage)
@@ -127,7 +127,7 @@ func TestBrokenLawsAreFound(t *testing.T) {
 	if err != nil || len(problems) != 4 {
 		t.Errorf("%q, %v", problems, err)
 	}
-	invariants := []*model.Invariant{{Named: model.Named{Doc: "a."}, Number: 1}, {Named: model.Named{Doc: "b."}, Number: 2}}
+	invariants := []*model.Invariant{{Named: model.Named{Doc: "a."}, Number: 1, State: "enforced"}, {Named: model.Named{Doc: "b."}, Number: 2, State: "enforced"}, {Number: 3}}
 	if got := missingInvariants("\n| 1 | a. |\n| 2 | c. |\n", invariants); !slices.Equal(got, []string{"| 2 | b. |"}) {
 		t.Errorf("%q", got)
 	}

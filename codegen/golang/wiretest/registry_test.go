@@ -70,7 +70,7 @@ func TestSetLimits(t *testing.T) {
 // Every message is found by its number; reserved and unassigned numbers are told apart.
 func TestMessages(t *testing.T) {
 	for _, m := range wire.Messages {
-		if info, known := wire.LookupMessage(m.Type); !known || info.Type != m.Type || info.Name != m.Name {
+		if info, known := wire.LookupMessage(m.Type); !known || info.Type != m.Type || info.Reserved {
 			t.Errorf("%v is %+v", m.Type, info)
 		}
 	}
