@@ -4,10 +4,10 @@
 # that is not optional is in every answer.
 title: Fitz admin interface
 doc: >-
-  Health, metrics, state and inventory of one broker process, for people and tools that run it. Paths that change data or show its content always ask for the admin token. Answers hold no
-  token, no secret and no fencing token; routes, patterns and owners are only in the listings. Every refusal has a failure as its body, also that of a
-  path which is not described here (404, path.unknown) and that of a method that the path does not have (405, method.invalid).
-
+  Health, metrics, status and listings of one broker process. Paths that change data or show its content always require
+  the admin token. Responses contain no JWT, secret or fencing token, and only listings contain routes, patterns and
+  owners. Every error has a failure object as its body, including an unknown path (404, path.unknown) and an unsupported
+  method (405, method.invalid).
 paths:
   healthz:
     path: /healthz
@@ -24,12 +24,12 @@ paths:
       - {status: 503, type: text, example: "draining\n", doc: The broker drains or has not begun.}
   metrics:
     path: /metrics
-    doc: Metrics in the text format of Prometheus.
+    doc: Metrics in the Prometheus text format.
     answers:
       - {status: 200, type: text, example: "# HELP fitz_lease_held Leases held.\n# TYPE fitz_lease_held gauge\nfitz_lease_held 3\n", doc: All metrics of one moment.}
   status:
     path: /v1/status
-    doc: What the broker is and how much of its bounds is in use, as JSON.
+    doc: "The broker's identity, state and use of its limits, as JSON."
     answers:
       - status: 200
         type: status
@@ -70,7 +70,7 @@ paths:
     answers:
       - status: 200
         type: leases
-        doc: "The leases, in no order that a client may rely on. A body that ends before its JSON does is not complete."
+        doc: "The leases, in unspecified order. Truncated JSON means that the listing is incomplete."
         example:
           leases:
             - {route: "lease://acme/renderers/1", owner_id: worker-7, holder_incarnation: "00f1e2d3c4b5a697", acquired_at: "2026-01-02T03:04:05.678Z", expires_in_seconds: 29, renewals: 2}
@@ -87,7 +87,7 @@ paths:
     answers:
       - status: 200
         type: notice_subscriptions
-        doc: "The registrations, session by session, each session of one moment. A body that ends before its JSON does is not complete."
+        doc: "The registrations, with a consistent view of each session. Truncated JSON means that the listing is incomplete."
         example:
           subscriptions:
             - {id: 7, pattern: "notice://acme/builds/**", session_incarnation: "00f1e2d3c4b5a697"}
@@ -103,7 +103,7 @@ paths:
     answers:
       - status: 200
         type: rpc_workers
-        doc: "The registrations, session by session, each session of one moment. A body that ends before its JSON does is not complete."
+        doc: "The registrations, with a consistent view of each session. Truncated JSON means that the listing is incomplete."
         example:
           workers:
             - {pattern: "rpc://acme/builds/**", session_incarnation: "00f1e2d3c4b5a697", credit: 16, running: 3, cancellation: true}
@@ -114,8 +114,8 @@ paths:
     guarded: true
     doc: One consistent copy of all durable data, for fitzd restore.
     answers:
-      - {status: 200, type: binary, example: "fitz backup 1\n", doc: "The copy, which ends with its checksum."}
-      - {status: 503, type: failure, doc: The store is not open or takes no changes now., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+      - {status: 200, type: binary, example: "fitz backup 1\n", doc: "The backup, followed by its checksum."}
+      - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   kv_routes:
     path: /v1/kv/routes
     doc: "Keyspaces of a family with their sizes, for which it reads them. One listing runs at a time; others wait for it."
@@ -126,10 +126,10 @@ paths:
     answers:
       - status: 200
         type: kv_routes
-        doc: "The items by route. A body that ends before its JSON does is not complete."
+        doc: "The items, ordered by route. Truncated JSON means that the listing is incomplete."
         example: {routes: [{route: "kv://acme/config/web", keys: 12, bytes: 3400}], truncated: false}
       - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
-      - {status: 503, type: failure, doc: The store is not open or takes no changes now., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+      - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queues:
     path: /v1/queues
     doc: "Queues of a family with their backlog. One listing runs at a time; others wait for it."
@@ -140,10 +140,10 @@ paths:
     answers:
       - status: 200
         type: queues
-        doc: "The items by route. A body that ends before its JSON does is not complete."
+        doc: "The items, ordered by route. Truncated JSON means that the listing is incomplete."
         example: {queues: [{route: "queue://acme/jobs/mail", ready: 40, delayed: 2, reserved: 8, dead: 1, oldest_seconds: 12.5}], truncated: false}
       - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
-      - {status: 503, type: failure, doc: The store is not open or takes no changes now., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+      - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_letters:
     path: /v1/queues/dead
     guarded: true
@@ -155,10 +155,10 @@ paths:
     answers:
       - status: 200
         type: dead_letters
-        doc: "The items by route. A body that ends before its JSON does is not complete."
+        doc: "The items, ordered by route. Truncated JSON means that the listing is incomplete."
         example: {messages: [{route: "queue://acme/jobs/mail", id: "7", attempts: 5, due_at: "2026-01-02T03:04:00.000Z", body: aGk=}], truncated: false}
       - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
-      - {status: 503, type: failure, doc: The store is not open or takes no changes now., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+      - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_retry:
     path: /v1/queues/dead/retry
     guarded: true
@@ -169,9 +169,9 @@ paths:
       - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
       - {name: ids, type: string, required: true, example: "7,9", doc: "Ids of messages with commas between them, or all."}
     answers:
-      - {status: 200, type: changed, doc: The change is flushed., example: {count: 3, bytes: 120}}
+      - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
       - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
-      - {status: 503, type: failure, doc: The store is not open or takes no changes now., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+      - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_drop:
     path: /v1/queues/dead/drop
     guarded: true
@@ -182,9 +182,9 @@ paths:
       - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
       - {name: ids, type: string, required: true, example: "7,9", doc: "Ids of messages with commas between them, or all."}
     answers:
-      - {status: 200, type: changed, doc: The change is flushed., example: {count: 3, bytes: 120}}
+      - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
       - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
-      - {status: 503, type: failure, doc: The store is not open or takes no changes now., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+      - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_purge:
     path: /v1/queues/purge
     guarded: true
@@ -194,9 +194,9 @@ paths:
       - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
       - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
     answers:
-      - {status: 200, type: changed, doc: The change is flushed., example: {count: 3, bytes: 120}}
+      - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
       - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
-      - {status: 503, type: failure, doc: The store is not open or takes no changes now., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+      - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   streams:
     path: /v1/streams
     doc: "Streams of a family with their offsets. One listing runs at a time; others wait for it."
@@ -207,10 +207,10 @@ paths:
     answers:
       - status: 200
         type: streams
-        doc: "The items by route. A body that ends before its JSON does is not complete."
+        doc: "The items, ordered by route. Truncated JSON means that the listing is incomplete."
         example: {streams: [{route: "stream://acme/orders/created", first: 0, next: 900, bytes: 48000, oldest_seconds: 3600}], truncated: false}
       - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
-      - {status: 503, type: failure, doc: The store is not open or takes no changes now., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+      - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   stream_drop:
     path: /v1/streams/drop
     guarded: true
@@ -222,9 +222,9 @@ paths:
       - {name: before, type: string, required: true, example: "100", doc: "A position, as from_offset of a READ with the selector, or a time in RFC 3339."}
       - {name: dry_run, type: string, example: "true", doc: "With true, nothing is removed and the answer is what would be."}
     answers:
-      - {status: 200, type: changed, doc: The change is flushed., example: {count: 3, bytes: 120}}
+      - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
       - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
-      - {status: 503, type: failure, doc: The store is not open or takes no changes now., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+      - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   schedules:
     path: /v1/schedules
     doc: "Definitions of a family with their times. One listing runs at a time; others wait for it."
@@ -235,10 +235,10 @@ paths:
     answers:
       - status: 200
         type: schedules
-        doc: "The items by route. A body that ends before its JSON does is not complete."
+        doc: "The items, ordered by route. Truncated JSON means that the listing is incomplete."
         example: {schedules: [{route: "schedule://acme/ops/report/run", cron: "* * * * *", mode: broadcast, next_at: "2026-01-02T03:04:00.000Z"}], truncated: false}
       - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
-      - {status: 503, type: failure, doc: The store is not open or takes no changes now., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+      - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   page:
     path: /
     open: true
@@ -265,14 +265,15 @@ paths:
       - {status: 200, type: svg, example: "<svg", doc: The icon.}
   page_access:
     path: /v1/page
-    doc: What the live page needs for a session.
+    doc: The connection settings of the live page.
     answers:
       - {status: 200, type: page_access, doc: It does not change while the broker runs., example: {auth: anonymous, anonymous_family: 1}}
   page_session:
     path: /ws
     doc: >-
-      WebSocket of the live page: a session that can only read, with the authentication of the WebSocket listeners (A-39). An Origin header that is not that of the page is refused (403, origin.invalid). A browser cannot send the
-      admin token in a header. It offers two subprotocols instead, bearer and the token in base64url without padding, of which the broker chooses the first.
+      The live page's WebSocket: a read-only session that authenticates like the WebSocket listeners. A foreign Origin
+      header is rejected (403, origin.invalid). A browser cannot send the admin token in a header, so it offers two
+      subprotocols, bearer and the token in unpadded base64url; the broker selects the first.
     answers:
       - {status: 101, type: empty, example: "", doc: The connection is a session from now on.}
       - {status: 400, type: text, example: "WebSocket protocol violation\n", doc: The request is no WebSocket handshake.}
@@ -296,21 +297,21 @@ types:
       - {name: state, type: string, values: [starting, ready, draining], doc: "starting until the store is open, ready while new sessions are taken, draining from the first signal on."}
       - {name: listeners, type: list<listener>, doc: Every open address.}
       - {name: sessions, type: sessions, doc: Connections of clients.}
-      - {name: leases, type: counts, doc: What the families hold in all.}
+      - {name: leases, type: counts, doc: Totals over all families.}
       - {name: families, type: list<family>, doc: "Families that have used leases, by their number."}
-      - {name: notices, type: notices, doc: What the notice domain holds.}
-      - {name: rpc, type: rpc, doc: What the RPC domain holds.}
+      - {name: notices, type: notices, doc: Notice totals.}
+      - {name: rpc, type: rpc, doc: RPC totals.}
       - {name: storage, type: storage, doc: The store.}
       - {name: kv, type: kv_status, doc: What that domain holds.}
       - {name: queue, type: queue_status, doc: What that domain holds.}
       - {name: stream, type: stream_status, doc: What that domain holds.}
       - {name: schedule, type: schedule_status, doc: What that domain holds.}
-      - {name: bounds, type: list<bound_use>, doc: Bounds of the process and how much of them is in use.}
+      - {name: bounds, type: list<bound_use>, doc: The process's limits and their current use.}
   listener:
     doc: One open address.
     fields:
       - {name: name, type: string, doc: Name in the configuration.}
-      - {name: transport, type: string, values: [tcp, websocket, admin], doc: What it speaks.}
+      - {name: transport, type: string, values: [tcp, websocket, admin], doc: Its transport.}
       - {name: address, type: string, doc: Address that it is bound to.}
       - {name: auth, type: string, values: [anonymous, token], doc: Whether clients must show a token.}
       - {name: tls, type: bool, doc: Whether it speaks TLS.}
@@ -322,10 +323,10 @@ types:
       - {name: preauth, type: u64, doc: Connections without a complete first record.}
       - {name: paused, type: u64, doc: Sessions from which nothing is read because their answers wait to be taken.}
   counts:
-    doc: What the families hold.
+    doc: Totals of the families.
     fields:
       - {name: held, type: u64, doc: Leases held.}
-      - {name: waiters, type: u64, doc: Requests that wait in line for a lease.}
+      - {name: waiters, type: u64, doc: Requests waiting for a lease.}
       - {name: subscriptions, type: u64, doc: Registrations for notifications.}
       - {name: snapshots, type: u64, doc: Snapshots kept for listings that are not finished.}
   family:
@@ -334,11 +335,11 @@ types:
       - {name: family, type: u32, doc: Its number.}
       - {name: sessions, type: u64, doc: "Sessions with a lease, a waiter or a registration."}
       - {name: held, type: u64, doc: Leases held.}
-      - {name: waiters, type: u64, doc: Requests that wait in line for a lease.}
+      - {name: waiters, type: u64, doc: Requests waiting for a lease.}
       - {name: subscriptions, type: u64, doc: Registrations for notifications.}
       - {name: charged_bytes, type: u64, doc: Bytes that count for lease_family_bytes_max.}
   bound_use:
-    doc: One bound of the process.
+    doc: One limit of the process.
     fields:
       - {name: name, type: string, doc: Name of the setting.}
       - {name: used, type: u64, doc: How much is in use.}
@@ -349,16 +350,16 @@ types:
       - {name: leases, type: list<lease>, doc: The leases.}
       - {name: truncated, type: bool, doc: Whether there are more than the limit.}
   lease:
-    doc: "One held lease. It has no fencing token: observation gives nobody a capability (L-05)."
+    doc: "One held lease. The fencing token is omitted, because observing grants no rights."
     fields:
       - {name: route, type: string, doc: Concrete route.}
-      - {name: owner_id, type: string, doc: Logical owner as its application named it.}
+      - {name: owner_id, type: string, doc: The owner id chosen by the application.}
       - {name: holder_incarnation, type: string, pattern: "^[0-9a-f]{16}$", doc: "Equal for all leases of one live session, as hexadecimal digits since a number of 64 bits does not survive every JSON reader."}
       - {name: acquired_at, type: string, pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+Z$", doc: "Wall clock of the broker at the grant, RFC 3339."}
       - {name: expires_in_seconds, type: u64, doc: Whole seconds left.}
       - {name: renewals, type: u32, doc: Number of renewals.}
   notices:
-    doc: What the notice domain holds.
+    doc: Notice totals.
     fields:
       - {name: subscriptions, type: u64, doc: Registrations in all families.}
       - {name: jobs, type: u64, doc: Unfinished publishes in all families.}
@@ -382,10 +383,10 @@ types:
       - {name: pattern, type: string, doc: Its pattern as the client sent it.}
       - {name: session_incarnation, type: string, pattern: "^[0-9a-f]{16}$", doc: "Equal for all registrations of one session, and to holder_incarnation of its leases."}
   rpc:
-    doc: What the RPC domain holds in all families.
+    doc: RPC totals over all families.
     fields:
       - {name: workers, type: u64, doc: Registrations.}
-      - {name: free_credit, type: u64, doc: Calls that they could take now.}
+      - {name: free_credit, type: u64, doc: Additional calls that the workers can accept.}
       - {name: waiting, type: u64, doc: Calls that count for rpc_pending_max.}
       - {name: running, type: u64, doc: Calls that count for rpc_running_max.}
   rpc_workers:
@@ -398,7 +399,7 @@ types:
     fields:
       - {name: pattern, type: string, doc: Its pattern as the client sent it.}
       - {name: session_incarnation, type: string, pattern: "^[0-9a-f]{16}$", doc: "Equal for all registrations of one session, and to holder_incarnation of its leases."}
-      - {name: credit, type: u32, doc: Calls that it takes at a time.}
+      - {name: credit, type: u32, doc: The number of concurrent calls that it accepts.}
       - {name: running, type: u32, doc: "Calls that it has, cancelled ones included."}
       - {name: cancellation, type: bool, doc: Whether it can be asked to stop a call.}
   kv_routes:
@@ -437,7 +438,7 @@ types:
     fields:
       - {name: route, type: string, doc: "Concrete route."}
       - {name: ready, type: u64, doc: "Messages that can be reserved."}
-      - {name: delayed, type: u64, doc: "Messages whose delay is not over."}
+      - {name: delayed, type: u64, doc: "Messages that are still delayed."}
       - {name: reserved, type: u64, doc: "Messages that are reserved."}
       - {name: dead, type: u64, doc: "Dead letters."}
       - {name: oldest_seconds, type: seconds, doc: "Time for which its first ready message has been due."}
@@ -454,7 +455,7 @@ types:
     fields:
       - {name: route, type: string, doc: "Concrete route."}
       - {name: first, type: u64, doc: "Offset of the oldest record that is kept."}
-      - {name: next, type: u64, doc: "Offset behind the last readable record."}
+      - {name: next, type: u64, doc: "The last readable offset plus one."}
       - {name: bytes, type: u64, doc: "Bytes of bodies, metadata and discriminators."}
       - {name: oldest_seconds, type: seconds, doc: "Age of the oldest record."}
   schedule:
@@ -466,7 +467,7 @@ types:
       - {name: next_at, type: string, doc: "Its next occurrence, RFC 3339."}
       - {name: last_at, type: string, optional: true, doc: "Its last occurrence in this lifetime of the broker, RFC 3339."}
   changed:
-    doc: What a change concerned.
+    doc: The result of a change.
     fields:
       - {name: count, type: u64, doc: "Messages or records."}
       - {name: bytes, type: u64, doc: "Their bytes."}
@@ -475,34 +476,34 @@ types:
     fields:
       - {name: kind, type: string, doc: "local, memory, or none while it is not open."}
       - {name: problem, type: string, optional: true, doc: "Why data cannot be added now."}
-      - {name: bytes, type: u64, doc: "Bytes that it takes."}
+      - {name: bytes, type: u64, doc: "Its size in bytes."}
       - {name: files, type: u64, doc: "Its files."}
-      - {name: free_bytes, type: u64, doc: "Free space of the file system, without what the engine's list of files may yet take."}
+      - {name: free_bytes, type: u64, doc: "Free space on the file system, less the space reserved for the engine's manifest."}
       - {name: reserve_bytes, type: u64, doc: "Free space below which nothing is added."}
   kv_status:
-    doc: What the KV domain holds.
+    doc: KV totals.
     fields:
       - {name: transactions, type: u64, doc: "Open transactions."}
       - {name: subscriptions, type: u64, doc: "Registrations."}
   queue_status:
-    doc: What the queue domain holds.
+    doc: Queue totals.
     fields:
       - {name: queues, type: u64, doc: "Queues."}
       - {name: ready, type: u64, doc: "Messages that can be reserved."}
-      - {name: delayed, type: u64, doc: "Messages whose delay is not over."}
+      - {name: delayed, type: u64, doc: "Messages that are still delayed."}
       - {name: reserved, type: u64, doc: "Messages that are reserved."}
       - {name: dead, type: u64, doc: "Dead letters."}
       - {name: parked, type: u64, doc: "RESERVE requests that wait."}
       - {name: subscriptions, type: u64, doc: "Registrations."}
   stream_status:
-    doc: What the stream domain holds.
+    doc: Stream totals.
     fields:
       - {name: resources, type: u64, doc: "Resources."}
       - {name: append_sessions, type: u64, doc: "Open append sessions."}
       - {name: subscriptions, type: u64, doc: "Registrations."}
       - {name: retention, type: list<string>, doc: "Rules of the setting stream_retention."}
   schedule_status:
-    doc: What the schedule domain holds.
+    doc: Schedule totals.
     fields:
       - {name: definitions, type: u64, doc: "Definitions."}
       - {name: subscriptions, type: u64, doc: "Registrations."}
@@ -513,12 +514,12 @@ types:
       - {name: problem, type: string, optional: true, doc: Why it gets none.}
       - {name: anonymous_family, type: u32, doc: Family of anonymous sessions.}
   failure:
-    doc: Body of every refusal.
+    doc: The body of every error response.
     fields:
-      - {name: error, type: failure_detail, doc: What is wrong.}
+      - {name: error, type: failure_detail, doc: The error.}
   failure_detail:
-    doc: What is wrong with a request.
+    doc: Why a request failed.
     fields:
-      - {name: code, type: string, doc: Which mistake it is.}
+      - {name: code, type: string, doc: The error code.}
       - {name: reason, type: string, optional: true, doc: Reason word of a selector that does not fit the grammar.}
-      - {name: message, type: string, doc: Text for people.}
+      - {name: message, type: string, doc: A human-readable message.}

@@ -8,12 +8,12 @@ bounds:
      because: "the header carries a 16-bit length"}
   reply_value_max:
     {default: 65524, unit: "bytes", scope: "reply value", chosen_by: local, reaction: end_page,
-     beyond: "pages end, replies never larger",
-     because: "a labelled reply shares its transport message with eleven label bytes"}
+     beyond: "pages are cut short; no reply is larger",
+     because: "a correlated reply shares its transport message with the 11-byte correlation record"}
   frame_send_max:
     {default: 65540, unit: "bytes", scope: "transport message S→C", chosen_by: local, reaction: none,
      beyond: "never sent",
-     because: "existing clients refuse larger transport messages (C-20)"}
+     because: "public clients reject larger transport messages (C-20)"}
   frame_recv_max:
     {default: 1048576, least: 4644, unit: "bytes", scope: "transport message C→S", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "close `frame too large` (WS 1009)",
@@ -25,19 +25,19 @@ bounds:
   preauth_frame_max:
     {default: 65689, unit: "bytes", scope: "first transport message on a token listener", chosen_by: peer, reaction: close,
      beyond: "close `frame too large`",
-     because: "the largest CONNECT and the largest CLIENT_HELLO behind it are enough to connect"}
+     because: "it fits the largest CONNECT plus the largest CLIENT_HELLO"}
   preauth_grace_ms:
     {default: 3000, unit: "ms without a complete first record", scope: "connection", chosen_by: peer, reaction: evict,
-     beyond: "counts for preauth_sessions_max and preauth_per_address_max, and gives way at connections_max",
-     because: "clients that come at once through one address, far away, need time to speak"}
+     beyond: "counts towards preauth_sessions_max and preauth_per_address_max, and can be evicted at connections_max",
+     because: "distant clients that reconnect together through one address need time to send"}
   preauth_sessions_max:
     {default: 8192, unit: "sessions without a complete first record after preauth_grace_ms, TLS and HTTP upgrade included", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "the oldest of them is reset (`connect timeout`)",
-     because: "a silent connection has no place for an answer; the oldest is the least likely to speak"}
+     because: "a silent connection cannot be sent an error, and the oldest is the least likely to send anything"}
   preauth_per_address_max:
     {default: 8192, unit: "the same, per remote address", scope: "address", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "the oldest of that address is reset (`connect timeout`)",
-     because: "one address must not use up the places of all others; by default it may, because a whole fleet may come through one proxy"}
+     because: "one address must not use up all slots; by default it may, because a whole fleet may connect through one proxy"}
   inbound_total_bytes_max:
     {default: 268435456, unit: "receive buffer bytes", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: pause,
      beyond: "stop reading the sessions with the largest partial messages until below",
@@ -49,35 +49,35 @@ bounds:
   http_header_bytes_max:
     {default: 16384, unit: "bytes", scope: "WebSocket upgrade", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "431 and close",
-     because: "the peer broke the framing or does not read, so there is no place for an answer"}
+     because: "the peer broke the framing or does not read, so it cannot be sent an error"}
   connections_max:
     {default: 10000, unit: "connections, and sessions whose leases outlast theirs", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: pause,
      beyond: "stop accepting, backlog waits",
-     because: "refusing after accepting would look like a refused token (C-26)"}
+     because: "closing after accepting would look like a rejected JWT (C-26)"}
   admin_connections_max:
     {default: 192, unit: "connections", scope: "admin interface", chosen_by: peer, reaction: evict,
      beyond: "the oldest of them is closed",
      because: "a health check must get through while others hold connections"}
   descriptors_reserved:
     {default: 256, unit: "file descriptors", scope: "broker", chosen_by: local, reaction: none,
-     beyond: "the rest of what the system allows bounds the connections where that is less than connections_max",
+     beyond: "the remaining file descriptors limit the connections if they are fewer than connections_max",
      because: "the admin interface and files need descriptors when clients use all others"}
   close_unread_ms:
     {default: 5000, unit: "ms from the close", scope: "connection whose peer has not closed", chosen_by: peer, reaction: close,
      beyond: "connection reset, until then it counts for connections_max",
-     because: "the system would keep what the peer does not take for minutes"}
+     because: "the kernel would otherwise keep unread data for minutes"}
   predecessor_wait_ms:
     {default: 1000, unit: "ms", scope: "start at a data directory that another process owns", chosen_by: local, reaction: refuse,
-     beyond: "the start ends",
-     because: "A broker that was killed keeps its directory and its addresses until the system has ended it, which takes some tens of milliseconds once it has flushed."}
+     beyond: "startup fails",
+     because: "A killed broker keeps its directory and ports until the kernel has cleaned up, which takes tens of milliseconds after an fsync."}
   log_buffer_bytes:
     {default: 1048576, unit: "bytes of lines that are not written yet", scope: "log of the broker", chosen_by: local, reaction: drop,
      beyond: "line dropped and counted",
-     because: "whoever reads the log must not hold up the broker"}
+     because: "a slow log reader must not block the broker"}
   connect_wait_ms:
     {default: 10000, least: 1000, unit: "ms", scope: "session", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "reset (`connect timeout`)",
-     because: "an idle connection must not hold a place"}
+     because: "an idle connection must not hold a slot"}
   session_in_flight_max:
     {default: 512, unit: "executing requests", scope: "session", chosen_by: peer, operator_may_change: true, reaction: pause,
      beyond: "stop reading the session",
@@ -85,7 +85,7 @@ bounds:
   session_malformed_max:
     {default: 100, unit: "malformed requests", scope: "session", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "close `too many malformed requests`",
-     because: "the peer broke the framing or does not read, so there is no place for an answer"}
+     because: "the peer broke the framing or does not read, so it cannot be sent an error"}
   session_read_pause_frames:
     {default: 128, unit: "queued answers", scope: "session", chosen_by: peer, operator_may_change: true, reaction: pause,
      beyond: "stop reading the session",
@@ -97,19 +97,19 @@ bounds:
   session_answer_frames_max:
     {default: 512, unit: "frames", scope: "session", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "close `slow consumer`",
-     because: "the peer broke the framing or does not read, so there is no place for an answer"}
+     because: "the peer broke the framing or does not read, so it cannot be sent an error"}
   session_answer_bytes_max:
     {default: 33554432, least: 65540, unit: "bytes", scope: "session", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "close `slow consumer`",
-     because: "the peer broke the framing or does not read, so there is no place for an answer"}
+     because: "the peer broke the framing or does not read, so it cannot be sent an error"}
   session_notify_frames_max:
     {default: 16384, unit: "frames", scope: "session", chosen_by: peer, operator_may_change: true, reaction: drop,
      beyond: "drop the NOTIFY, then W-83",
-     because: "a hint may be lost if the loss is told"}
+     because: "a notification may be dropped if the loss is reported"}
   session_notify_bytes_max:
     {default: 4194304, least: 8192, unit: "bytes", scope: "session", chosen_by: peer, operator_may_change: true, reaction: drop,
      beyond: "drop the NOTIFY, then W-83",
-     because: "a hint may be lost if the loss is told"}
+     because: "a notification may be dropped if the loss is reported"}
   session_notify_reserve_percent:
     {default: 25, unit: "percent of the NOTIFY budget that Notice and Schedule leave free", scope: "session", chosen_by: peer, reaction: drop,
      beyond: "drop the NOTIFY, then W-83",
@@ -117,14 +117,14 @@ bounds:
   session_rpc_frames_max:
     {default: 1024, unit: "frames", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "302: no credit from half on; 303: close; 305: status 6 or close (wire.md section 9)",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   session_rpc_bytes_max:
     {default: 8388608, unit: "bytes", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "as session_rpc_frames_max",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   outbound_total_bytes_max:
     {default: 1073741824, least: 131072, unit: "bytes", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: close,
-     beyond: "end registrations with their queued NOTIFY frames, then close the session with the largest backlog",
+     beyond: "remove registrations and their queued NOTIFY frames, then close the session with the largest backlog",
      because: "a registration can be made again, and a worker must not lose its leases because it also watches"}
   read_ahead_bytes:
     {default: 32768, unit: "bytes", scope: "one read from a socket", chosen_by: local, reaction: none,
@@ -133,27 +133,27 @@ bounds:
   read_ahead_buffers_max:
     {default: 256, unit: "buffers of read_ahead_bytes with bytes that are not taken yet", scope: "broker", chosen_by: peer, reaction: defer,
      beyond: "sockets are read in small parts",
-     because: "sessions that are paused must not hold memory without a bound"}
+     because: "paused sessions must not hold unlimited memory"}
   session_batch_records_max:
     {default: 64, unit: "records that are executed while frames wait to be written", scope: "session", chosen_by: local, reaction: defer,
      beyond: "the frames are written first",
-     because: "an answer must not wait for a long burst behind its request"}
+     because: "a reply must not wait for a long burst of later requests"}
   session_read_timeout_ms:
     {default: 30000, least: 1000, unit: "ms from the first byte of a transport message", scope: "session", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "close `idle`",
-     because: "the peer broke the framing or does not read, so there is no place for an answer"}
+     because: "the peer broke the framing or does not read, so it cannot be sent an error"}
   session_write_timeout_ms:
     {default: 30000, least: 1000, unit: "ms", scope: "session", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "close `write timeout`",
-     because: "the peer broke the framing or does not read, so there is no place for an answer"}
+     because: "the peer broke the framing or does not read, so it cannot be sent an error"}
   correlation_table_max:
     {default: 8192, unit: "ids in flight", scope: "session", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "close `too many labels`",
-     because: "the peer broke the framing or does not read, so there is no place for an answer"}
+     because: "the peer broke the framing or does not read, so it cannot be sent an error"}
   cancel_memory_max:
     {default: 256, unit: "completed ids", scope: "session", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "oldest forgotten, CANCEL answers 2, 304 status 5",
-     because: "the oldest has the least claim, and its loss is told or counted"}
+     because: "the oldest is the least useful, and its loss is reported or counted"}
   heartbeat_ms:
     {default: 10000, least: 0, unit: "ms", scope: "session", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "client sends PING",
@@ -161,15 +161,15 @@ bounds:
   session_idle_ms:
     {default: 30000, least: 1000, unit: "ms", scope: "negotiated session", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "close `idle`",
-     because: "the peer broke the framing or does not read, so there is no place for an answer"}
+     because: "the peer broke the framing or does not read, so it cannot be sent an error"}
   sdk_request_timeout_ms:
     {default: 10000, unit: "ms", scope: "SDK request, waiting not counted", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "request.timeout",
-     because: "a client must come to an end in bounded time"}
+     because: "a client must be able to shut down in bounded time"}
   sdk_close_timeout_ms:
     {default: 5000, unit: "ms", scope: "closing a client, release of its leases included", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "the rest is abandoned and counted",
-     because: "a client must come to an end in bounded time"}
+     because: "a client must be able to shut down in bounded time"}
   sdk_list_parallel_max:
     {default: 4, unit: "listings of observers at a time", scope: "SDK client", chosen_by: local, reaction: defer,
      beyond: "wait, first in first out",
@@ -185,11 +185,11 @@ bounds:
   domain_mailbox_max:
     {default: 16384, unit: "commands", scope: "family and domain", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "\"not accepted\" code of the domain",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   domain_mailbox_bytes_max:
     {default: 67108864, unit: "bytes of queued commands incl. 256 each", scope: "family and domain", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "\"not accepted\" code of the domain",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   command_deadline_control_ms:
     {default: 1000, unit: "ms", scope: "command of lease, notice, rpc, schedule", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "E-10, E-11",
@@ -208,20 +208,20 @@ bounds:
      because: "it only measures or schedules"}
   error_message_max:
     {default: 900, unit: "bytes", scope: "error message", chosen_by: local, reaction: cut,
-     beyond: "the sender cuts at a character boundary; an SDK accepts up to record_value_max and keeps the first 900 bytes",
-     because: "a text for people may be shortened"}
+     beyond: "the sender truncates at a character boundary; an SDK accepts up to record_value_max and keeps the first 900 bytes",
+     because: "a human-readable message can be truncated"}
   close_reason_max:
     {default: 123, unit: "bytes", scope: "WebSocket close text", chosen_by: local, reaction: cut,
      beyond: "cut",
-     because: "a text for people may be shortened"}
+     because: "a human-readable message can be truncated"}
   reason_text_max:
     {default: 256, unit: "bytes", scope: "GOAWAY, SUB_ENDED reason", chosen_by: local, reaction: cut,
      beyond: "the sender cuts; a longer one received: protocol.violation",
-     because: "a text for people may be shortened"}
+     because: "a human-readable message can be truncated"}
   service_name_max:
     {default: 128, unit: "bytes", scope: "message 5", chosen_by: peer, reaction: refuse,
      beyond: "dropped and counted",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   sdk_name_max:
     {default: 64, unit: "bytes", scope: "message 240", chosen_by: peer, reaction: close,
      beyond: "close `bad control record`",
@@ -233,78 +233,78 @@ bounds:
   hello_ext_max:
     {default: 1024, unit: "bytes", scope: "SERVER_HELLO extension, SDK", chosen_by: peer, reaction: refuse,
      beyond: "protocol.violation",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   token_bytes_max:
     {default: 16384, least: 128, unit: "bytes", scope: "CONNECT", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "connect refused",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   token_nbf_leeway_ms:
     {default: 5000, unit: "ms", scope: "nbf of a token", chosen_by: peer, reaction: refuse,
      beyond: "connect refused",
-     because: "the clocks of issuer and broker are never quite the same, and a new token is shown at once"}
+     because: "issuer and broker clocks differ, and a new JWT is used at once"}
   token_json_depth_max:
     {default: 16, unit: "levels", scope: "token", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "connect refused",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   permissions_max:
     {default: 1024, unit: "entries", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "connect refused",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   permission_bytes_max:
     {default: 4102, unit: "bytes", scope: "permission entry (pattern + `#write`)", chosen_by: peer, reaction: refuse,
      beyond: "connect refused",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   families_max:
     {default: 1024, unit: "families", scope: "broker", chosen_by: local, operator_may_change: true, reaction: refuse,
-     beyond: "configuration refused",
+     beyond: "configuration rejected",
      because: "it is found before anything is sent"}
   jwks_keys_max:
     {default: 64, unit: "keys", scope: "issuer", chosen_by: peer, operator_may_change: true, reaction: refuse,
-     beyond: "set refused, old set kept",
-     because: "the asker has a reply to carry the refusal"}
+     beyond: "key set rejected; the old one stays in use",
+     because: "the error fits in the request's reply"}
   jwks_response_bytes_max:
     {default: 262144, least: 1024, unit: "bytes", scope: "key set response", chosen_by: peer, operator_may_change: true, reaction: refuse,
-     beyond: "set refused, old set kept",
-     because: "the asker has a reply to carry the refusal"}
+     beyond: "key set rejected; the old one stays in use",
+     because: "the error fits in the request's reply"}
   route_bytes_max:
     {default: 4096, unit: "bytes", scope: "route or pattern field", chosen_by: peer, reaction: refuse,
      beyond: "reason `too_long`",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   route_segments_max:
     {default: 64, unit: "segments", scope: "route or pattern field", chosen_by: peer, reaction: refuse,
      beyond: "reason `too_many_segments`",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   containment_segments_max:
     {default: 127, unit: "segments of both patterns", scope: "permission check", chosen_by: peer, reaction: refuse,
      beyond: "not contained, denied",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   containment_states_max:
     {default: 16384, unit: "states", scope: "permission check", chosen_by: peer, reaction: refuse,
      beyond: "not contained, denied",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   wildcard_subs_per_session_max:
     {default: 128, unit: "registrations", scope: "session and domain", chosen_by: peer, reaction: refuse,
      beyond: "cap code (W-93)",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   subs_per_session_max:
     {default: 1024, unit: "registrations", scope: "session and domain", chosen_by: peer, reaction: refuse,
      beyond: "cap code (W-93)",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   subs_per_family_max:
     {default: 1000000, unit: "registrations", scope: "family and domain", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "\"not accepted\" code of the domain",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   fanout_slice_max:
     {default: 1024, unit: "targets", scope: "one event", chosen_by: peer, operator_may_change: true, reaction: defer,
-     beyond: "continue in the next slice",
-     because: "other commands must get their turn in between"}
+     beyond: "continue in the next batch",
+     because: "other commands must be able to run in between"}
   match_steps_max:
     {default: 512, unit: "nodes entered and segments looked up in an index of flexible depth", scope: "slice of one event", chosen_by: peer, operator_may_change: true, reaction: defer,
-     beyond: "continue in the next slice",
-     because: "other commands must get their turn in between"}
+     beyond: "continue in the next batch",
+     because: "other commands must be able to run in between"}
   match_patterns_max:
     {default: 1024, unit: "different matching patterns of flexible depth that are kept at a time", scope: "one event", chosen_by: peer, reaction: defer,
-     beyond: "their registrations are served before the search goes on (R-35)",
+     beyond: "their registrations are served before the search continues (R-35)",
      because: "an unfinished event must need little memory"}
   sdk_in_flight_max:
     {default: 256, unit: "requests", scope: "SDK client", chosen_by: local, operator_may_change: true, reaction: defer,
@@ -313,23 +313,23 @@ bounds:
   sdk_queue_max:
     {default: 1024, unit: "requests", scope: "SDK client", chosen_by: local, operator_may_change: true, reaction: refuse,
      beyond: "request.overload",
-     because: "the caller is local and can be told at once"}
+     because: "the caller is local and can get an error at once"}
   sdk_queue_bytes_max:
     {default: 8388608, unit: "bytes of queued requests", scope: "SDK client", chosen_by: local, operator_may_change: true, reaction: refuse,
-     beyond: "request.overload; a request that could never fit is refused at the call",
-     because: "the caller is local and can be told at once"}
+     beyond: "request.overload; a request that can never fit fails at once",
+     because: "the caller is local and can get an error at once"}
   sdk_cancelled_max:
     {default: 4096, unit: "abandoned requests whose last reply is outstanding", scope: "SDK client", chosen_by: local, operator_may_change: true, reaction: close,
      beyond: "connection closed and opened anew",
      because: "a new session is the only way to a known state"}
   sdk_status_events:
     {default: 64, unit: "events per status reader", scope: "SDK client", chosen_by: local, operator_may_change: true, reaction: evict,
-     beyond: "oldest gone, reader told `missed(n)`",
-     because: "a reader that is behind wants the newest, and is told the count"}
+     beyond: "the oldest is dropped, and the reader gets `missed(n)`",
+     because: "a lagging reader wants the newest events and a count of those it missed"}
   sdk_events_max:
     {default: 1024, unit: "events for hooks and logger", scope: "SDK client", chosen_by: local, operator_may_change: false, reaction: drop,
      beyond: "the event is dropped",
-     because: "a slow logger must not delay what the client does"}
+     because: "a slow logger must not delay the client"}
   sdk_queue_failures_max:
     {default: 4096, unit: "messages", scope: "SDK consumer", chosen_by: peer, reaction: evict,
      beyond: "one is forgotten, and its delay begins anew",
@@ -337,11 +337,11 @@ bounds:
   sdk_sub_buffer_max:
     {default: 1024, unit: "notifications", scope: "SDK subscription", chosen_by: peer, operator_may_change: true, reaction: drop,
      beyond: "sub.lost with dropped count; notices: the oldest is dropped and counted (N-14)",
-     because: "the caller is told the count"}
+     because: "the caller still gets the count"}
   sdk_publish_window_bytes:
     {default: 524288, unit: "bytes of publishes, calls and answers behind the last answered barrier, each counted with sdk_publish_overhead", scope: "SDK session", chosen_by: local, reaction: defer,
      beyond: "wait in the SDK queue (N-12)",
-     because: "renewals and heartbeats must not wait behind more"}
+     because: "renewals and heartbeats must not queue behind more data"}
   sdk_publish_overhead:
     {default: 1024, unit: "bytes", scope: "publish, call or frame", chosen_by: local, reaction: none,
      beyond: "—",
@@ -349,7 +349,7 @@ bounds:
   sdk_answer_bytes_max:
     {default: 16777216, unit: "unread bytes, each frame with sdk_frame_overhead", scope: "call", chosen_by: peer, reaction: refuse,
      beyond: "the call is cancelled, P-42",
-     because: "the SDK must go on reading for its other calls and its leases"}
+     because: "the SDK must keep reading for its other calls and its leases"}
   sdk_frame_overhead:
     {default: 64, unit: "bytes", scope: "unread frame of an answer", chosen_by: local, reaction: none,
      beyond: "—",
@@ -357,75 +357,75 @@ bounds:
   sdk_refusals_max:
     {default: 256, unit: "pairs of route and code between two flushes", scope: "SDK client", chosen_by: peer, reaction: drop,
      beyond: "counted in one more entry without a route (N-13)",
-     because: "the caller is told the count"}
+     because: "the caller still gets the count"}
   lease_owner_bytes_max:
     {default: 512, unit: "bytes", scope: "owner_id field", chosen_by: peer, reaction: refuse, codes: [LEASE_BAD_REQUEST],
      beyond: "5008",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   lease_ttl_secs_max:
     {default: 31536000, unit: "s", scope: "400, 401", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_BAD_REQUEST],
      beyond: "5008",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   lease_wait_secs_max:
     {default: 30, unit: "s", scope: "400", chosen_by: peer, reaction: refuse, codes: [LEASE_BAD_REQUEST],
      beyond: "5008",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   lease_waiters_per_key_max:
     {default: 100, unit: "waiters", scope: "route", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_QUEUE_FULL],
      beyond: "5007",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   lease_waiters_per_session_max:
     {default: 4096, unit: "waiters", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_QUEUE_FULL],
      beyond: "5007",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   lease_waiters_per_family_max:
     {default: 100000, unit: "waiters", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_QUEUE_FULL],
      beyond: "5007",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   lease_waiter_labels_max:
     {default: 8, unit: "labelled requests", scope: "waiter", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_BAD_REQUEST],
      beyond: "5008",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   leases_per_session_max:
     {default: 65536, unit: "leases", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_QUEUE_FULL],
      beyond: "5007",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   leases_per_family_max:
     {default: 1000000, unit: "leases", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_QUEUE_FULL],
      beyond: "5007",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   lease_session_bytes_max:
     {default: 33554432, least: 1024, unit: "bytes of leases, waiters and registrations: allocated capacity + 256 each", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_QUEUE_FULL, LEASE_BAD_REQUEST],
      beyond: "5007; on 407 5008 with the fixed text `subscription memory limit exceeded`",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   lease_family_bytes_max:
     {default: 1073741824, least: 1024, unit: "the same", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "as lease_session_bytes_max",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   lease_fanout_jobs_max:
     {default: 1024, unit: "unfinished fan-outs", scope: "family", chosen_by: peer, operator_may_change: true, reaction: pause,
-     beyond: "the family takes no further command until below",
+     beyond: "the family accepts no commands until below the limit",
      because: "a peer that reads must never be cut"}
   lease_acquired_at_bytes_max:
     {default: 64, unit: "bytes", scope: "acquired_at received by an SDK", chosen_by: peer, reaction: refuse,
      beyond: "protocol.violation",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   lease_owner_recv_bytes_max:
     {default: 1024, unit: "bytes", scope: "owner_id received by an SDK", chosen_by: peer, reaction: refuse,
      beyond: "protocol.violation",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   lease_expiry_lag_ms:
     {default: 50, unit: "ms", scope: "deadline", chosen_by: local, reaction: none,
      beyond: "metric fitz_lease_expiry_lag_seconds",
      because: "it only measures or schedules"}
   lease_slice_pushes_max:
     {default: 16384, unit: "notifications", scope: "sweep or fan-out slice", chosen_by: peer, operator_may_change: true, reaction: defer,
-     beyond: "continue in the next slice",
-     because: "many leases that end at once, with many observers, must not hold up the commands of others"}
+     beyond: "continue in the next batch",
+     because: "a mass expiry with many observers must not delay other commands"}
   lease_expiry_slice_max:
     {default: 1024, unit: "deadlines", scope: "sweep slice", chosen_by: peer, operator_may_change: true, reaction: defer,
-     beyond: "continue in the next slice",
-     because: "other commands must get their turn in between"}
+     beyond: "continue in the next batch",
+     because: "other commands must be able to run in between"}
   lease_list_page_default:
     {default: 100, unit: "items", scope: "410", chosen_by: local, reaction: none,
      beyond: "—",
@@ -453,23 +453,23 @@ bounds:
   lease_snapshots_per_session_max:
     {default: 64, unit: "retained snapshots", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "one that lease_snapshot_yield_ms allows is evicted (LC-07), else 5007",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   lease_snapshots_max:
     {default: 10000, unit: "retained snapshots", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "as lease_snapshots_per_session_max",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   lease_snapshot_yield_ms:
     {default: 10000, unit: "ms", scope: "retained snapshot", chosen_by: peer, operator_may_change: true, reaction: evict,
-     beyond: "gives way to a new one at a bound on their number",
-     because: "the oldest has the least claim, and its loss is told or counted"}
+     beyond: "can be evicted for a new listing at the snapshot limit",
+     because: "the oldest is the least useful, and its loss is reported or counted"}
   lease_snapshot_session_bytes_max:
     {default: 33554432, unit: "pinned bytes (L-66)", scope: "session", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "oldest of the session evicted",
-     because: "the oldest has the least claim, and its loss is told or counted"}
+     because: "the oldest is the least useful, and its loss is reported or counted"}
   lease_snapshot_total_bytes_max:
     {default: 134217728, unit: "pinned bytes (L-66)", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "oldest of the broker that pins any evicted",
-     because: "the oldest has the least claim, and its loss is told or counted"}
+     because: "the oldest is the least useful, and its loss is reported or counted"}
   lease_snapshot_change_overhead:
     {default: 512, unit: "bytes", scope: "accounting", chosen_by: local, reaction: none,
      beyond: "—",
@@ -477,23 +477,23 @@ bounds:
   lease_snapshot_idle_ms:
     {default: 300000, unit: "ms", scope: "retained snapshot", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "ended, LC-08",
-     because: "the oldest has the least claim, and its loss is told or counted"}
+     because: "the oldest is the least useful, and its loss is reported or counted"}
   lease_snapshot_age_ms:
     {default: 600000, unit: "ms", scope: "retained snapshot", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "ended, LC-08",
-     because: "the oldest has the least claim, and its loss is told or counted"}
+     because: "the oldest is the least useful, and its loss is reported or counted"}
   lease_cursor_memory_max:
     {default: 1024, unit: "ended snapshots", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "oldest forgotten, LC-03",
-     because: "the oldest has the least claim, and its loss is told or counted"}
+     because: "the oldest is the least useful, and its loss is reported or counted"}
   obs_view_items_max:
     {default: 100000, unit: "items", scope: "observer", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "failed, obs.view_too_large",
-     because: "the caller is local and can be told at once"}
+     because: "the caller is local and can get an error at once"}
   obs_change_buffer:
     {default: 256, unit: "events", scope: "consumer", chosen_by: local, operator_may_change: true, reaction: evict,
      beyond: "one reset (OB-56)",
-     because: "a reader that is behind wants the newest, and is told the count"}
+     because: "a lagging reader wants the newest events and a count of those it missed"}
   obs_reconcile_min_ms:
     {default: 5000, unit: "ms", scope: "observer", chosen_by: local, operator_may_change: true, reaction: clamp,
      beyond: "clamp",
@@ -504,28 +504,28 @@ bounds:
      because: "a fleet must neither poll in a storm nor go blind"}
   notice_body_max:
     {default: 65519, minus: [route], unit: "bytes", scope: "500", chosen_by: peer, reaction: refuse,
-     beyond: "refused per N-04",
-     because: "the asker has a reply to carry the refusal"}
+     beyond: "rejected (N-04)",
+     because: "the error fits in the request's reply"}
   notice_fanout_targets_max:
     {default: 64, unit: "targets", scope: "slice of a publish", chosen_by: local, operator_may_change: true, reaction: defer,
-     beyond: "next slice",
-     because: "other commands must get their turn in between"}
+     beyond: "continue in the next batch",
+     because: "other commands must be able to run in between"}
   notice_jobs_max:
     {default: 4096, unit: "queued publishes, their bytes count for domain_mailbox_bytes_max", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse,
-     beyond: "refused per N-04",
-     because: "the asker has a reply to carry the refusal"}
+     beyond: "rejected (N-04)",
+     because: "the error fits in the request's reply"}
   notice_turn_slices_max:
     {default: 128, unit: "slices", scope: "turn of a family", chosen_by: local, operator_may_change: true, reaction: defer,
-     beyond: "next turn",
+     beyond: "continue after other commands have run",
      because: "writers must get the processor"}
   notice_publisher_slices_max:
     {default: 32, unit: "slices", scope: "one PUBLISH", chosen_by: local, operator_may_change: true, reaction: defer,
-     beyond: "left to the turns of the family",
+     beyond: "the remaining batches run in the background",
      because: "the next request of the publisher may be a renewal"}
   notice_jobs_per_session_max:
     {default: 2048, unit: "queued publishes", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse,
-     beyond: "refused per N-04",
-     because: "one publisher must not take all jobs of its family"}
+     beyond: "rejected (N-04)",
+     because: "one publisher must not use all of its family's jobs"}
   notice_lost_retry_ms:
     {default: 1000, unit: "ms", scope: "registration with a loss that is not reported", chosen_by: local, reaction: none,
      beyond: "—",
@@ -533,7 +533,7 @@ bounds:
   notice_family_bytes_max:
     {default: 2147483648, unit: "bytes of registrations: 3 × text + (segments + 2) × pattern_segment_overhead each", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [NOTICE_BUSY],
      beyond: "3006",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   pattern_segment_overhead:
     {default: 256, unit: "bytes", scope: "segment of a registration", chosen_by: local, reaction: none,
      beyond: "—",
@@ -541,7 +541,7 @@ bounds:
   storage_flush_ms:
     {default: 100, unit: "ms", scope: "broker", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "ST-03",
-     because: "What a crash can take of changes that were answered before their flush."}
+     because: "The window of acknowledged but unsynced changes that a crash can lose."}
   storage_reserve_bytes:
     {default: 1073741824, unit: "bytes free, at most a tenth of the file system", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "what adds data is not accepted; below half of it writes wait for the background work (ST-06)",
@@ -549,35 +549,35 @@ bounds:
   storage_memory_bytes_max:
     {default: 1073741824, unit: "bytes", scope: "storage memory", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "as a file system of that size (ST-06)",
-     because: "Without a disk nothing else bounds the data."}
+     because: "Without a disk nothing else limits the data."}
   storage_pending_bytes_max:
     {default: 268435456, unit: "bytes accepted and not written", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "changes are not accepted",
      because: "A slow disk must not fill the memory."}
   storage_waiting_max:
     {default: 65536, unit: "requests that wait for the store", scope: "family and domain", chosen_by: peer, operator_may_change: true, reaction: refuse,
-     beyond: "not accepted",
+     beyond: "the broker is overloaded and did not execute the request",
      because: "They outlast their sessions until their deadline."}
   storage_cache_bytes:
     {default: 67108864, unit: "bytes", scope: "broker", chosen_by: local, operator_may_change: true, reaction: evict,
      beyond: "blocks are read from the disk again",
-     because: "Beside the cache of the system."}
+     because: "In addition to the OS page cache."}
   kv_cache_bytes:
     {default: 67108864, unit: "bytes of pairs that were read", scope: "broker", chosen_by: local, operator_may_change: true, reaction: evict,
      beyond: "pairs are searched in the store again",
-     because: "That search takes almost as long as all the rest of a GET."}
+     because: "A storage engine lookup costs almost as much as the rest of a GET."}
   storage_memtable_bytes:
     {default: 33554432, unit: "bytes", scope: "broker", chosen_by: local, operator_may_change: true, reaction: none, least: 65536,
      beyond: "written to a table file",
      because: "A start reads up to four of them from the log."}
   storage_open_files_max:
     {default: 256, unit: "file descriptors", scope: "broker with a data directory", chosen_by: local, reaction: evict,
-     beyond: "files are opened again; reserved beside descriptors_reserved",
-     because: "Clients must not take the descriptors without which a write fails."}
+     beyond: "files are reopened; reserved in addition to descriptors_reserved",
+     because: "Clients must not use up the file descriptors that writes need."}
   storage_slice_max:
     {default: 1024, unit: "deadlines, messages, definitions or records", scope: "one turn of a durable domain", chosen_by: peer, reaction: defer,
-     beyond: "continue in the next slice",
-     because: "Commands of the family wait for one slice at most."}
+     beyond: "continue in the next batch",
+     because: "The family's commands wait for at most one batch."}
   storage_fanout_jobs_max:
     {default: 4096, unit: "unfinished events", scope: "family and domain", chosen_by: peer, reaction: pause,
      beyond: "commands wait",
@@ -585,19 +585,19 @@ bounds:
   queue_body_max:
     {default: 65495, minus: [route], unit: "bytes", scope: "200", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
      beyond: "4006",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   queue_delay_secs_max:
     {default: 31536000, unit: "s", scope: "200", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
      beyond: "4006",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   queue_reservation_secs_max:
     {default: 604800, unit: "s", scope: "202, 203", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
      beyond: "4006",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   queue_batch_max:
     {default: 1024, unit: "messages", scope: "202", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
      beyond: "4006",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   queue_wait_secs_max:
     {default: 30, unit: "s", scope: "202", chosen_by: peer, reaction: clamp,
      beyond: "treated as 30",
@@ -605,23 +605,23 @@ bounds:
   queue_waiters_per_queue_max:
     {default: 100, unit: "parked requests", scope: "queue", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   queue_parked_per_session_max:
     {default: 64, unit: "parked requests", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   queue_wildcard_queues_max:
     {default: 10000, unit: "matching queues", scope: "202", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
      beyond: "4006",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   queue_depth_max:
     {default: 1000000, unit: "messages", scope: "queue", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   queue_bytes_max:
     {default: 268435456, unit: "bytes incl. overhead", scope: "queue", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   queue_message_overhead:
     {default: 256, unit: "bytes", scope: "accounting", chosen_by: local, reaction: none,
      beyond: "—",
@@ -629,15 +629,15 @@ bounds:
   queue_reservations_per_session_max:
     {default: 65536, unit: "reservations", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   queues_per_family_max:
     {default: 100000, unit: "queues", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   queue_loss_window_ms:
     {default: 0, least: 0, unit: "ms", scope: "broker", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "—",
-     because: "Producers cannot ask for a flush, and the queue is durable."}
+     because: "Producers cannot request an fsync, and queues are durable."}
   queue_attempts_max:
     {default: 0, unit: "reservations without COMPLETE, 0 for no limit", scope: "message", chosen_by: peer, operator_may_change: true, reaction: evict, least: 0,
      beyond: "dead letter (Q-18)",
@@ -653,7 +653,7 @@ bounds:
   queue_overhead:
     {default: 4096, unit: "bytes", scope: "accounting", chosen_by: local, reaction: none,
      beyond: "—",
-     because: "What an empty queue takes in the index, beside four times its route."}
+     because: "The index cost of an empty queue, plus four times its route length."}
   queue_cache_bodies_max:
     {default: 1024, unit: "bodies that were read ahead, or have just come to a short queue", scope: "broker", chosen_by: local, reaction: none,
      beyond: "they are read again",
@@ -669,11 +669,11 @@ bounds:
   kv_key_bytes_max:
     {default: 16384, unit: "bytes", scope: "key fields", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_INVALID_ROUTE],
      beyond: "1007",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   kv_value_bytes_max:
     {default: 65515, minus: [route, key], unit: "bytes", scope: "104, 105", chosen_by: peer, reaction: refuse, codes: [KV_INVALID_ROUTE],
      beyond: "1007",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   kv_scan_page_max:
     {default: 1024, unit: "entries", scope: "108 reply", chosen_by: local, reaction: end_page,
      beyond: "has_more 1",
@@ -681,19 +681,19 @@ bounds:
   kv_tx_per_session_max:
     {default: 256, unit: "open transactions", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY],
      beyond: "1014",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   kv_tx_per_family_max:
     {default: 65536, unit: "open transactions", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY],
      beyond: "1014",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   kv_tx_mutations_max:
     {default: 65536, unit: "operations", scope: "transaction", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_TRANSACTION_ABORTED],
      beyond: "1010, rolled back",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   kv_tx_bytes_max:
     {default: 16777216, unit: "bytes incl. overhead", scope: "transaction", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_TRANSACTION_ABORTED],
      beyond: "1010, rolled back",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   kv_mutation_overhead:
     {default: 64, unit: "bytes", scope: "accounting", chosen_by: local, reaction: none,
      beyond: "—",
@@ -701,11 +701,11 @@ bounds:
   kv_tx_idle_ms:
     {default: 300000, unit: "ms", scope: "transaction", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_TRANSACTION_NOT_FOUND],
      beyond: "rolled back, later 1001",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   kv_tx_total_bytes_max:
     {default: 1073741824, unit: "bytes incl. overhead and routes", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY],
      beyond: "1014",
-     because: "The bounds of one transaction multiply to a terabyte."}
+     because: "The per-transaction limits alone would allow a terabyte."}
   kv_tx_age_ms:
     {default: 300000, unit: "ms", scope: "read-only transaction", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_TRANSACTION_NOT_FOUND],
      beyond: "ended, later 1001",
@@ -713,87 +713,87 @@ bounds:
   rpc_worker_credit_max:
     {default: 1024, unit: "calls", scope: "registration", chosen_by: peer, reaction: refuse, codes: [RPC_INVALID_SUBSCRIPTION_PATTERN],
      beyond: "6012",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   rpc_pending_max:
     {default: 4096, unit: "calls", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_BACKPRESSURE],
      beyond: "6003",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   rpc_pending_per_route_max:
     {default: 1000, unit: "calls", scope: "route", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_BACKPRESSURE],
      beyond: "6003",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   rpc_pending_per_session_max:
     {default: 1024, unit: "calls", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_BACKPRESSURE],
      beyond: "6003",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   rpc_running_max:
     {default: 65536, unit: "calls", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: defer,
      beyond: "new calls wait, P-17",
-     because: "a call that waits has bounds and a deadline of its own"}
+     because: "a queued call has its own limits and deadline"}
   rpc_family_bytes_max:
     {default: 268435456, unit: "bytes of registrations, as notice_family_bytes_max", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_BACKPRESSURE],
      beyond: "300: 6003",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   rpc_match_steps_max:
     {default: 65536, unit: "steps in the index, as match_steps_max", scope: "call", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_BACKPRESSURE],
      beyond: "6003",
-     because: "other calls must get their turn"}
+     because: "other calls must be able to run"}
   rpc_deadlines_per_turn_max:
     {default: 256, unit: "calls", scope: "turn of a family", chosen_by: peer, reaction: defer,
-     beyond: "continue in the next turn",
-     because: "other commands must get their turn in between"}
+     beyond: "continue in the next batch",
+     because: "other commands must be able to run in between"}
   rpc_retry_ms:
     {default: 10, unit: "ms", scope: "worker without room, family without a place", chosen_by: local, reaction: none,
-     beyond: "tried again, P-06",
+     beyond: "retried (P-06)",
      because: "it only measures or schedules"}
   rpc_request_body_max:
     {default: 65505, minus: [route], unit: "bytes", scope: "302", chosen_by: peer, reaction: refuse, codes: [RPC_BACKEND_ERROR],
      beyond: "6010",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   rpc_response_body_max:
     {default: 65506, unit: "bytes", scope: "303", chosen_by: peer, reaction: refuse, codes: [RPC_BACKEND_ERROR],
      beyond: "fits no record; SDKs end the call with 6010",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   rpc_timeout_ms:
     {default: 30000, unit: "ms", scope: "call", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_TIMEOUT],
      beyond: "6001",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   rpc_budget_ms_max:
     {default: 86400000, unit: "ms", scope: "302 ext", chosen_by: peer, reaction: refuse, codes: [RPC_BACKEND_ERROR],
      beyond: "6010",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   rpc_cancel_grace_ms:
     {default: 5000, unit: "ms", scope: "cancelled call", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "close the worker session",
-     because: "the peer broke the framing or does not read, so there is no place for an answer"}
+     because: "the peer broke the framing or does not read, so it cannot be sent an error"}
   stream_record_bytes_max:
     {default: 65403, unit: "bytes, route + body + metadata", scope: "601", chosen_by: peer, reaction: refuse, codes: [STREAM_RECORD_TOO_LARGE],
      beyond: "2013",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   stream_opaque_data_max:
     {default: 65530, unit: "bytes", scope: "data in 600, 602 replies", chosen_by: peer, reaction: refuse,
      beyond: "cannot be encoded",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   stream_ingest_metadata_max:
     {default: 4096, unit: "bytes", scope: "600", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_INVALID_SELECTOR],
      beyond: "2010",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   stream_discriminator_bytes_max:
     {default: 512, unit: "bytes", scope: "601, filter strings", chosen_by: peer, reaction: refuse, codes: [STREAM_INVALID_SELECTOR, STREAM_FILTER_INVALID_PAYLOAD],
      beyond: "601: 2010; filter: 2007",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   stream_filter_bytes_max:
     {default: 16384, unit: "bytes", scope: "604", chosen_by: peer, reaction: refuse, codes: [STREAM_FILTER_INVALID_PAYLOAD],
      beyond: "2007",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   stream_filter_clauses_max:
     {default: 64, unit: "clauses", scope: "604", chosen_by: peer, reaction: refuse, codes: [STREAM_FILTER_INVALID_PAYLOAD],
      beyond: "2007",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   stream_filter_values_max:
     {default: 256, unit: "values", scope: "clause", chosen_by: peer, reaction: refuse, codes: [STREAM_FILTER_INVALID_PAYLOAD],
      beyond: "2007",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   stream_read_items_max:
     {default: 1000, unit: "items", scope: "page", chosen_by: peer, reaction: clamp,
      beyond: "treated as 1,000",
@@ -809,23 +809,23 @@ bounds:
   stream_sessions_per_session_max:
     {default: 64, unit: "append sessions", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
      beyond: "2014",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   stream_sessions_per_family_max:
     {default: 65536, unit: "append sessions", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
      beyond: "2014",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   stream_session_idle_ms:
     {default: 300000, unit: "ms", scope: "append session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_SESSION_NOT_FOUND],
      beyond: "rolled back, later 2003",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   stream_batch_events_max:
     {default: 1024, unit: "records", scope: "append session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_RECORD_TOO_LARGE],
      beyond: "2013",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   stream_batch_bytes_max:
     {default: 4194304, unit: "bytes", scope: "append session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_RECORD_TOO_LARGE],
      beyond: "2013",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   stream_notify_bytes_max:
     {default: 1024, unit: "bytes", scope: "609 json", chosen_by: local, reaction: refuse,
      beyond: "never larger; received: protocol.violation",
@@ -837,7 +837,7 @@ bounds:
   streams_per_family_max:
     {default: 1000000, unit: "resources", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
      beyond: "2014",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   stream_family_bytes_max:
     {default: 268435456, unit: "bytes of the routes of its resources", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
      beyond: "2014",
@@ -845,7 +845,7 @@ bounds:
   stream_batch_total_bytes_max:
     {default: 1073741824, unit: "bytes incl. overhead and routes", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
      beyond: "2014",
-     because: "The bounds of one append session multiply to 256 GiB."}
+     because: "The per-session limits alone would allow 256 GiB."}
   stream_retention_bytes_per_sec:
     {default: 67108864, unit: "bytes removed in a second, incl. overhead", scope: "family", chosen_by: local, operator_may_change: true, reaction: defer,
      beyond: "retention falls behind",
@@ -853,15 +853,15 @@ bounds:
   schedule_cron_bytes_max:
     {default: 256, unit: "bytes", scope: "700, 706", chosen_by: peer, reaction: refuse, codes: [SCHEDULE_INVALID_CRON],
      beyond: "7002",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   schedule_entry_bytes_max:
     {default: 61000, unit: "bytes, route + cron + payload", scope: "700, 706", chosen_by: peer, reaction: refuse, codes: [SCHEDULE_PARSE_ERROR],
      beyond: "7004",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   schedule_batch_max:
     {default: 256, unit: "entries", scope: "706", chosen_by: peer, reaction: refuse, codes: [SCHEDULE_PARSE_ERROR],
      beyond: "7004",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   schedule_list_page_max:
     {default: 1000, unit: "entries", scope: "702, 707", chosen_by: peer, reaction: clamp,
      beyond: "treated as 1,000",
@@ -869,11 +869,11 @@ bounds:
   schedule_cursor_bytes_max:
     {default: 4224, unit: "bytes", scope: "707", chosen_by: peer, reaction: refuse, codes: [SCHEDULE_PARSE_ERROR],
      beyond: "7004",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   schedules_per_family_max:
     {default: 100000, unit: "definitions", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [SCHEDULE_LIMIT],
      beyond: "7003",
-     because: "the asker has a reply to carry the refusal"}
+     because: "the error fits in the request's reply"}
   schedule_family_bytes_max:
     {default: 268435456, unit: "bytes incl. overhead", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [SCHEDULE_LIMIT],
      beyond: "7003",
@@ -881,7 +881,7 @@ bounds:
   schedule_overhead:
     {default: 512, unit: "bytes", scope: "accounting", chosen_by: local, reaction: none,
      beyond: "—",
-     because: "What a definition takes in memory beside route, cron and payload."}
+     because: "A definition's memory cost in addition to its route, cron expression and payload."}
   schedule_list_default:
     {default: 100, unit: "entries", scope: "702, 707", chosen_by: local, reaction: none,
      beyond: "—",
@@ -893,7 +893,7 @@ bounds:
   schedule_spread_ms:
     {default: 750, unit: "ms", scope: "bursts of one minute", chosen_by: local, reaction: none,
      beyond: "—",
-     because: "The rest of the second of H-08 is for the flush of the claim and the last burst."}
+     because: "The rest of the second in H-08 is for syncing the claim and sending the last burst."}
   schedule_claim_ahead_secs:
     {default: 3600, unit: "s", scope: "start of the broker", chosen_by: local, reaction: none,
      beyond: "the claim is ignored (H-07)",

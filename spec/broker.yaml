@@ -11,37 +11,37 @@ listeners:
 settings:
   config:             {type: path, flag: config, env: FITZ_CONFIG, doc: Configuration file.}
   addresses_file:     {type: path, flag: addresses-file, env: FITZ_ADDRESSES_FILE, doc: "File that receives the bound addresses as JSON once all listeners accept."}
-  auth:               {type: enum, values: [anonymous, token], default: anonymous, flag: auth, env: FITZ_AUTH, doc: "Who may connect to listeners that do not say otherwise: everybody, or who has a token."}
+  auth:               {type: enum, values: [anonymous, token], default: anonymous, flag: auth, env: FITZ_AUTH, doc: "Default authentication of the listeners: anonymous, or token to require a JWT."}
   hmac_secret:        {type: secret, env: FITZ_JWT_HMAC_SECRET, doc: Secret of HS256 tokens.}
   hmac_secret_file:   {type: path, flag: hmac-secret-file, env: FITZ_HMAC_SECRET_FILE, doc: "File that holds the secret of HS256 tokens; it is read again when it changes."}
   jwks:               {type: text_map, flag: jwks, env: FITZ_JWKS, aliases: [FITZ_JWT_JWKS_MAP], doc: "Key sets of RS256, ES256 and EdDSA tokens by issuer: a file, or a URL with https."}
-  issuers:            {type: list, flag: issuer, env: FITZ_ISSUERS, doc: "Issuers of HS256 tokens; without one the issuer of a token must be the empty text."}
-  audiences:          {type: list, default: "fitz,fitz-broker", flag: audience, env: FITZ_AUDIENCES, aliases: [FITZ_JWT_AUDIENCES, FITZ_JWT_AUDIENCE], doc: "Audiences of which a token must name one."}
+  issuers:            {type: list, flag: issuer, env: FITZ_ISSUERS, doc: "Accepted issuers of HS256 JWTs. Without any, the issuer must be the empty string."}
+  audiences:          {type: list, default: "fitz,fitz-broker", flag: audience, env: FITZ_AUDIENCES, aliases: [FITZ_JWT_AUDIENCES, FITZ_JWT_AUDIENCE], doc: "Accepted JWT audiences; a JWT must name one."}
   families:           {type: number, default: 1, flag: families, env: FITZ_FAMILIES, aliases: [FITZ_ROUTE_FAMILIES], doc: Number of families.}
-  family_map:         {type: number_map, flag: family, env: FITZ_FAMILY_MAP, aliases: [FITZ_ROUTE_FAMILY_MAP], doc: Family of each value of the claim that names it.}
+  family_map:         {type: number_map, flag: family, env: FITZ_FAMILY_MAP, aliases: [FITZ_ROUTE_FAMILY_MAP], doc: Maps each value of the family claim to a family (tenant) number.}
   family_claim:       {type: text, default: tid, flag: family-claim, env: FITZ_FAMILY_CLAIM, aliases: [FITZ_ROUTE_FAMILY_CLAIM], doc: Claim that names the family.}
-  organisation_claim: {type: text, flag: organisation-claim, env: FITZ_ORGANISATION_CLAIM, aliases: [FITZ_AUTH_ORG_CLAIM], doc: Claim that names the family before the other one where a token has it.}
+  organisation_claim: {type: text, flag: organisation-claim, env: FITZ_ORGANISATION_CLAIM, aliases: [FITZ_AUTH_ORG_CLAIM], doc: Claim that overrides the family claim when a JWT has it.}
   custom_claim:       {type: text, flag: custom-claim, env: FITZ_CUSTOM_CLAIM, aliases: [FITZ_AUTH_CUSTOM_CLAIM], doc: Claim object that holds permissions.}
   permissions_claim:  {type: text, flag: permissions-claim, env: FITZ_PERMISSIONS_CLAIM, aliases: [FITZ_AUTH_PERMISSIONS_CLAIM], doc: Claim that holds permissions.}
   role_claim:         {type: text, default: roles, flag: role-claim, env: FITZ_ROLE_CLAIM, aliases: [FITZ_AUTH_ROLE_CLAIM], doc: "Claim that holds roles. Like every claim name it may be nested, such as realm_access.roles."}
   scope_prefixes:     {type: list, flag: scope-prefix, env: FITZ_SCOPE_PREFIXES, doc: "URLs that may precede a scope, such as https://fitz.example.com in https://fitz.example.com/lease.read. A scope with any other URL is ignored."}
-  tls_cert:           {type: path, flag: tls-cert, env: FITZ_TLS_CERT, doc: "Certificate chain as PEM: TLS for listeners that do not say otherwise. It is read again when it changes."}
+  tls_cert:           {type: path, flag: tls-cert, env: FITZ_TLS_CERT, doc: "Certificate chain in PEM; enables TLS on listeners without their own setting. Reloaded when it changes."}
   tls_key:            {type: path, flag: tls-key, env: FITZ_TLS_KEY, doc: Private key of the certificate as PEM.}
-  tls_client_ca:      {type: path, flag: tls-client-ca, env: FITZ_TLS_CLIENT_CA, doc: Certificates as PEM that sign client certificates.}
-  tls_client_auth:    {type: enum, values: [none, optional, required], default: none, flag: tls-client-auth, env: FITZ_TLS_CLIENT_AUTH, doc: "Whether a client shows a certificate; one that is shown must be right."}
+  tls_client_ca:      {type: path, flag: tls-client-ca, env: FITZ_TLS_CLIENT_CA, doc: CA certificates in PEM for verifying client certificates.}
+  tls_client_auth:    {type: enum, values: [none, optional, required], default: none, flag: tls-client-auth, env: FITZ_TLS_CLIENT_AUTH, doc: "Whether clients must present a certificate. One that is presented must be valid."}
   tls_min_version:    {type: enum, values: ["1.2", "1.3"], default: "1.2", flag: tls-min-version, env: FITZ_TLS_MIN_VERSION, doc: Oldest version of TLS.}
   admin_token:        {type: secret, env: FITZ_ADMIN_TOKEN, doc: Bearer token of the admin interface.}
   admin_token_file:   {type: path, flag: admin-token-file, env: FITZ_ADMIN_TOKEN_FILE, doc: "File that holds the bearer token of the admin interface; it is read again when it changes."}
   hello:              {type: hello, default: immediate, flag: hello, env: FITZ_HELLO, doc: "When SERVER_HELLO is sent: immediate, delayed(ms) or off."}
-  insecure_anonymous: {type: bool, default: false, flag: insecure-anonymous, env: FITZ_INSECURE_ANONYMOUS, doc: Let anonymous listeners accept from other machines.}
+  insecure_anonymous: {type: bool, default: false, flag: insecure-anonymous, env: FITZ_INSECURE_ANONYMOUS, doc: Allow anonymous listeners on addresses other than loopback.}
   websocket_origins:  {type: list, flag: websocket-origin, env: FITZ_WEBSOCKET_ORIGINS, aliases: [FITZ_WS_ALLOWED_ORIGINS], doc: Origins from which a browser may connect.}
-  storage:            {type: enum, values: [local, memory], default: local, flag: storage, env: FITZ_STORAGE, aliases: [FITZ_STORAGE_MODE], doc: "Where KV, queues, streams and schedules are kept: in data_dir, or in memory until the process ends."}
+  storage:            {type: enum, values: [local, memory], default: local, flag: storage, env: FITZ_STORAGE, aliases: [FITZ_STORAGE_MODE], doc: "Where KV data, queues, streams and schedules are stored: in data_dir (local) or only in memory."}
   data_dir:           {type: path, flag: data-dir, env: FITZ_DATA_DIR, aliases: [FITZ_STORAGE_PATH], doc: "Directory of the data. Without it, STATE_DIRECTORY of systemd, else ./fitz-data."}
-  stream_retention:   {type: text_map, flag: stream-retention, env: FITZ_STREAM_RETENTION, doc: "What each stream that a selector matches keeps, such as stream://acme/**=age=72h bytes=1000000. Without a rule it keeps everything."}
-  stream_error_form:  {type: enum, values: [auto, plain, coded], default: auto, flag: stream-error-form, env: FITZ_STREAM_ERROR_FORM, doc: "Form of stream errors for existing clients: auto is coded for labelled requests only."}
-  log_level:          {type: enum, values: [debug, info, warn, error], default: info, flag: log-level, env: FITZ_LOG_LEVEL, doc: Least severe log record that is written.}
+  stream_retention:   {type: text_map, flag: stream-retention, env: FITZ_STREAM_RETENTION, doc: "Retention rules by selector, such as stream://acme/**=age=72h bytes=1000000. A stream without a rule keeps everything."}
+  stream_error_form:  {type: enum, values: [auto, plain, coded], default: auto, flag: stream-error-form, env: FITZ_STREAM_ERROR_FORM, doc: "Format of stream errors for public clients. auto sends codes only for correlated requests."}
+  log_level:          {type: enum, values: [debug, info, warn, error], default: info, flag: log-level, env: FITZ_LOG_LEVEL, doc: Minimum log level.}
   log_format:         {type: enum, values: [text, json], default: text, flag: log-format, env: FITZ_LOG_FORMAT, doc: Form of log records.}
-  limits:             {type: limits, flag: limit, env: FITZ_LIMITS, doc: "Bounds of bounds.yaml that an operator may change, NAME=VALUE."}
+  limits:             {type: limits, flag: limit, env: FITZ_LIMITS, doc: "Overrides a configurable limit, as NAME=VALUE."}
 
 hello_delay_ms: {min: 1, max: 10000, clause: compat.md section 2}
 key_sets:                            # of issuers with a URL

@@ -14,18 +14,18 @@ grammar:
 reasons:                            # in the order in which they are checked; the first failing check decides
   - {name: too_long, clause: R-01, doc: Longer than route_bytes_max.}
   - {name: invalid_utf8, clause: D-3, doc: Not valid UTF-8.}
-  - {name: missing_scheme, clause: R-03, doc: "No :// in the text."}
+  - {name: missing_scheme, clause: R-03, doc: "The route has no ://."}
   - {name: wrong_scheme, clause: R-03, doc: The scheme is not that of the domain.}
   - {name: empty_path, clause: R-01, doc: Nothing after the scheme.}
-  - {name: empty_segment, clause: R-01, doc: Two neighbouring slashes or one at an end.}
+  - {name: empty_segment, clause: R-01, doc: "Adjacent slashes, or a leading or trailing slash."}
   - {name: control_character, clause: R-01, doc: A Unicode control character.}
   - {name: wildcard_not_allowed, clause: R-04, doc: A star in a concrete route.}
-  - {name: partial_wildcard, clause: R-10, doc: A star beside other characters.}
+  - {name: partial_wildcard, clause: R-10, doc: A segment mixes a star with other characters.}
   - {name: too_many_segments, clause: R-01, doc: More than route_segments_max segments.}
   - {name: adjacent_double_star, clause: R-11, fixed_text: adjacent_double_star, doc: "Two neighbouring **."}
   - {name: depth, clause: R-12, doc: Not the depth of the domain.}
   - {name: reserved_segment, clause: R-15, doc: A segment that the domain reserves.}
-  - {name: shape, clause: R-14, doc: A pattern shape that the domain does not take.}
+  - {name: shape, clause: R-14, doc: The domain does not support this pattern shape.}
 
 schemes:
   kv:       {depth: 3, segments: [realm, area, resource], schemeless: true, clauses: [R-05]}

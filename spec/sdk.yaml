@@ -13,13 +13,13 @@ environment:
   url: FITZ_URL
   doc: Address that a client connects to when none is given.
   command_line:                     # the SDKs do not look at these by themselves
-    token: {name: FITZ_TOKEN, doc: Token that is shown to the broker.}
+    token: {name: FITZ_TOKEN, doc: The JWT to authenticate with.}
     token_file: {name: FITZ_TOKEN_FILE, doc: File with the token.}
-    authority_file: {name: FITZ_CA_FILE, doc: Certificates in PEM that are trusted instead of those of the machine.}
-    server_name: {name: FITZ_SERVER_NAME, doc: "Name that the certificate of the broker must have, instead of the host of the address."}
-    client_cert: {name: FITZ_CLIENT_CERT, doc: Certificate in PEM that is shown to the broker.}
-    client_key: {name: FITZ_CLIENT_KEY, doc: Key of the certificate in PEM.}
-    admin_url: {name: FITZ_ADMIN_URL, doc: Address of the admin interface of the broker.}
+    authority_file: {name: FITZ_CA_FILE, doc: CA certificates in PEM to trust instead of the system's.}
+    server_name: {name: FITZ_SERVER_NAME, doc: "The name to verify in the broker's certificate, instead of the address's host."}
+    client_cert: {name: FITZ_CLIENT_CERT, doc: The client certificate in PEM.}
+    client_key: {name: FITZ_CLIENT_KEY, doc: The client certificate's private key in PEM.}
+    admin_url: {name: FITZ_ADMIN_URL, doc: Address of the broker's admin API.}
 
 defaults:
   connect_timeout: {value: 10, unit: s}
@@ -62,39 +62,39 @@ telemetry:                          # what traces, metrics and events are called
   system: fitz                      # value of the attribute system, and the first part of the name of every span
   operations:                       # what an error and a span belong to, beside the printed methods; the name of a span is the system, a dot and this
     connect: {name: connect, doc: Open the first session of a client.}
-    close: {name: close, doc: "Close a client, the release of its leases included."}
-    selector: {name: selector, doc: Read the text of a selector.}
+    close: {name: close, doc: "Close a client and release its leases."}
+    selector: {name: selector, doc: Parse a selector.}
     subscription: {name: subscription, doc: Read from a subscription or close it.}
-    lease_acquire: {name: lease.acquire, doc: "Take a lease, the time in line included."}
-    lease_extend: {name: lease.extend, doc: Replace the ttl of a lease.}
+    lease_acquire: {name: lease.acquire, doc: "Acquire a lease, including the time spent waiting."}
+    lease_extend: {name: lease.extend, doc: Extend a lease.}
     lease_release: {name: lease.release, doc: Give a lease back.}
     lease_list: {name: lease.list, doc: Ask for one page of a listing.}
     lease_subscribe: {name: lease.subscribe, doc: Register for changes.}
-    lease_observe: {name: lease.observe, doc: Keep an inventory of leases.}
-    notice_publish: {name: notice.publish, doc: Hand a notice to the session.}
-    notice_flush: {name: notice.flush, doc: Wait until the broker has taken or refused what was published.}
+    lease_observe: {name: lease.observe, doc: Observe the leases that match a selector.}
+    notice_publish: {name: notice.publish, doc: Publish a notice.}
+    notice_flush: {name: notice.flush, doc: Wait until the broker has accepted or rejected earlier publishes.}
     notice_subscribe: {name: notice.subscribe, doc: Register for notices.}
-    rpc_call: {name: rpc.call, doc: "Call a worker, until the last frame of its answer."}
+    rpc_call: {name: rpc.call, doc: "Call a worker and receive its whole response."}
     rpc_serve: {name: rpc.serve, doc: Register a worker.}
-    rpc_send: {name: rpc.send, doc: Send one frame of an answer.}
+    rpc_send: {name: rpc.send, doc: Send one response frame.}
     kv_view: {name: kv.view, doc: Run a read-only transaction.}
     kv_update: {name: kv.update, doc: Run a read-write transaction.}
-    kv_subscribe: {name: kv.subscribe, doc: Register for hints of commits.}
+    kv_subscribe: {name: kv.subscribe, doc: Subscribe to commit notifications.}
     queue_send: {name: queue.send, doc: Store a message.}
     queue_receive: {name: queue.receive, doc: Reserve messages.}
     queue_extend: {name: queue.extend, doc: Replace the expiry of a reservation.}
     queue_complete: {name: queue.complete, doc: Remove a reserved message.}
-    queue_subscribe: {name: queue.subscribe, doc: Register for hints of queues.}
+    queue_subscribe: {name: queue.subscribe, doc: Subscribe to queue notifications.}
     stream_append: {name: stream.append, doc: Store records in one commit.}
     stream_read: {name: stream.read, doc: Ask for one page of records.}
     stream_last: {name: stream.last, doc: Ask for the latest record.}
     stream_info: {name: stream.info, doc: Ask for the offsets of a resource.}
-    stream_subscribe: {name: stream.subscribe, doc: Register for hints of commits.}
+    stream_subscribe: {name: stream.subscribe, doc: Subscribe to commit notifications.}
     schedule_create: {name: schedule.create, doc: Store a definition.}
     schedule_create_many: {name: schedule.create_many, doc: Store several definitions.}
     schedule_cancel: {name: schedule.cancel, doc: Remove a definition.}
     schedule_list: {name: schedule.list, doc: Ask for one page of definitions.}
-    schedule_subscribe: {name: schedule.subscribe, doc: Register for occurrences.}
+    schedule_subscribe: {name: schedule.subscribe, doc: Subscribe to schedule occurrences.}
   attributes:                       # of spans and of metrics; concrete routes and tokens are never one
     system: {name: messaging.system, doc: The system above.}
     operation: {name: messaging.operation.name, doc: Name of the operation.}
@@ -103,13 +103,13 @@ telemetry:                          # what traces, metrics and events are called
     error_type: {name: error.type, doc: "Code of the error that the operation ended with, left out when it succeeded."}
   metrics:
     operation_duration: {name: messaging.client.operation.duration, kind: histogram, unit: s, doc: Time of an operation.}
-    connection_state: {name: fitz.connection.state, kind: gauge, unit: "1", doc: "1 for the state of a client, 0 for every other one."}
+    connection_state: {name: fitz.connection.state, kind: gauge, unit: "1", doc: "1 for the client's current state, 0 for the others."}
     reconnects: {name: fitz.reconnects, kind: counter, unit: "1", doc: Sessions that were opened after the first one.}
     requests_in_flight: {name: fitz.requests.in_flight, kind: gauge, unit: "1", doc: Requests that are sent and not answered.}
     subscription_dropped: {name: fitz.subscription.dropped, kind: counter, unit: "1", doc: Notifications that subscriptions lost.}
     lease_renewals: {name: fitz.lease.renewals, kind: counter, unit: "1", doc: Successful renewals.}
     lease_lost: {name: fitz.lease.lost, kind: counter, unit: "1", doc: Leases that were lost.}
-    observer_state: {name: fitz.observer.state, kind: gauge, unit: "1", doc: "1 for the state of an observer, 0 for every other one."}
+    observer_state: {name: fitz.observer.state, kind: gauge, unit: "1", doc: "1 for the observer's current state, 0 for the others."}
     observer_staleness: {name: fitz.observer.staleness, kind: gauge, unit: s, doc: Time since the last complete listing of an observer.}
     observer_passes: {name: fitz.observer.passes, kind: counter, unit: "1", doc: Complete listings of observers.}
   events:                           # things that happen without being the result of a call
@@ -117,14 +117,14 @@ telemetry:                          # what traces, metrics and events are called
     connection_lost: {name: fitz.connection_lost, doc: A session ended.}
     connect_failed: {name: fitz.connect_failed, doc: An attempt to connect failed; the count is how many in a row.}
     lease_renewed: {name: fitz.lease.renewed, doc: A lease was renewed.}
-    lease_renew_failed: {name: fitz.lease.renew_failed, doc: A renewal failed and is tried again until the deadline.}
+    lease_renew_failed: {name: fitz.lease.renew_failed, doc: A renewal failed and is retried until the deadline.}
     lease_lost: {name: fitz.lease.lost, doc: A lease was lost.}
     lease_release_failed: {name: fitz.lease.release_failed, doc: "A lease ended locally, and the broker may not know."}
-    lease_late_grant: {name: fitz.lease.late_grant, doc: A grant came that nobody waits for any more; it is released.}
-    lease_leaked: {name: fitz.lease.leaked, doc: A lease is held that the program has lost sight of.}
+    lease_late_grant: {name: fitz.lease.late_grant, doc: A grant arrived for an abandoned request and is released.}
+    lease_leaked: {name: fitz.lease.leaked, doc: "A lease is still held, but the program no longer references it."}
     subscription_lost: {name: fitz.subscription.lost, doc: A subscription ended or has a gap; the count is how many notifications were dropped.}
-    observer_state: {name: fitz.observer.state, doc: An observer is in another state; the error is why.}
-    rpc_handler_failed: {name: fitz.rpc.handler_failed, doc: A handler failed or crashed; the error is its own.}
-    rpc_restore_failed: {name: fitz.rpc.restore_failed, doc: A worker could not register in a new session and tries again.}
-    queue_handler_failed: {name: fitz.queue.handler_failed, doc: A handler failed or crashed; the error is its own.}
-    queue_request_failed: {name: fitz.queue.request_failed, doc: A request of a consumer failed; a message that it concerns comes again.}
+    observer_state: {name: fitz.observer.state, doc: An observer changed state; the error gives the cause.}
+    rpc_handler_failed: {name: fitz.rpc.handler_failed, doc: A handler failed or panicked; the error is the handler's.}
+    rpc_restore_failed: {name: fitz.rpc.restore_failed, doc: A worker could not register in a new session and is retrying.}
+    queue_handler_failed: {name: fitz.queue.handler_failed, doc: A handler failed or panicked; the error is the handler's.}
+    queue_request_failed: {name: fitz.queue.request_failed, doc: A consumer's request failed; any affected message is redelivered.}

@@ -6,7 +6,7 @@ framing:
   byte_order: big
   stream_prefix: {type: u32, max: frame_recv_max, sent_max: frame_send_max, doc: Length of one transport message on TCP; it counts the payload only.}
   record:
-    type: {narrow: u8, escape: 255, wide: u16, doc: "Types 0 to 254 take one byte; larger ones follow the escape byte as u16 and an escaped small one is refused."}
+    type: {narrow: u8, escape: 255, wide: u16, doc: "Types 0 to 254 take one byte; larger ones follow the escape byte as u16. An escaped small type is rejected."}
     length: {type: u16, max: record_value_max, reply_max: reply_value_max}
   records_per_message: {min: 1, max: records_per_frame_max}
   clauses: [W-01, W-02, W-03, W-10]
@@ -20,28 +20,28 @@ envelopes:
   success: {status: 0, doc: The fields of the operation follow.}
   coded:
     status: 1
-    doc: A refusal with its code.
+    doc: An error with a code.
     fields:
       - {name: code, type: u32, doc: Number of errors.yaml; unknown ones are kept.}
-      - {name: message, type: string, bound: error_message_max, above: cut, doc: Text for people.}
+      - {name: message, type: string, bound: error_message_max, above: cut, doc: A human-readable message.}
   plain:
     status: 1
-    doc: A refusal of the older form, without a code.
+    doc: "An error in the older format, without a code."
     fields:
-      - {name: message, type: string, bound: error_message_max, above: cut, doc: Text for people.}
+      - {name: message, type: string, bound: error_message_max, above: cut, doc: A human-readable message.}
   stream_coded:
     status: 2
-    doc: A refusal of the stream domain.
+    doc: A coded error of the stream domain.
     fields:
       - {name: code, type: u32, doc: Number of errors.yaml.}
-      - {name: message, type: string, bound: error_message_max, above: cut, doc: Text for people.}
+      - {name: message, type: string, bound: error_message_max, above: cut, doc: A human-readable message.}
   clauses: [E-01, E-02]
 
 answer_forms:                      # errors.md section 5: the envelope of a refusal by what the request was; operations name a form
   coded:    {unlabelled: coded, labelled: coded, negotiated: coded, doc: Always with a code.}
   plain:    {unlabelled: plain, labelled: plain, ingress_labelled: coded, negotiated: coded, doc: "Without a code, except before the domain and in negotiated sessions."}
-  stream:   {unlabelled: plain, labelled: stream_coded, negotiated: coded, doc: By the label.}
-  terminal: {unlabelled: coded, labelled: coded, negotiated: coded, carried: true, doc: The body of the last answering message is a coded refusal.}
+  stream:   {unlabelled: plain, labelled: stream_coded, negotiated: coded, doc: Coded only for correlated requests.}
+  terminal: {unlabelled: coded, labelled: coded, negotiated: coded, carried: true, doc: The body of the last response is a coded error.}
 
 capabilities:
   - {bit: 0, name: correlation, announced: true, doc: CORRELATE and CORRELATED.}
@@ -55,7 +55,7 @@ capabilities:
 close_text_max: close_reason_max
 close_reasons:
   - {name: connect_required,     text: "unauthenticated: connect required", websocket: 1008, clause: W-31, doc: The first record of a token listener was not CONNECT.}
-  - {name: connect_failed,       text: "connect failed: ",                  websocket: 1008, detail: true, clause: W-34, doc: The token was refused.}
+  - {name: connect_failed,       text: "connect failed: ",                  websocket: 1008, detail: true, clause: W-34, doc: The JWT was rejected.}
   - {name: connect_timeout,      text: connect timeout,                     websocket: 1008, clause: W-30, doc: No complete first record in time.}
   - {name: unexpected_connect,   text: unexpected connect,                  websocket: 1008, clause: W-32, doc: CONNECT was not the first record.}
   - {name: cancel_grace_exceeded, text: cancel grace exceeded,              websocket: 1008, clause: P-32, doc: A worker kept on with a cancelled call.}
@@ -63,15 +63,15 @@ close_reasons:
   - {name: bad_frame,            text: bad frame,                           websocket: 1002, clause: W-03, doc: "A transport message is empty, cut off or holds too many records."}
   - {name: bad_control_record,   text: bad control record,                  websocket: 1002, clause: W-07, doc: A control record is malformed or not allowed now.}
   - {name: unsupported_message_type, text: unsupported message type,        websocket: 1002, clause: W-05, doc: "The type is unknown, reserved, not announced or for the other direction."}
-  - {name: duplicate_correlation_id, text: duplicate correlation id,        websocket: 1002, clause: W-55, doc: A label was used while it was in flight.}
-  - {name: too_many_labels,      text: too many labels,                     websocket: 1002, clause: W-56, doc: correlation_table_max labels are in flight.}
+  - {name: duplicate_correlation_id, text: duplicate correlation id,        websocket: 1002, clause: W-55, doc: A correlation ID was reused while in flight.}
+  - {name: too_many_labels,      text: too many labels,                     websocket: 1002, clause: W-56, doc: More than correlation_table_max correlation IDs are in flight.}
   - {name: too_many_malformed_requests, text: too many malformed requests,  websocket: 1002, clause: W-06, doc: session_malformed_max requests were malformed.}
   - {name: text_message,         text: text message,                        websocket: 1003, clause: W-22, doc: A WebSocket text message arrived.}
-  - {name: frame_too_large,      text: frame too large,                     websocket: 1009, clause: W-10, doc: A transport message is larger than its bound.}
-  - {name: slow_consumer,        text: slow consumer,                       websocket: 1013, clause: W-83, doc: The peer does not read what it asked for.}
+  - {name: frame_too_large,      text: frame too large,                     websocket: 1009, clause: W-10, doc: A transport message exceeds its size limit.}
+  - {name: slow_consumer,        text: slow consumer,                       websocket: 1013, clause: W-83, doc: The peer does not read fast enough.}
   - {name: write_timeout,        text: write timeout,                       websocket: 1013, clause: W-82, doc: A frame could not be written in time.}
   - {name: idle,                 text: idle,                                websocket: 1013, clause: W-66, doc: Nothing complete arrived in time.}
-  - {name: going_away,           text: going away,                          websocket: 1001, clause: W-37, doc: The broker ends.}
+  - {name: going_away,           text: going away,                          websocket: 1001, clause: W-37, doc: The broker is shutting down.}
 
 outbound:                          # W-80 to W-83: three budgets of every session
   answers: {frames: session_answer_frames_max, bytes: session_answer_bytes_max, full: close, clause: W-80}

@@ -178,7 +178,7 @@ layouts["session.lifecycle_hello"] = {
   {name = "broker_lifetime_id", kind = "uuid",
     doc = "Random for each run of a broker process; another value means that everything before is gone."},
   {name = "session_incarnation", kind = "number", size = 8, nonzero = true,
-    doc = "Equal to holder_incarnation of the leases of this session, comparable for equality only."},
+    doc = "Opaque; equals the holder_incarnation of this session's leases."},
   {name = "max_frame_bytes", kind = "number", size = 4, unit = "bytes",
     doc = "Largest transport message that the broker accepts."},
   {name = "heartbeat_ms", kind = "number", size = 4, unit = "ms",
@@ -192,11 +192,11 @@ layouts["session.connect"] = {
 }
 layouts["session.correlate"] = {
   {name = "id", kind = "number", size = 8, nonzero = true,
-    doc = "Label that every reply of the next record carries."},
+    doc = "The correlation ID that every reply to the next record carries."},
 }
 layouts["session.correlated"] = {
   {name = "id", kind = "number", size = 8, nonzero = true,
-    doc = "Label of the request that is answered."},
+    doc = "The correlation ID of the request being answered."},
 }
 layouts["session.server_hello"] = {
   open = true,
@@ -224,7 +224,7 @@ layouts["session.client_hello"] = {
 }
 layouts["session.ping"] = {
   {name = "nonce", kind = "number", size = 8,
-    doc = "Comes back unchanged."},
+    doc = "Echoed unchanged."},
 }
 layouts["session.pong"] = {
   {name = "nonce", kind = "number", size = 8,
@@ -237,7 +237,7 @@ layouts["session.goaway"] = {
   {name = "code", kind = "number", size = 4, names = "error_code",
     doc = "GOAWAY_SHUTDOWN or GOAWAY_DRAIN, or TOKEN_… before the hello; unknown ones are kept."},
   {name = "reason", kind = "string",
-    doc = "Text for people."},
+    doc = "A human-readable message."},
 }
 layouts["session.sub_ended"] = {
   open = true,
@@ -250,15 +250,15 @@ layouts["session.sub_ended"] = {
   {name = "dropped", kind = "number", size = 8,
     doc = "Number of NOTIFY frames of it that were not enqueued."},
   {name = "reason", kind = "string",
-    doc = "Text for people."},
+    doc = "A human-readable message."},
 }
 layouts["session.cancel"] = {
   {name = "correlation_id", kind = "number", size = 8,
-    doc = "Label of the request."},
+    doc = "The request's correlation ID."},
 }
 layouts["session.cancelled"] = {
   {name = "correlation_id", kind = "number", size = 8,
-    doc = "Label of the request."},
+    doc = "The request's correlation ID."},
   {name = "outcome", kind = "number", size = 1, names = "session.cancel_outcome", closed = true,
     doc = "What became of it."},
 }
@@ -266,21 +266,21 @@ layouts["lease.lease_item"] = {
   {name = "route", kind = "route",
     doc = "Concrete route."},
   {name = "owner_id", kind = "string",
-    doc = "Logical owner as its application named it."},
+    doc = "The owner id chosen by the application."},
   {name = "holder_incarnation", kind = "number", size = 8,
     doc = "Equal for all leases of one live session; comparable for equality only."},
   {name = "acquired_at", kind = "string",
-    doc = "Wall clock of the broker at the grant."},
+    doc = "The broker's wall clock time at the grant."},
   {name = "expires_in", kind = "number", size = 8, unit = "s",
     doc = "Whole seconds left when the page was built, rounded down."},
   {name = "renewals", kind = "number", size = 4,
-    doc = "Number of renewals; stays at its largest value."},
+    doc = "Number of renewals; saturates at its maximum."},
 }
 layouts["lease.lease_cursor"] = {
   {name = "snapshot_id", kind = "number", size = 8,
     doc = "The kept snapshot."},
   {name = "offset", kind = "number", size = 4,
-    doc = "Number of identities examined so far."},
+    doc = "Number of leases examined so far."},
 }
 layouts["lease.live_page"] = {
   {name = "revision", kind = "number", size = 8,
@@ -302,17 +302,17 @@ layouts["lease.acquire.request"] = {
   {name = "route", kind = "route",
     doc = "What to hold."},
   {name = "owner_id", kind = "string",
-    doc = "Logical owner; with the session it is the owner that counts."},
+    doc = "The owner id; ownership belongs to this id together with the session."},
   {name = "ttl", kind = "number", size = 8, unit = "s",
-    doc = "Life of the lease without renewal."},
+    doc = "How long the lease lasts without renewal."},
   {name = "wait", kind = "number", size = 4, unit = "s", presence = "tail",
-    doc = "How long to wait in line when another owner holds."},
+    doc = "How long to wait if another owner holds the lease."},
 }
 layouts["lease.acquire.reply"] = {
   {name = "kind", kind = "number", size = 1, names = "lease.grant_kind", closed = true,
     doc = "How it was answered."},
   {name = "fencing_token", kind = "number", size = 8,
-    doc = "Grows with every grant; reserved while the request waits."},
+    doc = "Increases with every grant; reserved while the request waits."},
 }
 layouts["lease.renew.request"] = {
   {name = "route", kind = "route",
@@ -322,7 +322,7 @@ layouts["lease.renew.request"] = {
   {name = "fencing_token", kind = "number", size = 8,
     doc = "Token of the grant."},
   {name = "ttl", kind = "number", size = 8, unit = "s",
-    doc = "Life from now on; it may shorten the lease."},
+    doc = "The new TTL from now; it may shorten the lease."},
 }
 layouts["lease.renew.reply"] = {
   {name = "fencing_token", kind = "number", size = 8,
@@ -354,15 +354,15 @@ layouts["lease.query.reply"] = {
 }
 layouts["lease.subscribe.request"] = {
   {name = "selector", kind = "route",
-    doc = "Original text, which is the identity of the registration."},
+    doc = "The pattern; its exact string identifies the registration."},
 }
 layouts["lease.subscribe.reply"] = {
   {name = "subscription_id", kind = "number", size = 8,
-    doc = "Id that its NOTIFY frames carry; repeating the text returns it again."},
+    doc = "The id in its NOTIFY frames. Repeating the selector returns the same id."},
 }
 layouts["lease.unsubscribe.request"] = {
   {name = "selector", kind = "route",
-    doc = "Text of the SUBSCRIBE."},
+    doc = "The selector string that was subscribed."},
 }
 layouts["lease.unsubscribe.reply"] = {
 }
@@ -372,7 +372,7 @@ layouts["lease.list.request"] = {
   {name = "cursor", kind = "struct", of = "lease.lease_cursor", presence = "flag",
     doc = "Cursor of the page before."},
   {name = "limit", kind = "number", size = 4, unit = "items",
-    doc = "Most items of the page; 0 means the default."},
+    doc = "Maximum items on the page; 0 means the default."},
 }
 layouts["lease.list.reply"] = {
   {name = "items", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "lease.lease_item"},
@@ -394,7 +394,7 @@ layouts["lease.changed"] = {
   {name = "subscription_id", kind = "number", size = 8,
     doc = "The registration that matched."},
   {name = "revision", kind = "number", size = 8,
-    doc = "Revision of the family since this change."},
+    doc = "The family's revision after this change."},
   {name = "change", kind = "union", of = "lease.change", size = 1,
     doc = "What changed."},
 }
@@ -406,7 +406,7 @@ layouts["notice.publish.request"] = {
 }
 layouts["notice.subscribe.request"] = {
   {name = "pattern", kind = "route",
-    doc = "Original text, which is the identity of the registration."},
+    doc = "The pattern; its exact string identifies the registration."},
 }
 layouts["notice.subscribe.reply"] = {
   {name = "form", kind = "number", size = 1, const = 1,
@@ -416,7 +416,7 @@ layouts["notice.subscribe.reply"] = {
 }
 layouts["notice.unsubscribe.request"] = {
   {name = "subscription_id", kind = "number", size = 8,
-    doc = "The registration; 0 ends none and is a barrier."},
+    doc = "The registration. 0 removes nothing and acts as a barrier."},
 }
 layouts["notice.unsubscribe.reply"] = {
 }
@@ -436,7 +436,7 @@ layouts["notice.lost"] = {
   {name = "subscription_id", kind = "number", size = 8,
     doc = "The registration."},
   {name = "count", kind = "number", size = 8,
-    doc = "Number of notices that are missing at this place."},
+    doc = "Number of notices dropped at this point."},
 }
 layouts["rpc.worker_ext"] = {
   {name = "version", kind = "number", size = 1, const = 1,
@@ -484,9 +484,9 @@ unions["rpc.signal"] = {
 }
 layouts["rpc.subscribe_worker.request"] = {
   {name = "pattern", kind = "route",
-    doc = "Original text, which is the identity of the registration."},
+    doc = "The pattern; its exact string identifies the registration."},
   {name = "max_concurrent", kind = "number", size = 4,
-    doc = "Calls that it runs at a time."},
+    doc = "The number of concurrent calls that the worker accepts."},
   {name = "ext", kind = "struct", of = "rpc.worker_ext", presence = "tail",
     doc = "Only after rpc_cancellation was announced."},
 }
@@ -496,7 +496,7 @@ layouts["rpc.subscribe_worker.reply"] = {
 }
 layouts["rpc.unsubscribe_worker.request"] = {
   {name = "pattern", kind = "route",
-    doc = "Text of the registration."},
+    doc = "The pattern string that was subscribed."},
 }
 layouts["rpc.unsubscribe_worker.reply"] = {
   {name = "empty", kind = "number", size = 4, const = 0,
@@ -508,7 +508,7 @@ layouts["rpc.call.request"] = {
   {name = "route", kind = "route",
     doc = "Concrete route of the call."},
   {name = "body", kind = "bytes",
-    doc = "What is asked."},
+    doc = "The request body."},
   {name = "ext", kind = "struct", of = "rpc.budget_ext", presence = "tail",
     doc = "Only after rpc_cancellation was announced."},
 }
@@ -518,7 +518,7 @@ layouts["rpc.invoke"] = {
   {name = "route", kind = "route",
     doc = "Concrete route of the call."},
   {name = "body", kind = "bytes",
-    doc = "What is asked."},
+    doc = "The request body."},
   {name = "ext", kind = "struct", of = "rpc.budget_ext", presence = "tail",
     doc = "Only to workers with cancellation."},
 }
@@ -528,7 +528,7 @@ layouts["rpc.response"] = {
   {name = "sequence", kind = "number", size = 8,
     doc = "Number of the frame, from 0."},
   {name = "last", kind = "bool",
-    doc = "The call ends with this frame."},
+    doc = "This is the call's last frame."},
   {name = "body", kind = "bytes",
     doc = "Content; in a last frame a coded envelope is a failure."},
 }
@@ -548,15 +548,15 @@ layouts["kv.pair"] = {
 }
 layouts["kv.commit_ext"] = {
   {name = "persistence", kind = "number", size = 1, names = "kv.persistence", closed = true,
-    doc = "It replaces that of BEGIN."},
+    doc = "Overrides the persistence given at BEGIN."},
 }
 layouts["kv.begin.request"] = {
   {name = "route", kind = "route",
     doc = "The keyspace."},
   {name = "mode", kind = "number", size = 1, names = "kv.tx_mode", closed = true,
-    doc = "What it may do."},
+    doc = "Read-only or read-write."},
   {name = "persistence", kind = "number", size = 1, names = "kv.persistence", closed = true, presence = "tail",
-    doc = "For a COMMIT that names none."},
+    doc = "The default for a COMMIT that gives none."},
 }
 layouts["kv.begin.reply"] = {
   {name = "tx", kind = "number", size = 8,
@@ -568,7 +568,7 @@ layouts["kv.commit.request"] = {
   {name = "route", kind = "route",
     doc = "Its route."},
   {name = "ext", kind = "struct", of = "kv.commit_ext", presence = "tail",
-    doc = "Existing clients may leave it out."},
+    doc = "Public clients may omit it."},
 }
 layouts["kv.commit.reply"] = {
 }
@@ -634,7 +634,7 @@ layouts["kv.delete_range.request"] = {
   {name = "start", kind = "bytes",
     doc = "First key."},
   {name = "end", kind = "bytes",
-    doc = "Key behind the last one."},
+    doc = "End of the range, exclusive."},
 }
 layouts["kv.delete_range.reply"] = {
 }
@@ -646,9 +646,9 @@ layouts["kv.scan.request"] = {
   {name = "start", kind = "bytes", presence = "flag",
     doc = "First key."},
   {name = "end", kind = "bytes", presence = "flag",
-    doc = "Key behind the last one."},
+    doc = "End of the range, exclusive."},
   {name = "limit", kind = "number", size = 4, unit = "items", presence = "flag",
-    doc = "Most pairs; absent or 0 means what fits."},
+    doc = "Maximum pairs; absent or 0 means as many as fit."},
   {name = "reverse", kind = "bool",
     doc = "In descending order."},
   {name = "start_exclusive", kind = "bool", presence = "tail",
@@ -662,7 +662,7 @@ layouts["kv.scan.reply"] = {
 }
 layouts["kv.subscribe.request"] = {
   {name = "pattern", kind = "route",
-    doc = "Original text, which is the identity of the registration."},
+    doc = "The pattern; its exact string identifies the registration."},
 }
 layouts["kv.subscribe.reply"] = {
   {name = "subscription_id", kind = "number", size = 8, nonzero = true,
@@ -670,7 +670,7 @@ layouts["kv.subscribe.reply"] = {
 }
 layouts["kv.unsubscribe.request"] = {
   {name = "pattern", kind = "route",
-    doc = "Text of the registration."},
+    doc = "The pattern string that was subscribed."},
 }
 layouts["kv.unsubscribe.reply"] = {
 }
@@ -680,7 +680,7 @@ layouts["kv.notify"] = {
   {name = "concrete_route", kind = "route",
     doc = "The keyspace."},
   {name = "mutation_count", kind = "number", size = 8,
-    doc = "Operations of the transaction that write."},
+    doc = "Number of write operations in the transaction."},
 }
 layouts["queue.reserved_message"] = {
   {name = "message_id", kind = "number", size = 8,
@@ -688,7 +688,7 @@ layouts["queue.reserved_message"] = {
   {name = "token", kind = "number", size = 8,
     doc = "The reservation."},
   {name = "body", kind = "bytes",
-    doc = "What was enqueued."},
+    doc = "The message body."},
 }
 layouts["queue.routed_message"] = {
   {name = "concrete_route", kind = "route",
@@ -698,7 +698,7 @@ layouts["queue.routed_message"] = {
   {name = "token", kind = "number", size = 8,
     doc = "The reservation."},
   {name = "body", kind = "bytes",
-    doc = "What was enqueued."},
+    doc = "The message body."},
 }
 layouts["queue.enqueue.request"] = {
   {name = "route", kind = "route",
@@ -718,9 +718,9 @@ layouts["queue.reserve.request"] = {
   {name = "reservation", kind = "number", size = 8, unit = "s",
     doc = "Time from now until the reservation expires."},
   {name = "batch", kind = "number", size = 4, unit = "items", presence = "flag",
-    doc = "Most messages; absent or 0 means 1."},
+    doc = "Maximum messages; absent or 0 means 1."},
   {name = "wait", kind = "number", size = 8, unit = "s", presence = "flag",
-    doc = "How long to wait for the first."},
+    doc = "How long to wait for the first message."},
 }
 layouts["queue.reserve.reply"] = {
   {name = "messages", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.reserved_message"},
@@ -732,9 +732,9 @@ layouts["queue.reserve_routed.request"] = {
   {name = "reservation", kind = "number", size = 8, unit = "s",
     doc = "Time from now until the reservation expires."},
   {name = "batch", kind = "number", size = 4, unit = "items", presence = "flag",
-    doc = "Most messages; absent or 0 means 1."},
+    doc = "Maximum messages; absent or 0 means 1."},
   {name = "wait", kind = "number", size = 8, unit = "s", presence = "flag",
-    doc = "How long to wait for the first."},
+    doc = "How long to wait for the first message."},
 }
 layouts["queue.reserve_routed.reply"] = {
   {name = "messages", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.routed_message"},
@@ -764,7 +764,7 @@ layouts["queue.complete.reply"] = {
 }
 layouts["queue.subscribe.request"] = {
   {name = "pattern", kind = "route",
-    doc = "Original text, which is the identity of the registration."},
+    doc = "The pattern; its exact string identifies the registration."},
 }
 layouts["queue.subscribe.reply"] = {
   {name = "form", kind = "number", size = 1, const = 1,
@@ -774,7 +774,7 @@ layouts["queue.subscribe.reply"] = {
 }
 layouts["queue.unsubscribe.request"] = {
   {name = "pattern", kind = "route",
-    doc = "Text of the registration."},
+    doc = "The pattern string that was subscribed."},
 }
 layouts["queue.unsubscribe.reply"] = {
 }
@@ -786,7 +786,7 @@ layouts["queue.notify"] = {
   {name = "ready", kind = "number", size = 8,
     doc = "Messages that can be reserved."},
   {name = "delayed", kind = "number", size = 8,
-    doc = "Messages whose delay is not over."},
+    doc = "Messages that are still delayed."},
   {name = "inflight", kind = "number", size = 8,
     doc = "Messages that are reserved."},
 }
@@ -876,7 +876,7 @@ layouts["stream.metadata"] = {
   {name = "ttl_seconds", kind = "number", size = 8, presence = "flag",
     doc = "Age at which records are removed."},
   {name = "area_watermark", kind = "number", size = 8,
-    doc = "Offset behind the last readable one of its area."},
+    doc = "The area's last readable offset plus one."},
   {name = "realm_watermark", kind = "number", size = 8,
     doc = "The same of its realm."},
 }
@@ -890,7 +890,7 @@ layouts["stream.conditions"] = {
 }
 layouts["stream.choice"] = {
   {name = "text", kind = "string",
-    doc = "The text."},
+    doc = "The string to compare with."},
 }
 layouts["stream.item_content.stored"] = {
   {name = "entry", kind = "struct", of = "stream.entry",
@@ -940,19 +940,19 @@ unions["stream.global_item_content"] = {
 }
 layouts["stream.condition.same"] = {
   {name = "text", kind = "string",
-    doc = "The text."},
+    doc = "The string to compare with."},
 }
 layouts["stream.condition.different"] = {
   {name = "text", kind = "string",
-    doc = "The text."},
+    doc = "The string to compare with."},
 }
 layouts["stream.condition.starts_with"] = {
   {name = "text", kind = "string",
-    doc = "The text."},
+    doc = "The string to compare with."},
 }
 layouts["stream.condition.any_of"] = {
   {name = "choices", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "stream.choice"},
-    doc = "The texts."},
+    doc = "The strings to compare with."},
 }
 unions["stream.condition"] = {
   [0] = {name = "same", layout = "stream.condition.same"},
@@ -994,7 +994,7 @@ layouts["stream.commit.request"] = {
   {name = "append_session", kind = "number", size = 8,
     doc = "The append session."},
   {name = "sync", kind = "bool",
-    doc = "Answer after the flush."},
+    doc = "Reply after the fsync."},
 }
 layouts["stream.commit.reply"] = {
   {name = "data", kind = "bytes",
@@ -1016,7 +1016,7 @@ layouts["stream.read.request"] = {
   {name = "max_bytes", kind = "number", size = 8, unit = "bytes", presence = "flag",
     doc = "Most bytes of the items."},
   {name = "filter", kind = "bytes", holds = "stream.conditions", presence = "flag",
-    doc = "Conditions, whose mistakes have codes of their own."},
+    doc = "The record filter. A malformed one has its own error codes."},
   {name = "fingerprint", kind = "number", size = 8, presence = "tail_flag",
     doc = "Of the page before."},
   {name = "watermark", kind = "number", size = 8, presence = "tail_flag",
@@ -1038,7 +1038,7 @@ layouts["stream.read_global.request"] = {
   {name = "max_bytes", kind = "number", size = 8, unit = "bytes", presence = "flag",
     doc = "Most bytes of the items."},
   {name = "filter", kind = "bytes", holds = "stream.conditions", presence = "flag",
-    doc = "Conditions, whose mistakes have codes of their own."},
+    doc = "The record filter. A malformed one has its own error codes."},
   {name = "fingerprint", kind = "number", size = 8, presence = "tail_flag",
     doc = "Of the page before."},
   {name = "watermark", kind = "number", size = 8, presence = "tail_flag",
@@ -1068,7 +1068,7 @@ layouts["stream.get_metadata.reply"] = {
 }
 layouts["stream.subscribe.request"] = {
   {name = "selector", kind = "route",
-    doc = "Original text, which is the identity of the registration."},
+    doc = "The pattern; its exact string identifies the registration."},
 }
 layouts["stream.subscribe.reply"] = {
   {name = "form", kind = "number", size = 1, const = 1,
@@ -1078,7 +1078,7 @@ layouts["stream.subscribe.reply"] = {
 }
 layouts["stream.unsubscribe.request"] = {
   {name = "selector", kind = "route",
-    doc = "Text of the registration."},
+    doc = "The pattern string that was subscribed."},
 }
 layouts["stream.unsubscribe.reply"] = {
 }
@@ -1132,7 +1132,7 @@ layouts["schedule.list.reply"] = {
 }
 layouts["schedule.subscribe.request"] = {
   {name = "selector", kind = "route",
-    doc = "Original text, which is the identity of the registration."},
+    doc = "The pattern; its exact string identifies the registration."},
 }
 layouts["schedule.subscribe.reply"] = {
   {name = "form", kind = "number", size = 1, const = 1,
@@ -1142,7 +1142,7 @@ layouts["schedule.subscribe.reply"] = {
 }
 layouts["schedule.unsubscribe.request"] = {
   {name = "selector", kind = "route",
-    doc = "Text of the registration."},
+    doc = "The pattern string that was subscribed."},
 }
 layouts["schedule.unsubscribe.reply"] = {
 }
@@ -1181,19 +1181,19 @@ layouts["envelope.coded"] = {
   {name = "code", kind = "number", size = 4, names = "error_code",
     doc = "Number of errors.yaml; unknown ones are kept."},
   {name = "message", kind = "string",
-    doc = "Text for people."},
+    doc = "A human-readable message."},
 }
 layouts["envelope.plain"] = {
   prefix = "error",
   {name = "message", kind = "string",
-    doc = "Text for people."},
+    doc = "A human-readable message."},
 }
 layouts["envelope.stream_coded"] = {
   prefix = "error",
   {name = "code", kind = "number", size = 4, names = "error_code",
     doc = "Number of errors.yaml."},
   {name = "message", kind = "string",
-    doc = "Text for people."},
+    doc = "A human-readable message."},
 }
 
 local envelopes = {

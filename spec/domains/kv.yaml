@@ -9,7 +9,7 @@ enums:
   tx_mode:
     type: u8
     closed: true
-    doc: What a transaction may do.
+    doc: A transaction's mode.
     values:
       read_only: {value: 0, doc: Read.}
       read_write: {value: 1, doc: Read and write.}
@@ -18,8 +18,8 @@ enums:
     closed: true
     doc: When a COMMIT is answered.
     values:
-      buffered: {value: 0, doc: Before the flush.}
-      sync: {value: 1, doc: After the flush.}
+      buffered: {value: 0, doc: Reply before the fsync.}
+      sync: {value: 1, doc: Reply after the fsync.}
 
 structs:
   pair:
@@ -30,7 +30,7 @@ structs:
   commit_ext:
     doc: How a transaction is stored.
     fields:
-      - {name: persistence, type: persistence, code: KV_INVALID_MODE, doc: It replaces that of BEGIN.}
+      - {name: persistence, type: persistence, code: KV_INVALID_MODE, doc: Overrides the persistence given at BEGIN.}
 
 operations:
   begin:
@@ -40,8 +40,8 @@ operations:
     checked_by_handler: true
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
-      - {name: mode, type: tx_mode, code: KV_INVALID_MODE, doc: What it may do.}
-      - {name: persistence, type: persistence, code: KV_INVALID_MODE, presence: tail, default: buffered, doc: For a COMMIT that names none.}
+      - {name: mode, type: tx_mode, code: KV_INVALID_MODE, doc: Read-only or read-write.}
+      - {name: persistence, type: persistence, code: KV_INVALID_MODE, presence: tail, default: buffered, doc: The default for a COMMIT that gives none.}
     reply:
       - {name: tx, type: u64, role: capability, doc: The transaction.}
     errors: [KV_INVALID_ROUTE, KV_INVALID_MODE, KV_ISOLATION_CONFLICT, KV_UNAUTHORIZED, KV_BUSY]
@@ -50,13 +50,13 @@ operations:
 
   commit:
     message: 101
-    doc: End a transaction and store its changes.
+    doc: Commit a transaction.
     access: {level: session}
     checked_by_handler: true
     request:
       - {name: tx, type: u64, role: capability, doc: The transaction.}
       - {name: route, type: route, bound: route_bytes_max, doc: Its route.}
-      - {name: ext, type: commit_ext, presence: tail, doc: Existing clients may leave it out.}
+      - {name: ext, type: commit_ext, presence: tail, doc: Public clients may omit it.}
     reply: []
     errors: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_ROUTE, KV_BUSY, KV_INVALID_MODE, KV_BACKEND_ERROR]
     envelope: coded
@@ -64,7 +64,7 @@ operations:
 
   rollback:
     message: 102
-    doc: End a transaction and drop its changes.
+    doc: Roll back a transaction.
     access: {level: session}
     checked_by_handler: true
     request:
@@ -144,7 +144,7 @@ operations:
       - {name: tx, type: u64, role: capability, doc: The transaction.}
       - {name: route, type: route, bound: route_bytes_max, doc: Its route.}
       - {name: start, type: bytes, bound: kv_key_bytes_max, doc: First key.}
-      - {name: end, type: bytes, bound: kv_key_bytes_max, doc: Key behind the last one.}
+      - {name: end, type: bytes, bound: kv_key_bytes_max, doc: "End of the range, exclusive."}
     reply: []
     errors: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_ROUTE, KV_BUSY, KV_WRITE_IN_READONLY, KV_TRANSACTION_ABORTED]
     envelope: coded
@@ -159,8 +159,8 @@ operations:
       - {name: tx, type: u64, role: capability, doc: The transaction.}
       - {name: route, type: route, bound: route_bytes_max, doc: Its route.}
       - {name: start, type: bytes, bound: kv_key_bytes_max, presence: flag, doc: First key.}
-      - {name: end, type: bytes, bound: kv_key_bytes_max, presence: flag, doc: Key behind the last one.}
-      - {name: limit, type: u32, unit: items, presence: flag, doc: "Most pairs; absent or 0 means what fits."}
+      - {name: end, type: bytes, bound: kv_key_bytes_max, presence: flag, doc: "End of the range, exclusive."}
+      - {name: limit, type: u32, unit: items, presence: flag, doc: "Maximum pairs; absent or 0 means as many as fit."}
       - {name: reverse, type: bool, doc: In descending order.}
       - {name: start_exclusive, type: bool, presence: tail, default: false, doc: Without start itself.}
     reply:
@@ -173,11 +173,11 @@ operations:
 
   subscribe:
     message: 109
-    doc: Receive hints of commits whose routes match.
+    doc: Subscribe to commit notifications for matching routes.
     access: {level: read, on: pattern, as: contained}
     mistakes: {malformed: KV_INVALID_SUBSCRIPTION_PATTERN, route: KV_INVALID_SUBSCRIPTION_PATTERN}
     request:
-      - {name: pattern, type: selector, bound: route_bytes_max, doc: "Original text, which is the identity of the registration."}
+      - {name: pattern, type: selector, bound: route_bytes_max, doc: "The pattern; its exact string identifies the registration."}
     reply:
       - {name: subscription_id, type: u64, role: registration, nonzero: true, doc: The registration.}
     idempotent: {by: [session, pattern]}
@@ -188,11 +188,11 @@ operations:
 
   unsubscribe:
     message: 110
-    doc: End a registration of this session. One that does not exist counts as ended.
+    doc: Remove a registration of this session. Removing an unknown one succeeds.
     access: {level: read, on: pattern, as: contained}
     mistakes: {malformed: KV_INVALID_SUBSCRIPTION_PATTERN, route: KV_INVALID_SUBSCRIPTION_PATTERN}
     request:
-      - {name: pattern, type: selector, bound: route_bytes_max, doc: Text of the registration.}
+      - {name: pattern, type: selector, bound: route_bytes_max, doc: The pattern string that was subscribed.}
     reply: []
     idempotent: {by: [session, pattern]}
     errors: [KV_INVALID_SUBSCRIPTION_PATTERN, KV_UNAUTHORIZED, KV_BUSY]
@@ -208,6 +208,6 @@ messages:
     fields:
       - {name: subscription_id, type: u64, role: registration, doc: The registration that matched.}
       - {name: concrete_route, type: route, bound: route_bytes_max, doc: The keyspace.}
-      - {name: mutation_count, type: u64, doc: Operations of the transaction that write.}
+      - {name: mutation_count, type: u64, doc: Number of write operations in the transaction.}
     overflow: end_registration
     clauses: [K-19]

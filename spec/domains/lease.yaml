@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema/domain.schema.json
 domain: lease
 number: 4                           # the hundreds of its message numbers; SUB_ENDED names it
-doc: Ephemeral mutual exclusion inside one broker lifetime. Nothing of it survives the process.
+doc: Locks with a TTL and a fencing token. Leases do not survive a broker restart.
 routes: lease
 mistakes:                           # errors made before the domain is asked
   malformed: LEASE_BAD_REQUEST
@@ -17,28 +17,28 @@ enums:
     values:
       acquired: {value: 0, doc: The lease was granted.}
       already_held: {value: 1, doc: The same session and owner hold it; nothing changed.}
-      queued: {value: 2, doc: The request waits in line; a second reply follows.}
+      queued: {value: 2, doc: The request is queued; a second reply follows.}
       already_queued: {value: 3, doc: The request joined a waiter of the same session and owner; a second reply follows.}
 
 structs:
   lease_item:
-    doc: One held lease as an observer sees it. Never a capability.
+    doc: "One held lease, as an observer sees it. It grants no rights."
     fields:
       - {name: route, type: route, bound: route_bytes_max, doc: Concrete route.}
-      - {name: owner_id, type: string, bound: lease_owner_recv_bytes_max, role: claim, doc: Logical owner as its application named it.}
+      - {name: owner_id, type: string, bound: lease_owner_recv_bytes_max, role: claim, doc: The owner id chosen by the application.}
       - {name: holder_incarnation, type: u64, role: opaque, doc: "Equal for all leases of one live session; comparable for equality only."}
-      - {name: acquired_at, type: string, format: rfc3339_ms, bound: lease_acquired_at_bytes_max, doc: Wall clock of the broker at the grant.}
+      - {name: acquired_at, type: string, format: rfc3339_ms, bound: lease_acquired_at_bytes_max, doc: The broker's wall clock time at the grant.}
       - {name: expires_in, type: u64, unit: s, late: true, doc: "Whole seconds left when the page was built, rounded down."}
-      - {name: renewals, type: u32, late: true, doc: Number of renewals; stays at its largest value.}
+      - {name: renewals, type: u32, late: true, doc: Number of renewals; saturates at its maximum.}
     clauses: [L-12, L-13, L-19, L-53, L-60, L-61]
   lease_cursor:
     doc: Where the next page of a listing starts. Opaque.
     fields:
       - {name: snapshot_id, type: u64, role: opaque, doc: The kept snapshot.}
-      - {name: offset, type: u32, role: opaque, doc: Number of identities examined so far.}
+      - {name: offset, type: u32, role: opaque, doc: Number of leases examined so far.}
     clauses: [L-62, L-63]
   live_page:
-    doc: What a page says besides in a session with live inventory.
+    doc: Extra page fields in a session with live inventory.
     fields:
       - {name: revision, type: u64, doc: Revision of the family at the snapshot.}
     clauses: [LI-01, LI-03]
@@ -46,25 +46,25 @@ structs:
 unions:
   change:
     tag: u8
-    doc: What became of a route.
+    doc: The route's new state.
     variants:
-      released: {value: 0, doc: Nobody holds it., fields: [{name: route, type: route, bound: route_bytes_max, doc: Concrete route.}]}
+      released: {value: 0, doc: The lease is free., fields: [{name: route, type: route, bound: route_bytes_max, doc: Concrete route.}]}
       held: {value: 1, doc: It was granted., fields: [{name: item, type: lease_item, doc: The lease as it was granted.}]}
     clauses: [LI-06]
 
 operations:
   acquire:
     message: 400
-    doc: Take the lease of one concrete route, or wait in line for it.
+    doc: "Acquire the lease on one concrete route, optionally waiting for it."
     access: {level: write, on: route, as: exact}
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: What to hold.}
-      - {name: owner_id, type: string, bound: lease_owner_bytes_max, text: owner id too long, role: claim, doc: "Logical owner; with the session it is the owner that counts."}
-      - {name: ttl, type: u64, unit: s, min: 1, max: lease_ttl_secs_max, text: ttl out of range, doc: Life of the lease without renewal.}
-      - {name: wait, type: u32, unit: s, max: lease_wait_secs_max, text: wait out of range, presence: tail, default: 0, doc: How long to wait in line when another owner holds.}
+      - {name: owner_id, type: string, bound: lease_owner_bytes_max, text: owner id too long, role: claim, doc: "The owner id; ownership belongs to this id together with the session."}
+      - {name: ttl, type: u64, unit: s, min: 1, max: lease_ttl_secs_max, text: ttl out of range, doc: How long the lease lasts without renewal.}
+      - {name: wait, type: u32, unit: s, max: lease_wait_secs_max, text: wait out of range, presence: tail, default: 0, doc: How long to wait if another owner holds the lease.}
     reply:
       - {name: kind, type: grant_kind, doc: How it was answered.}
-      - {name: fencing_token, type: u64, role: capability, doc: "Grows with every grant; reserved while the request waits."}
+      - {name: fencing_token, type: u64, role: capability, doc: "Increases with every grant; reserved while the request waits."}
     deferred: {after: [queued, already_queued], field: kind, reply: acquire, cancellable: true}
     errors: [LEASE_HELD, LEASE_TIMEOUT, LEASE_QUEUE_FULL, LEASE_BAD_REQUEST, LEASE_UNAUTHORIZED, REQUEST_CANCELLED]
     idempotent: {by: [session, route, owner_id]}
@@ -80,7 +80,7 @@ operations:
       - {name: route, type: route, bound: route_bytes_max, doc: The held route.}
       - {name: owner_id, type: string, bound: lease_owner_bytes_max, text: owner id too long, role: claim, doc: Owner of the acquire.}
       - {name: fencing_token, type: u64, role: capability, doc: Token of the grant.}
-      - {name: ttl, type: u64, unit: s, min: 1, max: lease_ttl_secs_max, text: ttl out of range, doc: "Life from now on; it may shorten the lease."}
+      - {name: ttl, type: u64, unit: s, min: 1, max: lease_ttl_secs_max, text: ttl out of range, doc: "The new TTL from now; it may shorten the lease."}
     reply:
       - {name: fencing_token, type: u64, role: capability, doc: Token to use from now on.}
     errors: [LEASE_INVALID_FENCE, LEASE_EXPIRED, LEASE_NOT_FOUND, LEASE_QUEUE_FULL, LEASE_BAD_REQUEST, LEASE_UNAUTHORIZED]
@@ -89,7 +89,7 @@ operations:
 
   release:
     message: 402
-    doc: End a held lease. A lease that is not held counts as released.
+    doc: Release a lease. Releasing a lease that is not held succeeds.
     access: {level: write, on: route, as: exact}
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The held route.}
@@ -119,13 +119,13 @@ operations:
 
   subscribe:
     message: 407
-    doc: Be told of every change of the held set at routes that match.
+    doc: Subscribe to every grant and release on matching routes.
     mistakes: {malformed: LEASE_INVALID_SUBSCRIPTION_ROUTE, route: LEASE_INVALID_SUBSCRIPTION_ROUTE}
     access: {level: read, on: selector, as: contained}
     request:
-      - {name: selector, type: selector, bound: route_bytes_max, doc: "Original text, which is the identity of the registration."}
+      - {name: selector, type: selector, bound: route_bytes_max, doc: "The pattern; its exact string identifies the registration."}
     reply:
-      - {name: subscription_id, type: u64, role: registration, doc: "Id that its NOTIFY frames carry; repeating the text returns it again."}
+      - {name: subscription_id, type: u64, role: registration, doc: "The id in its NOTIFY frames. Repeating the selector returns the same id."}
     errors: [LEASE_INVALID_SUBSCRIPTION_ROUTE, LEASE_QUEUE_FULL, LEASE_BAD_REQUEST, LEASE_UNAUTHORIZED]
     idempotent: {by: [session, selector]}
     registers: notify
@@ -134,11 +134,11 @@ operations:
 
   unsubscribe:
     message: 408
-    doc: End a registration. One that does not exist counts as ended.
+    doc: Remove a registration. Removing an unknown one succeeds.
     mistakes: {malformed: LEASE_INVALID_SUBSCRIPTION_ROUTE, route: LEASE_INVALID_SUBSCRIPTION_ROUTE}
     access: {level: read, on: selector, as: contained}
     request:
-      - {name: selector, type: selector, bound: route_bytes_max, doc: Text of the SUBSCRIBE.}
+      - {name: selector, type: selector, bound: route_bytes_max, doc: The selector string that was subscribed.}
     reply: []
     errors: [LEASE_INVALID_SUBSCRIPTION_ROUTE, LEASE_QUEUE_FULL, LEASE_UNAUTHORIZED]
     idempotent: {by: [session, selector]}
@@ -147,13 +147,13 @@ operations:
 
   list:
     message: 410
-    doc: One page of the leases that match a selector, out of one snapshot.
+    doc: "One page of the leases that match a selector, from one snapshot."
     mistakes: {route: LEASE_INVALID_LIST_PATTERN}
     access: {level: read, on: selector, as: contained}
     request:
       - {name: selector, type: selector, bound: route_bytes_max, doc: Which leases.}
       - {name: cursor, type: lease_cursor, presence: flag, doc: Cursor of the page before.}
-      - {name: limit, type: u32, unit: items, default: lease_list_page_default, max: lease_list_page_max, above: clamp, doc: "Most items of the page; 0 means the default."}
+      - {name: limit, type: u32, unit: items, default: lease_list_page_default, max: lease_list_page_max, above: clamp, doc: "Maximum items on the page; 0 means the default."}
     reply:
       - {name: items, type: list<lease_item>, bound: lease_list_page_max, bytes: lease_list_page_bytes_max, doc: Leases of this page.}
       - {name: next, type: lease_cursor, presence: flag, doc: Cursor of the next page; absent on the last one.}
@@ -169,7 +169,7 @@ messages:
     message: 409
     class: push
     direction: to_client
-    doc: "The held set changed at this route: look again. A hint, not an event."
+    doc: "A hint that the lease on this route was granted or released. It carries no data."
     fields:
       - {name: subscription_id, type: u64, role: registration, doc: The registration that matched.}
       - {name: route, type: route, bound: route_bytes_max, doc: Concrete route that changed.}
@@ -182,10 +182,10 @@ messages:
     class: push
     direction: to_client
     needs: live_inventory
-    doc: "One change of the held set, in place of notify in sessions with live inventory."
+    doc: "One grant or release; replaces notify in sessions with live inventory."
     fields:
       - {name: subscription_id, type: u64, role: registration, doc: The registration that matched.}
-      - {name: revision, type: u64, doc: Revision of the family since this change.}
+      - {name: revision, type: u64, doc: The family's revision after this change.}
       - {name: change, type: change, doc: What changed.}
     overflow: end_registration
     clauses: [LI-05, LI-06]
@@ -201,8 +201,8 @@ reasons:
       unknown_snapshot: {text: unknown snapshot, clause: LC-03, doc: "Never issued, forgotten, or of another family."}
       other_session: {text: other session, clause: LC-05, doc: Another session of the family took the snapshot.}
       finished: {text: finished, clause: LC-06, doc: Its last page was served.}
-      evicted: {text: evicted, clause: LC-07, doc: It gave way to a budget.}
+      evicted: {text: evicted, clause: LC-07, doc: It was evicted by a limit.}
       expired: {text: expired, clause: LC-08, doc: Idle or too old.}
-      other_selector: {text: other selector, clause: LC-09, doc: The selector text differs.}
+      other_selector: {text: other selector, clause: LC-09, doc: The selector string differs.}
       offset_too_low: {text: offset too low, clause: LC-10, doc: A page already served.}
       offset_too_high: {text: offset too high, clause: LC-11, doc: A page not reached yet.}

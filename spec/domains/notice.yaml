@@ -24,7 +24,7 @@ operations:
     doc: Receive the notices whose routes match.
     access: {level: read, on: pattern, as: contained}
     request:
-      - {name: pattern, type: selector, bound: route_bytes_max, doc: "Original text, which is the identity of the registration."}
+      - {name: pattern, type: selector, bound: route_bytes_max, doc: "The pattern; its exact string identifies the registration."}
     reply:
       - {name: form, type: u8, const: 1, doc: Always 1.}
       - {name: subscription_id, type: u64, role: registration, nonzero: true, doc: The registration.}
@@ -36,10 +36,10 @@ operations:
 
   unsubscribe:
     message: 502
-    doc: End a registration of this session. One that does not exist counts as ended.
+    doc: Remove a registration of this session. Removing an unknown one succeeds.
     access: {level: session}
     request:
-      - {name: subscription_id, type: u64, role: registration, doc: "The registration; 0 ends none and is a barrier."}
+      - {name: subscription_id, type: u64, role: registration, doc: "The registration. 0 removes nothing and acts as a barrier."}
     reply: []
     errors: [NOTICE_INVALID_PATTERN, NOTICE_BUSY]
     idempotent: {by: [session, subscription_id]}
@@ -48,7 +48,7 @@ operations:
 
   unsubscribe_all:
     message: 503
-    doc: End every registration of this session.
+    doc: Remove all registrations of this session.
     access: {level: session}
     request: []
     reply: []
@@ -78,6 +78,6 @@ messages:
     doc: Notices of a registration found no room. The registration stays.
     fields:
       - {name: subscription_id, type: u64, role: registration, doc: The registration.}
-      - {name: count, type: u64, doc: Number of notices that are missing at this place.}
+      - {name: count, type: u64, doc: Number of notices dropped at this point.}
     overflow: count
     clauses: [N-16]

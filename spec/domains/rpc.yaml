@@ -9,34 +9,34 @@ enums:
   caller_reason:
     type: u8
     closed: true
-    doc: Why a caller gives up.
+    doc: Why a caller cancels.
     values:
-      requested: {value: 1, doc: It needs the answer no more.}
+      requested: {value: 1, doc: The caller no longer needs the response.}
       deadline: {value: 2, doc: Its deadline has passed.}
   stop_reason:
     type: u8
     closed: true
     doc: Why a worker is asked to stop.
     values:
-      requested: {value: 1, doc: The caller needs the answer no more.}
+      requested: {value: 1, doc: The caller no longer needs the response.}
       caller_deadline: {value: 2, doc: The deadline of the caller has passed.}
       caller_gone: {value: 3, doc: The session of the caller has ended.}
       broker_deadline: {value: 4, doc: The deadline of the broker has passed.}
   cancel_status:
     type: u8
     closed: true
-    doc: What became of a cancellation.
+    doc: The result of a cancellation.
     values:
-      removed: {value: 1, doc: The call waited and has ended.}
+      removed: {value: 1, doc: The call was still queued and has been removed.}
       signalled: {value: 2, doc: The worker is asked to stop; no frame follows.}
-      unsupported: {value: 3, doc: The worker cannot be asked; the call goes on.}
-      finished: {value: 4, doc: The call had ended before.}
+      unsupported: {value: 3, doc: The worker does not support cancellation; the call continues.}
+      finished: {value: 4, doc: The call had already ended.}
       unknown: {value: 5, doc: The session has no such call.}
-      undelivered: {value: 6, doc: The queue of the worker is full; the call goes on.}
+      undelivered: {value: 6, doc: The worker's outbound queue is full; the call continues.}
 
 structs:
   worker_ext:
-    doc: What a worker can do.
+    doc: A worker's capabilities.
     fields:
       - {name: version, type: u8, const: 1, doc: Always 1.}
       - {name: cancellation, type: bool, doc: It can be asked to stop a call.}
@@ -50,11 +50,11 @@ structs:
 unions:
   note:
     tag: u8
-    doc: What a client says of a call.
+    doc: A client's control message about a call.
     variants:
       give_up:
         value: 1
-        doc: The caller gives up.
+        doc: The caller cancels.
         fields:
           - {name: call_id, type: uuid, role: opaque, doc: The call.}
           - {name: reason, type: caller_reason, doc: Why.}
@@ -65,7 +65,7 @@ unions:
           - {name: call_id, type: uuid, role: opaque, doc: The call as the worker knows it.}
   signal:
     tag: u8
-    doc: What the broker says of a call.
+    doc: The broker's control message about a call.
     variants:
       stop:
         value: 2
@@ -75,7 +75,7 @@ unions:
           - {name: reason, type: stop_reason, doc: Why.}
       outcome:
         value: 4
-        doc: Answers a caller that gives up.
+        doc: The answer to a cancellation.
         fields:
           - {name: call_id, type: uuid, role: opaque, doc: The call.}
           - {name: status, type: cancel_status, doc: What became of it.}
@@ -86,8 +86,8 @@ operations:
     doc: Receive calls whose routes match.
     access: {level: all, on: pattern, as: contained}
     request:
-      - {name: pattern, type: selector, bound: route_bytes_max, doc: "Original text, which is the identity of the registration."}
-      - {name: max_concurrent, type: u32, min: 1, max: rpc_worker_credit_max, doc: Calls that it runs at a time.}
+      - {name: pattern, type: selector, bound: route_bytes_max, doc: "The pattern; its exact string identifies the registration."}
+      - {name: max_concurrent, type: u32, min: 1, max: rpc_worker_credit_max, doc: The number of concurrent calls that the worker accepts.}
       - {name: ext, type: worker_ext, presence: tail, doc: Only after rpc_cancellation was announced.}
     reply:
       - {name: empty, type: u32, const: 0, doc: Always 0.}
@@ -98,10 +98,10 @@ operations:
 
   unsubscribe_worker:
     message: 301
-    doc: Receive no more calls for a pattern. Those that run go on.
+    doc: Stop receiving calls for a pattern. Running calls continue.
     access: {level: all, on: pattern, as: contained}
     request:
-      - {name: pattern, type: selector, bound: route_bytes_max, doc: Text of the registration.}
+      - {name: pattern, type: selector, bound: route_bytes_max, doc: The pattern string that was subscribed.}
     reply:
       - {name: empty, type: u32, const: 0, doc: Always 0.}
     errors: [RPC_INVALID_SUBSCRIPTION_PATTERN, RPC_UNAUTHORIZED, RPC_BACKPRESSURE]
@@ -117,7 +117,7 @@ operations:
     request:
       - {name: call_id, type: uuid, role: opaque, doc: Unique among the live calls of the session.}
       - {name: route, type: route, bound: route_bytes_max, doc: Concrete route of the call.}
-      - {name: body, type: bytes, bound: rpc_request_body_max, doc: What is asked.}
+      - {name: body, type: bytes, bound: rpc_request_body_max, doc: The request body.}
       - {name: ext, type: budget_ext, presence: tail, doc: Only after rpc_cancellation was announced.}
     reply: none
     answered_by: response
@@ -135,7 +135,7 @@ messages:
     fields:
       - {name: call_id, type: uuid, role: opaque, doc: The call as the worker knows it.}
       - {name: route, type: route, bound: route_bytes_max, doc: Concrete route of the call.}
-      - {name: body, type: bytes, bound: record_value_max, doc: What is asked.}
+      - {name: body, type: bytes, bound: record_value_max, doc: The request body.}
       - {name: ext, type: budget_ext, presence: tail, doc: Only to workers with cancellation.}
     clauses: [P-10, P-22]
 
@@ -148,7 +148,7 @@ messages:
     fields:
       - {name: call_id, type: uuid, role: opaque, doc: The call.}
       - {name: sequence, type: u64, doc: "Number of the frame, from 0."}
-      - {name: last, type: bool, doc: The call ends with this frame.}
+      - {name: last, type: bool, doc: This is the call's last frame.}
       - {name: body, type: bytes, bound: rpc_response_body_max, doc: "Content; in a last frame a coded envelope is a failure."}
     clauses: [P-08, P-09, P-11, P-12]
 
@@ -158,7 +158,7 @@ messages:
     direction: to_broker
     needs: rpc_cancellation
     malformed: drop
-    doc: Gives up a call, or reports that a worker has cleaned up.
+    doc: "Cancels a call, or reports that a worker has cleaned up."
     fields:
       - {name: note, type: note, doc: Which of the two.}
     clauses: [P-30, P-38, P-39]
@@ -168,7 +168,7 @@ messages:
     class: control
     direction: to_client
     needs: rpc_cancellation
-    doc: Asks a worker to stop, or answers a caller that gives up.
+    doc: "Asks a worker to stop, or answers a caller's cancellation."
     fields:
       - {name: signal, type: signal, doc: Which of the two.}
     clauses: [P-14, P-24, P-31]

@@ -71,7 +71,7 @@ operations:
     access: {level: read, on: selector, as: contained}
     mistakes: {malformed: SCHEDULE_INVALID_SUBSCRIPTION_PATTERN, route: SCHEDULE_INVALID_SUBSCRIPTION_PATTERN}
     request:
-      - {name: selector, type: selector, bound: route_bytes_max, doc: "Original text, which is the identity of the registration."}
+      - {name: selector, type: selector, bound: route_bytes_max, doc: "The pattern; its exact string identifies the registration."}
     reply:
       - {name: form, type: u8, const: 1, doc: Always 1.}
       - {name: subscription_id, type: u64, role: registration, nonzero: true, doc: The registration.}
@@ -83,11 +83,11 @@ operations:
 
   unsubscribe:
     message: 704
-    doc: End a registration of this session. One that does not exist counts as ended.
+    doc: Remove a registration of this session. Removing an unknown one succeeds.
     access: {level: read, on: selector, as: contained}
     mistakes: {malformed: SCHEDULE_INVALID_SUBSCRIPTION_PATTERN, route: SCHEDULE_INVALID_SUBSCRIPTION_PATTERN}
     request:
-      - {name: selector, type: selector, bound: route_bytes_max, doc: Text of the registration.}
+      - {name: selector, type: selector, bound: route_bytes_max, doc: The pattern string that was subscribed.}
     reply: []
     idempotent: {by: [session, selector]}
     errors: [SCHEDULE_INVALID_SUBSCRIPTION_PATTERN, SCHEDULE_UNAUTHORIZED, SCHEDULE_BACKEND_ERROR]

@@ -2,16 +2,16 @@
 domain: session
 number: 0
 extra_numbers: [{from: 240, to: 249}]   # beside 0 to 99
-doc: Opening, labelling, watching over and ending a session. Control messages never carry user data.
+doc: "Handshake, correlation, heartbeats and shutdown of a session. Control messages never carry user data."
 mistakes:
   malformed: {close: bad_control_record}
 
 structs:
   lifecycle_hello:
-    doc: What a broker that announces the lifecycle capability tells about itself.
+    doc: "The broker's details, sent with the lifecycle capability."
     fields:
       - {name: broker_lifetime_id, type: uuid, doc: Random for each run of a broker process; another value means that everything before is gone.}
-      - {name: session_incarnation, type: u64, role: opaque, nonzero: true, doc: "Equal to holder_incarnation of the leases of this session, comparable for equality only."}
+      - {name: session_incarnation, type: u64, role: opaque, nonzero: true, doc: "Opaque; equals the holder_incarnation of this session's leases."}
       - {name: max_frame_bytes, type: u32, unit: bytes, doc: Largest transport message that the broker accepts.}
       - {name: heartbeat_ms, type: u32, unit: ms, doc: "A client that is silent for so long sends PING; 0 means no heartbeat."}
       - {name: spec_fingerprint, type: u64, role: opaque, doc: First eight bytes of SHA-256 over the canonical spec; a difference is only reported.}
@@ -32,9 +32,9 @@ messages:
     class: control
     direction: to_broker
     needs: correlation
-    doc: Labels the record that follows it in the same transport message.
+    doc: Gives a correlation ID to the next record in the same transport message.
     fields:
-      - {name: id, type: u64, nonzero: true, role: correlation, doc: Label that every reply of the next record carries.}
+      - {name: id, type: u64, nonzero: true, role: correlation, doc: The correlation ID that every reply to the next record carries.}
     clauses: [W-50, W-54, W-55]
 
   correlated:
@@ -42,9 +42,9 @@ messages:
     class: control
     direction: to_client
     needs: correlation
-    doc: Labels the reply that follows it in the same transport message.
+    doc: Gives the correlation ID of the next reply in the same transport message.
     fields:
-      - {name: id, type: u64, nonzero: true, role: correlation, doc: Label of the request that is answered.}
+      - {name: id, type: u64, nonzero: true, role: correlation, doc: The correlation ID of the request being answered.}
     clauses: [W-51]
 
   server_hello:
@@ -52,7 +52,7 @@ messages:
     class: control
     direction: to_client
     later_bytes: ignored
-    doc: What the broker can do. Sent once, before every other frame of the session.
+    doc: "The broker's capabilities. Sent once, before any other frame of the session."
     fields:
       - {name: version, type: u16, doc: Version of the hello.}
       - {name: capabilities, type: u32, format: capabilities, doc: Bits of wire.yaml.}
@@ -76,7 +76,7 @@ messages:
     direction: to_broker
     needs: lifecycle
     later_bytes: ignored
-    doc: What the client wants of what was announced.
+    doc: The announced capabilities that the client wants.
     fields:
       - {name: capabilities, type: u32, format: capabilities, doc: Bits that the client wants; bits that were not announced are ignored.}
       - {name: sdk_name, type: string, bound: sdk_name_max, role: claim, doc: Display only.}
@@ -92,7 +92,7 @@ messages:
     answered_by: pong
     doc: Asks the other side for a sign of life.
     fields:
-      - {name: nonce, type: u64, doc: Comes back unchanged.}
+      - {name: nonce, type: u64, doc: Echoed unchanged.}
     clauses: [W-65, W-66]
 
   pong:
@@ -111,11 +111,11 @@ messages:
     direction: to_client
     needs: lifecycle
     later_bytes: ignored
-    doc: "The broker will close this session; it keeps working until then. Before the hello: the token is refused."
+    doc: "The broker will close this session, which works until then. Before the hello, it means that the JWT was rejected."
     fields:
       - {name: grace_ms, type: u32, unit: ms, doc: Time until the session is closed.}
       - {name: code, type: u32, format: error_code, doc: "GOAWAY_SHUTDOWN or GOAWAY_DRAIN, or TOKEN_… before the hello; unknown ones are kept."}
-      - {name: reason, type: string, bound: reason_text_max, above: cut, doc: Text for people.}
+      - {name: reason, type: string, bound: reason_text_max, above: cut, doc: A human-readable message.}
     clauses: [W-34, W-37, W-67]
 
   sub_ended:
@@ -130,7 +130,7 @@ messages:
       - {name: subscription_id, type: u64, role: registration, doc: The registration; its id is never used again.}
       - {name: code, type: u32, format: error_code, doc: SUB_SLOW_CONSUMER or SUB_BROKER_ERROR; unknown ones are kept.}
       - {name: dropped, type: u64, doc: Number of NOTIFY frames of it that were not enqueued.}
-      - {name: reason, type: string, bound: reason_text_max, above: cut, doc: Text for people.}
+      - {name: reason, type: string, bound: reason_text_max, above: cut, doc: A human-readable message.}
     clauses: [W-68, W-83]
 
   cancel:
@@ -139,9 +139,9 @@ messages:
     direction: to_broker
     needs: lifecycle
     answered_by: cancelled
-    doc: Gives up a labelled request that waits.
+    doc: Cancels a correlated request that is waiting.
     fields:
-      - {name: correlation_id, type: u64, role: correlation, doc: Label of the request.}
+      - {name: correlation_id, type: u64, role: correlation, doc: The request's correlation ID.}
     clauses: [W-70, W-71, W-73, W-74, W-75, W-76]
 
   cancelled:
@@ -149,9 +149,9 @@ messages:
     class: control
     direction: to_client
     needs: lifecycle
-    doc: Answers a CANCEL. No frame of that label follows.
+    doc: Answers a CANCEL. No frame with that correlation ID follows.
     fields:
-      - {name: correlation_id, type: u64, role: correlation, doc: Label of the request.}
+      - {name: correlation_id, type: u64, role: correlation, doc: The request's correlation ID.}
       - {name: outcome, type: cancel_outcome, doc: What became of it.}
     clauses: [W-77, W-78]
 

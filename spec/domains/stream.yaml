@@ -66,7 +66,7 @@ structs:
       - {name: fingerprint, type: u64, role: opaque, presence: flag, doc: For the next page.}
       - {name: watermark, type: u64, presence: flag, doc: Offset at which the read ends.}
   metadata:
-    doc: What is known of a resource.
+    doc: A resource's metadata.
     fields:
       - {name: first, type: u64, presence: flag, doc: Offset of the oldest record that is kept.}
       - {name: last, type: u64, presence: flag, doc: "Offset of the latest record, also when it is gone."}
@@ -74,10 +74,10 @@ structs:
       - {name: max_batch_events, type: u64, doc: Most records of a commit.}
       - {name: max_batch_bytes, type: u64, doc: Most bytes of a commit.}
       - {name: ttl_seconds, type: u64, presence: flag, doc: Age at which records are removed.}
-      - {name: area_watermark, type: u64, doc: Offset behind the last readable one of its area.}
+      - {name: area_watermark, type: u64, doc: The area's last readable offset plus one.}
       - {name: realm_watermark, type: u64, doc: The same of its realm.}
   conditions:
-    doc: The content of the filter of READ.
+    doc: A READ filter.
     fields:
       - {name: version, type: u8, const: 0, doc: Always 0.}
       - {name: marker, type: u8, const: 241, doc: Always 241.}
@@ -85,12 +85,12 @@ structs:
   choice:
     doc: One discriminator.
     fields:
-      - {name: text, type: string, bound: stream_discriminator_bytes_max, doc: The text.}
+      - {name: text, type: string, bound: stream_discriminator_bytes_max, doc: The string to compare with.}
 
 unions:
   item_content:
     tag: u8
-    doc: What an item holds.
+    doc: An item's content.
     variants:
       stored:
         value: 0
@@ -112,7 +112,7 @@ unions:
           - {name: reason, type: skip_reason, doc: Why.}
   global_item_content:
     tag: u8
-    doc: What an item holds.
+    doc: An item's content.
     variants:
       stored:
         value: 0
@@ -138,24 +138,24 @@ unions:
     variants:
       same:
         value: 0
-        doc: It equals the text.
+        doc: The discriminator equals the string.
         fields:
-          - {name: text, type: string, bound: stream_discriminator_bytes_max, doc: The text.}
+          - {name: text, type: string, bound: stream_discriminator_bytes_max, doc: The string to compare with.}
       different:
         value: 1
-        doc: It does not equal the text.
+        doc: The discriminator does not equal the string.
         fields:
-          - {name: text, type: string, bound: stream_discriminator_bytes_max, doc: The text.}
+          - {name: text, type: string, bound: stream_discriminator_bytes_max, doc: The string to compare with.}
       starts_with:
         value: 2
-        doc: It starts with the text.
+        doc: The discriminator starts with the string.
         fields:
-          - {name: text, type: string, bound: stream_discriminator_bytes_max, doc: The text.}
+          - {name: text, type: string, bound: stream_discriminator_bytes_max, doc: The string to compare with.}
       any_of:
         value: 3
-        doc: It equals one of the texts.
+        doc: The discriminator equals one of the strings.
         fields:
-          - {name: choices, type: list<choice>, bound: stream_filter_values_max, bytes: stream_filter_bytes_max, doc: The texts.}
+          - {name: choices, type: list<choice>, bound: stream_filter_values_max, bytes: stream_filter_bytes_max, doc: The strings to compare with.}
 
 operations:
   begin:
@@ -191,11 +191,11 @@ operations:
 
   commit:
     message: 602
-    doc: End an append session and store its records.
+    doc: Commit an append session's records.
     access: {level: session}
     request:
       - {name: append_session, type: u64, role: capability, doc: The append session.}
-      - {name: sync, type: bool, doc: Answer after the flush.}
+      - {name: sync, type: bool, doc: Reply after the fsync.}
     reply:
       - {name: data, type: bytes, bound: reply_value_max, doc: Sent empty.}
     errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_SESSION_NOT_FOUND, STREAM_BACKEND_ERROR]
@@ -204,7 +204,7 @@ operations:
 
   rollback:
     message: 603
-    doc: End an append session and drop its records.
+    doc: Discard an append session's records.
     access: {level: session}
     request:
       - {name: append_session, type: u64, role: capability, doc: The append session.}
@@ -222,7 +222,7 @@ operations:
       - {name: from_offset, type: u64, doc: First offset to examine.}
       - {name: limit, type: u64, unit: items, max: stream_read_items_max, above: clamp, doc: Most items.}
       - {name: max_bytes, type: u64, unit: bytes, presence: flag, doc: Most bytes of the items.}
-      - {name: filter, type: bytes, holds: conditions, bound: stream_filter_bytes_max, code: STREAM_FILTER_INVALID_PAYLOAD, presence: flag, doc: "Conditions, whose mistakes have codes of their own."}
+      - {name: filter, type: bytes, holds: conditions, bound: stream_filter_bytes_max, code: STREAM_FILTER_INVALID_PAYLOAD, presence: flag, doc: "The record filter. A malformed one has its own error codes."}
       - {name: fingerprint, type: u64, role: opaque, presence: tail_flag, doc: Of the page before.}
       - {name: watermark, type: u64, presence: tail_flag, doc: Of the page before.}
     reply:
@@ -268,11 +268,11 @@ operations:
 
   subscribe:
     message: 607
-    doc: Receive hints of commits whose routes match.
+    doc: Subscribe to commit notifications for matching routes.
     access: {level: read, on: selector, as: contained}
     mistakes: {malformed: STREAM_INVALID_SELECTOR, route: STREAM_INVALID_SELECTOR}
     request:
-      - {name: selector, type: selector, bound: route_bytes_max, doc: "Original text, which is the identity of the registration."}
+      - {name: selector, type: selector, bound: route_bytes_max, doc: "The pattern; its exact string identifies the registration."}
     reply:
       - {name: form, type: u8, const: 1, doc: Always 1.}
       - {name: subscription_id, type: u64, role: registration, nonzero: true, doc: The registration.}
@@ -284,11 +284,11 @@ operations:
 
   unsubscribe:
     message: 608
-    doc: End a registration of this session. One that does not exist counts as ended.
+    doc: Remove a registration of this session. Removing an unknown one succeeds.
     access: {level: read, on: selector, as: contained}
     mistakes: {malformed: STREAM_INVALID_SELECTOR, route: STREAM_INVALID_SELECTOR}
     request:
-      - {name: selector, type: selector, bound: route_bytes_max, doc: Text of the registration.}
+      - {name: selector, type: selector, bound: route_bytes_max, doc: The pattern string that was subscribed.}
     reply: []
     idempotent: {by: [session, selector]}
     errors: [STREAM_INVALID_SELECTOR, STREAM_UNAUTHORIZED, STREAM_BUSY]

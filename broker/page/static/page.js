@@ -871,7 +871,7 @@ var LeaseGrantKind = {
   acquired: 0,
   /** The same session and owner hold it; nothing changed. */
   alreadyHeld: 1,
-  /** The request waits in line; a second reply follows. */
+  /** The request is queued; a second reply follows. */
   queued: 2,
   /** The request joined a waiter of the same session and owner; a second reply follows. */
   alreadyQueued: 3

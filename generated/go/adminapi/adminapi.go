@@ -25,13 +25,13 @@ type Status struct {
 	Listeners []Listener `json:"listeners"`
 	// Connections of clients.
 	Sessions Sessions `json:"sessions"`
-	// What the families hold in all.
+	// Totals over all families.
 	Leases Counts `json:"leases"`
 	// Families that have used leases, by their number.
 	Families []Family `json:"families"`
-	// What the notice domain holds.
+	// Notice totals.
 	Notices Notices `json:"notices"`
-	// What the RPC domain holds.
+	// RPC totals.
 	RPC RPC `json:"rpc"`
 	// The store.
 	Storage Storage `json:"storage"`
@@ -43,7 +43,7 @@ type Status struct {
 	Stream StreamStatus `json:"stream"`
 	// What that domain holds.
 	Schedule ScheduleStatus `json:"schedule"`
-	// Bounds of the process and how much of them is in use.
+	// The process's limits and their current use.
 	Bounds []BoundUse `json:"bounds"`
 }
 
@@ -58,7 +58,7 @@ const (
 type Listener struct {
 	// Name in the configuration.
 	Name string `json:"name"`
-	// What it speaks.
+	// Its transport.
 	Transport string `json:"transport"`
 	// Address that it is bound to.
 	Address string `json:"address"`
@@ -93,11 +93,11 @@ type Sessions struct {
 	Paused uint64 `json:"paused"`
 }
 
-// Counts is an object: what the families hold.
+// Counts is an object: totals of the families.
 type Counts struct {
 	// Leases held.
 	Held uint64 `json:"held"`
-	// Requests that wait in line for a lease.
+	// Requests waiting for a lease.
 	Waiters uint64 `json:"waiters"`
 	// Registrations for notifications.
 	Subscriptions uint64 `json:"subscriptions"`
@@ -113,7 +113,7 @@ type Family struct {
 	Sessions uint64 `json:"sessions"`
 	// Leases held.
 	Held uint64 `json:"held"`
-	// Requests that wait in line for a lease.
+	// Requests waiting for a lease.
 	Waiters uint64 `json:"waiters"`
 	// Registrations for notifications.
 	Subscriptions uint64 `json:"subscriptions"`
@@ -121,7 +121,7 @@ type Family struct {
 	ChargedBytes uint64 `json:"charged_bytes"`
 }
 
-// BoundUse is an object: one bound of the process.
+// BoundUse is an object: one limit of the process.
 type BoundUse struct {
 	// Name of the setting.
 	Name string `json:"name"`
@@ -139,11 +139,11 @@ type Leases struct {
 	Truncated bool `json:"truncated"`
 }
 
-// Lease is an object: one held lease. It has no fencing token: observation gives nobody a capability (L-05).
+// Lease is an object: one held lease. The fencing token is omitted, because observing grants no rights.
 type Lease struct {
 	// Concrete route.
 	Route string `json:"route"`
-	// Logical owner as its application named it.
+	// The owner id chosen by the application.
 	OwnerID string `json:"owner_id"`
 	// Equal for all leases of one live session, as hexadecimal digits since a number of 64 bits does not survive every JSON
 	// reader.
@@ -156,7 +156,7 @@ type Lease struct {
 	Renewals uint32 `json:"renewals"`
 }
 
-// Notices is an object: what the notice domain holds.
+// Notices is an object: notice totals.
 type Notices struct {
 	// Registrations in all families.
 	Subscriptions uint64 `json:"subscriptions"`
@@ -196,11 +196,11 @@ type NoticeSubscription struct {
 	SessionIncarnation string `json:"session_incarnation"`
 }
 
-// RPC is an object: what the RPC domain holds in all families.
+// RPC is an object: RPC totals over all families.
 type RPC struct {
 	// Registrations.
 	Workers uint64 `json:"workers"`
-	// Calls that they could take now.
+	// Additional calls that the workers can accept.
 	FreeCredit uint64 `json:"free_credit"`
 	// Calls that count for rpc_pending_max.
 	Waiting uint64 `json:"waiting"`
@@ -222,7 +222,7 @@ type RPCWorker struct {
 	Pattern string `json:"pattern"`
 	// Equal for all registrations of one session, and to holder_incarnation of its leases.
 	SessionIncarnation string `json:"session_incarnation"`
-	// Calls that it takes at a time.
+	// The number of concurrent calls that it accepts.
 	Credit uint32 `json:"credit"`
 	// Calls that it has, cancelled ones included.
 	Running uint32 `json:"running"`
@@ -286,7 +286,7 @@ type Queue struct {
 	Route string `json:"route"`
 	// Messages that can be reserved.
 	Ready uint64 `json:"ready"`
-	// Messages whose delay is not over.
+	// Messages that are still delayed.
 	Delayed uint64 `json:"delayed"`
 	// Messages that are reserved.
 	Reserved uint64 `json:"reserved"`
@@ -316,7 +316,7 @@ type Stream struct {
 	Route string `json:"route"`
 	// Offset of the oldest record that is kept.
 	First uint64 `json:"first"`
-	// Offset behind the last readable record.
+	// The last readable offset plus one.
 	Next uint64 `json:"next"`
 	// Bytes of bodies, metadata and discriminators.
 	Bytes uint64 `json:"bytes"`
@@ -338,7 +338,7 @@ type Schedule struct {
 	LastAt string `json:"last_at,omitempty"`
 }
 
-// Changed is an object: what a change concerned.
+// Changed is an object: the result of a change.
 type Changed struct {
 	// Messages or records.
 	Count uint64 `json:"count"`
@@ -352,17 +352,17 @@ type Storage struct {
 	Kind string `json:"kind"`
 	// Why data cannot be added now.
 	Problem string `json:"problem,omitempty"`
-	// Bytes that it takes.
+	// Its size in bytes.
 	Bytes uint64 `json:"bytes"`
 	// Its files.
 	Files uint64 `json:"files"`
-	// Free space of the file system, without what the engine's list of files may yet take.
+	// Free space on the file system, less the space reserved for the engine's manifest.
 	FreeBytes uint64 `json:"free_bytes"`
 	// Free space below which nothing is added.
 	ReserveBytes uint64 `json:"reserve_bytes"`
 }
 
-// KVStatus is an object: what the KV domain holds.
+// KVStatus is an object: KV totals.
 type KVStatus struct {
 	// Open transactions.
 	Transactions uint64 `json:"transactions"`
@@ -370,13 +370,13 @@ type KVStatus struct {
 	Subscriptions uint64 `json:"subscriptions"`
 }
 
-// QueueStatus is an object: what the queue domain holds.
+// QueueStatus is an object: queue totals.
 type QueueStatus struct {
 	// Queues.
 	Queues uint64 `json:"queues"`
 	// Messages that can be reserved.
 	Ready uint64 `json:"ready"`
-	// Messages whose delay is not over.
+	// Messages that are still delayed.
 	Delayed uint64 `json:"delayed"`
 	// Messages that are reserved.
 	Reserved uint64 `json:"reserved"`
@@ -388,7 +388,7 @@ type QueueStatus struct {
 	Subscriptions uint64 `json:"subscriptions"`
 }
 
-// StreamStatus is an object: what the stream domain holds.
+// StreamStatus is an object: stream totals.
 type StreamStatus struct {
 	// Resources.
 	Resources uint64 `json:"resources"`
@@ -400,7 +400,7 @@ type StreamStatus struct {
 	Retention []string `json:"retention"`
 }
 
-// ScheduleStatus is an object: what the schedule domain holds.
+// ScheduleStatus is an object: schedule totals.
 type ScheduleStatus struct {
 	// Definitions.
 	Definitions uint64 `json:"definitions"`
@@ -425,18 +425,18 @@ const (
 	PageAccessAuthNone      = "none"
 )
 
-// Failure is an object: body of every refusal.
+// Failure is an object: the body of every error response.
 type Failure struct {
-	// What is wrong.
+	// The error.
 	Error FailureDetail `json:"error"`
 }
 
-// FailureDetail is an object: what is wrong with a request.
+// FailureDetail is an object: why a request failed.
 type FailureDetail struct {
-	// Which mistake it is.
+	// The error code.
 	Code string `json:"code"`
 	// Reason word of a selector that does not fit the grammar.
 	Reason string `json:"reason,omitempty"`
-	// Text for people.
+	// A human-readable message.
 	Message string `json:"message"`
 }

@@ -8,7 +8,7 @@ package bounds
 const (
 	// RecordValueMax: bytes, per record. Beyond it: cannot be encoded; sender error before sending.
 	RecordValueMax = 65535
-	// ReplyValueMax: bytes, per reply value. Beyond it: pages end, replies never larger.
+	// ReplyValueMax: bytes, per reply value. Beyond it: pages are cut short; no reply is larger.
 	ReplyValueMax = 65524
 	// FrameSendMax: bytes, per transport message S→C. Beyond it: never sent.
 	FrameSendMax = 65540
@@ -20,8 +20,8 @@ const (
 	SDKFrameRecvMax = 1048576
 	// PreauthFrameMax: bytes, per first transport message on a token listener. Beyond it: close `frame too large`.
 	PreauthFrameMax = 65689
-	// PreauthGraceMs: ms without a complete first record, per connection. Beyond it: counts for preauth_sessions_max and
-	// preauth_per_address_max, and gives way at connections_max.
+	// PreauthGraceMs: ms without a complete first record, per connection. Beyond it: counts towards preauth_sessions_max
+	// and preauth_per_address_max, and can be evicted at connections_max.
 	PreauthGraceMs = 3000
 	// PreauthSessionsMax: sessions without a complete first record after preauth_grace_ms, TLS and HTTP upgrade included,
 	// per broker. An operator may change it. Beyond it: the oldest of them is reset (`connect timeout`).
@@ -41,13 +41,13 @@ const (
 	ConnectionsMax = 10000
 	// AdminConnectionsMax: connections, per admin interface. Beyond it: the oldest of them is closed.
 	AdminConnectionsMax = 192
-	// DescriptorsReserved: file descriptors, per broker. Beyond it: the rest of what the system allows bounds the
-	// connections where that is less than connections_max.
+	// DescriptorsReserved: file descriptors, per broker. Beyond it: the remaining file descriptors limit the connections if
+	// they are fewer than connections_max.
 	DescriptorsReserved = 256
 	// CloseUnreadMs: ms from the close, per connection whose peer has not closed. Beyond it: connection reset, until then
 	// it counts for connections_max.
 	CloseUnreadMs = 5000
-	// PredecessorWaitMs: ms, per start at a data directory that another process owns. Beyond it: the start ends.
+	// PredecessorWaitMs: ms, per start at a data directory that another process owns. Beyond it: startup fails.
 	PredecessorWaitMs = 1000
 	// LogBufferBytes: bytes of lines that are not written yet, per log of the broker. Beyond it: line dropped and counted.
 	LogBufferBytes = 1048576
@@ -79,7 +79,7 @@ const (
 	SessionRPCFramesMax = 1024
 	// SessionRPCBytesMax: bytes, per session. An operator may change it. Beyond it: as session_rpc_frames_max.
 	SessionRPCBytesMax = 8388608
-	// OutboundTotalBytesMax: bytes, per broker. An operator may change it. Beyond it: end registrations with their queued
+	// OutboundTotalBytesMax: bytes, per broker. An operator may change it. Beyond it: remove registrations and their queued
 	// NOTIFY frames, then close the session with the largest backlog.
 	OutboundTotalBytesMax = 1073741824
 	// ReadAheadBytes: bytes, per one read from a socket.
@@ -130,8 +130,8 @@ const (
 	CommandDeadlineStreamMs = 4000
 	// CommandDeadlineQueueMs: ms, per Queue command, waiting not counted. An operator may change it. Beyond it: E-11.
 	CommandDeadlineQueueMs = 60000
-	// ErrorMessageMax: bytes, per error message. Beyond it: the sender cuts at a character boundary; an SDK accepts up to
-	// record_value_max and keeps the first 900 bytes.
+	// ErrorMessageMax: bytes, per error message. Beyond it: the sender truncates at a character boundary; an SDK accepts up
+	// to record_value_max and keeps the first 900 bytes.
 	ErrorMessageMax = 900
 	// CloseReasonMax: bytes, per WebSocket close text. Beyond it: cut.
 	CloseReasonMax = 123
@@ -156,11 +156,12 @@ const (
 	PermissionsMax = 1024
 	// PermissionBytesMax: bytes, per permission entry (pattern + `#write`). Beyond it: connect refused.
 	PermissionBytesMax = 4102
-	// FamiliesMax: families, per broker. An operator may change it. Beyond it: configuration refused.
+	// FamiliesMax: families, per broker. An operator may change it. Beyond it: configuration rejected.
 	FamiliesMax = 1024
-	// JwksKeysMax: keys, per issuer. An operator may change it. Beyond it: set refused, old set kept.
+	// JwksKeysMax: keys, per issuer. An operator may change it. Beyond it: key set rejected; the old one stays in use.
 	JwksKeysMax = 64
-	// JwksResponseBytesMax: bytes, per key set response. An operator may change it. Beyond it: set refused, old set kept.
+	// JwksResponseBytesMax: bytes, per key set response. An operator may change it. Beyond it: key set rejected; the old
+	// one stays in use.
 	JwksResponseBytesMax = 262144
 	// RouteBytesMax: bytes, per route or pattern field. Beyond it: reason `too_long`.
 	RouteBytesMax = 4096
@@ -177,26 +178,26 @@ const (
 	// SubsPerFamilyMax: registrations, per family and domain. An operator may change it. Beyond it: "not accepted" code of
 	// the domain.
 	SubsPerFamilyMax = 1000000
-	// FanoutSliceMax: targets, per one event. An operator may change it. Beyond it: continue in the next slice.
+	// FanoutSliceMax: targets, per one event. An operator may change it. Beyond it: continue in the next batch.
 	FanoutSliceMax = 1024
 	// MatchStepsMax: nodes entered and segments looked up in an index of flexible depth, per slice of one event. An
-	// operator may change it. Beyond it: continue in the next slice.
+	// operator may change it. Beyond it: continue in the next batch.
 	MatchStepsMax = 512
 	// MatchPatternsMax: different matching patterns of flexible depth that are kept at a time, per one event. Beyond it:
-	// their registrations are served before the search goes on (R-35).
+	// their registrations are served before the search continues (R-35).
 	MatchPatternsMax = 1024
 	// SDKInFlightMax: requests, per SDK client. An operator may change it. Beyond it: wait in the SDK queue.
 	SDKInFlightMax = 256
 	// SDKQueueMax: requests, per SDK client. An operator may change it. Beyond it: request.overload.
 	SDKQueueMax = 1024
 	// SDKQueueBytesMax: bytes of queued requests, per SDK client. An operator may change it. Beyond it: request.overload; a
-	// request that could never fit is refused at the call.
+	// request that can never fit fails at once.
 	SDKQueueBytesMax = 8388608
 	// SDKCancelledMax: abandoned requests whose last reply is outstanding, per SDK client. An operator may change it.
 	// Beyond it: connection closed and opened anew.
 	SDKCancelledMax = 4096
-	// SDKStatusEvents: events per status reader, per SDK client. An operator may change it. Beyond it: oldest gone, reader
-	// told `missed(n)`.
+	// SDKStatusEvents: events per status reader, per SDK client. An operator may change it. Beyond it: the oldest is
+	// dropped, and the reader gets `missed(n)`.
 	SDKStatusEvents = 64
 	// SDKEventsMax: events for hooks and logger, per SDK client. Beyond it: the event is dropped.
 	SDKEventsMax = 1024
@@ -241,8 +242,8 @@ const (
 	LeaseSessionBytesMax = 33554432
 	// LeaseFamilyBytesMax: the same, per family. An operator may change it. Beyond it: as lease_session_bytes_max.
 	LeaseFamilyBytesMax = 1073741824
-	// LeaseFanoutJobsMax: unfinished fan-outs, per family. An operator may change it. Beyond it: the family takes no
-	// further command until below.
+	// LeaseFanoutJobsMax: unfinished fan-outs, per family. An operator may change it. Beyond it: the family accepts no
+	// commands until below the limit.
 	LeaseFanoutJobsMax = 1024
 	// LeaseAcquiredAtBytesMax: bytes, per acquired_at received by an SDK. Beyond it: protocol.violation.
 	LeaseAcquiredAtBytesMax = 64
@@ -251,9 +252,9 @@ const (
 	// LeaseExpiryLagMs: ms, per deadline. Beyond it: metric fitz_lease_expiry_lag_seconds.
 	LeaseExpiryLagMs = 50
 	// LeaseSlicePushesMax: notifications, per sweep or fan-out slice. An operator may change it. Beyond it: continue in the
-	// next slice.
+	// next batch.
 	LeaseSlicePushesMax = 16384
-	// LeaseExpirySliceMax: deadlines, per sweep slice. An operator may change it. Beyond it: continue in the next slice.
+	// LeaseExpirySliceMax: deadlines, per sweep slice. An operator may change it. Beyond it: continue in the next batch.
 	LeaseExpirySliceMax = 1024
 	// LeaseListPageDefault: items, per 410.
 	LeaseListPageDefault = 100
@@ -274,8 +275,8 @@ const (
 	// LeaseSnapshotsMax: retained snapshots, per broker. An operator may change it. Beyond it: as
 	// lease_snapshots_per_session_max.
 	LeaseSnapshotsMax = 10000
-	// LeaseSnapshotYieldMs: ms, per retained snapshot. An operator may change it. Beyond it: gives way to a new one at a
-	// bound on their number.
+	// LeaseSnapshotYieldMs: ms, per retained snapshot. An operator may change it. Beyond it: can be evicted for a new
+	// listing at the snapshot limit.
 	LeaseSnapshotYieldMs = 10000
 	// LeaseSnapshotSessionBytesMax: pinned bytes (L-66), per session. An operator may change it. Beyond it: oldest of the
 	// session evicted.
@@ -299,19 +300,21 @@ const (
 	ObsReconcileMinMs = 5000
 	// ObsReconcileMaxMs: ms, per observer. An operator may change it. Beyond it: clamp.
 	ObsReconcileMaxMs = 60000
-	// NoticeBodyMax: bytes, per 500, less the bytes of route. Beyond it: refused per N-04.
+	// NoticeBodyMax: bytes, per 500, less the bytes of route. Beyond it: rejected (N-04).
 	NoticeBodyMax = 65519
-	// NoticeFanoutTargetsMax: targets, per slice of a publish. An operator may change it. Beyond it: next slice.
+	// NoticeFanoutTargetsMax: targets, per slice of a publish. An operator may change it. Beyond it: continue in the next
+	// batch.
 	NoticeFanoutTargetsMax = 64
 	// NoticeJobsMax: queued publishes, their bytes count for domain_mailbox_bytes_max, per family. An operator may change
-	// it. Beyond it: refused per N-04.
+	// it. Beyond it: rejected (N-04).
 	NoticeJobsMax = 4096
-	// NoticeTurnSlicesMax: slices, per turn of a family. An operator may change it. Beyond it: next turn.
+	// NoticeTurnSlicesMax: slices, per turn of a family. An operator may change it. Beyond it: continue after other
+	// commands have run.
 	NoticeTurnSlicesMax = 128
-	// NoticePublisherSlicesMax: slices, per one PUBLISH. An operator may change it. Beyond it: left to the turns of the
-	// family.
+	// NoticePublisherSlicesMax: slices, per one PUBLISH. An operator may change it. Beyond it: the remaining batches run in
+	// the background.
 	NoticePublisherSlicesMax = 32
-	// NoticeJobsPerSessionMax: queued publishes, per session. An operator may change it. Beyond it: refused per N-04.
+	// NoticeJobsPerSessionMax: queued publishes, per session. An operator may change it. Beyond it: rejected (N-04).
 	NoticeJobsPerSessionMax = 2048
 	// NoticeLostRetryMs: ms, per registration with a loss that is not reported.
 	NoticeLostRetryMs = 1000
@@ -331,8 +334,8 @@ const (
 	// StoragePendingBytesMax: bytes accepted and not written, per broker. An operator may change it. Beyond it: changes are
 	// not accepted.
 	StoragePendingBytesMax = 268435456
-	// StorageWaitingMax: requests that wait for the store, per family and domain. An operator may change it. Beyond it: not
-	// accepted.
+	// StorageWaitingMax: requests that wait for the store, per family and domain. An operator may change it. Beyond it: the
+	// broker is overloaded and did not execute the request.
 	StorageWaitingMax = 65536
 	// StorageCacheBytes: bytes, per broker. An operator may change it. Beyond it: blocks are read from the disk again.
 	StorageCacheBytes = 67108864
@@ -341,11 +344,11 @@ const (
 	KVCacheBytes = 67108864
 	// StorageMemtableBytes: bytes, per broker. An operator may change it. Beyond it: written to a table file.
 	StorageMemtableBytes = 33554432
-	// StorageOpenFilesMax: file descriptors, per broker with a data directory. Beyond it: files are opened again; reserved
-	// beside descriptors_reserved.
+	// StorageOpenFilesMax: file descriptors, per broker with a data directory. Beyond it: files are reopened; reserved in
+	// addition to descriptors_reserved.
 	StorageOpenFilesMax = 256
 	// StorageSliceMax: deadlines, messages, definitions or records, per one turn of a durable domain. Beyond it: continue
-	// in the next slice.
+	// in the next batch.
 	StorageSliceMax = 1024
 	// StorageFanoutJobsMax: unfinished events, per family and domain. Beyond it: commands wait.
 	StorageFanoutJobsMax = 4096
@@ -430,9 +433,9 @@ const (
 	RPCFamilyBytesMax = 268435456
 	// RPCMatchStepsMax: steps in the index, as match_steps_max, per call. An operator may change it. Beyond it: 6003.
 	RPCMatchStepsMax = 65536
-	// RPCDeadlinesPerTurnMax: calls, per turn of a family. Beyond it: continue in the next turn.
+	// RPCDeadlinesPerTurnMax: calls, per turn of a family. Beyond it: continue in the next batch.
 	RPCDeadlinesPerTurnMax = 256
-	// RPCRetryMs: ms, per worker without room, family without a place. Beyond it: tried again, P-06.
+	// RPCRetryMs: ms, per worker without room, family without a place. Beyond it: retried (P-06).
 	RPCRetryMs = 10
 	// RPCRequestBodyMax: bytes, per 302, less the bytes of route. Beyond it: 6010.
 	RPCRequestBodyMax = 65505
@@ -558,227 +561,227 @@ type Bound struct {
 // All is the table of bounds, in the order of limits.md.
 var All = []Bound{
 	{Name: "record_value_max", Default: RecordValueMax, Unit: "bytes", Scope: "record", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "cannot be encoded; sender error before sending", Because: "the header carries a 16-bit length"},
-	{Name: "reply_value_max", Default: ReplyValueMax, Unit: "bytes", Scope: "reply value", ChosenBy: ChooserLocal, Reaction: ReactionEndPage, Beyond: "pages end, replies never larger", Because: "a labelled reply shares its transport message with eleven label bytes"},
-	{Name: "frame_send_max", Default: FrameSendMax, Unit: "bytes", Scope: "transport message S→C", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "never sent", Because: "existing clients refuse larger transport messages (C-20)"},
+	{Name: "reply_value_max", Default: ReplyValueMax, Unit: "bytes", Scope: "reply value", ChosenBy: ChooserLocal, Reaction: ReactionEndPage, Beyond: "pages are cut short; no reply is larger", Because: "a correlated reply shares its transport message with the 11-byte correlation record"},
+	{Name: "frame_send_max", Default: FrameSendMax, Unit: "bytes", Scope: "transport message S→C", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "never sent", Because: "public clients reject larger transport messages (C-20)"},
 	{Name: "frame_recv_max", Default: FrameRecvMax, Least: 4644, Unit: "bytes", Scope: "transport message C→S", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close `frame too large` (WS 1009)", Because: "a peer must not choose how much is kept before its message is complete"},
 	{Name: "sdk_frame_recv_max", Default: SDKFrameRecvMax, Least: 1, Unit: "bytes", Scope: "transport message S→C, SDK", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "connection lost, protocol.violation", Because: "a broker must not choose how much a client keeps"},
-	{Name: "preauth_frame_max", Default: PreauthFrameMax, Unit: "bytes", Scope: "first transport message on a token listener", ChosenBy: ChooserPeer, Reaction: ReactionClose, Beyond: "close `frame too large`", Because: "the largest CONNECT and the largest CLIENT_HELLO behind it are enough to connect"},
-	{Name: "preauth_grace_ms", Default: PreauthGraceMs, Unit: "ms without a complete first record", Scope: "connection", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "counts for preauth_sessions_max and preauth_per_address_max, and gives way at connections_max", Because: "clients that come at once through one address, far away, need time to speak"},
-	{Name: "preauth_sessions_max", Default: PreauthSessionsMax, Least: 1, Unit: "sessions without a complete first record after preauth_grace_ms, TLS and HTTP upgrade included", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the oldest of them is reset (`connect timeout`)", Because: "a silent connection has no place for an answer; the oldest is the least likely to speak"},
-	{Name: "preauth_per_address_max", Default: PreauthPerAddressMax, Least: 1, Unit: "the same, per remote address", Scope: "address", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the oldest of that address is reset (`connect timeout`)", Because: "one address must not use up the places of all others; by default it may, because a whole fleet may come through one proxy"},
+	{Name: "preauth_frame_max", Default: PreauthFrameMax, Unit: "bytes", Scope: "first transport message on a token listener", ChosenBy: ChooserPeer, Reaction: ReactionClose, Beyond: "close `frame too large`", Because: "it fits the largest CONNECT plus the largest CLIENT_HELLO"},
+	{Name: "preauth_grace_ms", Default: PreauthGraceMs, Unit: "ms without a complete first record", Scope: "connection", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "counts towards preauth_sessions_max and preauth_per_address_max, and can be evicted at connections_max", Because: "distant clients that reconnect together through one address need time to send"},
+	{Name: "preauth_sessions_max", Default: PreauthSessionsMax, Least: 1, Unit: "sessions without a complete first record after preauth_grace_ms, TLS and HTTP upgrade included", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the oldest of them is reset (`connect timeout`)", Because: "a silent connection cannot be sent an error, and the oldest is the least likely to send anything"},
+	{Name: "preauth_per_address_max", Default: PreauthPerAddressMax, Least: 1, Unit: "the same, per remote address", Scope: "address", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the oldest of that address is reset (`connect timeout`)", Because: "one address must not use up all slots; by default it may, because a whole fleet may connect through one proxy"},
 	{Name: "inbound_total_bytes_max", Default: InboundTotalBytesMax, Least: 1, Unit: "receive buffer bytes", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionPause, Beyond: "stop reading the sessions with the largest partial messages until below", Because: "the sum over all peers is what fills the memory of the broker"},
 	{Name: "records_per_frame_max", Default: RecordsPerFrameMax, Unit: "records", Scope: "transport message", ChosenBy: ChooserPeer, Reaction: ReactionClose, Beyond: "close `bad frame`", Because: "boundaries of all records are checked before the first is executed"},
-	{Name: "http_header_bytes_max", Default: HTTPHeaderBytesMax, Least: 1, Unit: "bytes", Scope: "WebSocket upgrade", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "431 and close", Because: "the peer broke the framing or does not read, so there is no place for an answer"},
-	{Name: "connections_max", Default: ConnectionsMax, Least: 1, Unit: "connections, and sessions whose leases outlast theirs", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionPause, Beyond: "stop accepting, backlog waits", Because: "refusing after accepting would look like a refused token (C-26)"},
+	{Name: "http_header_bytes_max", Default: HTTPHeaderBytesMax, Least: 1, Unit: "bytes", Scope: "WebSocket upgrade", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "431 and close", Because: "the peer broke the framing or does not read, so it cannot be sent an error"},
+	{Name: "connections_max", Default: ConnectionsMax, Least: 1, Unit: "connections, and sessions whose leases outlast theirs", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionPause, Beyond: "stop accepting, backlog waits", Because: "closing after accepting would look like a rejected JWT (C-26)"},
 	{Name: "admin_connections_max", Default: AdminConnectionsMax, Unit: "connections", Scope: "admin interface", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the oldest of them is closed", Because: "a health check must get through while others hold connections"},
-	{Name: "descriptors_reserved", Default: DescriptorsReserved, Unit: "file descriptors", Scope: "broker", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the rest of what the system allows bounds the connections where that is less than connections_max", Because: "the admin interface and files need descriptors when clients use all others"},
-	{Name: "close_unread_ms", Default: CloseUnreadMs, Unit: "ms from the close", Scope: "connection whose peer has not closed", ChosenBy: ChooserPeer, Reaction: ReactionClose, Beyond: "connection reset, until then it counts for connections_max", Because: "the system would keep what the peer does not take for minutes"},
-	{Name: "predecessor_wait_ms", Default: PredecessorWaitMs, Unit: "ms", Scope: "start at a data directory that another process owns", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "the start ends", Because: "A broker that was killed keeps its directory and its addresses until the system has ended it, which takes some tens of milliseconds once it has flushed."},
-	{Name: "log_buffer_bytes", Default: LogBufferBytes, Unit: "bytes of lines that are not written yet", Scope: "log of the broker", ChosenBy: ChooserLocal, Reaction: ReactionDrop, Beyond: "line dropped and counted", Because: "whoever reads the log must not hold up the broker"},
-	{Name: "connect_wait_ms", Default: ConnectWaitMs, Least: 1000, Unit: "ms", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "reset (`connect timeout`)", Because: "an idle connection must not hold a place"},
+	{Name: "descriptors_reserved", Default: DescriptorsReserved, Unit: "file descriptors", Scope: "broker", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the remaining file descriptors limit the connections if they are fewer than connections_max", Because: "the admin interface and files need descriptors when clients use all others"},
+	{Name: "close_unread_ms", Default: CloseUnreadMs, Unit: "ms from the close", Scope: "connection whose peer has not closed", ChosenBy: ChooserPeer, Reaction: ReactionClose, Beyond: "connection reset, until then it counts for connections_max", Because: "the kernel would otherwise keep unread data for minutes"},
+	{Name: "predecessor_wait_ms", Default: PredecessorWaitMs, Unit: "ms", Scope: "start at a data directory that another process owns", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "startup fails", Because: "A killed broker keeps its directory and ports until the kernel has cleaned up, which takes tens of milliseconds after an fsync."},
+	{Name: "log_buffer_bytes", Default: LogBufferBytes, Unit: "bytes of lines that are not written yet", Scope: "log of the broker", ChosenBy: ChooserLocal, Reaction: ReactionDrop, Beyond: "line dropped and counted", Because: "a slow log reader must not block the broker"},
+	{Name: "connect_wait_ms", Default: ConnectWaitMs, Least: 1000, Unit: "ms", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "reset (`connect timeout`)", Because: "an idle connection must not hold a slot"},
 	{Name: "session_in_flight_max", Default: SessionInFlightMax, Least: 1, Unit: "executing requests", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionPause, Beyond: "stop reading the session", Because: "a peer that reads must never be cut"},
-	{Name: "session_malformed_max", Default: SessionMalformedMax, Least: 1, Unit: "malformed requests", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close `too many malformed requests`", Because: "the peer broke the framing or does not read, so there is no place for an answer"},
+	{Name: "session_malformed_max", Default: SessionMalformedMax, Least: 1, Unit: "malformed requests", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close `too many malformed requests`", Because: "the peer broke the framing or does not read, so it cannot be sent an error"},
 	{Name: "session_read_pause_frames", Default: SessionReadPauseFrames, Least: 1, Unit: "queued answers", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionPause, Beyond: "stop reading the session", Because: "a peer that reads must never be cut"},
 	{Name: "session_read_pause_bytes", Default: SessionReadPauseBytes, Least: 1, Unit: "queued answer bytes", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionPause, Beyond: "stop reading the session", Because: "a peer that reads must never be cut"},
-	{Name: "session_answer_frames_max", Default: SessionAnswerFramesMax, Least: 1, Unit: "frames", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close `slow consumer`", Because: "the peer broke the framing or does not read, so there is no place for an answer"},
-	{Name: "session_answer_bytes_max", Default: SessionAnswerBytesMax, Least: 65540, Unit: "bytes", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close `slow consumer`", Because: "the peer broke the framing or does not read, so there is no place for an answer"},
-	{Name: "session_notify_frames_max", Default: SessionNotifyFramesMax, Least: 1, Unit: "frames", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "drop the NOTIFY, then W-83", Because: "a hint may be lost if the loss is told"},
-	{Name: "session_notify_bytes_max", Default: SessionNotifyBytesMax, Least: 8192, Unit: "bytes", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "drop the NOTIFY, then W-83", Because: "a hint may be lost if the loss is told"},
+	{Name: "session_answer_frames_max", Default: SessionAnswerFramesMax, Least: 1, Unit: "frames", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close `slow consumer`", Because: "the peer broke the framing or does not read, so it cannot be sent an error"},
+	{Name: "session_answer_bytes_max", Default: SessionAnswerBytesMax, Least: 65540, Unit: "bytes", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close `slow consumer`", Because: "the peer broke the framing or does not read, so it cannot be sent an error"},
+	{Name: "session_notify_frames_max", Default: SessionNotifyFramesMax, Least: 1, Unit: "frames", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "drop the NOTIFY, then W-83", Because: "a notification may be dropped if the loss is reported"},
+	{Name: "session_notify_bytes_max", Default: SessionNotifyBytesMax, Least: 8192, Unit: "bytes", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "drop the NOTIFY, then W-83", Because: "a notification may be dropped if the loss is reported"},
 	{Name: "session_notify_reserve_percent", Default: SessionNotifyReservePercent, Unit: "percent of the NOTIFY budget that Notice and Schedule leave free", Scope: "session", ChosenBy: ChooserPeer, Reaction: ReactionDrop, Beyond: "drop the NOTIFY, then W-83", Because: "notices must not end the registrations of other domains"},
-	{Name: "session_rpc_frames_max", Default: SessionRPCFramesMax, Least: 1, Unit: "frames", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "302: no credit from half on; 303: close; 305: status 6 or close (wire.md section 9)", Because: "the asker has a reply to carry the refusal"},
-	{Name: "session_rpc_bytes_max", Default: SessionRPCBytesMax, Least: 1, Unit: "bytes", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "as session_rpc_frames_max", Because: "the asker has a reply to carry the refusal"},
-	{Name: "outbound_total_bytes_max", Default: OutboundTotalBytesMax, Least: 131072, Unit: "bytes", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "end registrations with their queued NOTIFY frames, then close the session with the largest backlog", Because: "a registration can be made again, and a worker must not lose its leases because it also watches"},
+	{Name: "session_rpc_frames_max", Default: SessionRPCFramesMax, Least: 1, Unit: "frames", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "302: no credit from half on; 303: close; 305: status 6 or close (wire.md section 9)", Because: "the error fits in the request's reply"},
+	{Name: "session_rpc_bytes_max", Default: SessionRPCBytesMax, Least: 1, Unit: "bytes", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "as session_rpc_frames_max", Because: "the error fits in the request's reply"},
+	{Name: "outbound_total_bytes_max", Default: OutboundTotalBytesMax, Least: 131072, Unit: "bytes", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "remove registrations and their queued NOTIFY frames, then close the session with the largest backlog", Because: "a registration can be made again, and a worker must not lose its leases because it also watches"},
 	{Name: "read_ahead_bytes", Default: ReadAheadBytes, Unit: "bytes", Scope: "one read from a socket", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "it only measures or schedules"},
-	{Name: "read_ahead_buffers_max", Default: ReadAheadBuffersMax, Unit: "buffers of read_ahead_bytes with bytes that are not taken yet", Scope: "broker", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "sockets are read in small parts", Because: "sessions that are paused must not hold memory without a bound"},
-	{Name: "session_batch_records_max", Default: SessionBatchRecordsMax, Unit: "records that are executed while frames wait to be written", Scope: "session", ChosenBy: ChooserLocal, Reaction: ReactionDefer, Beyond: "the frames are written first", Because: "an answer must not wait for a long burst behind its request"},
-	{Name: "session_read_timeout_ms", Default: SessionReadTimeoutMs, Least: 1000, Unit: "ms from the first byte of a transport message", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close `idle`", Because: "the peer broke the framing or does not read, so there is no place for an answer"},
-	{Name: "session_write_timeout_ms", Default: SessionWriteTimeoutMs, Least: 1000, Unit: "ms", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close `write timeout`", Because: "the peer broke the framing or does not read, so there is no place for an answer"},
-	{Name: "correlation_table_max", Default: CorrelationTableMax, Least: 1, Unit: "ids in flight", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close `too many labels`", Because: "the peer broke the framing or does not read, so there is no place for an answer"},
-	{Name: "cancel_memory_max", Default: CancelMemoryMax, Least: 1, Unit: "completed ids", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "oldest forgotten, CANCEL answers 2, 304 status 5", Because: "the oldest has the least claim, and its loss is told or counted"},
+	{Name: "read_ahead_buffers_max", Default: ReadAheadBuffersMax, Unit: "buffers of read_ahead_bytes with bytes that are not taken yet", Scope: "broker", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "sockets are read in small parts", Because: "paused sessions must not hold unlimited memory"},
+	{Name: "session_batch_records_max", Default: SessionBatchRecordsMax, Unit: "records that are executed while frames wait to be written", Scope: "session", ChosenBy: ChooserLocal, Reaction: ReactionDefer, Beyond: "the frames are written first", Because: "a reply must not wait for a long burst of later requests"},
+	{Name: "session_read_timeout_ms", Default: SessionReadTimeoutMs, Least: 1000, Unit: "ms from the first byte of a transport message", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close `idle`", Because: "the peer broke the framing or does not read, so it cannot be sent an error"},
+	{Name: "session_write_timeout_ms", Default: SessionWriteTimeoutMs, Least: 1000, Unit: "ms", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close `write timeout`", Because: "the peer broke the framing or does not read, so it cannot be sent an error"},
+	{Name: "correlation_table_max", Default: CorrelationTableMax, Least: 1, Unit: "ids in flight", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close `too many labels`", Because: "the peer broke the framing or does not read, so it cannot be sent an error"},
+	{Name: "cancel_memory_max", Default: CancelMemoryMax, Least: 1, Unit: "completed ids", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "oldest forgotten, CANCEL answers 2, 304 status 5", Because: "the oldest is the least useful, and its loss is reported or counted"},
 	{Name: "heartbeat_ms", Default: HeartbeatMs, Unit: "ms", Scope: "session", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "client sends PING", Because: "it only measures or schedules"},
-	{Name: "session_idle_ms", Default: SessionIdleMs, Least: 1000, Unit: "ms", Scope: "negotiated session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close `idle`", Because: "the peer broke the framing or does not read, so there is no place for an answer"},
-	{Name: "sdk_request_timeout_ms", Default: SDKRequestTimeoutMs, Least: 1, Unit: "ms", Scope: "SDK request, waiting not counted", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "request.timeout", Because: "a client must come to an end in bounded time"},
-	{Name: "sdk_close_timeout_ms", Default: SDKCloseTimeoutMs, Least: 1, Unit: "ms", Scope: "closing a client, release of its leases included", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "the rest is abandoned and counted", Because: "a client must come to an end in bounded time"},
+	{Name: "session_idle_ms", Default: SessionIdleMs, Least: 1000, Unit: "ms", Scope: "negotiated session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close `idle`", Because: "the peer broke the framing or does not read, so it cannot be sent an error"},
+	{Name: "sdk_request_timeout_ms", Default: SDKRequestTimeoutMs, Least: 1, Unit: "ms", Scope: "SDK request, waiting not counted", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "request.timeout", Because: "a client must be able to shut down in bounded time"},
+	{Name: "sdk_close_timeout_ms", Default: SDKCloseTimeoutMs, Least: 1, Unit: "ms", Scope: "closing a client, release of its leases included", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "the rest is abandoned and counted", Because: "a client must be able to shut down in bounded time"},
 	{Name: "sdk_list_parallel_max", Default: SDKListParallelMax, Unit: "listings of observers at a time", Scope: "SDK client", ChosenBy: ChooserLocal, Reaction: ReactionDefer, Beyond: "wait, first in first out", Because: "the caller is local and can wait"},
 	{Name: "sdk_peer_timeout_ms", Default: SDKPeerTimeoutMs, Least: 1, Unit: "ms", Scope: "SDK session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "conn.lost", Because: "a new session is the only way to a known state"},
 	{Name: "drain_grace_ms", Default: DrainGraceMs, Least: 1, Unit: "ms", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "remaining sessions closed `going away`", Because: "it only measures or schedules"},
-	{Name: "domain_mailbox_max", Default: DomainMailboxMax, Least: 1, Unit: "commands", Scope: "family and domain", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "\"not accepted\" code of the domain", Because: "the asker has a reply to carry the refusal"},
-	{Name: "domain_mailbox_bytes_max", Default: DomainMailboxBytesMax, Least: 1, Unit: "bytes of queued commands incl. 256 each", Scope: "family and domain", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "\"not accepted\" code of the domain", Because: "the asker has a reply to carry the refusal"},
+	{Name: "domain_mailbox_max", Default: DomainMailboxMax, Least: 1, Unit: "commands", Scope: "family and domain", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "\"not accepted\" code of the domain", Because: "the error fits in the request's reply"},
+	{Name: "domain_mailbox_bytes_max", Default: DomainMailboxBytesMax, Least: 1, Unit: "bytes of queued commands incl. 256 each", Scope: "family and domain", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "\"not accepted\" code of the domain", Because: "the error fits in the request's reply"},
 	{Name: "command_deadline_control_ms", Default: CommandDeadlineControlMs, Least: 1, Unit: "ms", Scope: "command of lease, notice, rpc, schedule", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "E-10, E-11", Because: "it only measures or schedules"},
 	{Name: "command_deadline_kv_ms", Default: CommandDeadlineKVMs, Least: 1, Unit: "ms", Scope: "KV command", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "E-11", Because: "it only measures or schedules"},
 	{Name: "command_deadline_stream_ms", Default: CommandDeadlineStreamMs, Least: 1, Unit: "ms", Scope: "Stream command", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "E-11", Because: "it only measures or schedules"},
 	{Name: "command_deadline_queue_ms", Default: CommandDeadlineQueueMs, Least: 1, Unit: "ms", Scope: "Queue command, waiting not counted", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "E-11", Because: "it only measures or schedules"},
-	{Name: "error_message_max", Default: ErrorMessageMax, Unit: "bytes", Scope: "error message", ChosenBy: ChooserLocal, Reaction: ReactionCut, Beyond: "the sender cuts at a character boundary; an SDK accepts up to record_value_max and keeps the first 900 bytes", Because: "a text for people may be shortened"},
-	{Name: "close_reason_max", Default: CloseReasonMax, Unit: "bytes", Scope: "WebSocket close text", ChosenBy: ChooserLocal, Reaction: ReactionCut, Beyond: "cut", Because: "a text for people may be shortened"},
-	{Name: "reason_text_max", Default: ReasonTextMax, Unit: "bytes", Scope: "GOAWAY, SUB_ENDED reason", ChosenBy: ChooserLocal, Reaction: ReactionCut, Beyond: "the sender cuts; a longer one received: protocol.violation", Because: "a text for people may be shortened"},
-	{Name: "service_name_max", Default: ServiceNameMax, Unit: "bytes", Scope: "message 5", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "dropped and counted", Because: "the asker has a reply to carry the refusal"},
+	{Name: "error_message_max", Default: ErrorMessageMax, Unit: "bytes", Scope: "error message", ChosenBy: ChooserLocal, Reaction: ReactionCut, Beyond: "the sender truncates at a character boundary; an SDK accepts up to record_value_max and keeps the first 900 bytes", Because: "a human-readable message can be truncated"},
+	{Name: "close_reason_max", Default: CloseReasonMax, Unit: "bytes", Scope: "WebSocket close text", ChosenBy: ChooserLocal, Reaction: ReactionCut, Beyond: "cut", Because: "a human-readable message can be truncated"},
+	{Name: "reason_text_max", Default: ReasonTextMax, Unit: "bytes", Scope: "GOAWAY, SUB_ENDED reason", ChosenBy: ChooserLocal, Reaction: ReactionCut, Beyond: "the sender cuts; a longer one received: protocol.violation", Because: "a human-readable message can be truncated"},
+	{Name: "service_name_max", Default: ServiceNameMax, Unit: "bytes", Scope: "message 5", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "dropped and counted", Because: "the error fits in the request's reply"},
 	{Name: "sdk_name_max", Default: SDKNameMax, Unit: "bytes", Scope: "message 240", ChosenBy: ChooserPeer, Reaction: ReactionClose, Beyond: "close `bad control record`", Because: "a new session is the only way to a known state"},
 	{Name: "sdk_version_max", Default: SDKVersionMax, Unit: "bytes", Scope: "message 240", ChosenBy: ChooserPeer, Reaction: ReactionClose, Beyond: "close `bad control record`", Because: "a new session is the only way to a known state"},
-	{Name: "hello_ext_max", Default: HelloExtMax, Unit: "bytes", Scope: "SERVER_HELLO extension, SDK", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "protocol.violation", Because: "the asker has a reply to carry the refusal"},
-	{Name: "token_bytes_max", Default: TokenBytesMax, Least: 128, Unit: "bytes", Scope: "CONNECT", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "connect refused", Because: "the asker has a reply to carry the refusal"},
-	{Name: "token_nbf_leeway_ms", Default: TokenNbfLeewayMs, Unit: "ms", Scope: "nbf of a token", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "connect refused", Because: "the clocks of issuer and broker are never quite the same, and a new token is shown at once"},
-	{Name: "token_json_depth_max", Default: TokenJSONDepthMax, Least: 1, Unit: "levels", Scope: "token", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "connect refused", Because: "the asker has a reply to carry the refusal"},
-	{Name: "permissions_max", Default: PermissionsMax, Least: 1, Unit: "entries", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "connect refused", Because: "the asker has a reply to carry the refusal"},
-	{Name: "permission_bytes_max", Default: PermissionBytesMax, Unit: "bytes", Scope: "permission entry (pattern + `#write`)", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "connect refused", Because: "the asker has a reply to carry the refusal"},
-	{Name: "families_max", Default: FamiliesMax, Least: 1, Unit: "families", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "configuration refused", Because: "it is found before anything is sent"},
-	{Name: "jwks_keys_max", Default: JwksKeysMax, Least: 1, Unit: "keys", Scope: "issuer", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "set refused, old set kept", Because: "the asker has a reply to carry the refusal"},
-	{Name: "jwks_response_bytes_max", Default: JwksResponseBytesMax, Least: 1024, Unit: "bytes", Scope: "key set response", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "set refused, old set kept", Because: "the asker has a reply to carry the refusal"},
-	{Name: "route_bytes_max", Default: RouteBytesMax, Unit: "bytes", Scope: "route or pattern field", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "reason `too_long`", Because: "the asker has a reply to carry the refusal"},
-	{Name: "route_segments_max", Default: RouteSegmentsMax, Unit: "segments", Scope: "route or pattern field", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "reason `too_many_segments`", Because: "the asker has a reply to carry the refusal"},
-	{Name: "containment_segments_max", Default: ContainmentSegmentsMax, Unit: "segments of both patterns", Scope: "permission check", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "not contained, denied", Because: "the asker has a reply to carry the refusal"},
-	{Name: "containment_states_max", Default: ContainmentStatesMax, Unit: "states", Scope: "permission check", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "not contained, denied", Because: "the asker has a reply to carry the refusal"},
-	{Name: "wildcard_subs_per_session_max", Default: WildcardSubsPerSessionMax, Unit: "registrations", Scope: "session and domain", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "cap code (W-93)", Because: "the asker has a reply to carry the refusal"},
-	{Name: "subs_per_session_max", Default: SubsPerSessionMax, Unit: "registrations", Scope: "session and domain", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "cap code (W-93)", Because: "the asker has a reply to carry the refusal"},
-	{Name: "subs_per_family_max", Default: SubsPerFamilyMax, Least: 1, Unit: "registrations", Scope: "family and domain", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "\"not accepted\" code of the domain", Because: "the asker has a reply to carry the refusal"},
-	{Name: "fanout_slice_max", Default: FanoutSliceMax, Least: 1, Unit: "targets", Scope: "one event", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "continue in the next slice", Because: "other commands must get their turn in between"},
-	{Name: "match_steps_max", Default: MatchStepsMax, Least: 1, Unit: "nodes entered and segments looked up in an index of flexible depth", Scope: "slice of one event", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "continue in the next slice", Because: "other commands must get their turn in between"},
-	{Name: "match_patterns_max", Default: MatchPatternsMax, Unit: "different matching patterns of flexible depth that are kept at a time", Scope: "one event", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "their registrations are served before the search goes on (R-35)", Because: "an unfinished event must need little memory"},
+	{Name: "hello_ext_max", Default: HelloExtMax, Unit: "bytes", Scope: "SERVER_HELLO extension, SDK", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "protocol.violation", Because: "the error fits in the request's reply"},
+	{Name: "token_bytes_max", Default: TokenBytesMax, Least: 128, Unit: "bytes", Scope: "CONNECT", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "connect refused", Because: "the error fits in the request's reply"},
+	{Name: "token_nbf_leeway_ms", Default: TokenNbfLeewayMs, Unit: "ms", Scope: "nbf of a token", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "connect refused", Because: "issuer and broker clocks differ, and a new JWT is used at once"},
+	{Name: "token_json_depth_max", Default: TokenJSONDepthMax, Least: 1, Unit: "levels", Scope: "token", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "connect refused", Because: "the error fits in the request's reply"},
+	{Name: "permissions_max", Default: PermissionsMax, Least: 1, Unit: "entries", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "connect refused", Because: "the error fits in the request's reply"},
+	{Name: "permission_bytes_max", Default: PermissionBytesMax, Unit: "bytes", Scope: "permission entry (pattern + `#write`)", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "connect refused", Because: "the error fits in the request's reply"},
+	{Name: "families_max", Default: FamiliesMax, Least: 1, Unit: "families", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "configuration rejected", Because: "it is found before anything is sent"},
+	{Name: "jwks_keys_max", Default: JwksKeysMax, Least: 1, Unit: "keys", Scope: "issuer", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "key set rejected; the old one stays in use", Because: "the error fits in the request's reply"},
+	{Name: "jwks_response_bytes_max", Default: JwksResponseBytesMax, Least: 1024, Unit: "bytes", Scope: "key set response", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "key set rejected; the old one stays in use", Because: "the error fits in the request's reply"},
+	{Name: "route_bytes_max", Default: RouteBytesMax, Unit: "bytes", Scope: "route or pattern field", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "reason `too_long`", Because: "the error fits in the request's reply"},
+	{Name: "route_segments_max", Default: RouteSegmentsMax, Unit: "segments", Scope: "route or pattern field", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "reason `too_many_segments`", Because: "the error fits in the request's reply"},
+	{Name: "containment_segments_max", Default: ContainmentSegmentsMax, Unit: "segments of both patterns", Scope: "permission check", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "not contained, denied", Because: "the error fits in the request's reply"},
+	{Name: "containment_states_max", Default: ContainmentStatesMax, Unit: "states", Scope: "permission check", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "not contained, denied", Because: "the error fits in the request's reply"},
+	{Name: "wildcard_subs_per_session_max", Default: WildcardSubsPerSessionMax, Unit: "registrations", Scope: "session and domain", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "cap code (W-93)", Because: "the error fits in the request's reply"},
+	{Name: "subs_per_session_max", Default: SubsPerSessionMax, Unit: "registrations", Scope: "session and domain", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "cap code (W-93)", Because: "the error fits in the request's reply"},
+	{Name: "subs_per_family_max", Default: SubsPerFamilyMax, Least: 1, Unit: "registrations", Scope: "family and domain", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "\"not accepted\" code of the domain", Because: "the error fits in the request's reply"},
+	{Name: "fanout_slice_max", Default: FanoutSliceMax, Least: 1, Unit: "targets", Scope: "one event", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "other commands must be able to run in between"},
+	{Name: "match_steps_max", Default: MatchStepsMax, Least: 1, Unit: "nodes entered and segments looked up in an index of flexible depth", Scope: "slice of one event", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "other commands must be able to run in between"},
+	{Name: "match_patterns_max", Default: MatchPatternsMax, Unit: "different matching patterns of flexible depth that are kept at a time", Scope: "one event", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "their registrations are served before the search continues (R-35)", Because: "an unfinished event must need little memory"},
 	{Name: "sdk_in_flight_max", Default: SDKInFlightMax, Least: 1, Unit: "requests", Scope: "SDK client", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "wait in the SDK queue", Because: "the caller is local and can wait"},
-	{Name: "sdk_queue_max", Default: SDKQueueMax, Least: 1, Unit: "requests", Scope: "SDK client", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "request.overload", Because: "the caller is local and can be told at once"},
-	{Name: "sdk_queue_bytes_max", Default: SDKQueueBytesMax, Least: 1, Unit: "bytes of queued requests", Scope: "SDK client", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "request.overload; a request that could never fit is refused at the call", Because: "the caller is local and can be told at once"},
+	{Name: "sdk_queue_max", Default: SDKQueueMax, Least: 1, Unit: "requests", Scope: "SDK client", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "request.overload", Because: "the caller is local and can get an error at once"},
+	{Name: "sdk_queue_bytes_max", Default: SDKQueueBytesMax, Least: 1, Unit: "bytes of queued requests", Scope: "SDK client", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "request.overload; a request that can never fit fails at once", Because: "the caller is local and can get an error at once"},
 	{Name: "sdk_cancelled_max", Default: SDKCancelledMax, Least: 1, Unit: "abandoned requests whose last reply is outstanding", Scope: "SDK client", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "connection closed and opened anew", Because: "a new session is the only way to a known state"},
-	{Name: "sdk_status_events", Default: SDKStatusEvents, Least: 1, Unit: "events per status reader", Scope: "SDK client", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "oldest gone, reader told `missed(n)`", Because: "a reader that is behind wants the newest, and is told the count"},
-	{Name: "sdk_events_max", Default: SDKEventsMax, Unit: "events for hooks and logger", Scope: "SDK client", ChosenBy: ChooserLocal, Reaction: ReactionDrop, Beyond: "the event is dropped", Because: "a slow logger must not delay what the client does"},
+	{Name: "sdk_status_events", Default: SDKStatusEvents, Least: 1, Unit: "events per status reader", Scope: "SDK client", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the oldest is dropped, and the reader gets `missed(n)`", Because: "a lagging reader wants the newest events and a count of those it missed"},
+	{Name: "sdk_events_max", Default: SDKEventsMax, Unit: "events for hooks and logger", Scope: "SDK client", ChosenBy: ChooserLocal, Reaction: ReactionDrop, Beyond: "the event is dropped", Because: "a slow logger must not delay the client"},
 	{Name: "sdk_queue_failures_max", Default: SDKQueueFailuresMax, Unit: "messages", Scope: "SDK consumer", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "one is forgotten, and its delay begins anew", Because: "The wire has no count of attempts."},
-	{Name: "sdk_sub_buffer_max", Default: SDKSubBufferMax, Least: 1, Unit: "notifications", Scope: "SDK subscription", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "sub.lost with dropped count; notices: the oldest is dropped and counted (N-14)", Because: "the caller is told the count"},
-	{Name: "sdk_publish_window_bytes", Default: SDKPublishWindowBytes, Unit: "bytes of publishes, calls and answers behind the last answered barrier, each counted with sdk_publish_overhead", Scope: "SDK session", ChosenBy: ChooserLocal, Reaction: ReactionDefer, Beyond: "wait in the SDK queue (N-12)", Because: "renewals and heartbeats must not wait behind more"},
+	{Name: "sdk_sub_buffer_max", Default: SDKSubBufferMax, Least: 1, Unit: "notifications", Scope: "SDK subscription", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "sub.lost with dropped count; notices: the oldest is dropped and counted (N-14)", Because: "the caller still gets the count"},
+	{Name: "sdk_publish_window_bytes", Default: SDKPublishWindowBytes, Unit: "bytes of publishes, calls and answers behind the last answered barrier, each counted with sdk_publish_overhead", Scope: "SDK session", ChosenBy: ChooserLocal, Reaction: ReactionDefer, Beyond: "wait in the SDK queue (N-12)", Because: "renewals and heartbeats must not queue behind more data"},
 	{Name: "sdk_publish_overhead", Default: SDKPublishOverhead, Unit: "bytes", Scope: "publish, call or frame", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "it only measures or schedules"},
-	{Name: "sdk_answer_bytes_max", Default: SDKAnswerBytesMax, Unit: "unread bytes, each frame with sdk_frame_overhead", Scope: "call", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the call is cancelled, P-42", Because: "the SDK must go on reading for its other calls and its leases"},
+	{Name: "sdk_answer_bytes_max", Default: SDKAnswerBytesMax, Unit: "unread bytes, each frame with sdk_frame_overhead", Scope: "call", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the call is cancelled, P-42", Because: "the SDK must keep reading for its other calls and its leases"},
 	{Name: "sdk_frame_overhead", Default: SDKFrameOverhead, Unit: "bytes", Scope: "unread frame of an answer", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "it only measures or schedules"},
-	{Name: "sdk_refusals_max", Default: SDKRefusalsMax, Unit: "pairs of route and code between two flushes", Scope: "SDK client", ChosenBy: ChooserPeer, Reaction: ReactionDrop, Beyond: "counted in one more entry without a route (N-13)", Because: "the caller is told the count"},
-	{Name: "lease_owner_bytes_max", Default: LeaseOwnerBytesMax, Unit: "bytes", Scope: "owner_id field", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "5008", Because: "the asker has a reply to carry the refusal"},
-	{Name: "lease_ttl_secs_max", Default: LeaseTTLSecsMax, Least: 1, Unit: "s", Scope: "400, 401", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5008", Because: "the asker has a reply to carry the refusal"},
-	{Name: "lease_wait_secs_max", Default: LeaseWaitSecsMax, Unit: "s", Scope: "400", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "5008", Because: "the asker has a reply to carry the refusal"},
-	{Name: "lease_waiters_per_key_max", Default: LeaseWaitersPerKeyMax, Least: 1, Unit: "waiters", Scope: "route", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "the asker has a reply to carry the refusal"},
-	{Name: "lease_waiters_per_session_max", Default: LeaseWaitersPerSessionMax, Least: 1, Unit: "waiters", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "the asker has a reply to carry the refusal"},
-	{Name: "lease_waiters_per_family_max", Default: LeaseWaitersPerFamilyMax, Least: 1, Unit: "waiters", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "the asker has a reply to carry the refusal"},
-	{Name: "lease_waiter_labels_max", Default: LeaseWaiterLabelsMax, Least: 1, Unit: "labelled requests", Scope: "waiter", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5008", Because: "the asker has a reply to carry the refusal"},
-	{Name: "leases_per_session_max", Default: LeasesPerSessionMax, Least: 1, Unit: "leases", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "the asker has a reply to carry the refusal"},
-	{Name: "leases_per_family_max", Default: LeasesPerFamilyMax, Least: 1, Unit: "leases", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "the asker has a reply to carry the refusal"},
-	{Name: "lease_session_bytes_max", Default: LeaseSessionBytesMax, Least: 1024, Unit: "bytes of leases, waiters and registrations: allocated capacity + 256 each", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007; on 407 5008 with the fixed text `subscription memory limit exceeded`", Because: "the asker has a reply to carry the refusal"},
-	{Name: "lease_family_bytes_max", Default: LeaseFamilyBytesMax, Least: 1024, Unit: "the same", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "as lease_session_bytes_max", Because: "the asker has a reply to carry the refusal"},
-	{Name: "lease_fanout_jobs_max", Default: LeaseFanoutJobsMax, Least: 1, Unit: "unfinished fan-outs", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionPause, Beyond: "the family takes no further command until below", Because: "a peer that reads must never be cut"},
-	{Name: "lease_acquired_at_bytes_max", Default: LeaseAcquiredAtBytesMax, Unit: "bytes", Scope: "acquired_at received by an SDK", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "protocol.violation", Because: "the asker has a reply to carry the refusal"},
-	{Name: "lease_owner_recv_bytes_max", Default: LeaseOwnerRecvBytesMax, Unit: "bytes", Scope: "owner_id received by an SDK", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "protocol.violation", Because: "the asker has a reply to carry the refusal"},
+	{Name: "sdk_refusals_max", Default: SDKRefusalsMax, Unit: "pairs of route and code between two flushes", Scope: "SDK client", ChosenBy: ChooserPeer, Reaction: ReactionDrop, Beyond: "counted in one more entry without a route (N-13)", Because: "the caller still gets the count"},
+	{Name: "lease_owner_bytes_max", Default: LeaseOwnerBytesMax, Unit: "bytes", Scope: "owner_id field", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "5008", Because: "the error fits in the request's reply"},
+	{Name: "lease_ttl_secs_max", Default: LeaseTTLSecsMax, Least: 1, Unit: "s", Scope: "400, 401", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5008", Because: "the error fits in the request's reply"},
+	{Name: "lease_wait_secs_max", Default: LeaseWaitSecsMax, Unit: "s", Scope: "400", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "5008", Because: "the error fits in the request's reply"},
+	{Name: "lease_waiters_per_key_max", Default: LeaseWaitersPerKeyMax, Least: 1, Unit: "waiters", Scope: "route", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "the error fits in the request's reply"},
+	{Name: "lease_waiters_per_session_max", Default: LeaseWaitersPerSessionMax, Least: 1, Unit: "waiters", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "the error fits in the request's reply"},
+	{Name: "lease_waiters_per_family_max", Default: LeaseWaitersPerFamilyMax, Least: 1, Unit: "waiters", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "the error fits in the request's reply"},
+	{Name: "lease_waiter_labels_max", Default: LeaseWaiterLabelsMax, Least: 1, Unit: "labelled requests", Scope: "waiter", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5008", Because: "the error fits in the request's reply"},
+	{Name: "leases_per_session_max", Default: LeasesPerSessionMax, Least: 1, Unit: "leases", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "the error fits in the request's reply"},
+	{Name: "leases_per_family_max", Default: LeasesPerFamilyMax, Least: 1, Unit: "leases", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "the error fits in the request's reply"},
+	{Name: "lease_session_bytes_max", Default: LeaseSessionBytesMax, Least: 1024, Unit: "bytes of leases, waiters and registrations: allocated capacity + 256 each", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007; on 407 5008 with the fixed text `subscription memory limit exceeded`", Because: "the error fits in the request's reply"},
+	{Name: "lease_family_bytes_max", Default: LeaseFamilyBytesMax, Least: 1024, Unit: "the same", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "as lease_session_bytes_max", Because: "the error fits in the request's reply"},
+	{Name: "lease_fanout_jobs_max", Default: LeaseFanoutJobsMax, Least: 1, Unit: "unfinished fan-outs", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionPause, Beyond: "the family accepts no commands until below the limit", Because: "a peer that reads must never be cut"},
+	{Name: "lease_acquired_at_bytes_max", Default: LeaseAcquiredAtBytesMax, Unit: "bytes", Scope: "acquired_at received by an SDK", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "protocol.violation", Because: "the error fits in the request's reply"},
+	{Name: "lease_owner_recv_bytes_max", Default: LeaseOwnerRecvBytesMax, Unit: "bytes", Scope: "owner_id received by an SDK", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "protocol.violation", Because: "the error fits in the request's reply"},
 	{Name: "lease_expiry_lag_ms", Default: LeaseExpiryLagMs, Unit: "ms", Scope: "deadline", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "metric fitz_lease_expiry_lag_seconds", Because: "it only measures or schedules"},
-	{Name: "lease_slice_pushes_max", Default: LeaseSlicePushesMax, Least: 1, Unit: "notifications", Scope: "sweep or fan-out slice", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "continue in the next slice", Because: "many leases that end at once, with many observers, must not hold up the commands of others"},
-	{Name: "lease_expiry_slice_max", Default: LeaseExpirySliceMax, Least: 1, Unit: "deadlines", Scope: "sweep slice", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "continue in the next slice", Because: "other commands must get their turn in between"},
+	{Name: "lease_slice_pushes_max", Default: LeaseSlicePushesMax, Least: 1, Unit: "notifications", Scope: "sweep or fan-out slice", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "a mass expiry with many observers must not delay other commands"},
+	{Name: "lease_expiry_slice_max", Default: LeaseExpirySliceMax, Least: 1, Unit: "deadlines", Scope: "sweep slice", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "other commands must be able to run in between"},
 	{Name: "lease_list_page_default", Default: LeaseListPageDefault, Unit: "items", Scope: "410", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "it only measures or schedules"},
 	{Name: "lease_recent_grants_max", Default: LeaseRecentGrantsMax, Unit: "latest grants that are in no ordered map yet", Scope: "family", ChosenBy: ChooserLocal, Reaction: ReactionDefer, Beyond: "the oldest is put there", Because: "a listing must put them there first"},
 	{Name: "lease_list_page_max", Default: LeaseListPageMax, Unit: "items", Scope: "410", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 500", Because: "less than asked is a valid answer"},
 	{Name: "lease_list_page_bytes_max", Default: LeaseListPageBytesMax, Unit: "item bytes", Scope: "410 reply", ChosenBy: ChooserLocal, Reaction: ReactionEndPage, Beyond: "page ends, has_next 1", Because: "the rest follows on the next page"},
 	{Name: "lease_list_examined_max", Default: LeaseListExaminedMax, Least: 1, Unit: "identities", Scope: "page", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEndPage, Beyond: "page ends, has_next 1, possibly empty", Because: "the rest follows on the next page"},
 	{Name: "lease_list_slice_ms", Default: LeaseListSliceMs, Least: 1, Unit: "ms", Scope: "page", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEndPage, Beyond: "page ends, has_next 1, possibly empty", Because: "the rest follows on the next page"},
-	{Name: "lease_snapshots_per_session_max", Default: LeaseSnapshotsPerSessionMax, Least: 1, Unit: "retained snapshots", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "one that lease_snapshot_yield_ms allows is evicted (LC-07), else 5007", Because: "the asker has a reply to carry the refusal"},
-	{Name: "lease_snapshots_max", Default: LeaseSnapshotsMax, Least: 1, Unit: "retained snapshots", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "as lease_snapshots_per_session_max", Because: "the asker has a reply to carry the refusal"},
-	{Name: "lease_snapshot_yield_ms", Default: LeaseSnapshotYieldMs, Least: 1, Unit: "ms", Scope: "retained snapshot", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "gives way to a new one at a bound on their number", Because: "the oldest has the least claim, and its loss is told or counted"},
-	{Name: "lease_snapshot_session_bytes_max", Default: LeaseSnapshotSessionBytesMax, Least: 1, Unit: "pinned bytes (L-66)", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "oldest of the session evicted", Because: "the oldest has the least claim, and its loss is told or counted"},
-	{Name: "lease_snapshot_total_bytes_max", Default: LeaseSnapshotTotalBytesMax, Least: 1, Unit: "pinned bytes (L-66)", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "oldest of the broker that pins any evicted", Because: "the oldest has the least claim, and its loss is told or counted"},
+	{Name: "lease_snapshots_per_session_max", Default: LeaseSnapshotsPerSessionMax, Least: 1, Unit: "retained snapshots", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "one that lease_snapshot_yield_ms allows is evicted (LC-07), else 5007", Because: "the error fits in the request's reply"},
+	{Name: "lease_snapshots_max", Default: LeaseSnapshotsMax, Least: 1, Unit: "retained snapshots", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "as lease_snapshots_per_session_max", Because: "the error fits in the request's reply"},
+	{Name: "lease_snapshot_yield_ms", Default: LeaseSnapshotYieldMs, Least: 1, Unit: "ms", Scope: "retained snapshot", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "can be evicted for a new listing at the snapshot limit", Because: "the oldest is the least useful, and its loss is reported or counted"},
+	{Name: "lease_snapshot_session_bytes_max", Default: LeaseSnapshotSessionBytesMax, Least: 1, Unit: "pinned bytes (L-66)", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "oldest of the session evicted", Because: "the oldest is the least useful, and its loss is reported or counted"},
+	{Name: "lease_snapshot_total_bytes_max", Default: LeaseSnapshotTotalBytesMax, Least: 1, Unit: "pinned bytes (L-66)", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "oldest of the broker that pins any evicted", Because: "the oldest is the least useful, and its loss is reported or counted"},
 	{Name: "lease_snapshot_change_overhead", Default: LeaseSnapshotChangeOverhead, Unit: "bytes", Scope: "accounting", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "it only measures or schedules"},
-	{Name: "lease_snapshot_idle_ms", Default: LeaseSnapshotIdleMs, Least: 1, Unit: "ms", Scope: "retained snapshot", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "ended, LC-08", Because: "the oldest has the least claim, and its loss is told or counted"},
-	{Name: "lease_snapshot_age_ms", Default: LeaseSnapshotAgeMs, Least: 1, Unit: "ms", Scope: "retained snapshot", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "ended, LC-08", Because: "the oldest has the least claim, and its loss is told or counted"},
-	{Name: "lease_cursor_memory_max", Default: LeaseCursorMemoryMax, Least: 1, Unit: "ended snapshots", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "oldest forgotten, LC-03", Because: "the oldest has the least claim, and its loss is told or counted"},
-	{Name: "obs_view_items_max", Default: ObsViewItemsMax, Least: 1, Unit: "items", Scope: "observer", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "failed, obs.view_too_large", Because: "the caller is local and can be told at once"},
-	{Name: "obs_change_buffer", Default: ObsChangeBuffer, Least: 1, Unit: "events", Scope: "consumer", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "one reset (OB-56)", Because: "a reader that is behind wants the newest, and is told the count"},
+	{Name: "lease_snapshot_idle_ms", Default: LeaseSnapshotIdleMs, Least: 1, Unit: "ms", Scope: "retained snapshot", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "ended, LC-08", Because: "the oldest is the least useful, and its loss is reported or counted"},
+	{Name: "lease_snapshot_age_ms", Default: LeaseSnapshotAgeMs, Least: 1, Unit: "ms", Scope: "retained snapshot", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "ended, LC-08", Because: "the oldest is the least useful, and its loss is reported or counted"},
+	{Name: "lease_cursor_memory_max", Default: LeaseCursorMemoryMax, Least: 1, Unit: "ended snapshots", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "oldest forgotten, LC-03", Because: "the oldest is the least useful, and its loss is reported or counted"},
+	{Name: "obs_view_items_max", Default: ObsViewItemsMax, Least: 1, Unit: "items", Scope: "observer", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "failed, obs.view_too_large", Because: "the caller is local and can get an error at once"},
+	{Name: "obs_change_buffer", Default: ObsChangeBuffer, Least: 1, Unit: "events", Scope: "consumer", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "one reset (OB-56)", Because: "a lagging reader wants the newest events and a count of those it missed"},
 	{Name: "obs_reconcile_min_ms", Default: ObsReconcileMinMs, Least: 1, Unit: "ms", Scope: "observer", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionClamp, Beyond: "clamp", Because: "a fleet must neither poll in a storm nor go blind"},
 	{Name: "obs_reconcile_max_ms", Default: ObsReconcileMaxMs, Least: 1, Unit: "ms", Scope: "observer", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionClamp, Beyond: "clamp", Because: "a fleet must neither poll in a storm nor go blind"},
-	{Name: "notice_body_max", Default: NoticeBodyMax, Minus: []string{"route"}, Unit: "bytes", Scope: "500", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "refused per N-04", Because: "the asker has a reply to carry the refusal"},
-	{Name: "notice_fanout_targets_max", Default: NoticeFanoutTargetsMax, Least: 1, Unit: "targets", Scope: "slice of a publish", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "next slice", Because: "other commands must get their turn in between"},
-	{Name: "notice_jobs_max", Default: NoticeJobsMax, Least: 1, Unit: "queued publishes, their bytes count for domain_mailbox_bytes_max", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "refused per N-04", Because: "the asker has a reply to carry the refusal"},
-	{Name: "notice_turn_slices_max", Default: NoticeTurnSlicesMax, Least: 1, Unit: "slices", Scope: "turn of a family", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "next turn", Because: "writers must get the processor"},
-	{Name: "notice_publisher_slices_max", Default: NoticePublisherSlicesMax, Least: 1, Unit: "slices", Scope: "one PUBLISH", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "left to the turns of the family", Because: "the next request of the publisher may be a renewal"},
-	{Name: "notice_jobs_per_session_max", Default: NoticeJobsPerSessionMax, Least: 1, Unit: "queued publishes", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "refused per N-04", Because: "one publisher must not take all jobs of its family"},
+	{Name: "notice_body_max", Default: NoticeBodyMax, Minus: []string{"route"}, Unit: "bytes", Scope: "500", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "rejected (N-04)", Because: "the error fits in the request's reply"},
+	{Name: "notice_fanout_targets_max", Default: NoticeFanoutTargetsMax, Least: 1, Unit: "targets", Scope: "slice of a publish", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "other commands must be able to run in between"},
+	{Name: "notice_jobs_max", Default: NoticeJobsMax, Least: 1, Unit: "queued publishes, their bytes count for domain_mailbox_bytes_max", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "rejected (N-04)", Because: "the error fits in the request's reply"},
+	{Name: "notice_turn_slices_max", Default: NoticeTurnSlicesMax, Least: 1, Unit: "slices", Scope: "turn of a family", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "continue after other commands have run", Because: "writers must get the processor"},
+	{Name: "notice_publisher_slices_max", Default: NoticePublisherSlicesMax, Least: 1, Unit: "slices", Scope: "one PUBLISH", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "the remaining batches run in the background", Because: "the next request of the publisher may be a renewal"},
+	{Name: "notice_jobs_per_session_max", Default: NoticeJobsPerSessionMax, Least: 1, Unit: "queued publishes", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "rejected (N-04)", Because: "one publisher must not use all of its family's jobs"},
 	{Name: "notice_lost_retry_ms", Default: NoticeLostRetryMs, Unit: "ms", Scope: "registration with a loss that is not reported", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "it only measures or schedules"},
-	{Name: "notice_family_bytes_max", Default: NoticeFamilyBytesMax, Least: 1, Unit: "bytes of registrations: 3 × text + (segments + 2) × pattern_segment_overhead each", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "3006", Because: "the asker has a reply to carry the refusal"},
+	{Name: "notice_family_bytes_max", Default: NoticeFamilyBytesMax, Least: 1, Unit: "bytes of registrations: 3 × text + (segments + 2) × pattern_segment_overhead each", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "3006", Because: "the error fits in the request's reply"},
 	{Name: "pattern_segment_overhead", Default: PatternSegmentOverhead, Unit: "bytes", Scope: "segment of a registration", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "it only measures or schedules"},
-	{Name: "storage_flush_ms", Default: StorageFlushMs, Least: 1, Unit: "ms", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "ST-03", Because: "What a crash can take of changes that were answered before their flush."},
+	{Name: "storage_flush_ms", Default: StorageFlushMs, Least: 1, Unit: "ms", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "ST-03", Because: "The window of acknowledged but unsynced changes that a crash can lose."},
 	{Name: "storage_reserve_bytes", Default: StorageReserveBytes, Least: 1, Unit: "bytes free, at most a tenth of the file system", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "what adds data is not accepted; below half of it writes wait for the background work (ST-06)", Because: "The engine needs room to free room."},
-	{Name: "storage_memory_bytes_max", Default: StorageMemoryBytesMax, Least: 1, Unit: "bytes", Scope: "storage memory", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "as a file system of that size (ST-06)", Because: "Without a disk nothing else bounds the data."},
+	{Name: "storage_memory_bytes_max", Default: StorageMemoryBytesMax, Least: 1, Unit: "bytes", Scope: "storage memory", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "as a file system of that size (ST-06)", Because: "Without a disk nothing else limits the data."},
 	{Name: "storage_pending_bytes_max", Default: StoragePendingBytesMax, Least: 1, Unit: "bytes accepted and not written", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "changes are not accepted", Because: "A slow disk must not fill the memory."},
-	{Name: "storage_waiting_max", Default: StorageWaitingMax, Least: 1, Unit: "requests that wait for the store", Scope: "family and domain", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "not accepted", Because: "They outlast their sessions until their deadline."},
-	{Name: "storage_cache_bytes", Default: StorageCacheBytes, Least: 1, Unit: "bytes", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "blocks are read from the disk again", Because: "Beside the cache of the system."},
-	{Name: "kv_cache_bytes", Default: KVCacheBytes, Least: 1, Unit: "bytes of pairs that were read", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "pairs are searched in the store again", Because: "That search takes almost as long as all the rest of a GET."},
+	{Name: "storage_waiting_max", Default: StorageWaitingMax, Least: 1, Unit: "requests that wait for the store", Scope: "family and domain", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "the broker is overloaded and did not execute the request", Because: "They outlast their sessions until their deadline."},
+	{Name: "storage_cache_bytes", Default: StorageCacheBytes, Least: 1, Unit: "bytes", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "blocks are read from the disk again", Because: "In addition to the OS page cache."},
+	{Name: "kv_cache_bytes", Default: KVCacheBytes, Least: 1, Unit: "bytes of pairs that were read", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "pairs are searched in the store again", Because: "A storage engine lookup costs almost as much as the rest of a GET."},
 	{Name: "storage_memtable_bytes", Default: StorageMemtableBytes, Least: 65536, Unit: "bytes", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "written to a table file", Because: "A start reads up to four of them from the log."},
-	{Name: "storage_open_files_max", Default: StorageOpenFilesMax, Unit: "file descriptors", Scope: "broker with a data directory", ChosenBy: ChooserLocal, Reaction: ReactionEvict, Beyond: "files are opened again; reserved beside descriptors_reserved", Because: "Clients must not take the descriptors without which a write fails."},
-	{Name: "storage_slice_max", Default: StorageSliceMax, Unit: "deadlines, messages, definitions or records", Scope: "one turn of a durable domain", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "continue in the next slice", Because: "Commands of the family wait for one slice at most."},
+	{Name: "storage_open_files_max", Default: StorageOpenFilesMax, Unit: "file descriptors", Scope: "broker with a data directory", ChosenBy: ChooserLocal, Reaction: ReactionEvict, Beyond: "files are reopened; reserved in addition to descriptors_reserved", Because: "Clients must not use up the file descriptors that writes need."},
+	{Name: "storage_slice_max", Default: StorageSliceMax, Unit: "deadlines, messages, definitions or records", Scope: "one turn of a durable domain", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "The family's commands wait for at most one batch."},
 	{Name: "storage_fanout_jobs_max", Default: StorageFanoutJobsMax, Unit: "unfinished events", Scope: "family and domain", ChosenBy: ChooserPeer, Reaction: ReactionPause, Beyond: "commands wait", Because: "Hints are not dropped, so what causes them is slowed down."},
-	{Name: "queue_body_max", Default: QueueBodyMax, Minus: []string{"route"}, Unit: "bytes", Scope: "200", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "the asker has a reply to carry the refusal"},
-	{Name: "queue_delay_secs_max", Default: QueueDelaySecsMax, Least: 1, Unit: "s", Scope: "200", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4006", Because: "the asker has a reply to carry the refusal"},
-	{Name: "queue_reservation_secs_max", Default: QueueReservationSecsMax, Least: 1, Unit: "s", Scope: "202, 203", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4006", Because: "the asker has a reply to carry the refusal"},
-	{Name: "queue_batch_max", Default: QueueBatchMax, Unit: "messages", Scope: "202", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "the asker has a reply to carry the refusal"},
+	{Name: "queue_body_max", Default: QueueBodyMax, Minus: []string{"route"}, Unit: "bytes", Scope: "200", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "the error fits in the request's reply"},
+	{Name: "queue_delay_secs_max", Default: QueueDelaySecsMax, Least: 1, Unit: "s", Scope: "200", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4006", Because: "the error fits in the request's reply"},
+	{Name: "queue_reservation_secs_max", Default: QueueReservationSecsMax, Least: 1, Unit: "s", Scope: "202, 203", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4006", Because: "the error fits in the request's reply"},
+	{Name: "queue_batch_max", Default: QueueBatchMax, Unit: "messages", Scope: "202", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "the error fits in the request's reply"},
 	{Name: "queue_wait_secs_max", Default: QueueWaitSecsMax, Unit: "s", Scope: "202", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 30", Because: "less than asked is a valid answer"},
-	{Name: "queue_waiters_per_queue_max", Default: QueueWaitersPerQueueMax, Least: 1, Unit: "parked requests", Scope: "queue", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "the asker has a reply to carry the refusal"},
-	{Name: "queue_parked_per_session_max", Default: QueueParkedPerSessionMax, Least: 1, Unit: "parked requests", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "the asker has a reply to carry the refusal"},
-	{Name: "queue_wildcard_queues_max", Default: QueueWildcardQueuesMax, Least: 1, Unit: "matching queues", Scope: "202", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4006", Because: "the asker has a reply to carry the refusal"},
-	{Name: "queue_depth_max", Default: QueueDepthMax, Least: 1, Unit: "messages", Scope: "queue", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "the asker has a reply to carry the refusal"},
-	{Name: "queue_bytes_max", Default: QueueBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "queue", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "the asker has a reply to carry the refusal"},
+	{Name: "queue_waiters_per_queue_max", Default: QueueWaitersPerQueueMax, Least: 1, Unit: "parked requests", Scope: "queue", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "the error fits in the request's reply"},
+	{Name: "queue_parked_per_session_max", Default: QueueParkedPerSessionMax, Least: 1, Unit: "parked requests", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "the error fits in the request's reply"},
+	{Name: "queue_wildcard_queues_max", Default: QueueWildcardQueuesMax, Least: 1, Unit: "matching queues", Scope: "202", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4006", Because: "the error fits in the request's reply"},
+	{Name: "queue_depth_max", Default: QueueDepthMax, Least: 1, Unit: "messages", Scope: "queue", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "the error fits in the request's reply"},
+	{Name: "queue_bytes_max", Default: QueueBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "queue", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "the error fits in the request's reply"},
 	{Name: "queue_message_overhead", Default: QueueMessageOverhead, Unit: "bytes", Scope: "accounting", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "it only measures or schedules"},
-	{Name: "queue_reservations_per_session_max", Default: QueueReservationsPerSessionMax, Least: 1, Unit: "reservations", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "the asker has a reply to carry the refusal"},
-	{Name: "queues_per_family_max", Default: QueuesPerFamilyMax, Least: 1, Unit: "queues", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "the asker has a reply to carry the refusal"},
-	{Name: "queue_loss_window_ms", Default: QueueLossWindowMs, Unit: "ms", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "—", Because: "Producers cannot ask for a flush, and the queue is durable."},
+	{Name: "queue_reservations_per_session_max", Default: QueueReservationsPerSessionMax, Least: 1, Unit: "reservations", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "the error fits in the request's reply"},
+	{Name: "queues_per_family_max", Default: QueuesPerFamilyMax, Least: 1, Unit: "queues", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "the error fits in the request's reply"},
+	{Name: "queue_loss_window_ms", Default: QueueLossWindowMs, Unit: "ms", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "—", Because: "Producers cannot request an fsync, and queues are durable."},
 	{Name: "queue_attempts_max", Default: QueueAttemptsMax, Unit: "reservations without COMPLETE, 0 for no limit", Scope: "message", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "dead letter (Q-18)", Because: "Only an operator knows when work is hopeless."},
 	{Name: "queue_idle_secs", Default: QueueIdleSecs, Least: 1, Unit: "s", Scope: "empty queue", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "forgotten (Q-23)", Because: "Routes that were used once must not use up queues_per_family_max."},
 	{Name: "queue_index_bytes_max", Default: QueueIndexBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "About four million messages."},
-	{Name: "queue_overhead", Default: QueueOverhead, Unit: "bytes", Scope: "accounting", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "What an empty queue takes in the index, beside four times its route."},
+	{Name: "queue_overhead", Default: QueueOverhead, Unit: "bytes", Scope: "accounting", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "The index cost of an empty queue, plus four times its route length."},
 	{Name: "queue_cache_bodies_max", Default: QueueCacheBodiesMax, Unit: "bodies that were read ahead, or have just come to a short queue", Scope: "broker", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "they are read again", Because: "Sixteen backlogs can be read at a time."},
 	{Name: "queue_cache_body_max", Default: QueueCacheBodyMax, Unit: "bytes", Scope: "body that counts for queue_cache_bodies_max", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "it is read alone", Because: "A larger one fills a block of a table file by itself."},
 	{Name: "queue_parked_retry_ms", Default: QueueParkedRetryMs, Unit: "ms", Scope: "session whose parked requests were skipped", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "it only measures or schedules"},
-	{Name: "kv_key_bytes_max", Default: KVKeyBytesMax, Least: 1, Unit: "bytes", Scope: "key fields", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1007", Because: "the asker has a reply to carry the refusal"},
-	{Name: "kv_value_bytes_max", Default: KVValueBytesMax, Minus: []string{"route", "key"}, Unit: "bytes", Scope: "104, 105", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "1007", Because: "the asker has a reply to carry the refusal"},
+	{Name: "kv_key_bytes_max", Default: KVKeyBytesMax, Least: 1, Unit: "bytes", Scope: "key fields", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1007", Because: "the error fits in the request's reply"},
+	{Name: "kv_value_bytes_max", Default: KVValueBytesMax, Minus: []string{"route", "key"}, Unit: "bytes", Scope: "104, 105", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "1007", Because: "the error fits in the request's reply"},
 	{Name: "kv_scan_page_max", Default: KVScanPageMax, Unit: "entries", Scope: "108 reply", ChosenBy: ChooserLocal, Reaction: ReactionEndPage, Beyond: "has_more 1", Because: "the rest follows on the next page"},
-	{Name: "kv_tx_per_session_max", Default: KVTxPerSessionMax, Least: 1, Unit: "open transactions", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014", Because: "the asker has a reply to carry the refusal"},
-	{Name: "kv_tx_per_family_max", Default: KVTxPerFamilyMax, Least: 1, Unit: "open transactions", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014", Because: "the asker has a reply to carry the refusal"},
-	{Name: "kv_tx_mutations_max", Default: KVTxMutationsMax, Least: 1, Unit: "operations", Scope: "transaction", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1010, rolled back", Because: "the asker has a reply to carry the refusal"},
-	{Name: "kv_tx_bytes_max", Default: KVTxBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "transaction", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1010, rolled back", Because: "the asker has a reply to carry the refusal"},
+	{Name: "kv_tx_per_session_max", Default: KVTxPerSessionMax, Least: 1, Unit: "open transactions", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014", Because: "the error fits in the request's reply"},
+	{Name: "kv_tx_per_family_max", Default: KVTxPerFamilyMax, Least: 1, Unit: "open transactions", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014", Because: "the error fits in the request's reply"},
+	{Name: "kv_tx_mutations_max", Default: KVTxMutationsMax, Least: 1, Unit: "operations", Scope: "transaction", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1010, rolled back", Because: "the error fits in the request's reply"},
+	{Name: "kv_tx_bytes_max", Default: KVTxBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "transaction", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1010, rolled back", Because: "the error fits in the request's reply"},
 	{Name: "kv_mutation_overhead", Default: KVMutationOverhead, Unit: "bytes", Scope: "accounting", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "it only measures or schedules"},
-	{Name: "kv_tx_idle_ms", Default: KVTxIdleMs, Least: 1, Unit: "ms", Scope: "transaction", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "rolled back, later 1001", Because: "the asker has a reply to carry the refusal"},
-	{Name: "kv_tx_total_bytes_max", Default: KVTxTotalBytesMax, Least: 1, Unit: "bytes incl. overhead and routes", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014", Because: "The bounds of one transaction multiply to a terabyte."},
+	{Name: "kv_tx_idle_ms", Default: KVTxIdleMs, Least: 1, Unit: "ms", Scope: "transaction", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "rolled back, later 1001", Because: "the error fits in the request's reply"},
+	{Name: "kv_tx_total_bytes_max", Default: KVTxTotalBytesMax, Least: 1, Unit: "bytes incl. overhead and routes", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014", Because: "The per-transaction limits alone would allow a terabyte."},
 	{Name: "kv_tx_age_ms", Default: KVTxAgeMs, Least: 1, Unit: "ms", Scope: "read-only transaction", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "ended, later 1001", Because: "It keeps old data from being freed."},
-	{Name: "rpc_worker_credit_max", Default: RPCWorkerCreditMax, Unit: "calls", Scope: "registration", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "6012", Because: "the asker has a reply to carry the refusal"},
-	{Name: "rpc_pending_max", Default: RPCPendingMax, Least: 1, Unit: "calls", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "6003", Because: "the asker has a reply to carry the refusal"},
-	{Name: "rpc_pending_per_route_max", Default: RPCPendingPerRouteMax, Least: 1, Unit: "calls", Scope: "route", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "6003", Because: "the asker has a reply to carry the refusal"},
-	{Name: "rpc_pending_per_session_max", Default: RPCPendingPerSessionMax, Least: 1, Unit: "calls", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "6003", Because: "the asker has a reply to carry the refusal"},
-	{Name: "rpc_running_max", Default: RPCRunningMax, Least: 1, Unit: "calls", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "new calls wait, P-17", Because: "a call that waits has bounds and a deadline of its own"},
-	{Name: "rpc_family_bytes_max", Default: RPCFamilyBytesMax, Least: 1, Unit: "bytes of registrations, as notice_family_bytes_max", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "300: 6003", Because: "the asker has a reply to carry the refusal"},
-	{Name: "rpc_match_steps_max", Default: RPCMatchStepsMax, Least: 1, Unit: "steps in the index, as match_steps_max", Scope: "call", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "6003", Because: "other calls must get their turn"},
-	{Name: "rpc_deadlines_per_turn_max", Default: RPCDeadlinesPerTurnMax, Unit: "calls", Scope: "turn of a family", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "continue in the next turn", Because: "other commands must get their turn in between"},
-	{Name: "rpc_retry_ms", Default: RPCRetryMs, Unit: "ms", Scope: "worker without room, family without a place", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "tried again, P-06", Because: "it only measures or schedules"},
-	{Name: "rpc_request_body_max", Default: RPCRequestBodyMax, Minus: []string{"route"}, Unit: "bytes", Scope: "302", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "6010", Because: "the asker has a reply to carry the refusal"},
-	{Name: "rpc_response_body_max", Default: RPCResponseBodyMax, Unit: "bytes", Scope: "303", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "fits no record; SDKs end the call with 6010", Because: "the asker has a reply to carry the refusal"},
-	{Name: "rpc_timeout_ms", Default: RPCTimeoutMs, Least: 1, Unit: "ms", Scope: "call", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "6001", Because: "the asker has a reply to carry the refusal"},
-	{Name: "rpc_budget_ms_max", Default: RPCBudgetMsMax, Unit: "ms", Scope: "302 ext", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "6010", Because: "the asker has a reply to carry the refusal"},
-	{Name: "rpc_cancel_grace_ms", Default: RPCCancelGraceMs, Least: 1, Unit: "ms", Scope: "cancelled call", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close the worker session", Because: "the peer broke the framing or does not read, so there is no place for an answer"},
-	{Name: "stream_record_bytes_max", Default: StreamRecordBytesMax, Unit: "bytes, route + body + metadata", Scope: "601", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2013", Because: "the asker has a reply to carry the refusal"},
-	{Name: "stream_opaque_data_max", Default: StreamOpaqueDataMax, Unit: "bytes", Scope: "data in 600, 602 replies", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "cannot be encoded", Because: "the asker has a reply to carry the refusal"},
-	{Name: "stream_ingest_metadata_max", Default: StreamIngestMetadataMax, Least: 1, Unit: "bytes", Scope: "600", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2010", Because: "the asker has a reply to carry the refusal"},
-	{Name: "stream_discriminator_bytes_max", Default: StreamDiscriminatorBytesMax, Unit: "bytes", Scope: "601, filter strings", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "601: 2010; filter: 2007", Because: "the asker has a reply to carry the refusal"},
-	{Name: "stream_filter_bytes_max", Default: StreamFilterBytesMax, Unit: "bytes", Scope: "604", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2007", Because: "the asker has a reply to carry the refusal"},
-	{Name: "stream_filter_clauses_max", Default: StreamFilterClausesMax, Unit: "clauses", Scope: "604", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2007", Because: "the asker has a reply to carry the refusal"},
-	{Name: "stream_filter_values_max", Default: StreamFilterValuesMax, Unit: "values", Scope: "clause", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2007", Because: "the asker has a reply to carry the refusal"},
+	{Name: "rpc_worker_credit_max", Default: RPCWorkerCreditMax, Unit: "calls", Scope: "registration", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "6012", Because: "the error fits in the request's reply"},
+	{Name: "rpc_pending_max", Default: RPCPendingMax, Least: 1, Unit: "calls", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "6003", Because: "the error fits in the request's reply"},
+	{Name: "rpc_pending_per_route_max", Default: RPCPendingPerRouteMax, Least: 1, Unit: "calls", Scope: "route", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "6003", Because: "the error fits in the request's reply"},
+	{Name: "rpc_pending_per_session_max", Default: RPCPendingPerSessionMax, Least: 1, Unit: "calls", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "6003", Because: "the error fits in the request's reply"},
+	{Name: "rpc_running_max", Default: RPCRunningMax, Least: 1, Unit: "calls", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "new calls wait, P-17", Because: "a queued call has its own limits and deadline"},
+	{Name: "rpc_family_bytes_max", Default: RPCFamilyBytesMax, Least: 1, Unit: "bytes of registrations, as notice_family_bytes_max", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "300: 6003", Because: "the error fits in the request's reply"},
+	{Name: "rpc_match_steps_max", Default: RPCMatchStepsMax, Least: 1, Unit: "steps in the index, as match_steps_max", Scope: "call", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "6003", Because: "other calls must be able to run"},
+	{Name: "rpc_deadlines_per_turn_max", Default: RPCDeadlinesPerTurnMax, Unit: "calls", Scope: "turn of a family", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "other commands must be able to run in between"},
+	{Name: "rpc_retry_ms", Default: RPCRetryMs, Unit: "ms", Scope: "worker without room, family without a place", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "retried (P-06)", Because: "it only measures or schedules"},
+	{Name: "rpc_request_body_max", Default: RPCRequestBodyMax, Minus: []string{"route"}, Unit: "bytes", Scope: "302", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "6010", Because: "the error fits in the request's reply"},
+	{Name: "rpc_response_body_max", Default: RPCResponseBodyMax, Unit: "bytes", Scope: "303", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "fits no record; SDKs end the call with 6010", Because: "the error fits in the request's reply"},
+	{Name: "rpc_timeout_ms", Default: RPCTimeoutMs, Least: 1, Unit: "ms", Scope: "call", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "6001", Because: "the error fits in the request's reply"},
+	{Name: "rpc_budget_ms_max", Default: RPCBudgetMsMax, Unit: "ms", Scope: "302 ext", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "6010", Because: "the error fits in the request's reply"},
+	{Name: "rpc_cancel_grace_ms", Default: RPCCancelGraceMs, Least: 1, Unit: "ms", Scope: "cancelled call", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close the worker session", Because: "the peer broke the framing or does not read, so it cannot be sent an error"},
+	{Name: "stream_record_bytes_max", Default: StreamRecordBytesMax, Unit: "bytes, route + body + metadata", Scope: "601", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2013", Because: "the error fits in the request's reply"},
+	{Name: "stream_opaque_data_max", Default: StreamOpaqueDataMax, Unit: "bytes", Scope: "data in 600, 602 replies", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "cannot be encoded", Because: "the error fits in the request's reply"},
+	{Name: "stream_ingest_metadata_max", Default: StreamIngestMetadataMax, Least: 1, Unit: "bytes", Scope: "600", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2010", Because: "the error fits in the request's reply"},
+	{Name: "stream_discriminator_bytes_max", Default: StreamDiscriminatorBytesMax, Unit: "bytes", Scope: "601, filter strings", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "601: 2010; filter: 2007", Because: "the error fits in the request's reply"},
+	{Name: "stream_filter_bytes_max", Default: StreamFilterBytesMax, Unit: "bytes", Scope: "604", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2007", Because: "the error fits in the request's reply"},
+	{Name: "stream_filter_clauses_max", Default: StreamFilterClausesMax, Unit: "clauses", Scope: "604", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2007", Because: "the error fits in the request's reply"},
+	{Name: "stream_filter_values_max", Default: StreamFilterValuesMax, Unit: "values", Scope: "clause", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2007", Because: "the error fits in the request's reply"},
 	{Name: "stream_read_items_max", Default: StreamReadItemsMax, Unit: "items", Scope: "page", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 1,000", Because: "less than asked is a valid answer"},
 	{Name: "stream_read_examined_max", Default: StreamReadExaminedMax, Least: 1, Unit: "offsets", Scope: "page", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEndPage, Beyond: "page ends, has_more 1", Because: "the rest follows on the next page"},
 	{Name: "stream_read_slice_ms", Default: StreamReadSliceMs, Least: 1, Unit: "ms", Scope: "page", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEndPage, Beyond: "page ends, has_more 1", Because: "the rest follows on the next page"},
-	{Name: "stream_sessions_per_session_max", Default: StreamSessionsPerSessionMax, Least: 1, Unit: "append sessions", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "the asker has a reply to carry the refusal"},
-	{Name: "stream_sessions_per_family_max", Default: StreamSessionsPerFamilyMax, Least: 1, Unit: "append sessions", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "the asker has a reply to carry the refusal"},
-	{Name: "stream_session_idle_ms", Default: StreamSessionIdleMs, Least: 1, Unit: "ms", Scope: "append session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "rolled back, later 2003", Because: "the asker has a reply to carry the refusal"},
-	{Name: "stream_batch_events_max", Default: StreamBatchEventsMax, Least: 1, Unit: "records", Scope: "append session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2013", Because: "the asker has a reply to carry the refusal"},
-	{Name: "stream_batch_bytes_max", Default: StreamBatchBytesMax, Least: 1, Unit: "bytes", Scope: "append session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2013", Because: "the asker has a reply to carry the refusal"},
+	{Name: "stream_sessions_per_session_max", Default: StreamSessionsPerSessionMax, Least: 1, Unit: "append sessions", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "the error fits in the request's reply"},
+	{Name: "stream_sessions_per_family_max", Default: StreamSessionsPerFamilyMax, Least: 1, Unit: "append sessions", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "the error fits in the request's reply"},
+	{Name: "stream_session_idle_ms", Default: StreamSessionIdleMs, Least: 1, Unit: "ms", Scope: "append session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "rolled back, later 2003", Because: "the error fits in the request's reply"},
+	{Name: "stream_batch_events_max", Default: StreamBatchEventsMax, Least: 1, Unit: "records", Scope: "append session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2013", Because: "the error fits in the request's reply"},
+	{Name: "stream_batch_bytes_max", Default: StreamBatchBytesMax, Least: 1, Unit: "bytes", Scope: "append session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2013", Because: "the error fits in the request's reply"},
 	{Name: "stream_notify_bytes_max", Default: StreamNotifyBytesMax, Unit: "bytes", Scope: "609 json", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "never larger; received: protocol.violation", Because: "it is found before anything is sent"},
 	{Name: "stream_notify_merge_ms", Default: StreamNotifyMergeMs, Least: 1, Unit: "ms", Scope: "resource", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "—", Because: "it only measures or schedules"},
-	{Name: "streams_per_family_max", Default: StreamsPerFamilyMax, Least: 1, Unit: "resources", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "the asker has a reply to carry the refusal"},
+	{Name: "streams_per_family_max", Default: StreamsPerFamilyMax, Least: 1, Unit: "resources", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "the error fits in the request's reply"},
 	{Name: "stream_family_bytes_max", Default: StreamFamilyBytesMax, Least: 1, Unit: "bytes of the routes of its resources", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "The route of every resource is kept in memory, and those of streams_per_family_max may take 4 GB."},
-	{Name: "stream_batch_total_bytes_max", Default: StreamBatchTotalBytesMax, Least: 1, Unit: "bytes incl. overhead and routes", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "The bounds of one append session multiply to 256 GiB."},
+	{Name: "stream_batch_total_bytes_max", Default: StreamBatchTotalBytesMax, Least: 1, Unit: "bytes incl. overhead and routes", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "The per-session limits alone would allow 256 GiB."},
 	{Name: "stream_retention_bytes_per_sec", Default: StreamRetentionBytesPerSec, Least: 1, Unit: "bytes removed in a second, incl. overhead", Scope: "family", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "retention falls behind", Because: "It shares the disk with commits."},
-	{Name: "schedule_cron_bytes_max", Default: ScheduleCronBytesMax, Unit: "bytes", Scope: "700, 706", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7002", Because: "the asker has a reply to carry the refusal"},
-	{Name: "schedule_entry_bytes_max", Default: ScheduleEntryBytesMax, Unit: "bytes, route + cron + payload", Scope: "700, 706", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7004", Because: "the asker has a reply to carry the refusal"},
-	{Name: "schedule_batch_max", Default: ScheduleBatchMax, Unit: "entries", Scope: "706", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7004", Because: "the asker has a reply to carry the refusal"},
+	{Name: "schedule_cron_bytes_max", Default: ScheduleCronBytesMax, Unit: "bytes", Scope: "700, 706", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7002", Because: "the error fits in the request's reply"},
+	{Name: "schedule_entry_bytes_max", Default: ScheduleEntryBytesMax, Unit: "bytes, route + cron + payload", Scope: "700, 706", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7004", Because: "the error fits in the request's reply"},
+	{Name: "schedule_batch_max", Default: ScheduleBatchMax, Unit: "entries", Scope: "706", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7004", Because: "the error fits in the request's reply"},
 	{Name: "schedule_list_page_max", Default: ScheduleListPageMax, Unit: "entries", Scope: "702, 707", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 1,000", Because: "less than asked is a valid answer"},
-	{Name: "schedule_cursor_bytes_max", Default: ScheduleCursorBytesMax, Unit: "bytes", Scope: "707", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7004", Because: "the asker has a reply to carry the refusal"},
-	{Name: "schedules_per_family_max", Default: SchedulesPerFamilyMax, Least: 1, Unit: "definitions", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "7003", Because: "the asker has a reply to carry the refusal"},
+	{Name: "schedule_cursor_bytes_max", Default: ScheduleCursorBytesMax, Unit: "bytes", Scope: "707", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7004", Because: "the error fits in the request's reply"},
+	{Name: "schedules_per_family_max", Default: SchedulesPerFamilyMax, Least: 1, Unit: "definitions", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "7003", Because: "the error fits in the request's reply"},
 	{Name: "schedule_family_bytes_max", Default: ScheduleFamilyBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "7003", Because: "Definitions are kept in memory."},
-	{Name: "schedule_overhead", Default: ScheduleOverhead, Unit: "bytes", Scope: "accounting", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "What a definition takes in memory beside route, cron and payload."},
+	{Name: "schedule_overhead", Default: ScheduleOverhead, Unit: "bytes", Scope: "accounting", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "A definition's memory cost in addition to its route, cron expression and payload."},
 	{Name: "schedule_list_default", Default: ScheduleListDefault, Unit: "entries", Scope: "702, 707", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "The page of a request without a limit."},
 	{Name: "schedule_burst_bytes_max", Default: ScheduleBurstBytesMax, Unit: "bytes of definitions", Scope: "occurrences that are delivered at once", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "continue with the next burst (H-08)", Because: "A sixteenth of the NOTIFY budget of a session, as storage_slice_max is of its frames."},
-	{Name: "schedule_spread_ms", Default: ScheduleSpreadMs, Unit: "ms", Scope: "bursts of one minute", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "The rest of the second of H-08 is for the flush of the claim and the last burst."},
+	{Name: "schedule_spread_ms", Default: ScheduleSpreadMs, Unit: "ms", Scope: "bursts of one minute", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "The rest of the second in H-08 is for syncing the claim and sending the last burst."},
 	{Name: "schedule_claim_ahead_secs", Default: ScheduleClaimAheadSecs, Unit: "s", Scope: "start of the broker", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the claim is ignored (H-07)", Because: "A clock that was far ahead must not silence schedules beyond a restart."},
 }

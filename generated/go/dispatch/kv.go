@@ -16,10 +16,10 @@ type KVHandler interface {
 	// Begin: open a transaction on one route. A read-only one needs read access instead of write access.
 	// The request is well-formed; its routes, access and bounds are left to the handler.
 	Begin(s peer.Session, call peer.Call, req wire.KVBeginRequestView, beyondBound error)
-	// Commit: end a transaction and store its changes.
+	// Commit: commit a transaction.
 	// The request is well-formed; its routes, access and bounds are left to the handler.
 	Commit(s peer.Session, call peer.Call, req wire.KVCommitRequestView, beyondBound error)
-	// Rollback: end a transaction and drop its changes.
+	// Rollback: roll back a transaction.
 	// The request is well-formed; its routes, access and bounds are left to the handler.
 	Rollback(s peer.Session, call peer.Call, req wire.KVRollbackRequestView, beyondBound error)
 	// Get: read the value of a key.
@@ -40,9 +40,9 @@ type KVHandler interface {
 	// Scan: read one page of keys.
 	// The request is well-formed; its routes, access and bounds are left to the handler.
 	Scan(s peer.Session, call peer.Call, req wire.KVScanRequestView, beyondBound error)
-	// Subscribe: receive hints of commits whose routes match.
+	// Subscribe: subscribe to commit notifications for matching routes.
 	Subscribe(s peer.Session, call peer.Call, selector pattern.Selector, req wire.KVSubscribeRequestView)
-	// Unsubscribe: end a registration of this session. One that does not exist counts as ended.
+	// Unsubscribe: remove a registration of this session. Removing an unknown one succeeds.
 	Unsubscribe(s peer.Session, call peer.Call, selector pattern.Selector, req wire.KVUnsubscribeRequestView)
 	Refuser
 }

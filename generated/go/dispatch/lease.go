@@ -13,19 +13,19 @@ import (
 // LeaseHandler handles the requests of the domain lease. Its methods answer through the session, at once or later.
 // Route, selector and request alias the received value and are valid until the method returns.
 type LeaseHandler interface {
-	// Acquire: take the lease of one concrete route, or wait in line for it.
+	// Acquire: acquire the lease on one concrete route, optionally waiting for it.
 	Acquire(s peer.Session, call peer.Call, route pattern.Route, req wire.LeaseAcquireRequestView)
 	// Renew: replace the deadline of a held lease.
 	Renew(s peer.Session, call peer.Call, route pattern.Route, req wire.LeaseRenewRequestView)
-	// Release: end a held lease. A lease that is not held counts as released.
+	// Release: release a lease. Releasing a lease that is not held succeeds.
 	Release(s peer.Session, call peer.Call, route pattern.Route, req wire.LeaseReleaseRequestView)
 	// Query: who holds one route, and how many wait for it.
 	Query(s peer.Session, call peer.Call, route pattern.Route, req wire.LeaseQueryRequestView)
-	// Subscribe: be told of every change of the held set at routes that match.
+	// Subscribe: subscribe to every grant and release on matching routes.
 	Subscribe(s peer.Session, call peer.Call, selector pattern.Selector, req wire.LeaseSubscribeRequestView)
-	// Unsubscribe: end a registration. One that does not exist counts as ended.
+	// Unsubscribe: remove a registration. Removing an unknown one succeeds.
 	Unsubscribe(s peer.Session, call peer.Call, selector pattern.Selector, req wire.LeaseUnsubscribeRequestView)
-	// List: one page of the leases that match a selector, out of one snapshot.
+	// List: one page of the leases that match a selector, from one snapshot.
 	List(s peer.Session, call peer.Call, selector pattern.Selector, req wire.LeaseListRequestView)
 	Refuser
 	// Cancel detaches the waiting request call (W-70 to W-76); false when it waits no more: its last reply is enqueued

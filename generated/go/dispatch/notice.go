@@ -17,9 +17,9 @@ type NoticeHandler interface {
 	Publish(s peer.Session, call peer.Call, route pattern.Route, req wire.NoticePublishRequestView)
 	// Subscribe: receive the notices whose routes match.
 	Subscribe(s peer.Session, call peer.Call, selector pattern.Selector, req wire.NoticeSubscribeRequestView)
-	// Unsubscribe: end a registration of this session. One that does not exist counts as ended.
+	// Unsubscribe: remove a registration of this session. Removing an unknown one succeeds.
 	Unsubscribe(s peer.Session, call peer.Call, req wire.NoticeUnsubscribeRequestView)
-	// UnsubscribeAll: end every registration of this session.
+	// UnsubscribeAll: remove all registrations of this session.
 	UnsubscribeAll(s peer.Session, call peer.Call, req wire.NoticeUnsubscribeAllRequestView)
 	Refuser
 }

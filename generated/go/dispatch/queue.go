@@ -15,15 +15,15 @@ import (
 type QueueHandler interface {
 	// Enqueue: store one message.
 	Enqueue(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueEnqueueRequestView)
-	// Reserve: take messages for a time, or wait for them.
+	// Reserve: reserve messages for a time, optionally waiting for them.
 	Reserve(s peer.Session, call peer.Call, selector pattern.Selector, req wire.QueueReserveRequestView)
 	// Extend: replace the expiry of a reservation.
 	Extend(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueExtendRequestView)
 	// Complete: remove a reserved message.
 	Complete(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueCompleteRequestView)
-	// Subscribe: receive hints of queues whose routes match.
+	// Subscribe: subscribe to notifications of ready messages in matching queues.
 	Subscribe(s peer.Session, call peer.Call, selector pattern.Selector, req wire.QueueSubscribeRequestView)
-	// Unsubscribe: end a registration of this session. One that does not exist counts as ended.
+	// Unsubscribe: remove a registration of this session. Removing an unknown one succeeds.
 	Unsubscribe(s peer.Session, call peer.Call, selector pattern.Selector, req wire.QueueUnsubscribeRequestView)
 	Refuser
 	// Cancel detaches the waiting request call (W-70 to W-76); false when it waits no more: its last reply is enqueued

@@ -15,7 +15,7 @@ import (
 type RPCHandler interface {
 	// SubscribeWorker: receive calls whose routes match.
 	SubscribeWorker(s peer.Session, call peer.Call, selector pattern.Selector, req wire.RPCSubscribeWorkerRequestView)
-	// UnsubscribeWorker: receive no more calls for a pattern. Those that run go on.
+	// UnsubscribeWorker: stop receiving calls for a pattern. Running calls continue.
 	UnsubscribeWorker(s peer.Session, call peer.Call, selector pattern.Selector, req wire.RPCUnsubscribeWorkerRequestView)
 	// Call: call one of the workers of a route.
 	Call(s peer.Session, call peer.Call, route pattern.Route, req wire.RPCCallRequestView)
@@ -23,7 +23,7 @@ type RPCHandler interface {
 	RefuseCall(s peer.Session, value []byte, code wire.Code, text string)
 	// Response: one frame of an answer, from the worker to the broker and from there to the caller.
 	Response(s peer.Session, m wire.RPCResponseView)
-	// Cancel: gives up a call, or reports that a worker has cleaned up.
+	// Cancel: cancels a call, or reports that a worker has cleaned up.
 	Cancel(s peer.Session, m wire.RPCCancelView)
 	Refuser
 }

@@ -21,7 +21,7 @@ type ScheduleHandler interface {
 	List(s peer.Session, call peer.Call, req wire.ScheduleListRequestView)
 	// Subscribe: receive the occurrences whose routes match.
 	Subscribe(s peer.Session, call peer.Call, selector pattern.Selector, req wire.ScheduleSubscribeRequestView)
-	// Unsubscribe: end a registration of this session. One that does not exist counts as ended.
+	// Unsubscribe: remove a registration of this session. Removing an unknown one succeeds.
 	Unsubscribe(s peer.Session, call peer.Call, selector pattern.Selector, req wire.ScheduleUnsubscribeRequestView)
 	// CreateBatch: store several definitions, all or none. Access is needed to every route.
 	// The request is well-formed; its routes, access and bounds are left to the handler.

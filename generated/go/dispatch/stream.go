@@ -17,9 +17,9 @@ type StreamHandler interface {
 	Begin(s peer.Session, call peer.Call, route pattern.Route, req wire.StreamBeginRequestView)
 	// Append: add a record to an append session. Its route counts for stream_record_bytes_max.
 	Append(s peer.Session, call peer.Call, req wire.StreamAppendRequestView)
-	// Commit: end an append session and store its records.
+	// Commit: commit an append session's records.
 	Commit(s peer.Session, call peer.Call, req wire.StreamCommitRequestView)
-	// Rollback: end an append session and drop its records.
+	// Rollback: discard an append session's records.
 	Rollback(s peer.Session, call peer.Call, req wire.StreamRollbackRequestView)
 	// Read: read one page of the logs that match.
 	Read(s peer.Session, call peer.Call, selector pattern.Selector, req wire.StreamReadRequestView)
@@ -27,9 +27,9 @@ type StreamHandler interface {
 	Last(s peer.Session, call peer.Call, selector pattern.Selector, req wire.StreamLastRequestView)
 	// GetMetadata: describe a resource.
 	GetMetadata(s peer.Session, call peer.Call, selector pattern.Selector, req wire.StreamGetMetadataRequestView)
-	// Subscribe: receive hints of commits whose routes match.
+	// Subscribe: subscribe to commit notifications for matching routes.
 	Subscribe(s peer.Session, call peer.Call, selector pattern.Selector, req wire.StreamSubscribeRequestView)
-	// Unsubscribe: end a registration of this session. One that does not exist counts as ended.
+	// Unsubscribe: remove a registration of this session. Removing an unknown one succeeds.
 	Unsubscribe(s peer.Session, call peer.Call, selector pattern.Selector, req wire.StreamUnsubscribeRequestView)
 	Refuser
 }

@@ -84,11 +84,11 @@ const (
 
 // Environment variables of the command line. The SDK does not look at them by itself.
 const (
-	EnvToken         = "FITZ_TOKEN"       // token that is shown to the broker
+	EnvToken         = "FITZ_TOKEN"       // the JWT to authenticate with
 	EnvTokenFile     = "FITZ_TOKEN_FILE"  // file with the token
-	EnvAuthorityFile = "FITZ_CA_FILE"     // certificates in PEM that are trusted instead of those of the machine
-	EnvServerName    = "FITZ_SERVER_NAME" // name that the certificate of the broker must have, instead of the host of the address
-	EnvClientCert    = "FITZ_CLIENT_CERT" // certificate in PEM that is shown to the broker
-	EnvClientKey     = "FITZ_CLIENT_KEY"  // key of the certificate in PEM
-	EnvAdminURL      = "FITZ_ADMIN_URL"   // address of the admin interface of the broker
+	EnvAuthorityFile = "FITZ_CA_FILE"     // CA certificates in PEM to trust instead of the system's
+	EnvServerName    = "FITZ_SERVER_NAME" // the name to verify in the broker's certificate, instead of the address's host
+	EnvClientCert    = "FITZ_CLIENT_CERT" // the client certificate in PEM
+	EnvClientKey     = "FITZ_CLIENT_KEY"  // the client certificate's private key in PEM
+	EnvAdminURL      = "FITZ_ADMIN_URL"   // address of the broker's admin API
 )

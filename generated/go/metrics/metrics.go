@@ -10,8 +10,7 @@ import (
 
 // Broker are the collectors of the group broker.
 type Broker struct {
-	// BuildInfo is fitz_build_info: what the program was built from, as labels; the value is always 1; labels: version,
-	// commit, spec.
+	// BuildInfo is fitz_build_info: build information as labels; the value is always 1; labels: version, commit, spec.
 	BuildInfo *prometheus.GaugeVec
 	// StartTimeSeconds is fitz_start_time_seconds: unix time at which this lifetime of the broker began.
 	StartTimeSeconds prometheus.Gauge
@@ -19,19 +18,19 @@ type Broker struct {
 	Ready prometheus.Gauge
 	// Connections is fitz_connections: connections and retained sessions, which count for connections_max.
 	Connections prometheus.Gauge
-	// ConnectionsLimit is fitz_connections_limit: setting connections_max, or less where the system allows fewer file
-	// descriptors. At the limit further connections wait in the backlog of the system.
+	// ConnectionsLimit is fitz_connections_limit: the setting connections_max, or less if the OS allows too few file
+	// descriptors. At the limit, new connections wait in the listen backlog.
 	ConnectionsLimit prometheus.Gauge
-	// AcceptPausesTotal is fitz_accept_pauses_total: times that a connection took the last place of connections_max.
+	// AcceptPausesTotal is fitz_accept_pauses_total: times that connections_max was reached and accepting paused.
 	AcceptPausesTotal prometheus.Counter
 	// AcceptFailuresTotal is fitz_accept_failures_total: attempts to accept a connection that failed, such as for want of
 	// file descriptors; labels: listener.
 	AcceptFailuresTotal *prometheus.CounterVec
-	// PreauthEvictionsTotal is fitz_preauth_evictions_total: connections without a complete first record that gave way to
-	// others, by the bound that was reached; labels: bound.
+	// PreauthEvictionsTotal is fitz_preauth_evictions_total: connections evicted before their first complete record, by the
+	// limit reached; labels: bound.
 	PreauthEvictionsTotal *prometheus.CounterVec
-	// UnreadResetsTotal is fitz_unread_resets_total: closed connections that were reset because their peer did not take
-	// what it was sent or did not close.
+	// UnreadResetsTotal is fitz_unread_resets_total: closed connections that were reset because the peer did not read or
+	// close.
 	UnreadResetsTotal prometheus.Counter
 	// LogDroppedLinesTotal is fitz_log_dropped_lines_total: lines of the log that were dropped because its reader was gone
 	// or too slow.
@@ -39,8 +38,8 @@ type Broker struct {
 	// UpgradeRefusalsTotal is fitz_upgrade_refusals_total: HTTP requests at WebSocket listeners that became no session, by
 	// reason origin or handshake; labels: reason.
 	UpgradeRefusalsTotal *prometheus.CounterVec
-	// AdminRefusalsTotal is fitz_admin_refusals_total: requests that the admin interface refused before it looked at their
-	// path, by reason host, origin or token; labels: reason.
+	// AdminRefusalsTotal is fitz_admin_refusals_total: admin requests rejected before routing, by reason host, origin or
+	// token; labels: reason.
 	AdminRefusalsTotal *prometheus.CounterVec
 }
 
@@ -49,42 +48,41 @@ type Broker struct {
 func NewBroker(reg prometheus.Registerer) *Broker {
 	factory := promauto.With(reg)
 	return &Broker{
-		BuildInfo:             factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_build_info", Help: "What the program was built from, as labels; the value is always 1."}, []string{"version", "commit", "spec"}),
+		BuildInfo:             factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_build_info", Help: "Build information as labels; the value is always 1."}, []string{"version", "commit", "spec"}),
 		StartTimeSeconds:      factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_start_time_seconds", Help: "Unix time at which this lifetime of the broker began."}),
 		Ready:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_ready", Help: "1 while new sessions are taken, 0 from the first drain signal on."}),
 		Connections:           factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_connections", Help: "Connections and retained sessions, which count for connections_max."}),
-		ConnectionsLimit:      factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_connections_limit", Help: "Setting connections_max, or less where the system allows fewer file descriptors. At the limit further connections wait in the backlog of the system."}),
-		AcceptPausesTotal:     factory.NewCounter(prometheus.CounterOpts{Name: "fitz_accept_pauses_total", Help: "Times that a connection took the last place of connections_max."}),
+		ConnectionsLimit:      factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_connections_limit", Help: "The setting connections_max, or less if the OS allows too few file descriptors. At the limit, new connections wait in the listen backlog."}),
+		AcceptPausesTotal:     factory.NewCounter(prometheus.CounterOpts{Name: "fitz_accept_pauses_total", Help: "Times that connections_max was reached and accepting paused."}),
 		AcceptFailuresTotal:   factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_accept_failures_total", Help: "Attempts to accept a connection that failed, such as for want of file descriptors."}, []string{"listener"}),
-		PreauthEvictionsTotal: factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_preauth_evictions_total", Help: "Connections without a complete first record that gave way to others, by the bound that was reached."}, []string{"bound"}),
-		UnreadResetsTotal:     factory.NewCounter(prometheus.CounterOpts{Name: "fitz_unread_resets_total", Help: "Closed connections that were reset because their peer did not take what it was sent or did not close."}),
+		PreauthEvictionsTotal: factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_preauth_evictions_total", Help: "Connections evicted before their first complete record, by the limit reached."}, []string{"bound"}),
+		UnreadResetsTotal:     factory.NewCounter(prometheus.CounterOpts{Name: "fitz_unread_resets_total", Help: "Closed connections that were reset because the peer did not read or close."}),
 		LogDroppedLinesTotal:  factory.NewCounter(prometheus.CounterOpts{Name: "fitz_log_dropped_lines_total", Help: "Lines of the log that were dropped because its reader was gone or too slow."}),
 		UpgradeRefusalsTotal:  factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_upgrade_refusals_total", Help: "HTTP requests at WebSocket listeners that became no session, by reason origin or handshake."}, []string{"reason"}),
-		AdminRefusalsTotal:    factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_admin_refusals_total", Help: "Requests that the admin interface refused before it looked at their path, by reason host, origin or token."}, []string{"reason"}),
+		AdminRefusalsTotal:    factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_admin_refusals_total", Help: "Admin requests rejected before routing, by reason host, origin or token."}, []string{"reason"}),
 	}
 }
 
 // Lease are the collectors of the group lease.
 type Lease struct {
-	// RequestsTotal is fitz_lease_requests_total: requests of the lease domain, also those that are refused as malformed,
-	// for their route or selector, for want of a permission or by a bound; labels: operation.
+	// RequestsTotal is fitz_lease_requests_total: lease requests, including those rejected as malformed, invalid,
+	// unauthorized or over a limit; labels: operation.
 	RequestsTotal *prometheus.CounterVec
-	// FailuresTotal is fitz_lease_failures_total: requests that were refused, by the code of the answer; labels: operation,
-	// code.
+	// FailuresTotal is fitz_lease_failures_total: rejected requests, by error code; labels: operation, code.
 	FailuresTotal *prometheus.CounterVec
 	// LatencySeconds is fitz_lease_latency_seconds: time from the start of a request in the domain to its enqueued reply;
 	// labels: operation.
 	LatencySeconds *prometheus.HistogramVec
 	// Held is fitz_lease_held: leases held.
 	Held prometheus.Gauge
-	// Waiters is fitz_lease_waiters: requests waiting in line.
+	// Waiters is fitz_lease_waiters: requests waiting for a lease.
 	Waiters prometheus.Gauge
 	// Subscriptions is fitz_lease_subscriptions: registrations by kind exact or wildcard; labels: kind.
 	Subscriptions *prometheus.GaugeVec
-	// MatchPatternsExaminedTotal is fitz_lease_match_patterns_examined_total: index probes and registrations looked at for
+	// MatchPatternsExaminedTotal is fitz_lease_match_patterns_examined_total: index probes and registrations examined for
 	// changes.
 	MatchPatternsExaminedTotal prometheus.Counter
-	// ListIdentitiesExaminedTotal is fitz_lease_list_identities_examined_total: identities looked at for pages.
+	// ListIdentitiesExaminedTotal is fitz_lease_list_identities_examined_total: leases examined for LIST pages.
 	ListIdentitiesExaminedTotal prometheus.Counter
 	// ListItemsTotal is fitz_lease_list_items_total: items returned on pages.
 	ListItemsTotal prometheus.Counter
@@ -96,17 +94,17 @@ type Lease struct {
 	SubEndedTotal prometheus.Counter
 	// ListCursorResumesTotal is fitz_lease_list_cursor_resumes_total: pages served from a kept snapshot.
 	ListCursorResumesTotal prometheus.Counter
-	// ListCursorMismatchesTotal is fitz_lease_list_cursor_mismatches_total: cursors refused; labels: reason.
+	// ListCursorMismatchesTotal is fitz_lease_list_cursor_mismatches_total: rejected cursors; labels: reason.
 	ListCursorMismatchesTotal *prometheus.CounterVec
-	// ListBudgetExhaustedTotal is fitz_lease_list_budget_exhausted_total: pages that ended at a bound other than their
-	// limit; labels: bound.
+	// ListBudgetExhaustedTotal is fitz_lease_list_budget_exhausted_total: pages cut short by a work or size limit; labels:
+	// bound.
 	ListBudgetExhaustedTotal *prometheus.CounterVec
 	// ListSnapshots is fitz_lease_list_snapshots: snapshots kept.
 	ListSnapshots prometheus.Gauge
 	// ListEvictionsTotal is fitz_lease_list_evictions_total: snapshots that gave way to a budget.
 	ListEvictionsTotal prometheus.Counter
-	// ListRefusedTotal is fitz_lease_list_refused_total: listings refused after their first page, because too many are
-	// kept; labels: bound.
+	// ListRefusedTotal is fitz_lease_list_refused_total: listings rejected because too many snapshots are retained; labels:
+	// bound.
 	ListRefusedTotal *prometheus.CounterVec
 	// ExpiredTotal is fitz_lease_expired_total: leases that ended at their deadline.
 	ExpiredTotal prometheus.Counter
@@ -122,9 +120,9 @@ type Lease struct {
 	Families prometheus.Gauge
 	// ChargedBytes is fitz_lease_charged_bytes: bytes charged to families for leases, waiters and registrations.
 	ChargedBytes prometheus.Gauge
-	// MailboxCommands is fitz_lease_mailbox_commands: requests that wait for the turn of their family.
+	// MailboxCommands is fitz_lease_mailbox_commands: requests waiting for the family lock.
 	MailboxCommands prometheus.Gauge
-	// MailboxBytes is fitz_lease_mailbox_bytes: bytes charged for requests that wait for the turn of their family.
+	// MailboxBytes is fitz_lease_mailbox_bytes: bytes charged for requests waiting for the family lock.
 	MailboxBytes prometheus.Gauge
 	// FanoutJobs is fitz_lease_fanout_jobs: changes whose notifications are not all enqueued yet.
 	FanoutJobs prometheus.Gauge
@@ -135,24 +133,24 @@ type Lease struct {
 func NewLease(reg prometheus.Registerer) *Lease {
 	factory := promauto.With(reg)
 	return &Lease{
-		RequestsTotal:               factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_lease_requests_total", Help: "Requests of the lease domain, also those that are refused as malformed, for their route or selector, for want of a permission or by a bound."}, []string{"operation"}),
-		FailuresTotal:               factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_lease_failures_total", Help: "Requests that were refused, by the code of the answer."}, []string{"operation", "code"}),
+		RequestsTotal:               factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_lease_requests_total", Help: "Lease requests, including those rejected as malformed, invalid, unauthorized or over a limit."}, []string{"operation"}),
+		FailuresTotal:               factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_lease_failures_total", Help: "Rejected requests, by error code."}, []string{"operation", "code"}),
 		LatencySeconds:              factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_lease_latency_seconds", Help: "Time from the start of a request in the domain to its enqueued reply.", Buckets: []float64{2e-06, 5e-06, 1e-05, 2e-05, 5e-05, 0.0001, 0.0002, 0.0005, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
 		Held:                        factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_held", Help: "Leases held."}),
-		Waiters:                     factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_waiters", Help: "Requests waiting in line."}),
+		Waiters:                     factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_waiters", Help: "Requests waiting for a lease."}),
 		Subscriptions:               factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_lease_subscriptions", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
-		MatchPatternsExaminedTotal:  factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_match_patterns_examined_total", Help: "Index probes and registrations looked at for changes."}),
-		ListIdentitiesExaminedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_list_identities_examined_total", Help: "Identities looked at for pages."}),
+		MatchPatternsExaminedTotal:  factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_match_patterns_examined_total", Help: "Index probes and registrations examined for changes."}),
+		ListIdentitiesExaminedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_list_identities_examined_total", Help: "Leases examined for LIST pages."}),
 		ListItemsTotal:              factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_list_items_total", Help: "Items returned on pages."}),
 		NotifySentTotal:             factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_notify_sent_total", Help: "NOTIFY and CHANGED frames enqueued."}),
 		NotifyDroppedTotal:          factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_notify_dropped_total", Help: "NOTIFY and CHANGED frames that found no room."}),
 		SubEndedTotal:               factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_sub_ended_total", Help: "Registrations that the broker ended."}),
 		ListCursorResumesTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_list_cursor_resumes_total", Help: "Pages served from a kept snapshot."}),
-		ListCursorMismatchesTotal:   factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_lease_list_cursor_mismatches_total", Help: "Cursors refused."}, []string{"reason"}),
-		ListBudgetExhaustedTotal:    factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_lease_list_budget_exhausted_total", Help: "Pages that ended at a bound other than their limit."}, []string{"bound"}),
+		ListCursorMismatchesTotal:   factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_lease_list_cursor_mismatches_total", Help: "Rejected cursors."}, []string{"reason"}),
+		ListBudgetExhaustedTotal:    factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_lease_list_budget_exhausted_total", Help: "Pages cut short by a work or size limit."}, []string{"bound"}),
 		ListSnapshots:               factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_list_snapshots", Help: "Snapshots kept."}),
 		ListEvictionsTotal:          factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_list_evictions_total", Help: "Snapshots that gave way to a budget."}),
-		ListRefusedTotal:            factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_lease_list_refused_total", Help: "Listings refused after their first page, because too many are kept."}, []string{"bound"}),
+		ListRefusedTotal:            factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_lease_list_refused_total", Help: "Listings rejected because too many snapshots are retained."}, []string{"bound"}),
 		ExpiredTotal:                factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_expired_total", Help: "Leases that ended at their deadline."}),
 		ExpiryLagSeconds:            factory.NewHistogram(prometheus.HistogramOpts{Name: "fitz_lease_expiry_lag_seconds", Help: "Time from a deadline to the removal.", Buckets: []float64{0.001, 0.005, 0.01, 0.02, 0.05, 0.1, 0.5, 1.0, 5.0}}),
 		WaiterTimeoutsTotal:         factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_waiter_timeouts_total", Help: "Waiters whose time was over."}),
@@ -160,26 +158,25 @@ func NewLease(reg prometheus.Registerer) *Lease {
 		CancelledTotal:              factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_cancelled_total", Help: "Waiting requests that were cancelled."}),
 		Families:                    factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_families", Help: "Families that have been used since the start."}),
 		ChargedBytes:                factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_charged_bytes", Help: "Bytes charged to families for leases, waiters and registrations."}),
-		MailboxCommands:             factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_mailbox_commands", Help: "Requests that wait for the turn of their family."}),
-		MailboxBytes:                factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_mailbox_bytes", Help: "Bytes charged for requests that wait for the turn of their family."}),
+		MailboxCommands:             factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_mailbox_commands", Help: "Requests waiting for the family lock."}),
+		MailboxBytes:                factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_mailbox_bytes", Help: "Bytes charged for requests waiting for the family lock."}),
 		FanoutJobs:                  factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_fanout_jobs", Help: "Changes whose notifications are not all enqueued yet."}),
 	}
 }
 
 // Notice are the collectors of the group notice.
 type Notice struct {
-	// RequestsTotal is fitz_notice_requests_total: requests of the notice domain, also those that are refused; labels:
-	// operation.
+	// RequestsTotal is fitz_notice_requests_total: notice requests, including rejected ones; labels: operation.
 	RequestsTotal *prometheus.CounterVec
-	// FailuresTotal is fitz_notice_failures_total: requests that were refused, by code, also publishes that get no error
+	// FailuresTotal is fitz_notice_failures_total: rejected requests by error code, including publishes that get no error
 	// frame; labels: operation, code.
 	FailuresTotal *prometheus.CounterVec
-	// LatencySeconds is fitz_notice_latency_seconds: time from the start of a request in the domain to the end of its turn;
-	// labels: operation.
+	// LatencySeconds is fitz_notice_latency_seconds: time from the start of a request in the domain until it releases the
+	// family lock; labels: operation.
 	LatencySeconds *prometheus.HistogramVec
 	// Subscriptions is fitz_notice_subscriptions: registrations by kind exact or wildcard; labels: kind.
 	Subscriptions *prometheus.GaugeVec
-	// MatchStepsTotal is fitz_notice_match_steps_total: nodes entered and segments looked up in the index for publishes.
+	// MatchStepsTotal is fitz_notice_match_steps_total: index nodes and segments examined for publishes.
 	MatchStepsTotal prometheus.Counter
 	// NotifySentTotal is fitz_notice_notify_sent_total: NOTIFY frames enqueued.
 	NotifySentTotal prometheus.Counter
@@ -190,7 +187,7 @@ type Notice struct {
 	SubEndedTotal prometheus.Counter
 	// ChargedBytes is fitz_notice_charged_bytes: bytes charged to families for registrations.
 	ChargedBytes prometheus.Gauge
-	// MailboxCommands is fitz_notice_mailbox_commands: requests that wait for the turn of their family.
+	// MailboxCommands is fitz_notice_mailbox_commands: requests waiting for the family lock.
 	MailboxCommands prometheus.Gauge
 	// MailboxBytes is fitz_notice_mailbox_bytes: bytes charged for requests that wait and for unfinished publishes.
 	MailboxBytes prometheus.Gauge
@@ -203,16 +200,16 @@ type Notice struct {
 func NewNotice(reg prometheus.Registerer) *Notice {
 	factory := promauto.With(reg)
 	return &Notice{
-		RequestsTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_notice_requests_total", Help: "Requests of the notice domain, also those that are refused."}, []string{"operation"}),
-		FailuresTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_notice_failures_total", Help: "Requests that were refused, by code, also publishes that get no error frame."}, []string{"operation", "code"}),
-		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_notice_latency_seconds", Help: "Time from the start of a request in the domain to the end of its turn.", Buckets: []float64{2e-06, 5e-06, 1e-05, 2e-05, 5e-05, 0.0001, 0.0002, 0.0005, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
+		RequestsTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_notice_requests_total", Help: "Notice requests, including rejected ones."}, []string{"operation"}),
+		FailuresTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_notice_failures_total", Help: "Rejected requests by error code, including publishes that get no error frame."}, []string{"operation", "code"}),
+		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_notice_latency_seconds", Help: "Time from the start of a request in the domain until it releases the family lock.", Buckets: []float64{2e-06, 5e-06, 1e-05, 2e-05, 5e-05, 0.0001, 0.0002, 0.0005, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
 		Subscriptions:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_notice_subscriptions", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
-		MatchStepsTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_notice_match_steps_total", Help: "Nodes entered and segments looked up in the index for publishes."}),
+		MatchStepsTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_notice_match_steps_total", Help: "Index nodes and segments examined for publishes."}),
 		NotifySentTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_notice_notify_sent_total", Help: "NOTIFY frames enqueued."}),
 		NotifyDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_notice_notify_dropped_total", Help: "NOTIFY frames that found no room or were taken out of a queue."}),
 		SubEndedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_notice_sub_ended_total", Help: "Registrations that the broker ended."}),
 		ChargedBytes:       factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_notice_charged_bytes", Help: "Bytes charged to families for registrations."}),
-		MailboxCommands:    factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_notice_mailbox_commands", Help: "Requests that wait for the turn of their family."}),
+		MailboxCommands:    factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_notice_mailbox_commands", Help: "Requests waiting for the family lock."}),
 		MailboxBytes:       factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_notice_mailbox_bytes", Help: "Bytes charged for requests that wait and for unfinished publishes."}),
 		FanoutJobs:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_notice_fanout_jobs", Help: "Publishes whose NOTIFY frames are not all enqueued yet."}),
 	}
@@ -220,17 +217,17 @@ func NewNotice(reg prometheus.Registerer) *Notice {
 
 // RPC are the collectors of the group rpc.
 type RPC struct {
-	// RequestsTotal is fitz_rpc_requests_total: requests of the RPC domain, also those that are refused; labels: operation.
+	// RequestsTotal is fitz_rpc_requests_total: RPC requests, including rejected ones; labels: operation.
 	RequestsTotal *prometheus.CounterVec
-	// FailuresTotal is fitz_rpc_failures_total: requests that were refused and calls that the broker ended, by code.
-	// Failures of workers are not among them; labels: operation, code.
+	// FailuresTotal is fitz_rpc_failures_total: rejected requests and calls ended by the broker, by error code. Worker
+	// failures are not counted; labels: operation, code.
 	FailuresTotal *prometheus.CounterVec
 	// LatencySeconds is fitz_rpc_latency_seconds: time from the start of a request in the domain to its reply, of a call to
 	// the last frame of its worker; labels: operation.
 	LatencySeconds *prometheus.HistogramVec
 	// Workers is fitz_rpc_workers: registrations by kind exact or wildcard; labels: kind.
 	Workers *prometheus.GaugeVec
-	// FreeCredit is fitz_rpc_free_credit: calls that the registrations could take now.
+	// FreeCredit is fitz_rpc_free_credit: additional calls that the workers can accept.
 	FreeCredit prometheus.Gauge
 	// WaitingCalls is fitz_rpc_waiting_calls: calls for which no worker has credit.
 	WaitingCalls prometheus.Gauge
@@ -248,11 +245,11 @@ type RPC struct {
 func NewRPC(reg prometheus.Registerer) *RPC {
 	factory := promauto.With(reg)
 	return &RPC{
-		RequestsTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_rpc_requests_total", Help: "Requests of the RPC domain, also those that are refused."}, []string{"operation"}),
-		FailuresTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_rpc_failures_total", Help: "Requests that were refused and calls that the broker ended, by code. Failures of workers are not among them."}, []string{"operation", "code"}),
+		RequestsTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_rpc_requests_total", Help: "RPC requests, including rejected ones."}, []string{"operation"}),
+		FailuresTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_rpc_failures_total", Help: "Rejected requests and calls ended by the broker, by error code. Worker failures are not counted."}, []string{"operation", "code"}),
 		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_rpc_latency_seconds", Help: "Time from the start of a request in the domain to its reply, of a call to the last frame of its worker.", Buckets: []float64{2e-05, 0.0001, 0.0005, 0.002, 0.01, 0.05, 0.2, 1.0, 5.0, 30.0}}, []string{"operation"}),
 		Workers:            factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_rpc_workers", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
-		FreeCredit:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_rpc_free_credit", Help: "Calls that the registrations could take now."}),
+		FreeCredit:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_rpc_free_credit", Help: "Additional calls that the workers can accept."}),
 		WaitingCalls:       factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_rpc_waiting_calls", Help: "Calls for which no worker has credit."}),
 		RunningCalls:       factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_rpc_running_calls", Help: "Dispatched calls, cancelled ones included."}),
 		CancellationsTotal: factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_rpc_cancellations_total", Help: "Calls that callers gave up, by what became of them."}, []string{"status"}),
@@ -264,25 +261,25 @@ func NewRPC(reg prometheus.Registerer) *RPC {
 type Storage struct {
 	// Open is fitz_storage_open: 1 while the store is open.
 	Open prometheus.Gauge
-	// FlushSeconds is fitz_storage_flush_seconds: time of a write with its flush.
+	// FlushSeconds is fitz_storage_flush_seconds: duration of a write, including its fsync.
 	FlushSeconds prometheus.Histogram
-	// FlushBatches is fitz_storage_flush_batches: batches that one flush made durable.
+	// FlushBatches is fitz_storage_flush_batches: batches made durable by one fsync.
 	FlushBatches prometheus.Histogram
-	// WritingSeconds is fitz_storage_writing_seconds: time that the write under way has taken so far.
+	// WritingSeconds is fitz_storage_writing_seconds: elapsed time of the write in flight.
 	WritingSeconds prometheus.Gauge
 	// PendingBytes is fitz_storage_pending_bytes: bytes that count for storage_pending_bytes_max.
 	PendingBytes prometheus.Gauge
-	// Bytes is fitz_storage_bytes: bytes that the store takes on its disk, or with the setting storage memory in memory.
+	// Bytes is fitz_storage_bytes: the store's size on disk, or in memory with the setting storage memory.
 	Bytes prometheus.Gauge
 	// Files is fitz_storage_files: files of the store.
 	Files prometheus.Gauge
-	// FreeBytes is fitz_storage_free_bytes: free space of the file system, without what the engine's list of files may yet
-	// take.
+	// FreeBytes is fitz_storage_free_bytes: free space on the file system, less the space reserved for the engine's
+	// manifest.
 	FreeBytes prometheus.Gauge
 	// ReserveBytes is fitz_storage_reserve_bytes: free space below which nothing is added.
 	ReserveBytes prometheus.Gauge
-	// FlushBlocking is fitz_storage_flush_blocking: 1 when a thread has waited for the last flush of several changes,
-	// because the system offers no asynchronous one. That is as safe, and takes more processor time.
+	// FlushBlocking is fitz_storage_flush_blocking: 1 if the last group commit used a blocking fsync because the kernel
+	// offers no asynchronous one. That is equally safe but uses more CPU.
 	FlushBlocking prometheus.Gauge
 	// KVCacheHitsTotal is fitz_storage_kv_cache_hits_total: reads of a KV key that were answered from the cache.
 	KVCacheHitsTotal prometheus.Counter
@@ -302,15 +299,15 @@ func NewStorage(reg prometheus.Registerer) *Storage {
 	factory := promauto.With(reg)
 	return &Storage{
 		Open:                  factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_open", Help: "1 while the store is open."}),
-		FlushSeconds:          factory.NewHistogram(prometheus.HistogramOpts{Name: "fitz_storage_flush_seconds", Help: "Time of a write with its flush.", Buckets: []float64{0.0001, 0.0005, 0.001, 0.005, 0.02, 0.1, 0.5, 2.0, 10.0}}),
-		FlushBatches:          factory.NewHistogram(prometheus.HistogramOpts{Name: "fitz_storage_flush_batches", Help: "Batches that one flush made durable.", Buckets: []float64{1.0, 4.0, 16.0, 64.0, 256.0, 1024.0}}),
-		WritingSeconds:        factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_writing_seconds", Help: "Time that the write under way has taken so far."}),
+		FlushSeconds:          factory.NewHistogram(prometheus.HistogramOpts{Name: "fitz_storage_flush_seconds", Help: "Duration of a write, including its fsync.", Buckets: []float64{0.0001, 0.0005, 0.001, 0.005, 0.02, 0.1, 0.5, 2.0, 10.0}}),
+		FlushBatches:          factory.NewHistogram(prometheus.HistogramOpts{Name: "fitz_storage_flush_batches", Help: "Batches made durable by one fsync.", Buckets: []float64{1.0, 4.0, 16.0, 64.0, 256.0, 1024.0}}),
+		WritingSeconds:        factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_writing_seconds", Help: "Elapsed time of the write in flight."}),
 		PendingBytes:          factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_pending_bytes", Help: "Bytes that count for storage_pending_bytes_max."}),
-		Bytes:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_bytes", Help: "Bytes that the store takes on its disk, or with the setting storage memory in memory."}),
+		Bytes:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_bytes", Help: "The store's size on disk, or in memory with the setting storage memory."}),
 		Files:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_files", Help: "Files of the store."}),
-		FreeBytes:             factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_free_bytes", Help: "Free space of the file system, without what the engine's list of files may yet take."}),
+		FreeBytes:             factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_free_bytes", Help: "Free space on the file system, less the space reserved for the engine's manifest."}),
 		ReserveBytes:          factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_reserve_bytes", Help: "Free space below which nothing is added."}),
-		FlushBlocking:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_flush_blocking", Help: "1 when a thread has waited for the last flush of several changes, because the system offers no asynchronous one. That is as safe, and takes more processor time."}),
+		FlushBlocking:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_flush_blocking", Help: "1 if the last group commit used a blocking fsync because the kernel offers no asynchronous one. That is equally safe but uses more CPU."}),
 		KVCacheHitsTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_kv_cache_hits_total", Help: "Reads of a KV key that were answered from the cache."}),
 		KVCacheMissesTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_kv_cache_misses_total", Help: "Reads of a KV key that is present and was not in the cache: the first after a start or a write, and those for which kv_cache_bytes is too small."}),
 		WriteStallsTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_write_stalls_total", Help: "Times that the engine made writes wait for its background work."}),
@@ -320,12 +317,12 @@ func NewStorage(reg prometheus.Registerer) *Storage {
 
 // KV are the collectors of the group kv.
 type KV struct {
-	// RequestsTotal is fitz_kv_requests_total: requests of the KV domain, also those that are refused; labels: operation.
+	// RequestsTotal is fitz_kv_requests_total: KV requests, including rejected ones; labels: operation.
 	RequestsTotal *prometheus.CounterVec
-	// FailuresTotal is fitz_kv_failures_total: requests that were refused, by code; labels: operation, code.
+	// FailuresTotal is fitz_kv_failures_total: rejected requests, by error code; labels: operation, code.
 	FailuresTotal *prometheus.CounterVec
-	// LatencySeconds is fitz_kv_latency_seconds: time from the start of a request in the domain to the end of its turn,
-	// without the wait for a flush; labels: operation.
+	// LatencySeconds is fitz_kv_latency_seconds: time from the start of a request in the domain until it releases the
+	// family lock, excluding the fsync; labels: operation.
 	LatencySeconds *prometheus.HistogramVec
 	// Subscriptions is fitz_kv_subscriptions: registrations by kind exact or wildcard; labels: kind.
 	Subscriptions *prometheus.GaugeVec
@@ -347,9 +344,9 @@ type KV struct {
 func NewKV(reg prometheus.Registerer) *KV {
 	factory := promauto.With(reg)
 	return &KV{
-		RequestsTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_kv_requests_total", Help: "Requests of the KV domain, also those that are refused."}, []string{"operation"}),
-		FailuresTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_kv_failures_total", Help: "Requests that were refused, by code."}, []string{"operation", "code"}),
-		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_kv_latency_seconds", Help: "Time from the start of a request in the domain to the end of its turn, without the wait for a flush.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
+		RequestsTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_kv_requests_total", Help: "KV requests, including rejected ones."}, []string{"operation"}),
+		FailuresTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_kv_failures_total", Help: "Rejected requests, by error code."}, []string{"operation", "code"}),
+		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_kv_latency_seconds", Help: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
 		Subscriptions:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_kv_subscriptions", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
 		NotifyDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_kv_notify_dropped_total", Help: "NOTIFY frames that found no room or were taken out of a queue."}),
 		SubEndedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_kv_sub_ended_total", Help: "Registrations that the broker ended."}),
@@ -361,13 +358,12 @@ func NewKV(reg prometheus.Registerer) *KV {
 
 // Queue are the collectors of the group queue.
 type Queue struct {
-	// RequestsTotal is fitz_queue_requests_total: requests of the queue domain, also those that are refused; labels:
-	// operation.
+	// RequestsTotal is fitz_queue_requests_total: queue requests, including rejected ones; labels: operation.
 	RequestsTotal *prometheus.CounterVec
-	// FailuresTotal is fitz_queue_failures_total: requests that were refused, by code; labels: operation, code.
+	// FailuresTotal is fitz_queue_failures_total: rejected requests, by error code; labels: operation, code.
 	FailuresTotal *prometheus.CounterVec
-	// LatencySeconds is fitz_queue_latency_seconds: time from the start of a request in the domain to the end of its turn,
-	// without the wait for a flush; labels: operation.
+	// LatencySeconds is fitz_queue_latency_seconds: time from the start of a request in the domain until it releases the
+	// family lock, excluding the fsync; labels: operation.
 	LatencySeconds *prometheus.HistogramVec
 	// Subscriptions is fitz_queue_subscriptions: registrations by kind exact or wildcard; labels: kind.
 	Subscriptions *prometheus.GaugeVec
@@ -385,7 +381,7 @@ type Queue struct {
 	OldestSeconds prometheus.Gauge
 	// ReturnedTotal is fitz_queue_returned_total: reservations that ended without COMPLETE.
 	ReturnedTotal prometheus.Counter
-	// ExaminedTotal is fitz_queue_examined_total: messages looked at for RESERVE.
+	// ExaminedTotal is fitz_queue_examined_total: messages examined for RESERVE.
 	ExaminedTotal prometheus.Counter
 }
 
@@ -394,9 +390,9 @@ type Queue struct {
 func NewQueue(reg prometheus.Registerer) *Queue {
 	factory := promauto.With(reg)
 	return &Queue{
-		RequestsTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_requests_total", Help: "Requests of the queue domain, also those that are refused."}, []string{"operation"}),
-		FailuresTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_failures_total", Help: "Requests that were refused, by code."}, []string{"operation", "code"}),
-		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_queue_latency_seconds", Help: "Time from the start of a request in the domain to the end of its turn, without the wait for a flush.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
+		RequestsTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_requests_total", Help: "Queue requests, including rejected ones."}, []string{"operation"}),
+		FailuresTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_failures_total", Help: "Rejected requests, by error code."}, []string{"operation", "code"}),
+		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_queue_latency_seconds", Help: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
 		Subscriptions:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_subscriptions", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
 		NotifyDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_notify_dropped_total", Help: "NOTIFY frames that found no room or were taken out of a queue."}),
 		SubEndedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_sub_ended_total", Help: "Registrations that the broker ended."}),
@@ -405,19 +401,18 @@ func NewQueue(reg prometheus.Registerer) *Queue {
 		Parked:             factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_parked", Help: "RESERVE requests that wait for a message."}),
 		OldestSeconds:      factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_oldest_seconds", Help: "Longest time for which the first ready message of a queue has been due."}),
 		ReturnedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_returned_total", Help: "Reservations that ended without COMPLETE."}),
-		ExaminedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_examined_total", Help: "Messages looked at for RESERVE."}),
+		ExaminedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_examined_total", Help: "Messages examined for RESERVE."}),
 	}
 }
 
 // Stream are the collectors of the group stream.
 type Stream struct {
-	// RequestsTotal is fitz_stream_requests_total: requests of the stream domain, also those that are refused; labels:
-	// operation.
+	// RequestsTotal is fitz_stream_requests_total: stream requests, including rejected ones; labels: operation.
 	RequestsTotal *prometheus.CounterVec
-	// FailuresTotal is fitz_stream_failures_total: requests that were refused, by code; labels: operation, code.
+	// FailuresTotal is fitz_stream_failures_total: rejected requests, by error code; labels: operation, code.
 	FailuresTotal *prometheus.CounterVec
-	// LatencySeconds is fitz_stream_latency_seconds: time from the start of a request in the domain to the end of its turn,
-	// without the wait for a flush; labels: operation.
+	// LatencySeconds is fitz_stream_latency_seconds: time from the start of a request in the domain until it releases the
+	// family lock, excluding the fsync; labels: operation.
 	LatencySeconds *prometheus.HistogramVec
 	// Subscriptions is fitz_stream_subscriptions: registrations by kind exact or wildcard; labels: kind.
 	Subscriptions *prometheus.GaugeVec
@@ -438,9 +433,9 @@ type Stream struct {
 	RecordsOutTotal prometheus.Counter
 	// BytesOutTotal is fitz_stream_bytes_out_total: bytes of records returned by READ.
 	BytesOutTotal prometheus.Counter
-	// ExaminedTotal is fitz_stream_examined_total: records and commits that READ looked at.
+	// ExaminedTotal is fitz_stream_examined_total: records and commits examined by READ.
 	ExaminedTotal prometheus.Counter
-	// WaitingReaders is fitz_stream_waiting_readers: reads that wait for a flush.
+	// WaitingReaders is fitz_stream_waiting_readers: reads waiting for an fsync.
 	WaitingReaders prometheus.Gauge
 	// RemovedTotal is fitz_stream_removed_total: records removed by retention or by an operator.
 	RemovedTotal prometheus.Counter
@@ -453,9 +448,9 @@ type Stream struct {
 func NewStream(reg prometheus.Registerer) *Stream {
 	factory := promauto.With(reg)
 	return &Stream{
-		RequestsTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_stream_requests_total", Help: "Requests of the stream domain, also those that are refused."}, []string{"operation"}),
-		FailuresTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_stream_failures_total", Help: "Requests that were refused, by code."}, []string{"operation", "code"}),
-		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_stream_latency_seconds", Help: "Time from the start of a request in the domain to the end of its turn, without the wait for a flush.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
+		RequestsTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_stream_requests_total", Help: "Stream requests, including rejected ones."}, []string{"operation"}),
+		FailuresTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_stream_failures_total", Help: "Rejected requests, by error code."}, []string{"operation", "code"}),
+		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_stream_latency_seconds", Help: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
 		Subscriptions:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_stream_subscriptions", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
 		NotifyDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_notify_dropped_total", Help: "NOTIFY frames that found no room or were taken out of a queue."}),
 		SubEndedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_sub_ended_total", Help: "Registrations that the broker ended."}),
@@ -465,8 +460,8 @@ func NewStream(reg prometheus.Registerer) *Stream {
 		BytesInTotal:       factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_bytes_in_total", Help: "Bytes of records committed."}),
 		RecordsOutTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_records_out_total", Help: "Records returned by READ."}),
 		BytesOutTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_bytes_out_total", Help: "Bytes of records returned by READ."}),
-		ExaminedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_examined_total", Help: "Records and commits that READ looked at."}),
-		WaitingReaders:     factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_waiting_readers", Help: "Reads that wait for a flush."}),
+		ExaminedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_examined_total", Help: "Records and commits examined by READ."}),
+		WaitingReaders:     factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_waiting_readers", Help: "Reads waiting for an fsync."}),
 		RemovedTotal:       factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_removed_total", Help: "Records removed by retention or by an operator."}),
 		RetentionBacklog:   factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_retention_backlog", Help: "Resources with records that retention has yet to remove."}),
 	}
@@ -474,13 +469,12 @@ func NewStream(reg prometheus.Registerer) *Stream {
 
 // Schedule are the collectors of the group schedule.
 type Schedule struct {
-	// RequestsTotal is fitz_schedule_requests_total: requests of the schedule domain, also those that are refused; labels:
-	// operation.
+	// RequestsTotal is fitz_schedule_requests_total: schedule requests, including rejected ones; labels: operation.
 	RequestsTotal *prometheus.CounterVec
-	// FailuresTotal is fitz_schedule_failures_total: requests that were refused, by code; labels: operation, code.
+	// FailuresTotal is fitz_schedule_failures_total: rejected requests, by error code; labels: operation, code.
 	FailuresTotal *prometheus.CounterVec
-	// LatencySeconds is fitz_schedule_latency_seconds: time from the start of a request in the domain to the end of its
-	// turn, without the wait for a flush; labels: operation.
+	// LatencySeconds is fitz_schedule_latency_seconds: time from the start of a request in the domain until it releases the
+	// family lock, excluding the fsync; labels: operation.
 	LatencySeconds *prometheus.HistogramVec
 	// Subscriptions is fitz_schedule_subscriptions: registrations by kind exact or wildcard; labels: kind.
 	Subscriptions *prometheus.GaugeVec
@@ -493,7 +487,7 @@ type Schedule struct {
 	Definitions prometheus.Gauge
 	// OccurrencesTotal is fitz_schedule_occurrences_total: occurrences, with or without a receiver.
 	OccurrencesTotal prometheus.Counter
-	// LagSeconds is fitz_schedule_lag_seconds: time from a minute to the end of its delivery in a family.
+	// LagSeconds is fitz_schedule_lag_seconds: time from the start of a minute until a family's occurrences are delivered.
 	LagSeconds prometheus.Histogram
 }
 
@@ -502,15 +496,15 @@ type Schedule struct {
 func NewSchedule(reg prometheus.Registerer) *Schedule {
 	factory := promauto.With(reg)
 	return &Schedule{
-		RequestsTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_schedule_requests_total", Help: "Requests of the schedule domain, also those that are refused."}, []string{"operation"}),
-		FailuresTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_schedule_failures_total", Help: "Requests that were refused, by code."}, []string{"operation", "code"}),
-		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_schedule_latency_seconds", Help: "Time from the start of a request in the domain to the end of its turn, without the wait for a flush.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
+		RequestsTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_schedule_requests_total", Help: "Schedule requests, including rejected ones."}, []string{"operation"}),
+		FailuresTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_schedule_failures_total", Help: "Rejected requests, by error code."}, []string{"operation", "code"}),
+		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_schedule_latency_seconds", Help: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
 		Subscriptions:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_schedule_subscriptions", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
 		NotifyDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_schedule_notify_dropped_total", Help: "NOTIFY frames that found no room or were taken out of a queue."}),
 		SubEndedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_schedule_sub_ended_total", Help: "Registrations that the broker ended."}),
 		Definitions:        factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_schedule_definitions", Help: "Definitions."}),
 		OccurrencesTotal:   factory.NewCounter(prometheus.CounterOpts{Name: "fitz_schedule_occurrences_total", Help: "Occurrences, with or without a receiver."}),
-		LagSeconds:         factory.NewHistogram(prometheus.HistogramOpts{Name: "fitz_schedule_lag_seconds", Help: "Time from a minute to the end of its delivery in a family.", Buckets: []float64{0.01, 0.1, 0.5, 1.0, 5.0, 30.0}}),
+		LagSeconds:         factory.NewHistogram(prometheus.HistogramOpts{Name: "fitz_schedule_lag_seconds", Help: "Time from the start of a minute until a family's occurrences are delivered.", Buckets: []float64{0.01, 0.1, 0.5, 1.0, 5.0, 30.0}}),
 	}
 }
 
@@ -545,8 +539,8 @@ type Session struct {
 	ReceiveBufferLimitBytes prometheus.Gauge
 	// OutboundQueueBytes is fitz_outbound_queue_bytes: bytes in outbound queues.
 	OutboundQueueBytes prometheus.Gauge
-	// OutboundQueueLimitBytes is fitz_outbound_queue_limit_bytes: setting outbound_total_bytes_max, beyond which
-	// registrations and then sessions end.
+	// OutboundQueueLimitBytes is fitz_outbound_queue_limit_bytes: the setting outbound_total_bytes_max, beyond which
+	// registrations and then sessions are closed.
 	OutboundQueueLimitBytes prometheus.Gauge
 	// OutboundQueueLargestBytes is fitz_outbound_queue_largest_bytes: bytes in the largest outbound queue of a session.
 	OutboundQueueLargestBytes prometheus.Gauge
@@ -574,7 +568,7 @@ func NewSession(reg prometheus.Registerer) *Session {
 		ReceiveBufferBytes:        factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_receive_buffer_bytes", Help: "Bytes in receive buffers of incomplete messages."}),
 		ReceiveBufferLimitBytes:   factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_receive_buffer_limit_bytes", Help: "Setting inbound_total_bytes_max, the most bytes in receive buffers."}),
 		OutboundQueueBytes:        factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_outbound_queue_bytes", Help: "Bytes in outbound queues."}),
-		OutboundQueueLimitBytes:   factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_outbound_queue_limit_bytes", Help: "Setting outbound_total_bytes_max, beyond which registrations and then sessions end."}),
+		OutboundQueueLimitBytes:   factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_outbound_queue_limit_bytes", Help: "The setting outbound_total_bytes_max, beyond which registrations and then sessions are closed."}),
 		OutboundQueueLargestBytes: factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_outbound_queue_largest_bytes", Help: "Bytes in the largest outbound queue of a session."}),
 		SessionsPaused:            factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_sessions_paused", Help: "Sessions from which nothing is read because their answers wait to be taken."}),
 		ReadPausesTotal:           factory.NewCounter(prometheus.CounterOpts{Name: "fitz_read_pauses_total", Help: "Times that reading of a session was paused."}),
@@ -585,11 +579,9 @@ func NewSession(reg prometheus.Registerer) *Session {
 type Auth struct {
 	// AcceptsTotal is fitz_auth_accepts_total: CONNECT records whose token was accepted.
 	AcceptsTotal prometheus.Counter
-	// RefusalsTotal is fitz_auth_refusals_total: CONNECT records whose token was refused, by the reason in its fixed words;
-	// labels: reason.
+	// RefusalsTotal is fitz_auth_refusals_total: rejected CONNECT records, by reason; labels: reason.
 	RefusalsTotal *prometheus.CounterVec
-	// PermissionDenialsTotal is fitz_permission_denials_total: requests refused because no grant of the session contains
-	// them; labels: domain.
+	// PermissionDenialsTotal is fitz_permission_denials_total: requests denied for lack of permission; labels: domain.
 	PermissionDenialsTotal *prometheus.CounterVec
 	// JwksRefreshesTotal is fitz_jwks_refreshes_total: fetches of a key set from its URL, by result ok or failed; labels:
 	// result.
@@ -602,8 +594,8 @@ func NewAuth(reg prometheus.Registerer) *Auth {
 	factory := promauto.With(reg)
 	return &Auth{
 		AcceptsTotal:           factory.NewCounter(prometheus.CounterOpts{Name: "fitz_auth_accepts_total", Help: "CONNECT records whose token was accepted."}),
-		RefusalsTotal:          factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_auth_refusals_total", Help: "CONNECT records whose token was refused, by the reason in its fixed words."}, []string{"reason"}),
-		PermissionDenialsTotal: factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_permission_denials_total", Help: "Requests refused because no grant of the session contains them."}, []string{"domain"}),
+		RefusalsTotal:          factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_auth_refusals_total", Help: "Rejected CONNECT records, by reason."}, []string{"reason"}),
+		PermissionDenialsTotal: factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_permission_denials_total", Help: "Requests denied for lack of permission."}, []string{"domain"}),
 		JwksRefreshesTotal:     factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_jwks_refreshes_total", Help: "Fetches of a key set from its URL, by result ok or failed."}, []string{"result"}),
 	}
 }
@@ -635,8 +627,8 @@ type Tls struct {
 	// HandshakeFailuresTotal is fitz_tls_handshake_failures_total: TLS handshakes that failed, by reason certificate,
 	// protocol, timeout, closed or other; labels: reason.
 	HandshakeFailuresTotal *prometheus.CounterVec
-	// CertificateExpiryTimestampSeconds is fitz_tls_certificate_expiry_timestamp_seconds: unix time at which the first
-	// certificate in service of a listener ends; labels: listener.
+	// CertificateExpiryTimestampSeconds is fitz_tls_certificate_expiry_timestamp_seconds: unix time at which a listener's
+	// active certificate expires; labels: listener.
 	CertificateExpiryTimestampSeconds *prometheus.GaugeVec
 }
 
@@ -647,6 +639,6 @@ func NewTls(reg prometheus.Registerer) *Tls {
 	return &Tls{
 		HandshakesTotal:                   factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_tls_handshakes_total", Help: "TLS handshakes that were completed."}, []string{"listener"}),
 		HandshakeFailuresTotal:            factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_tls_handshake_failures_total", Help: "TLS handshakes that failed, by reason certificate, protocol, timeout, closed or other."}, []string{"reason"}),
-		CertificateExpiryTimestampSeconds: factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_tls_certificate_expiry_timestamp_seconds", Help: "Unix time at which the first certificate in service of a listener ends."}, []string{"listener"}),
+		CertificateExpiryTimestampSeconds: factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_tls_certificate_expiry_timestamp_seconds", Help: "Unix time at which a listener's active certificate expires."}, []string{"listener"}),
 	}
 }

@@ -38,8 +38,8 @@ var KVCommitOperation = Operation{
 	Type:   wire.TypeKVCommit,
 }
 
-// KVCommit: end a transaction and store its changes. The broker may refuse it with kv.transaction_not_found,
-// kv.invalid_route, kv.busy, kv.invalid_mode, kv.backend_error. (K-01, K-17, K-18, K-22)
+// KVCommit: commit a transaction. The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy,
+// kv.invalid_mode, kv.backend_error. (K-01, K-17, K-18, K-22)
 func KVCommit(ctx context.Context, c Caller, request *wire.KVCommitRequest) (reply wire.KVCommitReply, err error) {
 	err = c.Exchange(ctx, &KVCommitOperation, request.Route, request, &reply)
 	return reply, err
@@ -53,8 +53,8 @@ var KVRollbackOperation = Operation{
 	Type:   wire.TypeKVRollback,
 }
 
-// KVRollback: end a transaction and drop its changes. The broker may refuse it with kv.transaction_not_found,
-// kv.invalid_route, kv.busy. (K-05, K-22)
+// KVRollback: roll back a transaction. The broker may refuse it with kv.transaction_not_found, kv.invalid_route,
+// kv.busy. (K-05, K-22)
 func KVRollback(ctx context.Context, c Caller, request *wire.KVRollbackRequest) (reply wire.KVRollbackReply, err error) {
 	err = c.Exchange(ctx, &KVRollbackOperation, request.Route, request, &reply)
 	return reply, err
@@ -165,7 +165,7 @@ var KVSubscribeOperation = Operation{
 	Type:   wire.TypeKVSubscribe,
 }
 
-// KVSubscribe: receive hints of commits whose routes match. The broker may refuse it with
+// KVSubscribe: subscribe to commit notifications for matching routes. The broker may refuse it with
 // kv.invalid_subscription_pattern, kv.subscription_limit, kv.unauthorized, kv.busy. (W-91, W-93)
 func KVSubscribe(ctx context.Context, c Caller, request *wire.KVSubscribeRequest) (reply wire.KVSubscribeReply, err error) {
 	err = c.Exchange(ctx, &KVSubscribeOperation, request.Pattern, request, &reply)
@@ -180,8 +180,8 @@ var KVUnsubscribeOperation = Operation{
 	Type:   wire.TypeKVUnsubscribe,
 }
 
-// KVUnsubscribe: end a registration of this session. One that does not exist counts as ended. The broker may refuse it
-// with kv.invalid_subscription_pattern, kv.unauthorized, kv.busy. (W-95)
+// KVUnsubscribe: remove a registration of this session. Removing an unknown one succeeds. The broker may refuse it with
+// kv.invalid_subscription_pattern, kv.unauthorized, kv.busy. (W-95)
 func KVUnsubscribe(ctx context.Context, c Caller, request *wire.KVUnsubscribeRequest) (reply wire.KVUnsubscribeReply, err error) {
 	err = c.Exchange(ctx, &KVUnsubscribeOperation, request.Pattern, request, &reply)
 	return reply, err

@@ -22,9 +22,9 @@ var LeaseAcquireOperation = Operation{
 	Type:   wire.TypeLeaseAcquire,
 }
 
-// LeaseAcquire: take the lease of one concrete route, or wait in line for it. The broker may refuse it with lease.held,
-// lease.timeout, lease.queue_full, lease.bad_request, lease.unauthorized, request.cancelled. (L-20, L-21, L-22, L-23,
-// L-24, L-25, L-26)
+// LeaseAcquire: acquire the lease on one concrete route, optionally waiting for it. The broker may refuse it with
+// lease.held, lease.timeout, lease.queue_full, lease.bad_request, lease.unauthorized, request.cancelled. (L-20, L-21,
+// L-22, L-23, L-24, L-25, L-26)
 func LeaseAcquire(ctx context.Context, c Caller, request *wire.LeaseAcquireRequest) (reply wire.LeaseAcquireReply, err error) {
 	err = c.Exchange(ctx, &LeaseAcquireOperation, request.Route, request, &reply)
 	return reply, err
@@ -53,7 +53,7 @@ var LeaseReleaseOperation = Operation{
 	Type:   wire.TypeLeaseRelease,
 }
 
-// LeaseRelease: end a held lease. A lease that is not held counts as released. The broker may refuse it with
+// LeaseRelease: release a lease. Releasing a lease that is not held succeeds. The broker may refuse it with
 // lease.invalid_fence, lease.not_found, lease.queue_full, lease.bad_request, lease.unauthorized. (L-40, L-41, L-42,
 // L-43, L-44)
 func LeaseRelease(ctx context.Context, c Caller, request *wire.LeaseReleaseRequest) (reply wire.LeaseReleaseReply, err error) {
@@ -90,7 +90,7 @@ var LeaseSubscribeOperation = Operation{
 	Type:   wire.TypeLeaseSubscribe,
 }
 
-// LeaseSubscribe: be told of every change of the held set at routes that match. The broker may refuse it with
+// LeaseSubscribe: subscribe to every grant and release on matching routes. The broker may refuse it with
 // lease.invalid_subscription_route, lease.queue_full, lease.bad_request, lease.unauthorized. (L-70, W-91, W-93)
 func LeaseSubscribe(ctx context.Context, c Caller, request *wire.LeaseSubscribeRequest) (reply wire.LeaseSubscribeReply, err error) {
 	err = c.Exchange(ctx, &LeaseSubscribeOperation, request.Selector, request, &reply)
@@ -105,7 +105,7 @@ var LeaseUnsubscribeOperation = Operation{
 	Type:   wire.TypeLeaseUnsubscribe,
 }
 
-// LeaseUnsubscribe: end a registration. One that does not exist counts as ended. The broker may refuse it with
+// LeaseUnsubscribe: remove a registration. Removing an unknown one succeeds. The broker may refuse it with
 // lease.invalid_subscription_route, lease.queue_full, lease.unauthorized. (W-95)
 func LeaseUnsubscribe(ctx context.Context, c Caller, request *wire.LeaseUnsubscribeRequest) (reply wire.LeaseUnsubscribeReply, err error) {
 	err = c.Exchange(ctx, &LeaseUnsubscribeOperation, request.Selector, request, &reply)
@@ -121,7 +121,7 @@ var LeaseListOperation = Operation{
 	Type:     wire.TypeLeaseList,
 }
 
-// LeaseList: one page of the leases that match a selector, out of one snapshot. The broker may refuse it with
+// LeaseList: one page of the leases that match a selector, from one snapshot. The broker may refuse it with
 // lease.invalid_list_pattern, lease.invalid_list_cursor, lease.timeout, lease.queue_full, lease.bad_request,
 // lease.unauthorized. (L-50, L-51, L-56, L-58, L-59)
 func LeaseList(ctx context.Context, c Caller, request *wire.LeaseListRequest) (reply wire.LeaseListReply, err error) {

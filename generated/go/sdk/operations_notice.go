@@ -58,8 +58,8 @@ var NoticeUnsubscribeOperation = Operation{
 	Type:   wire.TypeNoticeUnsubscribe,
 }
 
-// NoticeUnsubscribe: end a registration of this session. One that does not exist counts as ended. The broker may refuse
-// it with notice.invalid_pattern, notice.busy. (N-09, N-10, W-95)
+// NoticeUnsubscribe: remove a registration of this session. Removing an unknown one succeeds. The broker may refuse it
+// with notice.invalid_pattern, notice.busy. (N-09, N-10, W-95)
 func NoticeUnsubscribe(ctx context.Context, c Caller, request *wire.NoticeUnsubscribeRequest) (reply wire.NoticeUnsubscribeReply, err error) {
 	err = c.Exchange(ctx, &NoticeUnsubscribeOperation, "", request, &reply)
 	return reply, err
@@ -75,7 +75,7 @@ var NoticeUnsubscribeAllOperation = Operation{
 	Type:   wire.TypeNoticeUnsubscribeAll,
 }
 
-// NoticeUnsubscribeAll: end every registration of this session. The broker may refuse it with notice.invalid_pattern,
+// NoticeUnsubscribeAll: remove all registrations of this session. The broker may refuse it with notice.invalid_pattern,
 // notice.busy. (N-10, W-95)
 func NoticeUnsubscribeAll(ctx context.Context, c Caller, request *wire.NoticeUnsubscribeAllRequest) (reply wire.NoticeUnsubscribeAllReply, err error) {
 	err = c.Exchange(ctx, &NoticeUnsubscribeAllOperation, "", request, &reply)

@@ -42,8 +42,8 @@ var QueueReserveOperation = Operation{
 	Type:   wire.TypeQueueReserve,
 }
 
-// QueueReserve: take messages for a time, or wait for them. The broker may refuse it with queue.bad_request,
-// queue.unauthorized, queue.full, request.cancelled.
+// QueueReserve: reserve messages for a time, optionally waiting for them. The broker may refuse it with
+// queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
 func QueueReserve(ctx context.Context, c Caller, request *wire.QueueReserveRequest) (reply wire.QueueReserveReply, err error) {
 	err = c.Exchange(ctx, &QueueReserveOperation, request.Selector, request, &reply)
 	return reply, err
@@ -57,7 +57,7 @@ var QueueReserveRoutedOperation = Operation{
 	Type:   wire.TypeQueueReserveRouted,
 }
 
-// QueueReserveRouted: RESERVE with a selector whose text has a wildcard. The broker may refuse it with
+// QueueReserveRouted: the reply to a RESERVE whose selector has a wildcard. The broker may refuse it with
 // queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
 func QueueReserveRouted(ctx context.Context, c Caller, request *wire.QueueReserveRoutedRequest) (reply wire.QueueReserveRoutedReply, err error) {
 	err = c.Exchange(ctx, &QueueReserveRoutedOperation, request.Selector, request, &reply)
@@ -104,7 +104,7 @@ var QueueSubscribeOperation = Operation{
 	Type:   wire.TypeQueueSubscribe,
 }
 
-// QueueSubscribe: receive hints of queues whose routes match. The broker may refuse it with
+// QueueSubscribe: subscribe to notifications of ready messages in matching queues. The broker may refuse it with
 // queue.invalid_subscription_pattern, queue.subscription_limit, queue.unauthorized, queue.full. (W-91, W-93)
 func QueueSubscribe(ctx context.Context, c Caller, request *wire.QueueSubscribeRequest) (reply wire.QueueSubscribeReply, err error) {
 	err = c.Exchange(ctx, &QueueSubscribeOperation, request.Pattern, request, &reply)
@@ -119,8 +119,8 @@ var QueueUnsubscribeOperation = Operation{
 	Type:   wire.TypeQueueUnsubscribe,
 }
 
-// QueueUnsubscribe: end a registration of this session. One that does not exist counts as ended. The broker may refuse
-// it with queue.invalid_subscription_pattern, queue.unauthorized, queue.full. (W-95)
+// QueueUnsubscribe: remove a registration of this session. Removing an unknown one succeeds. The broker may refuse it
+// with queue.invalid_subscription_pattern, queue.unauthorized, queue.full. (W-95)
 func QueueUnsubscribe(ctx context.Context, c Caller, request *wire.QueueUnsubscribeRequest) (reply wire.QueueUnsubscribeReply, err error) {
 	err = c.Exchange(ctx, &QueueUnsubscribeOperation, request.Pattern, request, &reply)
 	return reply, err

@@ -37,7 +37,7 @@ var RPCUnsubscribeWorkerOperation = Operation{
 	Type:   wire.TypeRPCUnsubscribeWorker,
 }
 
-// RPCUnsubscribeWorker: receive no more calls for a pattern. Those that run go on. The broker may refuse it with
+// RPCUnsubscribeWorker: stop receiving calls for a pattern. Running calls continue. The broker may refuse it with
 // rpc.invalid_subscription_pattern, rpc.unauthorized, rpc.backpressure. (P-13, W-95)
 func RPCUnsubscribeWorker(ctx context.Context, c Caller, request *wire.RPCUnsubscribeWorkerRequest) (reply wire.RPCUnsubscribeWorkerReply, err error) {
 	err = c.Exchange(ctx, &RPCUnsubscribeWorkerOperation, request.Pattern, request, &reply)

@@ -92,8 +92,8 @@ var ScheduleUnsubscribeOperation = Operation{
 	Type:   wire.TypeScheduleUnsubscribe,
 }
 
-// ScheduleUnsubscribe: end a registration of this session. One that does not exist counts as ended. The broker may
-// refuse it with schedule.invalid_subscription_pattern, schedule.unauthorized, schedule.backend_error. (W-95)
+// ScheduleUnsubscribe: remove a registration of this session. Removing an unknown one succeeds. The broker may refuse
+// it with schedule.invalid_subscription_pattern, schedule.unauthorized, schedule.backend_error. (W-95)
 func ScheduleUnsubscribe(ctx context.Context, c Caller, request *wire.ScheduleUnsubscribeRequest) (reply wire.ScheduleUnsubscribeReply, err error) {
 	err = c.Exchange(ctx, &ScheduleUnsubscribeOperation, request.Selector, request, &reply)
 	return reply, err

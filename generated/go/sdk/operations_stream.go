@@ -57,8 +57,8 @@ var StreamCommitOperation = Operation{
 	Type:   wire.TypeStreamCommit,
 }
 
-// StreamCommit: end an append session and store its records. The broker may refuse it with stream.invalid_selector,
-// stream.busy, stream.session_not_found, stream.backend_error. (S-14, S-17)
+// StreamCommit: commit an append session's records. The broker may refuse it with stream.invalid_selector, stream.busy,
+// stream.session_not_found, stream.backend_error. (S-14, S-17)
 func StreamCommit(ctx context.Context, c Caller, request *wire.StreamCommitRequest) (reply wire.StreamCommitReply, err error) {
 	err = c.Exchange(ctx, &StreamCommitOperation, "", request, &reply)
 	return reply, err
@@ -74,7 +74,7 @@ var StreamRollbackOperation = Operation{
 	Type:   wire.TypeStreamRollback,
 }
 
-// StreamRollback: end an append session and drop its records. The broker may refuse it with stream.invalid_selector,
+// StreamRollback: discard an append session's records. The broker may refuse it with stream.invalid_selector,
 // stream.busy, stream.session_not_found. (S-15)
 func StreamRollback(ctx context.Context, c Caller, request *wire.StreamRollbackRequest) (reply wire.StreamRollbackReply, err error) {
 	err = c.Exchange(ctx, &StreamRollbackOperation, "", request, &reply)
@@ -160,8 +160,8 @@ var StreamSubscribeOperation = Operation{
 	Type:   wire.TypeStreamSubscribe,
 }
 
-// StreamSubscribe: receive hints of commits whose routes match. The broker may refuse it with stream.invalid_selector,
-// stream.subscription_limit, stream.unauthorized, stream.busy. (W-91, W-93)
+// StreamSubscribe: subscribe to commit notifications for matching routes. The broker may refuse it with
+// stream.invalid_selector, stream.subscription_limit, stream.unauthorized, stream.busy. (W-91, W-93)
 func StreamSubscribe(ctx context.Context, c Caller, request *wire.StreamSubscribeRequest) (reply wire.StreamSubscribeReply, err error) {
 	err = c.Exchange(ctx, &StreamSubscribeOperation, request.Selector, request, &reply)
 	return reply, err
@@ -175,8 +175,8 @@ var StreamUnsubscribeOperation = Operation{
 	Type:   wire.TypeStreamUnsubscribe,
 }
 
-// StreamUnsubscribe: end a registration of this session. One that does not exist counts as ended. The broker may refuse
-// it with stream.invalid_selector, stream.unauthorized, stream.busy. (W-95)
+// StreamUnsubscribe: remove a registration of this session. Removing an unknown one succeeds. The broker may refuse it
+// with stream.invalid_selector, stream.unauthorized, stream.busy. (W-95)
 func StreamUnsubscribe(ctx context.Context, c Caller, request *wire.StreamUnsubscribeRequest) (reply wire.StreamUnsubscribeReply, err error) {
 	err = c.Exchange(ctx, &StreamUnsubscribeOperation, request.Selector, request, &reply)
 	return reply, err

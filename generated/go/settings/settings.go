@@ -35,8 +35,8 @@ const AnonymousFamily uint32 = 1
 const (
 	AdminPathHealthz             = "/healthz"                 // 200 while the process runs, also while it drains
 	AdminPathReadyz              = "/readyz"                  // 200 while new sessions are taken, 503 until the store is open and from the first drain signal on
-	AdminPathMetrics             = "/metrics"                 // metrics in the text format of Prometheus
-	AdminPathStatus              = "/v1/status"               // what the broker is and how much of its bounds is in use, as JSON
+	AdminPathMetrics             = "/metrics"                 // metrics in the Prometheus text format
+	AdminPathStatus              = "/v1/status"               // the broker's identity, state and use of its limits, as JSON
 	AdminPathLeases              = "/v1/leases"               // held leases of a family that match a selector, of one moment, as JSON. One listing runs at a time; others wait for it
 	AdminPathNoticeSubscriptions = "/v1/notice/subscriptions" // registrations for notices in a family, as JSON. One listing runs at a time; others wait for it
 	AdminPathRPCWorkers          = "/v1/rpc/workers"          // registrations of workers in a family, as JSON. One listing runs at a time; others wait for it
@@ -54,8 +54,8 @@ const (
 	AdminPathPageScript          = "/page.js"                 // script of the live page, with the TypeScript SDK
 	AdminPathPageStyle           = "/page.css"                // style sheet of the live page
 	AdminPathPageIcon            = "/icon.svg"                // icon of the live page
-	AdminPathPageAccess          = "/v1/page"                 // what the live page needs for a session
-	AdminPathPageSession         = "/ws"                      // webSocket of the live page: a session that can only read, with the authentication of the WebSocket listeners (A-39). An Origin header that is not that of the page is refused (403, origin.invalid). A browser cannot send the admin token in a header. It offers two subprotocols instead, bearer and the token in base64url without padding, of which the broker chooses the first
+	AdminPathPageAccess          = "/v1/page"                 // the connection settings of the live page
+	AdminPathPageSession         = "/ws"                      // the live page's WebSocket: a read-only session that authenticates like the WebSocket listeners. A foreign Origin header is rejected (403, origin.invalid). A browser cannot send the admin token in a header, so it offers two subprotocols, bearer and the token in unpadded base64url; the broker selects the first
 )
 
 // AdminPath describes how a path of the admin listener is asked.
@@ -170,7 +170,7 @@ var (
 		Default: "anonymous",
 		Flag:    "auth",
 		Env:     "FITZ_AUTH",
-		Doc:     "Who may connect to listeners that do not say otherwise: everybody, or who has a token.",
+		Doc:     "Default authentication of the listeners: anonymous, or token to require a JWT.",
 		Values:  []string{"anonymous", "token"},
 	}
 	SettingHmacSecret = Setting{
@@ -199,7 +199,7 @@ var (
 		Type: "list",
 		Flag: "issuer",
 		Env:  "FITZ_ISSUERS",
-		Doc:  "Issuers of HS256 tokens; without one the issuer of a token must be the empty text.",
+		Doc:  "Accepted issuers of HS256 JWTs. Without any, the issuer must be the empty string.",
 	}
 	SettingAudiences = Setting{
 		Name:    "audiences",
@@ -207,7 +207,7 @@ var (
 		Default: "fitz,fitz-broker",
 		Flag:    "audience",
 		Env:     "FITZ_AUDIENCES",
-		Doc:     "Audiences of which a token must name one.",
+		Doc:     "Accepted JWT audiences; a JWT must name one.",
 		Aliases: []string{"FITZ_JWT_AUDIENCES", "FITZ_JWT_AUDIENCE"},
 	}
 	SettingFamilies = Setting{
@@ -224,7 +224,7 @@ var (
 		Type:    "number_map",
 		Flag:    "family",
 		Env:     "FITZ_FAMILY_MAP",
-		Doc:     "Family of each value of the claim that names it.",
+		Doc:     "Maps each value of the family claim to a family (tenant) number.",
 		Aliases: []string{"FITZ_ROUTE_FAMILY_MAP"},
 	}
 	SettingFamilyClaim = Setting{
@@ -241,7 +241,7 @@ var (
 		Type:    "text",
 		Flag:    "organisation-claim",
 		Env:     "FITZ_ORGANISATION_CLAIM",
-		Doc:     "Claim that names the family before the other one where a token has it.",
+		Doc:     "Claim that overrides the family claim when a JWT has it.",
 		Aliases: []string{"FITZ_AUTH_ORG_CLAIM"},
 	}
 	SettingCustomClaim = Setting{
@@ -281,7 +281,7 @@ var (
 		Type: "path",
 		Flag: "tls-cert",
 		Env:  "FITZ_TLS_CERT",
-		Doc:  "Certificate chain as PEM: TLS for listeners that do not say otherwise. It is read again when it changes.",
+		Doc:  "Certificate chain in PEM; enables TLS on listeners without their own setting. Reloaded when it changes.",
 	}
 	SettingTlsKey = Setting{
 		Name: "tls_key",
@@ -295,7 +295,7 @@ var (
 		Type: "path",
 		Flag: "tls-client-ca",
 		Env:  "FITZ_TLS_CLIENT_CA",
-		Doc:  "Certificates as PEM that sign client certificates.",
+		Doc:  "CA certificates in PEM for verifying client certificates.",
 	}
 	SettingTlsClientAuth = Setting{
 		Name:    "tls_client_auth",
@@ -303,7 +303,7 @@ var (
 		Default: "none",
 		Flag:    "tls-client-auth",
 		Env:     "FITZ_TLS_CLIENT_AUTH",
-		Doc:     "Whether a client shows a certificate; one that is shown must be right.",
+		Doc:     "Whether clients must present a certificate. One that is presented must be valid.",
 		Values:  []string{"none", "optional", "required"},
 	}
 	SettingTlsMinVersion = Setting{
@@ -342,7 +342,7 @@ var (
 		Default: "false",
 		Flag:    "insecure-anonymous",
 		Env:     "FITZ_INSECURE_ANONYMOUS",
-		Doc:     "Let anonymous listeners accept from other machines.",
+		Doc:     "Allow anonymous listeners on addresses other than loopback.",
 	}
 	SettingWebsocketOrigins = Setting{
 		Name:    "websocket_origins",
@@ -358,7 +358,7 @@ var (
 		Default: "local",
 		Flag:    "storage",
 		Env:     "FITZ_STORAGE",
-		Doc:     "Where KV, queues, streams and schedules are kept: in data_dir, or in memory until the process ends.",
+		Doc:     "Where KV data, queues, streams and schedules are stored: in data_dir (local) or only in memory.",
 		Values:  []string{"local", "memory"},
 		Aliases: []string{"FITZ_STORAGE_MODE"},
 	}
@@ -375,7 +375,7 @@ var (
 		Type: "text_map",
 		Flag: "stream-retention",
 		Env:  "FITZ_STREAM_RETENTION",
-		Doc:  "What each stream that a selector matches keeps, such as stream://acme/**=age=72h bytes=1000000. Without a rule it keeps everything.",
+		Doc:  "Retention rules by selector, such as stream://acme/**=age=72h bytes=1000000. A stream without a rule keeps everything.",
 	}
 	SettingStreamErrorForm = Setting{
 		Name:    "stream_error_form",
@@ -383,7 +383,7 @@ var (
 		Default: "auto",
 		Flag:    "stream-error-form",
 		Env:     "FITZ_STREAM_ERROR_FORM",
-		Doc:     "Form of stream errors for existing clients: auto is coded for labelled requests only.",
+		Doc:     "Format of stream errors for public clients. auto sends codes only for correlated requests.",
 		Values:  []string{"auto", "plain", "coded"},
 	}
 	SettingLogLevel = Setting{
@@ -392,7 +392,7 @@ var (
 		Default: "info",
 		Flag:    "log-level",
 		Env:     "FITZ_LOG_LEVEL",
-		Doc:     "Least severe log record that is written.",
+		Doc:     "Minimum log level.",
 		Values:  []string{"debug", "info", "warn", "error"},
 	}
 	SettingLogFormat = Setting{
@@ -409,7 +409,7 @@ var (
 		Type: "limits",
 		Flag: "limit",
 		Env:  "FITZ_LIMITS",
-		Doc:  "Bounds of bounds.yaml that an operator may change, NAME=VALUE.",
+		Doc:  "Overrides a configurable limit, as NAME=VALUE.",
 	}
 )
 

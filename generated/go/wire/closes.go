@@ -20,7 +20,7 @@ func (c CloseReason) String() string {
 var (
 	// CloseConnectRequired: the first record of a token listener was not CONNECT. (W-31)
 	CloseConnectRequired = CloseReason{Name: "connect_required", Text: "unauthenticated: connect required", WebSocket: 1008}
-	// CloseConnectFailed: the token was refused. (W-34)
+	// CloseConnectFailed: the JWT was rejected. (W-34)
 	CloseConnectFailed = CloseReason{Name: "connect_failed", Text: "connect failed: ", WebSocket: 1008, Detail: true}
 	// CloseConnectTimeout: no complete first record in time. (W-30)
 	CloseConnectTimeout = CloseReason{Name: "connect_timeout", Text: "connect timeout", WebSocket: 1008}
@@ -36,23 +36,23 @@ var (
 	CloseBadControlRecord = CloseReason{Name: "bad_control_record", Text: "bad control record", WebSocket: 1002}
 	// CloseUnsupportedMessageType: the type is unknown, reserved, not announced or for the other direction. (W-05)
 	CloseUnsupportedMessageType = CloseReason{Name: "unsupported_message_type", Text: "unsupported message type", WebSocket: 1002}
-	// CloseDuplicateCorrelationID: a label was used while it was in flight. (W-55)
+	// CloseDuplicateCorrelationID: a correlation ID was reused while in flight. (W-55)
 	CloseDuplicateCorrelationID = CloseReason{Name: "duplicate_correlation_id", Text: "duplicate correlation id", WebSocket: 1002}
-	// CloseTooManyLabels: correlation_table_max labels are in flight. (W-56)
+	// CloseTooManyLabels: more than correlation_table_max correlation IDs are in flight. (W-56)
 	CloseTooManyLabels = CloseReason{Name: "too_many_labels", Text: "too many labels", WebSocket: 1002}
 	// CloseTooManyMalformedRequests: session_malformed_max requests were malformed. (W-06)
 	CloseTooManyMalformedRequests = CloseReason{Name: "too_many_malformed_requests", Text: "too many malformed requests", WebSocket: 1002}
 	// CloseTextMessage: a WebSocket text message arrived. (W-22)
 	CloseTextMessage = CloseReason{Name: "text_message", Text: "text message", WebSocket: 1003}
-	// CloseFrameTooLarge: a transport message is larger than its bound. (W-10)
+	// CloseFrameTooLarge: a transport message exceeds its size limit. (W-10)
 	CloseFrameTooLarge = CloseReason{Name: "frame_too_large", Text: "frame too large", WebSocket: 1009}
-	// CloseSlowConsumer: the peer does not read what it asked for. (W-83)
+	// CloseSlowConsumer: the peer does not read fast enough. (W-83)
 	CloseSlowConsumer = CloseReason{Name: "slow_consumer", Text: "slow consumer", WebSocket: 1013}
 	// CloseWriteTimeout: a frame could not be written in time. (W-82)
 	CloseWriteTimeout = CloseReason{Name: "write_timeout", Text: "write timeout", WebSocket: 1013}
 	// CloseIdle: nothing complete arrived in time. (W-66)
 	CloseIdle = CloseReason{Name: "idle", Text: "idle", WebSocket: 1013}
-	// CloseGoingAway: the broker ends. (W-37)
+	// CloseGoingAway: the broker is shutting down. (W-37)
 	CloseGoingAway = CloseReason{Name: "going_away", Text: "going away", WebSocket: 1001}
 )
 

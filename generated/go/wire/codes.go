@@ -13,96 +13,96 @@ type Code uint32
 
 // The codes of errors.md sections 3 and 4.
 const (
-	CodeKVTransactionNotFound              Code = 1001 // unknown, foreign, finished or idled-out transaction
+	CodeKVTransactionNotFound              Code = 1001 // the transaction is unknown, finished, timed out or another session's
 	CodeKVInvalidMode                      Code = 1002 // mode or persistence byte not 0 or 1
 	CodeKVKeyNotFound                      Code = 1003 // reserved; GET reports absence as success
 	CodeKVIsolationConflict                Code = 1004 // another read-write transaction holds the route
-	CodeKVWriteInReadonly                  Code = 1005 // mutation in a read-only transaction
+	CodeKVWriteInReadonly                  Code = 1005 // write in a read-only transaction
 	CodeKVKeyExists                        Code = 1006 // INSERT on a present key; the transaction stays usable
-	CodeKVInvalidRoute                     Code = 1007 // bad route, route of another transaction, bad range, malformed request, size bound
-	CodeKVRealmMismatch                    Code = 1008 // never sent, accepted
-	CodeKVBackendError                     Code = 1009 // storage failure or lost outcome
+	CodeKVInvalidRoute                     Code = 1007 // invalid route or range, another transaction's route, malformed request or size limit
+	CodeKVRealmMismatch                    Code = 1008 // reserved; this broker never sends it
+	CodeKVBackendError                     Code = 1009 // storage failure; the request may have been applied
 	CodeKVTransactionAborted               Code = 1010 // transaction budget exceeded, rolled back
 	CodeKVUnauthorized                     Code = 1011 // permission denied
-	CodeKVInvalidSubscriptionPattern       Code = 1012 // pattern fails the grammar
-	CodeKVSubscriptionLimit                Code = 1013 // W-93
+	CodeKVInvalidSubscriptionPattern       Code = 1012 // the pattern is invalid
+	CodeKVSubscriptionLimit                Code = 1013 // too many subscriptions in this session
 	CodeKVBusy                             Code = 1014 // not accepted, mailbox or transaction table full
 	CodeStreamConcurrencyConflict          Code = 2001 // expected offset is not the next offset
 	CodeStreamSessionAlreadyActive         Code = 2002 // another append session holds the resource
 	CodeStreamSessionNotFound              Code = 2003 // unknown, foreign or finished append session
-	CodeStreamInvalidReadBound             Code = 2004 // bad continuation, bad bound
-	CodeStreamResourceNotFound             Code = 2005 // never sent, accepted
+	CodeStreamInvalidReadBound             Code = 2004 // invalid continuation or read bound
+	CodeStreamResourceNotFound             Code = 2005 // reserved; this broker never sends it
 	CodeStreamFilterUnsupportedVersion     Code = 2006 // filter marker unknown
-	CodeStreamFilterInvalidPayload         Code = 2007 // filter malformed or over a bound
+	CodeStreamFilterInvalidPayload         Code = 2007 // filter malformed or over a limit
 	CodeStreamUnauthorized                 Code = 2009 // permission denied
 	CodeStreamInvalidSelector              Code = 2010 // selector or concrete route invalid, malformed request
-	CodeStreamSubscriptionLimit            Code = 2011 // W-93
-	CodeStreamBackendError                 Code = 2012 // storage failure or lost outcome
-	CodeStreamRecordTooLarge               Code = 2013 // one record alone exceeds a READ reply, or the uncommitted batch its bound
+	CodeStreamSubscriptionLimit            Code = 2011 // too many subscriptions in this session
+	CodeStreamBackendError                 Code = 2012 // storage failure; the request may have been applied
+	CodeStreamRecordTooLarge               Code = 2013 // a record is too large for a READ reply, or the uncommitted batch is over its limit
 	CodeStreamBusy                         Code = 2014 // not accepted, mailbox or session table full
 	CodeNoticeInvalidRoute                 Code = 3001 // PUBLISH route or size invalid
 	CodeNoticeInvalidPattern               Code = 3002 // pattern invalid, malformed request
-	CodeNoticeSubscriptionLimit            Code = 3003 // W-93
-	CodeNoticeTransportClosed              Code = 3004 // never sent, accepted
-	CodeNoticeBackendError                 Code = 3005 // lost outcome
-	CodeNoticeBusy                         Code = 3006 // not accepted
+	CodeNoticeSubscriptionLimit            Code = 3003 // too many subscriptions in this session
+	CodeNoticeTransportClosed              Code = 3004 // reserved; this broker never sends it
+	CodeNoticeBackendError                 Code = 3005 // the request may have been applied
+	CodeNoticeBusy                         Code = 3006 // the broker is overloaded and did not execute the request
 	CodeNoticeUnauthorized                 Code = 3009 // permission denied
 	CodeQueueInvalidToken                  Code = 4001 // reservation token wrong
 	CodeQueueInflightExpired               Code = 4002 // reservation expired
 	CodeQueueMessageNotFound               Code = 4003 // unknown message or reserved by another session
 	CodeQueueNotFound                      Code = 4004 // no such queue
-	CodeQueueFull                          Code = 4005 // depth, waiter or mailbox bound
+	CodeQueueFull                          Code = 4005 // queue depth, waiter or mailbox limit reached
 	CodeQueueBadRequest                    Code = 4006 // malformed, bad route, value out of range
-	CodeQueueBackendError                  Code = 4007 // storage failure or lost outcome
+	CodeQueueBackendError                  Code = 4007 // storage failure; the request may have been applied
 	CodeQueueUnauthorized                  Code = 4009 // permission denied
-	CodeQueueInvalidSubscriptionPattern    Code = 4010 // pattern fails the grammar (207, 208)
-	CodeQueueSubscriptionLimit             Code = 4011 // W-93
-	CodeLeaseHeld                          Code = 5001 // another owner holds, no waiting asked
+	CodeQueueInvalidSubscriptionPattern    Code = 4010 // the subscription pattern is invalid
+	CodeQueueSubscriptionLimit             Code = 4011 // too many subscriptions in this session
+	CodeLeaseHeld                          Code = 5001 // another owner holds the lease, and no wait was requested
 	CodeLeaseInvalidFence                  Code = 5002 // right owner, wrong fencing token
 	CodeLeaseExpired                       Code = 5003 // RENEW after expiry
 	CodeLeaseNotFound                      Code = 5004 // not held, or not held by this owner
-	CodeLeaseInvalidToken                  Code = 5005 // never sent; read as 5002
-	CodeLeaseTimeout                       Code = 5006 // wait time over; on 410: inventory unavailable
-	CodeLeaseQueueFull                     Code = 5007 // waiter bound, lease bound, listing bound, mailbox full
-	CodeLeaseBadRequest                    Code = 5008 // malformed, bad route, value out of range; on 407 only: registration cap
+	CodeLeaseInvalidToken                  Code = 5005 // this broker never sends it; treat it as a wrong fencing token
+	CodeLeaseTimeout                       Code = 5006 // the wait timed out, or LIST found the inventory unavailable
+	CodeLeaseQueueFull                     Code = 5007 // waiter, lease, listing or mailbox limit reached
+	CodeLeaseBadRequest                    Code = 5008 // malformed request, invalid route or value out of range; for SUBSCRIBE, too many subscriptions
 	CodeLeaseUnauthorized                  Code = 5009 // permission denied
-	CodeLeaseInvalidSubscriptionRoute      Code = 5010 // selector of 407, 408 invalid or request malformed
-	CodeLeaseInvalidListCursor             Code = 5011 // cursor misuse, reason in the text (lease.md section 8.4)
+	CodeLeaseInvalidSubscriptionRoute      Code = 5010 // invalid selector or malformed request in SUBSCRIBE or UNSUBSCRIBE
+	CodeLeaseInvalidListCursor             Code = 5011 // invalid cursor; the message gives the reason
 	CodeLeaseInvalidListPattern            Code = 5012 // selector of 410 invalid
-	CodeRPCTimeout                         Code = 6001 // no worker frame in time
+	CodeRPCTimeout                         Code = 6001 // the worker did not respond in time
 	CodeRPCWorkerNotFound                  Code = 6002 // worker left or was closed during the call
-	CodeRPCBackpressure                    Code = 6003 // a bound of waiting calls, searches or registrations, or mailbox full; also sent by saturated workers
+	CodeRPCBackpressure                    Code = 6003 // limit on queued calls, matching or registrations reached, or mailbox full; also sent by saturated workers
 	CodeRPCRouteNotRegistered              Code = 6004 // no worker matches
-	CodeRPCCorrelationNotFound             Code = 6005 // never sent, accepted
+	CodeRPCCorrelationNotFound             Code = 6005 // reserved; this broker never sends it
 	CodeRPCInvalidSequence                 Code = 6006 // worker broke the frame sequence
 	CodeRPCDuplicateCorrelation            Code = 6007 // uuid already live in the session
-	CodeRPCWrongWorker                     Code = 6008 // never sent, accepted
+	CodeRPCWrongWorker                     Code = 6008 // reserved; this broker never sends it
 	CodeRPCUnauthorized                    Code = 6009 // permission denied
 	CodeRPCBackendError                    Code = 6010 // malformed call, lost outcome, worker handler failure
 	CodeRPCInvalidRoute                    Code = 6011 // call route invalid or with wildcard
 	CodeRPCInvalidSubscriptionPattern      Code = 6012 // worker pattern, credit or extension invalid
-	CodeRPCSubscriptionLimit               Code = 6013 // W-93
-	CodeScheduleNotFound                   Code = 7001 // never sent, accepted
-	CodeScheduleInvalidCron                Code = 7002 // cron text invalid or never matches
-	CodeScheduleLimit                      Code = 7003 // definition bound
-	CodeScheduleParseError                 Code = 7004 // malformed request, bad route, size bound
-	CodeScheduleInvalidTarget              Code = 7005 // never sent, accepted
-	CodeScheduleInvalidSubscriptionPattern Code = 7006 // selector fails the grammar
-	CodeScheduleSubscriptionLimit          Code = 7007 // W-93
+	CodeRPCSubscriptionLimit               Code = 6013 // too many subscriptions in this session
+	CodeScheduleNotFound                   Code = 7001 // reserved; this broker never sends it
+	CodeScheduleInvalidCron                Code = 7002 // the cron expression is invalid or never matches
+	CodeScheduleLimit                      Code = 7003 // too many schedules
+	CodeScheduleParseError                 Code = 7004 // malformed request, invalid route or size limit
+	CodeScheduleInvalidTarget              Code = 7005 // reserved; this broker never sends it
+	CodeScheduleInvalidSubscriptionPattern Code = 7006 // the selector is invalid
+	CodeScheduleSubscriptionLimit          Code = 7007 // too many subscriptions in this session
 	CodeScheduleInvalidDeliveryMode        Code = 7008 // mode byte not 0 or 1
 	CodeScheduleUnauthorized               Code = 7009 // permission denied
-	CodeScheduleBackendError               Code = 7010 // not accepted
-	CodeScheduleTimeout                    Code = 7011 // may have been applied
+	CodeScheduleBackendError               Code = 7010 // the broker is overloaded and did not execute the request
+	CodeScheduleTimeout                    Code = 7011 // the request timed out and may have been applied
 	CodeRequestCancelled                   Code = 9001 // cancelled by CANCEL
-	CodeSubSlowConsumer                    Code = 9101 // NOTIFY share exceeded
+	CodeSubSlowConsumer                    Code = 9101 // the subscriber did not read its notifications fast enough
 	CodeSubBrokerError                     Code = 9102 // a domain failed or was stopped (E-12) and dropped the registration
-	CodeGoawayShutdown                     Code = 9201 // process ends
-	CodeGoawayDrain                        Code = 9202 // replacement or rebalance
-	CodeTokenNotAccepted                   Code = 9203 // every mistake of a token without a code of its own
-	CodeTokenExpired                       Code = 9204 // well signed, and its exp has passed
-	CodeTokenNotYetValid                   Code = 9205 // well signed, and its nbf is to come; the same token is accepted later
-	CodeTokenKeyUnknown                    Code = 9206 // the key set lacks its signing key and is read again; the same token may be accepted later
-	CodeTokenFamilyUnknown                 Code = 9207 // well signed, and its identity has no family
+	CodeGoawayShutdown                     Code = 9201 // the broker is shutting down
+	CodeGoawayDrain                        Code = 9202 // the broker is draining for a replacement or rebalance
+	CodeTokenNotAccepted                   Code = 9203 // the JWT is invalid for a reason that has no code of its own
+	CodeTokenExpired                       Code = 9204 // the JWT has a valid signature but has expired
+	CodeTokenNotYetValid                   Code = 9205 // the JWT has a valid signature but is not valid yet; it will be accepted later
+	CodeTokenKeyUnknown                    Code = 9206 // the JWT's signing key is unknown and the key set is being refreshed; it may be accepted later
+	CodeTokenFamilyUnknown                 Code = 9207 // the JWT has a valid signature, but its identity maps to no family
 )
 
 // Retry defines when a refused request may be sent again (errors.md section 2).
@@ -140,96 +140,96 @@ type CodeInfo struct {
 
 // Codes is the registry, by number.
 var Codes = []CodeInfo{
-	{Code: CodeKVTransactionNotFound, Name: "KV_TRANSACTION_NOT_FOUND", Text: "kv.transaction_not_found", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "KvError", Doc: "unknown, foreign, finished or idled-out transaction"},
+	{Code: CodeKVTransactionNotFound, Name: "KV_TRANSACTION_NOT_FOUND", Text: "kv.transaction_not_found", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "KvError", Doc: "the transaction is unknown, finished, timed out or another session's"},
 	{Code: CodeKVInvalidMode, Name: "KV_INVALID_MODE", Text: "kv.invalid_mode", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "KvError", Doc: "mode or persistence byte not 0 or 1"},
 	{Code: CodeKVKeyNotFound, Name: "KV_KEY_NOT_FOUND", Text: "kv.key_not_found", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "KvError", Doc: "reserved; GET reports absence as success"},
 	{Code: CodeKVIsolationConflict, Name: "KV_ISOLATION_CONFLICT", Text: "kv.isolation_conflict", Domain: "kv", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "KvError", Doc: "another read-write transaction holds the route"},
-	{Code: CodeKVWriteInReadonly, Name: "KV_WRITE_IN_READONLY", Text: "kv.write_in_readonly", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "KvError", Doc: "mutation in a read-only transaction"},
+	{Code: CodeKVWriteInReadonly, Name: "KV_WRITE_IN_READONLY", Text: "kv.write_in_readonly", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "KvError", Doc: "write in a read-only transaction"},
 	{Code: CodeKVKeyExists, Name: "KV_KEY_EXISTS", Text: "kv.key_exists", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "KvError", Doc: "INSERT on a present key; the transaction stays usable"},
-	{Code: CodeKVInvalidRoute, Name: "KV_INVALID_ROUTE", Text: "kv.invalid_route", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "KvError", Doc: "bad route, route of another transaction, bad range, malformed request, size bound"},
-	{Code: CodeKVRealmMismatch, Name: "KV_REALM_MISMATCH", Text: "kv.realm_mismatch", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "KvError", Doc: "never sent, accepted"},
-	{Code: CodeKVBackendError, Name: "KV_BACKEND_ERROR", Text: "kv.backend_error", Domain: "kv", Retry: RetryNever, Outcome: OutcomeUnknown, Class: "KvError", Doc: "storage failure or lost outcome"},
+	{Code: CodeKVInvalidRoute, Name: "KV_INVALID_ROUTE", Text: "kv.invalid_route", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "KvError", Doc: "invalid route or range, another transaction's route, malformed request or size limit"},
+	{Code: CodeKVRealmMismatch, Name: "KV_REALM_MISMATCH", Text: "kv.realm_mismatch", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "KvError", Doc: "reserved; this broker never sends it"},
+	{Code: CodeKVBackendError, Name: "KV_BACKEND_ERROR", Text: "kv.backend_error", Domain: "kv", Retry: RetryNever, Outcome: OutcomeUnknown, Class: "KvError", Doc: "storage failure; the request may have been applied"},
 	{Code: CodeKVTransactionAborted, Name: "KV_TRANSACTION_ABORTED", Text: "kv.transaction_aborted", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "KvError", Doc: "transaction budget exceeded, rolled back"},
 	{Code: CodeKVUnauthorized, Name: "KV_UNAUTHORIZED", Text: "kv.unauthorized", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "Unauthorized", Doc: "permission denied"},
-	{Code: CodeKVInvalidSubscriptionPattern, Name: "KV_INVALID_SUBSCRIPTION_PATTERN", Text: "kv.invalid_subscription_pattern", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SelectorInvalid", Doc: "pattern fails the grammar"},
-	{Code: CodeKVSubscriptionLimit, Name: "KV_SUBSCRIPTION_LIMIT", Text: "kv.subscription_limit", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SubscriptionLimit", Doc: "W-93"},
+	{Code: CodeKVInvalidSubscriptionPattern, Name: "KV_INVALID_SUBSCRIPTION_PATTERN", Text: "kv.invalid_subscription_pattern", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SelectorInvalid", Doc: "the pattern is invalid"},
+	{Code: CodeKVSubscriptionLimit, Name: "KV_SUBSCRIPTION_LIMIT", Text: "kv.subscription_limit", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SubscriptionLimit", Doc: "too many subscriptions in this session"},
 	{Code: CodeKVBusy, Name: "KV_BUSY", Text: "kv.busy", Domain: "kv", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "BrokerUnavailable", Doc: "not accepted, mailbox or transaction table full"},
 	{Code: CodeStreamConcurrencyConflict, Name: "STREAM_CONCURRENCY_CONFLICT", Text: "stream.concurrency_conflict", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "expected offset is not the next offset"},
 	{Code: CodeStreamSessionAlreadyActive, Name: "STREAM_SESSION_ALREADY_ACTIVE", Text: "stream.session_already_active", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "another append session holds the resource"},
 	{Code: CodeStreamSessionNotFound, Name: "STREAM_SESSION_NOT_FOUND", Text: "stream.session_not_found", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "unknown, foreign or finished append session"},
-	{Code: CodeStreamInvalidReadBound, Name: "STREAM_INVALID_READ_BOUND", Text: "stream.invalid_read_bound", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "bad continuation, bad bound"},
-	{Code: CodeStreamResourceNotFound, Name: "STREAM_RESOURCE_NOT_FOUND", Text: "stream.resource_not_found", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "never sent, accepted"},
+	{Code: CodeStreamInvalidReadBound, Name: "STREAM_INVALID_READ_BOUND", Text: "stream.invalid_read_bound", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "invalid continuation or read bound"},
+	{Code: CodeStreamResourceNotFound, Name: "STREAM_RESOURCE_NOT_FOUND", Text: "stream.resource_not_found", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "reserved; this broker never sends it"},
 	{Code: CodeStreamFilterUnsupportedVersion, Name: "STREAM_FILTER_UNSUPPORTED_VERSION", Text: "stream.filter_unsupported_version", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "filter marker unknown"},
-	{Code: CodeStreamFilterInvalidPayload, Name: "STREAM_FILTER_INVALID_PAYLOAD", Text: "stream.filter_invalid_payload", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "filter malformed or over a bound"},
+	{Code: CodeStreamFilterInvalidPayload, Name: "STREAM_FILTER_INVALID_PAYLOAD", Text: "stream.filter_invalid_payload", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "filter malformed or over a limit"},
 	{Code: CodeStreamUnauthorized, Name: "STREAM_UNAUTHORIZED", Text: "stream.unauthorized", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "Unauthorized", Doc: "permission denied"},
 	{Code: CodeStreamInvalidSelector, Name: "STREAM_INVALID_SELECTOR", Text: "stream.invalid_selector", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SelectorInvalid", Doc: "selector or concrete route invalid, malformed request"},
-	{Code: CodeStreamSubscriptionLimit, Name: "STREAM_SUBSCRIPTION_LIMIT", Text: "stream.subscription_limit", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SubscriptionLimit", Doc: "W-93"},
-	{Code: CodeStreamBackendError, Name: "STREAM_BACKEND_ERROR", Text: "stream.backend_error", Domain: "stream", Retry: RetryNever, Outcome: OutcomeUnknown, Class: "StreamError", Doc: "storage failure or lost outcome"},
-	{Code: CodeStreamRecordTooLarge, Name: "STREAM_RECORD_TOO_LARGE", Text: "stream.record_too_large", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "one record alone exceeds a READ reply, or the uncommitted batch its bound"},
+	{Code: CodeStreamSubscriptionLimit, Name: "STREAM_SUBSCRIPTION_LIMIT", Text: "stream.subscription_limit", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SubscriptionLimit", Doc: "too many subscriptions in this session"},
+	{Code: CodeStreamBackendError, Name: "STREAM_BACKEND_ERROR", Text: "stream.backend_error", Domain: "stream", Retry: RetryNever, Outcome: OutcomeUnknown, Class: "StreamError", Doc: "storage failure; the request may have been applied"},
+	{Code: CodeStreamRecordTooLarge, Name: "STREAM_RECORD_TOO_LARGE", Text: "stream.record_too_large", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "a record is too large for a READ reply, or the uncommitted batch is over its limit"},
 	{Code: CodeStreamBusy, Name: "STREAM_BUSY", Text: "stream.busy", Domain: "stream", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "BrokerUnavailable", Doc: "not accepted, mailbox or session table full"},
 	{Code: CodeNoticeInvalidRoute, Name: "NOTICE_INVALID_ROUTE", Text: "notice.invalid_route", Domain: "notice", Retry: RetryNever, Outcome: OutcomeRejected, Class: "NoticeError", Doc: "PUBLISH route or size invalid"},
 	{Code: CodeNoticeInvalidPattern, Name: "NOTICE_INVALID_PATTERN", Text: "notice.invalid_pattern", Domain: "notice", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SelectorInvalid", Doc: "pattern invalid, malformed request"},
-	{Code: CodeNoticeSubscriptionLimit, Name: "NOTICE_SUBSCRIPTION_LIMIT", Text: "notice.subscription_limit", Domain: "notice", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SubscriptionLimit", Doc: "W-93"},
-	{Code: CodeNoticeTransportClosed, Name: "NOTICE_TRANSPORT_CLOSED", Text: "notice.transport_closed", Domain: "notice", Retry: RetryReconnect, Outcome: OutcomeRejected, Class: "NoticeError", Doc: "never sent, accepted"},
-	{Code: CodeNoticeBackendError, Name: "NOTICE_BACKEND_ERROR", Text: "notice.backend_error", Domain: "notice", Retry: RetryNever, Outcome: OutcomeUnknown, Class: "NoticeError", Doc: "lost outcome"},
-	{Code: CodeNoticeBusy, Name: "NOTICE_BUSY", Text: "notice.busy", Domain: "notice", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "BrokerUnavailable", Doc: "not accepted"},
+	{Code: CodeNoticeSubscriptionLimit, Name: "NOTICE_SUBSCRIPTION_LIMIT", Text: "notice.subscription_limit", Domain: "notice", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SubscriptionLimit", Doc: "too many subscriptions in this session"},
+	{Code: CodeNoticeTransportClosed, Name: "NOTICE_TRANSPORT_CLOSED", Text: "notice.transport_closed", Domain: "notice", Retry: RetryReconnect, Outcome: OutcomeRejected, Class: "NoticeError", Doc: "reserved; this broker never sends it"},
+	{Code: CodeNoticeBackendError, Name: "NOTICE_BACKEND_ERROR", Text: "notice.backend_error", Domain: "notice", Retry: RetryNever, Outcome: OutcomeUnknown, Class: "NoticeError", Doc: "the request may have been applied"},
+	{Code: CodeNoticeBusy, Name: "NOTICE_BUSY", Text: "notice.busy", Domain: "notice", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "BrokerUnavailable", Doc: "the broker is overloaded and did not execute the request"},
 	{Code: CodeNoticeUnauthorized, Name: "NOTICE_UNAUTHORIZED", Text: "notice.unauthorized", Domain: "notice", Retry: RetryNever, Outcome: OutcomeRejected, Class: "Unauthorized", Doc: "permission denied"},
 	{Code: CodeQueueInvalidToken, Name: "QUEUE_INVALID_TOKEN", Text: "queue.invalid_token", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "reservation token wrong"},
 	{Code: CodeQueueInflightExpired, Name: "QUEUE_INFLIGHT_EXPIRED", Text: "queue.inflight_expired", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "reservation expired"},
 	{Code: CodeQueueMessageNotFound, Name: "QUEUE_MESSAGE_NOT_FOUND", Text: "queue.message_not_found", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "unknown message or reserved by another session"},
 	{Code: CodeQueueNotFound, Name: "QUEUE_NOT_FOUND", Text: "queue.not_found", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "no such queue"},
-	{Code: CodeQueueFull, Name: "QUEUE_FULL", Text: "queue.full", Domain: "queue", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "BrokerUnavailable", Doc: "depth, waiter or mailbox bound"},
+	{Code: CodeQueueFull, Name: "QUEUE_FULL", Text: "queue.full", Domain: "queue", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "BrokerUnavailable", Doc: "queue depth, waiter or mailbox limit reached"},
 	{Code: CodeQueueBadRequest, Name: "QUEUE_BAD_REQUEST", Text: "queue.bad_request", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "malformed, bad route, value out of range"},
-	{Code: CodeQueueBackendError, Name: "QUEUE_BACKEND_ERROR", Text: "queue.backend_error", Domain: "queue", Retry: RetryNever, Outcome: OutcomeUnknown, Class: "QueueError", Doc: "storage failure or lost outcome"},
+	{Code: CodeQueueBackendError, Name: "QUEUE_BACKEND_ERROR", Text: "queue.backend_error", Domain: "queue", Retry: RetryNever, Outcome: OutcomeUnknown, Class: "QueueError", Doc: "storage failure; the request may have been applied"},
 	{Code: CodeQueueUnauthorized, Name: "QUEUE_UNAUTHORIZED", Text: "queue.unauthorized", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "Unauthorized", Doc: "permission denied"},
-	{Code: CodeQueueInvalidSubscriptionPattern, Name: "QUEUE_INVALID_SUBSCRIPTION_PATTERN", Text: "queue.invalid_subscription_pattern", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SelectorInvalid", Doc: "pattern fails the grammar (207, 208)"},
-	{Code: CodeQueueSubscriptionLimit, Name: "QUEUE_SUBSCRIPTION_LIMIT", Text: "queue.subscription_limit", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SubscriptionLimit", Doc: "W-93"},
-	{Code: CodeLeaseHeld, Name: "LEASE_HELD", Text: "lease.held", Domain: "lease", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "LeaseHeld", Doc: "another owner holds, no waiting asked"},
+	{Code: CodeQueueInvalidSubscriptionPattern, Name: "QUEUE_INVALID_SUBSCRIPTION_PATTERN", Text: "queue.invalid_subscription_pattern", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SelectorInvalid", Doc: "the subscription pattern is invalid"},
+	{Code: CodeQueueSubscriptionLimit, Name: "QUEUE_SUBSCRIPTION_LIMIT", Text: "queue.subscription_limit", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SubscriptionLimit", Doc: "too many subscriptions in this session"},
+	{Code: CodeLeaseHeld, Name: "LEASE_HELD", Text: "lease.held", Domain: "lease", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "LeaseHeld", Doc: "another owner holds the lease, and no wait was requested"},
 	{Code: CodeLeaseInvalidFence, Name: "LEASE_INVALID_FENCE", Text: "lease.invalid_fence", Domain: "lease", Retry: RetryNever, Outcome: OutcomeRejected, Class: "LeaseFenced", Doc: "right owner, wrong fencing token"},
 	{Code: CodeLeaseExpired, Name: "LEASE_EXPIRED", Text: "lease.expired", Domain: "lease", Retry: RetryNever, Outcome: OutcomeRejected, Class: "LeaseExpired", Doc: "RENEW after expiry"},
 	{Code: CodeLeaseNotFound, Name: "LEASE_NOT_FOUND", Text: "lease.not_found", Domain: "lease", Retry: RetryNever, Outcome: OutcomeRejected, Class: "LeaseNotFound", Doc: "not held, or not held by this owner"},
-	{Code: CodeLeaseInvalidToken, Name: "LEASE_INVALID_TOKEN", Text: "lease.invalid_token", Domain: "lease", Retry: RetryNever, Outcome: OutcomeRejected, Class: "LeaseFenced", Doc: "never sent; read as 5002"},
-	{Code: CodeLeaseTimeout, Name: "LEASE_TIMEOUT", Text: "lease.timeout", Domain: "lease", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "LeaseTimeout", Doc: "wait time over; on 410: inventory unavailable"},
-	{Code: CodeLeaseQueueFull, Name: "LEASE_QUEUE_FULL", Text: "lease.queue_full", Domain: "lease", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "LeaseQueueFull", Doc: "waiter bound, lease bound, listing bound, mailbox full"},
-	{Code: CodeLeaseBadRequest, Name: "LEASE_BAD_REQUEST", Text: "lease.bad_request", Domain: "lease", Retry: RetryNever, Outcome: OutcomeRejected, Class: "LeaseBadRequest", Doc: "malformed, bad route, value out of range; on 407 only: registration cap"},
+	{Code: CodeLeaseInvalidToken, Name: "LEASE_INVALID_TOKEN", Text: "lease.invalid_token", Domain: "lease", Retry: RetryNever, Outcome: OutcomeRejected, Class: "LeaseFenced", Doc: "this broker never sends it; treat it as a wrong fencing token"},
+	{Code: CodeLeaseTimeout, Name: "LEASE_TIMEOUT", Text: "lease.timeout", Domain: "lease", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "LeaseTimeout", Doc: "the wait timed out, or LIST found the inventory unavailable"},
+	{Code: CodeLeaseQueueFull, Name: "LEASE_QUEUE_FULL", Text: "lease.queue_full", Domain: "lease", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "LeaseQueueFull", Doc: "waiter, lease, listing or mailbox limit reached"},
+	{Code: CodeLeaseBadRequest, Name: "LEASE_BAD_REQUEST", Text: "lease.bad_request", Domain: "lease", Retry: RetryNever, Outcome: OutcomeRejected, Class: "LeaseBadRequest", Doc: "malformed request, invalid route or value out of range; for SUBSCRIBE, too many subscriptions"},
 	{Code: CodeLeaseUnauthorized, Name: "LEASE_UNAUTHORIZED", Text: "lease.unauthorized", Domain: "lease", Retry: RetryNever, Outcome: OutcomeRejected, Class: "Unauthorized", Doc: "permission denied"},
-	{Code: CodeLeaseInvalidSubscriptionRoute, Name: "LEASE_INVALID_SUBSCRIPTION_ROUTE", Text: "lease.invalid_subscription_route", Domain: "lease", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SelectorInvalid", Doc: "selector of 407, 408 invalid or request malformed"},
-	{Code: CodeLeaseInvalidListCursor, Name: "LEASE_INVALID_LIST_CURSOR", Text: "lease.invalid_list_cursor", Domain: "lease", Retry: RetryImmediate, Outcome: OutcomeRejected, Class: "CursorInvalid", Doc: "cursor misuse, reason in the text (lease.md section 8.4)"},
+	{Code: CodeLeaseInvalidSubscriptionRoute, Name: "LEASE_INVALID_SUBSCRIPTION_ROUTE", Text: "lease.invalid_subscription_route", Domain: "lease", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SelectorInvalid", Doc: "invalid selector or malformed request in SUBSCRIBE or UNSUBSCRIBE"},
+	{Code: CodeLeaseInvalidListCursor, Name: "LEASE_INVALID_LIST_CURSOR", Text: "lease.invalid_list_cursor", Domain: "lease", Retry: RetryImmediate, Outcome: OutcomeRejected, Class: "CursorInvalid", Doc: "invalid cursor; the message gives the reason"},
 	{Code: CodeLeaseInvalidListPattern, Name: "LEASE_INVALID_LIST_PATTERN", Text: "lease.invalid_list_pattern", Domain: "lease", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SelectorInvalid", Doc: "selector of 410 invalid"},
-	{Code: CodeRPCTimeout, Name: "RPC_TIMEOUT", Text: "rpc.timeout", Domain: "rpc", Retry: RetryBackoff, Outcome: OutcomeUnknown, Class: "RpcError", Doc: "no worker frame in time"},
+	{Code: CodeRPCTimeout, Name: "RPC_TIMEOUT", Text: "rpc.timeout", Domain: "rpc", Retry: RetryBackoff, Outcome: OutcomeUnknown, Class: "RpcError", Doc: "the worker did not respond in time"},
 	{Code: CodeRPCWorkerNotFound, Name: "RPC_WORKER_NOT_FOUND", Text: "rpc.worker_not_found", Domain: "rpc", Retry: RetryBackoff, Outcome: OutcomeUnknown, Class: "RpcError", Doc: "worker left or was closed during the call"},
-	{Code: CodeRPCBackpressure, Name: "RPC_BACKPRESSURE", Text: "rpc.backpressure", Domain: "rpc", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "BrokerUnavailable", Doc: "a bound of waiting calls, searches or registrations, or mailbox full; also sent by saturated workers"},
+	{Code: CodeRPCBackpressure, Name: "RPC_BACKPRESSURE", Text: "rpc.backpressure", Domain: "rpc", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "BrokerUnavailable", Doc: "limit on queued calls, matching or registrations reached, or mailbox full; also sent by saturated workers"},
 	{Code: CodeRPCRouteNotRegistered, Name: "RPC_ROUTE_NOT_REGISTERED", Text: "rpc.route_not_registered", Domain: "rpc", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "RpcError", Doc: "no worker matches"},
-	{Code: CodeRPCCorrelationNotFound, Name: "RPC_CORRELATION_NOT_FOUND", Text: "rpc.correlation_not_found", Domain: "rpc", Retry: RetryNever, Outcome: OutcomeRejected, Class: "RpcError", Doc: "never sent, accepted"},
+	{Code: CodeRPCCorrelationNotFound, Name: "RPC_CORRELATION_NOT_FOUND", Text: "rpc.correlation_not_found", Domain: "rpc", Retry: RetryNever, Outcome: OutcomeRejected, Class: "RpcError", Doc: "reserved; this broker never sends it"},
 	{Code: CodeRPCInvalidSequence, Name: "RPC_INVALID_SEQUENCE", Text: "rpc.invalid_sequence", Domain: "rpc", Retry: RetryNever, Outcome: OutcomeUnknown, Class: "RpcError", Doc: "worker broke the frame sequence"},
 	{Code: CodeRPCDuplicateCorrelation, Name: "RPC_DUPLICATE_CORRELATION", Text: "rpc.duplicate_correlation", Domain: "rpc", Retry: RetryNever, Outcome: OutcomeRejected, Class: "RpcError", Doc: "uuid already live in the session"},
-	{Code: CodeRPCWrongWorker, Name: "RPC_WRONG_WORKER", Text: "rpc.wrong_worker", Domain: "rpc", Retry: RetryNever, Outcome: OutcomeRejected, Class: "RpcError", Doc: "never sent, accepted"},
+	{Code: CodeRPCWrongWorker, Name: "RPC_WRONG_WORKER", Text: "rpc.wrong_worker", Domain: "rpc", Retry: RetryNever, Outcome: OutcomeRejected, Class: "RpcError", Doc: "reserved; this broker never sends it"},
 	{Code: CodeRPCUnauthorized, Name: "RPC_UNAUTHORIZED", Text: "rpc.unauthorized", Domain: "rpc", Retry: RetryNever, Outcome: OutcomeRejected, Class: "Unauthorized", Doc: "permission denied"},
 	{Code: CodeRPCBackendError, Name: "RPC_BACKEND_ERROR", Text: "rpc.backend_error", Domain: "rpc", Retry: RetryNever, Outcome: OutcomeUnknown, Class: "RpcError", Doc: "malformed call, lost outcome, worker handler failure"},
 	{Code: CodeRPCInvalidRoute, Name: "RPC_INVALID_ROUTE", Text: "rpc.invalid_route", Domain: "rpc", Retry: RetryNever, Outcome: OutcomeRejected, Class: "RpcError", Doc: "call route invalid or with wildcard"},
 	{Code: CodeRPCInvalidSubscriptionPattern, Name: "RPC_INVALID_SUBSCRIPTION_PATTERN", Text: "rpc.invalid_subscription_pattern", Domain: "rpc", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SelectorInvalid", Doc: "worker pattern, credit or extension invalid"},
-	{Code: CodeRPCSubscriptionLimit, Name: "RPC_SUBSCRIPTION_LIMIT", Text: "rpc.subscription_limit", Domain: "rpc", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SubscriptionLimit", Doc: "W-93"},
-	{Code: CodeScheduleNotFound, Name: "SCHEDULE_NOT_FOUND", Text: "schedule.not_found", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "ScheduleError", Doc: "never sent, accepted"},
-	{Code: CodeScheduleInvalidCron, Name: "SCHEDULE_INVALID_CRON", Text: "schedule.invalid_cron", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "ScheduleError", Doc: "cron text invalid or never matches"},
-	{Code: CodeScheduleLimit, Name: "SCHEDULE_LIMIT", Text: "schedule.limit", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "ScheduleError", Doc: "definition bound"},
-	{Code: CodeScheduleParseError, Name: "SCHEDULE_PARSE_ERROR", Text: "schedule.parse_error", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "ScheduleError", Doc: "malformed request, bad route, size bound"},
-	{Code: CodeScheduleInvalidTarget, Name: "SCHEDULE_INVALID_TARGET", Text: "schedule.invalid_target", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "ScheduleError", Doc: "never sent, accepted"},
-	{Code: CodeScheduleInvalidSubscriptionPattern, Name: "SCHEDULE_INVALID_SUBSCRIPTION_PATTERN", Text: "schedule.invalid_subscription_pattern", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SelectorInvalid", Doc: "selector fails the grammar"},
-	{Code: CodeScheduleSubscriptionLimit, Name: "SCHEDULE_SUBSCRIPTION_LIMIT", Text: "schedule.subscription_limit", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SubscriptionLimit", Doc: "W-93"},
+	{Code: CodeRPCSubscriptionLimit, Name: "RPC_SUBSCRIPTION_LIMIT", Text: "rpc.subscription_limit", Domain: "rpc", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SubscriptionLimit", Doc: "too many subscriptions in this session"},
+	{Code: CodeScheduleNotFound, Name: "SCHEDULE_NOT_FOUND", Text: "schedule.not_found", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "ScheduleError", Doc: "reserved; this broker never sends it"},
+	{Code: CodeScheduleInvalidCron, Name: "SCHEDULE_INVALID_CRON", Text: "schedule.invalid_cron", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "ScheduleError", Doc: "the cron expression is invalid or never matches"},
+	{Code: CodeScheduleLimit, Name: "SCHEDULE_LIMIT", Text: "schedule.limit", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "ScheduleError", Doc: "too many schedules"},
+	{Code: CodeScheduleParseError, Name: "SCHEDULE_PARSE_ERROR", Text: "schedule.parse_error", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "ScheduleError", Doc: "malformed request, invalid route or size limit"},
+	{Code: CodeScheduleInvalidTarget, Name: "SCHEDULE_INVALID_TARGET", Text: "schedule.invalid_target", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "ScheduleError", Doc: "reserved; this broker never sends it"},
+	{Code: CodeScheduleInvalidSubscriptionPattern, Name: "SCHEDULE_INVALID_SUBSCRIPTION_PATTERN", Text: "schedule.invalid_subscription_pattern", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SelectorInvalid", Doc: "the selector is invalid"},
+	{Code: CodeScheduleSubscriptionLimit, Name: "SCHEDULE_SUBSCRIPTION_LIMIT", Text: "schedule.subscription_limit", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SubscriptionLimit", Doc: "too many subscriptions in this session"},
 	{Code: CodeScheduleInvalidDeliveryMode, Name: "SCHEDULE_INVALID_DELIVERY_MODE", Text: "schedule.invalid_delivery_mode", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "ScheduleError", Doc: "mode byte not 0 or 1"},
 	{Code: CodeScheduleUnauthorized, Name: "SCHEDULE_UNAUTHORIZED", Text: "schedule.unauthorized", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "Unauthorized", Doc: "permission denied"},
-	{Code: CodeScheduleBackendError, Name: "SCHEDULE_BACKEND_ERROR", Text: "schedule.backend_error", Domain: "schedule", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "BrokerUnavailable", Doc: "not accepted"},
-	{Code: CodeScheduleTimeout, Name: "SCHEDULE_TIMEOUT", Text: "schedule.timeout", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeUnknown, Class: "ScheduleError", Doc: "may have been applied"},
+	{Code: CodeScheduleBackendError, Name: "SCHEDULE_BACKEND_ERROR", Text: "schedule.backend_error", Domain: "schedule", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "BrokerUnavailable", Doc: "the broker is overloaded and did not execute the request"},
+	{Code: CodeScheduleTimeout, Name: "SCHEDULE_TIMEOUT", Text: "schedule.timeout", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeUnknown, Class: "ScheduleError", Doc: "the request timed out and may have been applied"},
 	{Code: CodeRequestCancelled, Name: "REQUEST_CANCELLED", Text: "request.cancelled", Domain: "session", Retry: RetryNever, Outcome: OutcomeRejected, Class: "RequestCancelled", Doc: "cancelled by CANCEL"},
-	{Code: CodeSubSlowConsumer, Name: "SUB_SLOW_CONSUMER", Text: "sub.slow_consumer", Domain: "session", Retry: RetryImmediate, Class: "SubscriptionLost", Doc: "NOTIFY share exceeded"},
+	{Code: CodeSubSlowConsumer, Name: "SUB_SLOW_CONSUMER", Text: "sub.slow_consumer", Domain: "session", Retry: RetryImmediate, Class: "SubscriptionLost", Doc: "the subscriber did not read its notifications fast enough"},
 	{Code: CodeSubBrokerError, Name: "SUB_BROKER_ERROR", Text: "sub.broker_error", Domain: "session", Retry: RetryBackoff, Class: "SubscriptionLost", Doc: "a domain failed or was stopped (E-12) and dropped the registration"},
-	{Code: CodeGoawayShutdown, Name: "GOAWAY_SHUTDOWN", Text: "goaway.shutdown", Domain: "session", Retry: RetryReconnect, Class: "ConnectionDraining", Doc: "process ends"},
-	{Code: CodeGoawayDrain, Name: "GOAWAY_DRAIN", Text: "goaway.drain", Domain: "session", Retry: RetryReconnect, Class: "ConnectionDraining", Doc: "replacement or rebalance"},
-	{Code: CodeTokenNotAccepted, Name: "TOKEN_NOT_ACCEPTED", Text: "token.not_accepted", Domain: "session", Retry: RetryReauth, Outcome: OutcomeRejected, Class: "AuthError", Doc: "every mistake of a token without a code of its own"},
-	{Code: CodeTokenExpired, Name: "TOKEN_EXPIRED", Text: "token.expired", Domain: "session", Retry: RetryReauth, Outcome: OutcomeRejected, Class: "AuthError", Doc: "well signed, and its exp has passed"},
-	{Code: CodeTokenNotYetValid, Name: "TOKEN_NOT_YET_VALID", Text: "token.not_yet_valid", Domain: "session", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "AuthError", Doc: "well signed, and its nbf is to come; the same token is accepted later"},
-	{Code: CodeTokenKeyUnknown, Name: "TOKEN_KEY_UNKNOWN", Text: "token.key_unknown", Domain: "session", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "AuthError", Doc: "the key set lacks its signing key and is read again (A-04); the same token may be accepted later"},
-	{Code: CodeTokenFamilyUnknown, Name: "TOKEN_FAMILY_UNKNOWN", Text: "token.family_unknown", Domain: "session", Retry: RetryReauth, Outcome: OutcomeRejected, Class: "AuthError", Doc: "well signed, and its identity has no family"},
+	{Code: CodeGoawayShutdown, Name: "GOAWAY_SHUTDOWN", Text: "goaway.shutdown", Domain: "session", Retry: RetryReconnect, Class: "ConnectionDraining", Doc: "the broker is shutting down"},
+	{Code: CodeGoawayDrain, Name: "GOAWAY_DRAIN", Text: "goaway.drain", Domain: "session", Retry: RetryReconnect, Class: "ConnectionDraining", Doc: "the broker is draining for a replacement or rebalance"},
+	{Code: CodeTokenNotAccepted, Name: "TOKEN_NOT_ACCEPTED", Text: "token.not_accepted", Domain: "session", Retry: RetryReauth, Outcome: OutcomeRejected, Class: "AuthError", Doc: "the JWT is invalid for a reason that has no code of its own"},
+	{Code: CodeTokenExpired, Name: "TOKEN_EXPIRED", Text: "token.expired", Domain: "session", Retry: RetryReauth, Outcome: OutcomeRejected, Class: "AuthError", Doc: "the JWT has a valid signature but has expired"},
+	{Code: CodeTokenNotYetValid, Name: "TOKEN_NOT_YET_VALID", Text: "token.not_yet_valid", Domain: "session", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "AuthError", Doc: "the JWT has a valid signature but is not valid yet; it will be accepted later"},
+	{Code: CodeTokenKeyUnknown, Name: "TOKEN_KEY_UNKNOWN", Text: "token.key_unknown", Domain: "session", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "AuthError", Doc: "the JWT's signing key is unknown and the key set is being refreshed; it may be accepted later"},
+	{Code: CodeTokenFamilyUnknown, Name: "TOKEN_FAMILY_UNKNOWN", Text: "token.family_unknown", Domain: "session", Retry: RetryReauth, Outcome: OutcomeRejected, Class: "AuthError", Doc: "the JWT has a valid signature, but its identity maps to no family"},
 }
 
 // Info returns the row of the code, false when the registry has none.

@@ -10,7 +10,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/codec"
 )
 
-// KVTxMode: what a transaction may do. The enumeration is closed: unknown numbers are malformed (D-6).
+// KVTxMode: a transaction's mode. The enumeration is closed: unknown numbers are malformed (D-6).
 type KVTxMode uint8
 
 // The values of KVTxMode.
@@ -42,9 +42,9 @@ type KVPersistence uint8
 
 // The values of KVPersistence.
 const (
-	// KVPersistenceBuffered: before the flush.
+	// KVPersistenceBuffered: reply before the fsync.
 	KVPersistenceBuffered KVPersistence = 0
-	// KVPersistenceSync: after the flush.
+	// KVPersistenceSync: reply after the fsync.
 	KVPersistenceSync KVPersistence = 1
 )
 
@@ -130,7 +130,7 @@ func (v *KVPairView) read(r *codec.Reader) {
 
 // KVCommitExt is a part of other values. How a transaction is stored.
 type KVCommitExt struct {
-	// It replaces that of BEGIN.
+	// Overrides the persistence given at BEGIN.
 	Persistence KVPersistence
 }
 
@@ -195,9 +195,9 @@ func (v *KVCommitExtView) read(r *codec.Reader) {
 type KVBeginRequest struct {
 	// The keyspace; at most route_bytes_max bytes.
 	Route string
-	// What it may do.
+	// Read-only or read-write.
 	Mode KVTxMode
-	// For a COMMIT that names none; left out when it is 0.
+	// The default for a COMMIT that gives none; left out when it is 0.
 	Persistence KVPersistence
 }
 
@@ -331,7 +331,7 @@ func (v *KVBeginReplyView) read(r *codec.Reader) {
 	v.Tx = r.U64(&fieldKVBeginReplyTx)
 }
 
-// KVCommitRequest asks for kv.commit (message 101). End a transaction and store its changes.
+// KVCommitRequest asks for kv.commit (message 101). Commit a transaction.
 //
 // Rules: K-01, K-17, K-18, K-22.
 type KVCommitRequest struct {
@@ -339,7 +339,7 @@ type KVCommitRequest struct {
 	Tx uint64
 	// Its route; at most route_bytes_max bytes.
 	Route string
-	// Existing clients may leave it out; on the wire only with HasExt.
+	// Public clients may omit it; on the wire only with HasExt.
 	Ext    KVCommitExt
 	HasExt bool
 }
@@ -463,7 +463,7 @@ func (*KVCommitReplyView) read(r *codec.Reader) {
 	r.Const(&statusKVCommitReply, uint64(r.U8(&statusKVCommitReply)), statusSuccess)
 }
 
-// KVRollbackRequest asks for kv.rollback (message 102). End a transaction and drop its changes.
+// KVRollbackRequest asks for kv.rollback (message 102). Roll back a transaction.
 //
 // Rules: K-05, K-22.
 type KVRollbackRequest struct {
@@ -1189,7 +1189,7 @@ type KVDeleteRangeRequest struct {
 	Route string
 	// First key; at most kv_key_bytes_max bytes.
 	Start []byte
-	// Key behind the last one; at most kv_key_bytes_max bytes.
+	// End of the range, exclusive; at most kv_key_bytes_max bytes.
 	End []byte
 }
 
@@ -1338,10 +1338,10 @@ type KVScanRequest struct {
 	// First key; at most kv_key_bytes_max bytes, on the wire only with HasStart.
 	Start    []byte
 	HasStart bool
-	// Key behind the last one; at most kv_key_bytes_max bytes, on the wire only with HasEnd.
+	// End of the range, exclusive; at most kv_key_bytes_max bytes, on the wire only with HasEnd.
 	End    []byte
 	HasEnd bool
-	// Most pairs; absent or 0 means what fits; in items, on the wire only with HasLimit.
+	// Maximum pairs; absent or 0 means as many as fit; in items, on the wire only with HasLimit.
 	Limit    uint32
 	HasLimit bool
 	// In descending order.
@@ -1536,11 +1536,11 @@ func (v *KVScanReplyView) read(r *codec.Reader) {
 	v.HasMore = r.Bool(&fieldKVScanReplyHasMore)
 }
 
-// KVSubscribeRequest asks for kv.subscribe (message 109). Receive hints of commits whose routes match.
+// KVSubscribeRequest asks for kv.subscribe (message 109). Subscribe to commit notifications for matching routes.
 //
 // Rules: W-91, W-93.
 type KVSubscribeRequest struct {
-	// Original text, which is the identity of the registration; at most route_bytes_max bytes.
+	// The pattern; its exact string identifies the registration; at most route_bytes_max bytes.
 	Pattern string
 }
 
@@ -1660,12 +1660,12 @@ func (v *KVSubscribeReplyView) read(r *codec.Reader) {
 	r.NonZero(&fieldKVSubscribeReplySubscriptionID, v.SubscriptionID)
 }
 
-// KVUnsubscribeRequest asks for kv.unsubscribe (message 110). End a registration of this session. One that does not
-// exist counts as ended.
+// KVUnsubscribeRequest asks for kv.unsubscribe (message 110). Remove a registration of this session. Removing an
+// unknown one succeeds.
 //
 // Rules: W-95.
 type KVUnsubscribeRequest struct {
-	// Text of the registration; at most route_bytes_max bytes.
+	// The pattern string that was subscribed; at most route_bytes_max bytes.
 	Pattern string
 }
 
@@ -1784,7 +1784,7 @@ type KVNotify struct {
 	SubscriptionID uint64
 	// The keyspace; at most route_bytes_max bytes.
 	ConcreteRoute string
-	// Operations of the transaction that write.
+	// Number of write operations in the transaction.
 	MutationCount uint64
 }
 

@@ -38,7 +38,7 @@ var layoutKVCommitExt = codec.Layout{
 			Name:   "persistence",
 			Field:  &fieldKVCommitExtPersistence,
 			Type:   codec.TypeU8,
-			Doc:    "It replaces that of BEGIN.",
+			Doc:    "Overrides the persistence given at BEGIN.",
 			Closed: true,
 			Names:  []codec.Name{{Number: uint64(KVPersistenceBuffered), Name: "buffered"}, {Number: uint64(KVPersistenceSync), Name: "sync"}},
 		},
@@ -62,7 +62,7 @@ var layoutKVBeginRequest = codec.Layout{
 			Name:   "mode",
 			Field:  &fieldKVBeginRequestMode,
 			Type:   codec.TypeU8,
-			Doc:    "What it may do.",
+			Doc:    "Read-only or read-write.",
 			Closed: true,
 			Names:  []codec.Name{{Number: uint64(KVTxModeReadOnly), Name: "read_only"}, {Number: uint64(KVTxModeReadWrite), Name: "read_write"}},
 		},
@@ -70,7 +70,7 @@ var layoutKVBeginRequest = codec.Layout{
 			Name:     "persistence",
 			Field:    &fieldKVBeginRequestPersistence,
 			Type:     codec.TypeU8,
-			Doc:      "For a COMMIT that names none.",
+			Doc:      "The default for a COMMIT that gives none.",
 			Closed:   true,
 			Names:    []codec.Name{{Number: uint64(KVPersistenceBuffered), Name: "buffered"}, {Number: uint64(KVPersistenceSync), Name: "sync"}},
 			Presence: codec.Tail,
@@ -101,7 +101,7 @@ var layoutKVBeginReply = codec.Layout{
 
 var layoutKVCommitRequest = codec.Layout{
 	Name:  "kv.commit",
-	Doc:   "End a transaction and store its changes.",
+	Doc:   "Commit a transaction.",
 	Code:  uint32(CodeKVInvalidRoute),
 	Value: &valueKVCommitRequest,
 	Fields: []codec.LayoutField{
@@ -122,7 +122,7 @@ var layoutKVCommitRequest = codec.Layout{
 			Name:     "ext",
 			Field:    &fieldKVCommitRequestExt,
 			Type:     codec.TypePart,
-			Doc:      "Existing clients may leave it out.",
+			Doc:      "Public clients may omit it.",
 			Part:     &layoutKVCommitExt,
 			Presence: codec.Tail,
 		},
@@ -131,7 +131,7 @@ var layoutKVCommitRequest = codec.Layout{
 
 var layoutKVCommitReply = codec.Layout{
 	Name:  "kv.commit.reply",
-	Doc:   "End a transaction and store its changes.",
+	Doc:   "Commit a transaction.",
 	Value: &valueKVCommitReply,
 	Fields: []codec.LayoutField{
 		{
@@ -146,7 +146,7 @@ var layoutKVCommitReply = codec.Layout{
 
 var layoutKVRollbackRequest = codec.Layout{
 	Name:  "kv.rollback",
-	Doc:   "End a transaction and drop its changes.",
+	Doc:   "Roll back a transaction.",
 	Code:  uint32(CodeKVInvalidRoute),
 	Value: &valueKVRollbackRequest,
 	Fields: []codec.LayoutField{
@@ -168,7 +168,7 @@ var layoutKVRollbackRequest = codec.Layout{
 
 var layoutKVRollbackReply = codec.Layout{
 	Name:  "kv.rollback.reply",
-	Doc:   "End a transaction and drop its changes.",
+	Doc:   "Roll back a transaction.",
 	Value: &valueKVRollbackReply,
 	Fields: []codec.LayoutField{
 		{
@@ -411,7 +411,7 @@ var layoutKVDeleteRangeRequest = codec.Layout{
 			Name:     "end",
 			Field:    &fieldKVDeleteRangeRequestEnd,
 			Type:     codec.TypeBytes,
-			Doc:      "Key behind the last one.",
+			Doc:      "End of the range, exclusive.",
 			MaxBytes: bounds.KVKeyBytesMax,
 		},
 	},
@@ -463,7 +463,7 @@ var layoutKVScanRequest = codec.Layout{
 			Name:     "end",
 			Field:    &fieldKVScanRequestEnd,
 			Type:     codec.TypeBytes,
-			Doc:      "Key behind the last one.",
+			Doc:      "End of the range, exclusive.",
 			MaxBytes: bounds.KVKeyBytesMax,
 			Presence: codec.Flagged,
 		},
@@ -471,7 +471,7 @@ var layoutKVScanRequest = codec.Layout{
 			Name:     "limit",
 			Field:    &fieldKVScanRequestLimit,
 			Type:     codec.TypeU32,
-			Doc:      "Most pairs; absent or 0 means what fits.",
+			Doc:      "Maximum pairs; absent or 0 means as many as fit.",
 			Unit:     "items",
 			Presence: codec.Flagged,
 		},
@@ -522,7 +522,7 @@ var layoutKVScanReply = codec.Layout{
 
 var layoutKVSubscribeRequest = codec.Layout{
 	Name:  "kv.subscribe",
-	Doc:   "Receive hints of commits whose routes match.",
+	Doc:   "Subscribe to commit notifications for matching routes.",
 	Code:  uint32(CodeKVInvalidSubscriptionPattern),
 	Value: &valueKVSubscribeRequest,
 	Fields: []codec.LayoutField{
@@ -530,7 +530,7 @@ var layoutKVSubscribeRequest = codec.Layout{
 			Name:     "pattern",
 			Field:    &fieldKVSubscribeRequestPattern,
 			Type:     codec.TypeSelector,
-			Doc:      "Original text, which is the identity of the registration.",
+			Doc:      "The pattern; its exact string identifies the registration.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 	},
@@ -538,7 +538,7 @@ var layoutKVSubscribeRequest = codec.Layout{
 
 var layoutKVSubscribeReply = codec.Layout{
 	Name:  "kv.subscribe.reply",
-	Doc:   "Receive hints of commits whose routes match.",
+	Doc:   "Subscribe to commit notifications for matching routes.",
 	Value: &valueKVSubscribeReply,
 	Fields: []codec.LayoutField{
 		{
@@ -560,7 +560,7 @@ var layoutKVSubscribeReply = codec.Layout{
 
 var layoutKVUnsubscribeRequest = codec.Layout{
 	Name:  "kv.unsubscribe",
-	Doc:   "End a registration of this session. One that does not exist counts as ended.",
+	Doc:   "Remove a registration of this session. Removing an unknown one succeeds.",
 	Code:  uint32(CodeKVInvalidSubscriptionPattern),
 	Value: &valueKVUnsubscribeRequest,
 	Fields: []codec.LayoutField{
@@ -568,7 +568,7 @@ var layoutKVUnsubscribeRequest = codec.Layout{
 			Name:     "pattern",
 			Field:    &fieldKVUnsubscribeRequestPattern,
 			Type:     codec.TypeSelector,
-			Doc:      "Text of the registration.",
+			Doc:      "The pattern string that was subscribed.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 	},
@@ -576,7 +576,7 @@ var layoutKVUnsubscribeRequest = codec.Layout{
 
 var layoutKVUnsubscribeReply = codec.Layout{
 	Name:  "kv.unsubscribe.reply",
-	Doc:   "End a registration of this session. One that does not exist counts as ended.",
+	Doc:   "Remove a registration of this session. Removing an unknown one succeeds.",
 	Value: &valueKVUnsubscribeReply,
 	Fields: []codec.LayoutField{
 		{
@@ -611,7 +611,7 @@ var layoutKVNotify = codec.Layout{
 			Name:  "mutation_count",
 			Field: &fieldKVNotifyMutationCount,
 			Type:  codec.TypeU64,
-			Doc:   "Operations of the transaction that write.",
+			Doc:   "Number of write operations in the transaction.",
 		},
 	},
 }

@@ -364,7 +364,7 @@ var (
 
 var layoutEnvelopeCoded = codec.Layout{
 	Name:  "envelope.coded",
-	Doc:   "A refusal with its code.",
+	Doc:   "An error with a code.",
 	Value: &valueEnvelopeCoded,
 	Fields: []codec.LayoutField{
 		{
@@ -386,7 +386,7 @@ var layoutEnvelopeCoded = codec.Layout{
 			Name:     "message",
 			Field:    &fieldEnvelopeCodedMessage,
 			Type:     codec.TypeString,
-			Doc:      "Text for people.",
+			Doc:      "A human-readable message.",
 			MaxBytes: bounds.ErrorMessageMax,
 		},
 	},
@@ -403,7 +403,7 @@ var (
 
 var layoutEnvelopePlain = codec.Layout{
 	Name:  "envelope.plain",
-	Doc:   "A refusal of the older form, without a code.",
+	Doc:   "An error in the older format, without a code.",
 	Value: &valueEnvelopePlain,
 	Fields: []codec.LayoutField{
 		{
@@ -418,7 +418,7 @@ var layoutEnvelopePlain = codec.Layout{
 			Name:     "message",
 			Field:    &fieldEnvelopePlainMessage,
 			Type:     codec.TypeString,
-			Doc:      "Text for people.",
+			Doc:      "A human-readable message.",
 			MaxBytes: bounds.ErrorMessageMax,
 		},
 	},
@@ -436,7 +436,7 @@ var (
 
 var layoutEnvelopeStreamCoded = codec.Layout{
 	Name:  "envelope.stream_coded",
-	Doc:   "A refusal of the stream domain.",
+	Doc:   "A coded error of the stream domain.",
 	Value: &valueEnvelopeStreamCoded,
 	Fields: []codec.LayoutField{
 		{
@@ -458,7 +458,7 @@ var layoutEnvelopeStreamCoded = codec.Layout{
 			Name:     "message",
 			Field:    &fieldEnvelopeStreamCodedMessage,
 			Type:     codec.TypeString,
-			Doc:      "Text for people.",
+			Doc:      "A human-readable message.",
 			MaxBytes: bounds.ErrorMessageMax,
 		},
 	},

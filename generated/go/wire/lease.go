@@ -19,7 +19,7 @@ const (
 	LeaseGrantKindAcquired LeaseGrantKind = 0
 	// LeaseGrantKindAlreadyHeld: the same session and owner hold it; nothing changed.
 	LeaseGrantKindAlreadyHeld LeaseGrantKind = 1
-	// LeaseGrantKindQueued: the request waits in line; a second reply follows.
+	// LeaseGrantKindQueued: the request is queued; a second reply follows.
 	LeaseGrantKindQueued LeaseGrantKind = 2
 	// LeaseGrantKindAlreadyQueued: the request joined a waiter of the same session and owner; a second reply follows.
 	LeaseGrantKindAlreadyQueued LeaseGrantKind = 3
@@ -61,11 +61,11 @@ const (
 	LeaseCursorMisuseOtherSession
 	// LeaseCursorMisuseFinished: its last page was served. (LC-06)
 	LeaseCursorMisuseFinished
-	// LeaseCursorMisuseEvicted: it gave way to a budget. (LC-07)
+	// LeaseCursorMisuseEvicted: it was evicted by a limit. (LC-07)
 	LeaseCursorMisuseEvicted
 	// LeaseCursorMisuseExpired: idle or too old. (LC-08)
 	LeaseCursorMisuseExpired
-	// LeaseCursorMisuseOtherSelector: the selector text differs. (LC-09)
+	// LeaseCursorMisuseOtherSelector: the selector string differs. (LC-09)
 	LeaseCursorMisuseOtherSelector
 	// LeaseCursorMisuseOffsetTooLow: a page already served. (LC-10)
 	LeaseCursorMisuseOffsetTooLow
@@ -100,21 +100,21 @@ func (e LeaseCursorMisuse) String() string {
 	return "unknown " + strconv.Itoa(int(e))
 }
 
-// LeaseItem is a part of other values. One held lease as an observer sees it. Never a capability.
+// LeaseItem is a part of other values. One held lease, as an observer sees it. It grants no rights.
 //
 // Rules: L-12, L-13, L-19, L-53, L-60, L-61.
 type LeaseItem struct {
 	// Concrete route; at most route_bytes_max bytes.
 	Route string
-	// Logical owner as its application named it; at most lease_owner_recv_bytes_max bytes.
+	// The owner id chosen by the application; at most lease_owner_recv_bytes_max bytes.
 	OwnerID string
 	// Equal for all leases of one live session; comparable for equality only.
 	HolderIncarnation uint64
-	// Wall clock of the broker at the grant; at most lease_acquired_at_bytes_max bytes.
+	// The broker's wall clock time at the grant; at most lease_acquired_at_bytes_max bytes.
 	AcquiredAt string
 	// Whole seconds left when the page was built, rounded down; in seconds.
 	ExpiresIn uint64
-	// Number of renewals; stays at its largest value.
+	// Number of renewals; saturates at its maximum.
 	Renewals uint32
 }
 
@@ -220,7 +220,7 @@ func AppendLeaseItemLate(dst []byte, expiresIn uint64, renewals uint32) []byte {
 type LeaseCursor struct {
 	// The kept snapshot.
 	SnapshotID uint64
-	// Number of identities examined so far.
+	// Number of leases examined so far.
 	Offset uint32
 }
 
@@ -280,7 +280,7 @@ func (v *LeaseCursorView) read(r *codec.Reader) {
 	v.Offset = r.U32(&fieldLeaseCursorOffset)
 }
 
-// LeaseLivePage is a part of other values. What a page says besides in a session with live inventory.
+// LeaseLivePage is a part of other values. Extra page fields in a session with live inventory.
 //
 // Rules: LI-01, LI-03.
 type LeaseLivePage struct {
@@ -340,7 +340,7 @@ func (v *LeaseLivePageView) read(r *codec.Reader) {
 	v.Revision = r.U64(&fieldLeaseLivePageRevision)
 }
 
-// LeaseChangeReleased is a part of other values. Nobody holds it.
+// LeaseChangeReleased is a part of other values. The lease is free.
 type LeaseChangeReleased struct {
 	// Concrete route; at most route_bytes_max bytes.
 	Route string
@@ -461,7 +461,7 @@ type LeaseChangeKind uint8
 
 // The values of LeaseChangeKind.
 const (
-	// LeaseChangeKindReleased: nobody holds it.
+	// LeaseChangeKindReleased: the lease is free.
 	LeaseChangeKindReleased LeaseChangeKind = 0
 	// LeaseChangeKindHeld: it was granted.
 	LeaseChangeKindHeld LeaseChangeKind = 1
@@ -483,7 +483,7 @@ func (e LeaseChangeKind) Known() bool {
 	return e <= LeaseChangeKindHeld
 }
 
-// LeaseChange is a part of other values. What became of a route.
+// LeaseChange is a part of other values. The route's new state.
 //
 // Rules: LI-06.
 type LeaseChange struct {
@@ -566,18 +566,18 @@ func (v *LeaseChangeView) read(r *codec.Reader) {
 	}
 }
 
-// LeaseAcquireRequest asks for lease.acquire (message 400). Take the lease of one concrete route, or wait in line for
-// it.
+// LeaseAcquireRequest asks for lease.acquire (message 400). Acquire the lease on one concrete route, optionally waiting
+// for it.
 //
 // Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
 type LeaseAcquireRequest struct {
 	// What to hold; at most route_bytes_max bytes.
 	Route string
-	// Logical owner; with the session it is the owner that counts; at most lease_owner_bytes_max bytes.
+	// The owner id; ownership belongs to this id together with the session; at most lease_owner_bytes_max bytes.
 	OwnerID string
-	// Life of the lease without renewal; in seconds, 1 to lease_ttl_secs_max.
+	// How long the lease lasts without renewal; in seconds, 1 to lease_ttl_secs_max.
 	TTL uint64
-	// How long to wait in line when another owner holds; in seconds, at most lease_wait_secs_max, left out when it is 0.
+	// How long to wait if another owner holds the lease; in seconds, at most lease_wait_secs_max, left out when it is 0.
 	Wait uint32
 }
 
@@ -676,7 +676,7 @@ func (v *LeaseAcquireRequestView) read(r *codec.Reader, limits *bounds.Limits) {
 type LeaseAcquireReply struct {
 	// How it was answered.
 	Kind LeaseGrantKind
-	// Grows with every grant; reserved while the request waits.
+	// Increases with every grant; reserved while the request waits.
 	FencingToken uint64
 }
 
@@ -750,7 +750,7 @@ type LeaseRenewRequest struct {
 	OwnerID string
 	// Token of the grant.
 	FencingToken uint64
-	// Life from now on; it may shorten the lease; in seconds, 1 to lease_ttl_secs_max.
+	// The new TTL from now; it may shorten the lease; in seconds, 1 to lease_ttl_secs_max.
 	TTL uint64
 }
 
@@ -899,8 +899,8 @@ func (v *LeaseRenewReplyView) read(r *codec.Reader) {
 	v.FencingToken = r.U64(&fieldLeaseRenewReplyFencingToken)
 }
 
-// LeaseReleaseRequest asks for lease.release (message 402). End a held lease. A lease that is not held counts as
-// released.
+// LeaseReleaseRequest asks for lease.release (message 402). Release a lease. Releasing a lease that is not held
+// succeeds.
 //
 // Rules: L-40, L-41, L-42, L-43, L-44.
 type LeaseReleaseRequest struct {
@@ -1173,12 +1173,12 @@ func (v *LeaseQueryReplyView) read(r *codec.Reader) {
 	v.PendingWaiters = r.U32(&fieldLeaseQueryReplyPendingWaiters)
 }
 
-// LeaseSubscribeRequest asks for lease.subscribe (message 407). Be told of every change of the held set at routes that
-// match.
+// LeaseSubscribeRequest asks for lease.subscribe (message 407). Subscribe to every grant and release on matching
+// routes.
 //
 // Rules: L-70, W-91, W-93.
 type LeaseSubscribeRequest struct {
-	// Original text, which is the identity of the registration; at most route_bytes_max bytes.
+	// The pattern; its exact string identifies the registration; at most route_bytes_max bytes.
 	Selector string
 }
 
@@ -1239,7 +1239,7 @@ func (v *LeaseSubscribeRequestView) read(r *codec.Reader) {
 //
 // Rules: L-70, W-91, W-93.
 type LeaseSubscribeReply struct {
-	// Id that its NOTIFY frames carry; repeating the text returns it again.
+	// The id in its NOTIFY frames. Repeating the selector returns the same id.
 	SubscriptionID uint64
 }
 
@@ -1297,12 +1297,12 @@ func (v *LeaseSubscribeReplyView) read(r *codec.Reader) {
 	v.SubscriptionID = r.U64(&fieldLeaseSubscribeReplySubscriptionID)
 }
 
-// LeaseUnsubscribeRequest asks for lease.unsubscribe (message 408). End a registration. One that does not exist counts
-// as ended.
+// LeaseUnsubscribeRequest asks for lease.unsubscribe (message 408). Remove a registration. Removing an unknown one
+// succeeds.
 //
 // Rules: W-95.
 type LeaseUnsubscribeRequest struct {
-	// Text of the SUBSCRIBE; at most route_bytes_max bytes.
+	// The selector string that was subscribed; at most route_bytes_max bytes.
 	Selector string
 }
 
@@ -1413,8 +1413,7 @@ func (*LeaseUnsubscribeReplyView) read(r *codec.Reader) {
 	r.Const(&statusLeaseUnsubscribeReply, uint64(r.U8(&statusLeaseUnsubscribeReply)), statusSuccess)
 }
 
-// LeaseListRequest asks for lease.list (message 410). One page of the leases that match a selector, out of one
-// snapshot.
+// LeaseListRequest asks for lease.list (message 410). One page of the leases that match a selector, from one snapshot.
 //
 // Rules: L-50, L-51, L-56, L-58, L-59.
 type LeaseListRequest struct {
@@ -1423,7 +1422,7 @@ type LeaseListRequest struct {
 	// Cursor of the page before; on the wire only with HasCursor.
 	Cursor    LeaseCursor
 	HasCursor bool
-	// Most items of the page; 0 means the default; in items, more than lease_list_page_max counts as that.
+	// Maximum items on the page; 0 means the default; in items, more than lease_list_page_max counts as that.
 	Limit uint32
 }
 
@@ -1624,8 +1623,8 @@ func AppendLeaseListReplyTail(dst []byte, next LeaseCursor, hasNext bool, live L
 	return dst
 }
 
-// LeaseNotify is the value of lease.notify (message 409). The held set changed at this route: look again. A hint, not
-// an event.
+// LeaseNotify is the value of lease.notify (message 409). A hint that the lease on this route was granted or released.
+// It carries no data.
 //
 // Sent by the broker.
 //
@@ -1704,8 +1703,8 @@ func AppendLeaseNotifyEncoded(dst []byte, subscriptionID uint64, encodedRoute []
 	return dst
 }
 
-// LeaseChanged is the value of lease.changed (message 480). One change of the held set, in place of notify in sessions
-// with live inventory.
+// LeaseChanged is the value of lease.changed (message 480). One grant or release; replaces notify in sessions with live
+// inventory.
 //
 // Sent by the broker.
 //
@@ -1713,7 +1712,7 @@ func AppendLeaseNotifyEncoded(dst []byte, subscriptionID uint64, encodedRoute []
 type LeaseChanged struct {
 	// The registration that matched.
 	SubscriptionID uint64
-	// Revision of the family since this change.
+	// The family's revision after this change.
 	Revision uint64
 	// What changed.
 	Change LeaseChange

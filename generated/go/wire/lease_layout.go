@@ -9,7 +9,7 @@ import (
 
 var layoutLeaseItem = codec.Layout{
 	Name:  "lease.lease_item",
-	Doc:   "One held lease as an observer sees it. Never a capability.",
+	Doc:   "One held lease, as an observer sees it. It grants no rights.",
 	Value: &valueLeaseItem,
 	Fields: []codec.LayoutField{
 		{
@@ -23,7 +23,7 @@ var layoutLeaseItem = codec.Layout{
 			Name:     "owner_id",
 			Field:    &fieldLeaseItemOwnerID,
 			Type:     codec.TypeString,
-			Doc:      "Logical owner as its application named it.",
+			Doc:      "The owner id chosen by the application.",
 			MaxBytes: bounds.LeaseOwnerRecvBytesMax,
 		},
 		{
@@ -36,7 +36,7 @@ var layoutLeaseItem = codec.Layout{
 			Name:     "acquired_at",
 			Field:    &fieldLeaseItemAcquiredAt,
 			Type:     codec.TypeString,
-			Doc:      "Wall clock of the broker at the grant.",
+			Doc:      "The broker's wall clock time at the grant.",
 			MaxBytes: bounds.LeaseAcquiredAtBytesMax,
 		},
 		{
@@ -50,7 +50,7 @@ var layoutLeaseItem = codec.Layout{
 			Name:  "renewals",
 			Field: &fieldLeaseItemRenewals,
 			Type:  codec.TypeU32,
-			Doc:   "Number of renewals; stays at its largest value.",
+			Doc:   "Number of renewals; saturates at its maximum.",
 		},
 	},
 }
@@ -70,14 +70,14 @@ var layoutLeaseCursor = codec.Layout{
 			Name:  "offset",
 			Field: &fieldLeaseCursorOffset,
 			Type:  codec.TypeU32,
-			Doc:   "Number of identities examined so far.",
+			Doc:   "Number of leases examined so far.",
 		},
 	},
 }
 
 var layoutLeaseLivePage = codec.Layout{
 	Name:  "lease.live_page",
-	Doc:   "What a page says besides in a session with live inventory.",
+	Doc:   "Extra page fields in a session with live inventory.",
 	Value: &valueLeaseLivePage,
 	Fields: []codec.LayoutField{
 		{
@@ -91,7 +91,7 @@ var layoutLeaseLivePage = codec.Layout{
 
 var layoutLeaseChangeReleased = codec.Layout{
 	Name:  "lease.change.released",
-	Doc:   "Nobody holds it.",
+	Doc:   "The lease is free.",
 	Value: &valueLeaseChangeReleased,
 	Fields: []codec.LayoutField{
 		{
@@ -121,7 +121,7 @@ var layoutLeaseChangeHeld = codec.Layout{
 
 var layoutLeaseAcquireRequest = codec.Layout{
 	Name:  "lease.acquire",
-	Doc:   "Take the lease of one concrete route, or wait in line for it.",
+	Doc:   "Acquire the lease on one concrete route, optionally waiting for it.",
 	Code:  uint32(CodeLeaseBadRequest),
 	Value: &valueLeaseAcquireRequest,
 	Fields: []codec.LayoutField{
@@ -136,14 +136,14 @@ var layoutLeaseAcquireRequest = codec.Layout{
 			Name:     "owner_id",
 			Field:    &fieldLeaseAcquireRequestOwnerID,
 			Type:     codec.TypeString,
-			Doc:      "Logical owner; with the session it is the owner that counts.",
+			Doc:      "The owner id; ownership belongs to this id together with the session.",
 			MaxBytes: bounds.LeaseOwnerBytesMax,
 		},
 		{
 			Name:   "ttl",
 			Field:  &fieldLeaseAcquireRequestTTL,
 			Type:   codec.TypeU64,
-			Doc:    "Life of the lease without renewal.",
+			Doc:    "How long the lease lasts without renewal.",
 			Unit:   "s",
 			Ranged: true,
 			Least:  1,
@@ -153,7 +153,7 @@ var layoutLeaseAcquireRequest = codec.Layout{
 			Name:     "wait",
 			Field:    &fieldLeaseAcquireRequestWait,
 			Type:     codec.TypeU32,
-			Doc:      "How long to wait in line when another owner holds.",
+			Doc:      "How long to wait if another owner holds the lease.",
 			Unit:     "s",
 			Ranged:   true,
 			Most:     bounds.LeaseWaitSecsMax,
@@ -164,7 +164,7 @@ var layoutLeaseAcquireRequest = codec.Layout{
 
 var layoutLeaseAcquireReply = codec.Layout{
 	Name:  "lease.acquire.reply",
-	Doc:   "Take the lease of one concrete route, or wait in line for it.",
+	Doc:   "Acquire the lease on one concrete route, optionally waiting for it.",
 	Value: &valueLeaseAcquireReply,
 	Fields: []codec.LayoutField{
 		{
@@ -186,7 +186,7 @@ var layoutLeaseAcquireReply = codec.Layout{
 			Name:  "fencing_token",
 			Field: &fieldLeaseAcquireReplyFencingToken,
 			Type:  codec.TypeU64,
-			Doc:   "Grows with every grant; reserved while the request waits.",
+			Doc:   "Increases with every grant; reserved while the request waits.",
 		},
 	},
 }
@@ -221,7 +221,7 @@ var layoutLeaseRenewRequest = codec.Layout{
 			Name:   "ttl",
 			Field:  &fieldLeaseRenewRequestTTL,
 			Type:   codec.TypeU64,
-			Doc:    "Life from now on; it may shorten the lease.",
+			Doc:    "The new TTL from now; it may shorten the lease.",
 			Unit:   "s",
 			Ranged: true,
 			Least:  1,
@@ -253,7 +253,7 @@ var layoutLeaseRenewReply = codec.Layout{
 
 var layoutLeaseReleaseRequest = codec.Layout{
 	Name:  "lease.release",
-	Doc:   "End a held lease. A lease that is not held counts as released.",
+	Doc:   "Release a lease. Releasing a lease that is not held succeeds.",
 	Code:  uint32(CodeLeaseBadRequest),
 	Value: &valueLeaseReleaseRequest,
 	Fields: []codec.LayoutField{
@@ -282,7 +282,7 @@ var layoutLeaseReleaseRequest = codec.Layout{
 
 var layoutLeaseReleaseReply = codec.Layout{
 	Name:  "lease.release.reply",
-	Doc:   "End a held lease. A lease that is not held counts as released.",
+	Doc:   "Release a lease. Releasing a lease that is not held succeeds.",
 	Value: &valueLeaseReleaseReply,
 	Fields: []codec.LayoutField{
 		{
@@ -358,7 +358,7 @@ var layoutLeaseQueryReply = codec.Layout{
 
 var layoutLeaseSubscribeRequest = codec.Layout{
 	Name:  "lease.subscribe",
-	Doc:   "Be told of every change of the held set at routes that match.",
+	Doc:   "Subscribe to every grant and release on matching routes.",
 	Code:  uint32(CodeLeaseInvalidSubscriptionRoute),
 	Value: &valueLeaseSubscribeRequest,
 	Fields: []codec.LayoutField{
@@ -366,7 +366,7 @@ var layoutLeaseSubscribeRequest = codec.Layout{
 			Name:     "selector",
 			Field:    &fieldLeaseSubscribeRequestSelector,
 			Type:     codec.TypeSelector,
-			Doc:      "Original text, which is the identity of the registration.",
+			Doc:      "The pattern; its exact string identifies the registration.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 	},
@@ -374,7 +374,7 @@ var layoutLeaseSubscribeRequest = codec.Layout{
 
 var layoutLeaseSubscribeReply = codec.Layout{
 	Name:  "lease.subscribe.reply",
-	Doc:   "Be told of every change of the held set at routes that match.",
+	Doc:   "Subscribe to every grant and release on matching routes.",
 	Value: &valueLeaseSubscribeReply,
 	Fields: []codec.LayoutField{
 		{
@@ -388,14 +388,14 @@ var layoutLeaseSubscribeReply = codec.Layout{
 			Name:  "subscription_id",
 			Field: &fieldLeaseSubscribeReplySubscriptionID,
 			Type:  codec.TypeU64,
-			Doc:   "Id that its NOTIFY frames carry; repeating the text returns it again.",
+			Doc:   "The id in its NOTIFY frames. Repeating the selector returns the same id.",
 		},
 	},
 }
 
 var layoutLeaseUnsubscribeRequest = codec.Layout{
 	Name:  "lease.unsubscribe",
-	Doc:   "End a registration. One that does not exist counts as ended.",
+	Doc:   "Remove a registration. Removing an unknown one succeeds.",
 	Code:  uint32(CodeLeaseInvalidSubscriptionRoute),
 	Value: &valueLeaseUnsubscribeRequest,
 	Fields: []codec.LayoutField{
@@ -403,7 +403,7 @@ var layoutLeaseUnsubscribeRequest = codec.Layout{
 			Name:     "selector",
 			Field:    &fieldLeaseUnsubscribeRequestSelector,
 			Type:     codec.TypeSelector,
-			Doc:      "Text of the SUBSCRIBE.",
+			Doc:      "The selector string that was subscribed.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 	},
@@ -411,7 +411,7 @@ var layoutLeaseUnsubscribeRequest = codec.Layout{
 
 var layoutLeaseUnsubscribeReply = codec.Layout{
 	Name:  "lease.unsubscribe.reply",
-	Doc:   "End a registration. One that does not exist counts as ended.",
+	Doc:   "Remove a registration. Removing an unknown one succeeds.",
 	Value: &valueLeaseUnsubscribeReply,
 	Fields: []codec.LayoutField{
 		{
@@ -426,7 +426,7 @@ var layoutLeaseUnsubscribeReply = codec.Layout{
 
 var layoutLeaseListRequest = codec.Layout{
 	Name:  "lease.list",
-	Doc:   "One page of the leases that match a selector, out of one snapshot.",
+	Doc:   "One page of the leases that match a selector, from one snapshot.",
 	Code:  uint32(CodeLeaseBadRequest),
 	Value: &valueLeaseListRequest,
 	Fields: []codec.LayoutField{
@@ -449,7 +449,7 @@ var layoutLeaseListRequest = codec.Layout{
 			Name:  "limit",
 			Field: &fieldLeaseListRequestLimit,
 			Type:  codec.TypeU32,
-			Doc:   "Most items of the page; 0 means the default.",
+			Doc:   "Maximum items on the page; 0 means the default.",
 			Unit:  "items",
 		},
 	},
@@ -457,7 +457,7 @@ var layoutLeaseListRequest = codec.Layout{
 
 var layoutLeaseListReply = codec.Layout{
 	Name:  "lease.list.reply",
-	Doc:   "One page of the leases that match a selector, out of one snapshot.",
+	Doc:   "One page of the leases that match a selector, from one snapshot.",
 	Value: &valueLeaseListReply,
 	Fields: []codec.LayoutField{
 		{
@@ -496,7 +496,7 @@ var layoutLeaseListReply = codec.Layout{
 
 var layoutLeaseNotify = codec.Layout{
 	Name:  "lease.notify",
-	Doc:   "The held set changed at this route: look again. A hint, not an event.",
+	Doc:   "A hint that the lease on this route was granted or released. It carries no data.",
 	Value: &valueLeaseNotify,
 	Fields: []codec.LayoutField{
 		{
@@ -525,7 +525,7 @@ var layoutLeaseNotify = codec.Layout{
 
 var layoutLeaseChanged = codec.Layout{
 	Name:  "lease.changed",
-	Doc:   "One change of the held set, in place of notify in sessions with live inventory.",
+	Doc:   "One grant or release; replaces notify in sessions with live inventory.",
 	Value: &valueLeaseChanged,
 	Fields: []codec.LayoutField{
 		{
@@ -538,7 +538,7 @@ var layoutLeaseChanged = codec.Layout{
 			Name:  "revision",
 			Field: &fieldLeaseChangedRevision,
 			Type:  codec.TypeU64,
-			Doc:   "Revision of the family since this change.",
+			Doc:   "The family's revision after this change.",
 		},
 		{
 			Name:   "change",

@@ -78,7 +78,7 @@ func (v *NoticePublishRequestView) read(r *codec.Reader) {
 //
 // Rules: N-06, W-91.
 type NoticeSubscribeRequest struct {
-	// Original text, which is the identity of the registration; at most route_bytes_max bytes.
+	// The pattern; its exact string identifies the registration; at most route_bytes_max bytes.
 	Pattern string
 }
 
@@ -201,12 +201,12 @@ func (v *NoticeSubscribeReplyView) read(r *codec.Reader) {
 	r.NonZero(&fieldNoticeSubscribeReplySubscriptionID, v.SubscriptionID)
 }
 
-// NoticeUnsubscribeRequest asks for notice.unsubscribe (message 502). End a registration of this session. One that does
-// not exist counts as ended.
+// NoticeUnsubscribeRequest asks for notice.unsubscribe (message 502). Remove a registration of this session. Removing
+// an unknown one succeeds.
 //
 // Rules: N-09, N-10, W-95.
 type NoticeUnsubscribeRequest struct {
-	// The registration; 0 ends none and is a barrier.
+	// The registration. 0 removes nothing and acts as a barrier.
 	SubscriptionID uint64
 }
 
@@ -317,7 +317,7 @@ func (*NoticeUnsubscribeReplyView) read(r *codec.Reader) {
 	r.Const(&statusNoticeUnsubscribeReply, uint64(r.U8(&statusNoticeUnsubscribeReply)), statusSuccess)
 }
 
-// NoticeUnsubscribeAllRequest asks for notice.unsubscribe_all (message 503). End every registration of this session.
+// NoticeUnsubscribeAllRequest asks for notice.unsubscribe_all (message 503). Remove all registrations of this session.
 //
 // Rules: N-10, W-95.
 type NoticeUnsubscribeAllRequest struct{}
@@ -504,7 +504,7 @@ func (v *NoticeNotifyView) read(r *codec.Reader) {
 type NoticeLost struct {
 	// The registration.
 	SubscriptionID uint64
-	// Number of notices that are missing at this place.
+	// Number of notices dropped at this point.
 	Count uint64
 }
 

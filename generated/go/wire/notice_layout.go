@@ -41,7 +41,7 @@ var layoutNoticeSubscribeRequest = codec.Layout{
 			Name:     "pattern",
 			Field:    &fieldNoticeSubscribeRequestPattern,
 			Type:     codec.TypeSelector,
-			Doc:      "Original text, which is the identity of the registration.",
+			Doc:      "The pattern; its exact string identifies the registration.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 	},
@@ -79,7 +79,7 @@ var layoutNoticeSubscribeReply = codec.Layout{
 
 var layoutNoticeUnsubscribeRequest = codec.Layout{
 	Name:  "notice.unsubscribe",
-	Doc:   "End a registration of this session. One that does not exist counts as ended.",
+	Doc:   "Remove a registration of this session. Removing an unknown one succeeds.",
 	Code:  uint32(CodeNoticeInvalidPattern),
 	Value: &valueNoticeUnsubscribeRequest,
 	Fields: []codec.LayoutField{
@@ -87,14 +87,14 @@ var layoutNoticeUnsubscribeRequest = codec.Layout{
 			Name:  "subscription_id",
 			Field: &fieldNoticeUnsubscribeRequestSubscriptionID,
 			Type:  codec.TypeU64,
-			Doc:   "The registration; 0 ends none and is a barrier.",
+			Doc:   "The registration. 0 removes nothing and acts as a barrier.",
 		},
 	},
 }
 
 var layoutNoticeUnsubscribeReply = codec.Layout{
 	Name:  "notice.unsubscribe.reply",
-	Doc:   "End a registration of this session. One that does not exist counts as ended.",
+	Doc:   "Remove a registration of this session. Removing an unknown one succeeds.",
 	Value: &valueNoticeUnsubscribeReply,
 	Fields: []codec.LayoutField{
 		{
@@ -109,14 +109,14 @@ var layoutNoticeUnsubscribeReply = codec.Layout{
 
 var layoutNoticeUnsubscribeAllRequest = codec.Layout{
 	Name:  "notice.unsubscribe_all",
-	Doc:   "End every registration of this session.",
+	Doc:   "Remove all registrations of this session.",
 	Code:  uint32(CodeNoticeInvalidPattern),
 	Value: &valueNoticeUnsubscribeAllRequest,
 }
 
 var layoutNoticeUnsubscribeAllReply = codec.Layout{
 	Name:  "notice.unsubscribe_all.reply",
-	Doc:   "End every registration of this session.",
+	Doc:   "Remove all registrations of this session.",
 	Value: &valueNoticeUnsubscribeAllReply,
 	Fields: []codec.LayoutField{
 		{
@@ -172,7 +172,7 @@ var layoutNoticeLost = codec.Layout{
 			Name:  "count",
 			Field: &fieldNoticeLostCount,
 			Type:  codec.TypeU64,
-			Doc:   "Number of notices that are missing at this place.",
+			Doc:   "Number of notices dropped at this point.",
 		},
 	},
 }

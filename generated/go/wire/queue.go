@@ -9,13 +9,13 @@ import (
 	"github.com/fitzwire/fitz/generated/go/codec"
 )
 
-// QueueReservedMessage is a part of other values. One message and the right to complete it.
+// QueueReservedMessage is a part of other values. A message and its reservation token.
 type QueueReservedMessage struct {
 	// The message.
 	MessageID uint64
 	// The reservation.
 	Token uint64
-	// What was enqueued; at most record_value_max bytes.
+	// The message body; at most record_value_max bytes.
 	Body []byte
 }
 
@@ -87,7 +87,7 @@ type QueueRoutedMessage struct {
 	MessageID uint64
 	// The reservation.
 	Token uint64
-	// What was enqueued; at most record_value_max bytes.
+	// The message body; at most record_value_max bytes.
 	Body []byte
 }
 
@@ -321,7 +321,7 @@ func (v *QueueEnqueueReplyView) read(r *codec.Reader) {
 	v.MessageID = r.U64(&fieldQueueEnqueueReplyMessageID)
 }
 
-// QueueReserveRequest asks for queue.reserve (message 202). Take messages for a time, or wait for them.
+// QueueReserveRequest asks for queue.reserve (message 202). Reserve messages for a time, optionally waiting for them.
 //
 // Rules.
 type QueueReserveRequest struct {
@@ -329,11 +329,11 @@ type QueueReserveRequest struct {
 	Selector string
 	// Time from now until the reservation expires; in seconds, 1 to queue_reservation_secs_max.
 	Reservation uint64
-	// Most messages; absent or 0 means 1; in items, at most queue_batch_max, on the wire only with HasBatch.
+	// Maximum messages; absent or 0 means 1; in items, at most queue_batch_max, on the wire only with HasBatch.
 	Batch    uint32
 	HasBatch bool
-	// How long to wait for the first; in seconds, more than queue_wait_secs_max counts as that, on the wire only with
-	// HasWait.
+	// How long to wait for the first message; in seconds, more than queue_wait_secs_max counts as that, on the wire only
+	// with HasWait.
 	Wait    uint64
 	HasWait bool
 }
@@ -509,7 +509,7 @@ func (v *QueueReserveReplyView) read(r *codec.Reader) {
 	v.Messages.read(r, &fieldQueueReserveReplyMessages, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
 }
 
-// QueueReserveRoutedRequest asks for queue.reserve_routed (message 202). RESERVE with a selector whose text has a
+// QueueReserveRoutedRequest asks for queue.reserve_routed (message 202). The reply to a RESERVE whose selector has a
 // wildcard.
 //
 // Rules.
@@ -518,11 +518,11 @@ type QueueReserveRoutedRequest struct {
 	Selector string
 	// Time from now until the reservation expires; in seconds, 1 to queue_reservation_secs_max.
 	Reservation uint64
-	// Most messages; absent or 0 means 1; in items, at most queue_batch_max, on the wire only with HasBatch.
+	// Maximum messages; absent or 0 means 1; in items, at most queue_batch_max, on the wire only with HasBatch.
 	Batch    uint32
 	HasBatch bool
-	// How long to wait for the first; in seconds, more than queue_wait_secs_max counts as that, on the wire only with
-	// HasWait.
+	// How long to wait for the first message; in seconds, more than queue_wait_secs_max counts as that, on the wire only
+	// with HasWait.
 	Wait    uint64
 	HasWait bool
 }
@@ -975,11 +975,12 @@ func (*QueueCompleteReplyView) read(r *codec.Reader) {
 	r.Const(&statusQueueCompleteReply, uint64(r.U8(&statusQueueCompleteReply)), statusSuccess)
 }
 
-// QueueSubscribeRequest asks for queue.subscribe (message 207). Receive hints of queues whose routes match.
+// QueueSubscribeRequest asks for queue.subscribe (message 207). Subscribe to notifications of ready messages in
+// matching queues.
 //
 // Rules: W-91, W-93.
 type QueueSubscribeRequest struct {
-	// Original text, which is the identity of the registration; at most route_bytes_max bytes.
+	// The pattern; its exact string identifies the registration; at most route_bytes_max bytes.
 	Pattern string
 }
 
@@ -1102,12 +1103,12 @@ func (v *QueueSubscribeReplyView) read(r *codec.Reader) {
 	r.NonZero(&fieldQueueSubscribeReplySubscriptionID, v.SubscriptionID)
 }
 
-// QueueUnsubscribeRequest asks for queue.unsubscribe (message 208). End a registration of this session. One that does
-// not exist counts as ended.
+// QueueUnsubscribeRequest asks for queue.unsubscribe (message 208). Remove a registration of this session. Removing an
+// unknown one succeeds.
 //
 // Rules: W-95.
 type QueueUnsubscribeRequest struct {
-	// Text of the registration; at most route_bytes_max bytes.
+	// The pattern string that was subscribed; at most route_bytes_max bytes.
 	Pattern string
 }
 
@@ -1230,7 +1231,7 @@ type QueueNotify struct {
 	ConcreteRoute string
 	// Messages that can be reserved.
 	Ready uint64
-	// Messages whose delay is not over.
+	// Messages that are still delayed.
 	Delayed uint64
 	// Messages that are reserved.
 	Inflight uint64

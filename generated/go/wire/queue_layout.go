@@ -9,7 +9,7 @@ import (
 
 var layoutQueueReservedMessage = codec.Layout{
 	Name:  "queue.reserved_message",
-	Doc:   "One message and the right to complete it.",
+	Doc:   "A message and its reservation token.",
 	Value: &valueQueueReservedMessage,
 	Fields: []codec.LayoutField{
 		{
@@ -28,7 +28,7 @@ var layoutQueueReservedMessage = codec.Layout{
 			Name:     "body",
 			Field:    &fieldQueueReservedMessageBody,
 			Type:     codec.TypeBytes,
-			Doc:      "What was enqueued.",
+			Doc:      "The message body.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 	},
@@ -62,7 +62,7 @@ var layoutQueueRoutedMessage = codec.Layout{
 			Name:     "body",
 			Field:    &fieldQueueRoutedMessageBody,
 			Type:     codec.TypeBytes,
-			Doc:      "What was enqueued.",
+			Doc:      "The message body.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 	},
@@ -125,7 +125,7 @@ var layoutQueueEnqueueReply = codec.Layout{
 
 var layoutQueueReserveRequest = codec.Layout{
 	Name:  "queue.reserve",
-	Doc:   "Take messages for a time, or wait for them.",
+	Doc:   "Reserve messages for a time, optionally waiting for them.",
 	Code:  uint32(CodeQueueBadRequest),
 	Value: &valueQueueReserveRequest,
 	Fields: []codec.LayoutField{
@@ -150,7 +150,7 @@ var layoutQueueReserveRequest = codec.Layout{
 			Name:     "batch",
 			Field:    &fieldQueueReserveRequestBatch,
 			Type:     codec.TypeU32,
-			Doc:      "Most messages; absent or 0 means 1.",
+			Doc:      "Maximum messages; absent or 0 means 1.",
 			Unit:     "items",
 			Ranged:   true,
 			Most:     bounds.QueueBatchMax,
@@ -160,7 +160,7 @@ var layoutQueueReserveRequest = codec.Layout{
 			Name:     "wait",
 			Field:    &fieldQueueReserveRequestWait,
 			Type:     codec.TypeU64,
-			Doc:      "How long to wait for the first.",
+			Doc:      "How long to wait for the first message.",
 			Unit:     "s",
 			Presence: codec.Flagged,
 		},
@@ -169,7 +169,7 @@ var layoutQueueReserveRequest = codec.Layout{
 
 var layoutQueueReserveReply = codec.Layout{
 	Name:  "queue.reserve.reply",
-	Doc:   "Take messages for a time, or wait for them.",
+	Doc:   "Reserve messages for a time, optionally waiting for them.",
 	Value: &valueQueueReserveReply,
 	Fields: []codec.LayoutField{
 		{
@@ -192,7 +192,7 @@ var layoutQueueReserveReply = codec.Layout{
 
 var layoutQueueReserveRoutedRequest = codec.Layout{
 	Name:  "queue.reserve_routed",
-	Doc:   "RESERVE with a selector whose text has a wildcard.",
+	Doc:   "The reply to a RESERVE whose selector has a wildcard.",
 	Code:  uint32(CodeQueueBadRequest),
 	Value: &valueQueueReserveRoutedRequest,
 	Fields: []codec.LayoutField{
@@ -217,7 +217,7 @@ var layoutQueueReserveRoutedRequest = codec.Layout{
 			Name:     "batch",
 			Field:    &fieldQueueReserveRoutedRequestBatch,
 			Type:     codec.TypeU32,
-			Doc:      "Most messages; absent or 0 means 1.",
+			Doc:      "Maximum messages; absent or 0 means 1.",
 			Unit:     "items",
 			Ranged:   true,
 			Most:     bounds.QueueBatchMax,
@@ -227,7 +227,7 @@ var layoutQueueReserveRoutedRequest = codec.Layout{
 			Name:     "wait",
 			Field:    &fieldQueueReserveRoutedRequestWait,
 			Type:     codec.TypeU64,
-			Doc:      "How long to wait for the first.",
+			Doc:      "How long to wait for the first message.",
 			Unit:     "s",
 			Presence: codec.Flagged,
 		},
@@ -236,7 +236,7 @@ var layoutQueueReserveRoutedRequest = codec.Layout{
 
 var layoutQueueReserveRoutedReply = codec.Layout{
 	Name:  "queue.reserve_routed.reply",
-	Doc:   "RESERVE with a selector whose text has a wildcard.",
+	Doc:   "The reply to a RESERVE whose selector has a wildcard.",
 	Value: &valueQueueReserveRoutedReply,
 	Fields: []codec.LayoutField{
 		{
@@ -355,7 +355,7 @@ var layoutQueueCompleteReply = codec.Layout{
 
 var layoutQueueSubscribeRequest = codec.Layout{
 	Name:  "queue.subscribe",
-	Doc:   "Receive hints of queues whose routes match.",
+	Doc:   "Subscribe to notifications of ready messages in matching queues.",
 	Code:  uint32(CodeQueueInvalidSubscriptionPattern),
 	Value: &valueQueueSubscribeRequest,
 	Fields: []codec.LayoutField{
@@ -363,7 +363,7 @@ var layoutQueueSubscribeRequest = codec.Layout{
 			Name:     "pattern",
 			Field:    &fieldQueueSubscribeRequestPattern,
 			Type:     codec.TypeSelector,
-			Doc:      "Original text, which is the identity of the registration.",
+			Doc:      "The pattern; its exact string identifies the registration.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 	},
@@ -371,7 +371,7 @@ var layoutQueueSubscribeRequest = codec.Layout{
 
 var layoutQueueSubscribeReply = codec.Layout{
 	Name:  "queue.subscribe.reply",
-	Doc:   "Receive hints of queues whose routes match.",
+	Doc:   "Subscribe to notifications of ready messages in matching queues.",
 	Value: &valueQueueSubscribeReply,
 	Fields: []codec.LayoutField{
 		{
@@ -401,7 +401,7 @@ var layoutQueueSubscribeReply = codec.Layout{
 
 var layoutQueueUnsubscribeRequest = codec.Layout{
 	Name:  "queue.unsubscribe",
-	Doc:   "End a registration of this session. One that does not exist counts as ended.",
+	Doc:   "Remove a registration of this session. Removing an unknown one succeeds.",
 	Code:  uint32(CodeQueueInvalidSubscriptionPattern),
 	Value: &valueQueueUnsubscribeRequest,
 	Fields: []codec.LayoutField{
@@ -409,7 +409,7 @@ var layoutQueueUnsubscribeRequest = codec.Layout{
 			Name:     "pattern",
 			Field:    &fieldQueueUnsubscribeRequestPattern,
 			Type:     codec.TypeSelector,
-			Doc:      "Text of the registration.",
+			Doc:      "The pattern string that was subscribed.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 	},
@@ -417,7 +417,7 @@ var layoutQueueUnsubscribeRequest = codec.Layout{
 
 var layoutQueueUnsubscribeReply = codec.Layout{
 	Name:  "queue.unsubscribe.reply",
-	Doc:   "End a registration of this session. One that does not exist counts as ended.",
+	Doc:   "Remove a registration of this session. Removing an unknown one succeeds.",
 	Value: &valueQueueUnsubscribeReply,
 	Fields: []codec.LayoutField{
 		{
@@ -458,7 +458,7 @@ var layoutQueueNotify = codec.Layout{
 			Name:  "delayed",
 			Field: &fieldQueueNotifyDelayed,
 			Type:  codec.TypeU64,
-			Doc:   "Messages whose delay is not over.",
+			Doc:   "Messages that are still delayed.",
 		},
 		{
 			Name:  "inflight",

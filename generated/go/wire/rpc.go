@@ -9,12 +9,12 @@ import (
 	"github.com/fitzwire/fitz/generated/go/codec"
 )
 
-// RPCCallerReason: why a caller gives up. The enumeration is closed: unknown numbers are malformed (D-6).
+// RPCCallerReason: why a caller cancels. The enumeration is closed: unknown numbers are malformed (D-6).
 type RPCCallerReason uint8
 
 // The values of RPCCallerReason.
 const (
-	// RPCCallerReasonRequested: it needs the answer no more.
+	// RPCCallerReasonRequested: the caller no longer needs the response.
 	RPCCallerReasonRequested RPCCallerReason = 1
 	// RPCCallerReasonDeadline: its deadline has passed.
 	RPCCallerReasonDeadline RPCCallerReason = 2
@@ -41,7 +41,7 @@ type RPCStopReason uint8
 
 // The values of RPCStopReason.
 const (
-	// RPCStopReasonRequested: the caller needs the answer no more.
+	// RPCStopReasonRequested: the caller no longer needs the response.
 	RPCStopReasonRequested RPCStopReason = 1
 	// RPCStopReasonCallerDeadline: the deadline of the caller has passed.
 	RPCStopReasonCallerDeadline RPCStopReason = 2
@@ -71,22 +71,22 @@ func (e RPCStopReason) Known() bool {
 	return e == RPCStopReasonRequested || e == RPCStopReasonCallerDeadline || e == RPCStopReasonCallerGone || e == RPCStopReasonBrokerDeadline
 }
 
-// RPCCancelStatus: what became of a cancellation. The enumeration is closed: unknown numbers are malformed (D-6).
+// RPCCancelStatus: the result of a cancellation. The enumeration is closed: unknown numbers are malformed (D-6).
 type RPCCancelStatus uint8
 
 // The values of RPCCancelStatus.
 const (
-	// RPCCancelStatusRemoved: the call waited and has ended.
+	// RPCCancelStatusRemoved: the call was still queued and has been removed.
 	RPCCancelStatusRemoved RPCCancelStatus = 1
 	// RPCCancelStatusSignalled: the worker is asked to stop; no frame follows.
 	RPCCancelStatusSignalled RPCCancelStatus = 2
-	// RPCCancelStatusUnsupported: the worker cannot be asked; the call goes on.
+	// RPCCancelStatusUnsupported: the worker does not support cancellation; the call continues.
 	RPCCancelStatusUnsupported RPCCancelStatus = 3
-	// RPCCancelStatusFinished: the call had ended before.
+	// RPCCancelStatusFinished: the call had already ended.
 	RPCCancelStatusFinished RPCCancelStatus = 4
 	// RPCCancelStatusUnknown: the session has no such call.
 	RPCCancelStatusUnknown RPCCancelStatus = 5
-	// RPCCancelStatusUndelivered: the queue of the worker is full; the call goes on.
+	// RPCCancelStatusUndelivered: the worker's outbound queue is full; the call continues.
 	RPCCancelStatusUndelivered RPCCancelStatus = 6
 )
 
@@ -114,7 +114,7 @@ func (e RPCCancelStatus) Known() bool {
 	return e == RPCCancelStatusRemoved || e == RPCCancelStatusSignalled || e == RPCCancelStatusUnsupported || e == RPCCancelStatusFinished || e == RPCCancelStatusUnknown || e == RPCCancelStatusUndelivered
 }
 
-// RPCWorkerExt is a part of other values. What a worker can do.
+// RPCWorkerExt is a part of other values. A worker's capabilities.
 type RPCWorkerExt struct {
 	// It can be asked to stop a call.
 	Cancellation bool
@@ -238,7 +238,7 @@ func (v *RPCBudgetExtView) read(r *codec.Reader) {
 	r.Range(&fieldRPCBudgetExtBudget, uint64(v.Budget), 0, bounds.RPCBudgetMsMax)
 }
 
-// RPCNoteGiveUp is a part of other values. The caller gives up.
+// RPCNoteGiveUp is a part of other values. The caller cancels.
 type RPCNoteGiveUp struct {
 	// The call.
 	CallID [16]byte
@@ -367,7 +367,7 @@ type RPCNoteKind uint8
 
 // The values of RPCNoteKind.
 const (
-	// RPCNoteKindGiveUp: the caller gives up.
+	// RPCNoteKindGiveUp: the caller cancels.
 	RPCNoteKindGiveUp RPCNoteKind = 1
 	// RPCNoteKindDone: the worker has cleaned up.
 	RPCNoteKindDone RPCNoteKind = 3
@@ -389,7 +389,7 @@ func (e RPCNoteKind) Known() bool {
 	return e == RPCNoteKindGiveUp || e == RPCNoteKindDone
 }
 
-// RPCNote is a part of other values. What a client says of a call.
+// RPCNote is a part of other values. A client's control message about a call.
 type RPCNote struct {
 	// Kind defines which of the forms below is on the wire.
 	Kind   RPCNoteKind
@@ -536,7 +536,7 @@ func (v *RPCSignalStopView) read(r *codec.Reader) {
 	r.Known(&fieldRPCSignalStopReason, v.Reason.Known())
 }
 
-// RPCSignalOutcome is a part of other values. Answers a caller that gives up.
+// RPCSignalOutcome is a part of other values. The answer to a cancellation.
 type RPCSignalOutcome struct {
 	// The call.
 	CallID [16]byte
@@ -609,7 +609,7 @@ type RPCSignalKind uint8
 const (
 	// RPCSignalKindStop: the worker is asked to stop.
 	RPCSignalKindStop RPCSignalKind = 2
-	// RPCSignalKindOutcome: answers a caller that gives up.
+	// RPCSignalKindOutcome: the answer to a cancellation.
 	RPCSignalKindOutcome RPCSignalKind = 4
 )
 
@@ -629,7 +629,7 @@ func (e RPCSignalKind) Known() bool {
 	return e == RPCSignalKindStop || e == RPCSignalKindOutcome
 }
 
-// RPCSignal is a part of other values. What the broker says of a call.
+// RPCSignal is a part of other values. The broker's control message about a call.
 type RPCSignal struct {
 	// Kind defines which of the forms below is on the wire.
 	Kind    RPCSignalKind
@@ -714,9 +714,9 @@ func (v *RPCSignalView) read(r *codec.Reader) {
 //
 // Rules: P-04, W-93.
 type RPCSubscribeWorkerRequest struct {
-	// Original text, which is the identity of the registration; at most route_bytes_max bytes.
+	// The pattern; its exact string identifies the registration; at most route_bytes_max bytes.
 	Pattern string
-	// Calls that it runs at a time; 1 to rpc_worker_credit_max.
+	// The number of concurrent calls that the worker accepts; 1 to rpc_worker_credit_max.
 	MaxConcurrent uint32
 	// Only after rpc_cancellation was announced; on the wire only with HasExt.
 	Ext    RPCWorkerExt
@@ -848,12 +848,12 @@ func (*RPCSubscribeWorkerReplyView) read(r *codec.Reader) {
 	r.Const(&fieldRPCSubscribeWorkerReplyEmpty, uint64(r.U32(&fieldRPCSubscribeWorkerReplyEmpty)), 0)
 }
 
-// RPCUnsubscribeWorkerRequest asks for rpc.unsubscribe_worker (message 301). Receive no more calls for a pattern. Those
-// that run go on.
+// RPCUnsubscribeWorkerRequest asks for rpc.unsubscribe_worker (message 301). Stop receiving calls for a pattern.
+// Running calls continue.
 //
 // Rules: P-13, W-95.
 type RPCUnsubscribeWorkerRequest struct {
-	// Text of the registration; at most route_bytes_max bytes.
+	// The pattern string that was subscribed; at most route_bytes_max bytes.
 	Pattern string
 }
 
@@ -974,7 +974,7 @@ type RPCCallRequest struct {
 	CallID [16]byte
 	// Concrete route of the call; at most route_bytes_max bytes.
 	Route string
-	// What is asked; at most rpc_request_body_max bytes.
+	// The request body; at most rpc_request_body_max bytes.
 	Body []byte
 	// Only after rpc_cancellation was announced; on the wire only with HasExt.
 	Ext    RPCBudgetExt
@@ -1061,7 +1061,7 @@ type RPCInvoke struct {
 	CallID [16]byte
 	// Concrete route of the call; at most route_bytes_max bytes.
 	Route string
-	// What is asked; at most record_value_max bytes.
+	// The request body; at most record_value_max bytes.
 	Body []byte
 	// Only to workers with cancellation; on the wire only with HasExt.
 	Ext    RPCBudgetExt
@@ -1149,7 +1149,7 @@ type RPCResponse struct {
 	CallID [16]byte
 	// Number of the frame, from 0.
 	Sequence uint64
-	// The call ends with this frame.
+	// This is the call's last frame.
 	Last bool
 	// Content; in a last frame a coded envelope is a failure; at most rpc_response_body_max bytes.
 	Body []byte
@@ -1219,7 +1219,7 @@ func (v *RPCResponseView) read(r *codec.Reader) {
 	v.Body = r.Bytes(&fieldRPCResponseBody, bounds.RPCResponseBodyMax)
 }
 
-// RPCCancel is the value of rpc.cancel (message 304). Gives up a call, or reports that a worker has cleaned up.
+// RPCCancel is the value of rpc.cancel (message 304). Cancels a call, or reports that a worker has cleaned up.
 //
 // Sent by clients.
 //
@@ -1281,7 +1281,7 @@ func (v *RPCCancelView) read(r *codec.Reader) {
 	v.Note.read(r)
 }
 
-// RPCLifecycle is the value of rpc.lifecycle (message 305). Asks a worker to stop, or answers a caller that gives up.
+// RPCLifecycle is the value of rpc.lifecycle (message 305). Asks a worker to stop, or answers a caller's cancellation.
 //
 // Sent by the broker.
 //

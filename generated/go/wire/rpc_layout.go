@@ -9,7 +9,7 @@ import (
 
 var layoutRPCWorkerExt = codec.Layout{
 	Name:  "rpc.worker_ext",
-	Doc:   "What a worker can do.",
+	Doc:   "A worker's capabilities.",
 	Value: &valueRPCWorkerExt,
 	Fields: []codec.LayoutField{
 		{
@@ -64,7 +64,7 @@ var layoutRPCBudgetExt = codec.Layout{
 
 var layoutRPCNoteGiveUp = codec.Layout{
 	Name:  "rpc.note.give_up",
-	Doc:   "The caller gives up.",
+	Doc:   "The caller cancels.",
 	Value: &valueRPCNoteGiveUp,
 	Fields: []codec.LayoutField{
 		{
@@ -122,7 +122,7 @@ var layoutRPCSignalStop = codec.Layout{
 
 var layoutRPCSignalOutcome = codec.Layout{
 	Name:  "rpc.signal.outcome",
-	Doc:   "Answers a caller that gives up.",
+	Doc:   "The answer to a cancellation.",
 	Value: &valueRPCSignalOutcome,
 	Fields: []codec.LayoutField{
 		{
@@ -152,14 +152,14 @@ var layoutRPCSubscribeWorkerRequest = codec.Layout{
 			Name:     "pattern",
 			Field:    &fieldRPCSubscribeWorkerRequestPattern,
 			Type:     codec.TypeSelector,
-			Doc:      "Original text, which is the identity of the registration.",
+			Doc:      "The pattern; its exact string identifies the registration.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:   "max_concurrent",
 			Field:  &fieldRPCSubscribeWorkerRequestMaxConcurrent,
 			Type:   codec.TypeU32,
-			Doc:    "Calls that it runs at a time.",
+			Doc:    "The number of concurrent calls that the worker accepts.",
 			Ranged: true,
 			Least:  1,
 			Most:   bounds.RPCWorkerCreditMax,
@@ -200,7 +200,7 @@ var layoutRPCSubscribeWorkerReply = codec.Layout{
 
 var layoutRPCUnsubscribeWorkerRequest = codec.Layout{
 	Name:  "rpc.unsubscribe_worker",
-	Doc:   "Receive no more calls for a pattern. Those that run go on.",
+	Doc:   "Stop receiving calls for a pattern. Running calls continue.",
 	Code:  uint32(CodeRPCInvalidSubscriptionPattern),
 	Value: &valueRPCUnsubscribeWorkerRequest,
 	Fields: []codec.LayoutField{
@@ -208,7 +208,7 @@ var layoutRPCUnsubscribeWorkerRequest = codec.Layout{
 			Name:     "pattern",
 			Field:    &fieldRPCUnsubscribeWorkerRequestPattern,
 			Type:     codec.TypeSelector,
-			Doc:      "Text of the registration.",
+			Doc:      "The pattern string that was subscribed.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 	},
@@ -216,7 +216,7 @@ var layoutRPCUnsubscribeWorkerRequest = codec.Layout{
 
 var layoutRPCUnsubscribeWorkerReply = codec.Layout{
 	Name:  "rpc.unsubscribe_worker.reply",
-	Doc:   "Receive no more calls for a pattern. Those that run go on.",
+	Doc:   "Stop receiving calls for a pattern. Running calls continue.",
 	Value: &valueRPCUnsubscribeWorkerReply,
 	Fields: []codec.LayoutField{
 		{
@@ -260,7 +260,7 @@ var layoutRPCCallRequest = codec.Layout{
 			Name:     "body",
 			Field:    &fieldRPCCallRequestBody,
 			Type:     codec.TypeBytes,
-			Doc:      "What is asked.",
+			Doc:      "The request body.",
 			MaxBytes: bounds.RPCRequestBodyMax,
 			Minus:    []int{1},
 		},
@@ -297,7 +297,7 @@ var layoutRPCInvoke = codec.Layout{
 			Name:     "body",
 			Field:    &fieldRPCInvokeBody,
 			Type:     codec.TypeBytes,
-			Doc:      "What is asked.",
+			Doc:      "The request body.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 		{
@@ -332,7 +332,7 @@ var layoutRPCResponse = codec.Layout{
 			Name:  "last",
 			Field: &fieldRPCResponseLast,
 			Type:  codec.TypeBool,
-			Doc:   "The call ends with this frame.",
+			Doc:   "This is the call's last frame.",
 		},
 		{
 			Name:     "body",
@@ -346,7 +346,7 @@ var layoutRPCResponse = codec.Layout{
 
 var layoutRPCCancel = codec.Layout{
 	Name:  "rpc.cancel",
-	Doc:   "Gives up a call, or reports that a worker has cleaned up.",
+	Doc:   "Cancels a call, or reports that a worker has cleaned up.",
 	Value: &valueRPCCancel,
 	Fields: []codec.LayoutField{
 		{
@@ -363,7 +363,7 @@ var layoutRPCCancel = codec.Layout{
 
 var layoutRPCLifecycle = codec.Layout{
 	Name:  "rpc.lifecycle",
-	Doc:   "Asks a worker to stop, or answers a caller that gives up.",
+	Doc:   "Asks a worker to stop, or answers a caller's cancellation.",
 	Value: &valueRPCLifecycle,
 	Fields: []codec.LayoutField{
 		{

@@ -539,7 +539,7 @@ func (v *ScheduleListReplyView) read(r *codec.Reader) {
 //
 // Rules: W-91, W-93.
 type ScheduleSubscribeRequest struct {
-	// Original text, which is the identity of the registration; at most route_bytes_max bytes.
+	// The pattern; its exact string identifies the registration; at most route_bytes_max bytes.
 	Selector string
 }
 
@@ -663,12 +663,12 @@ func (v *ScheduleSubscribeReplyView) read(r *codec.Reader) {
 	r.NonZero(&fieldScheduleSubscribeReplySubscriptionID, v.SubscriptionID)
 }
 
-// ScheduleUnsubscribeRequest asks for schedule.unsubscribe (message 704). End a registration of this session. One that
-// does not exist counts as ended.
+// ScheduleUnsubscribeRequest asks for schedule.unsubscribe (message 704). Remove a registration of this session.
+// Removing an unknown one succeeds.
 //
 // Rules: W-95.
 type ScheduleUnsubscribeRequest struct {
-	// Text of the registration; at most route_bytes_max bytes.
+	// The pattern string that was subscribed; at most route_bytes_max bytes.
 	Selector string
 }
 

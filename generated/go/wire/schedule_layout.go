@@ -191,7 +191,7 @@ var layoutScheduleSubscribeRequest = codec.Layout{
 			Name:     "selector",
 			Field:    &fieldScheduleSubscribeRequestSelector,
 			Type:     codec.TypeSelector,
-			Doc:      "Original text, which is the identity of the registration.",
+			Doc:      "The pattern; its exact string identifies the registration.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 	},
@@ -229,7 +229,7 @@ var layoutScheduleSubscribeReply = codec.Layout{
 
 var layoutScheduleUnsubscribeRequest = codec.Layout{
 	Name:  "schedule.unsubscribe",
-	Doc:   "End a registration of this session. One that does not exist counts as ended.",
+	Doc:   "Remove a registration of this session. Removing an unknown one succeeds.",
 	Code:  uint32(CodeScheduleInvalidSubscriptionPattern),
 	Value: &valueScheduleUnsubscribeRequest,
 	Fields: []codec.LayoutField{
@@ -237,7 +237,7 @@ var layoutScheduleUnsubscribeRequest = codec.Layout{
 			Name:     "selector",
 			Field:    &fieldScheduleUnsubscribeRequestSelector,
 			Type:     codec.TypeSelector,
-			Doc:      "Text of the registration.",
+			Doc:      "The pattern string that was subscribed.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 	},
@@ -245,7 +245,7 @@ var layoutScheduleUnsubscribeRequest = codec.Layout{
 
 var layoutScheduleUnsubscribeReply = codec.Layout{
 	Name:  "schedule.unsubscribe.reply",
-	Doc:   "End a registration of this session. One that does not exist counts as ended.",
+	Doc:   "Remove a registration of this session. Removing an unknown one succeeds.",
 	Value: &valueScheduleUnsubscribeReply,
 	Fields: []codec.LayoutField{
 		{

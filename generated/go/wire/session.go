@@ -40,11 +40,11 @@ func (e CancelOutcome) Known() bool {
 	return e <= CancelOutcomeUnknown
 }
 
-// LifecycleHello is a part of other values. What a broker that announces the lifecycle capability tells about itself.
+// LifecycleHello is a part of other values. The broker's details, sent with the lifecycle capability.
 type LifecycleHello struct {
 	// Random for each run of a broker process; another value means that everything before is gone.
 	BrokerLifetimeID [16]byte
-	// Equal to holder_incarnation of the leases of this session, comparable for equality only; not 0.
+	// Opaque; equals the holder_incarnation of this session's leases; not 0.
 	SessionIncarnation uint64
 	// Largest transport message that the broker accepts; in bytes.
 	MaxFrameBytes uint32
@@ -203,14 +203,14 @@ func (v *ConnectView) read(r *codec.Reader, limits *bounds.Limits) {
 	v.Token = r.RestString(&fieldConnectToken, int(limits.TokenBytesMax))
 }
 
-// Correlate is the value of session.correlate (message 2). Labels the record that follows it in the same transport
-// message.
+// Correlate is the value of session.correlate (message 2). Gives a correlation ID to the next record in the same
+// transport message.
 //
 // Sent by clients.
 //
 // Rules: W-50, W-54, W-55.
 type Correlate struct {
-	// Label that every reply of the next record carries; not 0.
+	// The correlation ID that every reply to the next record carries; not 0.
 	ID uint64
 }
 
@@ -268,14 +268,14 @@ func (v *CorrelateView) read(r *codec.Reader) {
 	r.NonZero(&fieldCorrelateID, v.ID)
 }
 
-// Correlated is the value of session.correlated (message 3). Labels the reply that follows it in the same transport
-// message.
+// Correlated is the value of session.correlated (message 3). Gives the correlation ID of the next reply in the same
+// transport message.
 //
 // Sent by the broker.
 //
 // Rules: W-51.
 type Correlated struct {
-	// Label of the request that is answered; not 0.
+	// The correlation ID of the request being answered; not 0.
 	ID uint64
 }
 
@@ -333,7 +333,7 @@ func (v *CorrelatedView) read(r *codec.Reader) {
 	r.NonZero(&fieldCorrelatedID, v.ID)
 }
 
-// ServerHello is the value of session.server_hello (message 4). What the broker can do. Sent once, before every other
+// ServerHello is the value of session.server_hello (message 4). The broker's capabilities. Sent once, before any other
 // frame of the session.
 //
 // Sent by the broker; bytes after the last field are ignored.
@@ -480,7 +480,7 @@ func (v *SessionMetadataView) read(r *codec.Reader) {
 	v.ServiceName = r.String(&fieldSessionMetadataServiceName, bounds.ServiceNameMax)
 }
 
-// ClientHello is the value of session.client_hello (message 240). What the client wants of what was announced.
+// ClientHello is the value of session.client_hello (message 240). The announced capabilities that the client wants.
 //
 // Sent by clients; bytes after the last field are ignored.
 //
@@ -566,7 +566,7 @@ func (v *ClientHelloView) read(r *codec.Reader) {
 //
 // Rules: W-65, W-66.
 type Ping struct {
-	// Comes back unchanged.
+	// Echoed unchanged.
 	Nonce uint64
 }
 
@@ -684,8 +684,8 @@ func (v *PongView) read(r *codec.Reader) {
 	v.Nonce = r.U64(&fieldPongNonce)
 }
 
-// Goaway is the value of session.goaway (message 243). The broker will close this session; it keeps working until then.
-// Before the hello: the token is refused.
+// Goaway is the value of session.goaway (message 243). The broker will close this session, which works until then.
+// Before the hello, it means that the JWT was rejected.
 //
 // Sent by the broker; bytes after the last field are ignored.
 //
@@ -695,7 +695,7 @@ type Goaway struct {
 	GraceMs uint32
 	// GOAWAY_SHUTDOWN or GOAWAY_DRAIN, or TOKEN_… before the hello; unknown ones are kept.
 	Code Code
-	// Text for people; at most reason_text_max bytes, longer text is cut when it is sent.
+	// A human-readable message; at most reason_text_max bytes, longer text is cut when it is sent.
 	Reason string
 }
 
@@ -773,7 +773,7 @@ type SubEnded struct {
 	Code Code
 	// Number of NOTIFY frames of it that were not enqueued.
 	Dropped uint64
-	// Text for people; at most reason_text_max bytes, longer text is cut when it is sent.
+	// A human-readable message; at most reason_text_max bytes, longer text is cut when it is sent.
 	Reason string
 }
 
@@ -845,13 +845,13 @@ func (v *SubEndedView) read(r *codec.Reader) {
 	v.Reason = r.String(&fieldSubEndedReason, bounds.ReasonTextMax)
 }
 
-// Cancel is the value of session.cancel (message 245). Gives up a labelled request that waits.
+// Cancel is the value of session.cancel (message 245). Cancels a correlated request that is waiting.
 //
 // Sent by clients; answered by cancelled.
 //
 // Rules: W-70, W-71, W-73, W-74, W-75, W-76.
 type Cancel struct {
-	// Label of the request.
+	// The request's correlation ID.
 	CorrelationID uint64
 }
 
@@ -907,13 +907,14 @@ func (v *CancelView) read(r *codec.Reader) {
 	v.CorrelationID = r.U64(&fieldCancelCorrelationID)
 }
 
-// Cancelled is the value of session.cancelled (message 246). Answers a CANCEL. No frame of that label follows.
+// Cancelled is the value of session.cancelled (message 246). Answers a CANCEL. No frame with that correlation ID
+// follows.
 //
 // Sent by the broker.
 //
 // Rules: W-77, W-78.
 type Cancelled struct {
-	// Label of the request.
+	// The request's correlation ID.
 	CorrelationID uint64
 	// What became of it.
 	Outcome CancelOutcome

@@ -9,7 +9,7 @@ import (
 
 var layoutLifecycleHello = codec.Layout{
 	Name:  "session.lifecycle_hello",
-	Doc:   "What a broker that announces the lifecycle capability tells about itself.",
+	Doc:   "The broker's details, sent with the lifecycle capability.",
 	Value: &valueLifecycleHello,
 	Fields: []codec.LayoutField{
 		{
@@ -22,7 +22,7 @@ var layoutLifecycleHello = codec.Layout{
 			Name:    "session_incarnation",
 			Field:   &fieldLifecycleHelloSessionIncarnation,
 			Type:    codec.TypeU64,
-			Doc:     "Equal to holder_incarnation of the leases of this session, comparable for equality only.",
+			Doc:     "Opaque; equals the holder_incarnation of this session's leases.",
 			NonZero: true,
 		},
 		{
@@ -67,14 +67,14 @@ var layoutConnect = codec.Layout{
 
 var layoutCorrelate = codec.Layout{
 	Name:  "session.correlate",
-	Doc:   "Labels the record that follows it in the same transport message.",
+	Doc:   "Gives a correlation ID to the next record in the same transport message.",
 	Value: &valueCorrelate,
 	Fields: []codec.LayoutField{
 		{
 			Name:    "id",
 			Field:   &fieldCorrelateID,
 			Type:    codec.TypeU64,
-			Doc:     "Label that every reply of the next record carries.",
+			Doc:     "The correlation ID that every reply to the next record carries.",
 			NonZero: true,
 		},
 	},
@@ -82,14 +82,14 @@ var layoutCorrelate = codec.Layout{
 
 var layoutCorrelated = codec.Layout{
 	Name:  "session.correlated",
-	Doc:   "Labels the reply that follows it in the same transport message.",
+	Doc:   "Gives the correlation ID of the next reply in the same transport message.",
 	Value: &valueCorrelated,
 	Fields: []codec.LayoutField{
 		{
 			Name:    "id",
 			Field:   &fieldCorrelatedID,
 			Type:    codec.TypeU64,
-			Doc:     "Label of the request that is answered.",
+			Doc:     "The correlation ID of the request being answered.",
 			NonZero: true,
 		},
 	},
@@ -97,7 +97,7 @@ var layoutCorrelated = codec.Layout{
 
 var layoutServerHello = codec.Layout{
 	Name:  "session.server_hello",
-	Doc:   "What the broker can do. Sent once, before every other frame of the session.",
+	Doc:   "The broker's capabilities. Sent once, before any other frame of the session.",
 	Open:  true,
 	Value: &valueServerHello,
 	Fields: []codec.LayoutField{
@@ -147,7 +147,7 @@ var layoutSessionMetadata = codec.Layout{
 
 var layoutClientHello = codec.Layout{
 	Name:  "session.client_hello",
-	Doc:   "What the client wants of what was announced.",
+	Doc:   "The announced capabilities that the client wants.",
 	Open:  true,
 	Value: &valueClientHello,
 	Fields: []codec.LayoutField{
@@ -190,7 +190,7 @@ var layoutPing = codec.Layout{
 			Name:  "nonce",
 			Field: &fieldPingNonce,
 			Type:  codec.TypeU64,
-			Doc:   "Comes back unchanged.",
+			Doc:   "Echoed unchanged.",
 		},
 	},
 }
@@ -211,7 +211,7 @@ var layoutPong = codec.Layout{
 
 var layoutGoaway = codec.Layout{
 	Name:  "session.goaway",
-	Doc:   "The broker will close this session; it keeps working until then. Before the hello: the token is refused.",
+	Doc:   "The broker will close this session, which works until then. Before the hello, it means that the JWT was rejected.",
 	Open:  true,
 	Value: &valueGoaway,
 	Fields: []codec.LayoutField{
@@ -233,7 +233,7 @@ var layoutGoaway = codec.Layout{
 			Name:     "reason",
 			Field:    &fieldGoawayReason,
 			Type:     codec.TypeString,
-			Doc:      "Text for people.",
+			Doc:      "A human-readable message.",
 			MaxBytes: bounds.ReasonTextMax,
 		},
 	},
@@ -275,7 +275,7 @@ var layoutSubEnded = codec.Layout{
 			Name:     "reason",
 			Field:    &fieldSubEndedReason,
 			Type:     codec.TypeString,
-			Doc:      "Text for people.",
+			Doc:      "A human-readable message.",
 			MaxBytes: bounds.ReasonTextMax,
 		},
 	},
@@ -283,28 +283,28 @@ var layoutSubEnded = codec.Layout{
 
 var layoutCancel = codec.Layout{
 	Name:  "session.cancel",
-	Doc:   "Gives up a labelled request that waits.",
+	Doc:   "Cancels a correlated request that is waiting.",
 	Value: &valueCancel,
 	Fields: []codec.LayoutField{
 		{
 			Name:  "correlation_id",
 			Field: &fieldCancelCorrelationID,
 			Type:  codec.TypeU64,
-			Doc:   "Label of the request.",
+			Doc:   "The request's correlation ID.",
 		},
 	},
 }
 
 var layoutCancelled = codec.Layout{
 	Name:  "session.cancelled",
-	Doc:   "Answers a CANCEL. No frame of that label follows.",
+	Doc:   "Answers a CANCEL. No frame with that correlation ID follows.",
 	Value: &valueCancelled,
 	Fields: []codec.LayoutField{
 		{
 			Name:  "correlation_id",
 			Field: &fieldCancelledCorrelationID,
 			Type:  codec.TypeU64,
-			Doc:   "Label of the request.",
+			Doc:   "The request's correlation ID.",
 		},
 		{
 			Name:   "outcome",

@@ -649,7 +649,7 @@ func (v *StreamGlobalPageView) read(r *codec.Reader) {
 	}
 }
 
-// StreamMetadata is a part of other values. What is known of a resource.
+// StreamMetadata is a part of other values. A resource's metadata.
 type StreamMetadata struct {
 	// Offset of the oldest record that is kept; on the wire only with HasFirst.
 	First    uint64
@@ -666,7 +666,7 @@ type StreamMetadata struct {
 	// Age at which records are removed; on the wire only with HasTTLSeconds.
 	TTLSeconds    uint64
 	HasTTLSeconds bool
-	// Offset behind the last readable one of its area.
+	// The area's last readable offset plus one.
 	AreaWatermark uint64
 	// The same of its realm.
 	RealmWatermark uint64
@@ -773,7 +773,7 @@ func (v *StreamMetadataView) read(r *codec.Reader) {
 	v.RealmWatermark = r.U64(&fieldStreamMetadataRealmWatermark)
 }
 
-// StreamConditions is a part of other values. The content of the filter of READ.
+// StreamConditions is a part of other values. A READ filter.
 type StreamConditions struct {
 	// All of them hold; at most stream_filter_clauses_max items, at most stream_filter_bytes_max bytes.
 	Clauses []StreamCondition
@@ -837,7 +837,7 @@ func (v *StreamConditionsView) read(r *codec.Reader) {
 
 // StreamChoice is a part of other values. One discriminator.
 type StreamChoice struct {
-	// The text; at most stream_discriminator_bytes_max bytes.
+	// The string to compare with; at most stream_discriminator_bytes_max bytes.
 	Text string
 }
 
@@ -1119,7 +1119,7 @@ func (e StreamItemContentKind) Known() bool {
 	return e <= StreamItemContentKindSkippedRange
 }
 
-// StreamItemContent is a part of other values. What an item holds.
+// StreamItemContent is a part of other values. An item's content.
 type StreamItemContent struct {
 	// Kind defines which of the forms below is on the wire.
 	Kind         StreamItemContentKind
@@ -1434,7 +1434,7 @@ func (e StreamGlobalItemContentKind) Known() bool {
 	return e <= StreamGlobalItemContentKindSkippedRange
 }
 
-// StreamGlobalItemContent is a part of other values. What an item holds.
+// StreamGlobalItemContent is a part of other values. An item's content.
 type StreamGlobalItemContent struct {
 	// Kind defines which of the forms below is on the wire.
 	Kind         StreamGlobalItemContentKind
@@ -1523,9 +1523,9 @@ func (v *StreamGlobalItemContentView) read(r *codec.Reader) {
 	}
 }
 
-// StreamConditionSame is a part of other values. It equals the text.
+// StreamConditionSame is a part of other values. The discriminator equals the string.
 type StreamConditionSame struct {
-	// The text; at most stream_discriminator_bytes_max bytes.
+	// The string to compare with; at most stream_discriminator_bytes_max bytes.
 	Text string
 }
 
@@ -1581,9 +1581,9 @@ func (v *StreamConditionSameView) read(r *codec.Reader) {
 	v.Text = r.String(&fieldStreamConditionSameText, bounds.StreamDiscriminatorBytesMax)
 }
 
-// StreamConditionDifferent is a part of other values. It does not equal the text.
+// StreamConditionDifferent is a part of other values. The discriminator does not equal the string.
 type StreamConditionDifferent struct {
-	// The text; at most stream_discriminator_bytes_max bytes.
+	// The string to compare with; at most stream_discriminator_bytes_max bytes.
 	Text string
 }
 
@@ -1640,9 +1640,9 @@ func (v *StreamConditionDifferentView) read(r *codec.Reader) {
 	v.Text = r.String(&fieldStreamConditionDifferentText, bounds.StreamDiscriminatorBytesMax)
 }
 
-// StreamConditionStartsWith is a part of other values. It starts with the text.
+// StreamConditionStartsWith is a part of other values. The discriminator starts with the string.
 type StreamConditionStartsWith struct {
-	// The text; at most stream_discriminator_bytes_max bytes.
+	// The string to compare with; at most stream_discriminator_bytes_max bytes.
 	Text string
 }
 
@@ -1699,9 +1699,9 @@ func (v *StreamConditionStartsWithView) read(r *codec.Reader) {
 	v.Text = r.String(&fieldStreamConditionStartsWithText, bounds.StreamDiscriminatorBytesMax)
 }
 
-// StreamConditionAnyOf is a part of other values. It equals one of the texts.
+// StreamConditionAnyOf is a part of other values. The discriminator equals one of the strings.
 type StreamConditionAnyOf struct {
-	// The texts; at most stream_filter_values_max items, at most stream_filter_bytes_max bytes.
+	// The strings to compare with; at most stream_filter_values_max items, at most stream_filter_bytes_max bytes.
 	Choices []StreamChoice
 }
 
@@ -1762,13 +1762,13 @@ type StreamConditionKind uint8
 
 // The values of StreamConditionKind.
 const (
-	// StreamConditionKindSame: it equals the text.
+	// StreamConditionKindSame: the discriminator equals the string.
 	StreamConditionKindSame StreamConditionKind = 0
-	// StreamConditionKindDifferent: it does not equal the text.
+	// StreamConditionKindDifferent: the discriminator does not equal the string.
 	StreamConditionKindDifferent StreamConditionKind = 1
-	// StreamConditionKindStartsWith: it starts with the text.
+	// StreamConditionKindStartsWith: the discriminator starts with the string.
 	StreamConditionKindStartsWith StreamConditionKind = 2
-	// StreamConditionKindAnyOf: it equals one of the texts.
+	// StreamConditionKindAnyOf: the discriminator equals one of the strings.
 	StreamConditionKindAnyOf StreamConditionKind = 3
 )
 
@@ -2211,13 +2211,13 @@ func (v *StreamAppendReplyView) read(r *codec.Reader) {
 	v.AssignedOffset = r.U64(&fieldStreamAppendReplyAssignedOffset)
 }
 
-// StreamCommitRequest asks for stream.commit (message 602). End an append session and store its records.
+// StreamCommitRequest asks for stream.commit (message 602). Commit an append session's records.
 //
 // Rules: S-14, S-17.
 type StreamCommitRequest struct {
 	// The append session.
 	AppendSession uint64
-	// Answer after the flush.
+	// Reply after the fsync.
 	Sync bool
 }
 
@@ -2339,7 +2339,7 @@ func (v *StreamCommitReplyView) read(r *codec.Reader) {
 	v.Data = r.Bytes(&fieldStreamCommitReplyData, bounds.ReplyValueMax)
 }
 
-// StreamRollbackRequest asks for stream.rollback (message 603). End an append session and drop its records.
+// StreamRollbackRequest asks for stream.rollback (message 603). Discard an append session's records.
 //
 // Rules: S-15.
 type StreamRollbackRequest struct {
@@ -2466,8 +2466,8 @@ type StreamReadRequest struct {
 	// Most bytes of the items; in bytes, on the wire only with HasMaxBytes.
 	MaxBytes    uint64
 	HasMaxBytes bool
-	// Conditions, whose mistakes have codes of their own; at most stream_filter_bytes_max bytes, on the wire only with
-	// HasFilter.
+	// The record filter. A malformed one has its own error codes; at most stream_filter_bytes_max bytes, on the wire only
+	// with HasFilter.
 	Filter    []byte
 	HasFilter bool
 	// Of the page before; on the wire only with HasFingerprint.
@@ -2683,8 +2683,8 @@ type StreamReadGlobalRequest struct {
 	// Most bytes of the items; in bytes, on the wire only with HasMaxBytes.
 	MaxBytes    uint64
 	HasMaxBytes bool
-	// Conditions, whose mistakes have codes of their own; at most stream_filter_bytes_max bytes, on the wire only with
-	// HasFilter.
+	// The record filter. A malformed one has its own error codes; at most stream_filter_bytes_max bytes, on the wire only
+	// with HasFilter.
 	Filter    []byte
 	HasFilter bool
 	// Of the page before; on the wire only with HasFingerprint.
@@ -3149,11 +3149,12 @@ func (v *StreamGetMetadataReplyView) read(r *codec.Reader) {
 	}
 }
 
-// StreamSubscribeRequest asks for stream.subscribe (message 607). Receive hints of commits whose routes match.
+// StreamSubscribeRequest asks for stream.subscribe (message 607). Subscribe to commit notifications for matching
+// routes.
 //
 // Rules: W-91, W-93.
 type StreamSubscribeRequest struct {
-	// Original text, which is the identity of the registration; at most route_bytes_max bytes.
+	// The pattern; its exact string identifies the registration; at most route_bytes_max bytes.
 	Selector string
 }
 
@@ -3276,12 +3277,12 @@ func (v *StreamSubscribeReplyView) read(r *codec.Reader) {
 	r.NonZero(&fieldStreamSubscribeReplySubscriptionID, v.SubscriptionID)
 }
 
-// StreamUnsubscribeRequest asks for stream.unsubscribe (message 608). End a registration of this session. One that does
-// not exist counts as ended.
+// StreamUnsubscribeRequest asks for stream.unsubscribe (message 608). Remove a registration of this session. Removing
+// an unknown one succeeds.
 //
 // Rules: W-95.
 type StreamUnsubscribeRequest struct {
-	// Text of the registration; at most route_bytes_max bytes.
+	// The pattern string that was subscribed; at most route_bytes_max bytes.
 	Selector string
 }
 

@@ -267,7 +267,7 @@ var layoutStreamGlobalPage = codec.Layout{
 
 var layoutStreamMetadata = codec.Layout{
 	Name:  "stream.metadata",
-	Doc:   "What is known of a resource.",
+	Doc:   "A resource's metadata.",
 	Value: &valueStreamMetadata,
 	Fields: []codec.LayoutField{
 		{
@@ -313,7 +313,7 @@ var layoutStreamMetadata = codec.Layout{
 			Name:  "area_watermark",
 			Field: &fieldStreamMetadataAreaWatermark,
 			Type:  codec.TypeU64,
-			Doc:   "Offset behind the last readable one of its area.",
+			Doc:   "The area's last readable offset plus one.",
 		},
 		{
 			Name:  "realm_watermark",
@@ -326,7 +326,7 @@ var layoutStreamMetadata = codec.Layout{
 
 var layoutStreamConditions = codec.Layout{
 	Name:  "stream.conditions",
-	Doc:   "The content of the filter of READ.",
+	Doc:   "A READ filter.",
 	Value: &valueStreamConditions,
 	Fields: []codec.LayoutField{
 		{
@@ -365,7 +365,7 @@ var layoutStreamChoice = codec.Layout{
 			Name:     "text",
 			Field:    &fieldStreamChoiceText,
 			Type:     codec.TypeString,
-			Doc:      "The text.",
+			Doc:      "The string to compare with.",
 			MaxBytes: bounds.StreamDiscriminatorBytesMax,
 		},
 	},
@@ -499,14 +499,14 @@ var layoutStreamGlobalItemContentSkippedRange = codec.Layout{
 
 var layoutStreamConditionSame = codec.Layout{
 	Name:  "stream.condition.same",
-	Doc:   "It equals the text.",
+	Doc:   "The discriminator equals the string.",
 	Value: &valueStreamConditionSame,
 	Fields: []codec.LayoutField{
 		{
 			Name:     "text",
 			Field:    &fieldStreamConditionSameText,
 			Type:     codec.TypeString,
-			Doc:      "The text.",
+			Doc:      "The string to compare with.",
 			MaxBytes: bounds.StreamDiscriminatorBytesMax,
 		},
 	},
@@ -514,14 +514,14 @@ var layoutStreamConditionSame = codec.Layout{
 
 var layoutStreamConditionDifferent = codec.Layout{
 	Name:  "stream.condition.different",
-	Doc:   "It does not equal the text.",
+	Doc:   "The discriminator does not equal the string.",
 	Value: &valueStreamConditionDifferent,
 	Fields: []codec.LayoutField{
 		{
 			Name:     "text",
 			Field:    &fieldStreamConditionDifferentText,
 			Type:     codec.TypeString,
-			Doc:      "The text.",
+			Doc:      "The string to compare with.",
 			MaxBytes: bounds.StreamDiscriminatorBytesMax,
 		},
 	},
@@ -529,14 +529,14 @@ var layoutStreamConditionDifferent = codec.Layout{
 
 var layoutStreamConditionStartsWith = codec.Layout{
 	Name:  "stream.condition.starts_with",
-	Doc:   "It starts with the text.",
+	Doc:   "The discriminator starts with the string.",
 	Value: &valueStreamConditionStartsWith,
 	Fields: []codec.LayoutField{
 		{
 			Name:     "text",
 			Field:    &fieldStreamConditionStartsWithText,
 			Type:     codec.TypeString,
-			Doc:      "The text.",
+			Doc:      "The string to compare with.",
 			MaxBytes: bounds.StreamDiscriminatorBytesMax,
 		},
 	},
@@ -544,16 +544,16 @@ var layoutStreamConditionStartsWith = codec.Layout{
 
 var layoutStreamConditionAnyOf = codec.Layout{
 	Name:  "stream.condition.any_of",
-	Doc:   "It equals one of the texts.",
+	Doc:   "The discriminator equals one of the strings.",
 	Value: &valueStreamConditionAnyOf,
 	Fields: []codec.LayoutField{
 		{
 			Name:  "choices",
 			Field: &fieldStreamConditionAnyOfChoices,
 			Type:  codec.TypeList,
-			Doc:   "The texts.",
+			Doc:   "The strings to compare with.",
 			List:  codec.ListShape{Most: bounds.StreamFilterValuesMax, MostBytes: bounds.StreamFilterBytesMax},
-			Elem:  &codec.LayoutField{Name: "choices", Field: &fieldStreamConditionAnyOfChoices, Type: codec.TypePart, Doc: "The texts.", Part: &layoutStreamChoice},
+			Elem:  &codec.LayoutField{Name: "choices", Field: &fieldStreamConditionAnyOfChoices, Type: codec.TypePart, Doc: "The strings to compare with.", Part: &layoutStreamChoice},
 		},
 	},
 }
@@ -685,7 +685,7 @@ var layoutStreamAppendReply = codec.Layout{
 
 var layoutStreamCommitRequest = codec.Layout{
 	Name:  "stream.commit",
-	Doc:   "End an append session and store its records.",
+	Doc:   "Commit an append session's records.",
 	Code:  uint32(CodeStreamInvalidSelector),
 	Value: &valueStreamCommitRequest,
 	Fields: []codec.LayoutField{
@@ -699,14 +699,14 @@ var layoutStreamCommitRequest = codec.Layout{
 			Name:  "sync",
 			Field: &fieldStreamCommitRequestSync,
 			Type:  codec.TypeBool,
-			Doc:   "Answer after the flush.",
+			Doc:   "Reply after the fsync.",
 		},
 	},
 }
 
 var layoutStreamCommitReply = codec.Layout{
 	Name:  "stream.commit.reply",
-	Doc:   "End an append session and store its records.",
+	Doc:   "Commit an append session's records.",
 	Value: &valueStreamCommitReply,
 	Fields: []codec.LayoutField{
 		{
@@ -728,7 +728,7 @@ var layoutStreamCommitReply = codec.Layout{
 
 var layoutStreamRollbackRequest = codec.Layout{
 	Name:  "stream.rollback",
-	Doc:   "End an append session and drop its records.",
+	Doc:   "Discard an append session's records.",
 	Code:  uint32(CodeStreamInvalidSelector),
 	Value: &valueStreamRollbackRequest,
 	Fields: []codec.LayoutField{
@@ -743,7 +743,7 @@ var layoutStreamRollbackRequest = codec.Layout{
 
 var layoutStreamRollbackReply = codec.Layout{
 	Name:  "stream.rollback.reply",
-	Doc:   "End an append session and drop its records.",
+	Doc:   "Discard an append session's records.",
 	Value: &valueStreamRollbackReply,
 	Fields: []codec.LayoutField{
 		{
@@ -794,7 +794,7 @@ var layoutStreamReadRequest = codec.Layout{
 			Name:     "filter",
 			Field:    &fieldStreamReadRequestFilter,
 			Type:     codec.TypeBytes,
-			Doc:      "Conditions, whose mistakes have codes of their own.",
+			Doc:      "The record filter. A malformed one has its own error codes.",
 			MaxBytes: bounds.StreamFilterBytesMax,
 			Presence: codec.Flagged,
 		},
@@ -885,7 +885,7 @@ var layoutStreamReadGlobalRequest = codec.Layout{
 			Name:     "filter",
 			Field:    &fieldStreamReadGlobalRequestFilter,
 			Type:     codec.TypeBytes,
-			Doc:      "Conditions, whose mistakes have codes of their own.",
+			Doc:      "The record filter. A malformed one has its own error codes.",
 			MaxBytes: bounds.StreamFilterBytesMax,
 			Presence: codec.Flagged,
 		},
@@ -1018,7 +1018,7 @@ var layoutStreamGetMetadataReply = codec.Layout{
 
 var layoutStreamSubscribeRequest = codec.Layout{
 	Name:  "stream.subscribe",
-	Doc:   "Receive hints of commits whose routes match.",
+	Doc:   "Subscribe to commit notifications for matching routes.",
 	Code:  uint32(CodeStreamInvalidSelector),
 	Value: &valueStreamSubscribeRequest,
 	Fields: []codec.LayoutField{
@@ -1026,7 +1026,7 @@ var layoutStreamSubscribeRequest = codec.Layout{
 			Name:     "selector",
 			Field:    &fieldStreamSubscribeRequestSelector,
 			Type:     codec.TypeSelector,
-			Doc:      "Original text, which is the identity of the registration.",
+			Doc:      "The pattern; its exact string identifies the registration.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 	},
@@ -1034,7 +1034,7 @@ var layoutStreamSubscribeRequest = codec.Layout{
 
 var layoutStreamSubscribeReply = codec.Layout{
 	Name:  "stream.subscribe.reply",
-	Doc:   "Receive hints of commits whose routes match.",
+	Doc:   "Subscribe to commit notifications for matching routes.",
 	Value: &valueStreamSubscribeReply,
 	Fields: []codec.LayoutField{
 		{
@@ -1064,7 +1064,7 @@ var layoutStreamSubscribeReply = codec.Layout{
 
 var layoutStreamUnsubscribeRequest = codec.Layout{
 	Name:  "stream.unsubscribe",
-	Doc:   "End a registration of this session. One that does not exist counts as ended.",
+	Doc:   "Remove a registration of this session. Removing an unknown one succeeds.",
 	Code:  uint32(CodeStreamInvalidSelector),
 	Value: &valueStreamUnsubscribeRequest,
 	Fields: []codec.LayoutField{
@@ -1072,7 +1072,7 @@ var layoutStreamUnsubscribeRequest = codec.Layout{
 			Name:     "selector",
 			Field:    &fieldStreamUnsubscribeRequestSelector,
 			Type:     codec.TypeSelector,
-			Doc:      "Text of the registration.",
+			Doc:      "The pattern string that was subscribed.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 	},
@@ -1080,7 +1080,7 @@ var layoutStreamUnsubscribeRequest = codec.Layout{
 
 var layoutStreamUnsubscribeReply = codec.Layout{
 	Name:  "stream.unsubscribe.reply",
-	Doc:   "End a registration of this session. One that does not exist counts as ended.",
+	Doc:   "Remove a registration of this session. Removing an unknown one succeeds.",
 	Value: &valueStreamUnsubscribeReply,
 	Fields: []codec.LayoutField{
 		{

@@ -6,7 +6,7 @@ use crate::generated::{bounds, routes};
 use crate::operation::{Feed, Message, Operation, Request, Subscribe};
 use crate::pattern::{RouteError, parse_route, parse_selector};
 
-/// What a transaction may do.
+/// A transaction's mode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum KvTxMode {
@@ -36,9 +36,9 @@ impl Closed for KvTxMode {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum KvPersistence {
-    /// Before the flush.
+    /// Reply before the fsync.
     Buffered = 0,
-    /// After the flush.
+    /// Reply after the fsync.
     Sync = 1,
 }
 
@@ -83,7 +83,7 @@ impl Record for KvPair {
 /// How a transaction is stored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KvCommitExt {
-    /// It replaces that of BEGIN.
+    /// Overrides the persistence given at BEGIN.
     pub persistence: KvPersistence,
 }
 
@@ -104,9 +104,9 @@ impl Record for KvCommitExt {
 pub struct KvBeginRequest {
     /// The keyspace; at most route_bytes_max bytes.
     pub route: String,
-    /// What it may do.
+    /// Read-only or read-write.
     pub mode: KvTxMode,
-    /// For a COMMIT that names none.
+    /// The default for a COMMIT that gives none.
     pub persistence: Option<KvPersistence>,
 }
 
@@ -148,7 +148,7 @@ impl Record for KvBeginReply {
     }
 }
 
-/// End a transaction and store its changes.
+/// Commit a transaction.
 /// Rules: K-01, K-17, K-18, K-22.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KvCommitRequest {
@@ -156,7 +156,7 @@ pub struct KvCommitRequest {
     pub tx: u64,
     /// Its route; at most route_bytes_max bytes.
     pub route: String,
-    /// Existing clients may leave it out.
+    /// Public clients may omit it.
     pub ext: Option<KvCommitExt>,
 }
 
@@ -177,7 +177,7 @@ impl Record for KvCommitRequest {
     }
 }
 
-/// End a transaction and store its changes.
+/// Commit a transaction.
 /// Rules: K-01, K-17, K-18, K-22.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KvCommitReply {
@@ -194,7 +194,7 @@ impl Record for KvCommitReply {
     }
 }
 
-/// End a transaction and drop its changes.
+/// Roll back a transaction.
 /// Rules: K-05, K-22.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KvRollbackRequest {
@@ -217,7 +217,7 @@ impl Record for KvRollbackRequest {
     }
 }
 
-/// End a transaction and drop its changes.
+/// Roll back a transaction.
 /// Rules: K-05, K-22.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KvRollbackReply {
@@ -435,7 +435,7 @@ pub struct KvDeleteRangeRequest {
     pub route: String,
     /// First key; at most kv_key_bytes_max bytes.
     pub start: Vec<u8>,
-    /// Key behind the last one; at most kv_key_bytes_max bytes.
+    /// End of the range, exclusive; at most kv_key_bytes_max bytes.
     pub end: Vec<u8>,
 }
 
@@ -483,9 +483,9 @@ pub struct KvScanRequest {
     pub route: String,
     /// First key; at most kv_key_bytes_max bytes.
     pub start: Option<Vec<u8>>,
-    /// Key behind the last one; at most kv_key_bytes_max bytes.
+    /// End of the range, exclusive; at most kv_key_bytes_max bytes.
     pub end: Option<Vec<u8>>,
-    /// Most pairs; absent or 0 means what fits; in items.
+    /// Maximum pairs; absent or 0 means as many as fit; in items.
     pub limit: Option<u32>,
     /// In descending order.
     pub reverse: bool,
@@ -552,11 +552,11 @@ impl Record for KvScanReply {
     }
 }
 
-/// Receive hints of commits whose routes match.
+/// Subscribe to commit notifications for matching routes.
 /// Rules: W-91, W-93.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KvSubscribeRequest {
-    /// Original text, which is the identity of the registration; at most route_bytes_max bytes.
+    /// The pattern; its exact string identifies the registration; at most route_bytes_max bytes.
     pub pattern: String,
 }
 
@@ -571,7 +571,7 @@ impl Record for KvSubscribeRequest {
     }
 }
 
-/// Receive hints of commits whose routes match.
+/// Subscribe to commit notifications for matching routes.
 /// Rules: W-91, W-93.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KvSubscribeReply {
@@ -592,11 +592,11 @@ impl Record for KvSubscribeReply {
     }
 }
 
-/// End a registration of this session. One that does not exist counts as ended.
+/// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: W-95.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KvUnsubscribeRequest {
-    /// Text of the registration; at most route_bytes_max bytes.
+    /// The pattern string that was subscribed; at most route_bytes_max bytes.
     pub pattern: String,
 }
 
@@ -611,7 +611,7 @@ impl Record for KvUnsubscribeRequest {
     }
 }
 
-/// End a registration of this session. One that does not exist counts as ended.
+/// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: W-95.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KvUnsubscribeReply {
@@ -636,7 +636,7 @@ pub struct KvNotify {
     pub subscription_id: u64,
     /// The keyspace; at most route_bytes_max bytes.
     pub concrete_route: String,
-    /// Operations of the transaction that write.
+    /// Number of write operations in the transaction.
     pub mutation_count: u64,
 }
 

@@ -14,7 +14,7 @@ pub enum LeaseGrantKind {
     Acquired = 0,
     /// The same session and owner hold it; nothing changed.
     AlreadyHeld = 1,
-    /// The request waits in line; a second reply follows.
+    /// The request is queued; a second reply follows.
     Queued = 2,
     /// The request joined a waiter of the same session and owner; a second reply follows.
     AlreadyQueued = 3,
@@ -38,21 +38,21 @@ impl Closed for LeaseGrantKind {
     }
 }
 
-/// One held lease as an observer sees it. Never a capability.
+/// One held lease, as an observer sees it. It grants no rights.
 /// Rules: L-12, L-13, L-19, L-53, L-60, L-61.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaseItem {
     /// Concrete route; at most route_bytes_max bytes.
     pub route: String,
-    /// Logical owner as its application named it; at most lease_owner_recv_bytes_max bytes.
+    /// The owner id chosen by the application; at most lease_owner_recv_bytes_max bytes.
     pub owner_id: String,
     /// Equal for all leases of one live session; comparable for equality only.
     pub holder_incarnation: u64,
-    /// Wall clock of the broker at the grant; at most lease_acquired_at_bytes_max bytes.
+    /// The broker's wall clock time at the grant; at most lease_acquired_at_bytes_max bytes.
     pub acquired_at: String,
     /// Whole seconds left when the page was built, rounded down; in seconds.
     pub expires_in: u64,
-    /// Number of renewals; stays at its largest value.
+    /// Number of renewals; saturates at its maximum.
     pub renewals: u32,
 }
 
@@ -83,7 +83,7 @@ impl Record for LeaseItem {
 pub struct LeaseCursor {
     /// The kept snapshot.
     pub snapshot_id: u64,
-    /// Number of identities examined so far.
+    /// Number of leases examined so far.
     pub offset: u32,
 }
 
@@ -100,7 +100,7 @@ impl Record for LeaseCursor {
     }
 }
 
-/// What a page says besides in a session with live inventory.
+/// Extra page fields in a session with live inventory.
 /// Rules: LI-01, LI-03.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaseLivePage {
@@ -119,7 +119,7 @@ impl Record for LeaseLivePage {
     }
 }
 
-/// Nobody holds it.
+/// The lease is free.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaseChangeReleased {
     /// Concrete route; at most route_bytes_max bytes.
@@ -155,11 +155,11 @@ impl Record for LeaseChangeHeld {
     }
 }
 
-/// What became of a route.
+/// The route's new state.
 /// Rules: LI-06.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LeaseChange {
-    /// Nobody holds it.
+    /// The lease is free.
     Released(LeaseChangeReleased),
     /// It was granted.
     Held(LeaseChangeHeld),
@@ -188,17 +188,17 @@ impl Record for LeaseChange {
     }
 }
 
-/// Take the lease of one concrete route, or wait in line for it.
+/// Acquire the lease on one concrete route, optionally waiting for it.
 /// Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaseAcquireRequest {
     /// What to hold; at most route_bytes_max bytes.
     pub route: String,
-    /// Logical owner; with the session it is the owner that counts; at most lease_owner_bytes_max bytes.
+    /// The owner id; ownership belongs to this id together with the session; at most lease_owner_bytes_max bytes.
     pub owner_id: String,
-    /// Life of the lease without renewal; in seconds, 1 to lease_ttl_secs_max.
+    /// How long the lease lasts without renewal; in seconds, 1 to lease_ttl_secs_max.
     pub ttl: u64,
-    /// How long to wait in line when another owner holds; in seconds, at most lease_wait_secs_max.
+    /// How long to wait if another owner holds the lease; in seconds, at most lease_wait_secs_max.
     pub wait: Option<u32>,
 }
 
@@ -221,13 +221,13 @@ impl Record for LeaseAcquireRequest {
     }
 }
 
-/// Take the lease of one concrete route, or wait in line for it.
+/// Acquire the lease on one concrete route, optionally waiting for it.
 /// Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaseAcquireReply {
     /// How it was answered.
     pub kind: LeaseGrantKind,
-    /// Grows with every grant; reserved while the request waits.
+    /// Increases with every grant; reserved while the request waits.
     pub fencing_token: u64,
 }
 
@@ -256,7 +256,7 @@ pub struct LeaseRenewRequest {
     pub owner_id: String,
     /// Token of the grant.
     pub fencing_token: u64,
-    /// Life from now on; it may shorten the lease; in seconds, 1 to lease_ttl_secs_max.
+    /// The new TTL from now; it may shorten the lease; in seconds, 1 to lease_ttl_secs_max.
     pub ttl: u64,
 }
 
@@ -298,7 +298,7 @@ impl Record for LeaseRenewReply {
     }
 }
 
-/// End a held lease. A lease that is not held counts as released.
+/// Release a lease. Releasing a lease that is not held succeeds.
 /// Rules: L-40, L-41, L-42, L-43, L-44.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaseReleaseRequest {
@@ -325,7 +325,7 @@ impl Record for LeaseReleaseRequest {
     }
 }
 
-/// End a held lease. A lease that is not held counts as released.
+/// Release a lease. Releasing a lease that is not held succeeds.
 /// Rules: L-40, L-41, L-42, L-43, L-44.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaseReleaseReply {
@@ -398,11 +398,11 @@ impl Record for LeaseQueryReply {
     }
 }
 
-/// Be told of every change of the held set at routes that match.
+/// Subscribe to every grant and release on matching routes.
 /// Rules: L-70, W-91, W-93.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaseSubscribeRequest {
-    /// Original text, which is the identity of the registration; at most route_bytes_max bytes.
+    /// The pattern; its exact string identifies the registration; at most route_bytes_max bytes.
     pub selector: String,
 }
 
@@ -417,11 +417,11 @@ impl Record for LeaseSubscribeRequest {
     }
 }
 
-/// Be told of every change of the held set at routes that match.
+/// Subscribe to every grant and release on matching routes.
 /// Rules: L-70, W-91, W-93.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaseSubscribeReply {
-    /// Id that its NOTIFY frames carry; repeating the text returns it again.
+    /// The id in its NOTIFY frames. Repeating the selector returns the same id.
     pub subscription_id: u64,
 }
 
@@ -438,11 +438,11 @@ impl Record for LeaseSubscribeReply {
     }
 }
 
-/// End a registration. One that does not exist counts as ended.
+/// Remove a registration. Removing an unknown one succeeds.
 /// Rules: W-95.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaseUnsubscribeRequest {
-    /// Text of the SUBSCRIBE; at most route_bytes_max bytes.
+    /// The selector string that was subscribed; at most route_bytes_max bytes.
     pub selector: String,
 }
 
@@ -457,7 +457,7 @@ impl Record for LeaseUnsubscribeRequest {
     }
 }
 
-/// End a registration. One that does not exist counts as ended.
+/// Remove a registration. Removing an unknown one succeeds.
 /// Rules: W-95.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaseUnsubscribeReply {
@@ -474,7 +474,7 @@ impl Record for LeaseUnsubscribeReply {
     }
 }
 
-/// One page of the leases that match a selector, out of one snapshot.
+/// One page of the leases that match a selector, from one snapshot.
 /// Rules: L-50, L-51, L-56, L-58, L-59.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaseListRequest {
@@ -482,7 +482,7 @@ pub struct LeaseListRequest {
     pub selector: String,
     /// Cursor of the page before.
     pub cursor: Option<LeaseCursor>,
-    /// Most items of the page; 0 means the default; in items, more than lease_list_page_max counts as that.
+    /// Maximum items on the page; 0 means the default; in items, more than lease_list_page_max counts as that.
     pub limit: u32,
 }
 
@@ -504,7 +504,7 @@ impl Record for LeaseListRequest {
     }
 }
 
-/// One page of the leases that match a selector, out of one snapshot.
+/// One page of the leases that match a selector, from one snapshot.
 /// Rules: L-50, L-51, L-56, L-58, L-59.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaseListReply {
@@ -538,7 +538,7 @@ impl Record for LeaseListReply {
     }
 }
 
-/// The held set changed at this route: look again. A hint, not an event.
+/// A hint that the lease on this route was granted or released. It carries no data.
 /// Rules: L-71, L-72, L-74.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaseNotify {
@@ -567,13 +567,13 @@ impl Message for LeaseNotify {
     const TYPE: u16 = 409;
 }
 
-/// One change of the held set, in place of notify in sessions with live inventory.
+/// One grant or release; replaces notify in sessions with live inventory.
 /// Rules: LI-05, LI-06.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaseChanged {
     /// The registration that matched.
     pub subscription_id: u64,
-    /// Revision of the family since this change.
+    /// The family's revision after this change.
     pub revision: u64,
     /// What changed.
     pub change: LeaseChange,

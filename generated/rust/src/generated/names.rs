@@ -77,15 +77,15 @@ pub const TELEMETRY_SYSTEM: &str = "fitz";
 pub mod operation {
     /// Open the first session of a client.
     pub const CONNECT: &str = "connect";
-    /// Close a client, the release of its leases included.
+    /// Close a client and release its leases.
     pub const CLOSE: &str = "close";
-    /// Read the text of a selector.
+    /// Parse a selector.
     pub const SELECTOR: &str = "selector";
     /// Read from a subscription or close it.
     pub const SUBSCRIPTION: &str = "subscription";
-    /// Take a lease, the time in line included.
+    /// Acquire a lease, including the time spent waiting.
     pub const LEASE_ACQUIRE: &str = "lease.acquire";
-    /// Replace the ttl of a lease.
+    /// Extend a lease.
     pub const LEASE_EXTEND: &str = "lease.extend";
     /// Give a lease back.
     pub const LEASE_RELEASE: &str = "lease.release";
@@ -93,25 +93,25 @@ pub mod operation {
     pub const LEASE_LIST: &str = "lease.list";
     /// Register for changes.
     pub const LEASE_SUBSCRIBE: &str = "lease.subscribe";
-    /// Keep an inventory of leases.
+    /// Observe the leases that match a selector.
     pub const LEASE_OBSERVE: &str = "lease.observe";
-    /// Hand a notice to the session.
+    /// Publish a notice.
     pub const NOTICE_PUBLISH: &str = "notice.publish";
-    /// Wait until the broker has taken or refused what was published.
+    /// Wait until the broker has accepted or rejected earlier publishes.
     pub const NOTICE_FLUSH: &str = "notice.flush";
     /// Register for notices.
     pub const NOTICE_SUBSCRIBE: &str = "notice.subscribe";
-    /// Call a worker, until the last frame of its answer.
+    /// Call a worker and receive its whole response.
     pub const RPC_CALL: &str = "rpc.call";
     /// Register a worker.
     pub const RPC_SERVE: &str = "rpc.serve";
-    /// Send one frame of an answer.
+    /// Send one response frame.
     pub const RPC_SEND: &str = "rpc.send";
     /// Run a read-only transaction.
     pub const KV_VIEW: &str = "kv.view";
     /// Run a read-write transaction.
     pub const KV_UPDATE: &str = "kv.update";
-    /// Register for hints of commits.
+    /// Subscribe to commit notifications.
     pub const KV_SUBSCRIBE: &str = "kv.subscribe";
     /// Store a message.
     pub const QUEUE_SEND: &str = "queue.send";
@@ -121,7 +121,7 @@ pub mod operation {
     pub const QUEUE_EXTEND: &str = "queue.extend";
     /// Remove a reserved message.
     pub const QUEUE_COMPLETE: &str = "queue.complete";
-    /// Register for hints of queues.
+    /// Subscribe to queue notifications.
     pub const QUEUE_SUBSCRIBE: &str = "queue.subscribe";
     /// Store records in one commit.
     pub const STREAM_APPEND: &str = "stream.append";
@@ -131,7 +131,7 @@ pub mod operation {
     pub const STREAM_LAST: &str = "stream.last";
     /// Ask for the offsets of a resource.
     pub const STREAM_INFO: &str = "stream.info";
-    /// Register for hints of commits.
+    /// Subscribe to commit notifications.
     pub const STREAM_SUBSCRIBE: &str = "stream.subscribe";
     /// Store a definition.
     pub const SCHEDULE_CREATE: &str = "schedule.create";
@@ -141,7 +141,7 @@ pub mod operation {
     pub const SCHEDULE_CANCEL: &str = "schedule.cancel";
     /// Ask for one page of definitions.
     pub const SCHEDULE_LIST: &str = "schedule.list";
-    /// Register for occurrences.
+    /// Subscribe to schedule occurrences.
     pub const SCHEDULE_SUBSCRIBE: &str = "schedule.subscribe";
     /// Who holds one route, and how many wait for it.
     pub const LEASE_QUERY: &str = "lease.query";
@@ -157,27 +157,27 @@ pub mod event {
     pub const CONNECT_FAILED: &str = "fitz.connect_failed";
     /// A lease was renewed.
     pub const LEASE_RENEWED: &str = "fitz.lease.renewed";
-    /// A renewal failed and is tried again until the deadline.
+    /// A renewal failed and is retried until the deadline.
     pub const LEASE_RENEW_FAILED: &str = "fitz.lease.renew_failed";
     /// A lease was lost.
     pub const LEASE_LOST: &str = "fitz.lease.lost";
     /// A lease ended locally, and the broker may not know.
     pub const LEASE_RELEASE_FAILED: &str = "fitz.lease.release_failed";
-    /// A grant came that nobody waits for any more; it is released.
+    /// A grant arrived for an abandoned request and is released.
     pub const LEASE_LATE_GRANT: &str = "fitz.lease.late_grant";
-    /// A lease is held that the program has lost sight of.
+    /// A lease is still held, but the program no longer references it.
     pub const LEASE_LEAKED: &str = "fitz.lease.leaked";
     /// A subscription ended or has a gap; the count is how many notifications were dropped.
     pub const SUBSCRIPTION_LOST: &str = "fitz.subscription.lost";
-    /// An observer is in another state; the error is why.
+    /// An observer changed state; the error gives the cause.
     pub const OBSERVER_STATE: &str = "fitz.observer.state";
-    /// A handler failed or crashed; the error is its own.
+    /// A handler failed or panicked; the error is the handler's.
     pub const RPC_HANDLER_FAILED: &str = "fitz.rpc.handler_failed";
-    /// A worker could not register in a new session and tries again.
+    /// A worker could not register in a new session and is retrying.
     pub const RPC_RESTORE_FAILED: &str = "fitz.rpc.restore_failed";
-    /// A handler failed or crashed; the error is its own.
+    /// A handler failed or panicked; the error is the handler's.
     pub const QUEUE_HANDLER_FAILED: &str = "fitz.queue.handler_failed";
-    /// A request of a consumer failed; a message that it concerns comes again.
+    /// A consumer's request failed; any affected message is redelivered.
     pub const QUEUE_REQUEST_FAILED: &str = "fitz.queue.request_failed";
 }
 

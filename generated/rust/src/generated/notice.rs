@@ -33,7 +33,7 @@ impl Record for NoticePublishRequest {
 /// Rules: N-06, W-91.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NoticeSubscribeRequest {
-    /// Original text, which is the identity of the registration; at most route_bytes_max bytes.
+    /// The pattern; its exact string identifies the registration; at most route_bytes_max bytes.
     pub pattern: String,
 }
 
@@ -71,11 +71,11 @@ impl Record for NoticeSubscribeReply {
     }
 }
 
-/// End a registration of this session. One that does not exist counts as ended.
+/// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: N-09, N-10, W-95.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NoticeUnsubscribeRequest {
-    /// The registration; 0 ends none and is a barrier.
+    /// The registration. 0 removes nothing and acts as a barrier.
     pub subscription_id: u64,
 }
 
@@ -90,7 +90,7 @@ impl Record for NoticeUnsubscribeRequest {
     }
 }
 
-/// End a registration of this session. One that does not exist counts as ended.
+/// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: N-09, N-10, W-95.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NoticeUnsubscribeReply {
@@ -107,7 +107,7 @@ impl Record for NoticeUnsubscribeReply {
     }
 }
 
-/// End every registration of this session.
+/// Remove all registrations of this session.
 /// Rules: N-10, W-95.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NoticeUnsubscribeAllRequest {
@@ -122,7 +122,7 @@ impl Record for NoticeUnsubscribeAllRequest {
     }
 }
 
-/// End every registration of this session.
+/// Remove all registrations of this session.
 /// Rules: N-10, W-95.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NoticeUnsubscribeAllReply {
@@ -176,7 +176,7 @@ impl Message for NoticeNotify {
 pub struct NoticeLost {
     /// The registration.
     pub subscription_id: u64,
-    /// Number of notices that are missing at this place.
+    /// Number of notices dropped at this point.
     pub count: u64,
 }
 

@@ -6,14 +6,14 @@ use crate::generated::{bounds, routes};
 use crate::operation::{Feed, Message, Operation, Request, Subscribe};
 use crate::pattern::{RouteError, parse_route, parse_selector};
 
-/// One message and the right to complete it.
+/// A message and its reservation token.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueReservedMessage {
     /// The message.
     pub message_id: u64,
     /// The reservation.
     pub token: u64,
-    /// What was enqueued; at most record_value_max bytes.
+    /// The message body; at most record_value_max bytes.
     pub body: Vec<u8>,
 }
 
@@ -41,7 +41,7 @@ pub struct QueueRoutedMessage {
     pub message_id: u64,
     /// The reservation.
     pub token: u64,
-    /// What was enqueued; at most record_value_max bytes.
+    /// The message body; at most record_value_max bytes.
     pub body: Vec<u8>,
 }
 
@@ -115,7 +115,7 @@ impl Record for QueueEnqueueReply {
     }
 }
 
-/// Take messages for a time, or wait for them.
+/// Reserve messages for a time, optionally waiting for them.
 /// Rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueReserveRequest {
@@ -123,9 +123,9 @@ pub struct QueueReserveRequest {
     pub selector: String,
     /// Time from now until the reservation expires; in seconds, 1 to queue_reservation_secs_max.
     pub reservation: u64,
-    /// Most messages; absent or 0 means 1; in items, at most queue_batch_max.
+    /// Maximum messages; absent or 0 means 1; in items, at most queue_batch_max.
     pub batch: Option<u32>,
-    /// How long to wait for the first; in seconds, more than queue_wait_secs_max counts as that.
+    /// How long to wait for the first message; in seconds, more than queue_wait_secs_max counts as that.
     pub wait: Option<u64>,
 }
 
@@ -152,7 +152,7 @@ impl Record for QueueReserveRequest {
     }
 }
 
-/// Take messages for a time, or wait for them.
+/// Reserve messages for a time, optionally waiting for them.
 /// Rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueReserveReply {
@@ -173,7 +173,7 @@ impl Record for QueueReserveReply {
     }
 }
 
-/// RESERVE with a selector whose text has a wildcard.
+/// The reply to a RESERVE whose selector has a wildcard.
 /// Rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueReserveRoutedRequest {
@@ -181,9 +181,9 @@ pub struct QueueReserveRoutedRequest {
     pub selector: String,
     /// Time from now until the reservation expires; in seconds, 1 to queue_reservation_secs_max.
     pub reservation: u64,
-    /// Most messages; absent or 0 means 1; in items, at most queue_batch_max.
+    /// Maximum messages; absent or 0 means 1; in items, at most queue_batch_max.
     pub batch: Option<u32>,
-    /// How long to wait for the first; in seconds, more than queue_wait_secs_max counts as that.
+    /// How long to wait for the first message; in seconds, more than queue_wait_secs_max counts as that.
     pub wait: Option<u64>,
 }
 
@@ -210,7 +210,7 @@ impl Record for QueueReserveRoutedRequest {
     }
 }
 
-/// RESERVE with a selector whose text has a wildcard.
+/// The reply to a RESERVE whose selector has a wildcard.
 /// Rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueReserveRoutedReply {
@@ -323,11 +323,11 @@ impl Record for QueueCompleteReply {
     }
 }
 
-/// Receive hints of queues whose routes match.
+/// Subscribe to notifications of ready messages in matching queues.
 /// Rules: W-91, W-93.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueSubscribeRequest {
-    /// Original text, which is the identity of the registration; at most route_bytes_max bytes.
+    /// The pattern; its exact string identifies the registration; at most route_bytes_max bytes.
     pub pattern: String,
 }
 
@@ -342,7 +342,7 @@ impl Record for QueueSubscribeRequest {
     }
 }
 
-/// Receive hints of queues whose routes match.
+/// Subscribe to notifications of ready messages in matching queues.
 /// Rules: W-91, W-93.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueSubscribeReply {
@@ -365,11 +365,11 @@ impl Record for QueueSubscribeReply {
     }
 }
 
-/// End a registration of this session. One that does not exist counts as ended.
+/// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: W-95.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueUnsubscribeRequest {
-    /// Text of the registration; at most route_bytes_max bytes.
+    /// The pattern string that was subscribed; at most route_bytes_max bytes.
     pub pattern: String,
 }
 
@@ -384,7 +384,7 @@ impl Record for QueueUnsubscribeRequest {
     }
 }
 
-/// End a registration of this session. One that does not exist counts as ended.
+/// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: W-95.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueUnsubscribeReply {
@@ -411,7 +411,7 @@ pub struct QueueNotify {
     pub concrete_route: String,
     /// Messages that can be reserved.
     pub ready: u64,
-    /// Messages whose delay is not over.
+    /// Messages that are still delayed.
     pub delayed: u64,
     /// Messages that are reserved.
     pub inflight: u64,

@@ -6,11 +6,11 @@ use crate::generated::{bounds, routes};
 use crate::operation::{Message, Operation, Request};
 use crate::pattern::{RouteError, parse_route, parse_selector};
 
-/// Why a caller gives up.
+/// Why a caller cancels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum RpcCallerReason {
-    /// It needs the answer no more.
+    /// The caller no longer needs the response.
     Requested = 1,
     /// Its deadline has passed.
     Deadline = 2,
@@ -36,7 +36,7 @@ impl Closed for RpcCallerReason {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum RpcStopReason {
-    /// The caller needs the answer no more.
+    /// The caller no longer needs the response.
     Requested = 1,
     /// The deadline of the caller has passed.
     CallerDeadline = 2,
@@ -64,21 +64,21 @@ impl Closed for RpcStopReason {
     }
 }
 
-/// What became of a cancellation.
+/// The result of a cancellation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum RpcCancelStatus {
-    /// The call waited and has ended.
+    /// The call was still queued and has been removed.
     Removed = 1,
     /// The worker is asked to stop; no frame follows.
     Signalled = 2,
-    /// The worker cannot be asked; the call goes on.
+    /// The worker does not support cancellation; the call continues.
     Unsupported = 3,
-    /// The call had ended before.
+    /// The call had already ended.
     Finished = 4,
     /// The session has no such call.
     Unknown = 5,
-    /// The queue of the worker is full; the call goes on.
+    /// The worker's outbound queue is full; the call continues.
     Undelivered = 6,
 }
 
@@ -102,7 +102,7 @@ impl Closed for RpcCancelStatus {
     }
 }
 
-/// What a worker can do.
+/// A worker's capabilities.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RpcWorkerExt {
     /// It can be asked to stop a call.
@@ -144,7 +144,7 @@ impl Record for RpcBudgetExt {
     }
 }
 
-/// The caller gives up.
+/// The caller cancels.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RpcNoteGiveUp {
     /// The call.
@@ -184,10 +184,10 @@ impl Record for RpcNoteDone {
     }
 }
 
-/// What a client says of a call.
+/// A client's control message about a call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RpcNote {
-    /// The caller gives up.
+    /// The caller cancels.
     GiveUp(RpcNoteGiveUp),
     /// The worker has cleaned up.
     Done(RpcNoteDone),
@@ -238,7 +238,7 @@ impl Record for RpcSignalStop {
     }
 }
 
-/// Answers a caller that gives up.
+/// The answer to a cancellation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RpcSignalOutcome {
     /// The call.
@@ -260,12 +260,12 @@ impl Record for RpcSignalOutcome {
     }
 }
 
-/// What the broker says of a call.
+/// The broker's control message about a call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RpcSignal {
     /// The worker is asked to stop.
     Stop(RpcSignalStop),
-    /// Answers a caller that gives up.
+    /// The answer to a cancellation.
     Outcome(RpcSignalOutcome),
 }
 
@@ -296,9 +296,9 @@ impl Record for RpcSignal {
 /// Rules: P-04, W-93.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RpcSubscribeWorkerRequest {
-    /// Original text, which is the identity of the registration; at most route_bytes_max bytes.
+    /// The pattern; its exact string identifies the registration; at most route_bytes_max bytes.
     pub pattern: String,
-    /// Calls that it runs at a time; 1 to rpc_worker_credit_max.
+    /// The number of concurrent calls that the worker accepts; 1 to rpc_worker_credit_max.
     pub max_concurrent: u32,
     /// Only after rpc_cancellation was announced.
     pub ext: Option<RpcWorkerExt>,
@@ -340,11 +340,11 @@ impl Record for RpcSubscribeWorkerReply {
     }
 }
 
-/// Receive no more calls for a pattern. Those that run go on.
+/// Stop receiving calls for a pattern. Running calls continue.
 /// Rules: P-13, W-95.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RpcUnsubscribeWorkerRequest {
-    /// Text of the registration; at most route_bytes_max bytes.
+    /// The pattern string that was subscribed; at most route_bytes_max bytes.
     pub pattern: String,
 }
 
@@ -359,7 +359,7 @@ impl Record for RpcUnsubscribeWorkerRequest {
     }
 }
 
-/// Receive no more calls for a pattern. Those that run go on.
+/// Stop receiving calls for a pattern. Running calls continue.
 /// Rules: P-13, W-95.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RpcUnsubscribeWorkerReply {
@@ -386,7 +386,7 @@ pub struct RpcCallRequest {
     pub call_id: [u8; 16],
     /// Concrete route of the call; at most route_bytes_max bytes.
     pub route: String,
-    /// What is asked; at most rpc_request_body_max bytes.
+    /// The request body; at most rpc_request_body_max bytes.
     pub body: Vec<u8>,
     /// Only after rpc_cancellation was announced.
     pub ext: Option<RpcBudgetExt>,
@@ -419,7 +419,7 @@ pub struct RpcInvoke {
     pub call_id: [u8; 16],
     /// Concrete route of the call; at most route_bytes_max bytes.
     pub route: String,
-    /// What is asked; at most record_value_max bytes.
+    /// The request body; at most record_value_max bytes.
     pub body: Vec<u8>,
     /// Only to workers with cancellation.
     pub ext: Option<RpcBudgetExt>,
@@ -456,7 +456,7 @@ pub struct RpcResponse {
     pub call_id: [u8; 16],
     /// Number of the frame, from 0.
     pub sequence: u64,
-    /// The call ends with this frame.
+    /// This is the call's last frame.
     pub last: bool,
     /// Content; in a last frame a coded envelope is a failure; at most rpc_response_body_max bytes.
     pub body: Vec<u8>,
@@ -483,7 +483,7 @@ impl Message for RpcResponse {
     const TYPE: u16 = 303;
 }
 
-/// Gives up a call, or reports that a worker has cleaned up.
+/// Cancels a call, or reports that a worker has cleaned up.
 /// Rules: P-30, P-38, P-39.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RpcCancel {
@@ -506,7 +506,7 @@ impl Message for RpcCancel {
     const TYPE: u16 = 304;
 }
 
-/// Asks a worker to stop, or answers a caller that gives up.
+/// Asks a worker to stop, or answers a caller's cancellation.
 /// Rules: P-14, P-24, P-31.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RpcLifecycle {

@@ -208,7 +208,7 @@ impl Record for ScheduleListReply {
 /// Rules: W-91, W-93.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScheduleSubscribeRequest {
-    /// Original text, which is the identity of the registration; at most route_bytes_max bytes.
+    /// The pattern; its exact string identifies the registration; at most route_bytes_max bytes.
     pub selector: String,
 }
 
@@ -246,11 +246,11 @@ impl Record for ScheduleSubscribeReply {
     }
 }
 
-/// End a registration of this session. One that does not exist counts as ended.
+/// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: W-95.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScheduleUnsubscribeRequest {
-    /// Text of the registration; at most route_bytes_max bytes.
+    /// The pattern string that was subscribed; at most route_bytes_max bytes.
     pub selector: String,
 }
 
@@ -265,7 +265,7 @@ impl Record for ScheduleUnsubscribeRequest {
     }
 }
 
-/// End a registration of this session. One that does not exist counts as ended.
+/// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: W-95.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScheduleUnsubscribeReply {

@@ -61,12 +61,12 @@ pub fn decode_refusal(value: &[u8]) -> Option<Refusal> {
     read_refusal(value, &[(1, true), (1, false), (2, true)], bounds::ERROR_MESSAGE_MAX)
 }
 
-/// What a broker that announces the lifecycle capability tells about itself.
+/// The broker's details, sent with the lifecycle capability.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LifecycleHello {
     /// Random for each run of a broker process; another value means that everything before is gone.
     pub broker_lifetime_id: [u8; 16],
-    /// Equal to holder_incarnation of the leases of this session, comparable for equality only; not 0.
+    /// Opaque; equals the holder_incarnation of this session's leases; not 0.
     pub session_incarnation: u64,
     /// Largest transport message that the broker accepts; in bytes.
     pub max_frame_bytes: u32,
@@ -118,11 +118,11 @@ impl Message for Connect {
     const TYPE: u16 = 1;
 }
 
-/// Labels the record that follows it in the same transport message.
+/// Gives a correlation ID to the next record in the same transport message.
 /// Rules: W-50, W-54, W-55.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Correlate {
-    /// Label that every reply of the next record carries; not 0.
+    /// The correlation ID that every reply to the next record carries; not 0.
     pub id: u64,
 }
 
@@ -141,11 +141,11 @@ impl Message for Correlate {
     const TYPE: u16 = 2;
 }
 
-/// Labels the reply that follows it in the same transport message.
+/// Gives the correlation ID of the next reply in the same transport message.
 /// Rules: W-51.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Correlated {
-    /// Label of the request that is answered; not 0.
+    /// The correlation ID of the request being answered; not 0.
     pub id: u64,
 }
 
@@ -164,7 +164,7 @@ impl Message for Correlated {
     const TYPE: u16 = 3;
 }
 
-/// What the broker can do. Sent once, before every other frame of the session.
+/// The broker's capabilities. Sent once, before any other frame of the session.
 /// Rules: W-33.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerHello {
@@ -222,7 +222,7 @@ impl Message for SessionMetadata {
     const TYPE: u16 = 5;
 }
 
-/// What the client wants of what was announced.
+/// The announced capabilities that the client wants.
 /// Rules: W-60, W-61, W-62, W-63.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientHello {
@@ -263,7 +263,7 @@ impl Message for ClientHello {
 /// Rules: W-65, W-66.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ping {
-    /// Comes back unchanged.
+    /// Echoed unchanged.
     pub nonce: u64,
 }
 
@@ -305,7 +305,7 @@ impl Message for Pong {
     const TYPE: u16 = 242;
 }
 
-/// The broker will close this session; it keeps working until then. Before the hello: the token is refused.
+/// The broker will close this session, which works until then. Before the hello, it means that the JWT was rejected.
 /// Rules: W-34, W-37, W-67.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Goaway {
@@ -313,7 +313,7 @@ pub struct Goaway {
     pub grace_ms: u32,
     /// GOAWAY_SHUTDOWN or GOAWAY_DRAIN, or TOKEN_… before the hello; unknown ones are kept.
     pub code: u32,
-    /// Text for people; at most reason_text_max bytes, longer text is cut when it is sent.
+    /// A human-readable message; at most reason_text_max bytes, longer text is cut when it is sent.
     pub reason: String,
 }
 
@@ -350,7 +350,7 @@ pub struct SubEnded {
     pub code: u32,
     /// Number of NOTIFY frames of it that were not enqueued.
     pub dropped: u64,
-    /// Text for people; at most reason_text_max bytes, longer text is cut when it is sent.
+    /// A human-readable message; at most reason_text_max bytes, longer text is cut when it is sent.
     pub reason: String,
 }
 
@@ -379,11 +379,11 @@ impl Message for SubEnded {
     const TYPE: u16 = 244;
 }
 
-/// Gives up a labelled request that waits.
+/// Cancels a correlated request that is waiting.
 /// Rules: W-70, W-71, W-73, W-74, W-75, W-76.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cancel {
-    /// Label of the request.
+    /// The request's correlation ID.
     pub correlation_id: u64,
 }
 
@@ -402,11 +402,11 @@ impl Message for Cancel {
     const TYPE: u16 = 245;
 }
 
-/// Answers a CANCEL. No frame of that label follows.
+/// Answers a CANCEL. No frame with that correlation ID follows.
 /// Rules: W-77, W-78.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cancelled {
-    /// Label of the request.
+    /// The request's correlation ID.
     pub correlation_id: u64,
     /// What became of it.
     pub outcome: CancelOutcome,

@@ -284,7 +284,7 @@ impl Record for StreamGlobalPage {
     }
 }
 
-/// What is known of a resource.
+/// A resource's metadata.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamMetadata {
     /// Offset of the oldest record that is kept.
@@ -299,7 +299,7 @@ pub struct StreamMetadata {
     pub max_batch_bytes: u64,
     /// Age at which records are removed.
     pub ttl_seconds: Option<u64>,
-    /// Offset behind the last readable one of its area.
+    /// The area's last readable offset plus one.
     pub area_watermark: u64,
     /// The same of its realm.
     pub realm_watermark: u64,
@@ -339,7 +339,7 @@ impl Record for StreamMetadata {
     }
 }
 
-/// The content of the filter of READ.
+/// A READ filter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamConditions {
     /// All of them hold; at most stream_filter_clauses_max items, at most stream_filter_bytes_max bytes.
@@ -364,7 +364,7 @@ impl Record for StreamConditions {
 /// One discriminator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamChoice {
-    /// The text; at most stream_discriminator_bytes_max bytes.
+    /// The string to compare with; at most stream_discriminator_bytes_max bytes.
     pub text: String,
 }
 
@@ -445,7 +445,7 @@ impl Record for StreamItemContentSkippedRange {
     }
 }
 
-/// What an item holds.
+/// An item's content.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StreamItemContent {
     /// A record.
@@ -550,7 +550,7 @@ impl Record for StreamGlobalItemContentSkippedRange {
     }
 }
 
-/// What an item holds.
+/// An item's content.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StreamGlobalItemContent {
     /// A record.
@@ -589,10 +589,10 @@ impl Record for StreamGlobalItemContent {
     }
 }
 
-/// It equals the text.
+/// The discriminator equals the string.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamConditionSame {
-    /// The text; at most stream_discriminator_bytes_max bytes.
+    /// The string to compare with; at most stream_discriminator_bytes_max bytes.
     pub text: String,
 }
 
@@ -607,10 +607,10 @@ impl Record for StreamConditionSame {
     }
 }
 
-/// It does not equal the text.
+/// The discriminator does not equal the string.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamConditionDifferent {
-    /// The text; at most stream_discriminator_bytes_max bytes.
+    /// The string to compare with; at most stream_discriminator_bytes_max bytes.
     pub text: String,
 }
 
@@ -625,10 +625,10 @@ impl Record for StreamConditionDifferent {
     }
 }
 
-/// It starts with the text.
+/// The discriminator starts with the string.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamConditionStartsWith {
-    /// The text; at most stream_discriminator_bytes_max bytes.
+    /// The string to compare with; at most stream_discriminator_bytes_max bytes.
     pub text: String,
 }
 
@@ -643,10 +643,10 @@ impl Record for StreamConditionStartsWith {
     }
 }
 
-/// It equals one of the texts.
+/// The discriminator equals one of the strings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamConditionAnyOf {
-    /// The texts; at most stream_filter_values_max items, at most stream_filter_bytes_max bytes.
+    /// The strings to compare with; at most stream_filter_values_max items, at most stream_filter_bytes_max bytes.
     pub choices: Vec<StreamChoice>,
 }
 
@@ -664,13 +664,13 @@ impl Record for StreamConditionAnyOf {
 /// One condition on the discriminator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StreamCondition {
-    /// It equals the text.
+    /// The discriminator equals the string.
     Same(StreamConditionSame),
-    /// It does not equal the text.
+    /// The discriminator does not equal the string.
     Different(StreamConditionDifferent),
-    /// It starts with the text.
+    /// The discriminator starts with the string.
     StartsWith(StreamConditionStartsWith),
-    /// It equals one of the texts.
+    /// The discriminator equals one of the strings.
     AnyOf(StreamConditionAnyOf),
 }
 
@@ -822,13 +822,13 @@ impl Record for StreamAppendReply {
     }
 }
 
-/// End an append session and store its records.
+/// Commit an append session's records.
 /// Rules: S-14, S-17.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamCommitRequest {
     /// The append session.
     pub append_session: u64,
-    /// Answer after the flush.
+    /// Reply after the fsync.
     pub sync: bool,
 }
 
@@ -845,7 +845,7 @@ impl Record for StreamCommitRequest {
     }
 }
 
-/// End an append session and store its records.
+/// Commit an append session's records.
 /// Rules: S-14, S-17.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamCommitReply {
@@ -866,7 +866,7 @@ impl Record for StreamCommitReply {
     }
 }
 
-/// End an append session and drop its records.
+/// Discard an append session's records.
 /// Rules: S-15.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamRollbackRequest {
@@ -885,7 +885,7 @@ impl Record for StreamRollbackRequest {
     }
 }
 
-/// End an append session and drop its records.
+/// Discard an append session's records.
 /// Rules: S-15.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamRollbackReply {
@@ -914,7 +914,7 @@ pub struct StreamReadRequest {
     pub limit: u64,
     /// Most bytes of the items; in bytes.
     pub max_bytes: Option<u64>,
-    /// Conditions, whose mistakes have codes of their own; at most stream_filter_bytes_max bytes.
+    /// The record filter. A malformed one has its own error codes; at most stream_filter_bytes_max bytes.
     pub filter: Option<Vec<u8>>,
     /// Of the page before.
     pub fingerprint: Option<u64>,
@@ -996,7 +996,7 @@ pub struct StreamReadGlobalRequest {
     pub limit: u64,
     /// Most bytes of the items; in bytes.
     pub max_bytes: Option<u64>,
-    /// Conditions, whose mistakes have codes of their own; at most stream_filter_bytes_max bytes.
+    /// The record filter. A malformed one has its own error codes; at most stream_filter_bytes_max bytes.
     pub filter: Option<Vec<u8>>,
     /// Of the page before.
     pub fingerprint: Option<u64>,
@@ -1150,11 +1150,11 @@ impl Record for StreamGetMetadataReply {
     }
 }
 
-/// Receive hints of commits whose routes match.
+/// Subscribe to commit notifications for matching routes.
 /// Rules: W-91, W-93.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamSubscribeRequest {
-    /// Original text, which is the identity of the registration; at most route_bytes_max bytes.
+    /// The pattern; its exact string identifies the registration; at most route_bytes_max bytes.
     pub selector: String,
 }
 
@@ -1169,7 +1169,7 @@ impl Record for StreamSubscribeRequest {
     }
 }
 
-/// Receive hints of commits whose routes match.
+/// Subscribe to commit notifications for matching routes.
 /// Rules: W-91, W-93.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamSubscribeReply {
@@ -1192,11 +1192,11 @@ impl Record for StreamSubscribeReply {
     }
 }
 
-/// End a registration of this session. One that does not exist counts as ended.
+/// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: W-95.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamUnsubscribeRequest {
-    /// Text of the registration; at most route_bytes_max bytes.
+    /// The pattern string that was subscribed; at most route_bytes_max bytes.
     pub selector: String,
 }
 
@@ -1211,7 +1211,7 @@ impl Record for StreamUnsubscribeRequest {
     }
 }
 
-/// End a registration of this session. One that does not exist counts as ended.
+/// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: W-95.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamUnsubscribeReply {

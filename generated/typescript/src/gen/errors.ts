@@ -159,7 +159,7 @@ export type ErrorClass =
   | 'LeaseTimeout'
   | 'LeaseQueueFull';
 
-/** Found before anything was sent. */
+/** An invalid argument or option; nothing was sent. */
 export class ConfigError extends FitzError {
   static override readonly class: ErrorClass = 'ConfigError';
 }
@@ -169,17 +169,17 @@ export class ConnectionError extends FitzError {
   static override readonly class: ErrorClass = 'ConnectionError';
 }
 
-/** Transport lost. */
+/** The connection was lost. */
 export class ConnectionLostError extends ConnectionError {
   static override readonly class: ErrorClass = 'ConnectionLost';
 }
 
-/** Could not be opened. */
+/** The connection could not be opened. */
 export class ConnectionRefusedError extends ConnectionError {
   static override readonly class: ErrorClass = 'ConnectionRefused';
 }
 
-/** The broker announced its end. */
+/** The broker announced that it will close the session. */
 export class ConnectionDrainingError extends ConnectionError {
   static override readonly class: ErrorClass = 'ConnectionDraining';
 }
@@ -189,12 +189,12 @@ export class ConnectionClosedError extends ConnectionError {
   static override readonly class: ErrorClass = 'ConnectionClosed';
 }
 
-/** The token was rejected or has expired. */
+/** The JWT was rejected or has expired. */
 export class AuthError extends FitzError {
   static override readonly class: ErrorClass = 'AuthError';
 }
 
-/** The deadline of the SDK passed; cancellation by the caller is the language’s own signal. */
+/** The SDK's deadline passed. Cancellation by the caller uses the language's own mechanism. */
 export class TimeoutError extends FitzError {
   static override readonly class: ErrorClass = 'TimeoutError';
 }
@@ -209,12 +209,12 @@ export class OverloadedError extends FitzError {
   static override readonly class: ErrorClass = 'OverloadedError';
 }
 
-/** A handle of an earlier session. */
+/** The handle belongs to an earlier session. */
 export class StaleHandleError extends FitzError {
   static override readonly class: ErrorClass = 'StaleHandleError';
 }
 
-/** An observer met more items than it may keep. */
+/** An observer's view exceeded its item limit. */
 export class InventoryTooLargeError extends FitzError {
   static override readonly class: ErrorClass = 'InventoryTooLarge';
 }
@@ -224,47 +224,47 @@ export class ServerError extends FitzError {
   static override readonly class: ErrorClass = 'ServerError';
 }
 
-/** Refusal of the lease domain. */
+/** An error from the lease domain. */
 export class LeaseError extends ServerError {
   static override readonly class: ErrorClass = 'LeaseError';
 }
 
-/** Refusal of the KV domain. */
+/** An error from the KV domain. */
 export class KvError extends ServerError {
   static override readonly class: ErrorClass = 'KvError';
 }
 
-/** Refusal of the stream domain. */
+/** An error from the stream domain. */
 export class StreamError extends ServerError {
   static override readonly class: ErrorClass = 'StreamError';
 }
 
-/** Refusal of the notice domain. */
+/** An error from the notice domain. */
 export class NoticeError extends ServerError {
   static override readonly class: ErrorClass = 'NoticeError';
 }
 
-/** Refusal of the queue domain. */
+/** An error from the queue domain. */
 export class QueueError extends ServerError {
   static override readonly class: ErrorClass = 'QueueError';
 }
 
-/** Refusal of the RPC domain. */
+/** An error from the RPC domain. */
 export class RpcError extends ServerError {
   static override readonly class: ErrorClass = 'RpcError';
 }
 
-/** Refusal of the schedule domain. */
+/** An error from the schedule domain. */
 export class ScheduleError extends ServerError {
   static override readonly class: ErrorClass = 'ScheduleError';
 }
 
-/** A selector fails the grammar. */
+/** A selector is invalid. */
 export class SelectorInvalidError extends ServerError {
   static override readonly class: ErrorClass = 'SelectorInvalid';
 }
 
-/** A registration cap is reached. */
+/** The subscription limit is reached. */
 export class SubscriptionLimitError extends ServerError {
   static override readonly class: ErrorClass = 'SubscriptionLimit';
 }
@@ -284,42 +284,42 @@ export class RequestCancelledError extends ServerError {
   static override readonly class: ErrorClass = 'RequestCancelled';
 }
 
-/** The broker does not take the request now. */
+/** The broker cannot accept the request at the moment. */
 export class BrokerUnavailableError extends ServerError {
   static override readonly class: ErrorClass = 'BrokerUnavailable';
 }
 
-/** One reason of a lease refusal. */
+/** A specific lease error. */
 export class LeaseHeldError extends LeaseError {
   static override readonly class: ErrorClass = 'LeaseHeld';
 }
 
-/** One reason of a lease refusal. */
+/** A specific lease error. */
 export class LeaseFencedError extends LeaseError {
   static override readonly class: ErrorClass = 'LeaseFenced';
 }
 
-/** One reason of a lease refusal. */
+/** A specific lease error. */
 export class LeaseExpiredError extends LeaseError {
   static override readonly class: ErrorClass = 'LeaseExpired';
 }
 
-/** One reason of a lease refusal. */
+/** A specific lease error. */
 export class LeaseNotFoundError extends LeaseError {
   static override readonly class: ErrorClass = 'LeaseNotFound';
 }
 
-/** One reason of a lease refusal. */
+/** A specific lease error. */
 export class LeaseBadRequestError extends LeaseError {
   static override readonly class: ErrorClass = 'LeaseBadRequest';
 }
 
-/** One reason of a lease refusal. */
+/** A specific lease error. */
 export class LeaseTimeoutError extends LeaseError {
   static override readonly class: ErrorClass = 'LeaseTimeout';
 }
 
-/** One reason of a lease refusal. */
+/** A specific lease error. */
 export class LeaseQueueFullError extends LeaseError {
   static override readonly class: ErrorClass = 'LeaseQueueFull';
 }

@@ -13,7 +13,7 @@ import {
 } from './bounds.js';
 import { kvRoutes } from './routes.js';
 
-/** What a transaction may do. */
+/** A transaction's mode. */
 export const KvTxMode = {
   /** Read. */
   readOnly: 0,
@@ -24,9 +24,9 @@ export type KvTxMode = (typeof KvTxMode)[keyof typeof KvTxMode];
 
 /** When a COMMIT is answered. */
 export const KvPersistence = {
-  /** Before the flush. */
+  /** Reply before the fsync. */
   buffered: 0,
-  /** After the flush. */
+  /** Reply after the fsync. */
   sync: 1,
 } as const;
 export type KvPersistence = (typeof KvPersistence)[keyof typeof KvPersistence];
@@ -52,7 +52,7 @@ export function readKvPair(r: Reader): KvPair {
 
 /** How a transaction is stored. */
 export interface KvCommitExt {
-  /** It replaces that of BEGIN. */
+  /** Overrides the persistence given at BEGIN. */
   readonly persistence: KvPersistence;
 }
 
@@ -72,9 +72,9 @@ export function readKvCommitExt(r: Reader): KvCommitExt {
 export interface KvBeginRequest {
   /** The keyspace; at most route_bytes_max bytes. */
   readonly route: string;
-  /** What it may do. */
+  /** Read-only or read-write. */
   readonly mode: KvTxMode;
-  /** For a COMMIT that names none. */
+  /** The default for a COMMIT that gives none. */
   readonly persistence?: KvPersistence | undefined;
 }
 
@@ -114,7 +114,7 @@ function readKvBeginReply(r: Reader): KvBeginReply {
 }
 
 /**
- * End a transaction and store its changes.
+ * Commit a transaction.
  * Rules: K-01, K-17, K-18, K-22.
  */
 export interface KvCommitRequest {
@@ -122,7 +122,7 @@ export interface KvCommitRequest {
   readonly tx: bigint;
   /** Its route; at most route_bytes_max bytes. */
   readonly route: string;
-  /** Existing clients may leave it out. */
+  /** Public clients may omit it. */
   readonly ext?: KvCommitExt | undefined;
 }
 
@@ -142,7 +142,7 @@ function readKvCommitRequest(r: Reader): KvCommitRequest {
 }
 
 /**
- * End a transaction and store its changes.
+ * Commit a transaction.
  * Rules: K-01, K-17, K-18, K-22.
  */
 export interface KvCommitReply {
@@ -158,7 +158,7 @@ function readKvCommitReply(r: Reader): KvCommitReply {
 }
 
 /**
- * End a transaction and drop its changes.
+ * Roll back a transaction.
  * Rules: K-05, K-22.
  */
 export interface KvRollbackRequest {
@@ -180,7 +180,7 @@ function readKvRollbackRequest(r: Reader): KvRollbackRequest {
 }
 
 /**
- * End a transaction and drop its changes.
+ * Roll back a transaction.
  * Rules: K-05, K-22.
  */
 export interface KvRollbackReply {
@@ -388,7 +388,7 @@ export interface KvDeleteRangeRequest {
   readonly route: string;
   /** First key; at most kv_key_bytes_max bytes. */
   readonly start: Uint8Array;
-  /** Key behind the last one; at most kv_key_bytes_max bytes. */
+  /** End of the range, exclusive; at most kv_key_bytes_max bytes. */
   readonly end: Uint8Array;
 }
 
@@ -434,9 +434,9 @@ export interface KvScanRequest {
   readonly route: string;
   /** First key; at most kv_key_bytes_max bytes. */
   readonly start?: Uint8Array | undefined;
-  /** Key behind the last one; at most kv_key_bytes_max bytes. */
+  /** End of the range, exclusive; at most kv_key_bytes_max bytes. */
   readonly end?: Uint8Array | undefined;
-  /** Most pairs; absent or 0 means what fits; in items. */
+  /** Maximum pairs; absent or 0 means as many as fit; in items. */
   readonly limit?: number | undefined;
   /** In descending order. */
   readonly reverse: boolean;
@@ -499,11 +499,11 @@ function readKvScanReply(r: Reader): KvScanReply {
 }
 
 /**
- * Receive hints of commits whose routes match.
+ * Subscribe to commit notifications for matching routes.
  * Rules: W-91, W-93.
  */
 export interface KvSubscribeRequest {
-  /** Original text, which is the identity of the registration; at most route_bytes_max bytes. */
+  /** The pattern; its exact string identifies the registration; at most route_bytes_max bytes. */
   readonly pattern: string;
 }
 
@@ -517,7 +517,7 @@ function readKvSubscribeRequest(r: Reader): KvSubscribeRequest {
 }
 
 /**
- * Receive hints of commits whose routes match.
+ * Subscribe to commit notifications for matching routes.
  * Rules: W-91, W-93.
  */
 export interface KvSubscribeReply {
@@ -537,11 +537,11 @@ function readKvSubscribeReply(r: Reader): KvSubscribeReply {
 }
 
 /**
- * End a registration of this session. One that does not exist counts as ended.
+ * Remove a registration of this session. Removing an unknown one succeeds.
  * Rules: W-95.
  */
 export interface KvUnsubscribeRequest {
-  /** Text of the registration; at most route_bytes_max bytes. */
+  /** The pattern string that was subscribed; at most route_bytes_max bytes. */
   readonly pattern: string;
 }
 
@@ -555,7 +555,7 @@ function readKvUnsubscribeRequest(r: Reader): KvUnsubscribeRequest {
 }
 
 /**
- * End a registration of this session. One that does not exist counts as ended.
+ * Remove a registration of this session. Removing an unknown one succeeds.
  * Rules: W-95.
  */
 export interface KvUnsubscribeReply {
@@ -579,7 +579,7 @@ export interface KvNotify {
   readonly subscriptionId: bigint;
   /** The keyspace; at most route_bytes_max bytes. */
   readonly concreteRoute: string;
-  /** Operations of the transaction that write. */
+  /** Number of write operations in the transaction. */
   readonly mutationCount: bigint;
 }
 
@@ -613,7 +613,7 @@ export const kvBegin: Operation<KvBeginRequest, KvBeginReply> = {
 };
 
 /**
- * End a transaction and store its changes.
+ * Commit a transaction.
  * The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.invalid_mode, kv.backend_error.
  * Rules: K-01, K-17, K-18, K-22.
  */
@@ -629,7 +629,7 @@ export const kvCommit: Operation<KvCommitRequest, KvCommitReply> = {
 };
 
 /**
- * End a transaction and drop its changes.
+ * Roll back a transaction.
  * The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy.
  * Rules: K-05, K-22.
  */
@@ -745,7 +745,7 @@ export const kvScan: Operation<KvScanRequest, KvScanReply> = {
 };
 
 /**
- * Receive hints of commits whose routes match.
+ * Subscribe to commit notifications for matching routes.
  * The broker may refuse it with kv.invalid_subscription_pattern, kv.subscription_limit, kv.unauthorized, kv.busy.
  * Rules: W-91, W-93.
  */
@@ -761,7 +761,7 @@ export const kvSubscribe: Operation<KvSubscribeRequest, KvSubscribeReply> = {
 };
 
 /**
- * End a registration of this session. One that does not exist counts as ended.
+ * Remove a registration of this session. Removing an unknown one succeeds.
  * The broker may refuse it with kv.invalid_subscription_pattern, kv.unauthorized, kv.busy.
  * Rules: W-95.
  */

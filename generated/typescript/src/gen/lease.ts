@@ -21,7 +21,7 @@ export const LeaseGrantKind = {
   acquired: 0,
   /** The same session and owner hold it; nothing changed. */
   alreadyHeld: 1,
-  /** The request waits in line; a second reply follows. */
+  /** The request is queued; a second reply follows. */
   queued: 2,
   /** The request joined a waiter of the same session and owner; a second reply follows. */
   alreadyQueued: 3,
@@ -29,21 +29,21 @@ export const LeaseGrantKind = {
 export type LeaseGrantKind = (typeof LeaseGrantKind)[keyof typeof LeaseGrantKind];
 
 /**
- * One held lease as an observer sees it. Never a capability.
+ * One held lease, as an observer sees it. It grants no rights.
  * Rules: L-12, L-13, L-19, L-53, L-60, L-61.
  */
 export interface LeaseItem {
   /** Concrete route; at most route_bytes_max bytes. */
   readonly route: string;
-  /** Logical owner as its application named it; at most lease_owner_recv_bytes_max bytes. */
+  /** The owner id chosen by the application; at most lease_owner_recv_bytes_max bytes. */
   readonly ownerId: string;
   /** Equal for all leases of one live session; comparable for equality only. */
   readonly holderIncarnation: bigint;
-  /** Wall clock of the broker at the grant; at most lease_acquired_at_bytes_max bytes. */
+  /** The broker's wall clock time at the grant; at most lease_acquired_at_bytes_max bytes. */
   readonly acquiredAt: string;
   /** Whole seconds left when the page was built, rounded down; in seconds. */
   readonly expiresIn: bigint;
-  /** Number of renewals; stays at its largest value. */
+  /** Number of renewals; saturates at its maximum. */
   readonly renewals: number;
 }
 
@@ -73,7 +73,7 @@ export function readLeaseItem(r: Reader): LeaseItem {
 export interface LeaseCursor {
   /** The kept snapshot. */
   readonly snapshotId: bigint;
-  /** Number of identities examined so far. */
+  /** Number of leases examined so far. */
   readonly offset: number;
 }
 
@@ -89,7 +89,7 @@ export function readLeaseCursor(r: Reader): LeaseCursor {
 }
 
 /**
- * What a page says besides in a session with live inventory.
+ * Extra page fields in a session with live inventory.
  * Rules: LI-01, LI-03.
  */
 export interface LeaseLivePage {
@@ -106,7 +106,7 @@ export function readLeaseLivePage(r: Reader): LeaseLivePage {
   return { revision };
 }
 
-/** Nobody holds it. */
+/** The lease is free. */
 export interface LeaseChangeReleased {
   readonly kind: 'released';
   /** Concrete route; at most route_bytes_max bytes. */
@@ -139,7 +139,7 @@ export function readLeaseChangeHeld(r: Reader): LeaseChangeHeld {
 }
 
 /**
- * What became of a route.
+ * The route's new state.
  * Rules: LI-06.
  */
 export type LeaseChange = LeaseChangeReleased | LeaseChangeHeld;
@@ -166,17 +166,17 @@ export function readLeaseChange(r: Reader): LeaseChange {
 }
 
 /**
- * Take the lease of one concrete route, or wait in line for it.
+ * Acquire the lease on one concrete route, optionally waiting for it.
  * Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
  */
 export interface LeaseAcquireRequest {
   /** What to hold; at most route_bytes_max bytes. */
   readonly route: string;
-  /** Logical owner; with the session it is the owner that counts; at most lease_owner_bytes_max bytes. */
+  /** The owner id; ownership belongs to this id together with the session; at most lease_owner_bytes_max bytes. */
   readonly ownerId: string;
-  /** Life of the lease without renewal; in seconds, 1 to lease_ttl_secs_max. */
+  /** How long the lease lasts without renewal; in seconds, 1 to lease_ttl_secs_max. */
   readonly ttl: bigint;
-  /** How long to wait in line when another owner holds; in seconds, at most lease_wait_secs_max. */
+  /** How long to wait if another owner holds the lease; in seconds, at most lease_wait_secs_max. */
   readonly wait?: number | undefined;
 }
 
@@ -198,13 +198,13 @@ function readLeaseAcquireRequest(r: Reader): LeaseAcquireRequest {
 }
 
 /**
- * Take the lease of one concrete route, or wait in line for it.
+ * Acquire the lease on one concrete route, optionally waiting for it.
  * Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
  */
 export interface LeaseAcquireReply {
   /** How it was answered. */
   readonly kind: LeaseGrantKind;
-  /** Grows with every grant; reserved while the request waits. */
+  /** Increases with every grant; reserved while the request waits. */
   readonly fencingToken: bigint;
 }
 
@@ -232,7 +232,7 @@ export interface LeaseRenewRequest {
   readonly ownerId: string;
   /** Token of the grant. */
   readonly fencingToken: bigint;
-  /** Life from now on; it may shorten the lease; in seconds, 1 to lease_ttl_secs_max. */
+  /** The new TTL from now; it may shorten the lease; in seconds, 1 to lease_ttl_secs_max. */
   readonly ttl: bigint;
 }
 
@@ -272,7 +272,7 @@ function readLeaseRenewReply(r: Reader): LeaseRenewReply {
 }
 
 /**
- * End a held lease. A lease that is not held counts as released.
+ * Release a lease. Releasing a lease that is not held succeeds.
  * Rules: L-40, L-41, L-42, L-43, L-44.
  */
 export interface LeaseReleaseRequest {
@@ -298,7 +298,7 @@ function readLeaseReleaseRequest(r: Reader): LeaseReleaseRequest {
 }
 
 /**
- * End a held lease. A lease that is not held counts as released.
+ * Release a lease. Releasing a lease that is not held succeeds.
  * Rules: L-40, L-41, L-42, L-43, L-44.
  */
 export interface LeaseReleaseReply {
@@ -368,11 +368,11 @@ function readLeaseQueryReply(r: Reader): LeaseQueryReply {
 }
 
 /**
- * Be told of every change of the held set at routes that match.
+ * Subscribe to every grant and release on matching routes.
  * Rules: L-70, W-91, W-93.
  */
 export interface LeaseSubscribeRequest {
-  /** Original text, which is the identity of the registration; at most route_bytes_max bytes. */
+  /** The pattern; its exact string identifies the registration; at most route_bytes_max bytes. */
   readonly selector: string;
 }
 
@@ -386,11 +386,11 @@ function readLeaseSubscribeRequest(r: Reader): LeaseSubscribeRequest {
 }
 
 /**
- * Be told of every change of the held set at routes that match.
+ * Subscribe to every grant and release on matching routes.
  * Rules: L-70, W-91, W-93.
  */
 export interface LeaseSubscribeReply {
-  /** Id that its NOTIFY frames carry; repeating the text returns it again. */
+  /** The id in its NOTIFY frames. Repeating the selector returns the same id. */
   readonly subscriptionId: bigint;
 }
 
@@ -406,11 +406,11 @@ function readLeaseSubscribeReply(r: Reader): LeaseSubscribeReply {
 }
 
 /**
- * End a registration. One that does not exist counts as ended.
+ * Remove a registration. Removing an unknown one succeeds.
  * Rules: W-95.
  */
 export interface LeaseUnsubscribeRequest {
-  /** Text of the SUBSCRIBE; at most route_bytes_max bytes. */
+  /** The selector string that was subscribed; at most route_bytes_max bytes. */
   readonly selector: string;
 }
 
@@ -424,7 +424,7 @@ function readLeaseUnsubscribeRequest(r: Reader): LeaseUnsubscribeRequest {
 }
 
 /**
- * End a registration. One that does not exist counts as ended.
+ * Remove a registration. Removing an unknown one succeeds.
  * Rules: W-95.
  */
 export interface LeaseUnsubscribeReply {
@@ -440,7 +440,7 @@ function readLeaseUnsubscribeReply(r: Reader): LeaseUnsubscribeReply {
 }
 
 /**
- * One page of the leases that match a selector, out of one snapshot.
+ * One page of the leases that match a selector, from one snapshot.
  * Rules: L-50, L-51, L-56, L-58, L-59.
  */
 export interface LeaseListRequest {
@@ -448,7 +448,7 @@ export interface LeaseListRequest {
   readonly selector: string;
   /** Cursor of the page before. */
   readonly cursor?: LeaseCursor | undefined;
-  /** Most items of the page; 0 means the default; in items, more than lease_list_page_max counts as that. */
+  /** Maximum items on the page; 0 means the default; in items, more than lease_list_page_max counts as that. */
   readonly limit: number;
 }
 
@@ -468,7 +468,7 @@ function readLeaseListRequest(r: Reader): LeaseListRequest {
 }
 
 /**
- * One page of the leases that match a selector, out of one snapshot.
+ * One page of the leases that match a selector, from one snapshot.
  * Rules: L-50, L-51, L-56, L-58, L-59.
  */
 export interface LeaseListReply {
@@ -501,7 +501,7 @@ function readLeaseListReply(r: Reader): LeaseListReply {
 }
 
 /**
- * The held set changed at this route: look again. A hint, not an event.
+ * A hint that the lease on this route was granted or released. It carries no data.
  * Rules: L-71, L-72, L-74.
  */
 export interface LeaseNotify {
@@ -525,13 +525,13 @@ function readLeaseNotify(r: Reader): LeaseNotify {
 }
 
 /**
- * One change of the held set, in place of notify in sessions with live inventory.
+ * One grant or release; replaces notify in sessions with live inventory.
  * Rules: LI-05, LI-06.
  */
 export interface LeaseChanged {
   /** The registration that matched. */
   readonly subscriptionId: bigint;
-  /** Revision of the family since this change. */
+  /** The family's revision after this change. */
   readonly revision: bigint;
   /** What changed. */
   readonly change: LeaseChange;
@@ -551,7 +551,7 @@ function readLeaseChanged(r: Reader): LeaseChanged {
 }
 
 /**
- * Take the lease of one concrete route, or wait in line for it.
+ * Acquire the lease on one concrete route, optionally waiting for it.
  * The broker may refuse it with lease.held, lease.timeout, lease.queue_full, lease.bad_request, lease.unauthorized,
  * request.cancelled.
  * Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
@@ -585,7 +585,7 @@ export const leaseRenew: Operation<LeaseRenewRequest, LeaseRenewReply> = {
 };
 
 /**
- * End a held lease. A lease that is not held counts as released.
+ * Release a lease. Releasing a lease that is not held succeeds.
  * The broker may refuse it with lease.invalid_fence, lease.not_found, lease.queue_full, lease.bad_request,
  * lease.unauthorized.
  * Rules: L-40, L-41, L-42, L-43, L-44.
@@ -618,7 +618,7 @@ export const leaseQuery: Operation<LeaseQueryRequest, LeaseQueryReply> = {
 };
 
 /**
- * Be told of every change of the held set at routes that match.
+ * Subscribe to every grant and release on matching routes.
  * The broker may refuse it with lease.invalid_subscription_route, lease.queue_full, lease.bad_request,
  * lease.unauthorized.
  * Rules: L-70, W-91, W-93.
@@ -635,7 +635,7 @@ export const leaseSubscribe: Operation<LeaseSubscribeRequest, LeaseSubscribeRepl
 };
 
 /**
- * End a registration. One that does not exist counts as ended.
+ * Remove a registration. Removing an unknown one succeeds.
  * The broker may refuse it with lease.invalid_subscription_route, lease.queue_full, lease.unauthorized.
  * Rules: W-95.
  */
@@ -651,7 +651,7 @@ export const leaseUnsubscribe: Operation<LeaseUnsubscribeRequest, LeaseUnsubscri
 };
 
 /**
- * One page of the leases that match a selector, out of one snapshot.
+ * One page of the leases that match a selector, from one snapshot.
  * The broker may refuse it with lease.invalid_list_pattern, lease.invalid_list_cursor, lease.timeout, lease.queue_full,
  * lease.bad_request, lease.unauthorized.
  * Rules: L-50, L-51, L-56, L-58, L-59.
@@ -679,13 +679,13 @@ export const leaseFeed: Feed<LeaseSubscribeRequest, LeaseSubscribeReply, LeaseUn
 };
 
 /**
- * The held set changed at this route: look again. A hint, not an event.
+ * A hint that the lease on this route was granted or released. It carries no data.
  * Rules: L-71, L-72, L-74.
  */
 export const leaseNotify: Message<LeaseNotify> = /* @__PURE__ */ message(409, writeLeaseNotify, readLeaseNotify);
 
 /**
- * One change of the held set, in place of notify in sessions with live inventory.
+ * One grant or release; replaces notify in sessions with live inventory.
  * Rules: LI-05, LI-06.
  */
 export const leaseChanged: Message<LeaseChanged> = /* @__PURE__ */ message(480, writeLeaseChanged, readLeaseChanged);

@@ -33,7 +33,7 @@ function readNoticePublishRequest(r: Reader): NoticePublishRequest {
  * Rules: N-06, W-91.
  */
 export interface NoticeSubscribeRequest {
-  /** Original text, which is the identity of the registration; at most route_bytes_max bytes. */
+  /** The pattern; its exact string identifies the registration; at most route_bytes_max bytes. */
   readonly pattern: string;
 }
 
@@ -69,11 +69,11 @@ function readNoticeSubscribeReply(r: Reader): NoticeSubscribeReply {
 }
 
 /**
- * End a registration of this session. One that does not exist counts as ended.
+ * Remove a registration of this session. Removing an unknown one succeeds.
  * Rules: N-09, N-10, W-95.
  */
 export interface NoticeUnsubscribeRequest {
-  /** The registration; 0 ends none and is a barrier. */
+  /** The registration. 0 removes nothing and acts as a barrier. */
   readonly subscriptionId: bigint;
 }
 
@@ -87,7 +87,7 @@ function readNoticeUnsubscribeRequest(r: Reader): NoticeUnsubscribeRequest {
 }
 
 /**
- * End a registration of this session. One that does not exist counts as ended.
+ * Remove a registration of this session. Removing an unknown one succeeds.
  * Rules: N-09, N-10, W-95.
  */
 export interface NoticeUnsubscribeReply {
@@ -103,7 +103,7 @@ function readNoticeUnsubscribeReply(r: Reader): NoticeUnsubscribeReply {
 }
 
 /**
- * End every registration of this session.
+ * Remove all registrations of this session.
  * Rules: N-10, W-95.
  */
 export interface NoticeUnsubscribeAllRequest {
@@ -117,7 +117,7 @@ function readNoticeUnsubscribeAllRequest(_r: Reader): NoticeUnsubscribeAllReques
 }
 
 /**
- * End every registration of this session.
+ * Remove all registrations of this session.
  * Rules: N-10, W-95.
  */
 export interface NoticeUnsubscribeAllReply {
@@ -165,7 +165,7 @@ function readNoticeNotify(r: Reader): NoticeNotify {
 export interface NoticeLost {
   /** The registration. */
   readonly subscriptionId: bigint;
-  /** Number of notices that are missing at this place. */
+  /** Number of notices dropped at this point. */
   readonly count: bigint;
 }
 
@@ -212,7 +212,7 @@ export const noticeSubscribe: Operation<NoticeSubscribeRequest, NoticeSubscribeR
 };
 
 /**
- * End a registration of this session. One that does not exist counts as ended.
+ * Remove a registration of this session. Removing an unknown one succeeds.
  * The broker may refuse it with notice.invalid_pattern, notice.busy.
  * Rules: N-09, N-10, W-95.
  */
@@ -228,7 +228,7 @@ export const noticeUnsubscribe: Operation<NoticeUnsubscribeRequest, NoticeUnsubs
 };
 
 /**
- * End every registration of this session.
+ * Remove all registrations of this session.
  * The broker may refuse it with notice.invalid_pattern, notice.busy.
  * Rules: N-10, W-95.
  */

@@ -14,13 +14,13 @@ import {
 } from './bounds.js';
 import { queueRoutes } from './routes.js';
 
-/** One message and the right to complete it. */
+/** A message and its reservation token. */
 export interface QueueReservedMessage {
   /** The message. */
   readonly messageId: bigint;
   /** The reservation. */
   readonly token: bigint;
-  /** What was enqueued; at most record_value_max bytes. */
+  /** The message body; at most record_value_max bytes. */
   readonly body: Uint8Array;
 }
 
@@ -45,7 +45,7 @@ export interface QueueRoutedMessage {
   readonly messageId: bigint;
   /** The reservation. */
   readonly token: bigint;
-  /** What was enqueued; at most record_value_max bytes. */
+  /** The message body; at most record_value_max bytes. */
   readonly body: Uint8Array;
 }
 
@@ -115,7 +115,7 @@ function readQueueEnqueueReply(r: Reader): QueueEnqueueReply {
 }
 
 /**
- * Take messages for a time, or wait for them.
+ * Reserve messages for a time, optionally waiting for them.
  * Rules: Q-04, Q-05, Q-06, Q-13.
  */
 export interface QueueReserveRequest {
@@ -123,9 +123,9 @@ export interface QueueReserveRequest {
   readonly selector: string;
   /** Time from now until the reservation expires; in seconds, 1 to queue_reservation_secs_max. */
   readonly reservation: bigint;
-  /** Most messages; absent or 0 means 1; in items, at most queue_batch_max. */
+  /** Maximum messages; absent or 0 means 1; in items, at most queue_batch_max. */
   readonly batch?: number | undefined;
-  /** How long to wait for the first; in seconds, more than queue_wait_secs_max counts as that. */
+  /** How long to wait for the first message; in seconds, more than queue_wait_secs_max counts as that. */
   readonly wait?: bigint | undefined;
 }
 
@@ -149,7 +149,7 @@ function readQueueReserveRequest(r: Reader): QueueReserveRequest {
 }
 
 /**
- * Take messages for a time, or wait for them.
+ * Reserve messages for a time, optionally waiting for them.
  * Rules: Q-04, Q-05, Q-06, Q-13.
  */
 export interface QueueReserveReply {
@@ -170,7 +170,7 @@ function readQueueReserveReply(r: Reader): QueueReserveReply {
 }
 
 /**
- * RESERVE with a selector whose text has a wildcard.
+ * The reply to a RESERVE whose selector has a wildcard.
  * Rules: Q-04, Q-05, Q-06, Q-13.
  */
 export interface QueueReserveRoutedRequest {
@@ -178,9 +178,9 @@ export interface QueueReserveRoutedRequest {
   readonly selector: string;
   /** Time from now until the reservation expires; in seconds, 1 to queue_reservation_secs_max. */
   readonly reservation: bigint;
-  /** Most messages; absent or 0 means 1; in items, at most queue_batch_max. */
+  /** Maximum messages; absent or 0 means 1; in items, at most queue_batch_max. */
   readonly batch?: number | undefined;
-  /** How long to wait for the first; in seconds, more than queue_wait_secs_max counts as that. */
+  /** How long to wait for the first message; in seconds, more than queue_wait_secs_max counts as that. */
   readonly wait?: bigint | undefined;
 }
 
@@ -204,7 +204,7 @@ function readQueueReserveRoutedRequest(r: Reader): QueueReserveRoutedRequest {
 }
 
 /**
- * RESERVE with a selector whose text has a wildcard.
+ * The reply to a RESERVE whose selector has a wildcard.
  * Rules: Q-04, Q-05, Q-06, Q-13.
  */
 export interface QueueReserveRoutedReply {
@@ -313,11 +313,11 @@ function readQueueCompleteReply(r: Reader): QueueCompleteReply {
 }
 
 /**
- * Receive hints of queues whose routes match.
+ * Subscribe to notifications of ready messages in matching queues.
  * Rules: W-91, W-93.
  */
 export interface QueueSubscribeRequest {
-  /** Original text, which is the identity of the registration; at most route_bytes_max bytes. */
+  /** The pattern; its exact string identifies the registration; at most route_bytes_max bytes. */
   readonly pattern: string;
 }
 
@@ -331,7 +331,7 @@ function readQueueSubscribeRequest(r: Reader): QueueSubscribeRequest {
 }
 
 /**
- * Receive hints of queues whose routes match.
+ * Subscribe to notifications of ready messages in matching queues.
  * Rules: W-91, W-93.
  */
 export interface QueueSubscribeReply {
@@ -353,11 +353,11 @@ function readQueueSubscribeReply(r: Reader): QueueSubscribeReply {
 }
 
 /**
- * End a registration of this session. One that does not exist counts as ended.
+ * Remove a registration of this session. Removing an unknown one succeeds.
  * Rules: W-95.
  */
 export interface QueueUnsubscribeRequest {
-  /** Text of the registration; at most route_bytes_max bytes. */
+  /** The pattern string that was subscribed; at most route_bytes_max bytes. */
   readonly pattern: string;
 }
 
@@ -371,7 +371,7 @@ function readQueueUnsubscribeRequest(r: Reader): QueueUnsubscribeRequest {
 }
 
 /**
- * End a registration of this session. One that does not exist counts as ended.
+ * Remove a registration of this session. Removing an unknown one succeeds.
  * Rules: W-95.
  */
 export interface QueueUnsubscribeReply {
@@ -397,7 +397,7 @@ export interface QueueNotify {
   readonly concreteRoute: string;
   /** Messages that can be reserved. */
   readonly ready: bigint;
-  /** Messages whose delay is not over. */
+  /** Messages that are still delayed. */
   readonly delayed: bigint;
   /** Messages that are reserved. */
   readonly inflight: bigint;
@@ -437,7 +437,7 @@ export const queueEnqueue: Operation<QueueEnqueueRequest, QueueEnqueueReply> = {
 };
 
 /**
- * Take messages for a time, or wait for them.
+ * Reserve messages for a time, optionally waiting for them.
  * The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
  * Rules: Q-04, Q-05, Q-06, Q-13.
  */
@@ -453,7 +453,7 @@ export const queueReserve: Operation<QueueReserveRequest, QueueReserveReply> = {
 };
 
 /**
- * RESERVE with a selector whose text has a wildcard.
+ * The reply to a RESERVE whose selector has a wildcard.
  * The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
  * Rules: Q-04, Q-05, Q-06, Q-13.
  */
@@ -503,7 +503,7 @@ export const queueComplete: Operation<QueueCompleteRequest, QueueCompleteReply> 
 };
 
 /**
- * Receive hints of queues whose routes match.
+ * Subscribe to notifications of ready messages in matching queues.
  * The broker may refuse it with queue.invalid_subscription_pattern, queue.subscription_limit, queue.unauthorized,
  * queue.full.
  * Rules: W-91, W-93.
@@ -520,7 +520,7 @@ export const queueSubscribe: Operation<QueueSubscribeRequest, QueueSubscribeRepl
 };
 
 /**
- * End a registration of this session. One that does not exist counts as ended.
+ * Remove a registration of this session. Removing an unknown one succeeds.
  * The broker may refuse it with queue.invalid_subscription_pattern, queue.unauthorized, queue.full.
  * Rules: W-95.
  */

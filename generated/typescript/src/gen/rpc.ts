@@ -13,9 +13,9 @@ import {
 } from './bounds.js';
 import { rpcRoutes } from './routes.js';
 
-/** Why a caller gives up. */
+/** Why a caller cancels. */
 export const RpcCallerReason = {
-  /** It needs the answer no more. */
+  /** The caller no longer needs the response. */
   requested: 1,
   /** Its deadline has passed. */
   deadline: 2,
@@ -24,7 +24,7 @@ export type RpcCallerReason = (typeof RpcCallerReason)[keyof typeof RpcCallerRea
 
 /** Why a worker is asked to stop. */
 export const RpcStopReason = {
-  /** The caller needs the answer no more. */
+  /** The caller no longer needs the response. */
   requested: 1,
   /** The deadline of the caller has passed. */
   callerDeadline: 2,
@@ -35,24 +35,24 @@ export const RpcStopReason = {
 } as const;
 export type RpcStopReason = (typeof RpcStopReason)[keyof typeof RpcStopReason];
 
-/** What became of a cancellation. */
+/** The result of a cancellation. */
 export const RpcCancelStatus = {
-  /** The call waited and has ended. */
+  /** The call was still queued and has been removed. */
   removed: 1,
   /** The worker is asked to stop; no frame follows. */
   signalled: 2,
-  /** The worker cannot be asked; the call goes on. */
+  /** The worker does not support cancellation; the call continues. */
   unsupported: 3,
-  /** The call had ended before. */
+  /** The call had already ended. */
   finished: 4,
   /** The session has no such call. */
   unknown: 5,
-  /** The queue of the worker is full; the call goes on. */
+  /** The worker's outbound queue is full; the call continues. */
   undelivered: 6,
 } as const;
 export type RpcCancelStatus = (typeof RpcCancelStatus)[keyof typeof RpcCancelStatus];
 
-/** What a worker can do. */
+/** A worker's capabilities. */
 export interface RpcWorkerExt {
   /** It can be asked to stop a call. */
   readonly cancellation: boolean;
@@ -88,7 +88,7 @@ export function readRpcBudgetExt(r: Reader): RpcBudgetExt {
   return { budget };
 }
 
-/** The caller gives up. */
+/** The caller cancels. */
 export interface RpcNoteGiveUp {
   readonly kind: 'giveUp';
   /** The call. */
@@ -124,7 +124,7 @@ export function readRpcNoteDone(r: Reader): RpcNoteDone {
   return { kind: 'done', callId };
 }
 
-/** What a client says of a call. */
+/** A client's control message about a call. */
 export type RpcNote = RpcNoteGiveUp | RpcNoteDone;
 
 export function writeRpcNote(w: Writer, v: RpcNote): void {
@@ -168,7 +168,7 @@ export function readRpcSignalStop(r: Reader): RpcSignalStop {
   return { kind: 'stop', callId, reason };
 }
 
-/** Answers a caller that gives up. */
+/** The answer to a cancellation. */
 export interface RpcSignalOutcome {
   readonly kind: 'outcome';
   /** The call. */
@@ -188,7 +188,7 @@ export function readRpcSignalOutcome(r: Reader): RpcSignalOutcome {
   return { kind: 'outcome', callId, status };
 }
 
-/** What the broker says of a call. */
+/** The broker's control message about a call. */
 export type RpcSignal = RpcSignalStop | RpcSignalOutcome;
 
 export function writeRpcSignal(w: Writer, v: RpcSignal): void {
@@ -217,9 +217,9 @@ export function readRpcSignal(r: Reader): RpcSignal {
  * Rules: P-04, W-93.
  */
 export interface RpcSubscribeWorkerRequest {
-  /** Original text, which is the identity of the registration; at most route_bytes_max bytes. */
+  /** The pattern; its exact string identifies the registration; at most route_bytes_max bytes. */
   readonly pattern: string;
-  /** Calls that it runs at a time; 1 to rpc_worker_credit_max. */
+  /** The number of concurrent calls that the worker accepts; 1 to rpc_worker_credit_max. */
   readonly maxConcurrent: number;
   /** Only after rpc_cancellation was announced. */
   readonly ext?: RpcWorkerExt | undefined;
@@ -259,11 +259,11 @@ function readRpcSubscribeWorkerReply(r: Reader): RpcSubscribeWorkerReply {
 }
 
 /**
- * Receive no more calls for a pattern. Those that run go on.
+ * Stop receiving calls for a pattern. Running calls continue.
  * Rules: P-13, W-95.
  */
 export interface RpcUnsubscribeWorkerRequest {
-  /** Text of the registration; at most route_bytes_max bytes. */
+  /** The pattern string that was subscribed; at most route_bytes_max bytes. */
   readonly pattern: string;
 }
 
@@ -277,7 +277,7 @@ function readRpcUnsubscribeWorkerRequest(r: Reader): RpcUnsubscribeWorkerRequest
 }
 
 /**
- * Receive no more calls for a pattern. Those that run go on.
+ * Stop receiving calls for a pattern. Running calls continue.
  * Rules: P-13, W-95.
  */
 export interface RpcUnsubscribeWorkerReply {
@@ -303,7 +303,7 @@ export interface RpcCallRequest {
   readonly callId: string;
   /** Concrete route of the call; at most route_bytes_max bytes. */
   readonly route: string;
-  /** What is asked; at most rpc_request_body_max bytes. */
+  /** The request body; at most rpc_request_body_max bytes. */
   readonly body: Uint8Array;
   /** Only after rpc_cancellation was announced. */
   readonly ext?: RpcBudgetExt | undefined;
@@ -335,7 +335,7 @@ export interface RpcInvoke {
   readonly callId: string;
   /** Concrete route of the call; at most route_bytes_max bytes. */
   readonly route: string;
-  /** What is asked; at most record_value_max bytes. */
+  /** The request body; at most record_value_max bytes. */
   readonly body: Uint8Array;
   /** Only to workers with cancellation. */
   readonly ext?: RpcBudgetExt | undefined;
@@ -367,7 +367,7 @@ export interface RpcResponse {
   readonly callId: string;
   /** Number of the frame, from 0. */
   readonly sequence: bigint;
-  /** The call ends with this frame. */
+  /** This is the call's last frame. */
   readonly last: boolean;
   /** Content; in a last frame a coded envelope is a failure; at most rpc_response_body_max bytes. */
   readonly body: Uint8Array;
@@ -389,7 +389,7 @@ function readRpcResponse(r: Reader): RpcResponse {
 }
 
 /**
- * Gives up a call, or reports that a worker has cleaned up.
+ * Cancels a call, or reports that a worker has cleaned up.
  * Rules: P-30, P-38, P-39.
  */
 export interface RpcCancel {
@@ -407,7 +407,7 @@ function readRpcCancel(r: Reader): RpcCancel {
 }
 
 /**
- * Asks a worker to stop, or answers a caller that gives up.
+ * Asks a worker to stop, or answers a caller's cancellation.
  * Rules: P-14, P-24, P-31.
  */
 export interface RpcLifecycle {
@@ -442,7 +442,7 @@ export const rpcSubscribeWorker: Operation<RpcSubscribeWorkerRequest, RpcSubscri
 };
 
 /**
- * Receive no more calls for a pattern. Those that run go on.
+ * Stop receiving calls for a pattern. Running calls continue.
  * The broker may refuse it with rpc.invalid_subscription_pattern, rpc.unauthorized, rpc.backpressure.
  * Rules: P-13, W-95.
  */
@@ -486,13 +486,13 @@ export const rpcInvoke: Message<RpcInvoke> = /* @__PURE__ */ message(302, writeR
 export const rpcResponse: Message<RpcResponse> = /* @__PURE__ */ message(303, writeRpcResponse, readRpcResponse);
 
 /**
- * Gives up a call, or reports that a worker has cleaned up.
+ * Cancels a call, or reports that a worker has cleaned up.
  * Rules: P-30, P-38, P-39.
  */
 export const rpcCancel: Message<RpcCancel> = /* @__PURE__ */ message(304, writeRpcCancel, readRpcCancel);
 
 /**
- * Asks a worker to stop, or answers a caller that gives up.
+ * Asks a worker to stop, or answers a caller's cancellation.
  * Rules: P-14, P-24, P-31.
  */
 export const rpcLifecycle: Message<RpcLifecycle> = /* @__PURE__ */ message(305, writeRpcLifecycle, readRpcLifecycle);

@@ -190,7 +190,7 @@ function readScheduleListReply(r: Reader): ScheduleListReply {
  * Rules: W-91, W-93.
  */
 export interface ScheduleSubscribeRequest {
-  /** Original text, which is the identity of the registration; at most route_bytes_max bytes. */
+  /** The pattern; its exact string identifies the registration; at most route_bytes_max bytes. */
   readonly selector: string;
 }
 
@@ -226,11 +226,11 @@ function readScheduleSubscribeReply(r: Reader): ScheduleSubscribeReply {
 }
 
 /**
- * End a registration of this session. One that does not exist counts as ended.
+ * Remove a registration of this session. Removing an unknown one succeeds.
  * Rules: W-95.
  */
 export interface ScheduleUnsubscribeRequest {
-  /** Text of the registration; at most route_bytes_max bytes. */
+  /** The pattern string that was subscribed; at most route_bytes_max bytes. */
   readonly selector: string;
 }
 
@@ -244,7 +244,7 @@ function readScheduleUnsubscribeRequest(r: Reader): ScheduleUnsubscribeRequest {
 }
 
 /**
- * End a registration of this session. One that does not exist counts as ended.
+ * Remove a registration of this session. Removing an unknown one succeeds.
  * Rules: W-95.
  */
 export interface ScheduleUnsubscribeReply {
@@ -445,7 +445,7 @@ export const scheduleSubscribe: Operation<ScheduleSubscribeRequest, ScheduleSubs
 };
 
 /**
- * End a registration of this session. One that does not exist counts as ended.
+ * Remove a registration of this session. Removing an unknown one succeeds.
  * The broker may refuse it with schedule.invalid_subscription_pattern, schedule.unauthorized, schedule.backend_error.
  * Rules: W-95.
  */

@@ -51,11 +51,11 @@ export function decodeRefusal(value: Uint8Array): Refusal | undefined {
   return readRefusal(value, [[1, true], [1, false], [2, true]], errorMessageMax);
 }
 
-/** What a broker that announces the lifecycle capability tells about itself. */
+/** The broker's details, sent with the lifecycle capability. */
 export interface LifecycleHello {
   /** Random for each run of a broker process; another value means that everything before is gone. */
   readonly brokerLifetimeId: string;
-  /** Equal to holder_incarnation of the leases of this session, comparable for equality only; not 0. */
+  /** Opaque; equals the holder_incarnation of this session's leases; not 0. */
   readonly sessionIncarnation: bigint;
   /** Largest transport message that the broker accepts; in bytes. */
   readonly maxFrameBytes: number;
@@ -101,11 +101,11 @@ function readConnect(r: Reader): Connect {
 }
 
 /**
- * Labels the record that follows it in the same transport message.
+ * Gives a correlation ID to the next record in the same transport message.
  * Rules: W-50, W-54, W-55.
  */
 export interface Correlate {
-  /** Label that every reply of the next record carries; not 0. */
+  /** The correlation ID that every reply to the next record carries; not 0. */
   readonly id: bigint;
 }
 
@@ -119,11 +119,11 @@ function readCorrelate(r: Reader): Correlate {
 }
 
 /**
- * Labels the reply that follows it in the same transport message.
+ * Gives the correlation ID of the next reply in the same transport message.
  * Rules: W-51.
  */
 export interface Correlated {
-  /** Label of the request that is answered; not 0. */
+  /** The correlation ID of the request being answered; not 0. */
   readonly id: bigint;
 }
 
@@ -137,7 +137,7 @@ function readCorrelated(r: Reader): Correlated {
 }
 
 /**
- * What the broker can do. Sent once, before every other frame of the session.
+ * The broker's capabilities. Sent once, before any other frame of the session.
  * Rules: W-33.
  */
 export interface ServerHello {
@@ -183,7 +183,7 @@ function readSessionMetadata(r: Reader): SessionMetadata {
 }
 
 /**
- * What the client wants of what was announced.
+ * The announced capabilities that the client wants.
  * Rules: W-60, W-61, W-62, W-63.
  */
 export interface ClientHello {
@@ -217,7 +217,7 @@ function readClientHello(r: Reader): ClientHello {
  * Rules: W-65, W-66.
  */
 export interface Ping {
-  /** Comes back unchanged. */
+  /** Echoed unchanged. */
   readonly nonce: bigint;
 }
 
@@ -249,7 +249,7 @@ function readPong(r: Reader): Pong {
 }
 
 /**
- * The broker will close this session; it keeps working until then. Before the hello: the token is refused.
+ * The broker will close this session, which works until then. Before the hello, it means that the JWT was rejected.
  * Rules: W-34, W-37, W-67.
  */
 export interface Goaway {
@@ -257,7 +257,7 @@ export interface Goaway {
   readonly graceMs: number;
   /** GOAWAY_SHUTDOWN or GOAWAY_DRAIN, or TOKEN_… before the hello; unknown ones are kept. */
   readonly code: number;
-  /** Text for people; at most reason_text_max bytes, longer text is cut when it is sent. */
+  /** A human-readable message; at most reason_text_max bytes, longer text is cut when it is sent. */
   readonly reason: string;
 }
 
@@ -287,7 +287,7 @@ export interface SubEnded {
   readonly code: number;
   /** Number of NOTIFY frames of it that were not enqueued. */
   readonly dropped: bigint;
-  /** Text for people; at most reason_text_max bytes, longer text is cut when it is sent. */
+  /** A human-readable message; at most reason_text_max bytes, longer text is cut when it is sent. */
   readonly reason: string;
 }
 
@@ -309,11 +309,11 @@ function readSubEnded(r: Reader): SubEnded {
 }
 
 /**
- * Gives up a labelled request that waits.
+ * Cancels a correlated request that is waiting.
  * Rules: W-70, W-71, W-73, W-74, W-75, W-76.
  */
 export interface Cancel {
-  /** Label of the request. */
+  /** The request's correlation ID. */
   readonly correlationId: bigint;
 }
 
@@ -327,11 +327,11 @@ function readCancel(r: Reader): Cancel {
 }
 
 /**
- * Answers a CANCEL. No frame of that label follows.
+ * Answers a CANCEL. No frame with that correlation ID follows.
  * Rules: W-77, W-78.
  */
 export interface Cancelled {
-  /** Label of the request. */
+  /** The request's correlation ID. */
   readonly correlationId: bigint;
   /** What became of it. */
   readonly outcome: CancelOutcome;
@@ -355,19 +355,19 @@ function readCancelled(r: Reader): Cancelled {
 export const connect: Message<Connect> = /* @__PURE__ */ message(1, writeConnect, readConnect);
 
 /**
- * Labels the record that follows it in the same transport message.
+ * Gives a correlation ID to the next record in the same transport message.
  * Rules: W-50, W-54, W-55.
  */
 export const correlate: Message<Correlate> = /* @__PURE__ */ message(2, writeCorrelate, readCorrelate);
 
 /**
- * Labels the reply that follows it in the same transport message.
+ * Gives the correlation ID of the next reply in the same transport message.
  * Rules: W-51.
  */
 export const correlated: Message<Correlated> = /* @__PURE__ */ message(3, writeCorrelated, readCorrelated);
 
 /**
- * What the broker can do. Sent once, before every other frame of the session.
+ * The broker's capabilities. Sent once, before any other frame of the session.
  * Rules: W-33.
  */
 export const serverHello: Message<ServerHello> = /* @__PURE__ */ message(4, writeServerHello, readServerHello, true);
@@ -379,7 +379,7 @@ export const serverHello: Message<ServerHello> = /* @__PURE__ */ message(4, writ
 export const sessionMetadata: Message<SessionMetadata> = /* @__PURE__ */ message(5, writeSessionMetadata, readSessionMetadata);
 
 /**
- * What the client wants of what was announced.
+ * The announced capabilities that the client wants.
  * Rules: W-60, W-61, W-62, W-63.
  */
 export const clientHello: Message<ClientHello> = /* @__PURE__ */ message(240, writeClientHello, readClientHello, true);
@@ -397,7 +397,7 @@ export const ping: Message<Ping> = /* @__PURE__ */ message(241, writePing, readP
 export const pong: Message<Pong> = /* @__PURE__ */ message(242, writePong, readPong);
 
 /**
- * The broker will close this session; it keeps working until then. Before the hello: the token is refused.
+ * The broker will close this session, which works until then. Before the hello, it means that the JWT was rejected.
  * Rules: W-34, W-37, W-67.
  */
 export const goaway: Message<Goaway> = /* @__PURE__ */ message(243, writeGoaway, readGoaway, true);
@@ -409,13 +409,13 @@ export const goaway: Message<Goaway> = /* @__PURE__ */ message(243, writeGoaway,
 export const subEnded: Message<SubEnded> = /* @__PURE__ */ message(244, writeSubEnded, readSubEnded, true);
 
 /**
- * Gives up a labelled request that waits.
+ * Cancels a correlated request that is waiting.
  * Rules: W-70, W-71, W-73, W-74, W-75, W-76.
  */
 export const cancel: Message<Cancel> = /* @__PURE__ */ message(245, writeCancel, readCancel);
 
 /**
- * Answers a CANCEL. No frame of that label follows.
+ * Answers a CANCEL. No frame with that correlation ID follows.
  * Rules: W-77, W-78.
  */
 export const cancelled: Message<Cancelled> = /* @__PURE__ */ message(246, writeCancelled, readCancelled);

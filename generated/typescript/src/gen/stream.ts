@@ -246,7 +246,7 @@ export function readStreamGlobalPage(r: Reader): StreamGlobalPage {
   return { items, lastResource, lastArea, lastRealm, lastGlobal, hasMore, fingerprint, watermark };
 }
 
-/** What is known of a resource. */
+/** A resource's metadata. */
 export interface StreamMetadata {
   /** Offset of the oldest record that is kept. */
   readonly first?: bigint | undefined;
@@ -260,7 +260,7 @@ export interface StreamMetadata {
   readonly maxBatchBytes: bigint;
   /** Age at which records are removed. */
   readonly ttlSeconds?: bigint | undefined;
-  /** Offset behind the last readable one of its area. */
+  /** The area's last readable offset plus one. */
   readonly areaWatermark: bigint;
   /** The same of its realm. */
   readonly realmWatermark: bigint;
@@ -295,7 +295,7 @@ export function readStreamMetadata(r: Reader): StreamMetadata {
   return { first, last, recordCount, maxBatchEvents, maxBatchBytes, ttlSeconds, areaWatermark, realmWatermark };
 }
 
-/** The content of the filter of READ. */
+/** A READ filter. */
 export interface StreamConditions {
   /** All of them hold; at most stream_filter_clauses_max items, at most stream_filter_bytes_max bytes. */
   readonly clauses: readonly StreamCondition[];
@@ -317,7 +317,7 @@ export function readStreamConditions(r: Reader): StreamConditions {
 
 /** One discriminator. */
 export interface StreamChoice {
-  /** The text; at most stream_discriminator_bytes_max bytes. */
+  /** The string to compare with; at most stream_discriminator_bytes_max bytes. */
   readonly text: string;
 }
 
@@ -390,7 +390,7 @@ export function readStreamItemContentSkippedRange(r: Reader): StreamItemContentS
   return { kind: 'skippedRange', first, last, reason };
 }
 
-/** What an item holds. */
+/** An item's content. */
 export type StreamItemContent = StreamItemContentStored | StreamItemContentSkipped | StreamItemContentSkippedRange;
 
 export function writeStreamItemContent(w: Writer, v: StreamItemContent): void {
@@ -479,7 +479,7 @@ export function readStreamGlobalItemContentSkippedRange(r: Reader): StreamGlobal
   return { kind: 'skippedRange', first, last, reason };
 }
 
-/** What an item holds. */
+/** An item's content. */
 export type StreamGlobalItemContent = StreamGlobalItemContentStored | StreamGlobalItemContentSkipped | StreamGlobalItemContentSkippedRange;
 
 export function writeStreamGlobalItemContent(w: Writer, v: StreamGlobalItemContent): void {
@@ -508,10 +508,10 @@ export function readStreamGlobalItemContent(r: Reader): StreamGlobalItemContent 
   return r.unknown();
 }
 
-/** It equals the text. */
+/** The discriminator equals the string. */
 export interface StreamConditionSame {
   readonly kind: 'same';
-  /** The text; at most stream_discriminator_bytes_max bytes. */
+  /** The string to compare with; at most stream_discriminator_bytes_max bytes. */
   readonly text: string;
 }
 
@@ -524,10 +524,10 @@ export function readStreamConditionSame(r: Reader): StreamConditionSame {
   return { kind: 'same', text };
 }
 
-/** It does not equal the text. */
+/** The discriminator does not equal the string. */
 export interface StreamConditionDifferent {
   readonly kind: 'different';
-  /** The text; at most stream_discriminator_bytes_max bytes. */
+  /** The string to compare with; at most stream_discriminator_bytes_max bytes. */
   readonly text: string;
 }
 
@@ -540,10 +540,10 @@ export function readStreamConditionDifferent(r: Reader): StreamConditionDifferen
   return { kind: 'different', text };
 }
 
-/** It starts with the text. */
+/** The discriminator starts with the string. */
 export interface StreamConditionStartsWith {
   readonly kind: 'startsWith';
-  /** The text; at most stream_discriminator_bytes_max bytes. */
+  /** The string to compare with; at most stream_discriminator_bytes_max bytes. */
   readonly text: string;
 }
 
@@ -556,10 +556,10 @@ export function readStreamConditionStartsWith(r: Reader): StreamConditionStartsW
   return { kind: 'startsWith', text };
 }
 
-/** It equals one of the texts. */
+/** The discriminator equals one of the strings. */
 export interface StreamConditionAnyOf {
   readonly kind: 'anyOf';
-  /** The texts; at most stream_filter_values_max items, at most stream_filter_bytes_max bytes. */
+  /** The strings to compare with; at most stream_filter_values_max items, at most stream_filter_bytes_max bytes. */
   readonly choices: readonly StreamChoice[];
 }
 
@@ -716,13 +716,13 @@ function readStreamAppendReply(r: Reader): StreamAppendReply {
 }
 
 /**
- * End an append session and store its records.
+ * Commit an append session's records.
  * Rules: S-14, S-17.
  */
 export interface StreamCommitRequest {
   /** The append session. */
   readonly appendSession: bigint;
-  /** Answer after the flush. */
+  /** Reply after the fsync. */
   readonly sync: boolean;
 }
 
@@ -738,7 +738,7 @@ function readStreamCommitRequest(r: Reader): StreamCommitRequest {
 }
 
 /**
- * End an append session and store its records.
+ * Commit an append session's records.
  * Rules: S-14, S-17.
  */
 export interface StreamCommitReply {
@@ -758,7 +758,7 @@ function readStreamCommitReply(r: Reader): StreamCommitReply {
 }
 
 /**
- * End an append session and drop its records.
+ * Discard an append session's records.
  * Rules: S-15.
  */
 export interface StreamRollbackRequest {
@@ -776,7 +776,7 @@ function readStreamRollbackRequest(r: Reader): StreamRollbackRequest {
 }
 
 /**
- * End an append session and drop its records.
+ * Discard an append session's records.
  * Rules: S-15.
  */
 export interface StreamRollbackReply {
@@ -804,7 +804,7 @@ export interface StreamReadRequest {
   readonly limit: bigint;
   /** Most bytes of the items; in bytes. */
   readonly maxBytes?: bigint | undefined;
-  /** Conditions, whose mistakes have codes of their own; at most stream_filter_bytes_max bytes. */
+  /** The record filter. A malformed one has its own error codes; at most stream_filter_bytes_max bytes. */
   readonly filter?: Uint8Array | undefined;
   /** Of the page before. */
   readonly fingerprint?: bigint | undefined;
@@ -880,7 +880,7 @@ export interface StreamReadGlobalRequest {
   readonly limit: bigint;
   /** Most bytes of the items; in bytes. */
   readonly maxBytes?: bigint | undefined;
-  /** Conditions, whose mistakes have codes of their own; at most stream_filter_bytes_max bytes. */
+  /** The record filter. A malformed one has its own error codes; at most stream_filter_bytes_max bytes. */
   readonly filter?: Uint8Array | undefined;
   /** Of the page before. */
   readonly fingerprint?: bigint | undefined;
@@ -1024,11 +1024,11 @@ function readStreamGetMetadataReply(r: Reader): StreamGetMetadataReply {
 }
 
 /**
- * Receive hints of commits whose routes match.
+ * Subscribe to commit notifications for matching routes.
  * Rules: W-91, W-93.
  */
 export interface StreamSubscribeRequest {
-  /** Original text, which is the identity of the registration; at most route_bytes_max bytes. */
+  /** The pattern; its exact string identifies the registration; at most route_bytes_max bytes. */
   readonly selector: string;
 }
 
@@ -1042,7 +1042,7 @@ function readStreamSubscribeRequest(r: Reader): StreamSubscribeRequest {
 }
 
 /**
- * Receive hints of commits whose routes match.
+ * Subscribe to commit notifications for matching routes.
  * Rules: W-91, W-93.
  */
 export interface StreamSubscribeReply {
@@ -1064,11 +1064,11 @@ function readStreamSubscribeReply(r: Reader): StreamSubscribeReply {
 }
 
 /**
- * End a registration of this session. One that does not exist counts as ended.
+ * Remove a registration of this session. Removing an unknown one succeeds.
  * Rules: W-95.
  */
 export interface StreamUnsubscribeRequest {
-  /** Text of the registration; at most route_bytes_max bytes. */
+  /** The pattern string that was subscribed; at most route_bytes_max bytes. */
   readonly selector: string;
 }
 
@@ -1082,7 +1082,7 @@ function readStreamUnsubscribeRequest(r: Reader): StreamUnsubscribeRequest {
 }
 
 /**
- * End a registration of this session. One that does not exist counts as ended.
+ * Remove a registration of this session. Removing an unknown one succeeds.
  * Rules: W-95.
  */
 export interface StreamUnsubscribeReply {
@@ -1158,7 +1158,7 @@ export const streamAppend: Operation<StreamAppendRequest, StreamAppendReply> = {
 };
 
 /**
- * End an append session and store its records.
+ * Commit an append session's records.
  * The broker may refuse it with stream.invalid_selector, stream.busy, stream.session_not_found, stream.backend_error.
  * Rules: S-14, S-17.
  */
@@ -1174,7 +1174,7 @@ export const streamCommit: Operation<StreamCommitRequest, StreamCommitReply> = {
 };
 
 /**
- * End an append session and drop its records.
+ * Discard an append session's records.
  * The broker may refuse it with stream.invalid_selector, stream.busy, stream.session_not_found.
  * Rules: S-15.
  */
@@ -1256,7 +1256,7 @@ export const streamGetMetadata: Operation<StreamGetMetadataRequest, StreamGetMet
 };
 
 /**
- * Receive hints of commits whose routes match.
+ * Subscribe to commit notifications for matching routes.
  * The broker may refuse it with stream.invalid_selector, stream.subscription_limit, stream.unauthorized, stream.busy.
  * Rules: W-91, W-93.
  */
@@ -1272,7 +1272,7 @@ export const streamSubscribe: Operation<StreamSubscribeRequest, StreamSubscribeR
 };
 
 /**
- * End a registration of this session. One that does not exist counts as ended.
+ * Remove a registration of this session. Removing an unknown one succeeds.
  * The broker may refuse it with stream.invalid_selector, stream.unauthorized, stream.busy.
  * Rules: W-95.
  */

@@ -21,7 +21,7 @@ export const Attribute = {
 export const Metric = {
   /** Histogram, unit s: time of an operation. */
   operationDuration: 'messaging.client.operation.duration',
-  /** Gauge, unit 1: 1 for the state of a client, 0 for every other one. */
+  /** Gauge, unit 1: 1 for the client's current state, 0 for the others. */
   connectionState: 'fitz.connection.state',
   /** Counter, unit 1: sessions that were opened after the first one. */
   reconnects: 'fitz.reconnects',
@@ -33,7 +33,7 @@ export const Metric = {
   leaseRenewals: 'fitz.lease.renewals',
   /** Counter, unit 1: leases that were lost. */
   leaseLost: 'fitz.lease.lost',
-  /** Gauge, unit 1: 1 for the state of an observer, 0 for every other one. */
+  /** Gauge, unit 1: 1 for the observer's current state, 0 for the others. */
   observerState: 'fitz.observer.state',
   /** Gauge, unit s: time since the last complete listing of an observer. */
   observerStaleness: 'fitz.observer.staleness',

@@ -18,9 +18,9 @@ public sealed partial record LeaseEntry
     /// <summary>Concrete route; at most route_bytes_max bytes.</summary>
     public string Route { get; init; } = "";
 
-    /// <summary>Logical owner as its application named it; at most lease_owner_recv_bytes_max bytes.</summary>
+    /// <summary>The owner id chosen by the application; at most lease_owner_recv_bytes_max bytes.</summary>
     public string OwnerId { get; init; } = "";
 
-    /// <summary>Number of renewals; stays at its largest value.</summary>
+    /// <summary>Number of renewals; saturates at its maximum.</summary>
     public uint Renewals { get; init; }
 }

@@ -4,7 +4,7 @@ namespace Fitzwire;
 /// <summary>The codes of exceptions.</summary>
 public static class ErrorCodes
 {
-    /// <summary>Unknown, foreign, finished or idled-out transaction.</summary>
+    /// <summary>The transaction is unknown, finished, timed out or another session's.</summary>
     public const string KvTransactionNotFound = "kv.transaction_not_found";
 
     /// <summary>Mode or persistence byte not 0 or 1.</summary>
@@ -16,19 +16,19 @@ public static class ErrorCodes
     /// <summary>Another read-write transaction holds the route.</summary>
     public const string KvIsolationConflict = "kv.isolation_conflict";
 
-    /// <summary>Mutation in a read-only transaction.</summary>
+    /// <summary>Write in a read-only transaction.</summary>
     public const string KvWriteInReadonly = "kv.write_in_readonly";
 
     /// <summary>INSERT on a present key; the transaction stays usable.</summary>
     public const string KvKeyExists = "kv.key_exists";
 
-    /// <summary>Bad route, route of another transaction, bad range, malformed request, size bound.</summary>
+    /// <summary>Invalid route or range, another transaction's route, malformed request or size limit.</summary>
     public const string KvInvalidRoute = "kv.invalid_route";
 
-    /// <summary>Never sent, accepted.</summary>
+    /// <summary>Reserved; this broker never sends it.</summary>
     public const string KvRealmMismatch = "kv.realm_mismatch";
 
-    /// <summary>Storage failure or lost outcome.</summary>
+    /// <summary>Storage failure; the request may have been applied.</summary>
     public const string KvBackendError = "kv.backend_error";
 
     /// <summary>Transaction budget exceeded, rolled back.</summary>
@@ -37,10 +37,10 @@ public static class ErrorCodes
     /// <summary>Permission denied.</summary>
     public const string KvUnauthorized = "kv.unauthorized";
 
-    /// <summary>Pattern fails the grammar.</summary>
+    /// <summary>The pattern is invalid.</summary>
     public const string KvInvalidSubscriptionPattern = "kv.invalid_subscription_pattern";
 
-    /// <summary>W-93.</summary>
+    /// <summary>Too many subscriptions in this session.</summary>
     public const string KvSubscriptionLimit = "kv.subscription_limit";
 
     /// <summary>Not accepted, mailbox or transaction table full.</summary>
@@ -55,16 +55,16 @@ public static class ErrorCodes
     /// <summary>Unknown, foreign or finished append session.</summary>
     public const string StreamSessionNotFound = "stream.session_not_found";
 
-    /// <summary>Bad continuation, bad bound.</summary>
+    /// <summary>Invalid continuation or read bound.</summary>
     public const string StreamInvalidReadBound = "stream.invalid_read_bound";
 
-    /// <summary>Never sent, accepted.</summary>
+    /// <summary>Reserved; this broker never sends it.</summary>
     public const string StreamResourceNotFound = "stream.resource_not_found";
 
     /// <summary>Filter marker unknown.</summary>
     public const string StreamFilterUnsupportedVersion = "stream.filter_unsupported_version";
 
-    /// <summary>Filter malformed or over a bound.</summary>
+    /// <summary>Filter malformed or over a limit.</summary>
     public const string StreamFilterInvalidPayload = "stream.filter_invalid_payload";
 
     /// <summary>Permission denied.</summary>
@@ -73,13 +73,13 @@ public static class ErrorCodes
     /// <summary>Selector or concrete route invalid, malformed request.</summary>
     public const string StreamInvalidSelector = "stream.invalid_selector";
 
-    /// <summary>W-93.</summary>
+    /// <summary>Too many subscriptions in this session.</summary>
     public const string StreamSubscriptionLimit = "stream.subscription_limit";
 
-    /// <summary>Storage failure or lost outcome.</summary>
+    /// <summary>Storage failure; the request may have been applied.</summary>
     public const string StreamBackendError = "stream.backend_error";
 
-    /// <summary>One record alone exceeds a READ reply, or the uncommitted batch its bound.</summary>
+    /// <summary>A record is too large for a READ reply, or the uncommitted batch is over its limit.</summary>
     public const string StreamRecordTooLarge = "stream.record_too_large";
 
     /// <summary>Not accepted, mailbox or session table full.</summary>
@@ -91,16 +91,16 @@ public static class ErrorCodes
     /// <summary>Pattern invalid, malformed request.</summary>
     public const string NoticeInvalidPattern = "notice.invalid_pattern";
 
-    /// <summary>W-93.</summary>
+    /// <summary>Too many subscriptions in this session.</summary>
     public const string NoticeSubscriptionLimit = "notice.subscription_limit";
 
-    /// <summary>Never sent, accepted.</summary>
+    /// <summary>Reserved; this broker never sends it.</summary>
     public const string NoticeTransportClosed = "notice.transport_closed";
 
-    /// <summary>Lost outcome.</summary>
+    /// <summary>The request may have been applied.</summary>
     public const string NoticeBackendError = "notice.backend_error";
 
-    /// <summary>Not accepted.</summary>
+    /// <summary>The broker is overloaded and did not execute the request.</summary>
     public const string NoticeBusy = "notice.busy";
 
     /// <summary>Permission denied.</summary>
@@ -118,25 +118,25 @@ public static class ErrorCodes
     /// <summary>No such queue.</summary>
     public const string QueueNotFound = "queue.not_found";
 
-    /// <summary>Depth, waiter or mailbox bound.</summary>
+    /// <summary>Queue depth, waiter or mailbox limit reached.</summary>
     public const string QueueFull = "queue.full";
 
     /// <summary>Malformed, bad route, value out of range.</summary>
     public const string QueueBadRequest = "queue.bad_request";
 
-    /// <summary>Storage failure or lost outcome.</summary>
+    /// <summary>Storage failure; the request may have been applied.</summary>
     public const string QueueBackendError = "queue.backend_error";
 
     /// <summary>Permission denied.</summary>
     public const string QueueUnauthorized = "queue.unauthorized";
 
-    /// <summary>Pattern fails the grammar (207, 208).</summary>
+    /// <summary>The subscription pattern is invalid.</summary>
     public const string QueueInvalidSubscriptionPattern = "queue.invalid_subscription_pattern";
 
-    /// <summary>W-93.</summary>
+    /// <summary>Too many subscriptions in this session.</summary>
     public const string QueueSubscriptionLimit = "queue.subscription_limit";
 
-    /// <summary>Another owner holds, no waiting asked.</summary>
+    /// <summary>Another owner holds the lease, and no wait was requested.</summary>
     public const string LeaseHeld = "lease.held";
 
     /// <summary>Right owner, wrong fencing token.</summary>
@@ -148,45 +148,47 @@ public static class ErrorCodes
     /// <summary>Not held, or not held by this owner.</summary>
     public const string LeaseNotFound = "lease.not_found";
 
-    /// <summary>Never sent; read as 5002.</summary>
+    /// <summary>This broker never sends it; treat it as a wrong fencing token.</summary>
     public const string LeaseInvalidToken = "lease.invalid_token";
 
-    /// <summary>Wait time over; on 410: inventory unavailable.</summary>
+    /// <summary>The wait timed out, or LIST found the inventory unavailable.</summary>
     public const string LeaseTimeout = "lease.timeout";
 
-    /// <summary>Waiter bound, lease bound, listing bound, mailbox full.</summary>
+    /// <summary>Waiter, lease, listing or mailbox limit reached.</summary>
     public const string LeaseQueueFull = "lease.queue_full";
 
-    /// <summary>Malformed, bad route, value out of range; on 407 only: registration cap.</summary>
+    /// <summary>
+    /// Malformed request, invalid route or value out of range; for SUBSCRIBE, too many subscriptions.
+    /// </summary>
     public const string LeaseBadRequest = "lease.bad_request";
 
     /// <summary>Permission denied.</summary>
     public const string LeaseUnauthorized = "lease.unauthorized";
 
-    /// <summary>Selector of 407, 408 invalid or request malformed.</summary>
+    /// <summary>Invalid selector or malformed request in SUBSCRIBE or UNSUBSCRIBE.</summary>
     public const string LeaseInvalidSubscriptionRoute = "lease.invalid_subscription_route";
 
-    /// <summary>Cursor misuse, reason in the text (lease.md section 8.4).</summary>
+    /// <summary>Invalid cursor; the message gives the reason.</summary>
     public const string LeaseInvalidListCursor = "lease.invalid_list_cursor";
 
     /// <summary>Selector of 410 invalid.</summary>
     public const string LeaseInvalidListPattern = "lease.invalid_list_pattern";
 
-    /// <summary>No worker frame in time.</summary>
+    /// <summary>The worker did not respond in time.</summary>
     public const string RpcTimeout = "rpc.timeout";
 
     /// <summary>Worker left or was closed during the call.</summary>
     public const string RpcWorkerNotFound = "rpc.worker_not_found";
 
     /// <summary>
-    /// A bound of waiting calls, searches or registrations, or mailbox full; also sent by saturated workers.
+    /// Limit on queued calls, matching or registrations reached, or mailbox full; also sent by saturated workers.
     /// </summary>
     public const string RpcBackpressure = "rpc.backpressure";
 
     /// <summary>No worker matches.</summary>
     public const string RpcRouteNotRegistered = "rpc.route_not_registered";
 
-    /// <summary>Never sent, accepted.</summary>
+    /// <summary>Reserved; this broker never sends it.</summary>
     public const string RpcCorrelationNotFound = "rpc.correlation_not_found";
 
     /// <summary>Worker broke the frame sequence.</summary>
@@ -195,7 +197,7 @@ public static class ErrorCodes
     /// <summary>Uuid already live in the session.</summary>
     public const string RpcDuplicateCorrelation = "rpc.duplicate_correlation";
 
-    /// <summary>Never sent, accepted.</summary>
+    /// <summary>Reserved; this broker never sends it.</summary>
     public const string RpcWrongWorker = "rpc.wrong_worker";
 
     /// <summary>Permission denied.</summary>
@@ -210,28 +212,28 @@ public static class ErrorCodes
     /// <summary>Worker pattern, credit or extension invalid.</summary>
     public const string RpcInvalidSubscriptionPattern = "rpc.invalid_subscription_pattern";
 
-    /// <summary>W-93.</summary>
+    /// <summary>Too many subscriptions in this session.</summary>
     public const string RpcSubscriptionLimit = "rpc.subscription_limit";
 
-    /// <summary>Never sent, accepted.</summary>
+    /// <summary>Reserved; this broker never sends it.</summary>
     public const string ScheduleNotFound = "schedule.not_found";
 
-    /// <summary>Cron text invalid or never matches.</summary>
+    /// <summary>The cron expression is invalid or never matches.</summary>
     public const string ScheduleInvalidCron = "schedule.invalid_cron";
 
-    /// <summary>Definition bound.</summary>
+    /// <summary>Too many schedules.</summary>
     public const string ScheduleLimit = "schedule.limit";
 
-    /// <summary>Malformed request, bad route, size bound.</summary>
+    /// <summary>Malformed request, invalid route or size limit.</summary>
     public const string ScheduleParseError = "schedule.parse_error";
 
-    /// <summary>Never sent, accepted.</summary>
+    /// <summary>Reserved; this broker never sends it.</summary>
     public const string ScheduleInvalidTarget = "schedule.invalid_target";
 
-    /// <summary>Selector fails the grammar.</summary>
+    /// <summary>The selector is invalid.</summary>
     public const string ScheduleInvalidSubscriptionPattern = "schedule.invalid_subscription_pattern";
 
-    /// <summary>W-93.</summary>
+    /// <summary>Too many subscriptions in this session.</summary>
     public const string ScheduleSubscriptionLimit = "schedule.subscription_limit";
 
     /// <summary>Mode byte not 0 or 1.</summary>
@@ -240,48 +242,48 @@ public static class ErrorCodes
     /// <summary>Permission denied.</summary>
     public const string ScheduleUnauthorized = "schedule.unauthorized";
 
-    /// <summary>Not accepted.</summary>
+    /// <summary>The broker is overloaded and did not execute the request.</summary>
     public const string ScheduleBackendError = "schedule.backend_error";
 
-    /// <summary>May have been applied.</summary>
+    /// <summary>The request timed out and may have been applied.</summary>
     public const string ScheduleTimeout = "schedule.timeout";
 
     /// <summary>Cancelled by CANCEL.</summary>
     public const string RequestCancelled = "request.cancelled";
 
-    /// <summary>NOTIFY share exceeded.</summary>
+    /// <summary>The subscriber did not read its notifications fast enough.</summary>
     public const string SubSlowConsumer = "sub.slow_consumer";
 
     /// <summary>A domain failed or was stopped (E-12) and dropped the registration.</summary>
     public const string SubBrokerError = "sub.broker_error";
 
-    /// <summary>Process ends.</summary>
+    /// <summary>The broker is shutting down.</summary>
     public const string GoawayShutdown = "goaway.shutdown";
 
-    /// <summary>Replacement or rebalance.</summary>
+    /// <summary>The broker is draining for a replacement or rebalance.</summary>
     public const string GoawayDrain = "goaway.drain";
 
-    /// <summary>Every mistake of a token without a code of its own.</summary>
+    /// <summary>The JWT is invalid for a reason that has no code of its own.</summary>
     public const string TokenNotAccepted = "token.not_accepted";
 
-    /// <summary>Well signed, and its exp has passed.</summary>
+    /// <summary>The JWT has a valid signature but has expired.</summary>
     public const string TokenExpired = "token.expired";
 
-    /// <summary>Well signed, and its nbf is to come; the same token is accepted later.</summary>
+    /// <summary>The JWT has a valid signature but is not valid yet; it will be accepted later.</summary>
     public const string TokenNotYetValid = "token.not_yet_valid";
 
     /// <summary>
-    /// The key set lacks its signing key and is read again; the same token may be accepted later.
+    /// The JWT's signing key is unknown and the key set is being refreshed; it may be accepted later.
     /// </summary>
     public const string TokenKeyUnknown = "token.key_unknown";
 
-    /// <summary>Well signed, and its identity has no family.</summary>
+    /// <summary>The JWT has a valid signature, but its identity maps to no family.</summary>
     public const string TokenFamilyUnknown = "token.family_unknown";
 
-    /// <summary>Bad URL, option, route or selector, found before sending.</summary>
+    /// <summary>Invalid URL, option, route or selector; nothing was sent.</summary>
     public const string ConfigInvalid = "config.invalid";
 
-    /// <summary>Transport lost; a request that was not sent yet is rejected.</summary>
+    /// <summary>The connection was lost; the outcome is rejected if the request was not sent.</summary>
     public const string ConnLost = "conn.lost";
 
     /// <summary>The connection could not be opened.</summary>
@@ -290,34 +292,34 @@ public static class ErrorCodes
     /// <summary>The broker lacks a capability that this SDK needs.</summary>
     public const string ConnUnsupported = "conn.unsupported";
 
-    /// <summary>The broker announced its end.</summary>
+    /// <summary>The broker announced that it will close the session.</summary>
     public const string ConnGoaway = "conn.goaway";
 
     /// <summary>Closed by the application.</summary>
     public const string ConnClosed = "conn.closed";
 
-    /// <summary>CONNECT refused.</summary>
+    /// <summary>The broker rejected the CONNECT.</summary>
     public const string AuthRejected = "auth.rejected";
 
-    /// <summary>SDK deadline; what was not sent yet is rejected.</summary>
+    /// <summary>The SDK's deadline passed; the outcome is rejected if the request was not sent.</summary>
     public const string RequestTimeout = "request.timeout";
 
-    /// <summary>Local queue full; with the outcome unknown, too much of an answer is unread.</summary>
+    /// <summary>A local queue is full; if the outcome is unknown, too much of a response was left unread.</summary>
     public const string RequestOverload = "request.overload";
 
     /// <summary>Malformed or impossible frame.</summary>
     public const string ProtocolViolation = "protocol.violation";
 
-    /// <summary>Handle of an earlier session.</summary>
+    /// <summary>The handle belongs to an earlier session.</summary>
     public const string HandleStale = "handle.stale";
 
-    /// <summary>A subscription ended; reason and dropped count.</summary>
+    /// <summary>A subscription ended; the error has the reason and the number of dropped items.</summary>
     public const string SubLost = "sub.lost";
 
-    /// <summary>The handle ended; its reason tells why.</summary>
+    /// <summary>The lease was lost; the reason says why.</summary>
     public const string LeaseLost = "lease.lost";
 
-    /// <summary>Obs_view_items_max exceeded.</summary>
+    /// <summary>The view has more than obs_view_items_max items.</summary>
     public const string ObsViewTooLarge = "obs.view_too_large";
 }
 
@@ -353,7 +355,7 @@ public enum Outcome
     Unknown,
 }
 
-/// <summary>Found before anything was sent.</summary>
+/// <summary>An invalid argument or option; nothing was sent.</summary>
 public class ConfigException : FitzException
 {
     internal ConfigException(ErrorInfo info)
@@ -377,7 +379,7 @@ public class ConnectionException : FitzException
     public override string ErrorClass => "ConnectionError";
 }
 
-/// <summary>Transport lost.</summary>
+/// <summary>The connection was lost.</summary>
 public class ConnectionLostException : ConnectionException
 {
     internal ConnectionLostException(ErrorInfo info)
@@ -389,7 +391,7 @@ public class ConnectionLostException : ConnectionException
     public override string ErrorClass => "ConnectionLost";
 }
 
-/// <summary>Could not be opened.</summary>
+/// <summary>The connection could not be opened.</summary>
 public class ConnectionRefusedException : ConnectionException
 {
     internal ConnectionRefusedException(ErrorInfo info)
@@ -401,7 +403,7 @@ public class ConnectionRefusedException : ConnectionException
     public override string ErrorClass => "ConnectionRefused";
 }
 
-/// <summary>The broker announced its end.</summary>
+/// <summary>The broker announced that it will close the session.</summary>
 public class ConnectionDrainingException : ConnectionException
 {
     internal ConnectionDrainingException(ErrorInfo info)
@@ -425,7 +427,7 @@ public class ConnectionClosedException : ConnectionException
     public override string ErrorClass => "ConnectionClosed";
 }
 
-/// <summary>The token was rejected or has expired.</summary>
+/// <summary>The JWT was rejected or has expired.</summary>
 public class AuthException : FitzException
 {
     internal AuthException(ErrorInfo info)
@@ -437,7 +439,7 @@ public class AuthException : FitzException
     public override string ErrorClass => "AuthError";
 }
 
-/// <summary>The deadline of the SDK passed; cancellation by the caller is the language’s own signal.</summary>
+/// <summary>The SDK's deadline passed. Cancellation by the caller uses the language's own mechanism.</summary>
 public class FitzTimeoutException : FitzException
 {
     internal FitzTimeoutException(ErrorInfo info)
@@ -473,7 +475,7 @@ public class OverloadedException : FitzException
     public override string ErrorClass => "OverloadedError";
 }
 
-/// <summary>A handle of an earlier session.</summary>
+/// <summary>The handle belongs to an earlier session.</summary>
 public class StaleHandleException : FitzException
 {
     internal StaleHandleException(ErrorInfo info)
@@ -485,7 +487,7 @@ public class StaleHandleException : FitzException
     public override string ErrorClass => "StaleHandleError";
 }
 
-/// <summary>An observer met more items than it may keep.</summary>
+/// <summary>An observer's view exceeded its item limit.</summary>
 public class InventoryTooLargeException : FitzException
 {
     internal InventoryTooLargeException(ErrorInfo info)
@@ -509,7 +511,7 @@ public class ServerException : FitzException
     public override string ErrorClass => "ServerError";
 }
 
-/// <summary>Refusal of the lease domain.</summary>
+/// <summary>An error from the lease domain.</summary>
 public class LeaseException : ServerException
 {
     internal LeaseException(ErrorInfo info)
@@ -521,7 +523,7 @@ public class LeaseException : ServerException
     public override string ErrorClass => "LeaseError";
 }
 
-/// <summary>Refusal of the KV domain.</summary>
+/// <summary>An error from the KV domain.</summary>
 public class KvException : ServerException
 {
     internal KvException(ErrorInfo info)
@@ -533,7 +535,7 @@ public class KvException : ServerException
     public override string ErrorClass => "KvError";
 }
 
-/// <summary>Refusal of the stream domain.</summary>
+/// <summary>An error from the stream domain.</summary>
 public class StreamException : ServerException
 {
     internal StreamException(ErrorInfo info)
@@ -545,7 +547,7 @@ public class StreamException : ServerException
     public override string ErrorClass => "StreamError";
 }
 
-/// <summary>Refusal of the notice domain.</summary>
+/// <summary>An error from the notice domain.</summary>
 public class NoticeException : ServerException
 {
     internal NoticeException(ErrorInfo info)
@@ -557,7 +559,7 @@ public class NoticeException : ServerException
     public override string ErrorClass => "NoticeError";
 }
 
-/// <summary>Refusal of the queue domain.</summary>
+/// <summary>An error from the queue domain.</summary>
 public class QueueException : ServerException
 {
     internal QueueException(ErrorInfo info)
@@ -569,7 +571,7 @@ public class QueueException : ServerException
     public override string ErrorClass => "QueueError";
 }
 
-/// <summary>Refusal of the RPC domain.</summary>
+/// <summary>An error from the RPC domain.</summary>
 public class RpcException : ServerException
 {
     internal RpcException(ErrorInfo info)
@@ -581,7 +583,7 @@ public class RpcException : ServerException
     public override string ErrorClass => "RpcError";
 }
 
-/// <summary>Refusal of the schedule domain.</summary>
+/// <summary>An error from the schedule domain.</summary>
 public class ScheduleException : ServerException
 {
     internal ScheduleException(ErrorInfo info)
@@ -593,7 +595,7 @@ public class ScheduleException : ServerException
     public override string ErrorClass => "ScheduleError";
 }
 
-/// <summary>A selector fails the grammar.</summary>
+/// <summary>A selector is invalid.</summary>
 public class SelectorInvalidException : ServerException
 {
     internal SelectorInvalidException(ErrorInfo info)
@@ -605,7 +607,7 @@ public class SelectorInvalidException : ServerException
     public override string ErrorClass => "SelectorInvalid";
 }
 
-/// <summary>A registration cap is reached.</summary>
+/// <summary>The subscription limit is reached.</summary>
 public class SubscriptionLimitException : ServerException
 {
     internal SubscriptionLimitException(ErrorInfo info)
@@ -653,7 +655,7 @@ public class RequestCancelledException : ServerException
     public override string ErrorClass => "RequestCancelled";
 }
 
-/// <summary>The broker does not take the request now.</summary>
+/// <summary>The broker cannot accept the request at the moment.</summary>
 public class BrokerUnavailableException : ServerException
 {
     internal BrokerUnavailableException(ErrorInfo info)
@@ -665,7 +667,7 @@ public class BrokerUnavailableException : ServerException
     public override string ErrorClass => "BrokerUnavailable";
 }
 
-/// <summary>One reason of a lease refusal.</summary>
+/// <summary>A specific lease error.</summary>
 public class LeaseHeldException : LeaseException
 {
     internal LeaseHeldException(ErrorInfo info)
@@ -677,7 +679,7 @@ public class LeaseHeldException : LeaseException
     public override string ErrorClass => "LeaseHeld";
 }
 
-/// <summary>One reason of a lease refusal.</summary>
+/// <summary>A specific lease error.</summary>
 public class LeaseFencedException : LeaseException
 {
     internal LeaseFencedException(ErrorInfo info)
@@ -689,7 +691,7 @@ public class LeaseFencedException : LeaseException
     public override string ErrorClass => "LeaseFenced";
 }
 
-/// <summary>One reason of a lease refusal.</summary>
+/// <summary>A specific lease error.</summary>
 public class LeaseExpiredException : LeaseException
 {
     internal LeaseExpiredException(ErrorInfo info)
@@ -701,7 +703,7 @@ public class LeaseExpiredException : LeaseException
     public override string ErrorClass => "LeaseExpired";
 }
 
-/// <summary>One reason of a lease refusal.</summary>
+/// <summary>A specific lease error.</summary>
 public class LeaseNotFoundException : LeaseException
 {
     internal LeaseNotFoundException(ErrorInfo info)
@@ -713,7 +715,7 @@ public class LeaseNotFoundException : LeaseException
     public override string ErrorClass => "LeaseNotFound";
 }
 
-/// <summary>One reason of a lease refusal.</summary>
+/// <summary>A specific lease error.</summary>
 public class LeaseBadRequestException : LeaseException
 {
     internal LeaseBadRequestException(ErrorInfo info)
@@ -725,7 +727,7 @@ public class LeaseBadRequestException : LeaseException
     public override string ErrorClass => "LeaseBadRequest";
 }
 
-/// <summary>One reason of a lease refusal.</summary>
+/// <summary>A specific lease error.</summary>
 public class LeaseTimeoutException : LeaseException
 {
     internal LeaseTimeoutException(ErrorInfo info)
@@ -737,7 +739,7 @@ public class LeaseTimeoutException : LeaseException
     public override string ErrorClass => "LeaseTimeout";
 }
 
-/// <summary>One reason of a lease refusal.</summary>
+/// <summary>A specific lease error.</summary>
 public class LeaseQueueFullException : LeaseException
 {
     internal LeaseQueueFullException(ErrorInfo info)

@@ -10,7 +10,7 @@ internal enum LeaseGrantKind : byte
     /// <summary>The same session and owner hold it; nothing changed.</summary>
     AlreadyHeld = 1,
 
-    /// <summary>The request waits in line; a second reply follows.</summary>
+    /// <summary>The request is queued; a second reply follows.</summary>
     Queued = 2,
 
     /// <summary>The request joined a waiter of the same session and owner; a second reply follows.</summary>
@@ -18,7 +18,7 @@ internal enum LeaseGrantKind : byte
 }
 
 /// <summary>
-/// One held lease as an observer sees it. Never a capability.
+/// One held lease, as an observer sees it. It grants no rights.
 /// Rules: L-12, L-13, L-19, L-53, L-60, L-61.
 /// </summary>
 internal sealed record LeaseItem
@@ -26,19 +26,19 @@ internal sealed record LeaseItem
     /// <summary>Concrete route; at most route_bytes_max bytes.</summary>
     public required string Route { get; init; }
 
-    /// <summary>Logical owner as its application named it; at most lease_owner_recv_bytes_max bytes.</summary>
+    /// <summary>The owner id chosen by the application; at most lease_owner_recv_bytes_max bytes.</summary>
     public required string OwnerId { get; init; }
 
     /// <summary>Equal for all leases of one live session; comparable for equality only.</summary>
     public required ulong HolderIncarnation { get; init; }
 
-    /// <summary>Wall clock of the broker at the grant; at most lease_acquired_at_bytes_max bytes.</summary>
+    /// <summary>The broker's wall clock time at the grant; at most lease_acquired_at_bytes_max bytes.</summary>
     public required string AcquiredAt { get; init; }
 
     /// <summary>Whole seconds left when the page was built, rounded down; in seconds.</summary>
     public required ulong ExpiresIn { get; init; }
 
-    /// <summary>Number of renewals; stays at its largest value.</summary>
+    /// <summary>Number of renewals; saturates at its maximum.</summary>
     public required uint Renewals { get; init; }
 
     public static void Write(Writer w, LeaseItem v)
@@ -72,7 +72,7 @@ internal sealed record LeaseCursor
     /// <summary>The kept snapshot.</summary>
     public required ulong SnapshotId { get; init; }
 
-    /// <summary>Number of identities examined so far.</summary>
+    /// <summary>Number of leases examined so far.</summary>
     public required uint Offset { get; init; }
 
     public static void Write(Writer w, LeaseCursor v)
@@ -90,7 +90,7 @@ internal sealed record LeaseCursor
 }
 
 /// <summary>
-/// What a page says besides in a session with live inventory.
+/// Extra page fields in a session with live inventory.
 /// Rules: LI-01, LI-03.
 /// </summary>
 internal sealed record LeaseLivePage
@@ -110,7 +110,7 @@ internal sealed record LeaseLivePage
     }
 }
 
-/// <summary>Nobody holds it.</summary>
+/// <summary>The lease is free.</summary>
 internal sealed record LeaseChangeReleased : LeaseChange
 {
     /// <summary>Concrete route; at most route_bytes_max bytes.</summary>
@@ -147,7 +147,7 @@ internal sealed record LeaseChangeHeld : LeaseChange
 }
 
 /// <summary>
-/// What became of a route.
+/// The route's new state.
 /// Rules: LI-06.
 /// </summary>
 internal abstract record LeaseChange
@@ -176,7 +176,7 @@ internal abstract record LeaseChange
 }
 
 /// <summary>
-/// Take the lease of one concrete route, or wait in line for it.
+/// Acquire the lease on one concrete route, optionally waiting for it.
 /// Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
 /// </summary>
 internal sealed record LeaseAcquireRequest
@@ -185,14 +185,14 @@ internal sealed record LeaseAcquireRequest
     public required string Route { get; init; }
 
     /// <summary>
-    /// Logical owner; with the session it is the owner that counts; at most lease_owner_bytes_max bytes.
+    /// The owner id; ownership belongs to this id together with the session; at most lease_owner_bytes_max bytes.
     /// </summary>
     public required string OwnerId { get; init; }
 
-    /// <summary>Life of the lease without renewal; in seconds, 1 to lease_ttl_secs_max.</summary>
+    /// <summary>How long the lease lasts without renewal; in seconds, 1 to lease_ttl_secs_max.</summary>
     public required ulong Ttl { get; init; }
 
-    /// <summary>How long to wait in line when another owner holds; in seconds, at most lease_wait_secs_max.</summary>
+    /// <summary>How long to wait if another owner holds the lease; in seconds, at most lease_wait_secs_max.</summary>
     public uint? Wait { get; init; }
 
     public static void Write(Writer w, LeaseAcquireRequest v)
@@ -217,7 +217,7 @@ internal sealed record LeaseAcquireRequest
 }
 
 /// <summary>
-/// Take the lease of one concrete route, or wait in line for it.
+/// Acquire the lease on one concrete route, optionally waiting for it.
 /// Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
 /// </summary>
 internal sealed record LeaseAcquireReply
@@ -225,7 +225,7 @@ internal sealed record LeaseAcquireReply
     /// <summary>How it was answered.</summary>
     public required LeaseGrantKind Kind { get; init; }
 
-    /// <summary>Grows with every grant; reserved while the request waits.</summary>
+    /// <summary>Increases with every grant; reserved while the request waits.</summary>
     public required ulong FencingToken { get; init; }
 
     public static void Write(Writer w, LeaseAcquireReply v)
@@ -259,7 +259,7 @@ internal sealed record LeaseRenewRequest
     /// <summary>Token of the grant.</summary>
     public required ulong FencingToken { get; init; }
 
-    /// <summary>Life from now on; it may shorten the lease; in seconds, 1 to lease_ttl_secs_max.</summary>
+    /// <summary>The new TTL from now; it may shorten the lease; in seconds, 1 to lease_ttl_secs_max.</summary>
     public required ulong Ttl { get; init; }
 
     public static void Write(Writer w, LeaseRenewRequest v)
@@ -304,7 +304,7 @@ internal sealed record LeaseRenewReply
 }
 
 /// <summary>
-/// End a held lease. A lease that is not held counts as released.
+/// Release a lease. Releasing a lease that is not held succeeds.
 /// Rules: L-40, L-41, L-42, L-43, L-44.
 /// </summary>
 internal sealed record LeaseReleaseRequest
@@ -335,7 +335,7 @@ internal sealed record LeaseReleaseRequest
 }
 
 /// <summary>
-/// End a held lease. A lease that is not held counts as released.
+/// Release a lease. Releasing a lease that is not held succeeds.
 /// Rules: L-40, L-41, L-42, L-43, L-44.
 /// </summary>
 internal sealed record LeaseReleaseReply
@@ -420,12 +420,12 @@ internal sealed record LeaseQueryReply
 }
 
 /// <summary>
-/// Be told of every change of the held set at routes that match.
+/// Subscribe to every grant and release on matching routes.
 /// Rules: L-70, W-91, W-93.
 /// </summary>
 internal sealed record LeaseSubscribeRequest
 {
-    /// <summary>Original text, which is the identity of the registration; at most route_bytes_max bytes.</summary>
+    /// <summary>The pattern; its exact string identifies the registration; at most route_bytes_max bytes.</summary>
     public required string Selector { get; init; }
 
     public static void Write(Writer w, LeaseSubscribeRequest v)
@@ -441,12 +441,12 @@ internal sealed record LeaseSubscribeRequest
 }
 
 /// <summary>
-/// Be told of every change of the held set at routes that match.
+/// Subscribe to every grant and release on matching routes.
 /// Rules: L-70, W-91, W-93.
 /// </summary>
 internal sealed record LeaseSubscribeReply
 {
-    /// <summary>Id that its NOTIFY frames carry; repeating the text returns it again.</summary>
+    /// <summary>The id in its NOTIFY frames. Repeating the selector returns the same id.</summary>
     public required ulong SubscriptionId { get; init; }
 
     public static void Write(Writer w, LeaseSubscribeReply v)
@@ -464,12 +464,12 @@ internal sealed record LeaseSubscribeReply
 }
 
 /// <summary>
-/// End a registration. One that does not exist counts as ended.
+/// Remove a registration. Removing an unknown one succeeds.
 /// Rules: W-95.
 /// </summary>
 internal sealed record LeaseUnsubscribeRequest
 {
-    /// <summary>Text of the SUBSCRIBE; at most route_bytes_max bytes.</summary>
+    /// <summary>The selector string that was subscribed; at most route_bytes_max bytes.</summary>
     public required string Selector { get; init; }
 
     public static void Write(Writer w, LeaseUnsubscribeRequest v)
@@ -485,7 +485,7 @@ internal sealed record LeaseUnsubscribeRequest
 }
 
 /// <summary>
-/// End a registration. One that does not exist counts as ended.
+/// Remove a registration. Removing an unknown one succeeds.
 /// Rules: W-95.
 /// </summary>
 internal sealed record LeaseUnsubscribeReply
@@ -503,7 +503,7 @@ internal sealed record LeaseUnsubscribeReply
 }
 
 /// <summary>
-/// One page of the leases that match a selector, out of one snapshot.
+/// One page of the leases that match a selector, from one snapshot.
 /// Rules: L-50, L-51, L-56, L-58, L-59.
 /// </summary>
 internal sealed record LeaseListRequest
@@ -515,7 +515,7 @@ internal sealed record LeaseListRequest
     public LeaseCursor? Cursor { get; init; }
 
     /// <summary>
-    /// Most items of the page; 0 means the default; in items, more than lease_list_page_max counts as that.
+    /// Maximum items on the page; 0 means the default; in items, more than lease_list_page_max counts as that.
     /// </summary>
     public required uint Limit { get; init; }
 
@@ -540,7 +540,7 @@ internal sealed record LeaseListRequest
 }
 
 /// <summary>
-/// One page of the leases that match a selector, out of one snapshot.
+/// One page of the leases that match a selector, from one snapshot.
 /// Rules: L-50, L-51, L-56, L-58, L-59.
 /// </summary>
 internal sealed record LeaseListReply
@@ -583,7 +583,7 @@ internal sealed record LeaseListReply
 }
 
 /// <summary>
-/// The held set changed at this route: look again. A hint, not an event.
+/// A hint that the lease on this route was granted or released. It carries no data.
 /// Rules: L-71, L-72, L-74.
 /// </summary>
 internal sealed record LeaseNotify
@@ -611,7 +611,7 @@ internal sealed record LeaseNotify
 }
 
 /// <summary>
-/// One change of the held set, in place of notify in sessions with live inventory.
+/// One grant or release; replaces notify in sessions with live inventory.
 /// Rules: LI-05, LI-06.
 /// </summary>
 internal sealed record LeaseChanged
@@ -619,7 +619,7 @@ internal sealed record LeaseChanged
     /// <summary>The registration that matched.</summary>
     public required ulong SubscriptionId { get; init; }
 
-    /// <summary>Revision of the family since this change.</summary>
+    /// <summary>The family's revision after this change.</summary>
     public required ulong Revision { get; init; }
 
     /// <summary>What changed.</summary>
@@ -644,7 +644,7 @@ internal sealed record LeaseChanged
 internal static partial class Operations
 {
     /// <summary>
-    /// Take the lease of one concrete route, or wait in line for it.
+    /// Acquire the lease on one concrete route, optionally waiting for it.
     /// The broker may refuse it with lease.held, lease.timeout, lease.queue_full, lease.bad_request,
     /// lease.unauthorized, request.cancelled.
     /// Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
@@ -680,7 +680,7 @@ internal static partial class Operations
     };
 
     /// <summary>
-    /// End a held lease. A lease that is not held counts as released.
+    /// Release a lease. Releasing a lease that is not held succeeds.
     /// The broker may refuse it with lease.invalid_fence, lease.not_found, lease.queue_full, lease.bad_request,
     /// lease.unauthorized.
     /// Rules: L-40, L-41, L-42, L-43, L-44.
@@ -715,7 +715,7 @@ internal static partial class Operations
     };
 
     /// <summary>
-    /// Be told of every change of the held set at routes that match.
+    /// Subscribe to every grant and release on matching routes.
     /// The broker may refuse it with lease.invalid_subscription_route, lease.queue_full, lease.bad_request,
     /// lease.unauthorized.
     /// Rules: L-70, W-91, W-93.
@@ -733,7 +733,7 @@ internal static partial class Operations
     };
 
     /// <summary>
-    /// End a registration. One that does not exist counts as ended.
+    /// Remove a registration. Removing an unknown one succeeds.
     /// The broker may refuse it with lease.invalid_subscription_route, lease.queue_full, lease.unauthorized.
     /// Rules: W-95.
     /// </summary>
@@ -750,7 +750,7 @@ internal static partial class Operations
     };
 
     /// <summary>
-    /// One page of the leases that match a selector, out of one snapshot.
+    /// One page of the leases that match a selector, from one snapshot.
     /// The broker may refuse it with lease.invalid_list_pattern, lease.invalid_list_cursor, lease.timeout,
     /// lease.queue_full, lease.bad_request, lease.unauthorized.
     /// Rules: L-50, L-51, L-56, L-58, L-59.
@@ -771,13 +771,13 @@ internal static partial class Operations
 internal static partial class Messages
 {
     /// <summary>
-    /// The held set changed at this route: look again. A hint, not an event.
+    /// A hint that the lease on this route was granted or released. It carries no data.
     /// Rules: L-71, L-72, L-74.
     /// </summary>
     public static readonly Message<LeaseNotify> LeaseNotify = new(409, Wire.LeaseNotify.Write, Wire.LeaseNotify.Read);
 
     /// <summary>
-    /// One change of the held set, in place of notify in sessions with live inventory.
+    /// One grant or release; replaces notify in sessions with live inventory.
     /// Rules: LI-05, LI-06.
     /// </summary>
     public static readonly Message<LeaseChanged> LeaseChanged = new(480, Wire.LeaseChanged.Write, Wire.LeaseChanged.Read);

@@ -33,7 +33,7 @@ internal sealed record NoticePublishRequest
 /// </summary>
 internal sealed record NoticeSubscribeRequest
 {
-    /// <summary>Original text, which is the identity of the registration; at most route_bytes_max bytes.</summary>
+    /// <summary>The pattern; its exact string identifies the registration; at most route_bytes_max bytes.</summary>
     public required string Pattern { get; init; }
 
     public static void Write(Writer w, NoticeSubscribeRequest v)
@@ -74,12 +74,12 @@ internal sealed record NoticeSubscribeReply
 }
 
 /// <summary>
-/// End a registration of this session. One that does not exist counts as ended.
+/// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: N-09, N-10, W-95.
 /// </summary>
 internal sealed record NoticeUnsubscribeRequest
 {
-    /// <summary>The registration; 0 ends none and is a barrier.</summary>
+    /// <summary>The registration. 0 removes nothing and acts as a barrier.</summary>
     public required ulong SubscriptionId { get; init; }
 
     public static void Write(Writer w, NoticeUnsubscribeRequest v)
@@ -95,7 +95,7 @@ internal sealed record NoticeUnsubscribeRequest
 }
 
 /// <summary>
-/// End a registration of this session. One that does not exist counts as ended.
+/// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: N-09, N-10, W-95.
 /// </summary>
 internal sealed record NoticeUnsubscribeReply
@@ -113,7 +113,7 @@ internal sealed record NoticeUnsubscribeReply
 }
 
 /// <summary>
-/// End every registration of this session.
+/// Remove all registrations of this session.
 /// Rules: N-10, W-95.
 /// </summary>
 internal sealed record NoticeUnsubscribeAllRequest
@@ -129,7 +129,7 @@ internal sealed record NoticeUnsubscribeAllRequest
 }
 
 /// <summary>
-/// End every registration of this session.
+/// Remove all registrations of this session.
 /// Rules: N-10, W-95.
 /// </summary>
 internal sealed record NoticeUnsubscribeAllReply
@@ -186,7 +186,7 @@ internal sealed record NoticeLost
     /// <summary>The registration.</summary>
     public required ulong SubscriptionId { get; init; }
 
-    /// <summary>Number of notices that are missing at this place.</summary>
+    /// <summary>Number of notices dropped at this point.</summary>
     public required ulong Count { get; init; }
 
     public static void Write(Writer w, NoticeLost v)
@@ -240,7 +240,7 @@ internal static partial class Operations
     };
 
     /// <summary>
-    /// End a registration of this session. One that does not exist counts as ended.
+    /// Remove a registration of this session. Removing an unknown one succeeds.
     /// The broker may refuse it with notice.invalid_pattern, notice.busy.
     /// Rules: N-09, N-10, W-95.
     /// </summary>
@@ -257,7 +257,7 @@ internal static partial class Operations
     };
 
     /// <summary>
-    /// End every registration of this session.
+    /// Remove all registrations of this session.
     /// The broker may refuse it with notice.invalid_pattern, notice.busy.
     /// Rules: N-10, W-95.
     /// </summary>

@@ -205,7 +205,7 @@ internal sealed record ScheduleListReply
 /// </summary>
 internal sealed record ScheduleSubscribeRequest
 {
-    /// <summary>Original text, which is the identity of the registration; at most route_bytes_max bytes.</summary>
+    /// <summary>The pattern; its exact string identifies the registration; at most route_bytes_max bytes.</summary>
     public required string Selector { get; init; }
 
     public static void Write(Writer w, ScheduleSubscribeRequest v)
@@ -246,12 +246,12 @@ internal sealed record ScheduleSubscribeReply
 }
 
 /// <summary>
-/// End a registration of this session. One that does not exist counts as ended.
+/// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: W-95.
 /// </summary>
 internal sealed record ScheduleUnsubscribeRequest
 {
-    /// <summary>Text of the registration; at most route_bytes_max bytes.</summary>
+    /// <summary>The pattern string that was subscribed; at most route_bytes_max bytes.</summary>
     public required string Selector { get; init; }
 
     public static void Write(Writer w, ScheduleUnsubscribeRequest v)
@@ -267,7 +267,7 @@ internal sealed record ScheduleUnsubscribeRequest
 }
 
 /// <summary>
-/// End a registration of this session. One that does not exist counts as ended.
+/// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: W-95.
 /// </summary>
 internal sealed record ScheduleUnsubscribeReply
@@ -502,7 +502,7 @@ internal static partial class Operations
     };
 
     /// <summary>
-    /// End a registration of this session. One that does not exist counts as ended.
+    /// Remove a registration of this session. Removing an unknown one succeeds.
     /// The broker may refuse it with schedule.invalid_subscription_pattern, schedule.unauthorized,
     /// schedule.backend_error.
     /// Rules: W-95.

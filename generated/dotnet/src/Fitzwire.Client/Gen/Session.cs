@@ -50,15 +50,13 @@ internal static class Refusals
         Refusal.Read(value.Span, [(1, true), (1, false), (2, true)], Bounds.ErrorMessageMax);
 }
 
-/// <summary>What a broker that announces the lifecycle capability tells about itself.</summary>
+/// <summary>The broker's details, sent with the lifecycle capability.</summary>
 internal sealed record LifecycleHello
 {
     /// <summary>Random for each run of a broker process; another value means that everything before is gone.</summary>
     public required string BrokerLifetimeId { get; init; }
 
-    /// <summary>
-    /// Equal to holder_incarnation of the leases of this session, comparable for equality only; not 0.
-    /// </summary>
+    /// <summary>Opaque; equals the holder_incarnation of this session's leases; not 0.</summary>
     public required ulong SessionIncarnation { get; init; }
 
     /// <summary>Largest transport message that the broker accepts; in bytes.</summary>
@@ -112,12 +110,12 @@ internal sealed record Connect
 }
 
 /// <summary>
-/// Labels the record that follows it in the same transport message.
+/// Gives a correlation ID to the next record in the same transport message.
 /// Rules: W-50, W-54, W-55.
 /// </summary>
 internal sealed record Correlate
 {
-    /// <summary>Label that every reply of the next record carries; not 0.</summary>
+    /// <summary>The correlation ID that every reply to the next record carries; not 0.</summary>
     public required ulong Id { get; init; }
 
     public static void Write(Writer w, Correlate v)
@@ -133,12 +131,12 @@ internal sealed record Correlate
 }
 
 /// <summary>
-/// Labels the reply that follows it in the same transport message.
+/// Gives the correlation ID of the next reply in the same transport message.
 /// Rules: W-51.
 /// </summary>
 internal sealed record Correlated
 {
-    /// <summary>Label of the request that is answered; not 0.</summary>
+    /// <summary>The correlation ID of the request being answered; not 0.</summary>
     public required ulong Id { get; init; }
 
     public static void Write(Writer w, Correlated v)
@@ -154,7 +152,7 @@ internal sealed record Correlated
 }
 
 /// <summary>
-/// What the broker can do. Sent once, before every other frame of the session.
+/// The broker's capabilities. Sent once, before any other frame of the session.
 /// Rules: W-33.
 /// </summary>
 internal sealed record ServerHello
@@ -214,7 +212,7 @@ internal sealed record SessionMetadata
 }
 
 /// <summary>
-/// What the client wants of what was announced.
+/// The announced capabilities that the client wants.
 /// Rules: W-60, W-61, W-62, W-63.
 /// </summary>
 internal sealed record ClientHello
@@ -255,7 +253,7 @@ internal sealed record ClientHello
 /// </summary>
 internal sealed record Ping
 {
-    /// <summary>Comes back unchanged.</summary>
+    /// <summary>Echoed unchanged.</summary>
     public required ulong Nonce { get; init; }
 
     public static void Write(Writer w, Ping v)
@@ -292,7 +290,7 @@ internal sealed record Pong
 }
 
 /// <summary>
-/// The broker will close this session; it keeps working until then. Before the hello: the token is refused.
+/// The broker will close this session, which works until then. Before the hello, it means that the JWT was rejected.
 /// Rules: W-34, W-37, W-67.
 /// </summary>
 internal sealed record Goaway
@@ -303,7 +301,7 @@ internal sealed record Goaway
     /// <summary>GOAWAY_SHUTDOWN or GOAWAY_DRAIN, or TOKEN_… before the hello; unknown ones are kept.</summary>
     public required uint Code { get; init; }
 
-    /// <summary>Text for people; at most reason_text_max bytes, longer text is cut when it is sent.</summary>
+    /// <summary>A human-readable message; at most reason_text_max bytes, longer text is cut when it is sent.</summary>
     public required string Reason { get; init; }
 
     public static void Write(Writer w, Goaway v)
@@ -340,7 +338,7 @@ internal sealed record SubEnded
     /// <summary>Number of NOTIFY frames of it that were not enqueued.</summary>
     public required ulong Dropped { get; init; }
 
-    /// <summary>Text for people; at most reason_text_max bytes, longer text is cut when it is sent.</summary>
+    /// <summary>A human-readable message; at most reason_text_max bytes, longer text is cut when it is sent.</summary>
     public required string Reason { get; init; }
 
     public static void Write(Writer w, SubEnded v)
@@ -364,12 +362,12 @@ internal sealed record SubEnded
 }
 
 /// <summary>
-/// Gives up a labelled request that waits.
+/// Cancels a correlated request that is waiting.
 /// Rules: W-70, W-71, W-73, W-74, W-75, W-76.
 /// </summary>
 internal sealed record Cancel
 {
-    /// <summary>Label of the request.</summary>
+    /// <summary>The request's correlation ID.</summary>
     public required ulong CorrelationId { get; init; }
 
     public static void Write(Writer w, Cancel v)
@@ -385,12 +383,12 @@ internal sealed record Cancel
 }
 
 /// <summary>
-/// Answers a CANCEL. No frame of that label follows.
+/// Answers a CANCEL. No frame with that correlation ID follows.
 /// Rules: W-77, W-78.
 /// </summary>
 internal sealed record Cancelled
 {
-    /// <summary>Label of the request.</summary>
+    /// <summary>The request's correlation ID.</summary>
     public required ulong CorrelationId { get; init; }
 
     /// <summary>What became of it.</summary>
@@ -423,19 +421,19 @@ internal static partial class Messages
     public static readonly Message<Connect> Connect = new(1, Wire.Connect.Write, Wire.Connect.Read);
 
     /// <summary>
-    /// Labels the record that follows it in the same transport message.
+    /// Gives a correlation ID to the next record in the same transport message.
     /// Rules: W-50, W-54, W-55.
     /// </summary>
     public static readonly Message<Correlate> Correlate = new(2, Wire.Correlate.Write, Wire.Correlate.Read);
 
     /// <summary>
-    /// Labels the reply that follows it in the same transport message.
+    /// Gives the correlation ID of the next reply in the same transport message.
     /// Rules: W-51.
     /// </summary>
     public static readonly Message<Correlated> Correlated = new(3, Wire.Correlated.Write, Wire.Correlated.Read);
 
     /// <summary>
-    /// What the broker can do. Sent once, before every other frame of the session.
+    /// The broker's capabilities. Sent once, before any other frame of the session.
     /// Rules: W-33.
     /// </summary>
     public static readonly Message<ServerHello> ServerHello = new(4, Wire.ServerHello.Write, Wire.ServerHello.Read, open: true);
@@ -447,7 +445,7 @@ internal static partial class Messages
     public static readonly Message<SessionMetadata> SessionMetadata = new(5, Wire.SessionMetadata.Write, Wire.SessionMetadata.Read);
 
     /// <summary>
-    /// What the client wants of what was announced.
+    /// The announced capabilities that the client wants.
     /// Rules: W-60, W-61, W-62, W-63.
     /// </summary>
     public static readonly Message<ClientHello> ClientHello = new(240, Wire.ClientHello.Write, Wire.ClientHello.Read, open: true);
@@ -465,7 +463,8 @@ internal static partial class Messages
     public static readonly Message<Pong> Pong = new(242, Wire.Pong.Write, Wire.Pong.Read);
 
     /// <summary>
-    /// The broker will close this session; it keeps working until then. Before the hello: the token is refused.
+    /// The broker will close this session, which works until then. Before the hello, it means that the JWT was
+    /// rejected.
     /// Rules: W-34, W-37, W-67.
     /// </summary>
     public static readonly Message<Goaway> Goaway = new(243, Wire.Goaway.Write, Wire.Goaway.Read, open: true);
@@ -477,13 +476,13 @@ internal static partial class Messages
     public static readonly Message<SubEnded> SubEnded = new(244, Wire.SubEnded.Write, Wire.SubEnded.Read, open: true);
 
     /// <summary>
-    /// Gives up a labelled request that waits.
+    /// Cancels a correlated request that is waiting.
     /// Rules: W-70, W-71, W-73, W-74, W-75, W-76.
     /// </summary>
     public static readonly Message<Cancel> Cancel = new(245, Wire.Cancel.Write, Wire.Cancel.Read);
 
     /// <summary>
-    /// Answers a CANCEL. No frame of that label follows.
+    /// Answers a CANCEL. No frame with that correlation ID follows.
     /// Rules: W-77, W-78.
     /// </summary>
     public static readonly Message<Cancelled> Cancelled = new(246, Wire.Cancelled.Write, Wire.Cancelled.Read);

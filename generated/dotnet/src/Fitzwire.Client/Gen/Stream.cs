@@ -303,7 +303,7 @@ internal sealed record StreamGlobalPage
     }
 }
 
-/// <summary>What is known of a resource.</summary>
+/// <summary>A resource's metadata.</summary>
 internal sealed record StreamMetadata
 {
     /// <summary>Offset of the oldest record that is kept.</summary>
@@ -324,7 +324,7 @@ internal sealed record StreamMetadata
     /// <summary>Age at which records are removed.</summary>
     public ulong? TtlSeconds { get; init; }
 
-    /// <summary>Offset behind the last readable one of its area.</summary>
+    /// <summary>The area's last readable offset plus one.</summary>
     public required ulong AreaWatermark { get; init; }
 
     /// <summary>The same of its realm.</summary>
@@ -368,7 +368,7 @@ internal sealed record StreamMetadata
     }
 }
 
-/// <summary>The content of the filter of READ.</summary>
+/// <summary>A READ filter.</summary>
 internal sealed record StreamConditions
 {
     /// <summary>
@@ -396,7 +396,7 @@ internal sealed record StreamConditions
 /// <summary>One discriminator.</summary>
 internal sealed record StreamChoice
 {
-    /// <summary>The text; at most stream_discriminator_bytes_max bytes.</summary>
+    /// <summary>The string to compare with; at most stream_discriminator_bytes_max bytes.</summary>
     public required string Text { get; init; }
 
     public static void Write(Writer w, StreamChoice v)
@@ -480,7 +480,7 @@ internal sealed record StreamItemContentSkippedRange : StreamItemContent
     }
 }
 
-/// <summary>What an item holds.</summary>
+/// <summary>An item's content.</summary>
 internal abstract record StreamItemContent
 {
     public static void Write(Writer w, StreamItemContent v)
@@ -580,7 +580,7 @@ internal sealed record StreamGlobalItemContentSkippedRange : StreamGlobalItemCon
     }
 }
 
-/// <summary>What an item holds.</summary>
+/// <summary>An item's content.</summary>
 internal abstract record StreamGlobalItemContent
 {
     public static void Write(Writer w, StreamGlobalItemContent v)
@@ -611,10 +611,10 @@ internal abstract record StreamGlobalItemContent
     };
 }
 
-/// <summary>It equals the text.</summary>
+/// <summary>The discriminator equals the string.</summary>
 internal sealed record StreamConditionSame : StreamCondition
 {
-    /// <summary>The text; at most stream_discriminator_bytes_max bytes.</summary>
+    /// <summary>The string to compare with; at most stream_discriminator_bytes_max bytes.</summary>
     public required string Text { get; init; }
 
     public static void Write(Writer w, StreamConditionSame v)
@@ -629,10 +629,10 @@ internal sealed record StreamConditionSame : StreamCondition
     }
 }
 
-/// <summary>It does not equal the text.</summary>
+/// <summary>The discriminator does not equal the string.</summary>
 internal sealed record StreamConditionDifferent : StreamCondition
 {
-    /// <summary>The text; at most stream_discriminator_bytes_max bytes.</summary>
+    /// <summary>The string to compare with; at most stream_discriminator_bytes_max bytes.</summary>
     public required string Text { get; init; }
 
     public static void Write(Writer w, StreamConditionDifferent v)
@@ -647,10 +647,10 @@ internal sealed record StreamConditionDifferent : StreamCondition
     }
 }
 
-/// <summary>It starts with the text.</summary>
+/// <summary>The discriminator starts with the string.</summary>
 internal sealed record StreamConditionStartsWith : StreamCondition
 {
-    /// <summary>The text; at most stream_discriminator_bytes_max bytes.</summary>
+    /// <summary>The string to compare with; at most stream_discriminator_bytes_max bytes.</summary>
     public required string Text { get; init; }
 
     public static void Write(Writer w, StreamConditionStartsWith v)
@@ -665,10 +665,12 @@ internal sealed record StreamConditionStartsWith : StreamCondition
     }
 }
 
-/// <summary>It equals one of the texts.</summary>
+/// <summary>The discriminator equals one of the strings.</summary>
 internal sealed record StreamConditionAnyOf : StreamCondition
 {
-    /// <summary>The texts; at most stream_filter_values_max items, at most stream_filter_bytes_max bytes.</summary>
+    /// <summary>
+    /// The strings to compare with; at most stream_filter_values_max items, at most stream_filter_bytes_max bytes.
+    /// </summary>
     public required IReadOnlyList<StreamChoice> Choices { get; init; }
 
     public static void Write(Writer w, StreamConditionAnyOf v)
@@ -853,7 +855,7 @@ internal sealed record StreamAppendReply
 }
 
 /// <summary>
-/// End an append session and store its records.
+/// Commit an append session's records.
 /// Rules: S-14, S-17.
 /// </summary>
 internal sealed record StreamCommitRequest
@@ -861,7 +863,7 @@ internal sealed record StreamCommitRequest
     /// <summary>The append session.</summary>
     public required ulong AppendSession { get; init; }
 
-    /// <summary>Answer after the flush.</summary>
+    /// <summary>Reply after the fsync.</summary>
     public required bool Sync { get; init; }
 
     public static void Write(Writer w, StreamCommitRequest v)
@@ -879,7 +881,7 @@ internal sealed record StreamCommitRequest
 }
 
 /// <summary>
-/// End an append session and store its records.
+/// Commit an append session's records.
 /// Rules: S-14, S-17.
 /// </summary>
 internal sealed record StreamCommitReply
@@ -902,7 +904,7 @@ internal sealed record StreamCommitReply
 }
 
 /// <summary>
-/// End an append session and drop its records.
+/// Discard an append session's records.
 /// Rules: S-15.
 /// </summary>
 internal sealed record StreamRollbackRequest
@@ -923,7 +925,7 @@ internal sealed record StreamRollbackRequest
 }
 
 /// <summary>
-/// End an append session and drop its records.
+/// Discard an append session's records.
 /// Rules: S-15.
 /// </summary>
 internal sealed record StreamRollbackReply
@@ -958,7 +960,9 @@ internal sealed record StreamReadRequest
     /// <summary>Most bytes of the items; in bytes.</summary>
     public ulong? MaxBytes { get; init; }
 
-    /// <summary>Conditions, whose mistakes have codes of their own; at most stream_filter_bytes_max bytes.</summary>
+    /// <summary>
+    /// The record filter. A malformed one has its own error codes; at most stream_filter_bytes_max bytes.
+    /// </summary>
     public byte[]? Filter { get; init; }
 
     /// <summary>Of the page before.</summary>
@@ -1050,7 +1054,9 @@ internal sealed record StreamReadGlobalRequest
     /// <summary>Most bytes of the items; in bytes.</summary>
     public ulong? MaxBytes { get; init; }
 
-    /// <summary>Conditions, whose mistakes have codes of their own; at most stream_filter_bytes_max bytes.</summary>
+    /// <summary>
+    /// The record filter. A malformed one has its own error codes; at most stream_filter_bytes_max bytes.
+    /// </summary>
     public byte[]? Filter { get; init; }
 
     /// <summary>Of the page before.</summary>
@@ -1219,12 +1225,12 @@ internal sealed record StreamGetMetadataReply
 }
 
 /// <summary>
-/// Receive hints of commits whose routes match.
+/// Subscribe to commit notifications for matching routes.
 /// Rules: W-91, W-93.
 /// </summary>
 internal sealed record StreamSubscribeRequest
 {
-    /// <summary>Original text, which is the identity of the registration; at most route_bytes_max bytes.</summary>
+    /// <summary>The pattern; its exact string identifies the registration; at most route_bytes_max bytes.</summary>
     public required string Selector { get; init; }
 
     public static void Write(Writer w, StreamSubscribeRequest v)
@@ -1240,7 +1246,7 @@ internal sealed record StreamSubscribeRequest
 }
 
 /// <summary>
-/// Receive hints of commits whose routes match.
+/// Subscribe to commit notifications for matching routes.
 /// Rules: W-91, W-93.
 /// </summary>
 internal sealed record StreamSubscribeReply
@@ -1265,12 +1271,12 @@ internal sealed record StreamSubscribeReply
 }
 
 /// <summary>
-/// End a registration of this session. One that does not exist counts as ended.
+/// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: W-95.
 /// </summary>
 internal sealed record StreamUnsubscribeRequest
 {
-    /// <summary>Text of the registration; at most route_bytes_max bytes.</summary>
+    /// <summary>The pattern string that was subscribed; at most route_bytes_max bytes.</summary>
     public required string Selector { get; init; }
 
     public static void Write(Writer w, StreamUnsubscribeRequest v)
@@ -1286,7 +1292,7 @@ internal sealed record StreamUnsubscribeRequest
 }
 
 /// <summary>
-/// End a registration of this session. One that does not exist counts as ended.
+/// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: W-95.
 /// </summary>
 internal sealed record StreamUnsubscribeReply
@@ -1373,7 +1379,7 @@ internal static partial class Operations
     };
 
     /// <summary>
-    /// End an append session and store its records.
+    /// Commit an append session's records.
     /// The broker may refuse it with stream.invalid_selector, stream.busy, stream.session_not_found,
     /// stream.backend_error.
     /// Rules: S-14, S-17.
@@ -1391,7 +1397,7 @@ internal static partial class Operations
     };
 
     /// <summary>
-    /// End an append session and drop its records.
+    /// Discard an append session's records.
     /// The broker may refuse it with stream.invalid_selector, stream.busy, stream.session_not_found.
     /// Rules: S-15.
     /// </summary>
@@ -1478,7 +1484,7 @@ internal static partial class Operations
     };
 
     /// <summary>
-    /// Receive hints of commits whose routes match.
+    /// Subscribe to commit notifications for matching routes.
     /// The broker may refuse it with stream.invalid_selector, stream.subscription_limit, stream.unauthorized,
     /// stream.busy.
     /// Rules: W-91, W-93.
@@ -1496,7 +1502,7 @@ internal static partial class Operations
     };
 
     /// <summary>
-    /// End a registration of this session. One that does not exist counts as ended.
+    /// Remove a registration of this session. Removing an unknown one succeeds.
     /// The broker may refuse it with stream.invalid_selector, stream.unauthorized, stream.busy.
     /// Rules: W-95.
     /// </summary>

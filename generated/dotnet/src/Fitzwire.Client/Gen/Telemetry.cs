@@ -13,19 +13,19 @@ public static class FitzTelemetry
     /// <summary>Open the first session of a client.</summary>
     public const string ConnectOperation = "connect";
 
-    /// <summary>Close a client, the release of its leases included.</summary>
+    /// <summary>Close a client and release its leases.</summary>
     public const string CloseOperation = "close";
 
-    /// <summary>Read the text of a selector.</summary>
+    /// <summary>Parse a selector.</summary>
     public const string SelectorOperation = "selector";
 
     /// <summary>Read from a subscription or close it.</summary>
     public const string SubscriptionOperation = "subscription";
 
-    /// <summary>Take a lease, the time in line included.</summary>
+    /// <summary>Acquire a lease, including the time spent waiting.</summary>
     public const string LeaseAcquireOperation = "lease.acquire";
 
-    /// <summary>Replace the ttl of a lease.</summary>
+    /// <summary>Extend a lease.</summary>
     public const string LeaseExtendOperation = "lease.extend";
 
     /// <summary>Give a lease back.</summary>
@@ -37,25 +37,25 @@ public static class FitzTelemetry
     /// <summary>Register for changes.</summary>
     public const string LeaseSubscribeOperation = "lease.subscribe";
 
-    /// <summary>Keep an inventory of leases.</summary>
+    /// <summary>Observe the leases that match a selector.</summary>
     public const string LeaseObserveOperation = "lease.observe";
 
-    /// <summary>Hand a notice to the session.</summary>
+    /// <summary>Publish a notice.</summary>
     public const string NoticePublishOperation = "notice.publish";
 
-    /// <summary>Wait until the broker has taken or refused what was published.</summary>
+    /// <summary>Wait until the broker has accepted or rejected earlier publishes.</summary>
     public const string NoticeFlushOperation = "notice.flush";
 
     /// <summary>Register for notices.</summary>
     public const string NoticeSubscribeOperation = "notice.subscribe";
 
-    /// <summary>Call a worker, until the last frame of its answer.</summary>
+    /// <summary>Call a worker and receive its whole response.</summary>
     public const string RpcCallOperation = "rpc.call";
 
     /// <summary>Register a worker.</summary>
     public const string RpcServeOperation = "rpc.serve";
 
-    /// <summary>Send one frame of an answer.</summary>
+    /// <summary>Send one response frame.</summary>
     public const string RpcSendOperation = "rpc.send";
 
     /// <summary>Run a read-only transaction.</summary>
@@ -64,7 +64,7 @@ public static class FitzTelemetry
     /// <summary>Run a read-write transaction.</summary>
     public const string KvUpdateOperation = "kv.update";
 
-    /// <summary>Register for hints of commits.</summary>
+    /// <summary>Subscribe to commit notifications.</summary>
     public const string KvSubscribeOperation = "kv.subscribe";
 
     /// <summary>Store a message.</summary>
@@ -79,7 +79,7 @@ public static class FitzTelemetry
     /// <summary>Remove a reserved message.</summary>
     public const string QueueCompleteOperation = "queue.complete";
 
-    /// <summary>Register for hints of queues.</summary>
+    /// <summary>Subscribe to queue notifications.</summary>
     public const string QueueSubscribeOperation = "queue.subscribe";
 
     /// <summary>Store records in one commit.</summary>
@@ -94,7 +94,7 @@ public static class FitzTelemetry
     /// <summary>Ask for the offsets of a resource.</summary>
     public const string StreamInfoOperation = "stream.info";
 
-    /// <summary>Register for hints of commits.</summary>
+    /// <summary>Subscribe to commit notifications.</summary>
     public const string StreamSubscribeOperation = "stream.subscribe";
 
     /// <summary>Store a definition.</summary>
@@ -109,7 +109,7 @@ public static class FitzTelemetry
     /// <summary>Ask for one page of definitions.</summary>
     public const string ScheduleListOperation = "schedule.list";
 
-    /// <summary>Register for occurrences.</summary>
+    /// <summary>Subscribe to schedule occurrences.</summary>
     public const string ScheduleSubscribeOperation = "schedule.subscribe";
 
     /// <summary>Who holds one route, and how many wait for it.</summary>
@@ -133,7 +133,7 @@ public static class FitzTelemetry
     /// <summary>Histogram, unit s: time of an operation.</summary>
     public const string OperationDurationMetric = "messaging.client.operation.duration";
 
-    /// <summary>Gauge, unit 1: 1 for the state of a client, 0 for every other one.</summary>
+    /// <summary>Gauge, unit 1: 1 for the client's current state, 0 for the others.</summary>
     public const string ConnectionStateMetric = "fitz.connection.state";
 
     /// <summary>Counter, unit 1: sessions that were opened after the first one.</summary>
@@ -151,7 +151,7 @@ public static class FitzTelemetry
     /// <summary>Counter, unit 1: leases that were lost.</summary>
     public const string LeaseLostMetric = "fitz.lease.lost";
 
-    /// <summary>Gauge, unit 1: 1 for the state of an observer, 0 for every other one.</summary>
+    /// <summary>Gauge, unit 1: 1 for the observer's current state, 0 for the others.</summary>
     public const string ObserverStateMetric = "fitz.observer.state";
 
     /// <summary>Gauge, unit s: time since the last complete listing of an observer.</summary>
@@ -172,7 +172,7 @@ public static class FitzTelemetry
     /// <summary>A lease was renewed.</summary>
     public const string LeaseRenewedEvent = "fitz.lease.renewed";
 
-    /// <summary>A renewal failed and is tried again until the deadline.</summary>
+    /// <summary>A renewal failed and is retried until the deadline.</summary>
     public const string LeaseRenewFailedEvent = "fitz.lease.renew_failed";
 
     /// <summary>A lease was lost.</summary>
@@ -181,27 +181,27 @@ public static class FitzTelemetry
     /// <summary>A lease ended locally, and the broker may not know.</summary>
     public const string LeaseReleaseFailedEvent = "fitz.lease.release_failed";
 
-    /// <summary>A grant came that nobody waits for any more; it is released.</summary>
+    /// <summary>A grant arrived for an abandoned request and is released.</summary>
     public const string LeaseLateGrantEvent = "fitz.lease.late_grant";
 
-    /// <summary>A lease is held that the program has lost sight of.</summary>
+    /// <summary>A lease is still held, but the program no longer references it.</summary>
     public const string LeaseLeakedEvent = "fitz.lease.leaked";
 
     /// <summary>A subscription ended or has a gap; the count is how many notifications were dropped.</summary>
     public const string SubscriptionLostEvent = "fitz.subscription.lost";
 
-    /// <summary>An observer is in another state; the error is why.</summary>
+    /// <summary>An observer changed state; the error gives the cause.</summary>
     public const string ObserverStateEvent = "fitz.observer.state";
 
-    /// <summary>A handler failed or crashed; the error is its own.</summary>
+    /// <summary>A handler failed or panicked; the error is the handler's.</summary>
     public const string RpcHandlerFailedEvent = "fitz.rpc.handler_failed";
 
-    /// <summary>A worker could not register in a new session and tries again.</summary>
+    /// <summary>A worker could not register in a new session and is retrying.</summary>
     public const string RpcRestoreFailedEvent = "fitz.rpc.restore_failed";
 
-    /// <summary>A handler failed or crashed; the error is its own.</summary>
+    /// <summary>A handler failed or panicked; the error is the handler's.</summary>
     public const string QueueHandlerFailedEvent = "fitz.queue.handler_failed";
 
-    /// <summary>A request of a consumer failed; a message that it concerns comes again.</summary>
+    /// <summary>A consumer's request failed; any affected message is redelivered.</summary>
     public const string QueueRequestFailedEvent = "fitz.queue.request_failed";
 }

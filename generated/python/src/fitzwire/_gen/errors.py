@@ -51,7 +51,7 @@ __all__ = [
 
 
 class ConfigError(FitzError, ValueError):
-    """Found before anything was sent."""
+    """An invalid argument or option; nothing was sent."""
 
 
 class ConnectionError(FitzError, NativeConnectionError):
@@ -59,15 +59,15 @@ class ConnectionError(FitzError, NativeConnectionError):
 
 
 class ConnectionLost(ConnectionError):
-    """Transport lost."""
+    """The connection was lost."""
 
 
 class ConnectionRefused(ConnectionError):
-    """Could not be opened."""
+    """The connection could not be opened."""
 
 
 class ConnectionDraining(ConnectionError):
-    """The broker announced its end."""
+    """The broker announced that it will close the session."""
 
 
 class ConnectionClosed(ConnectionError):
@@ -75,11 +75,11 @@ class ConnectionClosed(ConnectionError):
 
 
 class AuthError(FitzError):
-    """The token was rejected or has expired."""
+    """The JWT was rejected or has expired."""
 
 
 class TimeoutError(FitzError, NativeTimeoutError):
-    """The deadline of the SDK passed; cancellation by the caller is the language’s own signal."""
+    """The SDK's deadline passed. Cancellation by the caller uses the language's own mechanism."""
 
 
 class ProtocolError(FitzError):
@@ -91,11 +91,11 @@ class OverloadedError(FitzError):
 
 
 class StaleHandleError(FitzError):
-    """A handle of an earlier session."""
+    """The handle belongs to an earlier session."""
 
 
 class InventoryTooLarge(FitzError):
-    """An observer met more items than it may keep."""
+    """An observer's view exceeded its item limit."""
 
 
 class ServerError(FitzError):
@@ -103,39 +103,39 @@ class ServerError(FitzError):
 
 
 class LeaseError(ServerError):
-    """Refusal of the lease domain."""
+    """An error from the lease domain."""
 
 
 class KvError(ServerError):
-    """Refusal of the KV domain."""
+    """An error from the KV domain."""
 
 
 class StreamError(ServerError):
-    """Refusal of the stream domain."""
+    """An error from the stream domain."""
 
 
 class NoticeError(ServerError):
-    """Refusal of the notice domain."""
+    """An error from the notice domain."""
 
 
 class QueueError(ServerError):
-    """Refusal of the queue domain."""
+    """An error from the queue domain."""
 
 
 class RpcError(ServerError):
-    """Refusal of the RPC domain."""
+    """An error from the RPC domain."""
 
 
 class ScheduleError(ServerError):
-    """Refusal of the schedule domain."""
+    """An error from the schedule domain."""
 
 
 class SelectorInvalid(ServerError):
-    """A selector fails the grammar."""
+    """A selector is invalid."""
 
 
 class SubscriptionLimit(ServerError):
-    """A registration cap is reached."""
+    """The subscription limit is reached."""
 
 
 class CursorInvalid(ServerError):
@@ -151,35 +151,35 @@ class RequestCancelled(ServerError):
 
 
 class BrokerUnavailable(ServerError):
-    """The broker does not take the request now."""
+    """The broker cannot accept the request at the moment."""
 
 
 class LeaseHeld(LeaseError):
-    """One reason of a lease refusal."""
+    """A specific lease error."""
 
 
 class LeaseFenced(LeaseError):
-    """One reason of a lease refusal."""
+    """A specific lease error."""
 
 
 class LeaseExpired(LeaseError):
-    """One reason of a lease refusal."""
+    """A specific lease error."""
 
 
 class LeaseNotFound(LeaseError):
-    """One reason of a lease refusal."""
+    """A specific lease error."""
 
 
 class LeaseBadRequest(LeaseError):
-    """One reason of a lease refusal."""
+    """A specific lease error."""
 
 
 class LeaseTimeout(LeaseError):
-    """One reason of a lease refusal."""
+    """A specific lease error."""
 
 
 class LeaseQueueFull(LeaseError):
-    """One reason of a lease refusal."""
+    """A specific lease error."""
 
 
 REFUSALS: Final[Mapping[int, Meaning]] = {

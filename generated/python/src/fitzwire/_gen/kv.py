@@ -22,7 +22,7 @@ from .routes import KV_ROUTES
 
 
 class KvTxMode(IntEnum):
-    """What a transaction may do."""
+    """A transaction's mode."""
 
     READ_ONLY = 0
     """Read."""
@@ -34,9 +34,9 @@ class KvPersistence(IntEnum):
     """When a COMMIT is answered."""
 
     BUFFERED = 0
-    """Before the flush."""
+    """Reply before the fsync."""
     SYNC = 1
-    """After the flush."""
+    """Reply after the fsync."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -65,7 +65,7 @@ class KvCommitExt:
     """How a transaction is stored."""
 
     persistence: KvPersistence
-    """It replaces that of BEGIN."""
+    """Overrides the persistence given at BEGIN."""
 
 
 def write_kv_commit_ext(w: Writer, v: KvCommitExt) -> None:
@@ -86,9 +86,9 @@ class KvBeginRequest:
     route: str
     """The keyspace; at most route_bytes_max bytes."""
     mode: KvTxMode
-    """What it may do."""
+    """Read-only or read-write."""
     persistence: KvPersistence | None = None
-    """For a COMMIT that names none."""
+    """The default for a COMMIT that gives none."""
 
 
 def write_kv_begin_request(w: Writer, v: KvBeginRequest) -> None:
@@ -128,7 +128,7 @@ def read_kv_begin_reply(r: Reader) -> KvBeginReply:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class KvCommitRequest:
-    """End a transaction and store its changes.
+    """Commit a transaction.
     Rules: K-01, K-17, K-18, K-22.
     """
 
@@ -137,7 +137,7 @@ class KvCommitRequest:
     route: str
     """Its route; at most route_bytes_max bytes."""
     ext: KvCommitExt | None = None
-    """Existing clients may leave it out."""
+    """Public clients may omit it."""
 
 
 def write_kv_commit_request(w: Writer, v: KvCommitRequest) -> None:
@@ -156,7 +156,7 @@ def read_kv_commit_request(r: Reader) -> KvCommitRequest:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class KvCommitReply:
-    """End a transaction and store its changes.
+    """Commit a transaction.
     Rules: K-01, K-17, K-18, K-22.
     """
 
@@ -172,7 +172,7 @@ def read_kv_commit_reply(r: Reader) -> KvCommitReply:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class KvRollbackRequest:
-    """End a transaction and drop its changes.
+    """Roll back a transaction.
     Rules: K-05, K-22.
     """
 
@@ -195,7 +195,7 @@ def read_kv_rollback_request(r: Reader) -> KvRollbackRequest:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class KvRollbackReply:
-    """End a transaction and drop its changes.
+    """Roll back a transaction.
     Rules: K-05, K-22.
     """
 
@@ -409,7 +409,7 @@ class KvDeleteRangeRequest:
     start: bytes
     """First key; at most kv_key_bytes_max bytes."""
     end: bytes
-    """Key behind the last one; at most kv_key_bytes_max bytes."""
+    """End of the range, exclusive; at most kv_key_bytes_max bytes."""
 
 
 def write_kv_delete_range_request(w: Writer, v: KvDeleteRangeRequest) -> None:
@@ -456,9 +456,9 @@ class KvScanRequest:
     start: bytes | None = None
     """First key; at most kv_key_bytes_max bytes."""
     end: bytes | None = None
-    """Key behind the last one; at most kv_key_bytes_max bytes."""
+    """End of the range, exclusive; at most kv_key_bytes_max bytes."""
     limit: int | None = None
-    """Most pairs; absent or 0 means what fits; in items."""
+    """Maximum pairs; absent or 0 means as many as fit; in items."""
     reverse: bool
     """In descending order."""
     start_exclusive: bool | None = None
@@ -529,12 +529,12 @@ def read_kv_scan_reply(r: Reader) -> KvScanReply:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class KvSubscribeRequest:
-    """Receive hints of commits whose routes match.
+    """Subscribe to commit notifications for matching routes.
     Rules: W-91, W-93.
     """
 
     pattern: str
-    """Original text, which is the identity of the registration; at most route_bytes_max bytes."""
+    """The pattern; its exact string identifies the registration; at most route_bytes_max bytes."""
 
 
 def write_kv_subscribe_request(w: Writer, v: KvSubscribeRequest) -> None:
@@ -548,7 +548,7 @@ def read_kv_subscribe_request(r: Reader) -> KvSubscribeRequest:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class KvSubscribeReply:
-    """Receive hints of commits whose routes match.
+    """Subscribe to commit notifications for matching routes.
     Rules: W-91, W-93.
     """
 
@@ -569,12 +569,12 @@ def read_kv_subscribe_reply(r: Reader) -> KvSubscribeReply:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class KvUnsubscribeRequest:
-    """End a registration of this session. One that does not exist counts as ended.
+    """Remove a registration of this session. Removing an unknown one succeeds.
     Rules: W-95.
     """
 
     pattern: str
-    """Text of the registration; at most route_bytes_max bytes."""
+    """The pattern string that was subscribed; at most route_bytes_max bytes."""
 
 
 def write_kv_unsubscribe_request(w: Writer, v: KvUnsubscribeRequest) -> None:
@@ -588,7 +588,7 @@ def read_kv_unsubscribe_request(r: Reader) -> KvUnsubscribeRequest:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class KvUnsubscribeReply:
-    """End a registration of this session. One that does not exist counts as ended.
+    """Remove a registration of this session. Removing an unknown one succeeds.
     Rules: W-95.
     """
 
@@ -613,7 +613,7 @@ class KvNotify:
     concrete_route: str
     """The keyspace; at most route_bytes_max bytes."""
     mutation_count: int
-    """Operations of the transaction that write."""
+    """Number of write operations in the transaction."""
 
 
 def write_kv_notify(w: Writer, v: KvNotify) -> None:
@@ -653,7 +653,7 @@ KV_COMMIT: Final[Operation[KvCommitRequest, KvCommitReply]] = Operation(
     request=Codec(write=write_kv_commit_request, read=read_kv_commit_request),
     reply=Codec(write=write_kv_commit_reply, read=read_kv_commit_reply),
 )
-"""End a transaction and store its changes.
+"""Commit a transaction.
 The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.invalid_mode, kv.backend_error.
 Rules: K-01, K-17, K-18, K-22.
 """
@@ -668,7 +668,7 @@ KV_ROLLBACK: Final[Operation[KvRollbackRequest, KvRollbackReply]] = Operation(
     request=Codec(write=write_kv_rollback_request, read=read_kv_rollback_request),
     reply=Codec(write=write_kv_rollback_reply, read=read_kv_rollback_reply),
 )
-"""End a transaction and drop its changes.
+"""Roll back a transaction.
 The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy.
 Rules: K-05, K-22.
 """
@@ -777,7 +777,7 @@ KV_SUBSCRIBE: Final[Operation[KvSubscribeRequest, KvSubscribeReply]] = Operation
     request=Codec(write=write_kv_subscribe_request, read=read_kv_subscribe_request),
     reply=Codec(write=write_kv_subscribe_reply, read=read_kv_subscribe_reply),
 )
-"""Receive hints of commits whose routes match.
+"""Subscribe to commit notifications for matching routes.
 The broker may refuse it with kv.invalid_subscription_pattern, kv.subscription_limit, kv.unauthorized, kv.busy.
 Rules: W-91, W-93.
 """
@@ -792,7 +792,7 @@ KV_UNSUBSCRIBE: Final[Operation[KvUnsubscribeRequest, KvUnsubscribeReply]] = Ope
     request=Codec(write=write_kv_unsubscribe_request, read=read_kv_unsubscribe_request),
     reply=Codec(write=write_kv_unsubscribe_reply, read=read_kv_unsubscribe_reply),
 )
-"""End a registration of this session. One that does not exist counts as ended.
+"""Remove a registration of this session. Removing an unknown one succeeds.
 The broker may refuse it with kv.invalid_subscription_pattern, kv.unauthorized, kv.busy.
 Rules: W-95.
 """

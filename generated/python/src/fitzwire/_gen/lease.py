@@ -31,29 +31,29 @@ class LeaseGrantKind(IntEnum):
     ALREADY_HELD = 1
     """The same session and owner hold it; nothing changed."""
     QUEUED = 2
-    """The request waits in line; a second reply follows."""
+    """The request is queued; a second reply follows."""
     ALREADY_QUEUED = 3
     """The request joined a waiter of the same session and owner; a second reply follows."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LeaseItem:
-    """One held lease as an observer sees it. Never a capability.
+    """One held lease, as an observer sees it. It grants no rights.
     Rules: L-12, L-13, L-19, L-53, L-60, L-61.
     """
 
     route: str
     """Concrete route; at most route_bytes_max bytes."""
     owner_id: str
-    """Logical owner as its application named it; at most lease_owner_recv_bytes_max bytes."""
+    """The owner id chosen by the application; at most lease_owner_recv_bytes_max bytes."""
     holder_incarnation: int
     """Equal for all leases of one live session; comparable for equality only."""
     acquired_at: str
-    """Wall clock of the broker at the grant; at most lease_acquired_at_bytes_max bytes."""
+    """The broker's wall clock time at the grant; at most lease_acquired_at_bytes_max bytes."""
     expires_in: int
     """Whole seconds left when the page was built, rounded down; in seconds."""
     renewals: int
-    """Number of renewals; stays at its largest value."""
+    """Number of renewals; saturates at its maximum."""
 
 
 def write_lease_item(w: Writer, v: LeaseItem) -> None:
@@ -91,7 +91,7 @@ class LeaseCursor:
     snapshot_id: int
     """The kept snapshot."""
     offset: int
-    """Number of identities examined so far."""
+    """Number of leases examined so far."""
 
 
 def write_lease_cursor(w: Writer, v: LeaseCursor) -> None:
@@ -107,7 +107,7 @@ def read_lease_cursor(r: Reader) -> LeaseCursor:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LeaseLivePage:
-    """What a page says besides in a session with live inventory.
+    """Extra page fields in a session with live inventory.
     Rules: LI-01, LI-03.
     """
 
@@ -126,7 +126,7 @@ def read_lease_live_page(r: Reader) -> LeaseLivePage:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LeaseChangeReleased:
-    """Nobody holds it."""
+    """The lease is free."""
 
     route: str
     """Concrete route; at most route_bytes_max bytes."""
@@ -159,7 +159,7 @@ def read_lease_change_held(r: Reader) -> LeaseChangeHeld:
 
 
 LeaseChange: TypeAlias = "LeaseChangeReleased | LeaseChangeHeld"
-"""What became of a route.
+"""The route's new state.
 Rules: LI-06.
 """
 
@@ -184,18 +184,18 @@ def read_lease_change(r: Reader) -> LeaseChange:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LeaseAcquireRequest:
-    """Take the lease of one concrete route, or wait in line for it.
+    """Acquire the lease on one concrete route, optionally waiting for it.
     Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
     """
 
     route: str
     """What to hold; at most route_bytes_max bytes."""
     owner_id: str
-    """Logical owner; with the session it is the owner that counts; at most lease_owner_bytes_max bytes."""
+    """The owner id; ownership belongs to this id together with the session; at most lease_owner_bytes_max bytes."""
     ttl: int
-    """Life of the lease without renewal; in seconds, 1 to lease_ttl_secs_max."""
+    """How long the lease lasts without renewal; in seconds, 1 to lease_ttl_secs_max."""
     wait: int | None = None
-    """How long to wait in line when another owner holds; in seconds, at most lease_wait_secs_max."""
+    """How long to wait if another owner holds the lease; in seconds, at most lease_wait_secs_max."""
 
 
 def write_lease_acquire_request(w: Writer, v: LeaseAcquireRequest) -> None:
@@ -216,14 +216,14 @@ def read_lease_acquire_request(r: Reader) -> LeaseAcquireRequest:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LeaseAcquireReply:
-    """Take the lease of one concrete route, or wait in line for it.
+    """Acquire the lease on one concrete route, optionally waiting for it.
     Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
     """
 
     kind: LeaseGrantKind
     """How it was answered."""
     fencing_token: int
-    """Grows with every grant; reserved while the request waits."""
+    """Increases with every grant; reserved while the request waits."""
 
 
 def write_lease_acquire_reply(w: Writer, v: LeaseAcquireReply) -> None:
@@ -252,7 +252,7 @@ class LeaseRenewRequest:
     fencing_token: int
     """Token of the grant."""
     ttl: int
-    """Life from now on; it may shorten the lease; in seconds, 1 to lease_ttl_secs_max."""
+    """The new TTL from now; it may shorten the lease; in seconds, 1 to lease_ttl_secs_max."""
 
 
 def write_lease_renew_request(w: Writer, v: LeaseRenewRequest) -> None:
@@ -293,7 +293,7 @@ def read_lease_renew_reply(r: Reader) -> LeaseRenewReply:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LeaseReleaseRequest:
-    """End a held lease. A lease that is not held counts as released.
+    """Release a lease. Releasing a lease that is not held succeeds.
     Rules: L-40, L-41, L-42, L-43, L-44.
     """
 
@@ -320,7 +320,7 @@ def read_lease_release_request(r: Reader) -> LeaseReleaseRequest:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LeaseReleaseReply:
-    """End a held lease. A lease that is not held counts as released.
+    """Release a lease. Releasing a lease that is not held succeeds.
     Rules: L-40, L-41, L-42, L-43, L-44.
     """
 
@@ -392,12 +392,12 @@ def read_lease_query_reply(r: Reader) -> LeaseQueryReply:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LeaseSubscribeRequest:
-    """Be told of every change of the held set at routes that match.
+    """Subscribe to every grant and release on matching routes.
     Rules: L-70, W-91, W-93.
     """
 
     selector: str
-    """Original text, which is the identity of the registration; at most route_bytes_max bytes."""
+    """The pattern; its exact string identifies the registration; at most route_bytes_max bytes."""
 
 
 def write_lease_subscribe_request(w: Writer, v: LeaseSubscribeRequest) -> None:
@@ -411,12 +411,12 @@ def read_lease_subscribe_request(r: Reader) -> LeaseSubscribeRequest:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LeaseSubscribeReply:
-    """Be told of every change of the held set at routes that match.
+    """Subscribe to every grant and release on matching routes.
     Rules: L-70, W-91, W-93.
     """
 
     subscription_id: int
-    """Id that its NOTIFY frames carry; repeating the text returns it again."""
+    """The id in its NOTIFY frames. Repeating the selector returns the same id."""
 
 
 def write_lease_subscribe_reply(w: Writer, v: LeaseSubscribeReply) -> None:
@@ -432,12 +432,12 @@ def read_lease_subscribe_reply(r: Reader) -> LeaseSubscribeReply:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LeaseUnsubscribeRequest:
-    """End a registration. One that does not exist counts as ended.
+    """Remove a registration. Removing an unknown one succeeds.
     Rules: W-95.
     """
 
     selector: str
-    """Text of the SUBSCRIBE; at most route_bytes_max bytes."""
+    """The selector string that was subscribed; at most route_bytes_max bytes."""
 
 
 def write_lease_unsubscribe_request(w: Writer, v: LeaseUnsubscribeRequest) -> None:
@@ -451,7 +451,7 @@ def read_lease_unsubscribe_request(r: Reader) -> LeaseUnsubscribeRequest:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LeaseUnsubscribeReply:
-    """End a registration. One that does not exist counts as ended.
+    """Remove a registration. Removing an unknown one succeeds.
     Rules: W-95.
     """
 
@@ -467,7 +467,7 @@ def read_lease_unsubscribe_reply(r: Reader) -> LeaseUnsubscribeReply:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LeaseListRequest:
-    """One page of the leases that match a selector, out of one snapshot.
+    """One page of the leases that match a selector, from one snapshot.
     Rules: L-50, L-51, L-56, L-58, L-59.
     """
 
@@ -476,7 +476,7 @@ class LeaseListRequest:
     cursor: LeaseCursor | None = None
     """Cursor of the page before."""
     limit: int
-    """Most items of the page; 0 means the default; in items, more than lease_list_page_max counts as that."""
+    """Maximum items on the page; 0 means the default; in items, more than lease_list_page_max counts as that."""
 
 
 def write_lease_list_request(w: Writer, v: LeaseListRequest) -> None:
@@ -496,7 +496,7 @@ def read_lease_list_request(r: Reader) -> LeaseListRequest:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LeaseListReply:
-    """One page of the leases that match a selector, out of one snapshot.
+    """One page of the leases that match a selector, from one snapshot.
     Rules: L-50, L-51, L-56, L-58, L-59.
     """
 
@@ -529,7 +529,7 @@ def read_lease_list_reply(r: Reader) -> LeaseListReply:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LeaseNotify:
-    """The held set changed at this route: look again. A hint, not an event.
+    """A hint that the lease on this route was granted or released. It carries no data.
     Rules: L-71, L-72, L-74.
     """
 
@@ -554,14 +554,14 @@ def read_lease_notify(r: Reader) -> LeaseNotify:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LeaseChanged:
-    """One change of the held set, in place of notify in sessions with live inventory.
+    """One grant or release; replaces notify in sessions with live inventory.
     Rules: LI-05, LI-06.
     """
 
     subscription_id: int
     """The registration that matched."""
     revision: int
-    """Revision of the family since this change."""
+    """The family's revision after this change."""
     change: LeaseChange
     """What changed."""
 
@@ -588,7 +588,7 @@ LEASE_ACQUIRE: Final[Operation[LeaseAcquireRequest, LeaseAcquireReply]] = Operat
     request=Codec(write=write_lease_acquire_request, read=read_lease_acquire_request),
     reply=Codec(write=write_lease_acquire_reply, read=read_lease_acquire_reply),
 )
-"""Take the lease of one concrete route, or wait in line for it.
+"""Acquire the lease on one concrete route, optionally waiting for it.
 The broker may refuse it with lease.held, lease.timeout, lease.queue_full, lease.bad_request, lease.unauthorized,
 request.cancelled.
 Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
@@ -620,7 +620,7 @@ LEASE_RELEASE: Final[Operation[LeaseReleaseRequest, LeaseReleaseReply]] = Operat
     request=Codec(write=write_lease_release_request, read=read_lease_release_request),
     reply=Codec(write=write_lease_release_reply, read=read_lease_release_reply),
 )
-"""End a held lease. A lease that is not held counts as released.
+"""Release a lease. Releasing a lease that is not held succeeds.
 The broker may refuse it with lease.invalid_fence, lease.not_found, lease.queue_full, lease.bad_request,
 lease.unauthorized.
 Rules: L-40, L-41, L-42, L-43, L-44.
@@ -651,7 +651,7 @@ LEASE_SUBSCRIBE: Final[Operation[LeaseSubscribeRequest, LeaseSubscribeReply]] = 
     request=Codec(write=write_lease_subscribe_request, read=read_lease_subscribe_request),
     reply=Codec(write=write_lease_subscribe_reply, read=read_lease_subscribe_reply),
 )
-"""Be told of every change of the held set at routes that match.
+"""Subscribe to every grant and release on matching routes.
 The broker may refuse it with lease.invalid_subscription_route, lease.queue_full, lease.bad_request,
 lease.unauthorized.
 Rules: L-70, W-91, W-93.
@@ -667,7 +667,7 @@ LEASE_UNSUBSCRIBE: Final[Operation[LeaseUnsubscribeRequest, LeaseUnsubscribeRepl
     request=Codec(write=write_lease_unsubscribe_request, read=read_lease_unsubscribe_request),
     reply=Codec(write=write_lease_unsubscribe_reply, read=read_lease_unsubscribe_reply),
 )
-"""End a registration. One that does not exist counts as ended.
+"""Remove a registration. Removing an unknown one succeeds.
 The broker may refuse it with lease.invalid_subscription_route, lease.queue_full, lease.unauthorized.
 Rules: W-95.
 """
@@ -682,7 +682,7 @@ LEASE_LIST: Final[Operation[LeaseListRequest, LeaseListReply]] = Operation(
     request=Codec(write=write_lease_list_request, read=read_lease_list_request),
     reply=Codec(write=write_lease_list_reply, read=read_lease_list_reply),
 )
-"""One page of the leases that match a selector, out of one snapshot.
+"""One page of the leases that match a selector, from one snapshot.
 The broker may refuse it with lease.invalid_list_pattern, lease.invalid_list_cursor, lease.timeout, lease.queue_full,
 lease.bad_request, lease.unauthorized.
 Rules: L-50, L-51, L-56, L-58, L-59.
@@ -700,11 +700,11 @@ LEASE_FEED: Final[Feed[LeaseSubscribeRequest, LeaseSubscribeReply, LeaseUnsubscr
 """Makes and ends the registrations of the domain."""
 
 LEASE_NOTIFY: Final[Message[LeaseNotify]] = Message(type=409, write=write_lease_notify, read=read_lease_notify)
-"""The held set changed at this route: look again. A hint, not an event.
+"""A hint that the lease on this route was granted or released. It carries no data.
 Rules: L-71, L-72, L-74.
 """
 
 LEASE_CHANGED: Final[Message[LeaseChanged]] = Message(type=480, write=write_lease_changed, read=read_lease_changed)
-"""One change of the held set, in place of notify in sessions with live inventory.
+"""One grant or release; replaces notify in sessions with live inventory.
 Rules: LI-05, LI-06.
 """

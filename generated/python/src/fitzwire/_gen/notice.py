@@ -43,7 +43,7 @@ class NoticeSubscribeRequest:
     """
 
     pattern: str
-    """Original text, which is the identity of the registration; at most route_bytes_max bytes."""
+    """The pattern; its exact string identifies the registration; at most route_bytes_max bytes."""
 
 
 def write_notice_subscribe_request(w: Writer, v: NoticeSubscribeRequest) -> None:
@@ -80,12 +80,12 @@ def read_notice_subscribe_reply(r: Reader) -> NoticeSubscribeReply:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NoticeUnsubscribeRequest:
-    """End a registration of this session. One that does not exist counts as ended.
+    """Remove a registration of this session. Removing an unknown one succeeds.
     Rules: N-09, N-10, W-95.
     """
 
     subscription_id: int
-    """The registration; 0 ends none and is a barrier."""
+    """The registration. 0 removes nothing and acts as a barrier."""
 
 
 def write_notice_unsubscribe_request(w: Writer, v: NoticeUnsubscribeRequest) -> None:
@@ -99,7 +99,7 @@ def read_notice_unsubscribe_request(r: Reader) -> NoticeUnsubscribeRequest:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NoticeUnsubscribeReply:
-    """End a registration of this session. One that does not exist counts as ended.
+    """Remove a registration of this session. Removing an unknown one succeeds.
     Rules: N-09, N-10, W-95.
     """
 
@@ -115,7 +115,7 @@ def read_notice_unsubscribe_reply(r: Reader) -> NoticeUnsubscribeReply:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NoticeUnsubscribeAllRequest:
-    """End every registration of this session.
+    """Remove all registrations of this session.
     Rules: N-10, W-95.
     """
 
@@ -130,7 +130,7 @@ def read_notice_unsubscribe_all_request(r: Reader) -> NoticeUnsubscribeAllReques
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NoticeUnsubscribeAllReply:
-    """End every registration of this session.
+    """Remove all registrations of this session.
     Rules: N-10, W-95.
     """
 
@@ -180,7 +180,7 @@ class NoticeLost:
     subscription_id: int
     """The registration."""
     count: int
-    """Number of notices that are missing at this place."""
+    """Number of notices dropped at this point."""
 
 
 def write_notice_lost(w: Writer, v: NoticeLost) -> None:
@@ -232,7 +232,7 @@ NOTICE_UNSUBSCRIBE: Final[Operation[NoticeUnsubscribeRequest, NoticeUnsubscribeR
     request=Codec(write=write_notice_unsubscribe_request, read=read_notice_unsubscribe_request),
     reply=Codec(write=write_notice_unsubscribe_reply, read=read_notice_unsubscribe_reply),
 )
-"""End a registration of this session. One that does not exist counts as ended.
+"""Remove a registration of this session. Removing an unknown one succeeds.
 The broker may refuse it with notice.invalid_pattern, notice.busy.
 Rules: N-09, N-10, W-95.
 """
@@ -247,7 +247,7 @@ NOTICE_UNSUBSCRIBE_ALL: Final[Operation[NoticeUnsubscribeAllRequest, NoticeUnsub
     request=Codec(write=write_notice_unsubscribe_all_request, read=read_notice_unsubscribe_all_request),
     reply=Codec(write=write_notice_unsubscribe_all_reply, read=read_notice_unsubscribe_all_reply),
 )
-"""End every registration of this session.
+"""Remove all registrations of this session.
 The broker may refuse it with notice.invalid_pattern, notice.busy.
 Rules: N-10, W-95.
 """

@@ -23,14 +23,14 @@ from .routes import QUEUE_ROUTES
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueReservedMessage:
-    """One message and the right to complete it."""
+    """A message and its reservation token."""
 
     message_id: int
     """The message."""
     token: int
     """The reservation."""
     body: bytes
-    """What was enqueued; at most record_value_max bytes."""
+    """The message body; at most record_value_max bytes."""
 
 
 def write_queue_reserved_message(w: Writer, v: QueueReservedMessage) -> None:
@@ -57,7 +57,7 @@ class QueueRoutedMessage:
     token: int
     """The reservation."""
     body: bytes
-    """What was enqueued; at most record_value_max bytes."""
+    """The message body; at most record_value_max bytes."""
 
 
 def write_queue_routed_message(w: Writer, v: QueueRoutedMessage) -> None:
@@ -127,7 +127,7 @@ def read_queue_enqueue_reply(r: Reader) -> QueueEnqueueReply:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueReserveRequest:
-    """Take messages for a time, or wait for them.
+    """Reserve messages for a time, optionally waiting for them.
     Rules: Q-04, Q-05, Q-06, Q-13.
     """
 
@@ -136,9 +136,9 @@ class QueueReserveRequest:
     reservation: int
     """Time from now until the reservation expires; in seconds, 1 to queue_reservation_secs_max."""
     batch: int | None = None
-    """Most messages; absent or 0 means 1; in items, at most queue_batch_max."""
+    """Maximum messages; absent or 0 means 1; in items, at most queue_batch_max."""
     wait: int | None = None
-    """How long to wait for the first; in seconds, more than queue_wait_secs_max counts as that."""
+    """How long to wait for the first message; in seconds, more than queue_wait_secs_max counts as that."""
 
 
 def write_queue_reserve_request(w: Writer, v: QueueReserveRequest) -> None:
@@ -162,7 +162,7 @@ def read_queue_reserve_request(r: Reader) -> QueueReserveRequest:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueReserveReply:
-    """Take messages for a time, or wait for them.
+    """Reserve messages for a time, optionally waiting for them.
     Rules: Q-04, Q-05, Q-06, Q-13.
     """
 
@@ -184,7 +184,7 @@ def read_queue_reserve_reply(r: Reader) -> QueueReserveReply:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueReserveRoutedRequest:
-    """RESERVE with a selector whose text has a wildcard.
+    """The reply to a RESERVE whose selector has a wildcard.
     Rules: Q-04, Q-05, Q-06, Q-13.
     """
 
@@ -193,9 +193,9 @@ class QueueReserveRoutedRequest:
     reservation: int
     """Time from now until the reservation expires; in seconds, 1 to queue_reservation_secs_max."""
     batch: int | None = None
-    """Most messages; absent or 0 means 1; in items, at most queue_batch_max."""
+    """Maximum messages; absent or 0 means 1; in items, at most queue_batch_max."""
     wait: int | None = None
-    """How long to wait for the first; in seconds, more than queue_wait_secs_max counts as that."""
+    """How long to wait for the first message; in seconds, more than queue_wait_secs_max counts as that."""
 
 
 def write_queue_reserve_routed_request(w: Writer, v: QueueReserveRoutedRequest) -> None:
@@ -219,7 +219,7 @@ def read_queue_reserve_routed_request(r: Reader) -> QueueReserveRoutedRequest:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueReserveRoutedReply:
-    """RESERVE with a selector whose text has a wildcard.
+    """The reply to a RESERVE whose selector has a wildcard.
     Rules: Q-04, Q-05, Q-06, Q-13.
     """
 
@@ -331,12 +331,12 @@ def read_queue_complete_reply(r: Reader) -> QueueCompleteReply:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueSubscribeRequest:
-    """Receive hints of queues whose routes match.
+    """Subscribe to notifications of ready messages in matching queues.
     Rules: W-91, W-93.
     """
 
     pattern: str
-    """Original text, which is the identity of the registration; at most route_bytes_max bytes."""
+    """The pattern; its exact string identifies the registration; at most route_bytes_max bytes."""
 
 
 def write_queue_subscribe_request(w: Writer, v: QueueSubscribeRequest) -> None:
@@ -350,7 +350,7 @@ def read_queue_subscribe_request(r: Reader) -> QueueSubscribeRequest:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueSubscribeReply:
-    """Receive hints of queues whose routes match.
+    """Subscribe to notifications of ready messages in matching queues.
     Rules: W-91, W-93.
     """
 
@@ -373,12 +373,12 @@ def read_queue_subscribe_reply(r: Reader) -> QueueSubscribeReply:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueUnsubscribeRequest:
-    """End a registration of this session. One that does not exist counts as ended.
+    """Remove a registration of this session. Removing an unknown one succeeds.
     Rules: W-95.
     """
 
     pattern: str
-    """Text of the registration; at most route_bytes_max bytes."""
+    """The pattern string that was subscribed; at most route_bytes_max bytes."""
 
 
 def write_queue_unsubscribe_request(w: Writer, v: QueueUnsubscribeRequest) -> None:
@@ -392,7 +392,7 @@ def read_queue_unsubscribe_request(r: Reader) -> QueueUnsubscribeRequest:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueUnsubscribeReply:
-    """End a registration of this session. One that does not exist counts as ended.
+    """Remove a registration of this session. Removing an unknown one succeeds.
     Rules: W-95.
     """
 
@@ -419,7 +419,7 @@ class QueueNotify:
     ready: int
     """Messages that can be reserved."""
     delayed: int
-    """Messages whose delay is not over."""
+    """Messages that are still delayed."""
     inflight: int
     """Messages that are reserved."""
 
@@ -471,7 +471,7 @@ QUEUE_RESERVE: Final[Operation[QueueReserveRequest, QueueReserveReply]] = Operat
     request=Codec(write=write_queue_reserve_request, read=read_queue_reserve_request),
     reply=Codec(write=write_queue_reserve_reply, read=read_queue_reserve_reply),
 )
-"""Take messages for a time, or wait for them.
+"""Reserve messages for a time, optionally waiting for them.
 The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
 Rules: Q-04, Q-05, Q-06, Q-13.
 """
@@ -486,7 +486,7 @@ QUEUE_RESERVE_ROUTED: Final[Operation[QueueReserveRoutedRequest, QueueReserveRou
     request=Codec(write=write_queue_reserve_routed_request, read=read_queue_reserve_routed_request),
     reply=Codec(write=write_queue_reserve_routed_reply, read=read_queue_reserve_routed_reply),
 )
-"""RESERVE with a selector whose text has a wildcard.
+"""The reply to a RESERVE whose selector has a wildcard.
 The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
 Rules: Q-04, Q-05, Q-06, Q-13.
 """
@@ -533,7 +533,7 @@ QUEUE_SUBSCRIBE: Final[Operation[QueueSubscribeRequest, QueueSubscribeReply]] = 
     request=Codec(write=write_queue_subscribe_request, read=read_queue_subscribe_request),
     reply=Codec(write=write_queue_subscribe_reply, read=read_queue_subscribe_reply),
 )
-"""Receive hints of queues whose routes match.
+"""Subscribe to notifications of ready messages in matching queues.
 The broker may refuse it with queue.invalid_subscription_pattern, queue.subscription_limit, queue.unauthorized,
 queue.full.
 Rules: W-91, W-93.
@@ -549,7 +549,7 @@ QUEUE_UNSUBSCRIBE: Final[Operation[QueueUnsubscribeRequest, QueueUnsubscribeRepl
     request=Codec(write=write_queue_unsubscribe_request, read=read_queue_unsubscribe_request),
     reply=Codec(write=write_queue_unsubscribe_reply, read=read_queue_unsubscribe_reply),
 )
-"""End a registration of this session. One that does not exist counts as ended.
+"""Remove a registration of this session. Removing an unknown one succeeds.
 The broker may refuse it with queue.invalid_subscription_pattern, queue.unauthorized, queue.full.
 Rules: W-95.
 """

@@ -22,10 +22,10 @@ from .routes import RPC_ROUTES
 
 
 class RpcCallerReason(IntEnum):
-    """Why a caller gives up."""
+    """Why a caller cancels."""
 
     REQUESTED = 1
-    """It needs the answer no more."""
+    """The caller no longer needs the response."""
     DEADLINE = 2
     """Its deadline has passed."""
 
@@ -34,7 +34,7 @@ class RpcStopReason(IntEnum):
     """Why a worker is asked to stop."""
 
     REQUESTED = 1
-    """The caller needs the answer no more."""
+    """The caller no longer needs the response."""
     CALLER_DEADLINE = 2
     """The deadline of the caller has passed."""
     CALLER_GONE = 3
@@ -44,25 +44,25 @@ class RpcStopReason(IntEnum):
 
 
 class RpcCancelStatus(IntEnum):
-    """What became of a cancellation."""
+    """The result of a cancellation."""
 
     REMOVED = 1
-    """The call waited and has ended."""
+    """The call was still queued and has been removed."""
     SIGNALLED = 2
     """The worker is asked to stop; no frame follows."""
     UNSUPPORTED = 3
-    """The worker cannot be asked; the call goes on."""
+    """The worker does not support cancellation; the call continues."""
     FINISHED = 4
-    """The call had ended before."""
+    """The call had already ended."""
     UNKNOWN = 5
     """The session has no such call."""
     UNDELIVERED = 6
-    """The queue of the worker is full; the call goes on."""
+    """The worker's outbound queue is full; the call continues."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RpcWorkerExt:
-    """What a worker can do."""
+    """A worker's capabilities."""
 
     cancellation: bool
     """It can be asked to stop a call."""
@@ -102,7 +102,7 @@ def read_rpc_budget_ext(r: Reader) -> RpcBudgetExt:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RpcNoteGiveUp:
-    """The caller gives up."""
+    """The caller cancels."""
 
     call_id: str
     """The call."""
@@ -139,7 +139,7 @@ def read_rpc_note_done(r: Reader) -> RpcNoteDone:
 
 
 RpcNote: TypeAlias = "RpcNoteGiveUp | RpcNoteDone"
-"""What a client says of a call."""
+"""A client's control message about a call."""
 
 
 def write_rpc_note(w: Writer, v: RpcNote) -> None:
@@ -183,7 +183,7 @@ def read_rpc_signal_stop(r: Reader) -> RpcSignalStop:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RpcSignalOutcome:
-    """Answers a caller that gives up."""
+    """The answer to a cancellation."""
 
     call_id: str
     """The call."""
@@ -203,7 +203,7 @@ def read_rpc_signal_outcome(r: Reader) -> RpcSignalOutcome:
 
 
 RpcSignal: TypeAlias = "RpcSignalStop | RpcSignalOutcome"
-"""What the broker says of a call."""
+"""The broker's control message about a call."""
 
 
 def write_rpc_signal(w: Writer, v: RpcSignal) -> None:
@@ -231,9 +231,9 @@ class RpcSubscribeWorkerRequest:
     """
 
     pattern: str
-    """Original text, which is the identity of the registration; at most route_bytes_max bytes."""
+    """The pattern; its exact string identifies the registration; at most route_bytes_max bytes."""
     max_concurrent: int
-    """Calls that it runs at a time; 1 to rpc_worker_credit_max."""
+    """The number of concurrent calls that the worker accepts; 1 to rpc_worker_credit_max."""
     ext: RpcWorkerExt | None = None
     """Only after rpc_cancellation was announced."""
 
@@ -272,12 +272,12 @@ def read_rpc_subscribe_worker_reply(r: Reader) -> RpcSubscribeWorkerReply:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RpcUnsubscribeWorkerRequest:
-    """Receive no more calls for a pattern. Those that run go on.
+    """Stop receiving calls for a pattern. Running calls continue.
     Rules: P-13, W-95.
     """
 
     pattern: str
-    """Text of the registration; at most route_bytes_max bytes."""
+    """The pattern string that was subscribed; at most route_bytes_max bytes."""
 
 
 def write_rpc_unsubscribe_worker_request(w: Writer, v: RpcUnsubscribeWorkerRequest) -> None:
@@ -291,7 +291,7 @@ def read_rpc_unsubscribe_worker_request(r: Reader) -> RpcUnsubscribeWorkerReques
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RpcUnsubscribeWorkerReply:
-    """Receive no more calls for a pattern. Those that run go on.
+    """Stop receiving calls for a pattern. Running calls continue.
     Rules: P-13, W-95.
     """
 
@@ -318,7 +318,7 @@ class RpcCallRequest:
     route: str
     """Concrete route of the call; at most route_bytes_max bytes."""
     body: bytes
-    """What is asked; at most rpc_request_body_max bytes."""
+    """The request body; at most rpc_request_body_max bytes."""
     ext: RpcBudgetExt | None = None
     """Only after rpc_cancellation was announced."""
 
@@ -350,7 +350,7 @@ class RpcInvoke:
     route: str
     """Concrete route of the call; at most route_bytes_max bytes."""
     body: bytes
-    """What is asked; at most record_value_max bytes."""
+    """The request body; at most record_value_max bytes."""
     ext: RpcBudgetExt | None = None
     """Only to workers with cancellation."""
 
@@ -382,7 +382,7 @@ class RpcResponse:
     sequence: int
     """Number of the frame, from 0."""
     last: bool
-    """The call ends with this frame."""
+    """This is the call's last frame."""
     body: bytes
     """Content; in a last frame a coded envelope is a failure; at most rpc_response_body_max bytes."""
 
@@ -404,7 +404,7 @@ def read_rpc_response(r: Reader) -> RpcResponse:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RpcCancel:
-    """Gives up a call, or reports that a worker has cleaned up.
+    """Cancels a call, or reports that a worker has cleaned up.
     Rules: P-30, P-38, P-39.
     """
 
@@ -423,7 +423,7 @@ def read_rpc_cancel(r: Reader) -> RpcCancel:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RpcLifecycle:
-    """Asks a worker to stop, or answers a caller that gives up.
+    """Asks a worker to stop, or answers a caller's cancellation.
     Rules: P-14, P-24, P-31.
     """
 
@@ -465,7 +465,7 @@ RPC_UNSUBSCRIBE_WORKER: Final[Operation[RpcUnsubscribeWorkerRequest, RpcUnsubscr
     request=Codec(write=write_rpc_unsubscribe_worker_request, read=read_rpc_unsubscribe_worker_request),
     reply=Codec(write=write_rpc_unsubscribe_worker_reply, read=read_rpc_unsubscribe_worker_reply),
 )
-"""Receive no more calls for a pattern. Those that run go on.
+"""Stop receiving calls for a pattern. Running calls continue.
 The broker may refuse it with rpc.invalid_subscription_pattern, rpc.unauthorized, rpc.backpressure.
 Rules: P-13, W-95.
 """
@@ -496,11 +496,11 @@ Rules: P-08, P-09, P-11, P-12.
 """
 
 RPC_CANCEL: Final[Message[RpcCancel]] = Message(type=304, write=write_rpc_cancel, read=read_rpc_cancel)
-"""Gives up a call, or reports that a worker has cleaned up.
+"""Cancels a call, or reports that a worker has cleaned up.
 Rules: P-30, P-38, P-39.
 """
 
 RPC_LIFECYCLE: Final[Message[RpcLifecycle]] = Message(type=305, write=write_rpc_lifecycle, read=read_rpc_lifecycle)
-"""Asks a worker to stop, or answers a caller that gives up.
+"""Asks a worker to stop, or answers a caller's cancellation.
 Rules: P-14, P-24, P-31.
 """

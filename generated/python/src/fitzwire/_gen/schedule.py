@@ -204,7 +204,7 @@ class ScheduleSubscribeRequest:
     """
 
     selector: str
-    """Original text, which is the identity of the registration; at most route_bytes_max bytes."""
+    """The pattern; its exact string identifies the registration; at most route_bytes_max bytes."""
 
 
 def write_schedule_subscribe_request(w: Writer, v: ScheduleSubscribeRequest) -> None:
@@ -241,12 +241,12 @@ def read_schedule_subscribe_reply(r: Reader) -> ScheduleSubscribeReply:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ScheduleUnsubscribeRequest:
-    """End a registration of this session. One that does not exist counts as ended.
+    """Remove a registration of this session. Removing an unknown one succeeds.
     Rules: W-95.
     """
 
     selector: str
-    """Text of the registration; at most route_bytes_max bytes."""
+    """The pattern string that was subscribed; at most route_bytes_max bytes."""
 
 
 def write_schedule_unsubscribe_request(w: Writer, v: ScheduleUnsubscribeRequest) -> None:
@@ -260,7 +260,7 @@ def read_schedule_unsubscribe_request(r: Reader) -> ScheduleUnsubscribeRequest:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ScheduleUnsubscribeReply:
-    """End a registration of this session. One that does not exist counts as ended.
+    """Remove a registration of this session. Removing an unknown one succeeds.
     Rules: W-95.
     """
 
@@ -468,7 +468,7 @@ SCHEDULE_UNSUBSCRIBE: Final[Operation[ScheduleUnsubscribeRequest, ScheduleUnsubs
     request=Codec(write=write_schedule_unsubscribe_request, read=read_schedule_unsubscribe_request),
     reply=Codec(write=write_schedule_unsubscribe_reply, read=read_schedule_unsubscribe_reply),
 )
-"""End a registration of this session. One that does not exist counts as ended.
+"""Remove a registration of this session. Removing an unknown one succeeds.
 The broker may refuse it with schedule.invalid_subscription_pattern, schedule.unauthorized, schedule.backend_error.
 Rules: W-95.
 """

@@ -61,12 +61,12 @@ def decode_refusal(value: bytes) -> Refusal | None:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LifecycleHello:
-    """What a broker that announces the lifecycle capability tells about itself."""
+    """The broker's details, sent with the lifecycle capability."""
 
     broker_lifetime_id: str
     """Random for each run of a broker process; another value means that everything before is gone."""
     session_incarnation: int
-    """Equal to holder_incarnation of the leases of this session, comparable for equality only; not 0."""
+    """Opaque; equals the holder_incarnation of this session's leases; not 0."""
     max_frame_bytes: int
     """Largest transport message that the broker accepts; in bytes."""
     heartbeat_ms: int
@@ -119,12 +119,12 @@ def read_connect(r: Reader) -> Connect:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Correlate:
-    """Labels the record that follows it in the same transport message.
+    """Gives a correlation ID to the next record in the same transport message.
     Rules: W-50, W-54, W-55.
     """
 
     id: int
-    """Label that every reply of the next record carries; not 0."""
+    """The correlation ID that every reply to the next record carries; not 0."""
 
 
 def write_correlate(w: Writer, v: Correlate) -> None:
@@ -138,12 +138,12 @@ def read_correlate(r: Reader) -> Correlate:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Correlated:
-    """Labels the reply that follows it in the same transport message.
+    """Gives the correlation ID of the next reply in the same transport message.
     Rules: W-51.
     """
 
     id: int
-    """Label of the request that is answered; not 0."""
+    """The correlation ID of the request being answered; not 0."""
 
 
 def write_correlated(w: Writer, v: Correlated) -> None:
@@ -157,7 +157,7 @@ def read_correlated(r: Reader) -> Correlated:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ServerHello:
-    """What the broker can do. Sent once, before every other frame of the session.
+    """The broker's capabilities. Sent once, before any other frame of the session.
     Rules: W-33.
     """
 
@@ -205,7 +205,7 @@ def read_session_metadata(r: Reader) -> SessionMetadata:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ClientHello:
-    """What the client wants of what was announced.
+    """The announced capabilities that the client wants.
     Rules: W-60, W-61, W-62, W-63.
     """
 
@@ -246,7 +246,7 @@ class Ping:
     """
 
     nonce: int
-    """Comes back unchanged."""
+    """Echoed unchanged."""
 
 
 def write_ping(w: Writer, v: Ping) -> None:
@@ -279,7 +279,7 @@ def read_pong(r: Reader) -> Pong:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Goaway:
-    """The broker will close this session; it keeps working until then. Before the hello: the token is refused.
+    """The broker will close this session, which works until then. Before the hello, it means that the JWT was rejected.
     Rules: W-34, W-37, W-67.
     """
 
@@ -288,7 +288,7 @@ class Goaway:
     code: int
     """GOAWAY_SHUTDOWN or GOAWAY_DRAIN, or TOKEN_… before the hello; unknown ones are kept."""
     reason: str
-    """Text for people; at most reason_text_max bytes, longer text is cut when it is sent."""
+    """A human-readable message; at most reason_text_max bytes, longer text is cut when it is sent."""
 
 
 def write_goaway(w: Writer, v: Goaway) -> None:
@@ -319,7 +319,7 @@ class SubEnded:
     dropped: int
     """Number of NOTIFY frames of it that were not enqueued."""
     reason: str
-    """Text for people; at most reason_text_max bytes, longer text is cut when it is sent."""
+    """A human-readable message; at most reason_text_max bytes, longer text is cut when it is sent."""
 
 
 def write_sub_ended(w: Writer, v: SubEnded) -> None:
@@ -341,12 +341,12 @@ def read_sub_ended(r: Reader) -> SubEnded:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Cancel:
-    """Gives up a labelled request that waits.
+    """Cancels a correlated request that is waiting.
     Rules: W-70, W-71, W-73, W-74, W-75, W-76.
     """
 
     correlation_id: int
-    """Label of the request."""
+    """The request's correlation ID."""
 
 
 def write_cancel(w: Writer, v: Cancel) -> None:
@@ -360,12 +360,12 @@ def read_cancel(r: Reader) -> Cancel:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Cancelled:
-    """Answers a CANCEL. No frame of that label follows.
+    """Answers a CANCEL. No frame with that correlation ID follows.
     Rules: W-77, W-78.
     """
 
     correlation_id: int
-    """Label of the request."""
+    """The request's correlation ID."""
     outcome: CancelOutcome
     """What became of it."""
 
@@ -386,17 +386,17 @@ Rules: A-01, A-02, A-03, W-31, W-32.
 """
 
 CORRELATE: Final[Message[Correlate]] = Message(type=2, write=write_correlate, read=read_correlate)
-"""Labels the record that follows it in the same transport message.
+"""Gives a correlation ID to the next record in the same transport message.
 Rules: W-50, W-54, W-55.
 """
 
 CORRELATED: Final[Message[Correlated]] = Message(type=3, write=write_correlated, read=read_correlated)
-"""Labels the reply that follows it in the same transport message.
+"""Gives the correlation ID of the next reply in the same transport message.
 Rules: W-51.
 """
 
 SERVER_HELLO: Final[Message[ServerHello]] = Message(type=4, write=write_server_hello, read=read_server_hello, open=True)
-"""What the broker can do. Sent once, before every other frame of the session.
+"""The broker's capabilities. Sent once, before any other frame of the session.
 Rules: W-33.
 """
 
@@ -406,7 +406,7 @@ Rules: W-07.
 """
 
 CLIENT_HELLO: Final[Message[ClientHello]] = Message(type=240, write=write_client_hello, read=read_client_hello, open=True)
-"""What the client wants of what was announced.
+"""The announced capabilities that the client wants.
 Rules: W-60, W-61, W-62, W-63.
 """
 
@@ -421,7 +421,7 @@ Rules: W-65.
 """
 
 GOAWAY: Final[Message[Goaway]] = Message(type=243, write=write_goaway, read=read_goaway, open=True)
-"""The broker will close this session; it keeps working until then. Before the hello: the token is refused.
+"""The broker will close this session, which works until then. Before the hello, it means that the JWT was rejected.
 Rules: W-34, W-37, W-67.
 """
 
@@ -431,11 +431,11 @@ Rules: W-68, W-83.
 """
 
 CANCEL: Final[Message[Cancel]] = Message(type=245, write=write_cancel, read=read_cancel)
-"""Gives up a labelled request that waits.
+"""Cancels a correlated request that is waiting.
 Rules: W-70, W-71, W-73, W-74, W-75, W-76.
 """
 
 CANCELLED: Final[Message[Cancelled]] = Message(type=246, write=write_cancelled, read=read_cancelled)
-"""Answers a CANCEL. No frame of that label follows.
+"""Answers a CANCEL. No frame with that correlation ID follows.
 Rules: W-77, W-78.
 """

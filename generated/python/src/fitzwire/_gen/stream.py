@@ -298,7 +298,7 @@ def read_stream_global_page(r: Reader) -> StreamGlobalPage:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StreamMetadata:
-    """What is known of a resource."""
+    """A resource's metadata."""
 
     first: int | None = None
     """Offset of the oldest record that is kept."""
@@ -313,7 +313,7 @@ class StreamMetadata:
     ttl_seconds: int | None = None
     """Age at which records are removed."""
     area_watermark: int
-    """Offset behind the last readable one of its area."""
+    """The area's last readable offset plus one."""
     realm_watermark: int
     """The same of its realm."""
 
@@ -358,7 +358,7 @@ def read_stream_metadata(r: Reader) -> StreamMetadata:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StreamConditions:
-    """The content of the filter of READ."""
+    """A READ filter."""
 
     clauses: tuple[StreamCondition, ...]
     """All of them hold; at most stream_filter_clauses_max items, at most stream_filter_bytes_max bytes."""
@@ -383,7 +383,7 @@ class StreamChoice:
     """One discriminator."""
 
     text: str
-    """The text; at most stream_discriminator_bytes_max bytes."""
+    """The string to compare with; at most stream_discriminator_bytes_max bytes."""
 
 
 def write_stream_choice(w: Writer, v: StreamChoice) -> None:
@@ -459,7 +459,7 @@ def read_stream_item_content_skipped_range(r: Reader) -> StreamItemContentSkippe
 
 
 StreamItemContent: TypeAlias = "StreamItemContentStored | StreamItemContentSkipped | StreamItemContentSkippedRange"
-"""What an item holds."""
+"""An item's content."""
 
 
 def write_stream_item_content(w: Writer, v: StreamItemContent) -> None:
@@ -549,7 +549,7 @@ def read_stream_global_item_content_skipped_range(r: Reader) -> StreamGlobalItem
 
 
 StreamGlobalItemContent: TypeAlias = "StreamGlobalItemContentStored | StreamGlobalItemContentSkipped | StreamGlobalItemContentSkippedRange"
-"""What an item holds."""
+"""An item's content."""
 
 
 def write_stream_global_item_content(w: Writer, v: StreamGlobalItemContent) -> None:
@@ -577,10 +577,10 @@ def read_stream_global_item_content(r: Reader) -> StreamGlobalItemContent:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StreamConditionSame:
-    """It equals the text."""
+    """The discriminator equals the string."""
 
     text: str
-    """The text; at most stream_discriminator_bytes_max bytes."""
+    """The string to compare with; at most stream_discriminator_bytes_max bytes."""
 
 
 def write_stream_condition_same(w: Writer, v: StreamConditionSame) -> None:
@@ -594,10 +594,10 @@ def read_stream_condition_same(r: Reader) -> StreamConditionSame:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StreamConditionDifferent:
-    """It does not equal the text."""
+    """The discriminator does not equal the string."""
 
     text: str
-    """The text; at most stream_discriminator_bytes_max bytes."""
+    """The string to compare with; at most stream_discriminator_bytes_max bytes."""
 
 
 def write_stream_condition_different(w: Writer, v: StreamConditionDifferent) -> None:
@@ -611,10 +611,10 @@ def read_stream_condition_different(r: Reader) -> StreamConditionDifferent:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StreamConditionStartsWith:
-    """It starts with the text."""
+    """The discriminator starts with the string."""
 
     text: str
-    """The text; at most stream_discriminator_bytes_max bytes."""
+    """The string to compare with; at most stream_discriminator_bytes_max bytes."""
 
 
 def write_stream_condition_starts_with(w: Writer, v: StreamConditionStartsWith) -> None:
@@ -628,10 +628,10 @@ def read_stream_condition_starts_with(r: Reader) -> StreamConditionStartsWith:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StreamConditionAnyOf:
-    """It equals one of the texts."""
+    """The discriminator equals one of the strings."""
 
     choices: tuple[StreamChoice, ...]
-    """The texts; at most stream_filter_values_max items, at most stream_filter_bytes_max bytes."""
+    """The strings to compare with; at most stream_filter_values_max items, at most stream_filter_bytes_max bytes."""
 
 
 def write_stream_condition_any_of(w: Writer, v: StreamConditionAnyOf) -> None:
@@ -796,14 +796,14 @@ def read_stream_append_reply(r: Reader) -> StreamAppendReply:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StreamCommitRequest:
-    """End an append session and store its records.
+    """Commit an append session's records.
     Rules: S-14, S-17.
     """
 
     append_session: int
     """The append session."""
     sync: bool
-    """Answer after the flush."""
+    """Reply after the fsync."""
 
 
 def write_stream_commit_request(w: Writer, v: StreamCommitRequest) -> None:
@@ -819,7 +819,7 @@ def read_stream_commit_request(r: Reader) -> StreamCommitRequest:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StreamCommitReply:
-    """End an append session and store its records.
+    """Commit an append session's records.
     Rules: S-14, S-17.
     """
 
@@ -840,7 +840,7 @@ def read_stream_commit_reply(r: Reader) -> StreamCommitReply:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StreamRollbackRequest:
-    """End an append session and drop its records.
+    """Discard an append session's records.
     Rules: S-15.
     """
 
@@ -859,7 +859,7 @@ def read_stream_rollback_request(r: Reader) -> StreamRollbackRequest:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StreamRollbackReply:
-    """End an append session and drop its records.
+    """Discard an append session's records.
     Rules: S-15.
     """
 
@@ -888,7 +888,7 @@ class StreamReadRequest:
     max_bytes: int | None = None
     """Most bytes of the items; in bytes."""
     filter: bytes | None = None
-    """Conditions, whose mistakes have codes of their own; at most stream_filter_bytes_max bytes."""
+    """The record filter. A malformed one has its own error codes; at most stream_filter_bytes_max bytes."""
     fingerprint: int | None = None
     """Of the page before."""
     watermark: int | None = None
@@ -972,7 +972,7 @@ class StreamReadGlobalRequest:
     max_bytes: int | None = None
     """Most bytes of the items; in bytes."""
     filter: bytes | None = None
-    """Conditions, whose mistakes have codes of their own; at most stream_filter_bytes_max bytes."""
+    """The record filter. A malformed one has its own error codes; at most stream_filter_bytes_max bytes."""
     fingerprint: int | None = None
     """Of the page before."""
     watermark: int | None = None
@@ -1125,12 +1125,12 @@ def read_stream_get_metadata_reply(r: Reader) -> StreamGetMetadataReply:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StreamSubscribeRequest:
-    """Receive hints of commits whose routes match.
+    """Subscribe to commit notifications for matching routes.
     Rules: W-91, W-93.
     """
 
     selector: str
-    """Original text, which is the identity of the registration; at most route_bytes_max bytes."""
+    """The pattern; its exact string identifies the registration; at most route_bytes_max bytes."""
 
 
 def write_stream_subscribe_request(w: Writer, v: StreamSubscribeRequest) -> None:
@@ -1144,7 +1144,7 @@ def read_stream_subscribe_request(r: Reader) -> StreamSubscribeRequest:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StreamSubscribeReply:
-    """Receive hints of commits whose routes match.
+    """Subscribe to commit notifications for matching routes.
     Rules: W-91, W-93.
     """
 
@@ -1167,12 +1167,12 @@ def read_stream_subscribe_reply(r: Reader) -> StreamSubscribeReply:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StreamUnsubscribeRequest:
-    """End a registration of this session. One that does not exist counts as ended.
+    """Remove a registration of this session. Removing an unknown one succeeds.
     Rules: W-95.
     """
 
     selector: str
-    """Text of the registration; at most route_bytes_max bytes."""
+    """The pattern string that was subscribed; at most route_bytes_max bytes."""
 
 
 def write_stream_unsubscribe_request(w: Writer, v: StreamUnsubscribeRequest) -> None:
@@ -1186,7 +1186,7 @@ def read_stream_unsubscribe_request(r: Reader) -> StreamUnsubscribeRequest:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StreamUnsubscribeReply:
-    """End a registration of this session. One that does not exist counts as ended.
+    """Remove a registration of this session. Removing an unknown one succeeds.
     Rules: W-95.
     """
 
@@ -1268,7 +1268,7 @@ STREAM_COMMIT: Final[Operation[StreamCommitRequest, StreamCommitReply]] = Operat
     request=Codec(write=write_stream_commit_request, read=read_stream_commit_request),
     reply=Codec(write=write_stream_commit_reply, read=read_stream_commit_reply),
 )
-"""End an append session and store its records.
+"""Commit an append session's records.
 The broker may refuse it with stream.invalid_selector, stream.busy, stream.session_not_found, stream.backend_error.
 Rules: S-14, S-17.
 """
@@ -1283,7 +1283,7 @@ STREAM_ROLLBACK: Final[Operation[StreamRollbackRequest, StreamRollbackReply]] = 
     request=Codec(write=write_stream_rollback_request, read=read_stream_rollback_request),
     reply=Codec(write=write_stream_rollback_reply, read=read_stream_rollback_reply),
 )
-"""End an append session and drop its records.
+"""Discard an append session's records.
 The broker may refuse it with stream.invalid_selector, stream.busy, stream.session_not_found.
 Rules: S-15.
 """
@@ -1360,7 +1360,7 @@ STREAM_SUBSCRIBE: Final[Operation[StreamSubscribeRequest, StreamSubscribeReply]]
     request=Codec(write=write_stream_subscribe_request, read=read_stream_subscribe_request),
     reply=Codec(write=write_stream_subscribe_reply, read=read_stream_subscribe_reply),
 )
-"""Receive hints of commits whose routes match.
+"""Subscribe to commit notifications for matching routes.
 The broker may refuse it with stream.invalid_selector, stream.subscription_limit, stream.unauthorized, stream.busy.
 Rules: W-91, W-93.
 """
@@ -1375,7 +1375,7 @@ STREAM_UNSUBSCRIBE: Final[Operation[StreamUnsubscribeRequest, StreamUnsubscribeR
     request=Codec(write=write_stream_unsubscribe_request, read=read_stream_unsubscribe_request),
     reply=Codec(write=write_stream_unsubscribe_reply, read=read_stream_unsubscribe_reply),
 )
-"""End a registration of this session. One that does not exist counts as ended.
+"""Remove a registration of this session. Removing an unknown one succeeds.
 The broker may refuse it with stream.invalid_selector, stream.unauthorized, stream.busy.
 Rules: W-95.
 """
