@@ -171,10 +171,10 @@ func (b *builder) checkTokens() {
 			settings.SettingHmacSecret.Name, settings.SettingHmacSecretFile.Name, settings.SettingJwks.Name)
 	}
 	if v, _ := b.lookup(settings.SettingFamilyMap); len(v.pairs) == 0 && !b.missing(settings.SettingFamilyMap) {
-		b.problem(orPlace(v.from, listener), "a token listener needs an entry in %s: every token would be refused", settings.SettingFamilyMap.Name)
+		b.problem(orPlace(v.from, listener), "a token listener needs an entry in %s: every token would be rejected", settings.SettingFamilyMap.Name)
 	}
 	if v, _ := b.lookup(settings.SettingAudiences); len(c.Audiences) == 0 && !b.missing(settings.SettingAudiences) {
-		b.problem(orPlace(v.from, listener), "a token listener needs an entry in %s: every token would be refused", settings.SettingAudiences.Name)
+		b.problem(orPlace(v.from, listener), "a token listener needs an entry in %s: every token would be rejected", settings.SettingAudiences.Name)
 	}
 }
 
@@ -212,7 +212,7 @@ func CheckAdminToken(token string) error {
 	for _, r := range token {
 		alphanumeric := r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'
 		if !alphanumeric && !strings.ContainsRune(punctuation, r) {
-			return errors.New("the token holds something else than letters, digits and " + punctuation)
+			return errors.New("the token contains characters other than letters, digits and " + punctuation)
 		}
 	}
 	return nil

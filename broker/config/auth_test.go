@@ -172,7 +172,7 @@ func TestTokenMistakes(t *testing.T) {
 		{"secret as a flag", []string{"--hmac-secret", "hush"}, nil, "unknown flag --hmac-secret"},
 		{"secret as a flag with its value", []string{"--hmac-secret=hush"}, nil, "unknown flag --hmac-secret"},
 		{"admin token as a flag", []string{"--admin-token=hush"}, nil, "unknown flag --admin-token"},
-		{"admin token with a space", nil, map[string]string{"FITZ_ADMIN_TOKEN": "hush hush"}, "FITZ_ADMIN_TOKEN: admin_token: the token holds something else than letters"},
+		{"admin token with a space", nil, map[string]string{"FITZ_ADMIN_TOKEN": "hush hush"}, "FITZ_ADMIN_TOKEN: admin_token: the token contains characters other than letters"},
 		{"two admin tokens", []string{"--admin-token-file", "f"}, map[string]string{"FITZ_ADMIN_TOKEN": "hush"}, "--admin-token-file: admin_token_file cannot be given together with admin_token (FITZ_ADMIN_TOKEN)"},
 		{"open anonymous listener beside a token listener", file("listeners:\n  - {transport: tcp, address: \"0.0.0.0:1\", auth: token}\n  - {transport: tcp, address: \"0.0.0.0:2\"}\n"), keyed(), ":3: anonymous listener 0.0.0.0:2 can be reached"},
 		{"open admin listener without a token", []string{"--admin", "0.0.0.0:1", "--auth", "token"}, keyed(), "--admin: the admin listener 0.0.0.0:1 can be reached"},

@@ -21,11 +21,11 @@ const commandsField = "Commands"
 
 // commands are the commands of fitzd. Flags may be before and behind them.
 type commands struct {
-	Serve       struct{}          `cmd:"" default:"1" help:"Run the broker. This is what happens without a command."`
+	Serve       struct{}          `cmd:"" default:"1" help:"Run the broker. This is the default command."`
 	Version     struct{}          `cmd:"" help:"Print version, commit and fingerprint of the specification."`
-	Healthcheck struct{}          `cmd:"" help:"Ask the broker that runs with this configuration for its health. Exit status 0: it answers; 1: it does not."`
-	Check       checkCommand      `cmd:"" help:"Check every checksum and every invariant of a data directory that no broker uses."`
-	Restore     restoreCommand    `cmd:"" help:"Make a new data directory of a file that fitz backup has written, and check it."`
+	Healthcheck struct{}          `cmd:"" help:"Check the health of the broker that runs with this configuration. Exits with 0 if it answers, and 1 if not."`
+	Check       checkCommand      `cmd:"" help:"Verify every checksum and invariant of a data directory that is not in use."`
+	Restore     restoreCommand    `cmd:"" help:"Create a data directory from a backup, and check it."`
 	Completion  completionCommand `cmd:"" help:"Print the completion script of a shell."`
 	Man         manCommand        `cmd:"" help:"Print a manual page."`
 }
@@ -36,7 +36,7 @@ type checkCommand struct {
 
 type restoreCommand struct {
 	File string `arg:"" type:"file" completes:"files" help:"The backup, or - for standard input."`
-	Dir  string `arg:"" type:"file" completes:"files" help:"A directory that holds no data."`
+	Dir  string `arg:"" type:"file" completes:"files" help:"The directory to restore into. It must not contain data."`
 }
 
 type completionCommand struct {
@@ -88,20 +88,20 @@ func manual(program *kong.Application, section string) cliref.Page {
 		return page
 	}
 	page.Parts = append(cliref.CommandParts(program), environmentPart(), cliref.Part{Heading: "SIGNALS", Items: []cliref.Item{
-		{Term: "SIGTERM, SIGINT", Text: "The broker takes no new sessions, asks negotiated ones to move, and ends when they are gone or when drain_grace_ms is over. " +
-			"A second signal ends the grace at once."},
-		{Term: "SIGUSR1", Text: "The same for a broker whose place another one takes, where the system has this signal."}}},
+		{Term: "SIGTERM, SIGINT", Text: "The broker stops accepting sessions, sends GOAWAY to clients, and exits once they have left or after drain_grace_ms. " +
+			"A second signal skips the rest of the grace period."},
+		{Term: "SIGUSR1", Text: "The same, but tells clients that a replacement is coming. Not available on Windows."}}},
 		cliref.Part{Heading: "EXIT STATUS", Items: []cliref.Item{
-			{Term: "0", Text: "The broker ended after a signal, or the command is done."},
-			{Term: "1", Text: "Something could not be done; of healthcheck: the broker does not answer; of check and restore: the data is not whole."},
-			{Term: "2", Text: "The command line or the configuration has a mistake, an address cannot be listened at, or the data directory " +
-				"is damaged, in use or cannot be written. One line names each place."},
-			{Term: "3", Text: "A write to the data directory or a read from it has failed. The next start reads what is really there."}}})
+			{Term: "0", Text: "The broker shut down after a signal, or the command succeeded."},
+			{Term: "1", Text: "The command failed. For healthcheck, the broker does not answer; for check and restore, the data is corrupt."},
+			{Term: "2", Text: "The command line or configuration is invalid, an address cannot be bound, or the data directory " +
+				"is corrupt, in use or not writable. Each problem is reported on one line."},
+			{Term: "3", Text: "A write to the data directory or a read from it has failed. The next start recovers from what is on disk."}}})
 	return page
 }
 
 func environmentPart() cliref.Part {
-	part := cliref.Part{Heading: "ENVIRONMENT", Text: "A flag beats the environment, the environment beats the file, the file beats the default."}
+	part := cliref.Part{Heading: "ENVIRONMENT", Text: "A flag overrides the environment, which overrides the configuration file."}
 	for _, l := range settings.Listeners {
 		part.Items = append(part.Items, cliref.Item{Term: l.Env, Text: "As --" + l.Flag + "."})
 	}
@@ -120,7 +120,7 @@ func environmentPart() cliref.Part {
 
 // fileParts are the sections about the configuration file.
 func fileParts() []cliref.Part {
-	keys := cliref.Part{Heading: "KEYS", Text: "An unknown key, a wrong type and a wrong value are reported with file and line, all of them in one run, " +
+	keys := cliref.Part{Heading: "KEYS", Text: "Every unknown key and invalid value is reported with its file and line, " +
 		"and the broker does not start."}
 	for _, l := range settings.Listeners {
 		keys.Items = append(keys.Items, cliref.Item{Term: l.Name, Of: " HOST:PORT",
@@ -140,8 +140,8 @@ func fileParts() []cliref.Part {
 		}
 	}
 	synopsis := cliref.Part{Heading: "SYNOPSIS", Lines: []string{"fitzd --config FILE"}}
-	description := cliref.Part{Heading: "DESCRIPTION", Text: "The configuration file of fitzd(8) is YAML. \"fitzd --check-config\" looks at it without starting the " +
-		"broker, \"fitzd --print-config\" prints what is in force, from all sources, as such a file, without secrets."}
+	description := cliref.Part{Heading: "DESCRIPTION", Text: "The configuration file of fitzd(8) is YAML. \"fitzd --check-config\" validates it without starting the " +
+		"broker, \"fitzd --print-config\" prints the effective configuration in the same format, without secrets."}
 	return []cliref.Part{synopsis, description, keys, listenersPart(), limits}
 }
 
@@ -154,7 +154,7 @@ const listenersExample = `listeners:
 `
 
 func listenersPart() cliref.Part {
-	part := cliref.Part{Heading: "LISTENERS", Text: "The key " + keyListeners + " is a list of listeners beside the ones above:\n"}
+	part := cliref.Part{Heading: "LISTENERS", Text: "The key " + keyListeners + " lists additional listeners:\n"}
 	for line := range strings.Lines(listenersExample) {
 		part.Text += "\n\t" + strings.TrimSuffix(line, "\n")
 	}

@@ -522,12 +522,12 @@ func (b *builder) checkListeners() {
 				l.Address(), settings.SettingInsecureAnonymous.Flag)
 		}
 		if other, twice := seen[l.Address()]; twice && l.Port != 0 {
-			b.problem(l.From, "address %s is also that of listener %s (%s)", l.Address(), other.Name, other.From)
+			b.problem(l.From, "address %s is already used by listener %s (%s)", l.Address(), other.Name, other.From)
 		}
 		seen[l.Address()] = l
 	}
 	if clients == 0 && len(b.problems) == 0 {
-		b.problem("", "no listener for clients is left: all of them are off")
+		b.problem("", "all client listeners are off")
 	}
 }
 

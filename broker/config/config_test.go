@@ -306,7 +306,7 @@ func TestMistakes(t *testing.T) {
 		{"open admin", []string{"--admin", "0.0.0.0:1", "--insecure-anonymous"}, nil, "--admin: the admin listener 0.0.0.0:1 can be reached from other machines; use a loopback address or admin_token_file"},
 		{"name", []string{"--tcp", "example.com:1"}, nil, `host "example.com" is not localhost or an IP address`},
 		{"port", []string{"--tcp", "localhost:65536"}, nil, `port "65536"`},
-		{"same address", []string{"--tcp", "localhost:7", "--http", "localhost:7"}, nil, "address localhost:7 is also that of listener tcp"},
+		{"same address", []string{"--tcp", "localhost:7", "--http", "localhost:7"}, nil, "address localhost:7 is already used by listener tcp"},
 		{"all off", []string{"--tcp", "off", "--http", "off"}, nil, "no listener for clients"},
 		{"origin", []string{"--websocket-origin", "https://a.example/path"}, nil, "--websocket-origin"},
 		{"limit without value", []string{"--limit", "heartbeat_ms"}, nil, "is not NAME=VALUE"},

@@ -130,7 +130,7 @@ func (b *builder) checkLimits(set map[string]string) {
 	// first to do so, others could be granted what the client still believes to hold (W-66, L-96).
 	if silence := l.HeartbeatMs * bounds.SDKPeerTimeoutMs / bounds.HeartbeatMs; l.SessionIdleMs <= silence {
 		b.problem(orPlace(orPlace(set["session_idle_ms"], set["heartbeat_ms"]), "limits"),
-			"limit session_idle_ms %d must be above %d, which is how long clients bear silence with heartbeat_ms %d", l.SessionIdleMs, silence, l.HeartbeatMs)
+			"limit session_idle_ms %d must be above %d, the time after which clients give up on a silent broker with heartbeat_ms %d", l.SessionIdleMs, silence, l.HeartbeatMs)
 	}
 	below("frame_recv_max", "inbound_total_bytes_max")
 	if l.FrameRecvMax > math.MaxInt32 || l.HeartbeatMs > math.MaxUint32 || l.DrainGraceMs > math.MaxUint32 {

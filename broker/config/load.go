@@ -59,7 +59,7 @@ func parseFlags(args []string, out io.Writer) (*flags, error) {
 	helped := false
 	parser, err := kong.New(line.Interface(),
 		kong.Name(programName),
-		kong.Description("The Fitz broker. Flags beat environment variables, which beat the configuration file."),
+		kong.Description("The Fitz broker. Flags override environment variables, which override the configuration file."),
 		kong.Writers(out, out),
 		kong.Exit(func(int) { helped = true }),
 		kong.Vars{"shells": cliref.Shells},
@@ -123,7 +123,7 @@ func commandLine() reflect.Type {
 		}
 	}
 	add(boolean, flagCheck, "Check the configuration and exit.", "")
-	add(boolean, flagPrint, "Print the configuration in force, without secrets, and exit.", "")
+	add(boolean, flagPrint, "Print the effective configuration, without secrets, and exit.", "")
 	add(boolean, flagVersion, "Print version, commit and fingerprint of the specification, and exit.", "")
 	fields = append(fields, reflect.StructField{Name: commandsField, Type: reflect.TypeFor[commands](), Tag: `embed:""`})
 	return reflect.StructOf(fields)

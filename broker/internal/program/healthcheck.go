@@ -68,7 +68,7 @@ func healthy(c *config.Config) error {
 func adminListener(c *config.Config) (config.Listener, error) {
 	admin := slices.DeleteFunc(slices.Clone(c.Listeners), func(l config.Listener) bool { return l.Transport != config.TransportAdmin })
 	if len(admin) == 0 {
-		return config.Listener{}, errors.New("the admin listener, which would be asked, is off")
+		return config.Listener{}, errors.New("the health check needs the admin listener, which is off")
 	}
 	if at := slices.IndexFunc(admin, func(l config.Listener) bool { return l.TLS == nil }); at >= 0 {
 		return admin[at], nil

@@ -17,8 +17,8 @@ import (
 
 // folders are where generated files go and what runtimes are copied from.
 type folders struct {
-	Out       string `help:"Folder of the generated files." default:"generated" placeholder:"DIR" short:"o"`
-	Templates string `help:"Folder of templates and runtimes." default:"sdk-templates" placeholder:"DIR"`
+	Out       string `help:"Output directory." default:"generated" placeholder:"DIR" short:"o"`
+	Templates string `help:"Directory of templates and runtimes." default:"sdk-templates" placeholder:"DIR"`
 }
 
 // genCmd generates everything. A specification with findings writes nothing.

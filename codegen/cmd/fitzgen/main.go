@@ -26,7 +26,7 @@ const (
 
 // app is what all commands share.
 type app struct {
-	Spec string `help:"Index of the specification." default:"spec/fitz.yaml" placeholder:"FILE" short:"s"`
+	Spec string `help:"The spec's index file." default:"spec/fitz.yaml" placeholder:"FILE" short:"s"`
 
 	out io.Writer // results
 	log io.Writer // everything else
@@ -43,11 +43,11 @@ type command struct {
 // commands is the command table. A command adds itself with one line here.
 func commands() []command {
 	return []command{
-		{"check", "Check the specification with its schemas and rules.", &checkCmd{}},
+		{"check", "Validate the spec against its schemas and rules.", &checkCmd{}},
 		{"breaking", "Find changes that break released clients or brokers.", &breakingCmd{}},
 		{"gen", "Generate everything from the specification.", &genCmd{}},
-		{"drift", "Compare the generated files with the specification.", &driftCmd{}},
-		{"selftest", "Break the subject of each check in a copy and expect the check to fail.", &selftestCmd{}},
+		{"drift", "Check that the generated files are up to date.", &driftCmd{}},
+		{"selftest", "Verify that each check fails on a deliberately broken copy.", &selftestCmd{}},
 		{"version", "Print version, commit and fingerprint of the specification.", &versionCmd{}},
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 // selftestCmd proves that the checks find something. It prints one line for each check of an enforced invariant and the size of the rest.
 type selftestCmd struct {
-	Fixtures string `help:"Folder of the specifications that break the rules." default:"codegen/testdata/badspecs" placeholder:"DIR"`
+	Fixtures string `help:"Directory of deliberately invalid specs." default:"codegen/testdata/badspecs" placeholder:"DIR"`
 }
 
 // Run implements the command.

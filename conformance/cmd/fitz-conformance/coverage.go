@@ -15,7 +15,7 @@ var errCoverage = errors.New("the coverage is not complete")
 // coverageCommand shows that every rule and every error code has a case in which it is kept and one in which its violation is noticed.
 type coverageCommand struct {
 	All  bool   `help:"Print every rule with its cases before the table."`
-	JSON string `help:"Write everything that was found out to this file; - is the output." placeholder:"FILE" name:"json"`
+	JSON string `help:"Write the full report to this file; - means standard output." placeholder:"FILE" name:"json"`
 }
 
 // coverageJSON is the file that --json writes.

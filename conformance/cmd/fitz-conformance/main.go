@@ -40,21 +40,21 @@ const (
 var errFailed = errors.New("failed")
 
 type commandLine struct {
-	Root string `help:"Source tree with spec/ and conformance/scenarios (default: found from the working folder upwards)." type:"existingdir"`
+	Root string `help:"Source tree with spec/ and conformance/scenarios (default: found by searching up from the working directory)." type:"existingdir"`
 
 	Run      runCommand      `cmd:"" help:"Run scenarios and golden vectors."`
 	List     listCommand     `cmd:"" help:"Check the scenario files and list the cases."`
 	Coverage coverageCommand `cmd:"" help:"Show that every rule and error code has a case that accepts and one that rejects."`
-	Mutants  mutantsCommand  `cmd:"" help:"Show that the suite notices every fault that is seeded into broker and SDK."`
+	Mutants  mutantsCommand  `cmd:"" help:"Run mutation tests: check that the suite catches every mutant of the broker and SDK."`
 	Version  versionCommand  `cmd:"" help:"Print the version."`
 }
 
 type selection struct {
 	Scenario  []string `help:"Only scenarios whose id matches one of these patterns: OBS-0*." placeholder:"GLOB"`
 	Transport []string `help:"Only these transports." enum:"tcp,ws" placeholder:"tcp,ws"`
-	Labels    []string `help:"Only with labels, or without." enum:"on,off" placeholder:"on,off"`
-	Auth      []string `help:"Only these ways to authenticate." enum:"anonymous,token" placeholder:"anonymous,token"`
-	Subject   string   `help:"Only scenarios that judge clients, or only those that judge the broker, which need no driver." enum:"client,broker," default:"" placeholder:"client|broker"`
+	Labels    []string `help:"Only with correlation IDs, or only without." enum:"on,off" placeholder:"on,off"`
+	Auth      []string `help:"Only these authentication modes." enum:"anonymous,token" placeholder:"anonymous,token"`
+	Subject   string   `help:"Only client scenarios, or only broker scenarios, which need no driver." enum:"client,broker," default:"" placeholder:"client|broker"`
 }
 
 func (s selection) choose() engine.Selection {
@@ -63,24 +63,24 @@ func (s selection) choose() engine.Selection {
 
 type runCommand struct {
 	selection
-	Language      []string      `help:"Clients to judge: the SDKs of these languages, built from the tree. all means every language whose toolchain is there." env:"FITZ_LANGUAGES" default:"go" placeholder:"go,typescript"`
-	Driver        string        `help:"Command line of the driver of another client, to judge that one alone." placeholder:"CMD"`
-	Broker        string        `help:"Command line of the broker, or addresses of one that runs: tcp://host:port,ws://host:port (default: fitzd, built from the tree)." placeholder:"CMD|ADDRESS"`
+	Language      []string      `help:"SDKs to build and test. all means every language whose toolchain is installed." env:"FITZ_LANGUAGES" default:"go" placeholder:"go,typescript"`
+	Driver        string        `help:"Command line of your own client's driver, to test only that client." placeholder:"CMD"`
+	Broker        string        `help:"Command line of the broker, or the addresses of a running one: tcp://host:port,ws://host:port (default: fitzd, built from the tree)." placeholder:"CMD|ADDRESS"`
 	BrokerVirtual string        `help:"Command line of the broker with a control port, for virtual time (default with the default broker: fitzd-test)." placeholder:"CMD"`
-	TokenBroker   string        `help:"Addresses of the listeners that want a token, of a broker that runs: tcp://host:port,ws://host:port." placeholder:"ADDRESS"`
-	TokenSecret   string        `help:"Secret of HS256 by which the broker verifies tokens (default: the one of spec/broker.yaml)." placeholder:"TEXT" env:"FITZ_CONFORMANCE_TOKEN_SECRET"`
-	Seed          string        `help:"Seed of everything random (default: drawn, and printed)." placeholder:"N"`
-	Programs      string        `help:"Keep the programs that are built in this folder, so that the next run builds only what was changed." placeholder:"DIR" type:"file"`
-	Slots         int           `help:"Cases at a time (default: two for each processor)." default:"0"`
-	NoVectors     bool          `help:"Leave the golden vectors out."`
+	TokenBroker   string        `help:"Addresses of a running broker's JWT listeners: tcp://host:port,ws://host:port." placeholder:"ADDRESS"`
+	TokenSecret   string        `help:"HS256 secret with which the broker verifies JWTs (default: from spec/broker.yaml)." placeholder:"TEXT" env:"FITZ_CONFORMANCE_TOKEN_SECRET"`
+	Seed          string        `help:"Random seed (default: chosen and printed)." placeholder:"N"`
+	Programs      string        `help:"Cache built programs in this directory." placeholder:"DIR" type:"file"`
+	Slots         int           `help:"Cases to run in parallel (default: two per CPU)." default:"0"`
+	NoVectors     bool          `help:"Skip the golden vectors."`
 	Known         string        `help:"File of known failures (default: conformance/known-failures.yaml for the default driver and broker, none for others)." placeholder:"FILE" type:"file"`
-	HelloTimeout  time.Duration `help:"Time from the start of a driver to its hello." default:"10s"`
-	AnswerTimeout time.Duration `help:"Time for answers that a driver owes at once." default:"2s"`
-	JSON          string        `help:"Write everything that was found out to this file; - is the output." placeholder:"FILE" type:"file" name:"json"`
-	JUnit         string        `help:"Write the cases as JUnit XML to this file; - is the output." placeholder:"FILE" type:"file" name:"junit"`
-	HTML          string        `help:"Write one page with every failure and its frames to this file; - is the output." placeholder:"FILE" type:"file" name:"html"`
-	Traces        bool          `help:"Keep the frames of cases that pass too."`
-	Quiet         bool          `help:"Print only what is no pass." short:"q"`
+	HelloTimeout  time.Duration `help:"Timeout for a driver's hello." default:"10s"`
+	AnswerTimeout time.Duration `help:"Timeout for driver commands that must answer immediately." default:"2s"`
+	JSON          string        `help:"Write the full report to this file; - means standard output." placeholder:"FILE" type:"file" name:"json"`
+	JUnit         string        `help:"Write the cases as JUnit XML to this file; - means standard output." placeholder:"FILE" type:"file" name:"junit"`
+	HTML          string        `help:"Write one page with every failure and its frames to this file; - means standard output." placeholder:"FILE" type:"file" name:"html"`
+	Traces        bool          `help:"Also keep the frames of passing cases."`
+	Quiet         bool          `help:"Print only cases that do not pass." short:"q"`
 
 	NoDriver bool `help:"Deprecated: use --subject broker."`
 	budget
@@ -106,8 +106,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	var line commandLine
 	helped := false
 	parser, err := kong.New(&line, kong.Name("fitz-conformance"), input.Flags(),
-		kong.Description("Judges brokers and clients of the protocol by the scenarios of the conformance suite. "+
-			"Exit codes: 0 all passed, 1 the tool failed, 2 wrong flags, 100 cases failed."),
+		kong.Description("Tests brokers and clients against the conformance scenarios. "+
+			"Exit codes: 0 all passed, 1 the tool failed, 2 invalid usage, 100 cases failed."),
 		kong.Writers(stdout, stderr), kong.Exit(func(int) { helped = true }))
 	if err != nil {
 		return complain(stderr, exitTool, err)
@@ -321,7 +321,7 @@ func seedOf(text string) (uint64, error) {
 	}
 	seed, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
-		return 0, &usageError{fmt.Errorf("--seed: %q is no number", text)}
+		return 0, &usageError{fmt.Errorf("--seed: %q is not a number", text)}
 	}
 	return seed, nil
 }

@@ -19,16 +19,16 @@ import (
 
 // mutantsCommand shows that the suite notices every fault that is seeded into broker and SDK.
 type mutantsCommand struct {
-	Only         []string `help:"Only faults whose names match one of these patterns: lease.*." placeholder:"GLOB"`
-	ChangedSince string   `help:"Only faults that a change since this revision can concern: their package, their scenarios or their entry was changed. auto is where the branch left main, and for main the commit before; without history it is --quick." placeholder:"REV"`
-	Quick        bool     `help:"Only one fault of every package."`
+	Only         []string `help:"Only mutants whose names match one of these patterns: lease.*." placeholder:"GLOB"`
+	ChangedSince string   `help:"Only mutants whose package, scenarios or entry changed since this revision. auto means the merge base with main, or on main the previous commit; without history it acts like --quick." placeholder:"REV"`
+	Quick        bool     `help:"Only one mutant per package."`
 	Transport    []string `help:"Run the scenarios over these transports (default: tcp, or the only one that a scenario has)." enum:"tcp,ws" placeholder:"tcp,ws"`
-	Seed         string   `help:"Seed of everything random (default: drawn, and printed)." placeholder:"N"`
-	Slots        int      `help:"Faults at a time (default: one for each processor)." default:"0"`
-	JSON         string   `help:"Write everything that was found out to this file; - is the output." placeholder:"FILE" name:"json"`
-	Quiet        bool     `help:"Print only what is not killed." short:"q"`
-	Programs     string   `help:"Keep the builds in this folder, so that the next run builds only what was changed." placeholder:"DIR"`
-	Discover     bool     `help:"Run, with each of the faults, every scenario that names a clause which it breaks, and print which of them notice it, instead of judging."`
+	Seed         string   `help:"Random seed (default: chosen and printed)." placeholder:"N"`
+	Slots        int      `help:"Mutants to run in parallel (default: one per CPU)." default:"0"`
+	JSON         string   `help:"Write the full report to this file; - means standard output." placeholder:"FILE" name:"json"`
+	Quiet        bool     `help:"Print only mutants that are not killed." short:"q"`
+	Programs     string   `help:"Cache builds in this directory." placeholder:"DIR"`
+	Discover     bool     `help:"For each mutant, run every scenario that names a rule it breaks, and print which ones catch it, without a verdict."`
 
 	budget
 }

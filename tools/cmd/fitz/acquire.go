@@ -19,25 +19,25 @@ import (
 
 type acquireCmd struct {
 	Route     string         `arg:"" help:"lease://realm/area/resource"`
-	Command   []string       `arg:"" optional:"" completes:"commands" help:"Command to run while the lease is held, behind --."`
-	TTL       time.Duration  `name:"ttl" default:"${acquire_ttl}" placeholder:"DURATION" help:"Life of the lease without renewal, in whole seconds (default ${acquire_ttl})."`
-	Wait      time.Duration  `name:"wait" placeholder:"DURATION" help:"Wait so long, in whole seconds, when another owner holds. A wait above ${longest_turn} is asked for in turns, each of which joins the tail of the line."`
-	Owner     string         `name:"owner" placeholder:"ID" help:"Logical owner (default HOST-PID-RANDOM)."`
-	KillAfter *time.Duration `name:"kill-after" placeholder:"DURATION" help:"When the lease is being lost, the command gets SIGTERM, and SIGKILL so much later (default ${kill_after}, less for a short ttl)."`
+	Command   []string       `arg:"" optional:"" completes:"commands" help:"Command to run while the lease is held, after --."`
+	TTL       time.Duration  `name:"ttl" default:"${acquire_ttl}" placeholder:"DURATION" help:"TTL of the lease, in whole seconds (default ${acquire_ttl})."`
+	Wait      time.Duration  `name:"wait" placeholder:"DURATION" help:"How long to wait, in whole seconds, if another owner holds the lease. A wait above ${longest_turn} is split into requests that each join the back of the queue."`
+	Owner     string         `name:"owner" placeholder:"ID" help:"Owner ID (default HOST-PID-RANDOM)."`
+	KillAfter *time.Duration `name:"kill-after" placeholder:"DURATION" help:"Time between SIGTERM and SIGKILL when the lease is being lost (default ${kill_after}, less for a short ttl)."`
 }
 
 // Help is the long help text.
 func (*acquireCmd) Help() string {
-	return `The lease is renewed while the command runs, and released when it has ended. The command finds FITZ_ROUTE, FITZ_FENCING_TOKEN,
-FITZ_BROKER_LIFETIME and FITZ_OWNER_ID in its environment: fencing tokens are compared within one lifetime of the broker. INT, TERM, HUP, QUIT,
-USR1 and USR2 are passed on to its process group.
+	return `The lease is renewed while the command runs, and released when it exits. The command's environment has FITZ_ROUTE, FITZ_FENCING_TOKEN,
+FITZ_BROKER_LIFETIME and FITZ_OWNER_ID. Compare fencing tokens only within one broker lifetime. INT, TERM, HUP, QUIT,
+USR1 and USR2 are forwarded to the command's process group.
 
-When the lease cannot be renewed, the process group gets SIGTERM --kill-after before the local deadline and SIGKILL at the deadline.
-When the connection ends, the broker may free the lease at once: SIGTERM follows immediately. The exit status is 75 then.
+If the lease cannot be renewed, the group gets SIGTERM at --kill-after before the local deadline, and SIGKILL at the deadline.
+If the connection drops, the broker may free the lease at once, so SIGTERM follows immediately. In both cases the exit status is 75.
 
 ` + survival + `
-While fitz is stopped (SIGSTOP, a debugger), it ends nothing: a command that is not stopped with it goes on. As soon as fitz is continued after
-the deadline, the process group gets SIGKILL, one that is still stopped without running again.` + suspension + `
+While fitz is stopped (SIGSTOP, a debugger), the command keeps running unless it is stopped too. If fitz continues after
+the deadline, it sends SIGKILL to the group at once, and a command that is still stopped never runs again.` + suspension + `
 
 Without a command the lease is held until the program is interrupted.`
 }
@@ -45,9 +45,9 @@ Without a command the lease is held until the program is interrupted.`
 // survival defines what happens to the command when this program is killed.
 var survival = func() string {
 	if job.KilledWithParent {
-		return "When fitz itself is killed, the command (not what it started) gets SIGKILL."
+		return "If fitz itself is killed, the command gets SIGKILL, but its children do not."
 	}
-	return "When fitz itself is killed, the command goes on on this platform although the lease is not renewed any more."
+	return "On this platform, if fitz itself is killed, the command keeps running without the lease."
 }()
 
 // suspension defines what the deadline does while the machine sleeps, where that matters (L-103): the SDK has a clock that counts it on Linux.

@@ -26,13 +26,13 @@ import (
 // admin is how a command reaches the admin interface.
 type admin struct {
 	URL       string `name:"admin" env:"${env_admin_url}" placeholder:"URL" help:"Address of the admin interface, http:// or https:// (default ${default_admin_url})."`
-	TokenFile string `name:"admin-token-file" env:"${env_admin_token_file}" placeholder:"FILE" type:"file" completes:"files" help:"File with the admin token. The token itself can be in the environment variable ${env_admin_token}."`
+	TokenFile string `name:"admin-token-file" env:"${env_admin_token_file}" placeholder:"FILE" type:"file" completes:"files" help:"File that contains the admin token. Alternatively, put the token in ${env_admin_token}."`
 }
 
 // familyAdmin is admin for a command that concerns one family.
 type familyAdmin struct {
 	Admin  admin  `embed:""`
-	Family uint32 `default:"${anonymous_family}" placeholder:"N" help:"Number of the family (default ${anonymous_family}, that of anonymous sessions)."`
+	Family uint32 `default:"${anonymous_family}" placeholder:"N" help:"Family (tenant) number (default ${anonymous_family}, which anonymous sessions use)."`
 }
 
 // adminVars are the names that the help text needs.
@@ -56,7 +56,7 @@ const (
 )
 
 // needsToken ends the help of the commands whose paths always ask for the token.
-const needsToken = "It uses the admin interface, and needs the admin token also on loopback."
+const needsToken = "It uses the admin interface, and needs the admin token even on loopback."
 
 // tokenRemedy is what to do when the token is refused.
 var tokenRemedy = fmt.Sprintf("broker and command need the same secret: make one with `openssl rand -hex 32 > admin.token`, "+
@@ -91,10 +91,10 @@ func (c *admin) asker(a *app) (*asker, error) {
 	}
 	address, err := url.Parse(a.security.adminURL(c.URL))
 	if err != nil || address.Host == "" || address.Scheme != "http" && address.Scheme != "https" {
-		return nil, usage("--admin: %s is no address such as %s", display.Text(c.URL), defaultAdminURL)
+		return nil, usage("--admin: %s is not an address such as %s", display.Text(c.URL), defaultAdminURL)
 	}
 	if address.User != nil || address.RawQuery != "" || address.Fragment != "" || strings.Trim(address.Path, "/") != "" {
-		return nil, usage("--admin: only scheme, host and port belong into an address such as %s", defaultAdminURL)
+		return nil, usage("--admin: the address must have only a scheme, host and port, as in %s", defaultAdminURL)
 	}
 	token, err := c.token(a)
 	if err != nil {
@@ -128,7 +128,7 @@ func (c *admin) token(a *app) (string, error) {
 	case err != nil:
 		return "", usage("--admin-token-file: %w", err)
 	case token == "" || strings.ContainsAny(token, "\r\n\x00 "):
-		return "", usage("--admin-token-file: %s does not hold one token", display.Text(c.TokenFile))
+		return "", usage("--admin-token-file: %s must contain exactly one token", display.Text(c.TokenFile))
 	default:
 		return token, nil
 	}
@@ -144,11 +144,11 @@ func (s *security) adminTLS() (*tls.Config, error) {
 		}
 		config.RootCAs = x509.NewCertPool()
 		if !config.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, usage("--ca-file: %s holds no certificate in PEM", display.Text(s.CAFile))
+			return nil, usage("--ca-file: %s contains no PEM certificate", display.Text(s.CAFile))
 		}
 	}
 	if (s.ClientCert == "") != (s.ClientKey == "") {
-		return nil, usage("--client-cert and --client-key belong together")
+		return nil, usage("--client-cert and --client-key must be given together")
 	}
 	if s.ClientCert != "" {
 		cert, err := input.ReadText(s.ClientCert, pemFileMax)
@@ -205,7 +205,7 @@ type answerBody struct {
 func (b answerBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	if err != nil && err != io.EOF {
-		err = &failure{code: b.code, err: fmt.Errorf("the answer of the admin interface is not complete: %w", err)}
+		err = &failure{code: b.code, err: fmt.Errorf("incomplete response from the admin interface: %w", err)}
 	}
 	return n, err
 }
@@ -256,7 +256,7 @@ func listing[T any](ctx context.Context, k *asker, path string, query url.Values
 	skipTo := func(delimiter json.Delim) error {
 		for {
 			if token, err := d.Token(); err != nil {
-				return fmt.Errorf("%s is no whole listing: %w", k.url+path, err)
+				return fmt.Errorf("%s is not a complete listing: %w", k.url+path, err)
 			} else if token == delimiter {
 				return nil
 			}
@@ -268,7 +268,7 @@ func listing[T any](ctx context.Context, k *asker, path string, query url.Values
 	for d.More() {
 		var item T
 		if err := d.Decode(&item); err != nil {
-			return fmt.Errorf("%s is no whole listing: %w", k.url+path, err)
+			return fmt.Errorf("%s is not a complete listing: %w", k.url+path, err)
 		}
 		if err := take(item); err != nil {
 			return err
@@ -279,7 +279,7 @@ func listing[T any](ctx context.Context, k *asker, path string, query url.Values
 
 // confirmation is the flag of a command that removes data which it has not named one by one.
 type confirmation struct {
-	Yes bool `help:"Remove it. Without this flag the command only prints what it would remove."`
+	Yes bool `help:"Confirm the removal. Without this flag the command only prints what it would remove."`
 }
 
 // showRemoval prints how many things were removed from a route or selector, or would be.

@@ -38,17 +38,17 @@ const (
 	exitSignal      = 128 // plus the number of the signal
 )
 
-const description = `Work with a Fitz broker: hold leases while commands run, publish and receive notices, make and serve calls, keep keys and values, work off queues, append to streams and read them, and keep schedules.
+const description = `Command-line client for a Fitz broker: leases, notices (pub/sub), RPC, KV, queues, streams and schedules.
 
-Exit codes: 0 success, 1 failure, refusal, or nothing is there, 2 wrong usage, 69 the broker cannot be reached, refuses the token or cannot take the request now,
-75 it is not known whether a change or a call was carried out, or the lease was lost while it was held,
-100 the decoded bytes have a mistake, 126 and 127 the command cannot be run or found, 128+N ended by signal N.
-"fitz lease acquire" with a command exits with the status of that command.
+Exit codes: 0 success, 1 failed, rejected or not found, 2 invalid usage, 69 the broker is unreachable, busy or rejects the JWT (safe to retry),
+75 the change or call may or may not have happened, or the lease was lost,
+100 the decoded bytes are malformed, 126 and 127 the command cannot be run or found, 128+N ended by signal N.
+"fitz lease acquire" with a command exits with that command's status.
 
-With --json a failure is a last object, "error", with exit_code, message and, where they are known, code and outcome. Bytes such as a body are "body" when they are UTF-8 and else "body_base64".
-Where standard output belongs to a command that fitz runs, or to a backup, the objects are on standard error.
+With --json, a failure prints a final "error" object with exit_code, message and, if known, code and outcome. Bytes appear as "body" if they are UTF-8, and otherwise as "body_base64".
+When standard output belongs to a child command or a backup, the objects go to standard error.
 
-A key, value or body that begins with a dash goes behind --.`
+Put -- before a key, value or body that starts with a dash.`
 
 // stdio is everything that a run gets from outside.
 type stdio struct {
@@ -62,14 +62,14 @@ type stdio struct {
 // grammar is the command line.
 type grammar struct {
 	URL  string `name:"url" env:"${env_url}" default:"${default_url}" placeholder:"URL" group:"Flags of every command:" help:"Address of the broker: fitz://host:port or tcp://host:port for TCP, ws://host:port/path for WebSocket, with TLS fitzs://, tls:// or wss:// (default ${default_url})."`
-	JSON bool   `name:"json" group:"Flags of every command:" help:"Print JSON, one object on each line."`
+	JSON bool   `name:"json" group:"Flags of every command:" help:"Print JSON, one object per line."`
 
 	Security security `embed:"" group:"Flags of every command:"`
 
 	Lease struct {
 		Acquire acquireCmd `cmd:"" help:"Hold a lease while a command runs, or until interrupted."`
 		Ls      lsCmd      `cmd:"" help:"List the leases that match a selector."`
-		Query   queryCmd   `cmd:"" help:"Tell who holds a route."`
+		Query   queryCmd   `cmd:"" help:"Show who holds a lease."`
 		Watch   watchCmd   `cmd:"" help:"Keep a live view of the leases that match a selector."`
 	} `cmd:"" help:"Hold and watch leases."`
 	Notice struct {
@@ -77,19 +77,19 @@ type grammar struct {
 		Sub subCmd `cmd:"" help:"Print the notices that match a pattern."`
 	} `cmd:"" help:"Publish and receive notices."`
 	RPC struct {
-		Call  callCmd  `cmd:"" help:"Call a worker and print its answer."`
-		Serve serveCmd `cmd:"" help:"Answer calls with a command."`
-	} `cmd:"" help:"Make and serve calls."`
+		Call  callCmd  `cmd:"" help:"Call an RPC worker and print its response."`
+		Serve serveCmd `cmd:"" help:"Serve RPC calls with a command."`
+	} `cmd:"" help:"Make and serve RPC calls."`
 	KV struct {
 		Get    kvGetCmd    `cmd:"" help:"Print the value of a key."`
 		Put    kvPutCmd    `cmd:"" help:"Set the value of a key."`
-		Insert kvInsertCmd `cmd:"" help:"Set the value of a key that is absent."`
+		Insert kvInsertCmd `cmd:"" help:"Set a key only if it does not exist."`
 		Del    kvDelCmd    `cmd:"" help:"Remove a key."`
 		Ls     kvLsCmd     `cmd:"" help:"List keys with their values."`
-		Watch  kvWatchCmd  `cmd:"" help:"Print what changes."`
-		Apply  kvApplyCmd  `cmd:"" help:"Carry out lines of operations, all or none."`
+		Watch  kvWatchCmd  `cmd:"" help:"Print changes as they are committed."`
+		Apply  kvApplyCmd  `cmd:"" help:"Apply a list of operations in one transaction."`
 		Export kvExportCmd `cmd:"" help:"Print a keyspace for import."`
-		Import kvImportCmd `cmd:"" help:"Store what export has printed."`
+		Import kvImportCmd `cmd:"" help:"Load the output of export."`
 	} `cmd:"" help:"Read and change keys and values."`
 	Queue struct {
 		Send    sendCmd       `cmd:"" help:"Send a message, or one for each line."`
@@ -101,33 +101,33 @@ type grammar struct {
 		Dead    struct {
 			Ls    deadLsCmd    `cmd:"" help:"List dead letters."`
 			Show  deadShowCmd  `cmd:"" help:"Print the bodies of dead letters."`
-			Retry deadRetryCmd `cmd:"" help:"Make dead letters ready again."`
+			Retry deadRetryCmd `cmd:"" help:"Requeue dead letters."`
 			Drop  deadDropCmd  `cmd:"" help:"Remove dead letters."`
-		} `cmd:"" help:"Look after the messages that have failed queue_attempts_max times."`
-	} `cmd:"" help:"Send messages and work them off."`
+		} `cmd:"" help:"Manage messages that have failed queue_attempts_max times."`
+	} `cmd:"" help:"Send and consume queue messages."`
 	Stream struct {
 		Append appendCmd     `cmd:"" help:"Append a record, or one for each line."`
 		Read   readCmd       `cmd:"" help:"Print the records that match a selector."`
 		Last   lastCmd       `cmd:"" help:"Print the latest record of a stream."`
 		Info   infoCmd       `cmd:"" help:"Print the offsets of a stream."`
 		Ls     streamLsCmd   `cmd:"" help:"List streams with their offsets and sizes."`
-		Drop   streamDropCmd `cmd:"" help:"Remove records from the front of streams."`
+		Drop   streamDropCmd `cmd:"" help:"Remove the oldest records of streams."`
 	} `cmd:"" help:"Append to streams and read them."`
 	Schedule struct {
-		Create createCmd        `cmd:"" help:"Store a definition, in place of one with the same route."`
-		Cancel cancelCmd        `cmd:"" help:"Remove a definition, if there is one."`
-		Ls     scheduleLsCmd    `cmd:"" help:"List definitions with their next time."`
-		Next   nextCmd          `cmd:"" help:"Explain a cron text and print its next times, without a broker."`
+		Create createCmd        `cmd:"" help:"Create or replace a schedule."`
+		Cancel cancelCmd        `cmd:"" help:"Remove a schedule, if it exists."`
+		Ls     scheduleLsCmd    `cmd:"" help:"List schedules with their next run time."`
+		Next   nextCmd          `cmd:"" help:"Explain a cron expression and print its next times, without a broker."`
 		Watch  scheduleWatchCmd `cmd:"" help:"Print occurrences, or run a command for each."`
-	} `cmd:"" help:"Keep cron definitions and receive their occurrences."`
+	} `cmd:"" help:"Manage cron schedules and receive their occurrences."`
 	Token struct {
-		Mint    mintCmd    `cmd:"" help:"Print a token for development."`
-		Inspect inspectCmd `cmd:"" help:"Show the content of a token."`
-	} `cmd:"" help:"Make and look at tokens."`
-	Status  statusCmd  `cmd:"" help:"Show what a broker is and does, from its admin interface."`
-	Backup  backupCmd  `cmd:"" help:"Write one consistent copy of all durable data of a running broker."`
+		Mint    mintCmd    `cmd:"" help:"Create a JWT for development."`
+		Inspect inspectCmd `cmd:"" help:"Show a JWT's claims, and optionally verify it."`
+	} `cmd:"" help:"Create and inspect JWTs."`
+	Status  statusCmd  `cmd:"" help:"Show a broker's status, from its admin interface."`
+	Backup  backupCmd  `cmd:"" help:"Write a consistent backup of a running broker's data."`
 	Demo    demoCmd    `cmd:"" help:"Show a fleet of workers that balances itself."`
-	Decode  decodeCmd  `cmd:"" help:"Name every byte of a record or of a transport message."`
+	Decode  decodeCmd  `cmd:"" help:"Decode a protocol record or transport message, byte by byte."`
 	Version versionCmd `cmd:"" help:"Print version, commit and fingerprint of the specification."`
 
 	Completion completionCmd `cmd:"" help:"Print the completion script of a shell."`
@@ -210,7 +210,7 @@ func run(ctx context.Context, s stdio) int {
 		a.note("%s", warning)
 	}
 	if a.json && a.security.given["raw"] {
-		return a.report(usage("--raw and --json exclude each other"))
+		return a.report(usage("--raw and --json cannot be used together"))
 	}
 	return a.report(parsed.Run(a))
 }

@@ -20,9 +20,9 @@ type backupCmd struct {
 
 // Help is the long help text.
 func (*backupCmd) Help() string {
-	return `The copy is of one moment, has all families, and is neither compressed nor encrypted; "fitzd restore" makes a data directory of it.
-It is written beside the file, verified and flushed, and only then takes its name: a failure leaves an older file as it was. Only its owner
-can read it. What was written to standard output is a backup only when the exit code is 0.
+	return `The backup is a consistent snapshot of all families, neither compressed nor encrypted. "fitzd restore" turns it into a data directory.
+It is written to a temporary file, verified, synced and then renamed, so a failure leaves an older backup intact. Only its owner
+can read it. A backup written to standard output is complete only if the exit code is 0.
 
 ` + needsToken
 }
@@ -31,10 +31,10 @@ can read it. What was written to standard output is a backup only when the exit 
 func (c *backupCmd) Run(a *app) error {
 	a.yielded = c.File == "-"
 	if _, terminal := a.terminal(); a.yielded && terminal {
-		return usage("a backup is not for a terminal: name a file, or redirect standard output")
+		return usage("cannot write a backup to a terminal: name a file, or redirect standard output")
 	}
 	if info, err := os.Lstat(c.File); !a.yielded && err == nil && !info.Mode().IsRegular() {
-		return usage("%s is no regular file, and would be replaced; - is standard output", c.File)
+		return usage("%s is not a regular file, and would be replaced; - is standard output", c.File)
 	}
 	return c.Admin.run(a, func(ctx context.Context, k *asker) (err error) {
 		var size int64

@@ -30,7 +30,7 @@ func TestBackup(t *testing.T) {
 	s.steps(
 		step{line: "backup - @ --json", out: whole, message: fmt.Sprintf(`{"bytes":%d,"file":"-"}`, len(whole))},
 		step{line: "backup @ " + name},
-		step{line: "backup @ " + os.DevNull, code: exitUsage, message: "no regular file"},
+		step{line: "backup @ " + os.DevNull, code: exitUsage, message: "not a regular file"},
 		step{line: "backup @ " + name + "/below", code: exitFailure, message: "not a directory"},
 	)
 	if info, err := os.Stat(name); err != nil || info.Mode().Perm() != 0o600 {
@@ -78,7 +78,7 @@ func TestAdminAnswersThatBreakOff(t *testing.T) {
 	s.answer(`{"queues":[{"route":"queue://r/a/k"}`, true)
 	s.steps(step{line: "queue ls @", code: exitUnavailable, message: "not complete"})
 	s.answer(`{"queues":[{"route":"queue://r/a/k"}]`, false)
-	s.steps(step{line: "queue ls @", code: exitFailure, message: "no whole listing"})
+	s.steps(step{line: "queue ls @", code: exitFailure, message: "not a complete listing"})
 	s.answer("", true)
 	s.steps(step{line: "queue purge queue://r/a/k @ --yes", code: exitLost, message: "may have made the change"})
 }

@@ -96,7 +96,7 @@ func withBytes(object map[string]any, name string, data []byte) map[string]any {
 // output is how a command prints bodies.
 type output struct {
 	Encoding encoding `embed:""`
-	Raw      bool     `help:"Print the bytes and nothing else: no route and no end of line."`
+	Raw      bool     `help:"Print the bytes and nothing else: no route and no newline."`
 }
 
 // printer prints bodies. They pass unchanged; only a terminal gets control characters escaped.

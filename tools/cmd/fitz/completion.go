@@ -35,8 +35,8 @@ func (*manCmd) Run(a *app, parser *kong.Kong) error {
 			Text: "Run a command while a lease is held:\n\n\tfitz lease acquire lease://acme/renderers/1 -- sleep 5\n\n" +
 				"Keep a live table of the leases of a fleet:\n\n\tfitz lease watch 'lease://acme/renderers/*'\n\n" +
 				"Store a value:\n\n\tfitz kv put kv://acme/config/web colour blue\n\n" +
-				"Make a worker of a command:\n\n\tfitz queue work queue://acme/jobs/mail -- sendmail -t\n\n" +
-				"Keep the lines of a program in a stream:\n\n\tvmstat 1 | fitz stream append stream://acme/metrics/web --lines\n\n" +
+				"Run a command for each queued message:\n\n\tfitz queue work queue://acme/jobs/mail -- sendmail -t\n\n" +
+				"Append a program's output to a stream:\n\n\tvmstat 1 | fitz stream append stream://acme/metrics/web --lines\n\n" +
 				"Run a command when a schedule is due:\n\n\tfitz schedule watch schedule://acme/ops/report/run -- make report"})}
 	return page.Write(a.stdout)
 }

@@ -20,12 +20,12 @@ import (
 // deadArgs name dead letters.
 type deadArgs struct {
 	Route string      `arg:"" help:"queue://realm/area/resource; for ls and show also a selector."`
-	IDs   []uint64    `arg:"" optional:"" name:"id" help:"Ids of messages. Without them, all."`
+	IDs   []uint64    `arg:"" optional:"" name:"id" help:"Message IDs (default: all)."`
 	In    familyAdmin `embed:""`
 }
 
 // deadHelp is the help of every command for dead letters.
-const deadHelp = "The exit code is 1 when an id is that of no dead letter; the others are handled. " + needsToken
+const deadHelp = "The exit code is 1 if an ID is not a dead letter; the other IDs are still processed. " + needsToken
 
 // ids returns the set of ids as the admin interface writes them.
 func (d *deadArgs) ids() map[string]bool {

@@ -15,9 +15,9 @@ type decodeCmd struct {
 
 // Help is the long help text.
 func (*decodeCmd) Help() string {
-	return `The bytes are one record, several, or a whole TCP message with its length in front. A number can mean a request and its
-reply: without --from both are tried, and the last line names which fits. A mistake is shown with its place, the code that answers it
-or what else happens, and the rule; the exit code is 100 then.`
+	return `The input is one or more records, or a whole TCP message with its length prefix. A request and its reply share a type
+number, so without --from both are tried and the last line says which fits. Malformed input is shown with its offset, the resulting
+error code or other reaction, and the rule. The exit code is then 100.`
 }
 
 // inputMax bounds what is read from standard input: the digits of the largest message with generous space between them.

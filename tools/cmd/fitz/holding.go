@@ -84,7 +84,7 @@ func (h *holding) acquire(ctx context.Context, leases *fitz.LeaseClient) (*fitz.
 		return lease, err
 	}
 	if h.terms.wait == 0 {
-		return nil, fmt.Errorf("%w (--wait waits in line)", h.refused())
+		return nil, fmt.Errorf("%w (use --wait to wait for it)", h.refused())
 	}
 	_ = h.tell(h.stderr, "waiting", nil, "") // only a notice
 	return leases.Acquire(ctx, h.terms.route, h.terms.ttl, &fitz.AcquireOptions{Wait: h.terms.wait})

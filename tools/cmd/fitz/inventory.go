@@ -130,8 +130,8 @@ type watchCmd struct {
 
 // Help is the long help text.
 func (*watchCmd) Help() string {
-	return `In a terminal the view is a table that is redrawn; else each change is one line: added, changed, removed, stale, fresh.
-The view is advisory: only the broker decides who holds what. After a gap it is marked stale until it is complete again.`
+	return `On a terminal the view is a live table. Otherwise each change is one line: added, changed, removed, stale or fresh.
+The view is advisory: only the broker decides who holds a lease. After a gap it is marked stale until it is complete again.`
 }
 
 // Run shows the view until interrupted.

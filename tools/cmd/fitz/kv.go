@@ -61,8 +61,8 @@ type kvGetCmd struct {
 
 // Help is the long help text.
 func (*kvGetCmd) Help() string {
-	return `The value is printed unchanged, with an end of line behind it unless --raw is given; only a terminal gets control characters escaped.
-The exit code is 1 when the key is absent.`
+	return `The value is printed unchanged, followed by a newline unless --raw is given. Control characters are escaped only on a terminal.
+The exit code is 1 if the key does not exist.`
 }
 
 // Run prints one value.
@@ -88,7 +88,7 @@ type kvPutCmd struct {
 
 // Help is the long help text.
 func (*kvPutCmd) Help() string {
-	return "The exit code is 0 when the value is on the disk of the broker."
+	return "The exit code is 0 when the value is on the broker's disk."
 }
 
 // Run sets one value.
@@ -120,7 +120,7 @@ type kvInsertCmd kvPutCmd
 
 // Help is the long help text.
 func (*kvInsertCmd) Help() string {
-	return "The exit code is 1 when the key is present. It keeps its value then."
+	return "The exit code is 1 if the key exists. Its value is then unchanged."
 }
 
 // Run sets the value of a new key.
@@ -132,7 +132,7 @@ type kvDelCmd struct {
 }
 
 // Help is the long help text.
-func (*kvDelCmd) Help() string { return "The exit code is 1 when the key is absent." }
+func (*kvDelCmd) Help() string { return "The exit code is 1 if the key does not exist." }
 
 // Run removes one key.
 func (c *kvDelCmd) Run(a *app) error {
@@ -150,16 +150,16 @@ func (c *kvDelCmd) Run(a *app) error {
 
 type kvLsCmd struct {
 	Route    string   `arg:"" help:"kv://realm/area/resource"`
-	Prefix   bytesArg `placeholder:"P" help:"Only the keys that begin with this."`
+	Prefix   bytesArg `placeholder:"P" help:"Only keys with this prefix."`
 	Reverse  bool     `help:"In descending order."`
-	Limit    uint     `placeholder:"N" help:"At most N keys. Without it, or with 0, all."`
+	Limit    uint     `placeholder:"N" help:"At most N keys (default 0: no limit)."`
 	Encoding encoding `embed:""`
 }
 
 // Help is the long help text.
 func (*kvLsCmd) Help() string {
-	return `Each line is a key, a space and its value, in the order of the bytes of the keys and all of one moment. What is empty, or has a space,
-a quote, a backslash or something that cannot be printed, is in double quotes with the escapes of Go.`
+	return `Each line is a key, a space and its value, in byte order and from one snapshot. A key or value that is empty or contains a space,
+quote, backslash or unprintable character is printed in double quotes, with Go escapes.`
 }
 
 // Run lists pairs.
@@ -184,19 +184,19 @@ func (c *kvLsCmd) Run(a *app) error {
 
 type kvWatchCmd struct {
 	Pattern  string   `arg:"" help:"kv://realm/area/resource, where * matches one segment and ** any number."`
-	Prefix   bytesArg `placeholder:"P" help:"Only the keys that begin with this. It needs a route without wildcards."`
+	Prefix   bytesArg `placeholder:"P" help:"Only keys with this prefix. It needs a route without wildcards."`
 	Routes   bool     `help:"Print no keys, as for a pattern with wildcards."`
-	Count    uint     `placeholder:"N" help:"End after N changes. Without it, or with 0, run until interrupted."`
+	Count    uint     `placeholder:"N" help:"Exit after N changes. Without it, or with 0, run until interrupted."`
 	Encoding encoding `embed:""`
 }
 
 // Help is the long help text.
 func (*kvWatchCmd) Help() string {
-	return `For one route each key that changes is a line, "ROUTE put KEY VALUE" or "ROUTE del KEY". These are states and no history: a value that
-is replaced at once may not be shown. The keys are read again after every commit, so give --prefix or --routes for a large keyspace.
+	return `For a single route, each changed key prints "ROUTE put KEY VALUE" or "ROUTE del KEY". This shows state, not history: a value that
+is overwritten quickly may not appear. The keys are reread after every commit, so use --prefix or --routes for a large keyspace.
 
-For a pattern with wildcards each commit is a line "ROUTE changed", and a gap is reported as for notices.
-Standard error has a line when the subscription is made. The watch goes on over restarts of the broker.`
+For a pattern with wildcards, each commit prints "ROUTE changed", and gaps are reported as for notices.
+A line on standard error confirms the subscription. The watch survives broker restarts.`
 }
 
 // Run prints changes.

@@ -97,7 +97,7 @@ func (*kvApplyCmd) Help() string {
 	del KEY                also succeeds when it is absent
 	del-range START END    removes the keys with START <= key < END
 
-A word in double quotes has the escapes of Go, such as "two words\n" or "\xff". The lines are read to their end and carried out in one
+A word in double quotes has the escapes of Go, such as "two words\n" or "\xff". The lines are read to their end and applied in one
 transaction, which holds ` + budget + `. After a failure nothing is changed, unless the exit code is 75.`
 }
 
@@ -142,7 +142,7 @@ func (c *kvApplyCmd) parse(number int, text string) (o operation, err error) {
 	o = operation{line: number, name: strings.ToLower(words[0])}
 	wanted, known := operands[o.name]
 	if !known {
-		return o, fmt.Errorf("%.40q is none of put, insert, del and del-range", words[0])
+		return o, fmt.Errorf("%.40q is not one of put, insert, del and del-range", words[0])
 	}
 	if len(words) != 1+len(wanted) {
 		return o, fmt.Errorf("%s takes %s; a word with spaces needs double quotes", o.name, strings.Join(wanted, " and "))
@@ -155,14 +155,14 @@ func (c *kvApplyCmd) parse(number int, text string) (o operation, err error) {
 		return o, err
 	}
 	if o.value, err = c.Encoding.decode(wanted[1], words[2], bounds.KVKeyBytesMax); err == nil && o.key >= string(o.value) {
-		err = errors.New("the start of the range is not below its end")
+		err = errors.New("the range's start must be less than its end")
 	}
 	return o, err
 }
 
 const blanks = " \t"
 
-var errQuotes = errors.New("a word in double quotes is not closed, has a wrong escape or bytes that are not UTF-8, or has no space behind it")
+var errQuotes = errors.New("a quoted word is unterminated, has an invalid escape or invalid UTF-8, or is not followed by a space")
 
 // splitWords is the reverse of encoding.word for a line.
 func splitWords(text string) (words []string, err error) {
@@ -191,8 +191,8 @@ type kvExportCmd struct {
 
 // Help is the long help text.
 func (*kvExportCmd) Help() string {
-	return `The output is that of "fitz kv ls --json": every byte of every key and value, all of one moment. It must be read within kv_tx_age_ms,
-and is whole only when the exit code is 0.`
+	return `The output is the same as for "fitz kv ls --json": a lossless snapshot of all keys and values. It must be read within kv_tx_age_ms,
+and is complete only if the exit code is 0.`
 }
 
 // Run prints all pairs.
@@ -204,15 +204,15 @@ func (c *kvExportCmd) Run(a *app) error {
 
 type kvImportCmd struct {
 	Route string `arg:"" help:"kv://realm/area/resource"`
-	File  string `arg:"" optional:"" default:"-" type:"file" completes:"files" help:"What export has printed, or - for standard input."`
+	File  string `arg:"" optional:"" default:"-" type:"file" completes:"files" help:"File written by export, or - for standard input."`
 }
 
 // Help is the long help text.
 func (*kvImportCmd) Help() string {
 	return `Each line is an object with "key" or "key_base64", and "value" or "value_base64". Keys that are not in the input stay as they are.
 
-An input of up to ` + budget + ` is one transaction: all or nothing. A larger one is stored in several, each of which is reported
-on standard error. Others can then see a part of it, and a failure leaves that part; the import can be repeated.`
+An input of up to ` + budget + ` is one atomic transaction. A larger input is stored in several, each reported
+on standard error. Other clients can then see a partial import, and a failure leaves it in place. It is safe to repeat the import.`
 }
 
 // Run stores the pairs.

@@ -25,9 +25,9 @@ const (
 )
 
 // linesHelp is the part of a help text that describes --lines.
-const linesHelp = `With --lines a line ends with LF or CRLF, which is not stored, or with the input; an empty line is an empty body. Each is sent as
-soon as it has come. While the broker is away or cannot take a line, the command waits and tries again until it is interrupted. When it
-fails, it reports how many lines are stored.`
+const linesHelp = `With --lines, each line is one body, without its LF or CRLF. An empty line is an empty body. Each line is sent as
+soon as it arrives. While the broker is unreachable or busy, the command retries until it is interrupted. If it
+fails, it reports how many lines were stored.`
 
 // input opens a file, for - standard input.
 func (a *app) input(name string) (io.ReadCloser, error) {
@@ -140,7 +140,7 @@ type lineStore func(ctx context.Context, bodies [][]byte, unsure bool) (int, err
 
 // bodies are the arguments of a command that stores one body, or one for each line.
 type bodies struct {
-	Body     bytesArg `arg:"" optional:"" help:"The body, or - for standard input. Only --lines does without it."`
+	Body     bytesArg `arg:"" optional:"" help:"The body, or - for standard input. Required unless --lines is given."`
 	Lines    bool     `help:"Each line of standard input is a body."`
 	Encoding encoding `embed:""`
 }

@@ -18,7 +18,7 @@ type pubCmd struct {
 
 // Help is the long help text.
 func (*pubCmd) Help() string {
-	return "The exit code is 0 only when the broker took the notice. It goes to those that are subscribed at that moment, who may be none."
+	return "The exit code is 0 only if the broker accepted the notice. It goes to the current subscribers, if there are any."
 }
 
 // Run publishes one notice.
@@ -41,7 +41,7 @@ func (c *pubCmd) Run(a *app) error {
 		if len(refusals) == 0 {
 			return a.done(map[string]any{"route": c.Route, "bytes": len(body)})
 		}
-		refusal := &fitz.Error{Code: refusals[0].Code, Text: "the broker refused the notice for " + c.Route}
+		refusal := &fitz.Error{Code: refusals[0].Code, Text: "the broker rejected the notice for " + c.Route}
 		if refusal.Code == fitz.CodeNoticeBusy {
 			refusal.Retry = fitz.RetryBackoff
 		}
@@ -51,15 +51,15 @@ func (c *pubCmd) Run(a *app) error {
 
 type subCmd struct {
 	Pattern string `arg:"" help:"notice://a/b/..., where * matches one segment and ** any number."`
-	Count   uint   `placeholder:"N" help:"End after N notices. Without it, or with 0, run until interrupted."`
+	Count   uint   `placeholder:"N" help:"Exit after N notices. Without it, or with 0, run until interrupted."`
 	Output  output `embed:""`
 }
 
 // Help is the long help text.
 func (*subCmd) Help() string {
-	return `Each notice is printed as its route, a space, its body and an end of line. Bodies pass unchanged; only a terminal gets control
-characters escaped. With --json a body is "body" when it is UTF-8 and else "body_base64".
-Standard error has a line when the subscription is made, and one for each gap; with --json a gap is an object "gap" among the notices.`
+	return `Each notice is printed as its route, a space, its body and a newline. Control characters are escaped only on a
+terminal. With --json a body is "body" if it is UTF-8, and otherwise "body_base64".
+A line on standard error confirms the subscription and reports each gap. With --json a gap is a "gap" object among the notices.`
 }
 
 // Run prints notices.

@@ -28,10 +28,10 @@ type sendCmd struct {
 
 // Help is the long help text.
 func (*sendCmd) Help() string {
-	return `The exit code is 0 when the messages are on the disk of the broker. --json prints their ids.
+	return `The exit code is 0 when the messages are on the broker's disk. --json prints their ids.
 
-` + linesHelp + ` The messages keep the order of the lines, for which each waits for the flush of the one before. A line that was
-under way when the connection was lost is sent again, and may then be there twice.`
+` + linesHelp + ` Messages keep the order of the lines, so each waits for the previous one's fsync. A line that was
+in flight when the connection dropped is sent again, and may be stored twice.`
 }
 
 // Run sends messages.
@@ -56,15 +56,15 @@ func (c *sendCmd) Run(a *app) error {
 type receiveCmd struct {
 	Selector string        `arg:"" help:"queue://realm/area/resource, where * matches one segment and ** any number."`
 	Count    uint          `default:"1" placeholder:"N" help:"At most N messages (default 1). With 0, all that are ready."`
-	Wait     time.Duration `placeholder:"DURATION" help:"Wait so long, in whole seconds, for the first message."`
+	Wait     time.Duration `placeholder:"DURATION" help:"How long to wait for the first message, in whole seconds."`
 	Output   output        `embed:""`
 }
 
 // Help is the long help text.
 func (*receiveCmd) Help() string {
-	return `Each body is printed unchanged, with an end of line; --json has its route and id, too. A message is completed as soon as it is
-printed, whatever becomes of the output then: "fitz queue work" completes one only when its work is done.
-The exit code is 1 when no message was ready.`
+	return `Each body is printed unchanged, followed by a newline; --json adds its route and ID. A message is completed as soon as it is
+printed, even if the output is then lost. Use "fitz queue work" to complete a message only after its work is done.
+The exit code is 1 if no message was ready.`
 }
 
 // Run prints and completes messages.
@@ -98,7 +98,7 @@ func (c *receiveCmd) receive(ctx context.Context, p *printer, client *fitz.Clien
 			return err
 		}
 		if err := m.Complete(ctx); err != nil {
-			return byOutcome(fmt.Errorf("message %d was printed, and may come again: %w", m.ID, err))
+			return byOutcome(fmt.Errorf("message %d was printed, and may be redelivered: %w", m.ID, err))
 		}
 		wait = 0
 	}
@@ -107,16 +107,16 @@ func (c *receiveCmd) receive(ctx context.Context, p *printer, client *fitz.Clien
 
 type workCmd struct {
 	Selector    string   `arg:"" help:"queue://realm/area/resource, where * matches one segment and ** any number."`
-	Command     []string `arg:"" completes:"commands" help:"Command to run for each message, behind --."`
-	Concurrency int      `placeholder:"N" default:"${queue_concurrency}" help:"Commands that run at a time (default ${queue_concurrency})."`
+	Command     []string `arg:"" completes:"commands" help:"Command to run for each message, after --."`
+	Concurrency int      `placeholder:"N" default:"${queue_concurrency}" help:"Maximum number of concurrent commands (default ${queue_concurrency})."`
 }
 
 // Help is the long help text.
 func (*workCmd) Help() string {
 	return `The command gets the body on standard input, and FITZ_ROUTE and FITZ_MESSAGE_ID in its environment. Exit status 0 completes the
-message; after any other it comes again, with a delay that grows. It stays reserved while the command runs. When the connection is lost
-the command is killed, with all that it has started, and the message comes again with the same id: the work may be done twice.
-The worker goes on over restarts of the broker.
+message; any other causes a redelivery with exponential backoff. The message stays reserved while the command runs. If the connection drops,
+the command and its children are killed and the message is redelivered with the same ID, so the work may be done twice.
+The worker survives broker restarts.
 
 ` + workerHelp
 }
@@ -136,7 +136,7 @@ func (c *workCmd) Run(a *app) error {
 func (c *workCmd) consume(w *worker) error {
 	consumer, err := w.client.Queue().Consume(w.taking, c.Selector, func(ctx context.Context, m *fitz.QueueMessage) error {
 		err := w.run(ctx, m.Body, w.printLines, "FITZ_ROUTE="+m.Route, fmt.Sprint("FITZ_MESSAGE_ID=", m.ID))
-		w.log.result(fmt.Sprintf("%s: message %d comes again", m.Route, m.ID), "handled", err, messageObject(m.Route, m.ID))
+		w.log.result(fmt.Sprintf("%s: message %d will be redelivered", m.Route, m.ID), "handled", err, messageObject(m.Route, m.ID))
 		return err
 	}, &fitz.ConsumeOptions{Concurrency: c.Concurrency})
 	if err != nil {
@@ -151,13 +151,13 @@ func (c *workCmd) consume(w *worker) error {
 
 type queueWatchCmd struct {
 	Pattern string `arg:"" help:"queue://realm/area/resource, where * matches one segment and ** any number."`
-	Count   uint   `placeholder:"N" help:"End after N hints. Without it, or with 0, run until interrupted."`
+	Count   uint   `placeholder:"N" help:"Exit after N events. Without it, or with 0, run until interrupted."`
 }
 
 // Help is the long help text.
 func (*queueWatchCmd) Help() string {
-	return `A message that goes straight to a consumer which waits for it is not shown, and neither is a backlog that shrinks: see "fitz queue ls".
-Standard error has a line when the subscription is made, and a gap is reported as for notices.`
+	return `Nothing is printed when a message goes straight to a waiting consumer or when the backlog shrinks; see "fitz queue ls".
+A line on standard error confirms the subscription, and gaps are reported as for notices.`
 }
 
 // Run prints hints.
@@ -181,7 +181,7 @@ type queueLsCmd struct {
 
 // Help is the long help text.
 func (*queueLsCmd) Help() string {
-	return "OLDEST is the time for which the first ready message has been due. The command uses the admin interface."
+	return "OLDEST is how long the oldest ready message has been ready. The command uses the admin interface."
 }
 
 // Run lists queues.
@@ -205,7 +205,7 @@ type purgeCmd struct {
 
 // Help is the long help text.
 func (*purgeCmd) Help() string {
-	return "Delayed and reserved messages and dead letters go too. " + needsToken
+	return "Delayed and reserved messages and dead letters are removed too. " + needsToken
 }
 
 // Run empties a queue.

@@ -13,18 +13,18 @@ import (
 type callCmd struct {
 	Route   string        `arg:"" help:"rpc://a/b/..., of any depth."`
 	Body    bytesArg      `arg:"" optional:"" help:"The body, or - for standard input. Without it the body is empty."`
-	Timeout time.Duration `placeholder:"DURATION" help:"Limit for the whole call; the broker allows at most its rpc_timeout_ms. Without it the call lasts while frames keep coming."`
+	Timeout time.Duration `placeholder:"DURATION" help:"Timeout for the whole call; the broker allows at most its rpc_timeout_ms. Without it the call lasts while frames keep coming."`
 
 	Encoding encoding `embed:""`
 }
 
 // Help is the long help text.
 func (*callCmd) Help() string {
-	return `The frames of the answer are printed as they come, unchanged; only a terminal gets control characters escaped. With --json each is an
-object with "body" when it is UTF-8 and else "body_base64"; with --hex or --base64 each is a line. An interrupt cancels the call.
-Nothing slows the worker down: a call whose output is read too slowly, by some megabytes, fails.
+	return `Response frames are printed unchanged as they arrive; control characters are escaped only on a terminal. With --json each frame is an
+object with "body" (UTF-8) or "body_base64". With --hex or --base64 each frame is a line. An interrupt cancels the call.
+There is no backpressure: the call fails if the reader of the output falls several megabytes behind.
 
-Exit codes: 0 answered, 1 the worker failed or the call is not allowed, 69 no worker got the call and it may be repeated, 75 it is not known whether a worker ran it.`
+Exit codes: 0 success, 1 the worker failed or the call is not permitted, 69 no worker got the call (safe to retry), 75 a worker may or may not have run it.`
 }
 
 // Run makes one call.
@@ -52,18 +52,18 @@ func (c *callCmd) Run(a *app) error {
 
 type serveCmd struct {
 	Pattern     string   `arg:"" help:"rpc://a/b/..., where * matches one segment and ** any number."`
-	Command     []string `arg:"" completes:"commands" help:"Command to run for each call, behind --."`
-	Concurrency int      `placeholder:"N" default:"${concurrency}" help:"Commands that run at a time (default ${concurrency})."`
+	Command     []string `arg:"" completes:"commands" help:"Command to run for each call, after --."`
+	Concurrency int      `placeholder:"N" default:"${concurrency}" help:"Maximum number of concurrent commands (default ${concurrency})."`
 }
 
 // Help is the long help text.
 func (*serveCmd) Help() string {
-	return `The command gets the body on standard input and the route in FITZ_ROUTE. Its standard output is the answer, sent as it comes; an exit
-status other than 0 fails the call. When the call is cancelled the command is killed, with all that it has started. Its standard
-error is that of fitz. What it has started may outlive a kill -9 of fitz.
+	return `The command gets the body on standard input and the route in FITZ_ROUTE. Its standard output is streamed as the response, and a nonzero
+exit status fails the call. If the call is cancelled, the command and its children are killed. It shares fitz's standard
+error. Its children may outlive a kill -9 of fitz.
 
-An interrupt lets the running commands finish, and a second one kills them. The start and each call are reported with a line on standard error, or
-with --json an object on standard output; reports that are not read in time are left out.`
+An interrupt lets running commands finish, and a second one kills them. Startup and each call are reported on standard error, or
+with --json on standard output. Reports that are not read in time are dropped.`
 }
 
 // Run serves calls until it is interrupted.

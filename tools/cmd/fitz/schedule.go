@@ -25,8 +25,8 @@ func parseCron(text string) (cron.Schedule, error) {
 
 type createCmd struct {
 	Route    string   `arg:"" help:"schedule://realm/area/resource/operation"`
-	Cron     string   `arg:"" help:"When it is due: five fields, in quotes."`
-	Payload  bytesArg `arg:"" optional:"" help:"What each occurrence carries, or - for standard input. Without it the payload is empty."`
+	Cron     string   `arg:"" help:"Cron expression: five fields, in quotes."`
+	Payload  bytesArg `arg:"" optional:"" help:"The payload of each occurrence, or - for standard input. Without it the payload is empty."`
 	Single   bool     `help:"Each occurrence goes to one of the subscribers, in turn, instead of to all."`
 	Encoding encoding `embed:""`
 }
@@ -79,7 +79,7 @@ type scheduleLsCmd struct {
 
 // Help is the long help text.
 func (*scheduleLsCmd) Help() string {
-	return "It needs read access to schedule://**, whatever the selector. The next time is by the clock of this machine."
+	return "It needs read access to schedule://**, whatever the selector. The next run time is computed from this machine's clock."
 }
 
 // Run lists definitions.
@@ -110,7 +110,7 @@ func (c *scheduleLsCmd) Run(a *app) error {
 }
 
 type nextCmd struct {
-	Cron  string `arg:"" help:"Five fields, in quotes."`
+	Cron  string `arg:"" help:"Cron expression: five fields, in quotes."`
 	Count uint   `default:"5" placeholder:"N" help:"Print N times (default 5). With 0 there is no end."`
 }
 
@@ -137,18 +137,18 @@ func (c *nextCmd) Run(a *app) error {
 
 type scheduleWatchCmd struct {
 	Selector string   `arg:"" help:"schedule://realm/area/resource/operation, where * matches one segment and ** any number."`
-	Command  []string `arg:"" optional:"" completes:"commands" help:"Command to run for each occurrence, behind --."`
-	Count    uint     `placeholder:"N" help:"End after N occurrences. Without it, or with 0, run until interrupted."`
+	Command  []string `arg:"" optional:"" completes:"commands" help:"Command to run for each occurrence, after --."`
+	Count    uint     `placeholder:"N" help:"Exit after N occurrences. Without it, or with 0, run until interrupted."`
 	Output   output   `embed:""`
 }
 
 // Help is the long help text.
 func (*scheduleWatchCmd) Help() string {
-	return `Each occurrence is printed as its route, a space and its payload. Standard error has a line when the subscription is made, and a gap
-is reported as for notices. The watch goes on over restarts of the broker; an occurrence in a gap does not come again.
+	return `Each occurrence is printed as its route, a space and its payload. A line on standard error confirms the subscription, and gaps
+are reported as for notices. The watch survives broker restarts, but occurrences during a gap are skipped.
 
-A command gets the payload on standard input and the route in FITZ_ROUTE. One runs at a time, and one that fails is not run again for that
-occurrence. ` + workerHelp
+A command gets the payload on standard input and the route in FITZ_ROUTE. Commands run one at a time, and a failed one is not
+retried. ` + workerHelp
 }
 
 // Run prints occurrences, or runs a command for them.

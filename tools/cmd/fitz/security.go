@@ -12,11 +12,11 @@ import (
 
 // security is how a command proves who it is and what it trusts.
 type security struct {
-	TokenFile  string `name:"token-file" env:"${env_token_file}" placeholder:"FILE" type:"file" completes:"files" help:"File with the token that the broker asks for, read before every attempt to connect. The token itself can be in the environment variable ${env_token}; no flag takes it, because others on the machine see flags."`
-	CAFile     string `name:"ca-file" env:"${env_ca_file}" placeholder:"FILE" type:"file" completes:"files" help:"Certificates in PEM that are trusted instead of those of the machine. Addresses with TLS are fitzs://, tls:// and wss://."`
-	ServerName string `name:"server-name" env:"${env_server_name}" placeholder:"NAME" help:"Name that the certificate of the broker must have, instead of the host of the address."`
-	ClientCert string `name:"client-cert" env:"${env_client_cert}" placeholder:"FILE" type:"file" completes:"files" help:"Certificate in PEM that is shown to the broker."`
-	ClientKey  string `name:"client-key" env:"${env_client_key}" placeholder:"FILE" type:"file" completes:"files" help:"Key of the certificate in PEM."`
+	TokenFile  string `name:"token-file" env:"${env_token_file}" placeholder:"FILE" type:"file" completes:"files" help:"File that contains the JWT, read before every connection attempt. Alternatively, put the JWT in ${env_token}. No flag takes it, because other users can see command lines."`
+	CAFile     string `name:"ca-file" env:"${env_ca_file}" placeholder:"FILE" type:"file" completes:"files" help:"PEM file of CA certificates to trust instead of the system's. TLS addresses start with fitzs://, tls:// and wss://."`
+	ServerName string `name:"server-name" env:"${env_server_name}" placeholder:"NAME" help:"Name to verify in the broker's certificate, instead of the URL's host."`
+	ClientCert string `name:"client-cert" env:"${env_client_cert}" placeholder:"FILE" type:"file" completes:"files" help:"PEM client certificate for mutual TLS."`
+	ClientKey  string `name:"client-key" env:"${env_client_key}" placeholder:"FILE" type:"file" completes:"files" help:"PEM private key of the client certificate."`
 
 	given map[string]bool // flags of the command line
 }

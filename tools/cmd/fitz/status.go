@@ -16,13 +16,13 @@ import (
 
 type statusCmd struct {
 	Admin admin         `embed:""`
-	Watch time.Duration `name:"watch" placeholder:"DURATION" help:"Show the state again and again, such as every 2s, until interrupted."`
+	Watch time.Duration `name:"watch" placeholder:"DURATION" help:"Refresh at this interval, such as 2s, until interrupted."`
 }
 
 // Help is the long help text.
 func (*statusCmd) Help() string {
-	return `Exit codes: 0 the broker takes new sessions, 1 it drains or answers something else than its state, 69 it cannot be reached or refuses the token.
-With TLS, --ca-file, --server-name, --client-cert and --client-key count here, too.`
+	return `Exit codes: 0 the broker accepts sessions, 1 it is draining or sent an unexpected response, 69 it is unreachable or rejects the admin token.
+The TLS flags --ca-file, --server-name, --client-cert and --client-key also apply.`
 }
 
 const (

@@ -20,16 +20,16 @@ import (
 type appendCmd struct {
 	Route  string  `arg:"" help:"stream://realm/area/resource"`
 	Bodies bodies  `embed:""`
-	Type   string  `placeholder:"T" help:"Type of the records, by which a read can choose them."`
-	Expect *uint64 `placeholder:"N" help:"Fail unless N is the next offset of the stream, and when another writer comes between the lines."`
+	Type   string  `placeholder:"T" help:"Type of the records, which readers can filter on."`
+	Expect *uint64 `placeholder:"N" help:"Fail unless N is the next offset of the stream, or if another writer appends between the lines."`
 }
 
 // Help is the long help text.
 func (*appendCmd) Help() string {
-	return `The exit code is 0 when the records are on the disk of the broker. --json prints the first offset and the count of each commit.
+	return `The exit code is 0 when the records are on the broker's disk. --json prints the first offset and the count of each commit.
 
-` + linesHelp + ` Lines that come together share a commit. Each is stored once and in order, also when the broker is killed: after
-a lost connection the command reads what the stream has. Without the permission to read it must be the only writer for that.`
+` + linesHelp + ` Lines that arrive together share a commit. Each is stored once and in order, even if the broker is killed: after
+a disconnect the command reads back what was stored. Without read permission, this holds only if it is the only writer.`
 }
 
 // Run appends records.
@@ -170,17 +170,17 @@ func (w *appender) holds(ctx context.Context, entries []fitz.StreamEntry, end ui
 
 type readCmd struct {
 	Selector string   `arg:"" help:"stream://realm/area/resource, where * matches one segment and ** the rest."`
-	From     uint64   `placeholder:"N" help:"Begin at this position: for one stream an offset, else what --json has printed for the same selector."`
-	Limit    uint     `placeholder:"N" help:"At most N records. Without it, or with 0, all."`
+	From     uint64   `placeholder:"N" help:"Begin at this position: an offset for one stream, or else a position that --json printed for the same selector."`
+	Limit    uint     `placeholder:"N" help:"At most N records (default 0: no limit)."`
 	Types    []string `name:"type" sep:"none" placeholder:"T" help:"Only records of this type; may be given several times."`
-	Follow   bool     `help:"Wait for further records. None is missed or repeated, also over restarts of the broker."`
+	Follow   bool     `help:"Wait for further records. None is missed or repeated, even across broker restarts."`
 	Output   output   `embed:""`
 }
 
 // Help is the long help text.
 func (*readCmd) Help() string {
-	return `Each body is printed unchanged, with an end of line; only a terminal gets control characters escaped. --json also has route, offset,
-time and metadata, and the position from which a later read goes on behind the record.`
+	return `Each body is printed unchanged, followed by a newline. Control characters are escaped only on a terminal. --json adds the route, offset,
+time, metadata and the position from which to resume after the record.`
 }
 
 // Run prints records.
@@ -290,7 +290,7 @@ func (c *streamLsCmd) Run(a *app) error {
 
 type streamDropCmd struct {
 	Selector string       `arg:"" help:"stream://realm/area/resource, where * matches one segment and ** the rest."`
-	Before   string       `required:"" placeholder:"N|TIME" help:"Remove what is in front of this position, as read --from counts it for the selector, or older than a time such as 2026-01-02T15:04:05Z."`
+	Before   string       `required:"" placeholder:"N|TIME" help:"Remove records before this position (as for read --from with the same selector), or older than a time such as 2026-01-02T15:04:05Z."`
 	Confirm  confirmation `embed:""`
 	In       familyAdmin  `embed:""`
 }
@@ -305,7 +305,7 @@ func (c *streamDropCmd) Run(a *app) error {
 	}
 	if _, err := strconv.ParseUint(c.Before, 10, 64); err != nil {
 		if _, err := time.Parse(time.RFC3339, c.Before); err != nil {
-			return usage("--before: %q is no offset and no time such as 2026-01-02T15:04:05Z", c.Before)
+			return usage("--before: %q is neither an offset nor a time such as 2026-01-02T15:04:05Z", c.Before)
 		}
 	}
 	query := c.In.query("selector", c.Selector)

@@ -32,7 +32,7 @@ func TestRecords(t *testing.T) {
 		step{line: "stream read stream://** --type x,y --type z", out: "a\n\nb\n" + everyByte + "\n"},
 		step{line: "stream drop stream://r/** @ --before 2", out: "would remove 2 records of stream://r/**; --yes does it\n"},
 		step{line: "stream drop stream://r/** @ --before 2000-01-01T00:00:00+01:00 --yes", out: "removed 0 records of stream://r/**\n"},
-		step{line: "stream drop stream://r/** @ --before yesterday --yes", code: exitUsage, message: "no offset and no time"},
+		step{line: "stream drop stream://r/** @ --before yesterday --yes", code: exitUsage, message: "neither an offset nor a time"},
 		step{line: "stream drop stream://r/a/k @ --before 1 --yes", out: "removed 1 record of stream://r/a/k\n"},
 		step{line: "stream info stream://r/a/k --json", out: `{"area_next":5,"first":1,"next":4,"realm_next":5,"route":"stream://r/a/k"}` + "\n"},
 	)

@@ -136,5 +136,5 @@ func TestValuesOnATerminal(t *testing.T) {
 	_, v := onTerminal(t, "", s.args("kv get kv://r/a/k a")...)
 	v.until("one\r\n\ttwo" + `\u001b[2J\xff` + "\r\n")
 	_, v = onTerminal(t, "", s.args("backup - @")...)
-	v.until("not for a terminal")
+	v.until("cannot write a backup to a terminal")
 }

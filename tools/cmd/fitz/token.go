@@ -26,18 +26,18 @@ var secretEnv = settings.SettingHmacSecret.Env
 const secretMax = 64 << 10
 
 type mintCmd struct {
-	SecretFile string        `name:"secret-file" type:"file" placeholder:"PATH" help:"File that holds the secret; a line break at its end does not count. Without it the secret is that of the environment variable ${token_secret_env}."`
-	Family     string        `name:"family" required:"" placeholder:"NAME" help:"Value of the claim that the broker finds the family by."`
-	Permission []string      `name:"permission" required:"" sep:"none" placeholder:"PATTERN#ACCESS" help:"What the token permits; may be given several times. ACCESS is read, write or *; without #ACCESS it is *."`
-	Subject    string        `name:"subject" default:"${token_subject}" placeholder:"NAME" help:"Who the token is for."`
-	Issuer     string        `name:"issuer" default:"" placeholder:"NAME" help:"Who issues it. The broker wants the empty text where no issuer is configured."`
-	Audience   []string      `name:"audience" default:"${token_audience}" placeholder:"NAME" help:"Who it is shown to."`
+	SecretFile string        `name:"secret-file" type:"file" placeholder:"PATH" help:"File that contains the HS256 secret; a trailing newline is ignored. Without it, the secret comes from ${token_secret_env}."`
+	Family     string        `name:"family" required:"" placeholder:"NAME" help:"Value of the claim that selects the family (tenant)."`
+	Permission []string      `name:"permission" required:"" sep:"none" placeholder:"PATTERN#ACCESS" help:"A permission to grant; repeatable. ACCESS is read, write or *; without #ACCESS it is *."`
+	Subject    string        `name:"subject" default:"${token_subject}" placeholder:"NAME" help:"Subject (the sub claim)."`
+	Issuer     string        `name:"issuer" default:"" placeholder:"NAME" help:"Issuer (the iss claim). It must be empty if the broker has no issuer configured."`
+	Audience   []string      `name:"audience" default:"${token_audience}" placeholder:"NAME" help:"Audience (the aud claim)."`
 	TTL        time.Duration `name:"ttl" default:"1h" help:"How long it is valid, in whole seconds."`
 }
 
 // Help is the long help text.
 func (*mintCmd) Help() string {
-	return `The token is signed with HS256. It is for development and tests: in production an identity provider makes tokens.`
+	return `The JWT is signed with HS256 and meant for development and tests. In production, use an identity provider.`
 }
 
 // Run prints a token and nothing else.
@@ -58,7 +58,7 @@ func (c *mintCmd) Run(a *app) error {
 		return err
 	}
 	if int64(len(token)) > bounds.Default().TokenBytesMax {
-		return usage("the token would have %d bytes, a broker takes %d", len(token), bounds.Default().TokenBytesMax)
+		return usage("the token would have %d bytes; a broker accepts at most %d", len(token), bounds.Default().TokenBytesMax)
 	}
 	if a.json {
 		return a.printJSON(a.stdout, map[string]string{"token": token})
@@ -76,11 +76,11 @@ func (c *mintCmd) check() error {
 	case c.Subject == "":
 		return usage("--subject is empty")
 	case int64(len(c.Permission)) > bounds.Default().PermissionsMax:
-		return usage("%d permissions, a broker takes %d", len(c.Permission), bounds.Default().PermissionsMax)
+		return usage("%d permissions; a broker accepts at most %d", len(c.Permission), bounds.Default().PermissionsMax)
 	}
 	for _, entry := range c.Permission {
 		if _, ok := auth.ParseGrant(entry); !ok {
-			return usage("--permission %s is not a pattern with #read, #write or #* behind it", strconv.Quote(entry))
+			return usage("--permission %s is not a pattern followed by #read, #write or #*", strconv.Quote(entry))
 		}
 	}
 	return nil
@@ -110,11 +110,11 @@ func (a *app) secret(path string) ([]byte, error) {
 type inspectCmd struct {
 	Token      string   `arg:"" optional:"" default:"-" help:"The token, or - to read it from standard input."`
 	SecretFile string   `name:"secret-file" type:"file" placeholder:"PATH" help:"Verify the token with the secret in this file, as a broker does."`
-	Issuer     []string `name:"issuer" placeholder:"NAME" help:"Issuers that the broker accepts; without one the issuer must be the empty text."`
+	Issuer     []string `name:"issuer" placeholder:"NAME" help:"Issuers that the broker accepts; without one the issuer must be empty."`
 	Audience   []string `name:"audience" placeholder:"NAME" help:"Audiences that the broker accepts (default ${token_audiences})."`
 
-	FamilyClaim       string `name:"family-claim" placeholder:"NAME" help:"Claim that the broker finds the family by (default ${token_family_claim})."`
-	OrganisationClaim string `name:"organisation-claim" placeholder:"NAME" help:"Claim that comes before it where a token has it."`
+	FamilyClaim       string `name:"family-claim" placeholder:"NAME" help:"Claim that selects the family (default ${token_family_claim})."`
+	OrganisationClaim string `name:"organisation-claim" placeholder:"NAME" help:"Claim that takes precedence over the family claim when present."`
 	CustomClaim       string `name:"custom-claim" placeholder:"NAME" help:"Claim object that holds permissions."`
 	PermissionsClaim  string `name:"permissions-claim" placeholder:"NAME" help:"Claim that holds permissions."`
 	RoleClaim         string `name:"role-claim" placeholder:"NAME" help:"Claim that holds roles (default ${token_role_claim})."`
@@ -124,8 +124,8 @@ type inspectCmd struct {
 
 // Help is the long help text.
 func (*inspectCmd) Help() string {
-	return `Without --secret-file nothing of the token is verified: it may be forged. With it the exit code is 1 when a broker with these
-settings would refuse the token. Neither the signature nor the secret is printed.`
+	return `Without --secret-file the JWT is not verified and may be forged. With it, the exit code is 1 if a broker with these
+settings would reject the JWT. The signature and the secret are never printed.`
 }
 
 // inspection is the report on a token.
@@ -164,7 +164,7 @@ func (c *inspectCmd) Run(a *app) error {
 	limits := bounds.Default()
 	token, err := auth.Decode(text, limits.TokenBytesMax, limits.TokenJSONDepthMax)
 	if err != nil {
-		return usage("%w: a token is three parts of base64url with dots between them, two of which are JSON objects without duplicate names", err)
+		return usage("%w: a JWT is three dot-separated base64url parts, the first two being JSON objects without duplicate keys", err)
 	}
 	now := time.Now()
 	shown := c.look(token, now)

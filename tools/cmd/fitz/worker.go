@@ -33,8 +33,8 @@ type worker struct {
 }
 
 // workerHelp ends the help of a command whose worker prints the output of what it runs.
-const workerHelp = `The standard output of the command is passed on line by line, and its last line is ended; its standard error is that of fitz. Failures
-are reported on standard error, with --json every result. An interrupt lets what runs finish, and a second one kills it.`
+const workerHelp = `The command's standard output is forwarded line by line, with a final newline, and it shares fitz's standard error. Failures
+are reported on standard error; with --json, every result is. An interrupt lets running commands finish, and a second one kills them.`
 
 // work runs serve with a worker of a command.
 func (a *app) work(command []string, serve func(*worker) error) (err error) {
@@ -76,7 +76,7 @@ func (w *worker) supervise(signals <-chan os.Signal, serve func(*worker) error) 
 	case err = <-done:
 	case <-signals:
 		stop()
-		w.log.note("finishing; a second interrupt kills what runs", map[string]any{"finishing": true})
+		w.log.note("finishing; a second interrupt kills the running commands", map[string]any{"finishing": true})
 		_, err = unlessSignal(w.ctx, signals, func(ctx context.Context) (struct{}, error) {
 			defer context.AfterFunc(ctx, func() { w.abort(nil) })()
 			return struct{}{}, <-done
