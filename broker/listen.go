@@ -78,5 +78,5 @@ func bindError(l config.Listener, err error) error {
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return fmt.Errorf("%s: address %s is in use; choose another with %s (port 0 picks a free one)", l.From, l.Address(), l.Change)
 	}
-	return fmt.Errorf("%s: cannot listen at %s: %w", l.From, l.Address(), err)
+	return fmt.Errorf("%s: cannot listen on %s: %w", l.From, l.Address(), err)
 }

@@ -26,7 +26,7 @@ func (b *Broker) page(l config.Listener) admin.Page {
 		case access.Auth == adminapi.PageAccessAuthNone:
 			return errors.New(access.Problem)
 		case !b.ready():
-			return errors.New("the broker takes no new sessions")
+			return errors.New("the broker is not accepting new sessions")
 		case !accepted.Move(b.slots, b.preauth): // open pages must not take the connections of health checks
 			return errors.New("the broker is at connections_max")
 		}

@@ -1769,7 +1769,7 @@
 - id: pager.stuck-cursor-accepted
   side: sdk
   breaks: [L-69, OB-12]
-  what: accepts a cursor that does not grow
+  what: accepts the cursor does not advance
   killed_by: [PAGER-IMPOSSIBLE, OBS-016]
   edits:
   - file: generated/go/fitz/list.go

@@ -81,13 +81,13 @@ func Handler(o Options) http.Handler {
 		}
 		switch {
 		case page == nil: // a multiplexer would answer it, and the next one, in words of its own
-			refuse(w, http.StatusNotFound, "path.unknown", "", "there is no such path; /v1/status is one")
+			refuse(w, http.StatusNotFound, "path.unknown", "", "no such path; try /v1/status")
 		case path.Changes && r.Method != http.MethodPost:
 			w.Header().Set("Allow", "POST")
 			refuse(w, http.StatusMethodNotAllowed, "method.invalid", "", "this path changes data: the method must be POST")
 		case !path.Changes && r.Method != http.MethodGet && r.Method != http.MethodHead:
 			w.Header().Set("Allow", "GET, HEAD")
-			refuse(w, http.StatusMethodNotAllowed, "method.invalid", "", "nothing can be changed here: the method must be GET or HEAD")
+			refuse(w, http.StatusMethodNotAllowed, "method.invalid", "", "this path is read-only: the method must be GET or HEAD")
 		default:
 			page.ServeHTTP(w, r)
 		}

@@ -73,7 +73,7 @@ func (m *mistake) refuse(w http.ResponseWriter) {
 func positive(query url.Values, name string) (uint32, *mistake) {
 	n, err := strconv.ParseUint(query.Get(name), 10, 32)
 	if err != nil || n == 0 {
-		return 0, &mistake{name, fmt.Errorf("%s must be a number from 1 on", name)}
+		return 0, &mistake{name, fmt.Errorf("%s must be a number, at least 1", name)}
 	}
 	return uint32(n), nil
 }
@@ -122,7 +122,7 @@ func (change DeadChange) run(ctx context.Context, family uint32, query url.Value
 	for text := range strings.SplitSeq(query.Get("ids"), ",") {
 		id, err := strconv.ParseUint(text, 10, 64)
 		if err != nil && !all {
-			return adminapi.Changed{}, &mistake{"ids", errors.New("ids must be numbers with commas between them, or all")}
+			return adminapi.Changed{}, &mistake{"ids", errors.New("ids must be comma-separated numbers, or all")}
 		}
 		ids[id] = true
 	}

@@ -21,7 +21,7 @@ const (
 func (o Options) checkToken(r *http.Request, path settings.AdminPath) string {
 	switch {
 	case o.Token == nil && path.Guarded:
-		return "this path asks for the admin token, and the broker has none; start it with " + settings.SettingAdminToken.Env +
+		return "this path requires the admin token, and the broker has none; start it with " + settings.SettingAdminToken.Env +
 			" or --" + settings.SettingAdminTokenFile.Flag
 	case o.Token != nil && !path.Open && !authorized(r, o.Token()):
 		return "the admin token is missing or wrong"

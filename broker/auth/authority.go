@@ -132,7 +132,7 @@ func (a *Authority) checkFamilies() error {
 		return fmt.Errorf("families: %d is more than families_max %d", c.Families, a.limits.FamiliesMax)
 	}
 	if len(c.FamilyMap) == 0 {
-		return errors.New("family_map: no identity has a family, so that every token would be refused")
+		return errors.New("family_map: no identity has a family, so every token would be rejected")
 	}
 	for identity, family := range c.FamilyMap {
 		if family < 1 || family > c.Families {

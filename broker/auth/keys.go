@@ -80,11 +80,11 @@ func setMembers(text []byte, limits *bounds.Limits) ([]any, error) {
 		return nil, fmt.Errorf("the key set is larger than jwks_response_bytes_max %d", limits.JwksResponseBytesMax)
 	}
 	if err := input.JSONSyntax(text); err != nil {
-		return nil, fmt.Errorf("the key set is no JSON object: %w", err)
+		return nil, fmt.Errorf("the key set is not a JSON object: %w", err)
 	}
 	set, err := decodeObject(text, limits.TokenJSONDepthMax)
 	if err != nil {
-		return nil, errors.New("the key set is no JSON object without duplicate names")
+		return nil, errors.New("the key set is not a JSON object with unique names")
 	}
 	members, ok := set["keys"].([]any)
 	switch {

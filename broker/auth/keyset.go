@@ -109,7 +109,7 @@ func checkURL(place string) (string, error) {
 	case err != nil:
 		return "", errors.New("the URL does not parse")
 	case u.User != nil:
-		return "", errors.New("the URL holds a user")
+		return "", errors.New("the URL contains user information")
 	case u.Scheme == "https" && u.Host != "", u.Scheme == "http" && isLoopback(u.Hostname()):
 		return place, nil
 	default:

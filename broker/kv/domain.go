@@ -95,7 +95,7 @@ func otherRoute(text []byte) string {
 	if _, err := route.KV.ParseRoute(string(text)); err != nil {
 		return err.Error()
 	}
-	return "the route is not that of the transaction"
+	return "the route differs from the transaction's route"
 }
 
 // abandon ends a transaction whose COMMIT or ROLLBACK was not accepted: its client sends nothing more for it (K-17).

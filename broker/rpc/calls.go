@@ -14,7 +14,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-const textBudget = "the budget of the call is used up"
+const textBudget = "the call's deadline has passed"
 
 type uuid = [16]byte
 
@@ -159,7 +159,7 @@ func (f *family) forward(s peer.Session, m *wire.RPCResponseView) {
 		return
 	}
 	if m.Sequence != c.sequence {
-		f.domain.fail(c.caller.session, c.id, wire.CodeRPCInvalidSequence, "the worker left out or repeated a frame")
+		f.domain.fail(c.caller.session, c.id, wire.CodeRPCInvalidSequence, "the worker skipped or repeated a frame")
 		f.end(c)
 		return
 	}

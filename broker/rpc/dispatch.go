@@ -38,7 +38,7 @@ func (f *family) place(c *call, r pattern.Route, body []byte) (wire.Code, string
 	}
 	if l != nil && int64(l.calls.Len()) >= limits.RPCPendingPerRouteMax || c.caller.waiting >= limits.RPCPendingPerSessionMax ||
 		!f.domain.waiting.take(limits.RPCPendingMax) {
-		return wire.CodeRPCBackpressure, "too many calls wait for a worker"
+		return wire.CodeRPCBackpressure, "too many calls are waiting for a worker"
 	}
 	if l == nil {
 		l = &line{route: r.Clone()}

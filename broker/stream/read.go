@@ -51,7 +51,7 @@ func (d *Domain) Read(s peer.Session, call peer.Call, sel pattern.Selector, req 
 		if p.axis == global && (req.HasFingerprint || req.HasWatermark) {
 			p.frontier = req.Watermark
 			if !req.HasFingerprint || !req.HasWatermark || p.frontier > readable || req.Fingerprint != p.fingerprint() {
-				f.Decline(s, call, wire.CodeStreamInvalidReadBound, "the continuation is not that of this family, selector, filter and offset")
+				f.Decline(s, call, wire.CodeStreamInvalidReadBound, "the continuation does not match this family, selector, filter and offset")
 				return
 			}
 		}

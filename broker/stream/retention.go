@@ -39,7 +39,7 @@ func ParseRule(selector, keeps string) (rule Rule, err error) {
 				return rule, fmt.Errorf("age %w", err)
 			}
 			if rule.Age < time.Second {
-				return rule, fmt.Errorf("age %q is not a time from 1s on, such as 90m or 7d", value)
+				return rule, fmt.Errorf("age %q is not a duration of at least 1s, such as 90m or 7d", value)
 			}
 		case name == "bytes" && rule.Bytes == 0:
 			if rule.Bytes, err = ruleBytes(value); err != nil {

@@ -170,12 +170,12 @@ func parsePool(text []byte) (*x509.CertPool, error) {
 		}
 		certificate, err := x509.ParseCertificate(block.Bytes)
 		if block.Type != "CERTIFICATE" || err != nil {
-			return nil, fmt.Errorf("block %d is no certificate", found+1)
+			return nil, fmt.Errorf("block %d is not a certificate", found+1)
 		}
 		pool.AddCert(certificate)
 	}
 	if found == 0 {
-		return nil, errors.New("it holds no certificate as PEM")
+		return nil, errors.New("it contains no PEM certificate")
 	}
 	return pool, nil
 }

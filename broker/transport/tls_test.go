@@ -101,8 +101,8 @@ func TestTLSFiles(t *testing.T) {
 		{"too large", func(o *TLSOptions) { o.KeyFile = write("large", make([]byte, tlsFileMax+1)) }, "larger than"},
 		{"weak key", func(o *TLSOptions) { o.CertFile, o.KeyFile = write("weak.pem", weakCert), write("weak.key", weakKey) }, "an RSA key of 1024 bits"},
 		{"no authority", func(o *TLSOptions) { o.ClientCAFile = filepath.Join(dir, "none") }, "none"},
-		{"authority without a certificate", func(o *TLSOptions) { o.ClientCAFile = write("empty", nil) }, "empty: it holds no certificate"},
-		{"authority with a key in it", func(o *TLSOptions) { o.ClientCAFile = write("both", append(a.PEM(), other.Key...)) }, "both: block 2 is no certificate"},
+		{"authority without a certificate", func(o *TLSOptions) { o.ClientCAFile = write("empty", nil) }, "empty: it contains no PEM certificate"},
+		{"authority with a key in it", func(o *TLSOptions) { o.ClientCAFile = write("both", append(a.PEM(), other.Key...)) }, "both: block 2 is not a certificate"},
 		{"right", func(o *TLSOptions) { o.ClientCAFile = ca }, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {

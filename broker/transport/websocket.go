@@ -148,7 +148,7 @@ func NormalizeOrigin(text string) (string, error) {
 	if strings.Contains(host, ":") {
 		ip, err := netip.ParseAddr(host)
 		if err != nil || ip.Zone() != "" {
-			return "", fmt.Errorf("origin %q: the host is no address", text)
+			return "", fmt.Errorf("origin %q: the host is not a valid address", text)
 		}
 		host = "[" + ip.String() + "]" // browsers leave zeros away
 	}

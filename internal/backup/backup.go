@@ -68,7 +68,7 @@ type Reader struct {
 func NewReader(from io.Reader) (*Reader, error) {
 	r := &Reader{Format: 1, from: bufio.NewReader(from), sum: sha256.New()}
 	if line, _ := r.from.ReadSlice('\n'); string(line) != heading {
-		return nil, errors.New("this is no backup, or one of a newer fitzd")
+		return nil, errors.New("this is not a backup, or it comes from a newer fitzd")
 	}
 	r.sum.Write([]byte(heading))
 	if err := r.advance(); err != nil {

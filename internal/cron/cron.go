@@ -46,7 +46,7 @@ func Parse(text string) (s Schedule, err error) {
 		}
 	}
 	if !s.possible() {
-		return s, errors.New("none of the months has one of the days")
+		return s, errors.New("none of these days exists in these months")
 	}
 	return s, nil
 }
@@ -73,7 +73,7 @@ func (f field) parse(item string) (values uint64, err error) {
 		if high = low; ranged {
 			high, err = number(last, low, f.high)
 		} else if stepped {
-			err = fmt.Errorf("a step follows * or a range, not %q", span)
+			err = fmt.Errorf("a step must follow * or a range, not %q", span)
 		}
 	}
 	if stepped && err == nil {

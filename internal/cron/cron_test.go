@@ -106,8 +106,8 @@ var (
 		"* * * * 7":          "weekday",
 		"* * * * 5-7":        "weekday",
 		"* * * * mon":        "weekday",
-		"0 0 30 2 *":         "none of the months",
-		"0 0 31 2,4,6,9 0-6": "none of the months",
+		"0 0 30 2 *":         "none of these days",
+		"0 0 31 2,4,6,9 0-6": "none of these days",
 	}
 )
 

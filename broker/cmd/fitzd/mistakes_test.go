@@ -82,7 +82,7 @@ func TestMistakesNameTheirPlace(t *testing.T) {
 		mistake{"taken port", []string{"--tcp", "localhost:0", "--admin", "off", "--http", taken.Addr().String()}, fmt.Sprintf("--http: address %s is in use", taken.Addr()), false},
 		mistake{"key that does not fit", []string{"--tls-cert", cert, "--tls-key", otherKey}, "--tls-cert: " + cert + " with " + otherKey + ": ", true},
 		mistake{"client authority that is gone", []string{"--tls-cert", cert, "--tls-key", key, "--tls-client-ca", gone, "--tls-client-auth", "required"}, "--tls-client-ca: ", true},
-		mistake{"client authority that is none", []string{"--tls-cert", cert, "--tls-key", key, "--tls-client-ca", key, "--tls-client-auth", "required"}, "--tls-client-ca: " + key + ": block 1 is no certificate", true},
+		mistake{"client authority that is none", []string{"--tls-cert", cert, "--tls-key", key, "--tls-client-ca", key, "--tls-client-auth", "required"}, "--tls-client-ca: " + key + ": block 1 is not a certificate", true},
 		mistake{"empty secret", append(tokens, "--hmac-secret-file", written(t, "secret", "\n")), "--hmac-secret-file: hmac_secret_file: ", true},
 		mistake{"admin token that cannot be sent", []string{"--admin-token-file", written(t, "token", "two words")}, "--admin-token-file: ", true},
 		mistake{"admin token that is gone", []string{"--admin-token-file", gone}, "--admin-token-file: ", true},

@@ -57,7 +57,7 @@ async def test_a_cancelled_handler_keeps_its_credit_until_it_has_ended() -> None
     handler = Lingering()
     async with world() as (clock, _, client, other):
         await other.rpc.serve(ROUTE, handler, concurrency=1)
-        with pytest.raises(FitzError, match="no answer in time"):
+        with pytest.raises(FitzError, match="no reply in time"):
             await clock.until(client.rpc.call(ROUTE, "", timeout=1))
         following = asyncio.create_task(client.rpc.call(ROUTE, "next"))
         await clock.pass_time(1)

@@ -205,7 +205,7 @@ type answerBody struct {
 func (b answerBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	if err != nil && err != io.EOF {
-		err = &failure{code: b.code, err: fmt.Errorf("incomplete response from the admin interface: %w", err)}
+		err = &failure{code: b.code, err: fmt.Errorf("the admin interface's response is not complete: %w", err)}
 	}
 	return n, err
 }
