@@ -25,7 +25,7 @@ tasks:
       - go build -ldflags "{{.LDFLAGS}}" -tags testclock -o bin/ ./broker/cmd/fitzd-test
 
   up:
-    desc: Run the broker, a shop that uses all domains, and a fleet that balances itself; arguments after -- go to fitzd
+    desc: Run the broker with the example shop and a demo worker fleet; arguments after -- go to fitzd
     env: {FITZ_LANGUAGES: all}
     deps: [build]
     interactive: true
@@ -33,7 +33,7 @@ tasks:
       - bin/fitz-up {{.CLI_ARGS}}
 
   gen:
-    desc: Generate everything under generated/ from spec/, and the script of the live page
+    desc: Regenerate generated/ from spec/, and bundle the live page
     cmds:
       - go run ./codegen/cmd/fitzgen gen {{.CLI_ARGS}}
       - task: page:npm
@@ -45,13 +45,13 @@ tasks:
       - go run ./tools/cmd/fitz-release notices --write
 
   release:
-    desc: Archives, packages for Debian and of the SDKs, and checksums into dist/; arguments after -- go to fitz-release make
+    desc: Build archives, Debian and SDK packages and checksums into dist/; arguments after -- go to fitz-release make
     cmds:
       - go run ./tools/cmd/sdkparity --quiet
       - go run ./tools/cmd/fitz-release make {{.CLI_ARGS}}
 
   check:
-    desc: Format, lint, spec rules and drift
+    desc: Run the static checks (format, lint, spec rules, generated code)
     cmds:
       - task: check:format
       - task: check:lint
@@ -59,14 +59,14 @@ tasks:
       - task: check:drift
 
   check:format:
-    desc: Every Go file is formatted
+    desc: Check that Go files are formatted
     cmds:
       - |
         unformatted=$(git ls-files --cached --others --exclude-standard '*.go' | xargs gofmt -l)
         if [ -n "$unformatted" ]; then echo "not formatted (gofmt -w):"; echo "$unformatted"; exit 1; fi
 
   check:lint:
-    desc: go vet and staticcheck, also with the tag testclock
+    desc: Run go vet and staticcheck, also with the testclock tag
     env: {GOGC: 400}
     cmds:
       - go -C tools/deps build -o "{{.ROOT_DIR}}/.task/bin/staticcheck" honnef.co/go/tools/cmd/staticcheck
@@ -74,7 +74,7 @@ tasks:
       - go vet -tags testclock ./broker/... ./conformance/... && .task/bin/staticcheck -tags testclock ./broker/... ./conformance/...
 
   check:platforms:
-    desc: go vet for the platforms that the programs are built for and this machine is not
+    desc: Run go vet for the other release platforms
     env: {GOGC: 400}
     cmds:
       - for: [windows, darwin]
@@ -87,7 +87,7 @@ tasks:
       - go run ./codegen/cmd/fitzgen breaking
 
   check:drift:
-    desc: generated/ and the script of the live page are what gen makes
+    desc: Check that generated/ and the live page bundle are up to date
     cmds:
       - go run ./codegen/cmd/fitzgen drift
       - task: page:npm
@@ -99,7 +99,7 @@ tasks:
       - go run ./tools/cmd/sdkparity --quiet {{.CLI_ARGS}}
 
   check:selftest:
-    desc: Remove the subject of each named check in a copy and expect the check to fail
+    desc: Verify that each check fails on a deliberately broken copy
     cmds:
       - go run ./codegen/cmd/fitzgen selftest
 
@@ -132,7 +132,7 @@ tasks:
       - task: soak
 
   test:peers:
-    desc: Vet and tests of the module tools/peers, and each of its rows for a moment
+    desc: Vet and test tools/peers, and run each benchmark row briefly
     cmds:
       - go -C tools/peers vet ./...
       - go -C tools/peers test ./...
@@ -140,20 +140,20 @@ tasks:
         vars: {CLI_ARGS: --round 20ms --rounds 2 --largest 10000 --gigabytes 0.01 --out .task/peers}
 
   test:unit:
-    desc: Unit and property tests, with short histories
+    desc: Run the unit tests and short property tests
     cmds:
       - |
         {{.GO_TEST}} -short $(go list ./... | grep -vE '{{.PROGRAMS}}')
 
   test:*:
-    desc: The SDK of one language, with its cases of the conformance suite - test:typescript
+    desc: Test one SDK, including its conformance cases (for example test:typescript)
     cmds:
       - task: sdk:{{index .MATCH 0}}
       - task: conformance
         vars: {CLI_ARGS: '--language {{index .MATCH 0}} --subject client'}
 
   sdk:*:
-    desc: Install, build and run the unit tests of the SDK of one language - sdk:typescript
+    desc: Build one SDK and run its unit tests (for example sdk:typescript)
     cmds:
       - go run ./tools/cmd/sdktest {{index .MATCH 0}}
       - FITZ_LANGUAGES={{index .MATCH 0}} {{.GO_TEST}} -count 1 -run '^TestGuideExamples$' ./internal/doctest
@@ -164,19 +164,19 @@ tasks:
       - go run ./tools/cmd/sdkparity {{.CLI_ARGS}}
 
   pack:*:
-    desc: The packages of the SDK of one language into bin/ - pack:typescript
+    desc: Package one SDK into bin/ (for example pack:typescript)
     cmds:
       - go run ./tools/cmd/sdktest --pack bin {{index .MATCH 0}}
 
   page:test:
-    desc: Types and lint of the live page, and its tests in headless Chromium
+    desc: Type-check and lint the live page, and test it in headless Chromium
     deps: [page:programs]
     cmds:
       - task: page:npm
         vars: {SCRIPT: test, WHAT: the tests of the live page, NEEDS: chromium}
 
   page:trace:
-    desc: What the live page costs Chromium with 10,000 rows and 100 changes per second
+    desc: Benchmark the live page in Chromium with 10,000 rows and 100 changes per second
     deps: [page:programs]
     cmds:
       - task: page:npm
@@ -206,7 +206,7 @@ tasks:
         npm run --silent {{.SCRIPT}}
 
   check:reference:
-    desc: The reference pages of the TypeScript SDK are made without a warning
+    desc: Check that the TypeScript API reference builds without warnings
     dir: sdk-templates/typescript/reference
     cmds:
       - npm ci --silent
@@ -231,13 +231,13 @@ tasks:
         {{.GO_TEST}} $(git grep -l 'testing.Short()' -- '*_test.go' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
 
   test:race:
-    desc: The broker, the Go SDK and its test kit under the race detector
+    desc: Test the broker, the Go SDK and fitztest with the race detector
     cmds:
       - |
         {{.GO_TEST}} -race -short $(go list ./broker/... ./sdk-templates/... ./generated/go/... ./fitztest/... | grep -vE '{{.SEQUENTIAL}}')
 
   test:long:
-    desc: The random tests with more and longer runs, and everything that runs in real time
+    desc: Run longer randomized tests and all real-time tests
     cmds:
       - go test -count 1 -timeout 60m -run '^TestLinearizable$' ./broker/lease -histories {{.HISTORIES | default "100000"}}
       - go test -count 1 -timeout 60m -run '^TestModel$' ./broker/rpc -histories {{.HISTORIES | default "100000"}}
@@ -258,25 +258,25 @@ tasks:
         go test -count 1 -timeout 120m $packages -rapid.checks {{.CHECKS | default "2000"}}
 
   test:fuzz:
-    desc: Every fuzz target for FUZZTIME, a time or a number of executions (default 2000x), two at a time
+    desc: Run every fuzz target for FUZZTIME, a duration or an execution count (default 2000x), two at a time
     vars:
       FUZZTIME: '{{.FUZZTIME | default "2000x"}}'
     cmds:
       - go run ./tools/cmd/fuzzall -fuzztime {{.FUZZTIME}}
 
   bench:
-    desc: Benchmarks, each with a floor in the same run; arguments after -- go to go test
+    desc: Run the benchmarks, each with its baseline; arguments after -- go to go test
     cmds:
       - go test -run '^$' -bench . -benchmem -timeout 60m {{.CLI_ARGS}} ./codegen/... ./sdk-templates/go/runtime/... ./generated/go/... ./broker/... ./fitztest/... ./tools/...
 
   bench:smoke:
-    desc: Every benchmark once, which shows that they run and keep their floors
+    desc: Run every benchmark once, as a smoke test
     cmds:
       - task: bench
         vars: {CLI_ARGS: -benchtime 1x}
 
   bench:peers:
-    desc: The broker beside Redis, NATS and etcd, and its cost curves, in ten minutes; arguments after -- go to tools/peers
+    desc: Benchmark the broker against Redis, NATS and etcd (about ten minutes); arguments after -- go to tools/peers
     env: {CGO_ENABLED: 0} # as a release, in which the engine of the store has its cache on the heap of Go
     preconditions:
       - {sh: 'test {{OS}} = linux', msg: "bench:peers pins processes to cores, for which it needs Linux"}
@@ -285,12 +285,12 @@ tasks:
       - .task/bin/peers {{.CLI_ARGS}}
 
   bench:*:
-    desc: The benchmarks of the SDK of another language, each beside a floor - bench:typescript
+    desc: Run one SDK's benchmarks (for example bench:typescript)
     cmds:
       - go run ./tools/cmd/sdktest --bench {{index .MATCH 0}}
 
   fleet:
-    desc: Real processes - a broker and 2,000 clients that restarts, proxies, new keys and dead links must not end; arguments after -- go to tools/cmd/fleet
+    desc: Check that 2,000 real clients survive broker restarts, proxies, key rotation and dead links; arguments after -- go to tools/cmd/fleet
     env: {FITZ_LANGUAGES: all}
     cmds:
       - mkdir -p .task/fleet
@@ -298,20 +298,20 @@ tasks:
       - .task/fleet/fleet {{.CLI_ARGS}}
 
   fleet:small:
-    desc: The same with few clients, in seconds
+    desc: Run the fleet test with a few clients
     cmds:
       - task: fleet
         vars: {CLI_ARGS: --clients 80 calm log pause kill-1s}
 
   soak:
-    desc: Half an hour of load in all domains, kills and other faults, in which fitzd must not grow or lose anything and after which it must keep nothing; arguments after -- go to tools/cmd/soak
+    desc: Run a 30-minute soak test with kills and other faults, checking fitzd for leaks and data loss; arguments after -- go to tools/cmd/soak
     cmds:
       - mkdir -p .task/soak
       - go build -o .task/soak/ ./broker/cmd/fitzd ./broker/cmd/fitzd-slow ./tools/cmd/soak
       - .task/soak/soak {{.CLI_ARGS}}
 
   conformance:
-    desc: The conformance suite with fitzd and the SDKs of all languages whose toolchain is there, on both transports; arguments after -- go to fitz-conformance run
+    desc: Run the conformance suite on fitzd and every SDK whose toolchain is installed; arguments after -- go to fitz-conformance run
     env: {FITZ_LANGUAGES: all}
     cmds:
       - task: conformance:build
@@ -323,7 +323,7 @@ tasks:
       - task: conformance
 
   sdk:one-edit:
-    desc: An operation that is added to a copy of the specification is a documented method of every SDK and passes the conformance suite
+    desc: Check that an operation added to a copy of the spec becomes a documented, conforming method of every SDK
     env: {FITZ_LANGUAGES: all}
     cmds:
       - go run ./tools/cmd/sdktest --build all
@@ -332,7 +332,7 @@ tasks:
       - sh codegen/testdata/one-edit/run.sh
 
   conformance:browser:
-    desc: Leases and observers of the TypeScript SDK in headless Chromium, which must be on PATH
+    desc: Test the TypeScript SDK's leases and observers in headless Chromium (must be on PATH)
     vars:
       ORIGIN: env FITZ_WEBSOCKET_ORIGINS=http://localhost
     cmds:
@@ -346,7 +346,7 @@ tasks:
         --scenario 'PLAIN-*,OBS-*-REAL' --transport ws --slots 2 --hello-timeout 1m --answer-timeout 10s {{.CLI_ARGS}}
 
   conformance:repeat:
-    desc: The same with five other seeds
+    desc: Run the conformance suite with five other seeds
     env: {FITZ_LANGUAGES: all}
     cmds:
       - task: conformance:build
@@ -354,24 +354,24 @@ tasks:
         cmd: '{{.CONFORMANCE}} --quiet --seed $(( $(date +%s) * 10 + {{.ITEM}} ))'
 
   conformance:coverage:
-    desc: Every rule and error code has a case that accepts and one that rejects, or a reason
+    desc: Check that every rule and error code has an accepting and a rejecting case, or a stated reason
     cmds:
       - go run ./conformance/cmd/fitz-conformance coverage {{.CLI_ARGS}}
 
   conformance:mutants:
-    desc: The suite notices every fault that is seeded into broker and SDK; arguments after -- go to fitz-conformance mutants
+    desc: Run mutation tests, checking that the suite catches every mutant; arguments after -- go to fitz-conformance mutants
     cmds:
       - task: conformance:build
       - .task/conformance/fitz-conformance mutants --programs .task/conformance/mutants {{.CLI_ARGS}}
 
   conformance:mutants:changed:
-    desc: The same with the faults that the last change can concern
+    desc: Run the mutation tests that the latest change can affect
     cmds:
       - task: conformance:mutants
         vars: {CLI_ARGS: --changed-since auto}
 
   conformance:build:
-    desc: The runner of the conformance suite into .task/conformance/, where it builds what it runs
+    desc: Build the conformance runner into .task/conformance/
     cmds:
       - mkdir -p .task/conformance
       - go build -o .task/conformance/ ./conformance/cmd/fitz-conformance
