@@ -81,7 +81,7 @@ tasks:
         cmd: CGO_ENABLED=0 GOOS={{.ITEM}} go vet -gcflags 'all=-N -l -dwarf=false' ./... # it needs the types of what is imported, not good code
 
   check:spec:
-    desc: Rules over the specification, its clauses and invariants; no change breaks a released client or broker
+    desc: Validate the spec, and check that no change breaks a released client or broker
     cmds:
       - go run ./codegen/cmd/fitzgen check
       - go run ./codegen/cmd/fitzgen breaking

@@ -307,7 +307,7 @@ func TestMistakes(t *testing.T) {
 		{"name", []string{"--tcp", "example.com:1"}, nil, `host "example.com" is not localhost or an IP address`},
 		{"port", []string{"--tcp", "localhost:65536"}, nil, `port "65536"`},
 		{"same address", []string{"--tcp", "localhost:7", "--http", "localhost:7"}, nil, "address localhost:7 is already used by listener tcp"},
-		{"all off", []string{"--tcp", "off", "--http", "off"}, nil, "no listener for clients"},
+		{"all off", []string{"--tcp", "off", "--http", "off"}, nil, "all client listeners are off"},
 		{"origin", []string{"--websocket-origin", "https://a.example/path"}, nil, "--websocket-origin"},
 		{"limit without value", []string{"--limit", "heartbeat_ms"}, nil, "is not NAME=VALUE"},
 		{"negative limit", []string{"--limit", "heartbeat_ms=-1"}, nil, "heartbeat_ms"},

@@ -71,7 +71,7 @@ func ruleBytes(value string) (uint64, error) {
 		size, err = input.Size(value)
 	}
 	if err == nil && size < 1 {
-		err = fmt.Errorf("%q is not a number from 1 on", value)
+		err = fmt.Errorf("%q is not a positive number", value)
 	}
 	return uint64(size), err
 }

@@ -1464,7 +1464,7 @@ var schemes = {
   "wss:": [true, true]
 };
 function parseAddress(text) {
-  if (typeof text !== "string") throw invalid("address: the first argument is the url, the second one has the options");
+  if (typeof text !== "string") throw invalid("address: the first argument is the url, the second is the options");
   let url;
   try {
     url = new URL(text);
@@ -2024,7 +2024,7 @@ async function grant(client, terms) {
         leftMs -= turnMs2;
         continue;
       }
-      if (code === "lease.held" && waitMs > 0) throw ownRefusal("lease.timeout", "the wait is over");
+      if (code === "lease.held" && waitMs > 0) throw ownRefusal("lease.timeout", "the wait timed out");
       throw error;
     }
     let token = reply.fencingToken;
@@ -2149,7 +2149,7 @@ var LeaseMethods = class {
 function leaseEntry(item) {
   const { route, ownerId, renewals, holderIncarnation, expiresIn } = item;
   const acquiredAt = new Date(item.acquiredAt);
-  if (Number.isNaN(acquiredAt.getTime())) throw violation("acquired_at is no time");
+  if (Number.isNaN(acquiredAt.getTime())) throw violation("acquired_at is not a time");
   const seconds = Math.min(Number(expiresIn), leaseTtlSecsMax);
   return {
     route,
@@ -2203,8 +2203,8 @@ async function* leasePages(client, via, selector, { pageSize, cursor: start, sig
   }
 }
 function checkCursor(before, next2) {
-  if (before !== void 0 && next2.snapshotId !== before.snapshotId) throw violation("a page of another snapshot");
-  if (next2.offset <= (before?.offset ?? 0)) throw violation("a cursor that does not grow");
+  if (before !== void 0 && next2.snapshotId !== before.snapshotId) throw violation("a page from another snapshot");
+  if (next2.offset <= (before?.offset ?? 0)) throw violation("the cursor does not advance");
 }
 function safe(counter) {
   if (counter <= BigInt(Number.MAX_SAFE_INTEGER)) return Number(counter);
@@ -2939,7 +2939,7 @@ var LeaseClient = class extends LeaseMethods {
       return;
     }
     if (waitMs === 0) throw ownRefusal("lease.held", "this client holds the lease itself, or waits for it");
-    if (line.length >= client.limits.queue) throw failure("request.overload", "too many calls wait for the lease");
+    if (line.length >= client.limits.queue) throw failure("request.overload", "too many waiters for this lease");
     const turn = new Deferred();
     line.push(turn);
     const giveUp = (reason) => {
@@ -3337,7 +3337,7 @@ var Session = class {
       });
       const stopTimer = clock.setTimer(
         (request.waitMs ?? 0) + limits2.requestTimeoutMs,
-        () => this.#giveUp(call, failure("request.timeout", "no answer in time"))
+        () => this.#giveUp(call, failure("request.timeout", "no reply in time"))
       );
       const stopSignal = onAbort(signal, () => this.#giveUp(call, signal?.reason));
       try {
@@ -3400,7 +3400,7 @@ var Session = class {
     this.#vacate(call);
     call.settle(reason);
     if (call.request.queued !== void 0) this.#write(record(cancel, { correlationId: BigInt(call.label) }));
-    if (this.#givenUp > sdkCancelledMax) this.end(failure("conn.lost", "too many given-up requests are not answered"));
+    if (this.#givenUp > sdkCancelledMax) this.end(failure("conn.lost", "too many cancelled requests await a reply"));
   }
   /** Lets another request in flight. */
   #vacate(call) {
@@ -3494,7 +3494,7 @@ var Session = class {
         this.#handle(label, type, value);
         label = 0;
       }
-      if (label !== 0) throw violation("a label without a record");
+      if (label !== 0) throw violation("a correlation ID without a record");
     } catch (error) {
       this.end(error instanceof FitzError ? error : violation("a transport message", error));
     }
@@ -3506,7 +3506,7 @@ var Session = class {
       const cause = refused(type, "", { code, message: hide(reason, this.#token) });
       throw changed(failure("auth.rejected", cause.text, cause), { retry: cause.retry });
     }
-    if (type !== serverHello.type) throw violation("the first record is neither a hello nor a refusal");
+    if (type !== serverHello.type) throw violation("the first record is neither a hello nor a rejection");
     this.hello = decode(serverHello, value, "hello");
     const { capabilities, lifecycle } = this.hello;
     for (const [name, bit] of Object.entries(Capability)) {
@@ -3548,7 +3548,7 @@ var Session = class {
     if (this.calls?.received(type, value)) return;
     if (kind === "push") return this.registrations.pushed(type, value);
     const sender = this.client.senders.get(type);
-    if (sender === void 0) throw violation("a record that only a client may send, or a reply without a label");
+    if (sender === void 0) throw violation("a record that only a client may send, or an uncorrelated reply");
     sender.refused(value);
   }
   /** A peer that asks and never reads is left. A full window and the results of all handlers are no sign of that. */
@@ -3820,7 +3820,7 @@ var Client = class {
    * come back at once, and then finishes what is running in the rest of it (W-67).
    */
   async #depart(session, { graceMs, reason: text }) {
-    const reason = failure("conn.goaway", `the broker is leaving: ${hide(text, this.#token)}`);
+    const reason = failure("conn.goaway", `the broker is shutting down: ${hide(text, this.#token)}`);
     this.#setStatus({ state: "draining", reason });
     const useMs = Math.floor(this.#random() * graceMs / 2);
     await this.#until(session, useMs);
@@ -3950,7 +3950,7 @@ var Client = class {
       asking.then(over, over);
       return await orAbort(asking, signal);
     } catch (error) {
-      if (signal.aborted) throw failure("conn.refused", "token source: it does not answer");
+      if (signal.aborted) throw failure("conn.refused", "token source: it timed out");
       throw failure("conn.refused", `token source: ${hide(error, this.#token)}`);
     }
   }
@@ -4009,7 +4009,7 @@ var Client = class {
   enqueue(bytes) {
     if (this.#closed !== void 0) throw this.#closed;
     if (this.#queued >= this.limits.queue || this.#queuedBytes + bytes > this.limits.queueBytes) {
-      throw failure("request.overload", "too many requests wait to be sent");
+      throw failure("request.overload", "too many requests are queued to be sent");
     }
     this.#queued++;
     this.#queuedBytes += bytes;
@@ -5549,7 +5549,7 @@ var encoder2 = new TextEncoder();
 function bytesOf(body, name = "body") {
   if (ArrayBuffer.isView(body) && body.length === body.byteLength) return body;
   if (typeof body === "string" && body.isWellFormed()) return encoder2.encode(body);
-  throw invalid(`${name} must be a Uint8Array, or a text without half a character`);
+  throw invalid(`${name} must be a Uint8Array, or a string without unpaired surrogates`);
 }
 
 // ../../generated/typescript/src/notice/publisher.ts
@@ -5592,7 +5592,7 @@ var Publisher = class {
       done = true;
     });
     await atMost(clock, limits2.requestTimeoutMs, confirming, signal);
-    if (!done) throw failure("request.timeout", "no answer in time");
+    if (!done) throw failure("request.timeout", "no reply in time");
     if (this.#window.losses === reported) return this.#refusals.splice(0);
     this.#reported = this.#window.losses;
     throw failure("conn.lost", "the session ended before the broker confirmed all notices");

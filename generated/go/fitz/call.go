@@ -82,8 +82,8 @@ func (r *RPCClient) Stream(ctx context.Context, route string, body []byte, o *Ca
 }
 
 var (
-	errCallLate = local(sdk.CodeRequestTimeout, "no answer in time", nil)
-	errNoRPC    = local(sdk.CodeConnUnsupported, "the broker serves no calls that can be cancelled", nil)
+	errCallLate = local(sdk.CodeRequestTimeout, "no reply in time", nil)
+	errNoRPC    = local(sdk.CodeConnUnsupported, "the broker does not support RPC cancellation", nil)
 )
 
 // run makes a call and yields its frames (P-40, P-41).
@@ -251,11 +251,11 @@ func (s *session) responded(value []byte) error {
 	case m.Last && failed:
 		s.endCall(call, refused(wire.TypeRPCCall, refusal))
 	case m.Sequence != call.sequence:
-		return violation("a frame of an answer is out of sequence", nil)
+		return violation("a response frame is out of sequence", nil)
 	case m.Last && len(m.Body) == 0:
 		s.endCall(call, nil)
 	case call.unread+size > bounds.SDKAnswerBytesMax:
-		s.cancelCall(call, local(sdk.CodeRequestOverload, "too much of the answer is unread", nil).but(sdk.OutcomeUnknown))
+		s.cancelCall(call, local(sdk.CodeRequestOverload, "too much of the response is unread", nil).but(sdk.OutcomeUnknown))
 	default:
 		call.sequence++
 		call.frames, call.unread = append(call.frames, slices.Clone(m.Body)), call.unread+size

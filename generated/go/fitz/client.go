@@ -138,7 +138,7 @@ func (c *Client) stay(s *session) error {
 // depart uses a session that the broker will close for a random part of the first half of its grace, so that not all
 // clients come back at once, and then finishes what is running in the rest of it (W-67).
 func (c *Client) depart(s *session, m wire.Goaway) error {
-	reason := local(sdk.CodeConnGoaway, "the broker is leaving: "+hide(m.Reason, s.token), nil)
+	reason := local(sdk.CodeConnGoaway, "the broker is shutting down: "+hide(m.Reason, s.token), nil)
 	c.setStatus(func(now *ConnStatus) { now.State, now.Reason = sdk.ConnDraining, reason })
 	grace := time.Duration(m.GraceMs) * time.Millisecond
 	use := time.Duration(c.options.random() * float64(grace/2))
@@ -392,7 +392,7 @@ func (c *Client) queue(bytes int) (leave func(), err error) {
 	defer c.mu.Unlock()
 	limits := &c.options.limits
 	if c.waiting >= limits.Queue || c.waitingBytes+int64(bytes) > limits.QueueBytes {
-		return nil, local(sdk.CodeRequestOverload, "too many requests wait to be sent", nil)
+		return nil, local(sdk.CodeRequestOverload, "too many requests are queued to be sent", nil)
 	}
 	c.waiting++
 	c.waitingBytes += int64(bytes)
@@ -551,7 +551,7 @@ func (c *Client) Close() error {
 	case <-c.ended:
 		return nil
 	case <-late:
-		return in(sdk.OpClose, "", local(sdk.CodeRequestTimeout, "the client did not end in time", nil))
+		return in(sdk.OpClose, "", local(sdk.CodeRequestTimeout, "the client did not close in time", nil))
 	}
 }
 

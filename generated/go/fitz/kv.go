@@ -156,10 +156,10 @@ func (tx *KVTransaction) Scan(ctx context.Context, o *ScanOptions) iter.Seq2[KVP
 func (tx *KVTransaction) scan(ctx context.Context, o *ScanOptions, yield func(KVPair) bool) error {
 	o = cmp.Or(o, &ScanOptions{})
 	if o.PageSize < 0 || o.PageSize > bounds.KVScanPageMax {
-		return local(sdk.CodeConfigInvalid, "page size: out of its range", nil)
+		return local(sdk.CodeConfigInvalid, "page size: out of range", nil)
 	}
 	if tx.t.session.hello.Capabilities&wire.CapKVScanExclusive == 0 {
-		return local(sdk.CodeConnUnsupported, "the broker cannot go on with a scan behind a key", nil)
+		return local(sdk.CodeConnUnsupported, "the broker cannot resume a scan after a key", nil)
 	}
 	low, high := o.limits()
 	page := &wire.KVScanRequest{Tx: tx.id, Route: tx.route, Limit: uint32(o.PageSize), HasLimit: o.PageSize > 0}

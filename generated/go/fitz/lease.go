@@ -113,7 +113,7 @@ func (l *LeaseClient) acquire(
 	}
 	err = errors.Join(op.Check(route), checkOwner(a.key.owner), checkTTL(ttl))
 	if wait < 0 || wait%time.Second != 0 {
-		err = errors.Join(err, fmt.Errorf("wait must be whole seconds from 0 on, not %v", wait))
+		err = errors.Join(err, fmt.Errorf("wait must be whole seconds, at least 0, not %v", wait))
 	}
 	if err != nil {
 		return nil, in(op.Name, route, invalid(err))
@@ -143,7 +143,7 @@ func (l *LeaseClient) enter(ctx context.Context, key leaseKey, wait time.Duratio
 	case wait == 0:
 		err = ownRefusal(wire.CodeLeaseHeld, "this client holds the lease or waits for it")
 	case len(line) >= l.client.options.limits.Queue:
-		err = local(sdk.CodeRequestOverload, "too many calls wait for the lease", nil)
+		err = local(sdk.CodeRequestOverload, "too many waiters for this lease", nil)
 	}
 	if !taken || err != nil {
 		l.mu.Unlock()
@@ -160,7 +160,7 @@ func (l *LeaseClient) enter(ctx context.Context, key leaseKey, wait time.Duratio
 	case <-ctx.Done():
 		err = ctx.Err()
 	case <-over:
-		err = ownRefusal(wire.CodeLeaseTimeout, "the wait is over")
+		err = ownRefusal(wire.CodeLeaseTimeout, "the wait timed out")
 	case <-l.client.life.Done():
 		err = errClosed
 	}
@@ -230,7 +230,7 @@ func (a *acquire) run(ctx context.Context) (*Lease, error) {
 			left -= turn
 			continue
 		case CodeOf(err) == sdk.CodeLeaseHeld && a.wait > 0: // the wait was used up before this request
-			return nil, ownRefusal(wire.CodeLeaseTimeout, "the wait is over")
+			return nil, ownRefusal(wire.CodeLeaseTimeout, "the wait timed out")
 		case err != nil:
 			return nil, err
 		}

@@ -127,9 +127,9 @@ func (c Cursor) follows(next Cursor) error {
 	case next.IsZero():
 		return nil
 	case !c.IsZero() && next.at.SnapshotID != c.at.SnapshotID:
-		return violation("a page of another snapshot", nil)
+		return violation("a page from another snapshot", nil)
 	case next.at.Offset <= c.at.Offset:
-		return violation("a cursor that does not grow", nil)
+		return violation("the cursor does not advance", nil)
 	}
 	return nil
 }

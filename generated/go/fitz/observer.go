@@ -58,7 +58,7 @@ func (o *ObserveOptions) complete() (ObserveOptions, error) {
 		if ok {
 			return nil
 		}
-		return errors.New(name + ": out of its range")
+		return errors.New(name + ": out of range")
 	}
 	out.ReconcileMin = cmp.Or(out.ReconcileMin, sdk.DefaultReconcileMin)
 	out.ReconcileMax = cmp.Or(out.ReconcileMax, sdk.DefaultReconcileMax)

@@ -78,7 +78,7 @@ func (o ReceiveOptions) request(selector string) (*request, error) {
 	reservation, err := sdk.Units[uint64]("reservation", o.Reservation, secondMs)
 	wait, other := sdk.Units[uint64]("wait", o.Wait, secondMs)
 	if o.Count < 1 || o.Count > bounds.QueueBatchMax {
-		err = errors.New("number of messages: out of its range")
+		err = errors.New("number of messages: out of range")
 	}
 	if err = cmp.Or(err, other); err != nil {
 		return nil, in(op.Name, selector, invalid(err))

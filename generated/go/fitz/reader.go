@@ -61,7 +61,7 @@ func widen(e wire.StreamEntry) wire.StreamGlobalEntry {
 type ReadOptions struct {
 	From        uint64   // a position of the same selector; for one log, the offset of the first record
 	Types       []string // the type is one of these
-	ExceptTypes []string // the type is none of these
+	ExceptTypes []string // the type is not one of these
 	TypePrefix  string   // the type begins with this
 	PageSize    int      // at most so many items are asked for at a time; 0: stream_read_items_max
 }
@@ -110,7 +110,7 @@ func (s *StreamClient) Read(selector string, o *ReadOptions) *StreamReader {
 	parsed, err := route.Stream.ParseSelector(selector)
 	filter, other := o.filter()
 	if o.PageSize < 0 || o.PageSize > bounds.StreamReadItemsMax {
-		other = errors.New("page size: out of its range")
+		other = errors.New("page size: out of range")
 	}
 	r := &StreamReader{client: s.client, axis: axis(parsed.Prefix()), request: wire.StreamReadRequest{
 		Selector: selector, Limit: uint64(cmp.Or(o.PageSize, bounds.StreamReadItemsMax)),
@@ -208,7 +208,7 @@ func (r *StreamReader) fetch(ctx context.Context, request *wire.StreamReadReques
 		ordered, at = ordered && page.last+1 >= at, page.last+1
 	}
 	if err == nil && (!ordered || page.hasMore && at == request.FromOffset) {
-		err = in(sdk.OpStreamRead, request.Selector, violation("a page that does not lead on", nil))
+		err = in(sdk.OpStreamRead, request.Selector, violation("the page cursor does not advance", nil))
 	}
 	return page, err
 }

@@ -77,7 +77,7 @@ func (s *ScheduleClient) List(ctx context.Context) iter.Seq2[ScheduleEntry, erro
 				return nil
 			}
 			if !reply.HasContinuation || reply.Continuation == page.Continuation {
-				return in(op.Name, "", violation("a page that does not lead to the next", nil))
+				return in(op.Name, "", violation("the page cursor does not advance", nil))
 			}
 			page.Continuation, page.HasContinuation = reply.Continuation, true
 		}

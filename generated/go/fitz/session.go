@@ -138,7 +138,7 @@ func (s *session) greeted(typ wire.MessageType, value []byte) error {
 		e.Retry = cause.Retry
 		return e
 	default:
-		return violation("the first record is neither a hello nor a refusal", nil)
+		return violation("the first record is neither a hello nor a rejection", nil)
 	}
 	if missing := wanted &^ s.hello.Capabilities; missing != 0 {
 		return local(sdk.CodeConnUnsupported, "the broker lacks "+missing.Names()[0]+", which this SDK needs", nil)
@@ -214,7 +214,7 @@ func (s *session) await(ctx context.Context, r *request, overdue <-chan struct{}
 	case <-ctx.Done():
 		err = ctx.Err()
 	case <-overdue:
-		err = local(sdk.CodeRequestTimeout, "no answer in time", nil)
+		err = local(sdk.CodeRequestTimeout, "no reply in time", nil)
 	}
 	if s.giveUp(r) {
 		return nil, err
@@ -251,7 +251,7 @@ func (s *session) slot(ctx context.Context, r *request, overdue <-chan struct{})
 	case <-ctx.Done():
 		return ctx.Err()
 	case <-overdue:
-		return local(sdk.CodeRequestTimeout, "too many requests are not answered", nil).but(sdk.OutcomeRejected)
+		return local(sdk.CodeRequestTimeout, "too many requests are awaiting a reply", nil).but(sdk.OutcomeRejected)
 	}
 }
 
@@ -295,7 +295,7 @@ func (s *session) giveUp(r *request) bool {
 	tooMany := s.givenUp > bounds.SDKCancelledMax
 	s.mu.Unlock()
 	if tooMany {
-		s.end(local(sdk.CodeConnLost, "too many given-up requests are not answered", nil))
+		s.end(local(sdk.CodeConnLost, "too many cancelled requests await a reply", nil))
 	}
 	return true
 }
@@ -527,7 +527,7 @@ func (s *session) handleRecord(label uint64, typ wire.MessageType, value []byte)
 	if info.Class == wire.Push {
 		return s.pushed(typ, value)
 	}
-	return violation("a record that only a client may send, or a reply without a label", nil)
+	return violation("a record that only a client may send, or an uncorrelated reply", nil)
 }
 
 // backlogMax is how many messages may wait to be written when a PING is answered: a peer that asks and never reads is

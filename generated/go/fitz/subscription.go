@@ -32,7 +32,7 @@ func (o *SubscribeOptions) complete() SubscribeOptions {
 func (o *SubscribeOptions) check(op *sdk.Operation, selector string) (int, error) {
 	buffer, err := o.complete().Buffer, op.Check(selector)
 	if buffer < 0 {
-		err = errors.New("buffer: out of its range")
+		err = errors.New("buffer: out of range")
 	}
 	if err != nil {
 		return 0, in(op.Name, selector, invalid(err))

@@ -64,7 +64,7 @@ func (c *Client) report() {
 			}
 		}
 		if e.Name == sdk.EventLeaseLeaked {
-			c.options.log.Warn("a lease is held that nothing refers to any more", "route", e.Route)
+			c.options.log.Warn("a lease was garbage-collected without being released", "route", e.Route)
 		} else {
 			c.options.log.Debug(e.Name, "route", e.Route, "count", e.Count, "error", e.Err)
 		}

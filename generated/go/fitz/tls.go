@@ -26,7 +26,7 @@ const oldestTLS = tls.VersionTLS12
 func (t tlsOptions) config(a address, wall func() time.Time) (*tls.Config, error) {
 	if !a.tls {
 		if t != (tlsOptions{}) {
-			return nil, errors.New("address: there are options of TLS, and the address is one without")
+			return nil, errors.New("address: TLS options were given for an address without TLS")
 		}
 		return nil, nil
 	}
@@ -38,7 +38,7 @@ func (t tlsOptions) config(a address, wall func() time.Time) (*tls.Config, error
 		config.MinVersion = oldestTLS
 	}
 	if config.MinVersion < oldestTLS || config.MaxVersion != 0 && config.MaxVersion < oldestTLS {
-		return nil, errors.New("TLS: versions before 1.2 are not spoken")
+		return nil, errors.New("TLS: versions before 1.2 are not supported")
 	}
 	if config.Time == nil {
 		config.Time = wall
@@ -59,7 +59,7 @@ func (t tlsOptions) config(a address, wall func() time.Time) (*tls.Config, error
 		}
 		config.RootCAs = x509.NewCertPool()
 		if !config.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("TLS: CA file %s: no certificate in PEM", t.caFile)
+			return nil, fmt.Errorf("TLS: CA file %s: no PEM certificate", t.caFile)
 		}
 	}
 	if t.certFile == "" {

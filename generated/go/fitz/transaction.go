@@ -45,7 +45,7 @@ type write struct {
 
 var (
 	errEnded   error = local(sdk.CodeHandleStale, "the transaction has ended", nil)
-	errGivenUp error = local(sdk.CodeHandleStale, "a write of the transaction was given up", nil)
+	errGivenUp error = local(sdk.CodeHandleStale, "a write in the transaction was cancelled", nil)
 )
 
 // transact runs body in a transaction, which is rolled back unless body commits it (K-30, S-60).

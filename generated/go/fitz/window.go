@@ -18,7 +18,7 @@ type window struct {
 	published       int64         // sent, behind the last publish
 	waiting         atomic.Int64  // senders; needs no lock
 	turn            chan struct{} // holds something for the first of them
-	shut            bool          // the session is being left
+	shut            bool          // the session is closing
 	barrier         chan struct{} // closed when the barrier under way is answered; nil: there is none
 }
 
@@ -127,7 +127,7 @@ func (s *session) confirm(ctx context.Context, mark *int64, overdue <-chan struc
 		case <-ctx.Done():
 			err = ctx.Err()
 		case <-overdue:
-			err = local(sdk.CodeRequestTimeout, "no answer in time", nil)
+			err = local(sdk.CodeRequestTimeout, "no reply in time", nil)
 		}
 		s.mu.Lock()
 	}

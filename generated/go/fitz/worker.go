@@ -116,7 +116,7 @@ func (r *RPCClient) Serve(
 func (w *RPCWorker) start(ctx context.Context) (err error) {
 	c := w.client
 	if _, taken := c.rpc.workers.LoadOrStore(w.pattern, w); taken {
-		return local(sdk.CodeConfigInvalid, "the client serves this pattern already", nil)
+		return local(sdk.CodeConfigInvalid, "the client already serves this pattern", nil)
 	}
 	var s *session
 	for err = errOver; isUnsent(err); {
@@ -354,14 +354,14 @@ func (s *session) invoked(value []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.invocations[r.id] != nil {
-		return violation("a call with the id of one that runs", nil)
+		return violation("a duplicate id of a running call", nil)
 	}
 	e := s.workers[binary.BigEndian.Uint64(r.id[:])]
 	if e == nil || e.closed || e.worker.life.Err() != nil || e.running == e.worker.credit {
 		if len(s.out) >= backlogMax {
 			return violation("calls whose refusals are not read", nil)
 		}
-		r.finish(wire.AppendCoded(nil, wire.CodeRPCBackpressure, "the worker takes no call now"))
+		r.finish(wire.AppendCoded(nil, wire.CodeRPCBackpressure, "the worker is not accepting calls"))
 		return nil
 	}
 	w := e.worker

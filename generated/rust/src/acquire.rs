@@ -54,7 +54,7 @@ impl Turn {
             let line = Arc::clone(lines.entry(key.clone()).or_default());
             // Beside this one the table has one, and who holds the key.
             if Arc::strong_count(&line) >= core.options.queue.saturating_add(3) {
-                return Err(failure(Code::RequestOverload, "too many calls wait for the lease"));
+                return Err(failure(Code::RequestOverload, "too many waiters for this lease"));
             }
             line
         };
@@ -67,7 +67,7 @@ impl Turn {
                 biased;
                 guard = line.lock_owned() => guard,
                 reason = core.ended.wait() => return Err(reason),
-                () = core.clock().sleep(wait) => return Err(failure(Code::LeaseTimeout, "the wait is over")),
+                () = core.clock().sleep(wait) => return Err(failure(Code::LeaseTimeout, "the wait timed out")),
             }
         });
         Ok(turn)
@@ -132,7 +132,7 @@ pub(crate) async fn grant(core: &Arc<Core>, terms: Terms, turn: Turn) -> Result<
             }
             // The wait was used up before this request.
             Err(error) if error.code() == Code::LeaseHeld && !wait.is_zero() => {
-                return Err(failure(Code::LeaseTimeout, "the wait is over"));
+                return Err(failure(Code::LeaseTimeout, "the wait timed out"));
             }
             Err(error) => return Err(error),
         };

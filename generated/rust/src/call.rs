@@ -159,7 +159,7 @@ impl Call {
 }
 
 pub(crate) fn late() -> Error {
-    failure(Code::RequestTimeout, "no answer in time")
+    failure(Code::RequestTimeout, "no reply in time")
 }
 
 /// Returns the failure that the body of a last frame means, if any (P-11).

@@ -247,7 +247,7 @@ impl Core {
     /// Uses a session that the broker will close for a random part of the first half of its grace, so that not all
     /// clients come back at once, and then finishes what is running in the rest of it (W-67).
     async fn depart(&self, session: &Arc<Session>, Goaway { grace_ms, reason, .. }: Goaway) -> Error {
-        let text = format!("the broker is leaving: {}", hide(reason, &lock(&self.tokens).last));
+        let text = format!("the broker is shutting down: {}", hide(reason, &lock(&self.tokens).last));
         let reason = failure(Code::ConnGoaway, text);
         self.set_status(ConnState::Draining, Some(reason.clone()));
         let grace = Duration::from_millis(grace_ms.into());
@@ -414,7 +414,7 @@ impl Core {
         self.refused()?;
         let mut queued = lock(&self.queued);
         if queued.0 >= self.options.queue || queued.1 + bytes > self.options.queue_bytes {
-            return Err(failure(Code::RequestOverload, "too many requests wait to be sent"));
+            return Err(failure(Code::RequestOverload, "too many requests are queued to be sent"));
         }
         queued.0 += 1;
         queued.1 += bytes;

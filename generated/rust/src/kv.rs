@@ -375,7 +375,7 @@ impl KvTransaction {
         let (session, reverse, limit) = (&self.transaction.session, options.reverse, options.page_size);
         check_range("page_size", limit.map_or(1, u64::from), 1, KV_SCAN_PAGE_MAX)?;
         if !session.can(capability::KV_SCAN_EXCLUSIVE) {
-            return Err(failure(Code::ConnUnsupported, "the broker cannot go on with a scan behind a key"));
+            return Err(failure(Code::ConnUnsupported, "the broker cannot resume a scan after a key"));
         }
         let (low, high) = options.limits();
         // In reverse there is no end, which would leave out low itself.

@@ -59,7 +59,7 @@ pub struct LeaseEntry {
 impl LeaseEntry {
     fn read(item: LeaseItem) -> Result<Self, Error> {
         Ok(Self {
-            acquired_at: parse_time(&item.acquired_at).ok_or_else(|| violation("acquired_at is no time"))?,
+            acquired_at: parse_time(&item.acquired_at).ok_or_else(|| violation("acquired_at is not a time"))?,
             route: item.route,
             owner_id: item.owner_id,
             holder_incarnation: HolderIncarnation(item.holder_incarnation),
@@ -223,10 +223,10 @@ impl Listing {
 /// Checks that a cursor names the same snapshot as the one before, and that its offset grows (L-69).
 fn check_cursor(before: Option<&LeaseCursor>, next: &LeaseCursor) -> Result<(), Error> {
     if before.is_some_and(|before| before.snapshot_id != next.snapshot_id) {
-        return Err(violation("a page of another snapshot"));
+        return Err(violation("a page from another snapshot"));
     }
     if next.offset <= before.map_or(0, |before| before.offset) {
-        return Err(violation("a cursor that does not grow"));
+        return Err(violation("the cursor does not advance"));
     }
     Ok(())
 }

@@ -124,7 +124,7 @@ impl NoticeClient {
                 Some(session) => core.clock().at_most(core.options.request_timeout, session.confirm()).await,
                 None => Some(true), // the report knows how it ended
             };
-            let confirmed = confirmed.ok_or_else(|| failure(Code::RequestTimeout, "no answer in time"))?;
+            let confirmed = confirmed.ok_or_else(|| failure(Code::RequestTimeout, "no reply in time"))?;
             let mut report = lock(&core.report);
             if std::mem::take(&mut report.unsure) || !confirmed {
                 return Err(failure(Code::ConnLost, "the session ended before the broker confirmed all notices"));

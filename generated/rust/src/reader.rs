@@ -271,7 +271,7 @@ impl Reading {
         let at = page.records.iter().try_fold(from, |at, record| Some(record.position).filter(|&next| next > at));
         let end = at.and_then(|at| Some(page.last.map_or(at, behind)).filter(|&end| end >= at));
         if end.is_none_or(|end| page.has_more && end == from) {
-            return Err(violation("a page that does not lead on"));
+            return Err(violation("the page cursor does not advance"));
         }
         Ok(page)
     }

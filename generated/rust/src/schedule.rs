@@ -91,7 +91,7 @@ impl ScheduleClient {
                     return Ok(());
                 }
                 if page.continuation.is_none() || page.continuation == request.continuation {
-                    return Err(violation("a page that does not lead to the next").named(operation::SCHEDULE_LIST, ""));
+                    return Err(violation("the page cursor does not advance").named(operation::SCHEDULE_LIST, ""));
                 }
                 request.continuation = page.continuation;
             }

@@ -352,7 +352,7 @@ impl Session {
         let too_many = state.given_up > SDK_CANCELLED_MAX;
         drop(state);
         if too_many {
-            self.end(&failure(Code::ConnLost, "too many given-up requests are not answered"));
+            self.end(&failure(Code::ConnLost, "too many cancelled requests await a reply"));
         }
         true
     }
@@ -765,7 +765,7 @@ impl Session {
                 tokio::task::yield_now().await;
             }
         }
-        if label == 0 { Ok(()) } else { Err(violation("a label without a record")) }
+        if label == 0 { Ok(()) } else { Err(violation("a correlation ID without a record")) }
     }
 
     fn handle(self: &Arc<Self>, state: &mut State, label: u64, kind: u16, value: &[u8]) -> Result<Then, Error> {
@@ -813,7 +813,7 @@ impl Session {
             _ if known.any(|record| record.form == Form::Push) => {
                 self.core.unknown_records.fetch_add(1, Ordering::Relaxed);
             }
-            _ => return Err(violation("a record that only a client may send, or a reply without a label")),
+            _ => return Err(violation("a record that only a client may send, or an uncorrelated reply")),
         }
         Ok(Vec::new())
     }
@@ -1007,7 +1007,7 @@ fn greeted((kind, value): (u16, &[u8]), token: &str) -> Result<(u32, LifecycleHe
         return Err(rejected(refused(kind, "", refusal)));
     }
     if kind != ServerHello::TYPE {
-        return Err(violation("the first record is neither a hello nor a refusal"));
+        return Err(violation("the first record is neither a hello nor a rejection"));
     }
     let ServerHello { capabilities, lifecycle, .. } = decode(value)?;
     match lifecycle {
@@ -1062,7 +1062,7 @@ impl Pending {
         let core = &self.session.core;
         let sent = self.session.until(|state| state.calls.get(&self.label).is_none_or(|call| call.sent.is_some()));
         let sent = core.clock().at_most(core.options.request_timeout, sent).await;
-        sent.ok_or_else(|| failure(Code::RequestTimeout, "earlier requests are not answered"))
+        sent.ok_or_else(|| failure(Code::RequestTimeout, "earlier requests are awaiting a reply"))
     }
 
     /// Waits for the last reply, which the broker may hold back for so long.
@@ -1070,7 +1070,7 @@ impl Pending {
         let session = &self.session;
         let patience = wait.saturating_add(session.core.options.request_timeout);
         let Some(answer) = session.core.clock().at_most(patience, &mut self.answer).await else {
-            let late = failure(Code::RequestTimeout, "no answer in time");
+            let late = failure(Code::RequestTimeout, "no reply in time");
             return Err(if session.give_up(self.label) { late } else { late.but(Outcome::Rejected) });
         };
         session.read_reply::<R>(answer.unwrap_or_else(|_| Err(stale())))

@@ -149,7 +149,7 @@ struct Unfinished<'a>(Option<&'a Transaction>);
 impl Drop for Unfinished<'_> {
     fn drop(&mut self) {
         if let Some(transaction) = self.0 {
-            transaction.failed.set(failure(Code::HandleStale, "a write of the transaction was given up"));
+            transaction.failed.set(failure(Code::HandleStale, "a write in the transaction was cancelled"));
         }
     }
 }

@@ -184,7 +184,7 @@ fn secured(address: &Address, options: &ConnectOptions) -> Result<Secured, Error
         return connector(address, options).map(Some);
     }
     if options.ca_file.is_some() || options.server_name.is_some() || options.client_certificate.is_some() {
-        return Err(invalid("address: there are options of TLS, and the address is one without"));
+        return Err(invalid("address: TLS options were given for an address without TLS"));
     }
     Ok(None)
 }
@@ -207,7 +207,7 @@ fn connector(
         let found = CertificateDer::pem_file_iter(name).and_then(Iterator::collect::<Result<Vec<_>, _>>);
         match found {
             Ok(found) if !found.is_empty() => Ok(found),
-            Ok(_) => Err(invalid(format!("{}: no certificate in PEM", name.display()))),
+            Ok(_) => Err(invalid(format!("{}: no PEM certificate", name.display()))),
             Err(error) => Err(invalid(format!("{}: {error}", name.display()))),
         }
     };

@@ -193,7 +193,7 @@ impl Worker {
             let mut workers = lock(&self.core.workers);
             self.core.refused()?; // with the lock, or a close in another thread could miss the worker
             if workers.iter().any(|one| one.request.pattern == self.request.pattern && !one.stopped.happened()) {
-                return Err(invalid("the client serves this pattern already"));
+                return Err(invalid("the client already serves this pattern"));
             }
             workers.push(Arc::clone(self));
         }

@@ -58,7 +58,7 @@ export async function grant(client: Client, terms: Terms): Promise<Lease> {
         continue;
       }
       // The wait was used up before this request.
-      if (code === 'lease.held' && waitMs > 0) throw ownRefusal('lease.timeout', 'the wait is over');
+      if (code === 'lease.held' && waitMs > 0) throw ownRefusal('lease.timeout', 'the wait timed out');
       throw error;
     }
     let token = reply.fencingToken;

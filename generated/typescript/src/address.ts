@@ -27,7 +27,7 @@ const schemes: Readonly<Record<string, readonly [webSocket: boolean, tls: boolea
  * Reads an address. Nothing of a bad one is in the error, because people put secrets into addresses.
  */
 export function parseAddress(text: string): Address {
-  if (typeof text !== 'string') throw invalid('address: the first argument is the url, the second one has the options');
+  if (typeof text !== 'string') throw invalid('address: the first argument is the url, the second is the options');
   let url: URL;
   try {
     url = new URL(text);

@@ -250,7 +250,7 @@ export class Client implements AsyncDisposable {
    * come back at once, and then finishes what is running in the rest of it (W-67).
    */
   async #depart(session: Session, { graceMs, reason: text }: Goaway): Promise<unknown> {
-    const reason = failure('conn.goaway', `the broker is leaving: ${hide(text, this.#token)}`);
+    const reason = failure('conn.goaway', `the broker is shutting down: ${hide(text, this.#token)}`);
     this.#setStatus({ state: 'draining', reason });
     const useMs = Math.floor((this.#random() * graceMs) / 2);
     await this.#until(session, useMs);
@@ -393,7 +393,7 @@ export class Client implements AsyncDisposable {
       asking.then(over, over);
       return await orAbort(asking, signal);
     } catch (error) {
-      if (signal.aborted) throw failure('conn.refused', 'token source: it does not answer');
+      if (signal.aborted) throw failure('conn.refused', 'token source: it timed out');
       throw failure('conn.refused', `token source: ${hide(error, this.#token)}`); // its error may show the token
     }
   }
@@ -460,7 +460,7 @@ export class Client implements AsyncDisposable {
   enqueue(bytes: number): () => void {
     if (this.#closed !== undefined) throw this.#closed;
     if (this.#queued >= this.limits.queue || this.#queuedBytes + bytes > this.limits.queueBytes) {
-      throw failure('request.overload', 'too many requests wait to be sent');
+      throw failure('request.overload', 'too many requests are queued to be sent');
     }
     this.#queued++;
     this.#queuedBytes += bytes;

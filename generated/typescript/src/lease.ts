@@ -193,7 +193,7 @@ export class LeaseClient extends LeaseMethods {
       return;
     }
     if (waitMs === 0) throw ownRefusal('lease.held', 'this client holds the lease itself, or waits for it');
-    if (line.length >= client.limits.queue) throw failure('request.overload', 'too many calls wait for the lease');
+    if (line.length >= client.limits.queue) throw failure('request.overload', 'too many waiters for this lease');
     const turn = new Deferred<void>();
     line.push(turn);
     const giveUp = (reason: unknown): void => {

@@ -27,7 +27,7 @@ export interface LeaseEntry extends Readonly<Omit<LeaseItem, 'holderIncarnation'
 function leaseEntry(item: LeaseItem): LeaseEntry {
   const { route, ownerId, renewals, holderIncarnation, expiresIn } = item; // `...rest` takes ten times as long
   const acquiredAt = new Date(item.acquiredAt);
-  if (Number.isNaN(acquiredAt.getTime())) throw violation('acquired_at is no time');
+  if (Number.isNaN(acquiredAt.getTime())) throw violation('acquired_at is not a time');
   const seconds = Math.min(Number(expiresIn), leaseTtlSecsMax);
   return {
     route,
@@ -135,8 +135,8 @@ export async function* leasePages(
 
 /** Checks that a cursor names the same snapshot as the one before, and that its offset grows (L-69). */
 function checkCursor(before: LeaseCursor | undefined, next: LeaseCursor): void {
-  if (before !== undefined && next.snapshotId !== before.snapshotId) throw violation('a page of another snapshot');
-  if (next.offset <= (before?.offset ?? 0)) throw violation('a cursor that does not grow');
+  if (before !== undefined && next.snapshotId !== before.snapshotId) throw violation('a page from another snapshot');
+  if (next.offset <= (before?.offset ?? 0)) throw violation('the cursor does not advance');
 }
 
 /** Returns a counter as a number, which is exact as long as any broker lives. */

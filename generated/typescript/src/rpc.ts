@@ -113,7 +113,7 @@ class RpcClient {
       checkSubject(rpcServe, pattern);
       checkNumber('concurrency', concurrency, 1, rpcWorkerCreditMax);
       if (typeof handler !== 'function') throw invalid('handler must be a function');
-      if (this.#served.has(pattern)) throw invalid('the client serves this pattern already');
+      if (this.#served.has(pattern)) throw invalid('the client already serves this pattern');
       this.#served.add(pattern);
       const worker = new RpcWorker(this.#client, pattern, handler, concurrency);
       return worker.start(signal, () => this.#served.delete(pattern));

@@ -85,7 +85,7 @@ class ScheduleClient {
         }
         if (!hasMore) return;
         if (!continuation || continuation === page.continuation) {
-          throw named('schedule.list', '', violation('a page that does not lead to the next'));
+          throw named('schedule.list', '', violation('the page cursor does not advance'));
         }
         page = { ...page, continuation };
       }

@@ -191,7 +191,7 @@ export class Session implements Receiver {
         else resolve(reply);
       });
       const stopTimer = clock.setTimer((request.waitMs ?? 0) + limits.requestTimeoutMs, () =>
-        this.#giveUp(call, failure('request.timeout', 'no answer in time')),
+        this.#giveUp(call, failure('request.timeout', 'no reply in time')),
       );
       const stopSignal = onAbort(signal, () => this.#giveUp(call, signal?.reason));
       try {
@@ -259,7 +259,7 @@ export class Session implements Receiver {
     this.#vacate(call);
     call.settle(reason);
     if (call.request.queued !== undefined) this.#write(record(cancel, { correlationId: BigInt(call.label) }));
-    if (this.#givenUp > sdkCancelledMax) this.end(failure('conn.lost', 'too many given-up requests are not answered'));
+    if (this.#givenUp > sdkCancelledMax) this.end(failure('conn.lost', 'too many cancelled requests await a reply'));
   }
 
   /** Lets another request in flight. */
@@ -360,7 +360,7 @@ export class Session implements Receiver {
         this.#handle(label, type, value);
         label = 0;
       }
-      if (label !== 0) throw violation('a label without a record');
+      if (label !== 0) throw violation('a correlation ID without a record');
     } catch (error) {
       this.end(error instanceof FitzError ? error : violation('a transport message', error));
     }
@@ -373,7 +373,7 @@ export class Session implements Receiver {
       const cause = refused(type, '', { code, message: hide(reason, this.#token) });
       throw changed(failure('auth.rejected', cause.text, cause), { retry: cause.retry });
     }
-    if (type !== serverHello.type) throw violation('the first record is neither a hello nor a refusal');
+    if (type !== serverHello.type) throw violation('the first record is neither a hello nor a rejection');
     this.hello = decode(serverHello, value, 'hello');
     const { capabilities, lifecycle } = this.hello;
     for (const [name, bit] of Object.entries(Capability)) {
@@ -417,7 +417,7 @@ export class Session implements Receiver {
     if (this.calls?.received(type, value)) return;
     if (kind === 'push') return this.registrations.pushed(type, value);
     const sender = this.client.senders.get(type);
-    if (sender === undefined) throw violation('a record that only a client may send, or a reply without a label');
+    if (sender === undefined) throw violation('a record that only a client may send, or an uncorrelated reply');
     sender.refused(value);
   }
 

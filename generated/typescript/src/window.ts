@@ -164,5 +164,5 @@ const encoder = new TextEncoder();
 export function bytesOf(body: Uint8Array | string, name = 'body'): Uint8Array {
   if (ArrayBuffer.isView(body) && body.length === body.byteLength) return body; // also one of another realm
   if (typeof body === 'string' && body.isWellFormed()) return encoder.encode(body);
-  throw invalid(`${name} must be a Uint8Array, or a text without half a character`);
+  throw invalid(`${name} must be a Uint8Array, or a string without unpaired surrogates`);
 }

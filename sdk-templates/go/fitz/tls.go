@@ -24,7 +24,7 @@ const oldestTLS = tls.VersionTLS12
 func (t tlsOptions) config(a address, wall func() time.Time) (*tls.Config, error) {
 	if !a.tls {
 		if t != (tlsOptions{}) {
-			return nil, errors.New("address: TLS options were given for a non-TLS address")
+			return nil, errors.New("address: TLS options were given for an address without TLS")
 		}
 		return nil, nil
 	}

@@ -237,7 +237,7 @@ async def test_a_source_that_returns_no_token_is_a_failed_attempt() -> None:
             world.broker.cut()
             await world.clock.pass_time(20)
             assert client.status.state == "reconnecting"
-            assert "token source: config.invalid: a token must be a text" in str(client.status.reason)
+            assert "token source: config.invalid: a token must be a string" in str(client.status.reason)
             token = "good"
             await world.clock.pass_time(20)
             assert client.status.state == "ready"

@@ -182,7 +182,7 @@ fn secured(address: &Address, options: &ConnectOptions) -> Result<Secured, Error
         return connector(address, options).map(Some);
     }
     if options.ca_file.is_some() || options.server_name.is_some() || options.client_certificate.is_some() {
-        return Err(invalid("address: TLS options were given for a non-TLS address"));
+        return Err(invalid("address: TLS options were given for an address without TLS"));
     }
     Ok(None)
 }

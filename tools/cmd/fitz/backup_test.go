@@ -45,7 +45,7 @@ func TestBackup(t *testing.T) {
 		{strings.Replace(whole, "blue", "glue", 1), false, exitFailure, "damaged"},
 		{whole[:len(whole)-1], false, exitFailure, "damaged"},
 		{whole[:len(whole)/2], true, exitUnavailable, "not complete"},
-		{"hello\n", false, exitFailure, "no backup"},
+		{"hello\n", false, exitFailure, "not a backup"},
 	} {
 		s.answer(c.body, c.cut)
 		s.steps(step{line: "backup @ " + name, code: c.code, message: c.message})

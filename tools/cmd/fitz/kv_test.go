@@ -58,13 +58,13 @@ func TestApply(t *testing.T) {
 	s.steps(step{line: "kv apply kv://r/a/k -", input: "# \"\r\n\nput a 1\r\n put\tb 2\ninsert c \"\\xff\"\nput d 4\ndel d\ndel e\n" +
 		`del-range a c` + "\n" + `put "" "two words\n"`}, stored)
 	for wrong, message := range map[string]string{
-		"get c":                             `line 2: "get" is none`,
+		"get c":                             `line 2: "get" is not one of`,
 		"put c two words":                   "line 2: put takes key and value",
 		"del":                               "line 2: del takes key",
-		`put c "open`:                       "line 2: a word in double quotes",
-		`put "c"d`:                          "line 2: a word in double quotes",
-		"put c \"\xff\"":                    "line 2: a word in double quotes",
-		"del-range b b":                     "line 2: the start",
+		`put c "open`:                       "line 2: a quoted word",
+		`put "c"d`:                          "line 2: a quoted word",
+		"put c \"\xff\"":                    "line 2: a quoted word",
+		"del-range b b":                     "line 2: the range's start",
 		"put c " + strings.Repeat("x", 1e5): "line 2: value: at most",
 		strings.Repeat("x", textMax):        "line 2: longer than",
 		strings.Repeat("del c\n", bounds.KVTxMutationsMax): fmt.Sprintf("line %d: a transaction holds at most", bounds.KVTxMutationsMax+1),

@@ -96,8 +96,8 @@ func TestStatusToken(t *testing.T) {
 		"missing file":  {inEnvironment, []string{"--admin-token-file", filepath.Join(t.TempDir(), "none")}, exitUsage, "no such file"},
 		"missing admin": {nil, []string{"--admin", "http://127.0.0.1:1"}, exitUnavailable, "cannot be reached"},
 		"no address":    {nil, []string{"--admin", "fitz://127.0.0.1:1"}, exitUsage, "is not an address"},
-		"with a path":   {nil, []string{"--admin", at + "/v1"}, exitUsage, "only scheme, host and port"},
-		"with a user":   {nil, []string{"--admin", strings.Replace(at, "//", "//u:zq@", 1)}, exitUsage, "only scheme, host and port"},
+		"with a path":   {nil, []string{"--admin", at + "/v1"}, exitUsage, "only a scheme, host and port"},
+		"with a user":   {nil, []string{"--admin", strings.Replace(at, "//", "//u:zq@", 1)}, exitUsage, "only a scheme, host and port"},
 		"short watch":   {nil, []string{"--watch", "1ms"}, exitUsage, "less than"},
 	} {
 		code, out, errs := fitzHere(t, c.environ, append([]string{"status", "--admin", at}, c.args...)...)

@@ -47,7 +47,7 @@ internal sealed record Acquire(
                     continue;
                 }
                 if (error.Code != ErrorCodes.LeaseHeld || Wait == TimeSpan.Zero) throw;
-                throw Failures.Of(ErrorCodes.LeaseTimeout, "the wait is over"); // it was used up before this request
+                throw Failures.Of(ErrorCodes.LeaseTimeout, "the wait timed out"); // it was used up before this request
             }
             ulong token = reply.FencingToken;
             FitzException? problem = null;

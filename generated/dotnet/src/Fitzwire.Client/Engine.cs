@@ -169,7 +169,7 @@ internal sealed class Engine
     private async Task<Exception> DepartAsync(Session session, Goaway announced)
     {
         string text = Failures.Hide(announced.Reason, _token);
-        FitzException reason = Failures.Of(ErrorCodes.ConnGoaway, $"the broker is leaving: {text}");
+        FitzException reason = Failures.Of(ErrorCodes.ConnGoaway, $"the broker is shutting down: {text}");
         SetStatus(ConnState.Draining, reason);
         var use = TimeSpan.FromMilliseconds(Math.Floor(Options.Random() * announced.GraceMs / 2));
         await Clock.AtMost(use, session.Ended.Task);
@@ -354,7 +354,7 @@ internal sealed class Engine
     {
         if (Queued >= Options.Queue || _queuedBytes + bytes > Options.QueueBytes)
         {
-            throw Failures.Of(ErrorCodes.RequestOverload, "too many requests wait to be sent");
+            throw Failures.Of(ErrorCodes.RequestOverload, "too many requests are queued to be sent");
         }
         Queued++;
         _queuedBytes += bytes;

@@ -160,7 +160,7 @@ internal static class Check
     public static string Token(string? token) =>
         token is not null && Texts.IsWhole(token) && Texts.Bytes(token) <= Bounds.TokenBytesMax
             ? token
-            : throw Failures.Invalid($"a token must be a text of at most {Bounds.TokenBytesMax} bytes of UTF-8");
+            : throw Failures.Invalid($"a token must be a string of at most {Bounds.TokenBytesMax} bytes of UTF-8");
 
     public static int Number(string name, int value, int min, int max) =>
         value >= min && value <= max

@@ -196,7 +196,7 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
         }
         ulong end = (batch.Last + 1) ?? at;
         bool stalled = batch.HasMore && end == request.FromOffset;
-        return ordered && end >= at && !stalled ? batch : throw Failures.Violation("a page that does not lead on");
+        return ordered && end >= at && !stalled ? batch : throw Failures.Violation("the page cursor does not advance");
     }
 
     /// <summary>The same bytes, as the request whose reply has the global layout.</summary>

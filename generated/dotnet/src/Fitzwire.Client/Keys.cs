@@ -23,12 +23,12 @@ internal sealed class Keys(Engine engine)
         }
         if (line.Count >= engine.Options.Queue)
         {
-            throw Failures.Of(ErrorCodes.RequestOverload, "too many calls wait for the lease");
+            throw Failures.Of(ErrorCodes.RequestOverload, "too many waiters for this lease");
         }
         var turn = new Deferred();
         line.Add(turn);
         using IDisposable late = engine.Clock.After(
-            wait, () => GiveUp(Failures.Of(ErrorCodes.LeaseTimeout, "the wait is over")));
+            wait, () => GiveUp(Failures.Of(ErrorCodes.LeaseTimeout, "the wait timed out")));
         using IDisposable cancelled = cancellationToken.OnCancelled(
             engine.Loop, () => GiveUp(new OperationCanceledException(cancellationToken)));
         using IDisposable closed = engine.Life.Token.OnCancelled(engine.Loop, () => GiveUp(engine.Life.Reason!));

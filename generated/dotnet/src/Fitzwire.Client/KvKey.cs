@@ -21,7 +21,7 @@ public readonly record struct KvKey
 
     /// <summary>Makes a key of a text. Half of a surrogate pair is refused: two texts would be one key.</summary>
     public static implicit operator KvKey(string text) =>
-        Texts.IsWhole(text) ? new(Encoding.UTF8.GetBytes(text)) : throw Failures.Invalid("a key has half a character");
+        Texts.IsWhole(text) ? new(Encoding.UTF8.GetBytes(text)) : throw Failures.Invalid("unpaired surrogate in key");
 
     /// <inheritdoc cref="KvKey(ReadOnlySpan{byte})"/>
     public static implicit operator KvKey(byte[] bytes) => new(bytes);

@@ -116,7 +116,7 @@ public class KvTransaction
     {
         if (!Transaction.Session.Capabilities.HasFlag(Capability.KvScanExclusive))
         {
-            throw Named(Failures.Of(ErrorCodes.ConnUnsupported, "the broker cannot go on with a scan behind a key"));
+            throw Named(Failures.Of(ErrorCodes.ConnUnsupported, "the broker cannot resume a scan after a key"));
         }
         KvScanReply reply = await Transaction.ReadAsync(Operations.KvScan, scan.Next(_id, Route), cancellationToken)
             .ConfigureAwait(Loop.IsCurrent);

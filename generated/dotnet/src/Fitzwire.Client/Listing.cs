@@ -28,7 +28,7 @@ public sealed partial record LeaseEntry
     {
         if (!DateTimeOffset.TryParse(item.AcquiredAt, CultureInfo.InvariantCulture, out DateTimeOffset acquiredAt))
         {
-            throw Failures.Violation("acquired_at is no time");
+            throw Failures.Violation("acquired_at is not a time");
         }
         return new(item)
         {
@@ -165,9 +165,9 @@ internal static class Listing
         if (next is null) return null;
         if (before is not null && next.SnapshotId != before.SnapshotId)
         {
-            throw Failures.Violation("a page of another snapshot");
+            throw Failures.Violation("a page from another snapshot");
         }
         bool grows = next.Offset > (before?.Offset ?? 0);
-        return grows ? new(next) : throw Failures.Violation("a cursor that does not grow");
+        return grows ? new(next) : throw Failures.Violation("the cursor does not advance");
     }
 }

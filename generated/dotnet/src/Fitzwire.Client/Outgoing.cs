@@ -41,7 +41,7 @@ internal sealed class Outgoing(Engine engine, bool joined)
         });
 
     private void Late() =>
-        Cancel(Failures.Of(ErrorCodes.RequestTimeout, "no answer in time"), RpcCallerReason.Deadline);
+        Cancel(Failures.Of(ErrorCodes.RequestTimeout, "no reply in time"), RpcCallerReason.Deadline);
 
     private bool TrySend(RpcCallRequest request, TimeSpan? due)
     {
@@ -72,7 +72,7 @@ internal sealed class Outgoing(Engine engine, bool joined)
             End(Failures.Refused(Operations.RpcCall.Type, Operations.RpcCall.Domain, refusal));
             return;
         }
-        if (frame.Sequence != _sequence++) throw Failures.Violation("a frame of an answer is out of sequence");
+        if (frame.Sequence != _sequence++) throw Failures.Violation("a response frame is out of sequence");
         if (!frame.Last || frame.Body.Length > 0) Keep(frame.Body);
         if (frame.Last) End(null);
     }
@@ -82,7 +82,7 @@ internal sealed class Outgoing(Engine engine, bool joined)
         int unread = Interlocked.Add(ref _unread, frame.Length + Bounds.SdkFrameOverhead);
         if (unread > Bounds.SdkAnswerBytesMax)
         {
-            Cancel(Failures.Of(ErrorCodes.RequestOverload, "too much of the answer is unread").Unknown());
+            Cancel(Failures.Of(ErrorCodes.RequestOverload, "too much of the response is unread").Unknown());
             return;
         }
         // A reader that has not caught up since the last pause is slow, and gets no other one.

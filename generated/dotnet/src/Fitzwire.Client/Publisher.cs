@@ -49,7 +49,7 @@ internal sealed class Publisher(Engine engine)
             && !await window.ConfirmPublishesAsync(late - engine.Clock.Now, cancellationToken)
             && !window.IsOver)
         {
-            throw Failures.Of(ErrorCodes.RequestTimeout, "no answer in time");
+            throw Failures.Of(ErrorCodes.RequestTimeout, "no reply in time");
         }
         if (Losses > reported)
         {

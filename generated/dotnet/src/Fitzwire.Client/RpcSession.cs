@@ -32,17 +32,17 @@ internal sealed class RpcSession(Session session)
     public void ThrowIfUnsupported()
     {
         if (session.Capabilities.HasFlag(Capability.RpcCancellation)) return;
-        throw Failures.Of(ErrorCodes.ConnUnsupported, "the broker serves no calls that can be cancelled");
+        throw Failures.Of(ErrorCodes.ConnUnsupported, "the broker does not support RPC cancellation");
     }
 
     public void Invoked(RpcInvoke call)
     {
-        if (Invocations.ContainsKey(call.CallId)) throw Failures.Violation("a call with the id of one that runs");
+        if (Invocations.ContainsKey(call.CallId)) throw Failures.Violation("a duplicate id of a running call");
         var invocation = new Invocation(session, call);
         Worker? worker = Workers.GetValueOrDefault(Convert.ToUInt64(call.CallId[..16], 16));
         if (worker is { HasPlace: true }) invocation.Start(worker);
         else if (session.IsBackedUp) throw Failures.Violation("calls whose refusals are not read");
-        else invocation.Fail(ErrorCodes.RpcBackpressure, "the worker takes no call now");
+        else invocation.Fail(ErrorCodes.RpcBackpressure, "the worker is not accepting calls");
     }
 
     public void Responded(RpcResponse frame) => Calls.GetValueOrDefault(frame.CallId)?.Responded(frame);

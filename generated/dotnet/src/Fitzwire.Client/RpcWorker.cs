@@ -106,7 +106,7 @@ internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, 
     {
         if (engine.Workers.Any(other => other.Pattern == pattern && !other._serving.IsOver))
         {
-            throw Failures.Invalid("the client serves this pattern already");
+            throw Failures.Invalid("the client already serves this pattern");
         }
         engine.Workers.Add(this);
         using IDisposable cancelled = cancellationToken.OnCancelled(engine.Loop, Close);

@@ -85,7 +85,7 @@ public partial class ScheduleClient
             if (!page.HasMore) yield break;
             if (page.Continuation is null || page.Continuation == request.Continuation)
             {
-                FitzException error = Failures.Violation("a page that does not lead to the next");
+                FitzException error = Failures.Violation("the page cursor does not advance");
                 throw Failures.Named(FitzTelemetry.ScheduleListOperation, "", error);
             }
             request = request with { Continuation = page.Continuation };

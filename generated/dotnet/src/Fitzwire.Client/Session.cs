@@ -223,7 +223,7 @@ internal sealed class Session
     {
         using IDisposable late = _clock.After(
             call.Request.Wait + _options.RequestTimeout,
-            () => GiveUp(call, Failures.Of(ErrorCodes.RequestTimeout, "no answer in time")));
+            () => GiveUp(call, Failures.Of(ErrorCodes.RequestTimeout, "no reply in time")));
         using IDisposable cancelled = cancellationToken.OnCancelled(
             Engine.Loop, () => GiveUp(call, new OperationCanceledException(cancellationToken)));
         await reached;
@@ -319,7 +319,7 @@ internal sealed class Session
         }
         if (GivenUp > Bounds.SdkCancelledMax)
         {
-            End(Failures.Of(ErrorCodes.ConnLost, "too many given-up requests are not answered"));
+            End(Failures.Of(ErrorCodes.ConnLost, "too many cancelled requests await a reply"));
         }
     }
 
@@ -499,7 +499,7 @@ internal sealed class Session
             label = 0;
             while (_pauses.TryDequeue(out Task? room)) await PauseAsync(room);
         }
-        if (label != 0) throw Failures.Violation("a label without a record");
+        if (label != 0) throw Failures.Violation("a correlation ID without a record");
     }
 
     /// <summary>
@@ -540,7 +540,7 @@ internal sealed class Session
         }
         if (first.Type != Messages.ServerHello.Type)
         {
-            throw Failures.Violation("the first record is neither a hello nor a refusal");
+            throw Failures.Violation("the first record is neither a hello nor a rejection");
         }
         ServerHello hello = Decode(Messages.ServerHello, first.Value, "hello");
         Capabilities = (Capability)hello.Capabilities;
@@ -609,7 +609,7 @@ internal sealed class Session
         }
         else if (type != Messages.Cancelled.Type) // what became of the request is in its reply
         {
-            throw Failures.Violation("a record that only a client may send, or a reply without a label");
+            throw Failures.Violation("a record that only a client may send, or an uncorrelated reply");
         }
     }
 

@@ -241,7 +241,7 @@ internal sealed class Transaction(Session session, string name, string route)
     {
         error = Rejected(error);
         _failure ??= error is OperationCanceledException
-            ? Failures.Of(ErrorCodes.HandleStale, "a write of the transaction was given up")
+            ? Failures.Of(ErrorCodes.HandleStale, "a write in the transaction was cancelled")
             : error;
         return error;
     }

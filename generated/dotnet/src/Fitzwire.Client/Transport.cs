@@ -62,7 +62,7 @@ internal static class Network
         if (!address.Tls)
         {
             if (options is null) return null;
-            throw Failures.Invalid("address: there are options of TLS, and the address is one without");
+            throw Failures.Invalid("address: TLS options were given for an address without TLS");
         }
         var secure = new SslClientAuthenticationOptions { TargetHost = options?.ServerName ?? address.Host };
         if (address.WebSocket) secure.ApplicationProtocols = [SslApplicationProtocol.Http11];
@@ -77,7 +77,7 @@ internal static class Network
                 };
                 X509Certificate2Collection trusted = secure.CertificateChainPolicy.CustomTrustStore;
                 trusted.ImportFromPemFile(authorities);
-                if (trusted.Count == 0) throw Failures.Invalid($"TLS: {authorities} has no certificate in PEM");
+                if (trusted.Count == 0) throw Failures.Invalid($"TLS: {authorities} has no PEM certificate");
             }
             if (options?.CertFile is { } file)
             {

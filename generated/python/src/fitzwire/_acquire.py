@@ -60,7 +60,7 @@ async def grant(engine: Engine, terms: Terms) -> Held:
                 left -= turn
                 continue
             if error.code == "lease.held" and terms.wait > 0:  # the wait was used up before this request
-                raise own_refusal("lease.timeout", "the wait is over") from None
+                raise own_refusal("lease.timeout", "the wait timed out") from None
             raise
         token = reply.fencing_token
         problem: FitzError | None = None

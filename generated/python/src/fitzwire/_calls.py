@@ -56,18 +56,18 @@ class Outgoing:
         if frame.last and (refusal := failure_in(frame.body)) is not None:
             return self.end(refused(RPC_CALL.type, RPC_CALL.domain, refusal))
         if frame.sequence != self.sequence:
-            raise violation("a frame of an answer is out of sequence")
+            raise violation("a response frame is out of sequence")
         self.sequence += 1
         if frame.body or not frame.last:
             self.unread += len(frame.body) + SDK_FRAME_OVERHEAD
             if self.unread > SDK_ANSWER_BYTES_MAX:
-                return self.cancel(failure("request.overload", "too much of the answer is unread", outcome="unknown"))
+                return self.cancel(failure("request.overload", "too much of the response is unread", outcome="unknown"))
             self.frames.offer(frame.body)
         if frame.last:
             self.end()
 
     def overdue(self) -> None:
-        self.cancel(failure("request.timeout", "no answer in time"), RpcCallerReason.DEADLINE)
+        self.cancel(failure("request.timeout", "no reply in time"), RpcCallerReason.DEADLINE)
 
     def cancel(self, error: FitzError | None = None, reason: RpcCallerReason = RpcCallerReason.REQUESTED) -> None:
         """Ends the call and tells the broker, if that has it."""
@@ -126,7 +126,7 @@ class Calls:
 
     def check_support(self) -> None:
         if not self._session.hello.capabilities & Capability.RPC_CANCELLATION:
-            raise failure("conn.unsupported", "the broker serves no calls that can be cancelled")
+            raise failure("conn.unsupported", "the broker does not support RPC cancellation")
 
     def next_id(self) -> str:
         lifecycle = self._session.hello.lifecycle
@@ -156,12 +156,12 @@ class Calls:
 
     def _invoked(self, invoke: RpcInvoke) -> None:
         if invoke.call_id in self.invocations:
-            raise violation("a call with the id of one that runs")
+            raise violation("a duplicate id of a running call")
         invocation = self.invocations[invoke.call_id] = Invocation(self._session, invoke)
         enlistment = self.enlisted.get(int(invoke.call_id[:HALF_DIGITS], 16))
         if enlistment is None or not enlistment.worker.take(invocation):
             self._session.check_backlog("calls")
-            invocation.finish(coded("rpc.backpressure", "the worker takes no call now"))
+            invocation.finish(coded("rpc.backpressure", "the worker is not accepting calls"))
 
     def end(self, error: FitzError) -> None:
         """Ends everything with the session (P-43)."""

@@ -76,7 +76,7 @@ class Consumer:
         scope = Scope()
 
         def leave(_: object) -> None:
-            scope.end(failure("handle.stale", "the session is being left"))
+            scope.end(failure("handle.stale", "the session is closing"))
 
         session.finishing.add_done_callback(leave)
         try:

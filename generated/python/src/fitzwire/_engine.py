@@ -156,7 +156,7 @@ class Engine:
 
         So not all clients come back at once. What is running is finished in the rest of it (W-67).
         """
-        reason = failure("conn.goaway", f"the broker is leaving: {hide(goaway.reason, self._token)}")
+        reason = failure("conn.goaway", f"the broker is shutting down: {hide(goaway.reason, self._token)}")
         self._set_status("draining", reason=reason)
         grace = goaway.grace_ms / 1000
         use = self.options.random() * grace / 2
@@ -299,7 +299,7 @@ class Engine:
     def check_process(self) -> None:
         """Fails in a process that was forked, which would share the connection and the leases."""
         if self._process != os.getpid():
-            raise failure("conn.closed", "the client belongs to the process that has forked this one: connect again")
+            raise failure("conn.closed", "the client belongs to the parent process: connect again after fork")
 
     def enqueue(self, size: int, begun: bool = False) -> Callable[[], None]:
         """Takes a place among the requests that wait to be sent. Returns what gives it back.
@@ -310,7 +310,7 @@ class Engine:
         if self.closed is not None and not begun:
             raise changed(self.closed)
         if self.queued >= self.options.queue or self._queued_bytes + size > self.options.queue_bytes:
-            raise failure("request.overload", "too many requests wait to be sent")
+            raise failure("request.overload", "too many requests are queued to be sent")
         self.queued += 1
         self._queued_bytes += size
         entered = True
@@ -414,7 +414,7 @@ class Engine:
         def ended(task: asyncio.Task[T]) -> None:
             self._tasks.discard(task)
             if not task.cancelled() and not isinstance(error := task.exception(), FitzError | None):
-                log.error("a defect of the SDK", exc_info=error)
+                log.error("a bug in the SDK", exc_info=error)
 
         task.add_done_callback(ended)
         return task

@@ -38,7 +38,7 @@ class Keys:
             raise own_refusal("lease.held", "this client holds the lease itself, or waits for it")
         engine = self._engine
         if len(line) >= engine.options.queue:
-            raise failure("request.overload", "too many calls wait for the lease")
+            raise failure("request.overload", "too many waiters for this lease")
         turn: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         line.append(turn)
         try:

@@ -50,7 +50,7 @@ def lease_entry(item: LeaseItem) -> LeaseEntry:
     except ValueError:
         acquired_at = None
     if acquired_at is None or acquired_at.tzinfo is None:
-        raise violation("acquired_at is no time")
+        raise violation("acquired_at is not a time")
     return LeaseEntry(
         route=item.route,
         owner_id=item.owner_id,
@@ -151,9 +151,9 @@ class LeasePages(AsyncIterator[LeasePage]):
 def check_cursor(before: LeaseCursor | None, following: LeaseCursor) -> None:
     """Checks that a cursor names the same snapshot as the one before, and that its offset grows (L-69)."""
     if before is not None and following.snapshot_id != before.snapshot_id:
-        raise violation("a page of another snapshot")
+        raise violation("a page from another snapshot")
     if following.offset <= (before.offset if before is not None else 0):
-        raise violation("a cursor that does not grow")
+        raise violation("the cursor does not advance")
 
 
 class Pager:

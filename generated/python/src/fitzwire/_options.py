@@ -87,7 +87,7 @@ class Options:
         if self.owner_id is not None:
             check_owner(self.owner_id)
         if self.token is not None and self.token_file is not None:
-            raise invalid("there are both token and token_file")
+            raise invalid("give token or token_file, not both")
         if self.token is not None and not callable(self.token):
             check_token(self.token)
 
@@ -113,7 +113,7 @@ def check_token(token: object) -> str:
     """Returns what can be a token."""
     if isinstance(token, str) and size_of(token) <= TOKEN_BYTES_MAX:
         return token
-    raise invalid(f"a token must be a text of at most {TOKEN_BYTES_MAX} bytes of UTF-8")
+    raise invalid(f"a token must be a string of at most {TOKEN_BYTES_MAX} bytes of UTF-8")
 
 
 def read_token(name: str | os.PathLike[str]) -> str:
@@ -174,4 +174,4 @@ def whole_units(name: str, value: object, unit_ms: int) -> int:
         units, rest = divmod(round(value * 1_000_000), unit_ms * 1000)  # microseconds: 0.1 + 0.2 is 300 ms
         if rest == 0:
             return units
-    raise invalid(f"{name} must be a multiple of {unit_ms} ms from 0 on, not {value!r} s")
+    raise invalid(f"{name} must be a multiple of {unit_ms} ms, at least 0, not {value!r} s")

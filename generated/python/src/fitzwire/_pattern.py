@@ -71,7 +71,7 @@ def _parse(grammar: Grammar, text: str, concrete: bool) -> tuple[str, ...]:
     if not concrete and grammar.shapes is not None:
         shape = "/".join(segment if segment in WILDCARDS else "L" for segment in segments)
         if shape not in grammar.shapes:
-            raise RouteError(f"shape: {shape} is none of {', '.join(grammar.shapes)}")
+            raise RouteError(f"shape: {shape} is not one of {', '.join(grammar.shapes)}")
     return tuple(segments)
 
 
@@ -79,7 +79,7 @@ def _check(segments: list[str], concrete: bool) -> None:
     """Looks at each segment by itself."""
     for segment in segments:
         if not segment:
-            raise RouteError("empty_segment: a slash too many")
+            raise RouteError("empty_segment: an extra slash")
         if _CONTROL.search(segment):
             raise RouteError(f"control_character: in {segment!r}")
         if "*" in segment and concrete:

@@ -65,7 +65,7 @@ class Publisher:
         if line := [engine.window.line[attempt] for attempt in self._waiting]:
             await asyncio.wait(line)  # their timeouts come before that of the flush
         if not await engine.window.confirm(late, only_publishes=True):
-            raise failure("request.timeout", "no answer in time")
+            raise failure("request.timeout", "no reply in time")
         if engine.window.losses > reported:
             self._reported = engine.window.losses
             raise failure("conn.lost", "the session ended before the broker confirmed all notices")

@@ -69,7 +69,7 @@ def stream_record(route: str, entry: wire.StreamEntry | wire.StreamGlobalEntry, 
     try:
         created_at = EPOCH + timedelta(milliseconds=entry.created_at)
     except OverflowError:
-        raise violation("created_at is no time") from None
+        raise violation("created_at is not a time") from None
     return StreamRecord(
         route=route,
         offset=offsets[Axis.RESOURCE],
@@ -107,7 +107,7 @@ class Reading:
 
     def _filter(self) -> bytes | None:
         if isinstance(self.types, str) or isinstance(self.except_types, str):
-            raise invalid("types and except_types are sequences of texts, not one text")
+            raise invalid("types and except_types must be sequences of strings, not a string")
         clauses: list[wire.StreamCondition] = []
         if self.types:
             clauses.append(wire.StreamConditionAnyOf(choices=tuple(wire.StreamChoice(text=one) for one in self.types)))
@@ -188,7 +188,7 @@ class StreamReader:
             end = positions[-1] if last is None else last + 1
             ordered = all(before < after for before, after in pairwise(positions)) and end >= positions[-1]
             if not ordered or (page.has_more and end == request.from_offset):
-                raise violation("a page that does not lead on")
+                raise violation("the page cursor does not advance")
         following = replace(request, from_offset=end, fingerprint=None, watermark=None)
         if isinstance(page, wire.StreamGlobalPage) and page.has_more and None not in (page.fingerprint, page.watermark):
             following = replace(following, fingerprint=page.fingerprint, watermark=page.watermark)

@@ -86,7 +86,7 @@ class ScheduleClient:
             if not page.has_more:
                 return
             if not page.continuation or page.continuation == request.continuation:
-                raise named("schedule.list", "", violation("a page that does not lead to the next"))
+                raise named("schedule.list", "", violation("the page cursor does not advance"))
             request = replace(request, continuation=page.continuation)
 
     def subscribe(self, selector: str, *, buffer: int = SUBSCRIPTION_BUFFER) -> Opening[NoticeSubscription]:

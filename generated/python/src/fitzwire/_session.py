@@ -205,13 +205,13 @@ class Session:
             call.left = asyncio.get_running_loop().create_future()
             await first(self.engine.clock, self.engine.options.request_timeout, call.left, call.reply)
         if call.label == 0:
-            self.give_up(call, failure("request.timeout", "too many requests are not answered"))
+            self.give_up(call, failure("request.timeout", "too many requests are awaiting a reply"))
             call.reply.result()
 
     async def answer(self, call: Call, timeout: Seconds) -> bytes:
         """Returns the value of the last reply of a request that was submitted, or gives the request up."""
         stop = self.engine.clock.call_later(
-            timeout, lambda: self.give_up(call, failure("request.timeout", "no answer in time"))
+            timeout, lambda: self.give_up(call, failure("request.timeout", "no reply in time"))
         )
         try:
             return await call.reply
@@ -295,7 +295,7 @@ class Session:
             self._write(record(CANCEL, Cancel(correlation_id=call.label)))
         self._vacate(call)
         if self._given_up > SDK_CANCELLED_MAX:
-            self.end(failure("conn.lost", "too many given-up requests are not answered"))
+            self.end(failure("conn.lost", "too many cancelled requests await a reply"))
 
     def _vacate(self, call: Call) -> None:
         """Lets another request in flight."""
@@ -398,7 +398,7 @@ class Session:
                 self._handle(label, one.type, one.value)
                 label = 0
             if label != 0:
-                raise violation("a label without a record")
+                raise violation("a correlation ID without a record")
         except FitzError as error:
             self.end(error)
         except ValueError as error:
@@ -411,7 +411,7 @@ class Session:
             cause = refused(type, "", Refusal(refusal.code, hide(refusal.reason, self._token)))
             raise changed(failure("auth.rejected", cause.text, cause), retry=cause.retry)
         if type != SERVER_HELLO.type:
-            raise violation("the first record is neither a hello nor a refusal")
+            raise violation("the first record is neither a hello nor a rejection")
         self.hello = decode(SERVER_HELLO, value, "hello")
         missing = WANTED & ~self.hello.capabilities
         if missing:
@@ -449,7 +449,7 @@ class Session:
         elif type == NOTICE_PUBLISH.type:
             self.engine.publisher.refused(value)
         else:
-            raise violation("a record that only a client may send, or a reply without a label")
+            raise violation("a record that only a client may send, or an uncorrelated reply")
 
     def check_backlog(self, what: str) -> None:
         """A peer that asks and never reads is left. A full window and the results of handlers are no sign of that."""

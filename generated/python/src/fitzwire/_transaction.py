@@ -117,7 +117,7 @@ class Transaction:
                 yield
             except BaseException as error:
                 if self._error is None and code_of(error) != "kv.key_exists":
-                    given_up = failure("handle.stale", "a write of the transaction was given up")
+                    given_up = failure("handle.stale", "a write in the transaction was cancelled")
                     self._stop(error if isinstance(error, FitzError) else given_up)
                 raise
 

@@ -92,7 +92,7 @@ async def dial(address: Address, receiver: Receiver, options: Dialling) -> Trans
 def secure(address: Address, options: Dialling) -> ssl.SSLContext | None:
     if not address.tls:
         if options.ssl is not None or options.server_name is not None:
-            raise invalid("address: there are options of TLS, and the address is one without")
+            raise invalid("address: TLS options were given for an address without TLS")
         return None
     try:
         context = options.ssl() if callable(options.ssl) else options.ssl

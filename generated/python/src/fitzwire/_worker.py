@@ -45,7 +45,7 @@ class Worker:
         """Registers for the first time (P-44)."""
         engine = self._engine
         if any(other._serving and other.pattern == self.pattern for other in engine.workers):
-            raise invalid("the client serves this pattern already")
+            raise invalid("the client already serves this pattern")
         engine.workers.add(self)
         try:
             session = await engine.ready()

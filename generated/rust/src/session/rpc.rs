@@ -161,7 +161,7 @@ impl Invocation {
 impl Session {
     fn check_rpc(&self) -> Result<(), Error> {
         if !self.can(capability::RPC_CANCELLATION) {
-            return Err(failure(Code::ConnUnsupported, "the broker serves no calls that can be cancelled"));
+            return Err(failure(Code::ConnUnsupported, "the broker does not support RPC cancellation"));
         }
         Ok(())
     }
@@ -209,12 +209,12 @@ impl Session {
         let end = if last && let Some(error) = read_failure(&body) {
             Err(error)
         } else if sequence != answer.sequence {
-            return Err(violation("a frame of an answer is out of sequence"));
+            return Err(violation("a response frame is out of sequence"));
         } else if last && body.is_empty() {
             Ok(())
         } else if !answer.add(body) {
             self.note(state, RpcNote::GiveUp(RpcNoteGiveUp { call_id, reason: RpcCallerReason::Requested }));
-            Err(failure(Code::RequestOverload, "too much of the answer is unread").but(Outcome::Unknown))
+            Err(failure(Code::RequestOverload, "too much of the response is unread").but(Outcome::Unknown))
         } else if last {
             Ok(())
         } else {
@@ -272,7 +272,7 @@ impl Session {
         let call: RpcInvoke = decode(value)?;
         let id = call.call_id;
         if state.rpc.handlers.contains_key(&id) {
-            return Err(violation("a call with the id of one that runs"));
+            return Err(violation("a duplicate id of a running call"));
         }
         if let Some(one) = id.first_chunk().and_then(|label| state.rpc.workers.get(&u64::from_be_bytes(*label)))
             && let Some(place) = one.worker.take_place()
@@ -285,7 +285,7 @@ impl Session {
         if state.out.len() as u64 > RPC_RUNNING_MAX {
             return Err(violation("calls whose refusals are not read"));
         }
-        self.conclude(state, id, 0, vec![coded(Code::RpcBackpressure, "the worker takes no call now")]);
+        self.conclude(state, id, 0, vec![coded(Code::RpcBackpressure, "the worker is not accepting calls")]);
         Ok(Vec::new())
     }
 

@@ -202,7 +202,7 @@ export class Transaction {
   /** Is inTurn for a write, whose failure lets everything behind it fail. */
   #writing<T>(signal: AbortSignal | undefined, unconfirmed: number, expected: ErrorCode | undefined, run: Step<T>) {
     const result = this.#inTurn(signal, unconfirmed, run).catch((error: unknown) => {
-      if (signal?.aborted) this.#life.abort(this.#stale('a write of the transaction was given up'));
+      if (signal?.aborted) this.#life.abort(this.#stale('a write in the transaction was cancelled'));
       else if (expected === undefined || codeOf(error) !== expected) this.#life.abort(error);
       throw error;
     });

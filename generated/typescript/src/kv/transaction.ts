@@ -124,7 +124,7 @@ export class KvTransaction {
   async each({ first, low }: Scan, emit: Emit<KvPair>, signal?: AbortSignal): Promise<void> {
     const transaction = this.#transaction;
     if ((transaction.session.hello.capabilities & Capability.kvScanExclusive) === 0) {
-      throw transaction.rejected(failure('conn.unsupported', 'the broker cannot go on with a scan behind a key'));
+      throw transaction.rejected(failure('conn.unsupported', 'the broker cannot resume a scan after a key'));
     }
     for (let page = { ...this.#id, ...first }; ; ) {
       const { pairs, hasMore } = await transaction.read(kvScan, () => page, signal);

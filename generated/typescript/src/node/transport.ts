@@ -43,7 +43,7 @@ export function nodeDial(security: TlsOptions | undefined): Dial {
 function secureOptions(address: Address, security: TlsOptions | undefined): tls.ConnectionOptions {
   if (!address.tls) {
     if (security === undefined) return {};
-    throw invalid('address: there are options of TLS, and the address is one without');
+    throw invalid('address: TLS options were given for an address without TLS');
   }
   const { caFile, serverName, certFile, keyFile, options } = security ?? {};
   const secure = { ...options };

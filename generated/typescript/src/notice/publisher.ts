@@ -59,7 +59,7 @@ export class Publisher implements Sender {
       done = true;
     });
     await atMost(clock, limits.requestTimeoutMs, confirming, signal);
-    if (!done) throw failure('request.timeout', 'no answer in time');
+    if (!done) throw failure('request.timeout', 'no reply in time');
     if (this.#window.losses === reported) return this.#refusals.splice(0);
     this.#reported = this.#window.losses;
     throw failure('conn.lost', 'the session ended before the broker confirmed all notices');

@@ -47,7 +47,7 @@ export function half(value: number | bigint): string {
 
 export function callsOf(session: Session): Calls {
   if ((session.hello.capabilities & Capability.rpcCancellation) === 0) {
-    throw failure('conn.unsupported', 'the broker serves no calls that can be cancelled');
+    throw failure('conn.unsupported', 'the broker does not support RPC cancellation');
   }
   session.calls ??= new Calls(session);
   return session.calls;
@@ -90,7 +90,7 @@ export async function call(
     body = new Uint8Array(body);
     await window.wait(length, attempt, signal, timeoutMs);
   }
-  const overdue = (): void => calls.cancel(id, failure('request.timeout', 'no answer in time'), true);
+  const overdue = (): void => calls.cancel(id, failure('request.timeout', 'no reply in time'), true);
   const stopTimer = timeoutMs === Infinity ? undefined : clock.setTimer(leftMs(), overdue);
   const stopSignal = onAbort(signal, () => calls.cancel(id, signal?.reason, signal?.reason?.name === 'TimeoutError'));
   const error = await ended.promise;
@@ -167,20 +167,20 @@ export class Calls {
     if (call === undefined) return; // it was cancelled
     const refusal = last ? failureIn(body) : undefined;
     if (refusal !== undefined) return this.#finish(callId, refused(rpcCall.type, rpcCall.domain, refusal));
-    if (sequence !== call.sequence++) throw violation('a frame of an answer is out of sequence');
+    if (sequence !== call.sequence++) throw violation('a response frame is out of sequence');
     if ((!last || body.length > 0) && !call.take(body)) {
-      this.cancel(callId, failure('request.overload', 'too much of the answer is unread', undefined, 'unknown'));
+      this.cancel(callId, failure('request.overload', 'too much of the response is unread', undefined, 'unknown'));
     } else if (last) this.#finish(callId);
   }
 
   #invoked(invoke: RpcInvoke): void {
     const { callId } = invoke;
-    if (this.invocations.has(callId)) throw violation('a call with the id of one that runs');
+    if (this.invocations.has(callId)) throw violation('a duplicate id of a running call');
     const invocation = new Invocation(this, invoke);
     this.invocations.set(callId, invocation);
     if (this.enlisted.get(callId.slice(0, halfDigits))?.worker.take(invocation)) return;
     this.session.checkBacklog('calls');
-    invocation.fail('rpc.backpressure', 'the worker takes no call now');
+    invocation.fail('rpc.backpressure', 'the worker is not accepting calls');
   }
 
   /** Ends everything with the session (P-43). */

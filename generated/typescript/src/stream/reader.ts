@@ -186,7 +186,7 @@ export class StreamReader implements AsyncIterable<StreamRecord> {
     const reached = records.at(-1)?.position ?? fromOffset;
     const end = last === undefined ? reached : last + 1n;
     if (!ordered || end < reached || (page.hasMore && end === fromOffset)) {
-      throw named('stream.read', selector, violation('a page that does not lead on'));
+      throw named('stream.read', selector, violation('the page cursor does not advance'));
     }
     return { ...page, records, end };
   }

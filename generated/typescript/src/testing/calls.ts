@@ -74,7 +74,7 @@ export class Calls {
   leave(session: Session): void {
     this.#workers = this.#workers.filter((other) => other.session !== session);
     for (const job of this.#jobs) {
-      if (job.worker?.session === session) this.#fail(job, 'rpc.worker_not_found', 'the worker has gone');
+      if (job.worker?.session === session) this.#fail(job, 'rpc.worker_not_found', 'the worker disconnected');
       else if (job.caller === session) this.#cancel(job, RpcStopReason.callerGone);
     }
   }

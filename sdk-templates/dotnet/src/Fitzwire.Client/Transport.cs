@@ -60,7 +60,7 @@ internal static class Network
         if (!address.Tls)
         {
             if (options is null) return null;
-            throw Failures.Invalid("address: TLS options were given for a non-TLS address");
+            throw Failures.Invalid("address: TLS options were given for an address without TLS");
         }
         var secure = new SslClientAuthenticationOptions { TargetHost = options?.ServerName ?? address.Host };
         if (address.WebSocket) secure.ApplicationProtocols = [SslApplicationProtocol.Http11];

@@ -90,7 +90,7 @@ async def dial(address: Address, receiver: Receiver, options: Dialling) -> Trans
 def secure(address: Address, options: Dialling) -> ssl.SSLContext | None:
     if not address.tls:
         if options.ssl is not None or options.server_name is not None:
-            raise invalid("address: TLS options were given for a non-TLS address")
+            raise invalid("address: TLS options were given for an address without TLS")
         return None
     try:
         context = options.ssl() if callable(options.ssl) else options.ssl

@@ -41,7 +41,7 @@ export function nodeDial(security: TlsOptions | undefined): Dial {
 function secureOptions(address: Address, security: TlsOptions | undefined): tls.ConnectionOptions {
   if (!address.tls) {
     if (security === undefined) return {};
-    throw invalid('address: TLS options were given for a non-TLS address');
+    throw invalid('address: TLS options were given for an address without TLS');
   }
   const { caFile, serverName, certFile, keyFile, options } = security ?? {};
   const secure = { ...options };

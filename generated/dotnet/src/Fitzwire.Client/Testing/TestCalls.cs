@@ -95,7 +95,7 @@ internal sealed partial class TestDomains
         foreach ((string id, (Job job, _)) in _running.Where(call => call.Value.Server.Session == session).ToArray())
         {
             _running.Remove(id);
-            job.Fail(ErrorCodes.RpcWorkerNotFound, "the worker has gone");
+            job.Fail(ErrorCodes.RpcWorkerNotFound, "the worker disconnected");
         }
     }
 }

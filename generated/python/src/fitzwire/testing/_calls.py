@@ -93,7 +93,7 @@ class Calls:
         self._workers = [one for one in self._workers if one.session is not session]
         for job in list(self._jobs):
             if job.worker is not None and job.worker.session is session:
-                self._fail(job, "rpc.worker_not_found", "the worker has gone")
+                self._fail(job, "rpc.worker_not_found", "the worker disconnected")
             elif job.caller is session:
                 self._cancel(job, RpcStopReason.CALLER_GONE)
 
