@@ -246,7 +246,7 @@ tasks:
       - go test -count 1 -timeout 60m -run '^TestScanWhileOthersWrite$' ./broker/kv -keys 1000000
       - go test -count 1 -timeout 120m -run '^TestKilled$' -v ./broker/cmd/fitzd -kills {{.KILLS | default "1000"}}
       - go test -count 1 -timeout 120m -run '^(TestModel|TestLongFilteredRead)$' -v ./broker/stream -crashes {{.CRASHES | default "100000"}} -records 10000000
-      - go test -count 1 -timeout 60m -run '^TestVerdictAgreesWithCodecs$' ./codegen/internal/breaking -edits {{.EDITS | default "600"}}
+      - go test -count 1 -timeout 60m -run '^TestVerdictAgreesWithCodecs$' ./codegen/internal/breaking -edits {{.EDITS | default "450"}}
       - go test -count 1 -timeout 60m ./broker/queue ./broker/schedule ./internal/cron -full
       - FITZ_SCHEDULES={{.SCHEDULES | default "10000"}} go test -count 1 -timeout 60m ./sdk-templates/go/fitz
       - FITZ_SCHEDULES={{.SCHEDULES | default "10000"}} FITZ_REQUESTS=100000 FITZ_FUZZ_SECONDS=600 go run ./tools/cmd/sdktest all

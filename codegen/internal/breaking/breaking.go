@@ -97,6 +97,10 @@ func Compare(released, current *model.Spec) ([]Finding, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", current.Dir, err)
 	}
+	return compareVersions(old, cur), nil
+}
+
+func compareVersions(old, cur *version) []Finding {
 	c := &comparison{old: old, cur: cur, fieldBounds: map[string]bool{}}
 	c.framing()
 	c.capabilities()
@@ -109,7 +113,7 @@ func Compare(released, current *model.Spec) ([]Finding, error) {
 	slices.SortStableFunc(c.found, func(a, b Finding) int {
 		return cmp.Or(cmp.Compare(a.Pos.File, b.Pos.File), cmp.Compare(a.Pos.Line, b.Pos.Line), cmp.Compare(a.Pos.Col, b.Pos.Col))
 	})
-	return c.found, nil
+	return c.found
 }
 
 // comparison is the state of one call of Compare.

@@ -58,15 +58,6 @@ func edited(t *testing.T, edits ...replace) *model.Spec {
 	return spec
 }
 
-func compare(t *testing.T, current *model.Spec) []Finding {
-	t.Helper()
-	found, err := Compare(release(t), current)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return found
-}
-
 const (
 	queue, lease, session, stream = "domains/queue.yaml", "domains/lease.yaml", "domains/session.yaml", "domains/stream.yaml"
 
@@ -90,6 +81,7 @@ func limit(name string, from, to int) replace {
 }
 
 func TestCompatibleChangesPass(t *testing.T) {
+	old := newPeer(t, release(t))
 	for name, edits := range map[string][]replace{
 		"additions behind a new capability": {newCapability, addOperation(", needs: fresh"),
 			appendField(queue, enqueueDelay, "{name: key, type: u8, presence: tail_flag, needs: fresh}"),
@@ -114,7 +106,7 @@ func TestCompatibleChangesPass(t *testing.T) {
 			{"errors.yaml", "\nclasses:\n", "\nclasses:\n  QueueStale: {parent: QueueError}\n"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			for _, f := range compare(t, edited(t, edits...)) {
+			for _, f := range compareVersions(old.version, newPeer(t, edited(t, edits...)).version) {
 				t.Error(f)
 			}
 		})
@@ -122,6 +114,7 @@ func TestCompatibleChangesPass(t *testing.T) {
 }
 
 func TestBreakingChangesAreFound(t *testing.T) {
+	old := newPeer(t, release(t))
 	for name, test := range map[string]struct {
 		edit   replace
 		rule   string
@@ -187,7 +180,7 @@ func TestBreakingChangesAreFound(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			current := edited(t, newCapability, test.edit)
-			found := compare(t, current)
+			found := compareVersions(old.version, newPeer(t, current).version)
 			var breaks Peers
 			for _, f := range found {
 				breaks |= f.Breaks

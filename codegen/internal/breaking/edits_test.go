@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
-	"strings"
 	"testing"
 	"testing/fstest"
 
@@ -27,7 +26,7 @@ type editor struct {
 var edits = []func(*editor) string{
 	(*editor).insertField, (*editor).appendTail, (*editor).removeField, (*editor).swapFields, (*editor).renameField,
 	(*editor).changeWidth, (*editor).changePresence, (*editor).changeRange, (*editor).changeSize, (*editor).renumberMessage,
-	(*editor).addMessage, (*editor).addEnumValue, (*editor).renumberEnumValue, (*editor).renumberError, (*editor).appendTail,
+	(*editor).addMessage, (*editor).addEnumValue, (*editor).renumberEnumValue, (*editor).changeError, (*editor).appendTail,
 }
 
 func pick[T any](e *editor, items ...T) (item T) {
@@ -288,10 +287,10 @@ func (e *editor) renumberEnumValue() string {
 	return describe("renumber the value", value)
 }
 
-func (e *editor) renumberError() string {
+func (e *editor) changeError() string {
 	codes := get(e.open("errors.yaml"), "errors")
 	if e.random.IntN(2) == 0 {
-		e.set(codes, strings.ToUpper(e.domain)+"_EXTRA", "{code: 9998, retry: backoff, class: ServerError}")
+		e.set(codes, "SESSION_EXTRA", "{code: 9998, retry: backoff, class: ServerError}")
 		return "add an error code"
 	}
 	name := codes.Content[2*e.random.IntN(len(codes.Content)/2)].Value

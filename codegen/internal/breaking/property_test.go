@@ -48,8 +48,38 @@ func (p *peer) sends(t *testing.T, domain string) []oracle.Vector {
 			return v.Verdict != oracle.Accept || strings.Contains(v.ID, "/unknown-") || len(v.Bytes) > 40000 ||
 				slices.ContainsFunc(p.codec.Annotate(v.Dir, v.Bytes), isLaterBytes)
 		})
+		// The golden vectors lack the second layout of a reply.
+		for _, f := range p.frames {
+			if f.domain.Name != domain || f.op == nil || !f.op.Twin {
+				continue
+			}
+			for _, record := range everyVariant(f.root()) {
+				v := oracle.Vector{ID: f.String(), Message: f.message, Form: f.form, Dir: f.dir, Bytes: record}
+				p.vectors[domain] = append(p.vectors[domain], v)
+			}
+		}
 	}
 	return p.vectors[domain]
+}
+
+// everyVariant encodes a frame with each variant of each union in it.
+func everyVariant(g group) [][]byte {
+	records := [][]byte{g.full()}
+	for i := range g.fields {
+		s := g.slot(i)
+		if s.Elem != "" {
+			s = s.element()
+		}
+		if inner := g.domain.Struct(s.Type); inner != nil {
+			records = append(records, everyVariant(s.inside(inner.Pos, inner.Fields, ""))...)
+		}
+		if union := g.domain.Union(s.Type); union != nil {
+			for _, v := range union.Variants {
+				records = append(records, everyVariant(s.inside(v.Pos, v.Fields, v.Name))...)
+			}
+		}
+	}
+	return records
 }
 
 func isLaterBytes(s oracle.Span) bool { return strings.HasSuffix(s.Path, "later bytes") }
@@ -60,8 +90,9 @@ func understands(receiver, sender *peer, v oracle.Vector) bool {
 	meanings := func(p *peer) (spans []oracle.Span) {
 		for _, s := range p.codec.Annotate(v.Dir, v.Bytes) {
 			if !isAdded(s) && !isLaterBytes(s) {
-				// An open enumeration may have a value that the receiver cannot name.
-				s.Path, s.Text = strings.Replace(s.Path, "renamed_", "", 1), strings.TrimSuffix(s.Text, " extra")
+				// A receiver keeps a new error code, or a new value of an open enumeration, as a number without a name.
+				s.Text = strings.TrimSuffix(strings.TrimSuffix(s.Text, " extra"), " SESSION_EXTRA")
+				s.Path = strings.Replace(s.Path, "renamed_", "", 1)
 				spans = append(spans, s)
 			}
 		}
@@ -160,7 +191,7 @@ func compiledAccepts(t *testing.T, v oracle.Vector) bool {
 func TestVerdictAgreesWithCodecs(t *testing.T) {
 	old := newPeer(t, release(t))
 	compiled, checked := compiledCheck(t, old)
-	verdicts := map[Peers]int{}
+	verdicts, ran := map[Peers]int{}, 0
 	for seed := range *editCount {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			e := &editor{t: t, random: rand.New(rand.NewPCG(uint64(seed), 0)), files: sourcesOf(old.Spec)}
@@ -175,7 +206,8 @@ func TestVerdictAgreesWithCodecs(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			found := compare(t, spec)
+			cur := newPeer(t, spec)
+			found := compareVersions(old.version, cur.version)
 			var verdict Peers
 			for _, f := range found {
 				verdict |= f.Breaks
@@ -183,15 +215,16 @@ func TestVerdictAgreesWithCodecs(t *testing.T) {
 					t.Errorf("the witness shows nothing:\n%s", f)
 				}
 			}
-			broken, evidence := exchange(t, old, newPeer(t, spec), e, func(v oracle.Vector) { compiled(t, v) })
+			broken, evidence := exchange(t, old, cur, e, func(v oracle.Vector) { compiled(t, v) })
 			if verdict != broken {
 				t.Errorf("the codecs break %s %q, but the verdict is %s:\n%v", broken, evidence, verdict, found)
 			}
 			verdicts[verdict]++
+			ran++
 		})
 	}
 	t.Logf("verdicts %v; %d frames checked with the generated codec", verdicts, *checked)
-	if len(verdicts) < 4 || *checked == 0 {
+	if ran == *editCount && (len(verdicts) < 4 || *checked == 0) { // -run may select single seeds
 		t.Error("the edits must produce each of the four verdicts and reach the generated codec")
 	}
 }
