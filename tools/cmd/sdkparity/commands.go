@@ -51,7 +51,8 @@ func (s *surface) commandLines(ctx context.Context) error {
 		return err
 	}
 	for _, p := range all {
-		if len(p.GoFiles) > 0 && !strings.Contains(p.ImportPath, "/internal/") && !strings.Contains(p.ImportPath, "/node_modules/") {
+		private := strings.Contains(p.ImportPath, "/internal/") || strings.Contains(p.ImportPath, "/node_modules/")
+		if len(p.GoFiles) > 0 && !private {
 			s.add("package", "", p.ImportPath)
 		}
 	}

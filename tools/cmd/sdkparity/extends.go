@@ -42,7 +42,8 @@ func typescriptExtends(old line, detail string) bool {
 		newName, newType, _ := strings.Cut(after, " = ")
 		return oldName == newName && widens(oldType, newType)
 	}
-	if declaration := withoutBases(before); slices.Contains(declaration, "class") || slices.Contains(declaration, "interface") {
+	declaration := withoutBases(before)
+	if slices.Contains(declaration, "class") || slices.Contains(declaration, "interface") {
 		// Inherited members have lines of their own. The base of an error is what programs catch.
 		return old.kind != "class" && slices.Equal(declaration, withoutBases(after))
 	}

@@ -77,7 +77,8 @@ type api struct {
 func (c *command) run(ctx context.Context) error {
 	names := strings.Split(cmp.Or(c.only, languages.All+","+programs), ",")
 	withPrograms := slices.Contains(names, programs)
-	chosen, missing, err := languages.Choose(ctx, slices.DeleteFunc(names, func(name string) bool { return name == programs }))
+	names = slices.DeleteFunc(names, func(name string) bool { return name == programs })
+	chosen, missing, err := languages.Choose(ctx, names)
 	if err != nil {
 		return err
 	}

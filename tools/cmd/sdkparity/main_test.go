@@ -137,7 +137,8 @@ func TestGuardAllowsOnlyAdditionsInEveryVersion(t *testing.T) {
 	expect(t, command{only: "programs"}, "kit.Start", "kit.Begin", true, "programs: 0 of 1 lines")
 	expect(t, command{only: "cobol"}, "", "", false, `no SDK for the language "cobol"`)
 
-	c := command{equivalents: []byte(`[{why: An alias., surface: go, name: WithOwnerID, recorded: func(string), current: func(ID)}]`)}
+	c := command{equivalents: []byte(`[{why: An alias., surface: go, name: WithOwnerID,
+  recorded: func(string), current: func(ID)}]`)}
 	expect(t, c, "func(string)", "func(ID)", true, "")
 	expect(t, c, "func(string)", "func(int)", false, "go: changed")
 }

@@ -73,8 +73,9 @@ func TestProgramOfAnEarlierSDK(t *testing.T) {
 		if !errors.As(err, &e) || e.Class() != fitz.ClassConnectionClosed || e.Message == "" || e.Message != e.Text {
 			t.Fatalf("listing after Close: %#v", err)
 		}
-		if !e.Class().Is(fitz.ClassConnectionError) || !e.Class().Is(fitz.ClassFitzError) || e.Class().Is(fitz.ClassServerError) {
-			t.Errorf("wrong parents of %s", e.Class())
+		class := e.Class()
+		if !class.Is(fitz.ClassConnectionError) || !class.Is(fitz.ClassFitzError) || class.Is(fitz.ClassServerError) {
+			t.Errorf("wrong parents of %s", class)
 		}
 	})
 }
