@@ -3,6 +3,36 @@
 groups:
   - name: fitz
     rules:
+      # A dead broker exports nothing, so its target is recognised by its job name or by what it exported in the last week.
+      - alert: FitzDown
+        expr: up{job=~".*fitz.*"} == 0 or (up == 0 and on (job, instance) last_over_time(fitz_ready[7d]))
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer scrapes"
+          description: >-
+            The broker has exited or hangs, or Prometheus cannot reach its admin listener or has the wrong admin token. Look at the end of
+            the broker's log. After exit status 2, systemd does not restart it.
+
+      - alert: FitzTargetsGone
+        expr: count by (job) (last_over_time(fitz_ready[1d])) unless count by (job) (up)
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "job {{ $labels.job }} has no broker left to scrape"
+          description: >-
+            Service discovery has dropped every broker of this job, so no other alert can fire for them. Check the deployment. If the job
+            was retired on purpose, this alert resolves after a day.
+
+      - alert: FitzRestartsRepeatedly
+        expr: changes(fitz_start_time_seconds[30m]) >= 3
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} restarted at least 3 times in 30 minutes"
+          description: >-
+            Every restart ends all leases and sessions. Look at the log before each start for a failed disk, and at the kernel log for
+            out-of-memory kills.
+
       - alert: FitzExpiryLate
         expr: histogram_quantile(0.99, sum by (le, job, instance) (rate(fitz_lease_expiry_lag_seconds_bucket[5m]))) > 0.05
         for: 5m
@@ -14,7 +44,7 @@ groups:
             tokens stays safe. Look at CPU, at garbage collection and at unfinished fan-outs.
 
       - alert: FitzRestarted
-        expr: changes(fitz_start_time_seconds[10m]) > 0
+        expr: changes(fitz_start_time_seconds[10m]) > 0 or fitz_start_time_seconds != last_over_time(fitz_start_time_seconds[1d] offset 10m)
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} began a new lifetime"
@@ -29,8 +59,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} takes no new sessions"
           description: >-
-            It drains for longer than any grace. A session that does not leave keeps it until drain_grace_ms is over; look at fitz status and
-            send the second signal.
+            Look at fitz status. A broker that is starting waits for an issuer or a listen address, which its log names, or opens its store. One
+            that is draining waits for sessions until drain_grace_ms is over; a second signal ends the wait.
 
       - alert: FitzConnectionsNearLimit
         expr: fitz_connections / fitz_connections_limit > 0.9
