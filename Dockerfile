@@ -37,10 +37,11 @@ VOLUME /var/lib/fitz
 WORKDIR /var/lib/fitz
 # Clients come from outside of the container, so they need tokens. The admin listener is for the container itself; metrics for others need
 # FITZ_ADMIN=:4192 and FITZ_ADMIN_TOKEN_FILE.
+# Authentication and host are set under the public broker's names, which rank lowest among variables: FITZ_AUTH, FITZ_TCP and FITZ_HTTP
+# would override the FITZ_AUTH_REQUIRED, FITZ_TCP_PORT and FITZ_HTTP_PORT of a compose file.
 ENV PATH=/usr/bin \
-    FITZ_AUTH=token \
-    FITZ_TCP=:4191 \
-    FITZ_HTTP=:4190 \
+    FITZ_AUTH_REQUIRED=true \
+    FITZ_BIND_ADDR=0.0.0.0 \
     FITZ_ADMIN=127.0.0.1:4192 \
     FITZ_LOG_FORMAT=json
 EXPOSE 4190 4191

@@ -59,7 +59,7 @@ func WithRandom(r io.Reader) Option { return func(b *Broker) { b.random = r } }
 // WithListener serves connections that an open listener accepts, besides those of the configuration. The broker closes it. Connections
 // in memory, as in tests, come through here.
 func WithListener(l config.Listener, socket net.Listener) Option {
-	return func(b *Broker) { b.doors = append(b.doors, door{l, socket}) }
+	return func(b *Broker) { b.doors = append(b.doors, door{config: l, socket: socket}) }
 }
 
 // WithAddress makes the addresses file and Addresses name an address that something else than the broker serves.
@@ -75,6 +75,7 @@ type Broker struct {
 	droppedLines  func() int64
 	openDisk      func() (store.Engine, error)
 	storageFailed func(error)
+	listen        func(context.Context, config.Listener) ([]net.Listener, error)
 
 	durable
 	keys     keys
@@ -105,6 +106,7 @@ type Broker struct {
 	serving       gate           // sessions
 	administering gate           // requests of the admin interface
 	state         atomic.Value   // of adminapi.Status
+	becameReady   chan struct{}  // closed when the start is complete
 	drained       sync.Once
 	closed        sync.Once
 }
@@ -113,10 +115,14 @@ type Broker struct {
 type door struct {
 	config config.Listener
 	socket net.Listener
+	late   *lateListener // nil unless its address was not up at the start
 }
 
-// Start binds every listener of the configuration and serves them. When it returns an error, nothing is left running. ctx bounds
-// the start only; Shutdown or Close end the broker.
+// waits reports whether the address of the door is not bound yet.
+func (d door) waits() bool { return d.late != nil && d.late.socket.Load() == nil }
+
+// Start binds every listener of the configuration and serves them. When it returns an error, nothing is left running. It waits
+// for listen addresses that are not up and for key sets that cannot be fetched. ctx bounds the start only; Shutdown or Close end the broker.
 func Start(ctx context.Context, c *config.Config, options ...Option) (*Broker, error) {
 	b := prepare(c, options)
 	if err := b.countDescriptors(); err != nil {
@@ -134,7 +140,7 @@ func Start(ctx context.Context, c *config.Config, options ...Option) (*Broker, e
 		b.unbind()
 		return nil, err
 	}
-	if err := b.serve(); err != nil {
+	if err := b.serve(ctx); err != nil {
 		b.unbind()
 		b.finish()
 		return nil, err
@@ -152,7 +158,7 @@ func Start(ctx context.Context, c *config.Config, options ...Option) (*Broker, e
 func prepare(c *config.Config, options []Option) *Broker {
 	b := &Broker{
 		config: c, clock: clock.System(), log: slog.New(slog.DiscardHandler), random: rand.Reader, addresses: map[string]string{},
-		observed: newObserved(), storageFailed: func(err error) { panic(err) },
+		observed: newObserved(), storageFailed: func(err error) { panic(err) }, listen: listen, becameReady: make(chan struct{}),
 	}
 	b.state.Store(adminapi.StatusStateStarting)
 	for _, option := range options {
@@ -161,17 +167,22 @@ func prepare(c *config.Config, options []Option) *Broker {
 	return b
 }
 
-// bind opens all sockets, before anything is served.
+// bind opens all sockets whose address is up, before anything is served.
 func (b *Broker) bind(ctx context.Context) error {
 	var problems []error
 	for _, l := range b.config.Listeners {
-		sockets, err := listen(ctx, l)
+		sockets, err := b.listen(ctx, l)
+		if isNotUp(err) {
+			late := newLateListener(l)
+			b.doors = append(b.doors, door{config: l, socket: late, late: late})
+			continue
+		}
 		if err != nil {
 			problems = append(problems, err)
 			continue
 		}
 		for _, socket := range sockets {
-			b.doors = append(b.doors, door{l, socket})
+			b.doors = append(b.doors, door{config: l, socket: socket})
 		}
 		b.addresses[l.Name] = sockets[0].Addr().String()
 	}
@@ -232,16 +243,27 @@ func (d domains) Dispatch(s peer.Session, call peer.Call, value []byte) dispatch
 	return d.Table.Dispatch(s, call, value)
 }
 
-// serve starts the goroutines of the broker. While the store is opened the admin interface answers, and clients wait in the backlog of their
-// listener: the start may still fail, and none is accepted only to be closed (W-37).
-func (b *Broker) serve() error {
+// serve starts the goroutines of the broker. Until it is ready, the admin interface and the probes answer. TCP clients wait in the backlog of
+// their listener and WebSocket clients wait for their upgrade: the start may still fail, and no session is opened only to be closed (W-37).
+func (b *Broker) serve(start context.Context) error {
 	ctx, cancel := context.WithCancel(context.Background())
 	b.stopDomain = cancel
 	listeners := b.secureDoors()
-	for i, d := range b.doors {
-		if d.config.Transport == config.TransportAdmin {
+	serveHTTP := func(i int) {
+		switch d := b.doors[i]; d.config.Transport {
+		case config.TransportAdmin:
 			b.admins = append(b.admins, b.serveHTTP(listeners[i], b.admin(d)))
+		case config.TransportWebSocket:
+			b.servers = append(b.servers, b.serveHTTP(listeners[i], b.webSocket(b.sessionDoor(d.config))))
 		}
+	}
+	for i, d := range b.doors {
+		if !d.waits() {
+			serveHTTP(i)
+		}
+	}
+	if err := b.awaitDependencies(start, serveHTTP); err != nil {
+		return err
 	}
 	if err := b.openStore(); err != nil {
 		return err
@@ -257,17 +279,10 @@ func (b *Broker) serve() error {
 		})
 	}
 	b.state.Store(adminapi.StatusStateReady)
+	close(b.becameReady)
 	for i, d := range b.doors {
-		listener := listeners[i]
-		door := session.Door{Hello: d.config.Hello, Name: d.config.Name}
-		if d.config.Auth == config.AuthToken {
-			door.Authority = b.keys.authority
-		}
-		switch d.config.Transport {
-		case config.TransportTCP:
-			b.accepting.Go(func() { b.acceptTCP(listener, door) })
-		case config.TransportWebSocket:
-			b.servers = append(b.servers, b.serveHTTP(listener, b.webSocket(door)))
+		if d.config.Transport == config.TransportTCP {
+			b.accepting.Go(func() { b.acceptTCP(listeners[i], b.sessionDoor(d.config)) })
 		}
 	}
 	for _, d := range b.doors {
@@ -276,6 +291,17 @@ func (b *Broker) serve() error {
 	}
 	return nil
 }
+
+// sessionDoor returns what sessions need to know of their listener.
+func (b *Broker) sessionDoor(l config.Listener) session.Door {
+	door := session.Door{Hello: l.Hello, Name: l.Name}
+	if l.Auth == config.AuthToken {
+		door.Authority = b.keys.authority
+	}
+	return door
+}
+
+func (b *Broker) currentState() string { return b.state.Load().(string) }
 
 func (b *Broker) ready() bool { return b.state.Load() == adminapi.StatusStateReady }
 
@@ -374,16 +400,33 @@ func (g *gate) close() {
 // acceptedKey is the context key of the accepted connection behind an HTTP request.
 type acceptedKey struct{}
 
-// webSocket answers health checks and makes sessions of upgrades, at every other path (W-20). Paths are compared as they are: a
-// multiplexer would redirect those that it can shorten.
+// webSocket answers probes and makes sessions of upgrades (W-20). Paths are compared as they are: a multiplexer would redirect those that it
+// can shorten.
 func (b *Broker) webSocket(door session.Door) http.Handler {
+	probes := admin.Probes(b.currentState)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == settings.AdminPathHealthz {
-			_, _ = io.WriteString(w, "ok\n") // the client may be gone
+		// A client may use any path but /healthz for its session, even that of another probe.
+		upgrades := r.Header.Get("Upgrade") != "" && r.URL.Path != settings.AdminPathHealthz
+		if probe := probes[r.URL.Path]; probe != nil && !upgrades {
+			probe.ServeHTTP(w, r)
 			return
+		}
+		if b.currentState() == adminapi.StatusStateStarting {
+			b.holdUntilReady(w, r)
 		}
 		b.upgrade(w, r, b.config.Origins, door)
 	})
+}
+
+// holdUntilReady delays a request until the start is complete. It aborts the request if the connection closes first.
+func (b *Broker) holdUntilReady(w http.ResponseWriter, r *http.Request) {
+	select {
+	case <-b.becameReady:
+	case <-r.Context().Done():
+		panic(http.ErrAbortHandler)
+	}
+	deadline := time.Now().Add(milliseconds(b.config.Limits.SessionWriteTimeoutMs))
+	_ = http.NewResponseController(w).SetWriteDeadline(deadline) // on a closed connection the upgrade fails too
 }
 
 // upgrade makes a session of a request from one of the origins, or answers it with a refusal.

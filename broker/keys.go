@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -26,10 +27,14 @@ type keys struct {
 // Check reads every file that the broker would need, without listening anywhere. The error has the place where the first one that is wrong was
 // given.
 func Check(c *config.Config, options ...Option) error {
-	return prepare(c, options).openKeys()
+	b := prepare(c, options)
+	if err := b.openKeys(); err != nil || b.keys.authority == nil {
+		return err
+	}
+	return placed(c.AuthFrom, b.keys.authority.Fetch(context.Background()))
 }
 
-// openKeys reads the files and fetches the key sets.
+// openKeys reads the files. Key sets with a URL are fetched later.
 func (b *Broker) openKeys() error {
 	b.keys.secure = map[config.Listener]*transport.TLS{}
 	listeners := b.config.Listeners
@@ -56,7 +61,8 @@ func (b *Broker) openKeys() error {
 
 func (b *Broker) openAuthority() error {
 	authority, err := auth.New(auth.Options{
-		Config: b.config.Auth, Limits: b.config.Limits, Clock: b.clock, Log: b.log, Metrics: b.observed.auth, Reload: b.observed.reload})
+		Config: b.config.Auth, Limits: b.config.Limits, Clock: b.clock, Log: b.log, Metrics: b.observed.auth, Reload: b.observed.reload,
+		FetchLater: true})
 	if err != nil {
 		return placed(b.config.AuthFrom, err)
 	}

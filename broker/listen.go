@@ -5,8 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"strconv"
+	"sync/atomic"
 	"syscall"
+	"time"
 
 	"github.com/fitzwire/fitz/broker/config"
 )
@@ -66,6 +69,51 @@ func listenLoopback(ctx context.Context, port uint16) ([]net.Listener, error) {
 // isMissing reports whether the machine does not have the address.
 func isMissing(err error) bool {
 	return errors.Is(err, syscall.EADDRNOTAVAIL) || errors.Is(err, syscall.EAFNOSUPPORT)
+}
+
+// errAddrNotAvailWindows is WSAEADDRNOTAVAIL, which package syscall does not map to EADDRNOTAVAIL.
+const errAddrNotAvailWindows = syscall.Errno(10049)
+
+// isNotUp reports whether no interface has the address yet, or the interface of its zone is missing.
+func isNotUp(err error) bool {
+	return errors.Is(err, syscall.EADDRNOTAVAIL) || errors.Is(err, syscall.ENODEV) || errors.Is(err, errAddrNotAvailWindows)
+}
+
+// lateListener stands in for a socket whose address was not up at the start. Accept must not be
+// called before it is bound.
+type lateListener struct {
+	config config.Listener // its host is an IP address, so it has one socket
+	socket atomic.Pointer[net.Listener]
+}
+
+func newLateListener(l config.Listener) *lateListener {
+	if l.Host == "localhost" {
+		l.Host = loopbacks[0]
+	}
+	return &lateListener{config: l}
+}
+
+func (l *lateListener) Accept() (net.Conn, error) { return (*l.socket.Load()).Accept() }
+
+// SetDeadline lets admission interrupt Accept.
+func (l *lateListener) SetDeadline(t time.Time) error {
+	return (*l.socket.Load()).(*net.TCPListener).SetDeadline(t)
+}
+
+func (l *lateListener) Close() error {
+	if socket := l.socket.Load(); socket != nil {
+		return (*socket).Close()
+	}
+	return nil
+}
+
+// Addr returns the configured address until the socket is bound.
+func (l *lateListener) Addr() net.Addr {
+	if socket := l.socket.Load(); socket != nil {
+		return (*socket).Addr()
+	}
+	ip, _ := netip.ParseAddr(l.config.Host) // the configuration has checked it
+	return net.TCPAddrFromAddrPort(netip.AddrPortFrom(ip, l.config.Port))
 }
 
 func open(ctx context.Context, host string, port uint16) (net.Listener, error) {

@@ -191,6 +191,8 @@ func TestOpenAPI(t *testing.T) {
 	}
 	d.check(settings.AdminPathHealthz, asked(t, at, settings.AdminPathHealthz, ""), true)
 	d.check(settings.AdminPathReadyz, asked(t, at, settings.AdminPathReadyz, ""), true)
+	d.check(settings.AdminPathLivez, asked(t, at, settings.AdminPathLivez, ""), true)
+	d.check(settings.AdminPathStartupz, asked(t, at, settings.AdminPathStartupz, ""), true)
 	d.check(settings.AdminPathStatus, asked(t, at, settings.AdminPathStatus, ""), false)
 	d.checkMetrics(at)
 	d.checkLeases(at)
@@ -371,6 +373,11 @@ func (d *described) checkAlone() {
 		admin.Handler(o).ServeHTTP(recorder, request)
 		return recorder.Result()
 	}
+	starting := admin.Options{
+		Ready:  func() bool { return false },
+		Status: func() adminapi.Status { return adminapi.Status{State: adminapi.StatusStateStarting} },
+	}
+	d.check(settings.AdminPathStartupz, record(starting, settings.AdminPathStartupz), true)
 	d.check(settings.AdminPathLeases, record(admin.Options{}, settings.AdminPathLeases+"?family=1&selector=lease://**"), true)
 	for path, operations := range d.document.Paths {
 		if len(operations[methodOf(path)].Security) == 0 {

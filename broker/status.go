@@ -23,7 +23,7 @@ func (b *Broker) Status() adminapi.Status {
 		Lifetime:      hex.EncodeToString(b.lifetime[:]),
 		StartedAt:     b.startedAt.UTC().Format(domain.MilliTime),
 		UptimeSeconds: b.clock.Now().Sub(b.started).Round(time.Millisecond).Seconds(),
-		State:         b.state.Load().(string),
+		State:         b.currentState(),
 		Storage:       b.store.Status(),
 		Sessions: adminapi.Sessions{
 			TCP: uint64(census.TCP), Websocket: uint64(census.WebSocket), Preauth: uint64(b.preauth.Len()), Paused: uint64(census.Paused)},

@@ -4,6 +4,7 @@ package deploy
 import (
 	"errors"
 	"io"
+	"maps"
 	"net"
 	"os"
 	"os/exec"
@@ -136,7 +137,7 @@ func TestUnitLeavesRoomForTheBroker(t *testing.T) {
 	}
 	for name, want := range map[string]string{
 		"Type": "notify", "DynamicUser": "yes", "NoNewPrivileges": "yes", "ProtectSystem": "strict", "MemoryDenyWriteExecute": "yes",
-		"CapabilityBoundingSet": "", "RestrictAddressFamilies": "AF_INET AF_INET6 AF_UNIX", "LoadCredential": "fitz:/etc/fitz/credentials",
+		"CapabilityBoundingSet": "", "RestrictAddressFamilies": "AF_INET AF_INET6 AF_UNIX",
 	} {
 		if got := only(t, u[name], name); got != want {
 			t.Errorf("%s=%s, want %q", name, got, want)
@@ -370,6 +371,40 @@ func TestImageIsSafeUnlessToldOtherwise(t *testing.T) {
 	}
 	if len(c.Listeners) != len(settings.Listeners) {
 		t.Errorf("%d listeners", len(c.Listeners))
+	}
+}
+
+// Variables that an operator passes win over those of the image, under either name.
+func TestImageYieldsToTheOperatorsVariables(t *testing.T) {
+	for _, given := range []map[string]string{
+		{"FITZ_BIND_ADDR": "127.0.0.1", "FITZ_TCP_PORT": "4091", "FITZ_HTTP_PORT": "4090", "FITZ_AUTH_REQUIRED": "false"},
+		{"FITZ_TCP": "127.0.0.1:4091", "FITZ_HTTP": "127.0.0.1:4090", "FITZ_AUTH": "anonymous"},
+	} {
+		env := environment(t)
+		maps.Copy(env, given)
+		c, _, err := load(nil, env)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, l := range c.Listeners {
+			if l.Transport != config.TransportAdmin {
+				got = append(got, l.Address()+" "+l.Auth)
+			}
+		}
+		slices.Sort(got)
+		if want := []string{"127.0.0.1:4090 anonymous", "127.0.0.1:4091 anonymous"}; !slices.Equal(got, want) {
+			t.Errorf("%v: listeners %q", given, got)
+		}
+	}
+}
+
+// Commands that serve no client need no keys in the image.
+func TestImageChecksAndRestoresWithoutKeys(t *testing.T) {
+	for _, args := range [][]string{{healthcheck}, {"check", "dir"}, {"restore", "backup", "dir"}} {
+		if _, _, err := load(args, environment(t)); err != nil {
+			t.Errorf("%v: %v", args, err)
+		}
 	}
 }
 

@@ -22,6 +22,19 @@ paths:
     answers:
       - {status: 200, type: text, example: "ready\n", doc: New sessions are taken.}
       - {status: 503, type: text, example: "draining\n", doc: The broker drains or has not begun.}
+  livez:
+    path: /livez
+    open: true
+    doc: The same as /healthz, under the name that Kubernetes uses.
+    answers:
+      - {status: 200, type: text, example: "ok\n", doc: The process runs.}
+  startupz:
+    path: /startupz
+    open: true
+    doc: 503 until the broker has been ready once, then 200, also while it drains.
+    answers:
+      - {status: 200, type: text, example: "started\n", doc: The start is complete.}
+      - {status: 503, type: text, example: "starting\n", doc: "The broker waits for a listen address or a key set, or opens the store."}
   metrics:
     path: /metrics
     doc: Metrics in the Prometheus text format.

@@ -104,20 +104,13 @@ const (
 // pages are what the interface serves, by path. spec/admin.yaml describes them.
 func (o Options) pages() map[string]http.Handler {
 	pages := map[string]http.Handler{
-		settings.AdminPathHealthz: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { answer(w, http.StatusOK, "ok") }),
-		settings.AdminPathReadyz: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			if o.Ready() {
-				answer(w, http.StatusOK, "ready")
-				return
-			}
-			answer(w, http.StatusServiceUnavailable, o.Status().State)
-		}),
 		settings.AdminPathMetrics:             promhttp.HandlerFor(o.Metrics, promhttp.HandlerOpts{}),
 		settings.AdminPathStatus:              http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { answerJSON(w, http.StatusOK, o.Status()) }),
 		settings.AdminPathLeases:              listPage[adminapi.Lease]{"leases", "selector", inventoryUnavailable, &route.Lease, o.Inventory},
 		settings.AdminPathNoticeSubscriptions: listPage[adminapi.NoticeSubscription]{"subscriptions", "pattern", inventoryUnavailable, &route.Notice, o.Subscriptions},
 		settings.AdminPathRPCWorkers:          listPage[adminapi.RPCWorker]{"workers", "pattern", inventoryUnavailable, &route.RPC, o.Workers},
 	}
+	maps.Copy(pages, Probes(o.state))
 	maps.Copy(pages, o.dataPages())
 	maps.Copy(pages, o.livePages())
 	return pages

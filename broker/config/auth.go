@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/fitzwire/fitz/broker/auth"
@@ -115,6 +116,10 @@ func (b *builder) keySets() map[string]string {
 // families is the number of families. One that is wrong counts as the largest, so that nothing is judged by a number that was not given.
 func (b *builder) families() uint32 {
 	v := b.setting(settings.SettingFamilies)
+	if slices.Contains(settings.SettingFamilies.Aliases, v.from) && strings.Contains(v.text, ",") {
+		v.text = highestFamily(v.list)
+		b.config.values[settings.SettingFamilies.Name] = v.text
+	}
 	n, err := input.Number(v.text)
 	most := b.config.Limits.FamiliesMax
 	switch {
@@ -128,6 +133,20 @@ func (b *builder) families() uint32 {
 		return uint32(most)
 	}
 	return uint32(n)
+}
+
+// highestFamily turns the public broker's list of families, such as 1,2,3, into a count. It returns
+// the first item that is not a family number instead, for the caller to reject.
+func highestFamily(list []string) string {
+	var highest int64
+	for _, item := range list {
+		n, err := input.Number(item)
+		if err != nil || n < 1 {
+			return item
+		}
+		highest = max(highest, n)
+	}
+	return strconv.FormatInt(highest, 10)
 }
 
 // missing reports whether the value of a setting is unknown because what the file has for it was refused, and nothing else gives one.

@@ -94,7 +94,7 @@ func manual(program *kong.Application, section string) cliref.Page {
 		cliref.Part{Heading: "EXIT STATUS", Items: []cliref.Item{
 			{Term: "0", Text: "The broker shut down after a signal, or the command succeeded."},
 			{Term: "1", Text: "The command failed. For healthcheck, the broker does not answer; for check and restore, the data is corrupt."},
-			{Term: "2", Text: "The command line or configuration is invalid, an address cannot be bound, or the data directory " +
+			{Term: "2", Text: "The command line or configuration is invalid, an address is taken or forbidden, or the data directory " +
 				"is corrupt, in use or not writable. Each problem is reported on one line."},
 			{Term: "3", Text: "A write to the data directory or a read from it has failed. The next start recovers from what is on disk."}}})
 	return page

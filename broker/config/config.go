@@ -331,8 +331,12 @@ func (b *builder) build() {
 	for _, l := range b.file.listeners {
 		b.fileListener(l, standard)
 	}
+	if a := b.flags.action; a == Health || a == CheckData || a == Restore {
+		return // they serve no client, and in a container they run without the broker's keys
+	}
 	b.checkTokens()
 	b.checkListeners()
+	b.warnOfBlockedPorts()
 }
 
 func (b *builder) origins() {

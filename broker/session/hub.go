@@ -71,6 +71,8 @@ type Hub struct {
 
 	outbound atomic.Int64 // bytes in the queues of all sessions
 
+	otherWire otherWireLog
+
 	mu       sync.Mutex
 	sessions map[uint64]*Session // with a connection, by incarnation
 	// retained are sessions whose leases outlast the connection, by incarnation (L-80). They are in sessions too until the connection has

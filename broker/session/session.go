@@ -286,6 +286,9 @@ func (s *Session) readEnds(err error) {
 
 // take executes the records of one transport message (W-03). False: the session ends.
 func (s *Session) take(payload []byte) bool {
+	if !s.first {
+		defer s.explainFirstMessage(payload) // not in run, whose frame counts towards the stack of every idle peer
+	}
 	size := int64(s.conn.HeaderSize(len(payload)) + len(payload))
 	s.bytesIn += size
 	s.hub.metrics.of(s.conn).received.Add(float64(size))

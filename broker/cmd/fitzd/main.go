@@ -18,6 +18,6 @@ func main() {
 
 // run is fitzd without its process: it returns the exit code.
 func run(args []string, env func(string) string, stdout, stderr io.Writer, signals <-chan os.Signal) int {
-	fitzd := program.Program{Name: "fitzd"}
+	fitzd := program.Program{Name: "fitzd", InitCmdline: "/proc/1/cmdline"}
 	return fitzd.Run(args, env, stdout, stderr, signals)
 }

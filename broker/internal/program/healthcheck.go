@@ -10,7 +10,10 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"os"
+	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/config"
@@ -29,6 +32,27 @@ func (p *Program) healthcheck(c *config.Config, stderr io.Writer) int {
 		return ExitFailed
 	}
 	return ExitDone
+}
+
+// withBrokerFlags adds the broker's flags to a bare healthcheck command. A container engine runs the
+// health check without the arguments of "docker run IMAGE ARGS", which may move the admin listener.
+// They are on the command line of process 1, directly or after an init program such as tini.
+func (p *Program) withBrokerFlags(args []string) []string {
+	if !slices.Equal(args, []string{"healthcheck"}) {
+		return args
+	}
+	cmdline, err := os.ReadFile(p.InitCmdline)
+	if err != nil {
+		return args // not Linux
+	}
+	words := strings.Split(strings.TrimSuffix(string(cmdline), "\x00"), "\x00")
+	program := slices.IndexFunc(words, func(word string) bool { return path.Base(word) == p.Name })
+	if program < 0 {
+		return args // not in the broker's container
+	}
+	// Process 1 is this very command in "docker run IMAGE healthcheck".
+	flags := slices.DeleteFunc(words[program+1:], func(word string) bool { return word == "serve" || word == args[0] })
+	return slices.Concat(args, flags)
 }
 
 func healthy(c *config.Config) error {

@@ -3,6 +3,7 @@ package program
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -26,7 +27,7 @@ import (
 const (
 	ExitDone    = 0
 	ExitFailed  = 1
-	ExitConfig  = 2 // a mistake in the configuration, an address that cannot be listened at, or data that cannot be opened (ST-07)
+	ExitConfig  = 2 // a mistake in the configuration, an address that is taken or forbidden, or data that cannot be opened (ST-07)
 	ExitStorage = 3 // ST-05
 )
 
@@ -39,6 +40,8 @@ type Program struct {
 	FS vfs.FS
 	// Formats replaces store.Formats() in tests of migrations.
 	Formats store.History
+	// InitCmdline is the file with the command line of process 1, which in a container is the broker. Empty: there is none.
+	InitCmdline string
 	// Started, when not nil, is called with the running broker; what it returns is called when the broker has ended.
 	Started func(b *broker.Broker) (ended func())
 	// Hurried, when not nil, is called when a second signal ends the grace of the first; what it returns is called when the broker has ended.
@@ -46,10 +49,10 @@ type Program struct {
 }
 
 // Run is a broker program without its process: it returns the exit code. args are without the program name.
-func (p *Program) Run(args []string, env func(string) string, stdout, errors io.Writer, signals <-chan os.Signal) int {
-	stderr := newOutput(errors)
+func (p *Program) Run(args []string, env func(string) string, stdout, errorOutput io.Writer, signals <-chan os.Signal) int {
+	stderr := newOutput(errorOutput)
 	defer stderr.close()
-	c, action, err := config.Load(args, env, stdout)
+	c, action, err := config.Load(p.withBrokerFlags(args), env, stdout)
 	unknown := unknownVariables(env)
 	if err != nil || action == config.Print { // there is no log then, and a misspelt name may be the cause
 		for _, warning := range unknown {
@@ -134,7 +137,11 @@ func (p *Program) serve(c *config.Config, log *slog.Logger, stderr *output, sign
 	// By default a write to a standard error that is not read any more ends the program, and every lease with it.
 	signal.Ignore(syscall.SIGPIPE)
 	options := append(onDisk(p.directory(c, log, stderr)), broker.WithLog(log), broker.WithDroppedLines(stderr.droppedLines))
-	b, err := broker.Start(context.Background(), c, append(options, p.Options...)...)
+	b, first, err := start(c, append(options, p.Options...), signals)
+	if errors.Is(err, context.Canceled) {
+		log.Info("stopped")
+		return ExitDone
+	}
 	if err != nil {
 		p.Complain(stderr, err)
 		return ExitConfig
@@ -146,7 +153,10 @@ func (p *Program) serve(c *config.Config, log *slog.Logger, stderr *output, sign
 	}
 	notify(log, manager, notifyReady)
 	shutdown := b.Shutdown
-	if <-signals == replacement {
+	if first == nil {
+		first = <-signals
+	}
+	if first == replacement {
 		shutdown = b.Replace
 	}
 	notify(log, manager, notifyStopping)
@@ -168,6 +178,25 @@ func (p *Program) serve(c *config.Config, log *slog.Logger, stderr *output, sign
 	end()
 	<-done
 	return ExitDone
+}
+
+// start starts the broker. A signal cancels its wait for an address or an issuer, and is returned
+// in case the start completes anyway.
+func start(c *config.Config, options []broker.Option, signals <-chan os.Signal) (*broker.Broker, os.Signal, error) {
+	ctx, cancel := context.WithCancel(context.Background())
+	received := make(chan os.Signal, 1)
+	go func() {
+		defer close(received)
+		select {
+		case s := <-signals:
+			received <- s
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	b, err := broker.Start(ctx, c, options...)
+	cancel()
+	return b, <-received, err
 }
 
 func logger(c *config.Config, w io.Writer) *slog.Logger {

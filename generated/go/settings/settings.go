@@ -35,6 +35,8 @@ const AnonymousFamily uint32 = 1
 const (
 	AdminPathHealthz             = "/healthz"                 // 200 while the process runs, also while it drains
 	AdminPathReadyz              = "/readyz"                  // 200 while new sessions are taken, 503 until the store is open and from the first drain signal on
+	AdminPathLivez               = "/livez"                   // the same as /healthz, under the name that Kubernetes uses
+	AdminPathStartupz            = "/startupz"                // 503 until the broker has been ready once, then 200, also while it drains
 	AdminPathMetrics             = "/metrics"                 // metrics in the Prometheus text format
 	AdminPathStatus              = "/v1/status"               // the broker's identity, state and use of its limits, as JSON
 	AdminPathLeases              = "/v1/leases"               // held leases of a family that match a selector, of one moment, as JSON. One listing runs at a time; others wait for it
@@ -70,6 +72,8 @@ type AdminPath struct {
 var AdminPaths = map[string]AdminPath{
 	"/healthz":                 {Open: true},
 	"/readyz":                  {Open: true},
+	"/livez":                   {Open: true},
+	"/startupz":                {Open: true},
 	"/metrics":                 {},
 	"/v1/status":               {},
 	"/v1/leases":               {Parameters: []string{"family", "selector", "limit"}},
@@ -216,7 +220,7 @@ var (
 		Default: "1",
 		Flag:    "families",
 		Env:     "FITZ_FAMILIES",
-		Doc:     "Number of families.",
+		Doc:     "Number of families. FITZ_ROUTE_FAMILIES may also list them, such as 1,2,3; the highest is the number.",
 		Aliases: []string{"FITZ_ROUTE_FAMILIES"},
 	}
 	SettingFamilyMap = Setting{

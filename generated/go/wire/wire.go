@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.1.0"
-	SpecFingerprint uint64 = 0xcc2337bc94fc820c
+	SpecFingerprint uint64 = 0x1d0143107cef70dc
 	HelloVersion           = 1
 )
 

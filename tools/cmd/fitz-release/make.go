@@ -160,12 +160,13 @@ func (r *release) pack(root string, t target, binaries string) ([]file, error) {
 }
 
 // besides are beside the programs in every archive.
-var besides = []string{"LICENSE", "NOTICE", noticesFile, "README.md", sampleConfig, serviceUnit}
+var besides = []string{"LICENSE", "NOTICE", noticesFile, "README.md", sampleConfig, serviceUnit, serviceDropIn}
 
 // Files of the tree that have a place of their own in packages.
 const (
-	sampleConfig = "deploy/fitzd.yaml"
-	serviceUnit  = "deploy/systemd/fitzd.service"
+	sampleConfig  = "deploy/fitzd.yaml"
+	serviceUnit   = "deploy/systemd/fitzd.service"
+	serviceDropIn = "deploy/systemd/systemd-251.conf"
 )
 
 // read reads files of the tree.

@@ -13,7 +13,7 @@ description: |
   live, a fencing token, waiters served first in, first out. It also has
   notices, calls, and on its disk a key-value store, queues, streams and
   schedules. Their data in /var/lib/fitz stays when the package is purged.
-# The scripts only call systemd. They never start the broker, and never restart one that runs: its leases would be gone.
+# The scripts only link the drop-in and call systemd. They never start the broker, and never restart one that runs: its leases would be gone.
 scripts:
   postinstall: reload.sh
   preremove: stop.sh
@@ -26,6 +26,7 @@ contents:
   - {src: LICENSE, dst: /usr/share/doc/fitz/copyright, file_info: {mode: 0644}}
   - {src: deploy/fitzd.yaml, dst: /etc/fitz/fitzd.yaml, type: config, file_info: {mode: 0644}}
   - {src: deploy/systemd/fitzd.service, dst: /usr/lib/systemd/system/fitzd.service, file_info: {mode: 0644}}
+  - {src: deploy/systemd/systemd-251.conf, dst: /usr/share/fitz/systemd-251.conf, file_info: {mode: 0644}}
   - {src: man/fitz.1.gz, dst: /usr/share/man/man1/fitz.1.gz, file_info: {mode: 0644}}
   - {src: man/fitzd.8.gz, dst: /usr/share/man/man8/fitzd.8.gz, file_info: {mode: 0644}}
   - {src: man/fitzd.yaml.5.gz, dst: /usr/share/man/man5/fitzd.yaml.5.gz, file_info: {mode: 0644}}

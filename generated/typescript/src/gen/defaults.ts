@@ -3,7 +3,7 @@
 import type { Backoff } from '../operation.js';
 
 export const specVersion = '0.1.0';
-export const specFingerprint = 0xcc2337bc94fc820cn;
+export const specFingerprint = 0x1d0143107cef70dcn;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';
