@@ -328,7 +328,6 @@ tasks:
     cmds:
       - go run ./tools/cmd/sdktest --build all
       - go build -o .task/conformance/ ./codegen/cmd/fitzgen ./conformance/cmd/fitz-conformance
-      - go build -tags testclock -o .task/conformance/ ./broker/cmd/fitzd-test
       - sh codegen/testdata/one-edit/run.sh
 
   conformance:browser:

@@ -26,6 +26,9 @@ func Generate(spec *model.Spec, templates fs.FS) ([]output.File, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := checkHandWrittenNames(p, templates); err != nil {
+		return nil, err
+	}
 	files, err := output.Run(
 		func() ([]output.File, error) { return golang.Copies(templates) },
 		func() ([]output.File, error) { return golang.Print(p) },

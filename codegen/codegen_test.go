@@ -355,21 +355,36 @@ func parses(files []output.File) bool {
 	return true
 }
 
-// What a printed method cannot have is refused with its place.
-func TestMethodsThatCannotBePrinted(t *testing.T) {
-	for want, change := range map[string]func(*model.Domain){
-		"ends with its reply":   func(d *model.Domain) { d.Operation("acquire").Method = &model.Method{Result: "grant"} },
-		"begins with its route": func(d *model.Domain) { d.Operation("query").Request[0].Type = "string" },
-		"names its result":      func(d *model.Domain) { d.Operation("query").Method.Result = "" },
-		"has no unit":           func(d *model.Domain) { d.Operation("query").Reply[2].Name = "left_secs" },
-		"needs that name":       func(d *model.Domain) { d.Operation("query").Request[0].Name = "signal" },
-		"a name of its own":     func(d *model.Domain) { d.Operation("query").Method.Result = "lease_entry" },
-		"lease.release already": func(d *model.Domain) { d.Operation("release").Method = &model.Method{} },
-		"plain numbers":         func(d *model.Domain) { d.Operation("query").Reply[3].Type = "lease_cursor" },
-		"always present":        func(d *model.Domain) { d.Operation("query").Reply[3].Presence.Kind = model.Flagged },
+// What would not compile, or would break released callers, is a finding with its place.
+func TestMethodsThatCannotBeGenerated(t *testing.T) {
+	query := func(s *model.Spec) *model.Operation { return s.Domain("lease").Operation("query") }
+	send := func(s *model.Spec) *model.Operation { return s.Domain("queue").Operation("enqueue") }
+	list := func(s *model.Spec) *model.Operation { return s.Domain("schedule").Operation("list_v2") }
+	for want, change := range map[string]func(*model.Spec){
+		"ends with its reply":   func(s *model.Spec) { s.Domain("lease").Operation("acquire").Method = &model.Method{} },
+		"lease.release already": func(s *model.Spec) { s.Domain("lease").Operation("release").Method = &model.Method{} },
+		"queue.consume already": func(s *model.Spec) { send(s).SDKName = "consume" },
+		"one of result":         func(s *model.Spec) { query(s).Method.Result = "" },
+		"has no unit":           func(s *model.Spec) { query(s).Reply[2].Name = "left_secs" },
+		"needs that name":       func(s *model.Spec) { query(s).Request[0].Name = "signal" },
+		"a name of its own":     func(s *model.Spec) { query(s).Method.Result = "lease_entry" },
+		"no public form":        func(s *model.Spec) { query(s).Reply[3].Type = "change" },
+		"has a presence flag":   func(s *model.Spec) { query(s).Reply[3].Presence.Kind = model.Tail },
+		"has no field id":       func(s *model.Spec) { send(s).Method.Returns = "id" },
+		"only an option":        func(s *model.Spec) { send(s).Request[1].Needs = "lifecycle" },
+		"change the signature":  func(s *model.Spec) { send(s).Method.Options = model.NoOptions },
+		"no bool entries":       func(s *model.Spec) { list(s).Paged.More = "entries" },
+		"the same fields":       func(s *model.Spec) { s.Domain("schedule").Operation("cancel").Method.Takes = "entry" },
+		"name HasDelay":         func(s *model.Spec) { send(s).Request[1].Name = "has_delay" },
+		"ScheduleEntryList twice": func(s *model.Spec) {
+			d := s.Domain("schedule")
+			other := *d.Structs[0]
+			other.Name = "entry_list"
+			d.Structs = append(d.Structs, &other)
+		},
 	} {
 		spec := loadSpec(t)
-		change(spec.Domain("lease"))
+		change(spec)
 		_, err := Generate(spec, os.DirFS(filepath.Join(root, "sdk-templates")))
 		var found *findings.Finding
 		if !errors.As(err, &found) || found.Pos.Line == 0 || !strings.Contains(found.Problem, want) {

@@ -2932,11 +2932,11 @@
   what: sends a message without its delay
   killed_by: [QUEUE-SDK-PLAIN]
   edits:
-  - file: generated/go/fitz/queue.go
+  - file: generated/go/fitz/methods.go
     find: |-
-      HasDelay: delay > 0}
+      if o.Delay != 0 {
     put: |-
-      HasDelay: delay > 0 && !fault("sdk.queue-delay-dropped")}
+      if o.Delay != 0 && !fault("sdk.queue-delay-dropped") {
 
 - id: sdk.queue-late-messages-kept
   side: sdk
@@ -2992,11 +2992,11 @@
   what: lists only the first page of definitions
   killed_by: [SCHEDULE-SDK-PLAIN]
   edits:
-  - file: generated/go/fitz/schedule.go
+  - file: generated/go/fitz/method.go
     find: |-
-      if !reply.HasMore {
+      if !page.more {
     put: |-
-      if !reply.HasMore || fault("sdk.schedule-list-one-page") {
+      if !page.more || fault("sdk.schedule-list-one-page") {
 
 - id: sdk.queue-failure-completed
   side: sdk

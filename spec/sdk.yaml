@@ -60,7 +60,7 @@ states:
 
 telemetry:                          # what traces, metrics and events are called; the messaging conventions of OpenTelemetry are still marked Development
   system: fitz                      # value of the attribute system, and the first part of the name of every span
-  operations:                       # what an error and a span belong to, beside the printed methods; the name of a span is the system, a dot and this
+  operations:                       # what an error and a span belong to, beside the generated methods; the name of a span is the system, a dot and this
     connect: {name: connect, doc: Open the first session of a client.}
     close: {name: close, doc: "Close a client and release its leases."}
     selector: {name: selector, doc: Parse a selector.}
@@ -80,7 +80,6 @@ telemetry:                          # what traces, metrics and events are called
     kv_view: {name: kv.view, doc: Run a read-only transaction.}
     kv_update: {name: kv.update, doc: Run a read-write transaction.}
     kv_subscribe: {name: kv.subscribe, doc: Subscribe to commit notifications.}
-    queue_send: {name: queue.send, doc: Store a message.}
     queue_receive: {name: queue.receive, doc: Reserve messages.}
     queue_extend: {name: queue.extend, doc: Replace the expiry of a reservation.}
     queue_complete: {name: queue.complete, doc: Remove a reserved message.}
@@ -90,10 +89,6 @@ telemetry:                          # what traces, metrics and events are called
     stream_last: {name: stream.last, doc: Ask for the latest record.}
     stream_info: {name: stream.info, doc: Ask for the offsets of a resource.}
     stream_subscribe: {name: stream.subscribe, doc: Subscribe to commit notifications.}
-    schedule_create: {name: schedule.create, doc: Store a definition.}
-    schedule_create_many: {name: schedule.create_many, doc: Store several definitions.}
-    schedule_cancel: {name: schedule.cancel, doc: Remove a definition.}
-    schedule_list: {name: schedule.list, doc: Ask for one page of definitions.}
     schedule_subscribe: {name: schedule.subscribe, doc: Subscribe to schedule occurrences.}
   attributes:                       # of spans and of metrics; concrete routes and tokens are never one
     system: {name: messaging.system, doc: The system above.}

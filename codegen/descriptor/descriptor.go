@@ -34,6 +34,7 @@ type Domain struct {
 	Reasons    []*model.ReasonTable
 	Enums      []*Enum
 	Operations []*Operation
+	Types      []*Type   // public types of its generated methods, each after those that it contains
 	Records    []*Record // every group of fields; structs and unions come first, then operations and messages
 }
 
@@ -65,7 +66,8 @@ type Operation struct {
 	Request *Record
 	Reply   *Record // nil when a success has no reply of the same number
 	Errors  []*model.ErrorCode
-	Wait    *Field // of the request: how long the second reply of a deferred operation may take
+	API     *Method // nil when the method is hand-written
+	Wait    *Field  // of the request: how long the second reply of a deferred operation may take
 }
 
 // Part is the role of a record.
@@ -103,6 +105,7 @@ type Record struct {
 	Adjustable        bool // an operator may change a bound of it
 
 	source   []*model.Field
+	method   model.StructMethod
 	progress progress
 }
 

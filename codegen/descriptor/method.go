@@ -1,33 +1,217 @@
 package descriptor
 
 import (
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/fitzwire/fitz/codegen/model"
 )
 
-// Methods returns the operations whose method is printed in every SDK.
-func (d *Domain) Methods() []*Operation {
-	return slices.DeleteFunc(slices.Clone(d.Operations), func(op *Operation) bool { return op.Method == nil })
+// Method is the public form of an operation. It decides everything that the five SDKs have in common, so that a
+// backend only spells it.
+type Method struct {
+	*Operation
+	Arguments []*Value // required and positional, in wire order
+	Options   []*Value
+	Spread    bool // the only argument is a struct whose fields are those of the request
+
+	// OptionsName names the options type. It is "" for a method that was released without an options parameter. Every
+	// other method has one even while it is empty, so that adding an option breaks no caller.
+	OptionsName string
+
+	// At most one of these is set. A method with none of them returns nothing.
+	Result  *Type  // holds the whole reply
+	Returns *Value // one field of the reply
+	Pager   *Pager
 }
 
-// Methods returns those of all domains.
-func (p *Protocol) Methods() (all []*Operation) {
+// Pager is how a method walks the pages of a listing.
+type Pager struct {
+	Items  *Value // list of the reply, whose elements the method yields
+	Cursor *Field // of the request
+	Next   *Field // of the reply
+	More   *Field // of the reply; nil when a present Next announces another page
+	Size   *Field // of the request, set to its maximum; may be nil
+}
+
+// Shape is what a value is to a program.
+type Shape uint8
+
+// The shapes.
+const (
+	Integer  Shape = iota
+	Bool           // a bool on the wire
+	Switch         // a bool that is a two-valued enumeration on the wire
+	String         // also a route or selector
+	Bytes          // an argument also accepts a string, where the language allows it
+	Duration       // in the language's own type; never rounded
+	Instant        // a point in time; truncated to milliseconds
+	Word           // a value of an enumeration
+	Struct
+	Sequence
+	Map // from string to string; a list of pairs on the wire
+)
+
+// Value is a field as programs see it.
+//
+// A value that is optional on the wire is either Nullable, or its zero value stands for "absent". The second form is
+// used wherever a present zero would mean nothing else.
+type Value struct {
+	*Field
+	Name      string
+	Shape     Shape
+	Type      *Type  // of a Word or Struct
+	Elem      *Value // of a Sequence
+	Omittable bool   // a caller may leave it out
+	Nullable  bool
+}
+
+// Type is a public enumeration, struct or result.
+type Type struct {
+	Name   string // unique among all domains
+	Doc    string
+	Enum   *Enum    // nil for a struct or result
+	Record *Record  // nil for an enumeration
+	Fields []*Value // the required ones first
+	Frozen bool     // programs build it with a literal, so it cannot gain fields
+
+	Sent, Received bool // whether some method takes it, and whether some method returns it
+}
+
+// IsResult reports whether the type holds a whole reply. Programs read a result and never build one.
+func (t *Type) IsResult() bool { return t.Record != nil && t.Record.Part == ReplyPart }
+
+// Required returns the fields that a caller must give.
+func (t *Type) Required() []*Value {
+	return slices.DeleteFunc(slices.Clone(t.Fields), func(v *Value) bool { return v.Omittable })
+}
+
+// Omittable returns the fields that a caller may leave out.
+func (t *Type) Omittable() []*Value { return t.Fields[len(t.Required()):] }
+
+// Subject returns the route that errors about the struct name, or nil.
+func (t *Type) Subject() *Value { return subject(t.Fields) }
+
+// Subject returns the route or selector that errors and spans name, or nil. With Spread it is a field of the argument.
+func (m *Method) Subject() *Value {
+	if m.Spread {
+		return m.Arguments[0].Type.Subject()
+	}
+	return subject(m.Arguments)
+}
+
+func subject(values []*Value) *Value {
+	if i := slices.IndexFunc(values, func(v *Value) bool { return v.Kind == Route && !v.Omittable }); i >= 0 {
+		return values[i]
+	}
+	return nil
+}
+
+// Inputs returns the arguments, then the options.
+func (m *Method) Inputs() []*Value { return slices.Concat(m.Arguments, m.Options) }
+
+// Output returns what a method returns or yields, unless that is a Result. It may be nil.
+func (m *Method) Output() *Value {
+	if m.Pager != nil {
+		return m.Pager.Items.Elem
+	}
+	return m.Returns
+}
+
+// IsSubject reports whether the value is the route that the connection core checks before it sends a request.
+func (v *Value) IsSubject() bool {
+	return v.Owner.Part == RequestPart && v.Field == v.Owner.firstRoute()
+}
+
+func (r *Record) firstRoute() *Field {
+	if i := slices.IndexFunc(r.Fields, func(f *Field) bool { return f.Kind == Route }); i >= 0 {
+		return r.Fields[i]
+	}
+	return nil
+}
+
+// Pair returns the wire struct of a Map's entries with its two fields.
+func (v *Value) Pair() (pair *Record, key, value *Field) {
+	pair = v.Field.Elem.Record
+	return pair, pair.Fields[0], pair.Fields[1]
+}
+
+// Choices returns the enumeration values that a Switch stands for.
+func (v *Value) Choices() (off, on *model.EnumValue) {
+	off, on = v.Enum.Values[0], v.Enum.Values[1]
+	if off.Value > on.Value {
+		return on, off
+	}
+	return off, on
+}
+
+// HasBytes reports whether the value is or contains bytes.
+func (v *Value) HasBytes() bool {
+	return v.Shape == Bytes || v.Elem != nil && v.Elem.HasBytes() || v.Type != nil && v.Type.HasBytes()
+}
+
+// HasBytes reports whether a field of the type is or contains bytes.
+func (t *Type) HasBytes() bool { return slices.ContainsFunc(t.Fields, (*Value).HasBytes) }
+
+// Need is a capability that a broker must have for a request.
+type Need struct {
+	Capability string
+	Field      *Field // the option that needs it when set; nil when every request does
+}
+
+// Requirements returns what the generated method of an operation needs from the broker.
+func (op *Operation) Requirements() (needs []Need) {
+	if op.API == nil {
+		return nil
+	}
+	if op.Needs != "" {
+		needs = append(needs, Need{Capability: op.Needs})
+	}
+	for _, option := range op.API.Options {
+		if option.Needs != "" {
+			needs = append(needs, Need{option.Needs, option.Field})
+		}
+	}
+	return needs
+}
+
+// Methods returns the generated methods of the domain.
+func (d *Domain) Methods() (all []*Method) {
+	for _, op := range d.Operations {
+		if op.API != nil {
+			all = append(all, op.API)
+		}
+	}
+	return all
+}
+
+// Methods returns the generated methods of all domains.
+func (p *Protocol) Methods() (all []*Method) {
 	for _, d := range p.Domains {
 		all = append(all, d.Methods()...)
 	}
 	return all
 }
 
-// OperationNames returns what errors and spans can belong to: what the plain source does, and the printed methods.
+// PublicTypes returns the public types of all domains.
+func (p *Protocol) PublicTypes() (all []*Type) {
+	for _, d := range p.Domains {
+		all = append(all, d.Types...)
+	}
+	return all
+}
+
+// ClientDomains returns the domains that have a client in the SDKs: all but the session.
+func (p *Protocol) ClientDomains() []*Domain {
+	return slices.DeleteFunc(slices.Clone(p.Domains), func(d *Domain) bool { return d.Number == 0 })
+}
+
+// OperationNames returns what errors and spans can belong to: the hand-written operations and the generated methods.
 func (p *Protocol) OperationNames() []*model.TelemetryName {
 	names := slices.Clone(p.SDK.Telemetry.Operations)
-	for _, op := range p.Methods() {
-		name := &model.TelemetryName{Named: op.Named, Text: op.Text()}
-		name.Name = op.Domain.Full(op.SDKName)
+	for _, m := range p.Methods() {
+		name := &model.TelemetryName{Named: m.Named, Text: m.Text()}
+		name.Name = m.Domain.Full(m.SDKName)
 		names = append(names, name)
 	}
 	return names
@@ -36,88 +220,17 @@ func (p *Protocol) OperationNames() []*model.TelemetryName {
 // Text is the name of the operation in errors and spans: lease.extend.
 func (op *Operation) Text() string { return op.Domain.Name + "." + op.SDKName }
 
-// ResultComment describes the type that the method returns.
-func (op *Operation) ResultComment() string {
-	return "The result of " + op.Text() + ": " + Lower(op.Doc) + "."
-}
-
-// Milliseconds returns the length of the unit of a time, and 0 for any other field. Methods take and return a time in
-// the type that their language has for it.
+// Milliseconds returns the length of a duration's unit, and 0 for any other field.
 func (f *Field) Milliseconds() int {
 	return int(map[string]time.Duration{"s": time.Second, "ms": time.Millisecond}[f.Unit].Milliseconds())
 }
 
-// MethodComment describes a field of a method.
-func (f *Field) MethodComment() string {
-	text := Sentence(f.Doc)
-	if f.Milliseconds() > 0 && f.Owner.Part == RequestPart {
-		text += " It must be a multiple of 1 " + f.Unit + "."
-	}
-	if f.When != nil {
-		text += " Only set when " + f.When.Name + " is true."
-	}
-	return text
-}
-
-// Names that the plain source of the SDKs has, and that printed methods use for themselves in some language.
-var (
-	takenMethods   = strings.Fields("lease.try_acquire lease.run")
-	takenResults   = strings.Fields("lease_client lease_methods lease_entry lease_change lease_state lease_lost lease_error")
-	takenArguments = strings.Fields("c cancellation_token ctx end_span err in invalid options sdk self signal wire")
-)
-
-// unitSuffix would be wrong in a name whose value has the type or unit of the language.
-var unitSuffix = regexp.MustCompile(`_(ms|millis|s|secs|seconds)$`)
-
-// checkMethods reports the first method that cannot be printed.
-func (p *Protocol) checkMethods() error {
-	methods, results := slices.Clone(takenMethods), slices.Clone(takenResults)
-	for _, name := range p.SDK.Telemetry.Operations {
-		methods = append(methods, name.Text)
-	}
-	for r := range p.All() {
-		results = append(results, r.Full())
-	}
-	for _, op := range p.Methods() {
-		if err := op.checkMethod(); err != nil {
-			return err
+// NamesErrors reports whether the struct, or one inside it, has a route by which errors about it are named.
+func (t *Type) NamesErrors() bool {
+	return t.Subject() != nil || slices.ContainsFunc(t.Fields, func(v *Value) bool {
+		if v.Elem != nil {
+			v = v.Elem
 		}
-		if slices.Contains(methods, op.Text()) {
-			return Errorf(op.Where("method"), "the SDKs have a method %s already", op.Text())
-		}
-		result := op.Method.Result
-		if result != "" && (!strings.HasPrefix(result, op.Domain.Name+"_") || slices.Contains(results, result)) {
-			return Errorf(op.Where("method"), "the result needs a name of its own that begins with %s_", op.Domain.Name)
-		}
-		results = append(results, result)
-	}
-	return nil
-}
-
-// checkMethod reports what needs a method that people write.
-func (op *Operation) checkMethod() error {
-	request := op.Request.Values()
-	switch {
-	case op.Reply == nil || op.Deferred != nil || op.Parks || op.Twin || op.Paged != nil || op.Registers != "" || op.Needs != "":
-		return Errorf(op.Where("method"), "a printed method needs no capability, sends one request and ends with its reply")
-	case len(request) == 0 || request[0].Kind != Route:
-		return Errorf(op.Where("method"), "the request of a printed method begins with its route or selector")
-	case (op.Method.Result == "") != (len(op.Reply.Values()) == 0):
-		return Errorf(op.Where("method"), "a printed method names its result if its reply has fields, and only then")
-	}
-	for _, f := range slices.Concat(request, op.Reply.Values()) {
-		if !slices.Contains([]Kind{Number, Boolean, Text, Blob, Route}, f.Kind) || f.Format != "" {
-			return Errorf(f.Pos, "%s: a printed method has plain numbers, times, bools, texts, bytes and routes", f.Name)
-		}
-		if f.Milliseconds() > 0 && unitSuffix.MatchString(f.Name) {
-			return Errorf(f.Pos, "%s: a time of a printed method has no unit in its name, because languages have their own", f.Name)
-		}
-		if f.Name == op.Method.Result || f.Owner == op.Request && slices.Contains(takenArguments, f.Name) {
-			return Errorf(f.Pos, "%s: the printed method needs that name itself", f.Name)
-		}
-		if f.Optional() && (f.Owner == op.Request || f.When == nil || f.When.Kind != Boolean) {
-			return Errorf(f.Pos, "%s: a field of a printed method is always present, or in a reply when a bool is true", f.Name)
-		}
-	}
-	return nil
+		return v.Shape == Struct && v.Type.NamesErrors()
+	})
 }

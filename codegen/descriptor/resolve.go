@@ -17,7 +17,7 @@ func New(spec *model.Spec) (*Protocol, error) {
 			d.Enums = append(d.Enums, &Enum{e, d, widths[e.Type]})
 		}
 		for _, s := range md.Structs {
-			p.declare(d, &Record{Part: StructPart, Doc: s.Doc, Clauses: s.Clauses, source: s.Fields}, s.Named)
+			p.declare(d, &Record{Part: StructPart, Doc: s.Doc, Clauses: s.Clauses, source: s.Fields, method: s.Method}, s.Named)
 		}
 		for _, u := range md.Unions {
 			r := &Record{Part: UnionPart, Doc: u.Doc, Clauses: u.Clauses, Tag: widths[u.Tag]}
@@ -33,7 +33,7 @@ func New(spec *model.Spec) (*Protocol, error) {
 			return nil, err
 		}
 	}
-	if err := p.checkMethods(); err != nil {
+	if err := p.resolveMethods(); err != nil {
 		return nil, err
 	}
 	for _, d := range spec.SDK.Defaults {

@@ -2,151 +2,186 @@ package dotnet
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/source"
 )
 
-// methods writes the printed methods of the clients of all domains, and their results.
+// methods writes the generated methods of all clients, and their public types.
 func (f *file) methods() error {
-	for _, op := range f.Methods() {
-		f.result(op)
+	f.P("")
+	f.P("#pragma warning disable CA1711, CA1716, CA1720 // the specification decides the names")
+	for _, t := range f.PublicTypes() {
+		f.declare(t)
+	}
+	for _, m := range f.Methods() {
+		f.options(m)
 		f.P("")
-		f.P("public partial class %sClient", source.Pascal(op.Domain.Name))
+		f.P("public partial class %sClient", source.Pascal(m.Domain.Name))
 		f.P("{")
-		f.method(op)
+		f.method(m)
+		f.stringOverload(m)
 		f.P("}")
 	}
+	f.conversions()
 	return nil
 }
 
-func publicType(field *descriptor.Field) string {
-	if field.Milliseconds() > 0 {
-		return "TimeSpan"
-	}
-	return typeOf(field)
-}
-
-// converted is an expression that puts the field of r into a format, unless it is absent.
-func converted(field *descriptor.Field, format string) string {
-	name := source.Pascal(field.Name)
-	if field.Optional() {
-		return fmt.Sprintf("r.%s is { } some%[1]s ? %s : null", name, fmt.Sprintf(format, "some"+name))
-	}
-	return fmt.Sprintf(format, "r."+name)
-}
-
-func (f *file) result(op *descriptor.Operation) {
-	if op.Method.Result == "" {
+// options writes a record of init properties, so that a further option breaks no caller, not even a compiled one.
+func (f *file) options(m *descriptor.Method) {
+	if m.OptionsName == "" {
 		return
 	}
 	f.P("")
-	f.summary("", op.ResultComment())
-	f.P("public sealed record %s", source.Pascal(op.Method.Result))
-	f.P("{")
-	for i, field := range op.Reply.Values() {
-		typ := "required " + publicType(field)
-		if field.Optional() {
-			typ = publicType(field) + "?"
-		}
-		f.blank(i)
-		f.summary("    ", field.MethodComment())
-		f.P("    public %s %s { get; init; }", typ, source.Pascal(field.Name))
-	}
-	f.P("}")
+	f.summary("", m.OptionsDoc())
+	f.P("public sealed record %s", source.Pascal(m.OptionsName))
+	f.properties(m.Options)
 }
 
-func (f *file) method(op *descriptor.Operation) {
-	fields, operation := op.Request.Values(), "Wire.Operations."+source.Pascal(op.Domain.Full(op.Name))
-	task, keep, parameters := "Task", "", ""
-	if op.Method.Result != "" {
-		task, keep = "Task<"+source.Pascal(op.Method.Result)+">", "Wire."+typeName(op.Reply)+" r = "
+// returnType returns the task or asynchronous sequence that a method returns.
+func returnType(m *descriptor.Method) string {
+	switch {
+	case m.Pager != nil:
+		return "IAsyncEnumerable<" + fieldType(m.Output()) + ">"
+	case m.Result != nil:
+		return "Task<" + source.Pascal(m.Result.Name) + ">"
+	case m.Returns != nil:
+		return "Task<" + fieldType(m.Returns) + ">"
 	}
-	f.summary("    ", descriptor.Sentence(op.Doc), op.Refusals())
-	for _, field := range fields {
-		parameters += publicType(field) + " " + local(field.Name) + ", "
-		f.P(`    /// <param name="%s">%s</param>`, source.Camel(field.Name), escaped(field.MethodComment()))
-	}
-	f.P(`    /// <param name="cancellationToken">Gives the call up.</param>`)
-	f.P("    public virtual %s %sAsync(%sCancellationToken cancellationToken = default) =>", task, source.Pascal(op.SDKName), parameters)
-	f.P("        Engine.OperationAsync(%s, %s, async () =>", operation, local(fields[0].Name))
-	f.P("        {")
-	f.P("            var v = new Wire.%s", typeName(op.Request))
-	f.P("            {")
-	for _, field := range fields {
-		value := local(field.Name)
-		if ms := field.Milliseconds(); ms > 0 {
-			value = fmt.Sprintf("Units.Of<%s>(nameof(%s), %[2]s, %d)", typeOf(field), value, ms)
+	return "Task"
+}
+
+// header writes the documentation of a method and returns its name and parameters. Bytes have the given type.
+func (f *file) header(m *descriptor.Method, bytes string, doc ...string) string {
+	f.summary("    ", doc...)
+	parameters := ""
+	for _, v := range m.Arguments {
+		typ := fieldType(v)
+		if v.Shape == descriptor.Bytes {
+			typ = bytes
 		}
-		f.P("                %s = %s,", source.Pascal(field.Name), value)
+		parameters += typ + " " + local(v.Name) + ", "
+		f.P(`    /// <param name="%s">%s</param>`, source.Camel(v.Name), escaped(v.Documentation()))
+	}
+	if m.OptionsName != "" {
+		parameters += source.Pascal(m.OptionsName) + "? options = null, "
+		f.P(`    /// <param name="options">The options, or null for the defaults.</param>`)
+	}
+	f.P(`    /// <param name="cancellationToken">Cancels the call.</param>`)
+	return fmt.Sprintf("%sAsync(%sCancellationToken cancellationToken = default)", source.Pascal(m.SDKName), parameters)
+}
+
+func (f *file) method(m *descriptor.Method) {
+	operation, async := "Wire.Operations."+source.Pascal(m.Domain.Full(m.Name)), "async "
+	if m.Pager != nil {
+		async = ""
+	}
+	signature := f.header(m, bytesType, m.Documentation()...)
+	f.P("    public virtual %s%s %s", async, returnType(m), signature)
+	f.P("    {")
+	f.request(m)
+	ask := fmt.Sprintf("await Engine.AskAsync(%s, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent)", operation)
+	switch {
+	case m.Pager != nil:
+		f.pages(m.Pager, operation)
+	case m.Result != nil:
+		f.P("        return Conversions.Decode(%s);", ask)
+	case m.Returns != nil:
+		f.P("        Wire.%s r = %s;", typeName(m.Reply), ask)
+		f.P("        return %s;", decodeField(m.Returns))
+	default:
+		f.P("        %s;", ask)
+	}
+	f.P("    }")
+}
+
+// stringOverload writes the twin of a method that takes strings in place of bytes.
+func (f *file) stringOverload(m *descriptor.Method) {
+	if !slices.ContainsFunc(m.Arguments, func(v *descriptor.Value) bool { return v.Shape == descriptor.Bytes }) {
+		return
+	}
+	arguments := ""
+	for _, v := range m.Arguments {
+		if v.Shape == descriptor.Bytes {
+			arguments += "System.Text.Encoding.UTF8.GetBytes(" + local(v.Name) + "), "
+		} else {
+			arguments += local(v.Name) + ", "
+		}
+	}
+	if m.OptionsName != "" {
+		arguments += "options, "
+	}
+	f.P("")
+	signature := f.header(m, "string", m.Documentation()[0], "This overload sends strings as UTF-8.")
+	f.P("    public virtual %s %s =>", returnType(m), signature)
+	f.P("        %sAsync(%scancellationToken);", source.Pascal(m.SDKName), arguments)
+}
+
+// request writes the local function that checks the arguments and builds the request.
+func (f *file) request(m *descriptor.Method) {
+	subject, operation, typ := `""`, quoted(m.Text()), "Wire."+typeName(m.Request)
+	if m.Subject() != nil && !m.Spread {
+		subject = local(m.Subject().Name)
+	}
+	if len(m.Options) > 0 {
+		f.P("        options ??= new();")
+	}
+	f.P("        %s Request() => Failures.Before(%s, %s, () =>", typ, operation, subject)
+	f.P("        {")
+	if m.Spread {
+		f.P("            var one = %s;", f.encode(m.Arguments[0], local(m.Arguments[0].Name), operation))
+	}
+	f.P("            return new %s", typ)
+	f.P("            {")
+	if m.Spread {
+		for _, field := range m.Request.Values() {
+			f.P("                %s = one.%[1]s,", source.Pascal(field.Name))
+		}
+	} else {
+		for _, v := range m.Arguments {
+			f.P("                %s = %s,", source.Pascal(v.Name), f.encodeField(v, local(v.Name), operation))
+		}
+	}
+	for _, v := range m.Options {
+		f.P("                %s = %s,", source.Pascal(v.Name), f.encodeField(v, "options."+propertyName(v), operation))
+	}
+	if m.Pager != nil && m.Pager.Size != nil {
+		f.P("                %s = %d,", source.Pascal(m.Pager.Size.Name), m.Pager.Size.Max.Value)
 	}
 	f.P("            };")
-	f.P("            %sawait Engine.ExchangeAsync(%s, v, cancellationToken);", keep, operation)
-	if op.Method.Result != "" {
-		f.P("            return new %s", source.Pascal(op.Method.Result))
-		f.P("            {")
-		for _, field := range op.Reply.Values() {
-			value := "r." + source.Pascal(field.Name)
-			if ms := field.Milliseconds(); ms > 0 {
-				value = converted(field, fmt.Sprintf("Units.Time(%%s, %d)", ms))
-			}
-			f.P("                %s = %s,", source.Pascal(field.Name), value)
-		}
-		f.P("            };")
-	}
 	f.P("        });")
 }
 
-// textForms returns the formats that read a field from a text, and that write it as one.
-func textForms(field *descriptor.Field) (parse, show string) {
-	const culture = "System.Globalization.CultureInfo.InvariantCulture"
-	switch {
-	case field.Milliseconds() > 0:
-		return "TimeSpan.FromMilliseconds(double.Parse(v[%d], " + culture + "))", "%s.TotalMilliseconds.ToString(" + culture + ")"
-	case field.Kind == descriptor.Number:
-		return typeOf(field) + ".Parse(v[%d], " + culture + ")", "%s.ToString(" + culture + ")"
-	case field.Kind == descriptor.Boolean:
-		return "bool.Parse(v[%d])", `%s ? "true" : "false"`
-	case field.Kind == descriptor.Blob:
-		return "System.Text.Encoding.UTF8.GetBytes(v[%d])", "System.Text.Encoding.UTF8.GetString(%s)"
+func (f *file) pages(pager *descriptor.Pager, operation string) {
+	next, cursor := "r."+source.Pascal(pager.Next.Name), source.Pascal(pager.Cursor.Name)
+	more := next + " is not null"
+	if pager.More != nil {
+		more = "r." + source.Pascal(pager.More.Name)
 	}
-	return "v[%d]", "%s"
+	f.P("        return Pages.Walk(")
+	f.P("            Engine,")
+	f.P("            %s,", operation)
+	f.P("            Request,")
+	f.P("            items: r => %s,", decodeField(pager.Items))
+	f.P("            more: r => %s,", more)
+	f.P("            resume: (request, r) => request with { %s = %s },", cursor, next)
+	f.P("            cursor: request => request.%s,", cursor)
+	f.P("            cancellationToken);")
 }
 
-// calls writes the function by which the driver calls the printed methods.
-func (f *file) calls() error {
-	f.P("")
-	f.summary("", "The methods that are printed from the specification.")
-	f.P("public static class Methods")
-	f.P("{")
-	f.summary("    ", source.CallComment)
-	f.P("    public static async Task<string?[]> CallAsync(")
-	f.P("        FitzClient client, string name, string[] v, CancellationToken cancellationToken)")
-	f.P("    {")
-	for _, op := range f.Methods() {
-		arguments, keep := "", ""
-		for i, field := range op.Request.Values() {
-			parse, _ := textForms(field)
-			arguments += fmt.Sprintf(parse, i) + ", "
+// needs writes which capabilities a request of an operation needs, if it can need any.
+func (f *file) needs(op *descriptor.Operation) {
+	var terms []string
+	for _, need := range op.Requirements() {
+		term := "Capability." + source.Pascal(need.Capability)
+		if need.Field != nil {
+			term = fmt.Sprintf("(request.%s is null ? 0 : %s)", source.Pascal(need.Field.Name), term)
 		}
-		if op.Method.Result != "" {
-			keep = source.Pascal(op.Method.Result) + " r = "
-		}
-		f.P("        if (name == %s)", quoted(op.Text()))
-		f.P("        {")
-		f.P("            %sawait client.%s.%sAsync(%scancellationToken).ConfigureAwait(false);", keep,
-			source.Pascal(op.Domain.Name), source.Pascal(op.SDKName), arguments)
-		f.P("            return")
-		f.P("            [")
-		for _, field := range op.Reply.Values() {
-			_, show := textForms(field)
-			f.P("                %s,", converted(field, show))
-		}
-		f.P("            ];")
-		f.P("        }")
+		terms = append(terms, term)
 	}
-	f.P(`        throw new ArgumentException($"there is no method {name}", nameof(name));`)
-	f.P("    }")
-	f.P("}")
-	return nil
+	if len(terms) > 0 {
+		f.P("        Needs = request => %s,", strings.Join(terms, " | "))
+	}
 }

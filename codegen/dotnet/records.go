@@ -491,6 +491,7 @@ func (f *file) operation(i int, op *descriptor.Operation) {
 	f.P("        ReadOnly = %t,", op.ReadOnly)
 	f.P("        Subject = %s,", subject)
 	f.P("        Check = %s,", check)
+	f.needs(op)
 	f.P("        Request = new(%s),", codec(op.Request))
 	if op.Reply != nil {
 		f.P("        Reply = new(%s),", codec(op.Reply))

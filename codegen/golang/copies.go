@@ -29,6 +29,8 @@ func copyPath(folder string) string {
 	switch folder {
 	case "driver":
 		return driverPath + "/driver"
+	case "driver/methods":
+		return driverPath + "/methods"
 	case "driver/fitz-driver":
 		return driverPath
 	}

@@ -42,7 +42,11 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 			return files, err
 		})
 	}
-	return output.Run(jobs...)
+	files, err := output.Run(jobs...)
+	if err != nil {
+		return nil, err
+	}
+	return files, checkDuplicates(p, files)
 }
 
 // Import paths of the generated packages and of what they need.

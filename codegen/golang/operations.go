@@ -84,6 +84,9 @@ func (g sdkGen) operation(request, reply *descriptor.Record, name string, readOn
 	if readOnly {
 		values[jen.Id("ReadOnly")] = jen.True()
 	}
+	if op := request.Operation; op != nil && len(op.Requirements()) > 0 {
+		values[jen.Id("Needs")] = g.needs(op)
+	}
 	g.f.Var().Id(operation).Op("=").Id("Operation").Values(values)
 	g.f.Line()
 	g.f.Add(doc(text))
@@ -98,6 +101,22 @@ func (g sdkGen) operation(request, reply *descriptor.Record, name string, readOn
 			jen.Err().Op("=").Add(exchange(jen.Op("&").Id("reply"))), jen.Return(jen.Id("reply"), jen.Err()))
 	}
 	g.f.Line()
+}
+
+// needs returns the function that tells which capabilities a request of an operation needs.
+func (g sdkGen) needs(op *descriptor.Operation) jen.Code {
+	return jen.Func().Params(jen.Id("m").Id("Message")).Params(jen.Id("needs").Add(wireType("Capabilities"))).
+		BlockFunc(func(b *jen.Group) {
+			for _, need := range op.Requirements() {
+				add := jen.Id("needs").Op("|=").Add(wireType("Cap" + g.exported(need.Capability)))
+				if need.Field != nil {
+					request := jen.Id("m").Assert(jen.Op("*").Add(wireType(g.typeName(op.Request))))
+					add = jen.If(request.Dot("Has" + g.fieldName(need.Field))).Block(add)
+				}
+				b.Add(add)
+			}
+			b.Return(jen.Id("needs"))
+		})
 }
 
 // check writes the function that checks the routes or selectors of a domain, once.

@@ -64,7 +64,8 @@ func (g printer) listType(elem *descriptor.Field) {
 		jen.Return(jen.Func().Params(jen.Id("yield").Func().Params(typ).Bool()).Block(
 			jen.List(jen.Id("r"), jen.Id("walk")).Op(":=").Id("l").Dot("list").Dot("Walk").Call(),
 			jen.For(jen.Id("walk").Dot("Next").Call(jen.Op("&").Id("r"))).BlockFunc(func(b *jen.Group) {
-				g.readElement(b, elem, jen.Op("&").Id("r"), jen.Op("&").Id("defaultLimits"), jen.Qual(codecPath, "Unnamed"))
+				most := jen.Qual("math", "MaxUint16") // the list's own bound was checked when it was read
+				g.readElement(b, elem, jen.Op("&").Id("r"), jen.Op("&").Id("defaultLimits"), jen.Qual(codecPath, "Unnamed"), most)
 				b.If(jen.Op("!").Id("yield").Call(jen.Id("item"))).Block(jen.Return())
 			}),
 		)),
@@ -76,7 +77,7 @@ func (g printer) listType(elem *descriptor.Field) {
 }
 
 // readElement reads one element into the variable item.
-func (g printer) readElement(b *jen.Group, elem *descriptor.Field, r, limits, ref jen.Code) {
+func (g printer) readElement(b *jen.Group, elem *descriptor.Field, r, limits, ref, most jen.Code) {
 	if elem.Record != nil {
 		b.Var().Id("item").Add(g.goType(elem, true))
 		args := []jen.Code{r}
@@ -95,7 +96,7 @@ func (g printer) readElement(b *jen.Group, elem *descriptor.Field, r, limits, re
 			method = "U" + elem.Enum.Type[1:]
 		}
 	case descriptor.Text, descriptor.Blob, descriptor.Route:
-		args = append(args, jen.Id("shape").Dot("MostElement"))
+		args = append(args, most)
 	}
 	value := jen.Id("r").Dot(method).Call(args...)
 	if elem.Enum != nil {
@@ -143,7 +144,7 @@ func (g printer) listRead(elem *descriptor.Field) {
 	g.f.Func().Params(self("l", g.listName(elem))).Id("read").Params(params...).Block(
 		jen.Id("walk").Op(":=").Id("r").Dot("List").Call(jen.Id("f"), g.elementSize(elem), jen.Id("shape")),
 		jen.For(jen.Id("walk").Dot("Next").Call(jen.Id("r"))).BlockFunc(func(b *jen.Group) {
-			g.readElement(b, elem, jen.Id("r"), jen.Id("limits"), jen.Id("f"))
+			g.readElement(b, elem, jen.Id("r"), jen.Id("limits"), jen.Id("f"), jen.Id("shape").Dot("MostElement"))
 			if elem.Record == nil && (elem.Enum == nil || !elem.Enum.Closed) {
 				b.Id("_").Op("=").Id("item")
 			}

@@ -17,9 +17,7 @@ func domain(file node) *model.Domain {
 		Scheme:   file.get("routes").str(),
 		Mistakes: mistakes(file.get("mistakes")),
 		Enums:    rows(file.get("enums"), enum),
-		Structs: rows(file.get("structs"), func(k, v node) *model.Struct {
-			return &model.Struct{Named: named(k.str(), k, v), Fields: list(v.get("fields"), field), Clauses: v.get("clauses").strings()}
-		}),
+		Structs:  rows(file.get("structs"), structure),
 		Unions:   rows(file.get("unions"), union),
 		Messages: rows(file.get("messages"), message),
 		Reasons:  rows(file.get("reasons"), reasonTable),
@@ -76,6 +74,20 @@ func enum(k, v node) *model.Enum {
 	}
 }
 
+func structure(k, v node) *model.Struct {
+	return &model.Struct{
+		Named:   named(k.str(), k, v),
+		Fields:  list(v.get("fields"), field),
+		Clauses: v.get("clauses").strings(),
+		Method: model.StructMethod{
+			Map:      v.path("method", "map").boolean(),
+			Optional: v.path("method", "optional").strings(),
+			AsBool:   v.path("method", "as_bool").strings(),
+			Frozen:   v.path("method", "frozen").boolean(),
+		},
+	}
+}
+
 func union(k, v node) *model.Union {
 	return &model.Union{
 		Named:   named(k.str(), k, v),
@@ -109,7 +121,13 @@ func operation(k, v node, domain model.Mistakes) *model.Operation {
 		Parks:            v.get("parks").boolean(),
 	}
 	if m := v.get("method"); m.exists() {
-		op.Method = &model.Method{Result: m.get("result").str()}
+		op.Method = &model.Method{
+			Doc:     m.get("doc").str(),
+			Result:  m.get("result").str(),
+			Returns: m.get("returns").str(),
+			Takes:   m.get("takes").str(),
+			Options: m.get("options").str(),
+		}
 	}
 	if a := v.get("access"); a.exists() {
 		op.Access = &model.Access{Pos: a.pos(), Level: a.get("level").str(), On: a.get("on").str(), As: a.get("as").str()}
@@ -124,7 +142,14 @@ func operation(k, v node, domain model.Mistakes) *model.Operation {
 		}
 	}
 	if p := v.get("paged"); p.exists() {
-		op.Paged = &model.Paged{Pos: p.pos(), By: p.get("by").str(), Items: p.get("items").str(), Next: p.get("next").str()}
+		op.Paged = &model.Paged{
+			Pos:   p.pos(),
+			By:    p.get("by").str(),
+			Items: p.get("items").str(),
+			Next:  p.get("next").str(),
+			More:  p.get("more").str(),
+			Size:  p.get("size").str(),
+		}
 	}
 	return op
 }

@@ -269,6 +269,7 @@ type EnumValue struct {
 type Struct struct {
 	Named
 	Fields  []*Field
+	Method  StructMethod
 	Clauses []string
 }
 
@@ -314,9 +315,24 @@ type Operation struct {
 	Twin             bool // it is the operation before it with its other reply
 }
 
-// Method means that the method of an operation is printed in every SDK.
+// Method means that every SDK gets a generated method for an operation.
 type Method struct {
-	Result string // name of the type that it returns, "" for none
+	Doc     string // API documentation; "" to use the operation's
+	Result  string // name of the type that holds the whole reply, "" for none
+	Returns string // the one reply field to return instead, "" for none
+	Takes   string // struct that stands for all request fields as one argument, "" for none
+	Options string // name of the options type: "" for the default name, NoOptions for no such parameter
+}
+
+// NoOptions marks a method that was released without an options parameter.
+const NoOptions = "none"
+
+// StructMethod is how generated methods present a struct.
+type StructMethod struct {
+	Map      bool     // a list of it is a map from its first field to its second
+	Optional []string // fields that are always on the wire, but that callers may leave out
+	AsBool   []string // two-valued enumerations that callers see as a bool
+	Frozen   bool     // Rust programs build it with a literal, so it cannot gain fields
 }
 
 // Access is what a caller must be allowed to do.
@@ -340,6 +356,8 @@ type Deferred struct {
 type Paged struct {
 	Pos             Pos
 	By, Items, Next string
+	More            string // bool of the reply that announces another page; "" when Next does
+	Size            string // request field that a generated pager sets to its maximum; "" for none
 }
 
 // Message is a control or push message.

@@ -8,153 +8,156 @@ import (
 	"github.com/fitzwire/fitz/codegen/source"
 )
 
-// methods writes for each domain the class with its printed methods, which the client of the domain extends.
-func (f *file) methods() error {
-	f.P("")
-	f.P("if %s:", f.use("typing", "TYPE_CHECKING"))
-	f.P("    from .._engine import Engine")
+// methodsModule is the module with the generated methods of a domain.
+func methodsModule(d *descriptor.Domain) string { return d.Name + "_methods" }
+
+// exports writes the module from which the package takes the public types of all generated methods.
+func (f *file) exports() error {
 	f.P("")
 	f.P("__all__ = [")
-	for _, op := range f.Methods() {
-		if op.Method.Result != "" {
-			f.P("    %s,", quoted(source.Pascal(op.Method.Result)))
+	for _, d := range f.Domains {
+		for _, t := range d.Types {
+			f.P("    %s,", quoted(f.use("."+methodsModule(d), source.Pascal(t.Name))))
 		}
 	}
 	f.P("]")
-	for _, d := range f.Domains {
-		if len(d.Methods()) == 0 {
-			continue
-		}
-		for _, op := range d.Methods() {
-			f.result(op)
-		}
-		f.section()
-		f.P("class %sMethods:", source.Pascal(d.Name))
-		f.docstring("    ", "The operations of "+d.Name+" that are one request and its reply.")
-		f.P("")
-		f.P("    def __init__(self, engine: Engine) -> None:")
-		f.P("        self._engine = engine")
-		for _, op := range d.Methods() {
-			f.method(op)
-		}
+	return nil
+}
+
+// methods writes the public types of a domain and the base class of its client. The class exists even without methods,
+// so that the first one needs no change to hand-written code.
+func (f *file) methods(d *descriptor.Domain) error {
+	f.P("")
+	f.P("if %s:", f.use("typing", "TYPE_CHECKING"))
+	f.P("    from .._engine import Engine")
+	for _, t := range d.Types {
+		f.declare(t)
+	}
+	f.section()
+	f.P("class %sMethods:", source.Pascal(d.Name))
+	f.docstring("    ", "The generated methods of the "+d.Name+" client.")
+	f.P("")
+	f.P("    def __init__(self, engine: Engine) -> None:")
+	f.P("        self._engine = engine")
+	for _, m := range d.Methods() {
+		f.method(m)
 	}
 	return nil
 }
 
-func (f *file) publicType(field *descriptor.Field) string {
-	typ := f.typeOf(field)
-	if field.Milliseconds() > 0 {
-		typ = f.use(".._clock", "Seconds")
+// parameters returns the parameter list of a method, with self.
+func (f *file) parameters(m *descriptor.Method) string {
+	parameters := []string{"self"}
+	for _, v := range m.Arguments {
+		parameters = append(parameters, local(v.Name)+": "+f.annotation(v, asParameter))
 	}
-	if field.Optional() {
-		typ += " | None"
+	if len(m.Options) > 0 {
+		parameters = append(parameters, "*")
 	}
-	return typ
+	for _, v := range m.Options {
+		parameters = append(parameters, local(v.Name)+": "+f.annotation(v, asParameter)+" = "+f.unset(v))
+	}
+	return strings.Join(parameters, ", ")
 }
 
-// converted is an expression that puts the field of r into a format, unless it is absent.
-func converted(field *descriptor.Field, format string) string {
-	value := "r." + local(field.Name)
-	if field.Optional() {
-		return "None if " + value + " is None else " + fmt.Sprintf(format, value)
+// resultType returns the type that a method returns, or that a pager yields.
+func (f *file) resultType(m *descriptor.Method) string {
+	switch {
+	case m.Result != nil:
+		return f.public(m.Domain, m.Result)
+	case m.Output() != nil:
+		return f.annotation(m.Output(), asField)
 	}
-	return fmt.Sprintf(format, value)
+	return "None"
 }
 
-func (f *file) result(op *descriptor.Operation) {
-	if op.Method.Result == "" {
-		return
+// methodDoc returns the paragraphs of a method's docstring.
+func methodDoc(m *descriptor.Method) []string {
+	doc := m.Documentation()
+	for _, v := range m.Inputs() {
+		doc = append(doc, local(v.Name)+": "+v.Documentation())
 	}
-	f.section()
-	f.P("@%s(frozen=True, slots=True, kw_only=True)", f.use("dataclasses", "dataclass"))
-	f.P("class %s:", source.Pascal(op.Method.Result))
-	f.docstring("    ", op.ResultComment())
+	return doc
+}
+
+func (f *file) method(m *descriptor.Method) {
+	operation, result := f.of(m.Domain, constant(m.Domain.Full(m.Name))), f.resultType(m)
+	if m.Pager != nil {
+		result = f.use("collections.abc", "AsyncGenerator") + "[" + result + ", None]"
+	}
 	f.P("")
-	for _, field := range op.Reply.Values() {
-		f.P("    %s: %s", local(field.Name), f.publicType(field))
-		f.docstring("    ", field.MethodComment())
+	f.P("    async def %s(%s) -> %s:", local(m.SDKName), f.parameters(m), result)
+	f.docstring("        ", methodDoc(m)...)
+	f.request(m, operation)
+	switch {
+	case m.Pager != nil:
+		f.pages(m.Pager, operation)
+	case m.Result != nil:
+		f.P("        return decode_%s(await self._engine.ask(%s, request))", m.Result.Name, operation)
+	case m.Returns != nil:
+		f.P("        r = await self._engine.ask(%s, request)", operation)
+		f.P("        return %s", f.decodeField(m.Returns, "r"))
+	default:
+		f.P("        await self._engine.ask(%s, request)", operation)
 	}
 }
 
-func (f *file) method(op *descriptor.Operation) {
-	fields := op.Request.Values()
-	parameters, doc := []string{"self"}, []string{descriptor.Sentence(op.Doc), op.Refusals()}
-	for i, field := range fields {
-		if i == 1 {
-			parameters = append(parameters, "*")
+// request writes the statements that check the arguments and build the request.
+func (f *file) request(m *descriptor.Method, operation string) {
+	subject := `""`
+	if m.Subject() != nil && !m.Spread {
+		subject = local(m.Subject().Name)
+	}
+	f.P("        with %s(%s, %s):", f.use(".._failures", "naming"), operation, subject)
+	if m.Spread {
+		f.P("            one = %s", f.encode(m.Arguments[0], local(m.Arguments[0].Name), operation))
+	}
+	f.P("            request = %s(", f.of(m.Domain, typeName(m.Request)))
+	if m.Spread {
+		for _, field := range m.Request.Values() {
+			f.P("                %s=one.%[1]s,", local(field.Name))
 		}
-		parameters = append(parameters, local(field.Name)+": "+f.publicType(field))
-		doc = append(doc, local(field.Name)+": "+field.MethodComment())
-	}
-	operation, result, keep := f.of(op.Domain, constant(op.Domain.Full(op.Name))), "None", ""
-	if op.Method.Result != "" {
-		result, keep = source.Pascal(op.Method.Result), "r = "
-	}
-	f.P("")
-	f.P("    async def %s(%s) -> %s:", local(op.SDKName), strings.Join(parameters, ", "), result)
-	f.docstring("        ", doc...)
-	f.P("")
-	f.P("        async def _run() -> %s:", result)
-	f.P("            v = %s(", f.of(op.Domain, typeName(op.Request)))
-	for _, field := range fields {
-		value := local(field.Name)
-		if ms := field.Milliseconds(); ms > 0 {
-			value = fmt.Sprintf("%s(%s, %s, %d)", f.use(".._options", "whole_units"), quoted(value), value, ms)
+	} else {
+		for _, v := range m.Inputs() {
+			f.P("                %s=%s,", local(v.Name), f.encodeField(v, local(v.Name), operation))
 		}
-		f.P("                %s=%s,", local(field.Name), value)
+	}
+	if m.Pager != nil && m.Pager.Size != nil {
+		f.P("                %s=%s,", local(m.Pager.Size.Name), f.limit(m.Pager.Size.Max))
 	}
 	f.P("            )")
-	f.P("            %sawait self._engine.exchange(%s, v)", keep, operation)
-	if op.Method.Result != "" {
-		f.P("            return %s(", result)
-		for _, field := range op.Reply.Values() {
-			value := "r." + local(field.Name)
-			if field.Unit == "ms" {
-				value = converted(field, "%s / 1000")
-			}
-			f.P("                %s=%s,", local(field.Name), value)
-		}
-		f.P("            )")
-	}
-	f.P("")
-	f.P("        return await self._engine.operation(%s, %s, _run())", operation, local(fields[0].Name))
 }
 
-// textForms returns the formats that read a field from a text, and that write it as one.
-func textForms(field *descriptor.Field) (parse, show string) {
-	switch {
-	case field.Milliseconds() > 0:
-		return "int(v[%d]) / 1000", "str(round(%s * 1000))"
-	case field.Kind == descriptor.Number:
-		return "int(v[%d])", "str(%s)"
-	case field.Kind == descriptor.Boolean:
-		return `v[%d] == "true"`, "str(%s).lower()"
-	case field.Kind == descriptor.Blob:
-		return "v[%d].encode()", "%s.decode()"
+// pages writes the loop of a pager.
+func (f *file) pages(pager *descriptor.Pager, operation string) {
+	next := "r." + local(pager.Next.Name)
+	more := next + " is not None"
+	if pager.More != nil {
+		more = "r." + local(pager.More.Name)
 	}
-	return "v[%d]", "%s"
+	f.P("        async for page in %s(", f.use(".._method", "Pages"))
+	f.P("            self._engine,")
+	f.P("            %s,", operation)
+	f.P("            request,")
+	f.P("            cursor=%s,", quoted(local(pager.Cursor.Name)))
+	f.P("            more=lambda r: %s,", more)
+	f.P("            following=lambda r: %s,", next)
+	f.P("        ):")
+	f.P("            for one in page.%s:", local(pager.Items.Name))
+	f.P("                yield %s", f.decode(pager.Items.Elem, "one"))
 }
 
-// calls writes the function by which the driver calls the printed methods.
-func (f *file) calls() error {
-	f.section()
-	f.P("async def call_method(client: %s, name: str, v: list[str]) -> list[str | None]:", f.use(".._client", "Client"))
-	f.docstring("    ", source.CallComment)
-	for _, op := range f.Methods() {
-		var arguments []string
-		for i, field := range op.Request.Values() {
-			parse, _ := textForms(field)
-			arguments = append(arguments, local(field.Name)+"="+fmt.Sprintf(parse, i))
+// needs writes which capabilities a request of an operation needs, if it can need any.
+func (f *file) needs(op *descriptor.Operation) {
+	var terms []string
+	for _, need := range op.Requirements() {
+		term := f.use(".session", "Capability") + "." + constant(need.Capability)
+		if need.Field != nil {
+			term = fmt.Sprintf("(0 if request.%s is None else %s)", local(need.Field.Name), term)
 		}
-		f.P("    if name == %s:", quoted(op.Text()))
-		f.P("        r = await client.%s.%s(%s)", local(op.Domain.Name), local(op.SDKName), strings.Join(arguments, ", "))
-		f.P("        return [")
-		for _, field := range op.Reply.Values() {
-			_, show := textForms(field)
-			f.P("            %s,", converted(field, show))
-		}
-		f.P("        ]")
+		terms = append(terms, term)
 	}
-	f.P(`    raise ValueError(f"there is no method {name}")`)
-	return nil
+	if len(terms) > 0 {
+		f.P("    needs=lambda request: %s,", strings.Join(terms, " | "))
+	}
 }

@@ -29,6 +29,7 @@ func (f *file) operation(op *descriptor.Operation) {
 	f.P("    read_only=%s,", boolean(op.ReadOnly))
 	f.P("    subject=%s,", subject)
 	f.P("    check=%s,", check)
+	f.needs(op)
 	f.P("    request=%s,", f.codec(op.Request))
 	if op.Reply != nil {
 		f.P("    reply=%s,", f.codec(op.Reply))

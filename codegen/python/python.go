@@ -42,8 +42,11 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 	add("defaults", "The defaults of clients, times in seconds, and where they find a broker.", (*file).defaults)
 	add("errors", "The classes of errors, and what codes and conditions mean.", (*file).errors)
 	add("messages", "The table of all records, for tests and the driver.", (*file).messages)
-	add("methods", "The methods that are one request and its reply.", (*file).methods)
-	add("calls", "The same by name, for the driver.", (*file).calls)
+	for _, d := range p.ClientDomains() {
+		add(methodsModule(d), "The generated methods of "+d.Name+".", func(f *file) error { return f.methods(d) })
+	}
+	add("methods", "The public types of all generated methods.", (*file).exports)
+	add("calls", "The generated methods by name, for the driver.", (*file).calls)
 	add("names", "The texts that programs see.", (*file).names)
 	add("registry", "What a client knows of a record before it reads it.", (*file).registry)
 	add("routes", "The grammars of routes.", (*file).routes)

@@ -45,6 +45,7 @@ func capabilityUnknown(c *checker) {
 	}
 	for _, p := range c.fields {
 		check(p.Presence.Bit, p.Where("presence/when/bit"))
+		check(p.Needs, p.Where("needs"))
 	}
 }
 
@@ -64,6 +65,7 @@ func capabilityNeeded(c *checker) {
 	}
 	for _, p := range c.fields {
 		check(p.Presence.Bit, p.Name, p.Where("presence/when/bit"))
+		check(p.Needs, p.Name, p.Where("needs"))
 	}
 }
 

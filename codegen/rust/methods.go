@@ -8,141 +8,183 @@ import (
 	"github.com/fitzwire/fitz/codegen/source"
 )
 
-// methods writes the printed methods of the clients of all domains, and their results.
+// methods writes the generated methods of all clients, and their public types.
 func (f *file) methods() error {
-	for _, op := range f.Methods() {
-		f.result(op)
+	f.use("error", "Error")
+	for _, t := range f.PublicTypes() {
+		f.declare(t)
+	}
+	for _, m := range f.Methods() {
+		f.options(m)
 		f.P("")
-		f.P("impl crate::%sClient {", source.Pascal(op.Domain.Name))
-		f.method(op)
+		f.P("impl crate::%sClient {", source.Pascal(m.Domain.Name))
+		f.method(m)
 		f.P("}")
 	}
 	return nil
 }
 
-const durationType = "std::time::Duration"
-
-func (f *file) result(op *descriptor.Operation) {
-	if op.Method.Result == "" {
+// options writes a builder with private fields, so that a further option breaks no caller.
+func (f *file) options(m *descriptor.Method) {
+	if m.OptionsName == "" {
 		return
 	}
+	name := source.Pascal(m.OptionsName)
 	f.P("")
-	f.comment("", op.ResultComment())
-	f.P("#[derive(Clone, Debug, PartialEq, Eq)]")
-	f.P("#[non_exhaustive]")
-	f.P("pub struct %s {", source.Pascal(op.Method.Result))
-	for _, field := range op.Reply.Values() {
-		typ := f.typeOf(field)
-		if field.Milliseconds() > 0 {
-			typ = durationType
-		}
-		if field.Optional() {
-			typ = "Option<" + typ + ">"
-		}
-		f.comment("    ", field.MethodComment())
-		f.P("    pub %s: %s,", local(field.Name), typ)
+	f.comment("", m.OptionsDoc())
+	f.P("#[derive(Clone, Debug, Default)]")
+	f.P("pub struct %s {", name)
+	for _, v := range m.Options {
+		f.P("    %s: %s,", local(v.Name), fieldType(v))
 	}
+	if len(m.Options) == 0 {
+		f.P("    _private: (),")
+		f.P("}")
+		return
+	}
+	f.P("}")
+	f.P("")
+	f.P("impl %s {", name)
+	f.setters(m.Options)
 	f.P("}")
 }
 
-// parameter returns the type of a parameter, and its value in the request.
-func (f *file) parameter(field *descriptor.Field) (typ, value string) {
-	name := local(field.Name)
-	switch ms := field.Milliseconds(); {
-	case ms > 0:
-		return durationType, fmt.Sprintf("%s: crate::options::units(%s, %[1]s, %[3]d)?", name, quoted(name), ms)
-	case field.Kind == descriptor.Number || field.Kind == descriptor.Boolean:
-		return f.typeOf(field), name
-	case field.Kind == descriptor.Blob:
-		return "impl Into<Vec<u8>>", name + ": " + name + ".into()"
+// resultType returns the type that a method returns, or that a pager yields.
+func resultType(m *descriptor.Method) string {
+	switch {
+	case m.Result != nil:
+		return source.Pascal(m.Result.Name)
+	case m.Output() != nil:
+		return fieldType(m.Output())
 	}
-	return "impl AsRef<str>", name + ": " + name + ".as_ref().to_owned()"
+	return "()"
 }
 
-func (f *file) method(op *descriptor.Operation) {
-	fields, result := op.Request.Values(), "()"
-	if op.Method.Result != "" {
-		result = source.Pascal(op.Method.Result)
+// argument returns the type of a method's parameter, and the expression that makes it the value's own type.
+func argument(v *descriptor.Value) (typ, owned string) {
+	name := local(v.Name)
+	switch v.Shape {
+	case descriptor.String:
+		return "impl AsRef<str>", name + ".as_ref().to_owned()"
+	case descriptor.Bytes:
+		return "impl AsRef<[u8]>", name + ".as_ref().to_vec()"
 	}
-	f.comment("    ", descriptor.Sentence(op.Doc))
-	parameters, values := "&self", []string{}
-	for _, field := range fields {
-		typ, value := f.parameter(field)
-		parameters, values = parameters+", "+local(field.Name)+": "+typ, append(values, value)
+	return setterParameter(v)
+}
+
+func (f *file) method(m *descriptor.Method) {
+	doc, parameters := m.Documentation(), "&self"
+	f.comment("    ", doc[0])
+	for _, v := range m.Arguments {
+		typ, _ := argument(v)
+		parameters += ", " + local(v.Name) + ": " + typ
 		f.P("    ///")
-		f.comment("    ", local(field.Name)+": "+field.MethodComment())
+		f.comment("    ", local(v.Name)+": "+v.Documentation())
+	}
+	if len(m.Options) > 0 {
+		parameters += ", options: " + source.Pascal(m.OptionsName)
+	} else if m.OptionsName != "" {
+		parameters += ", _options: " + source.Pascal(m.OptionsName)
 	}
 	f.P("    ///\n    /// # Errors\n    ///")
-	f.comment("    ", "What the request has failed with. "+op.Refusals())
-	f.P("    pub async fn %s(%s) -> Result<%s, crate::Error> {", local(op.SDKName), parameters, result)
-	f.P("        let w = self.0.core();")
-	f.P("        w.operation(%s::%s, %s.as_ref(), async {", f.use("generated::names", "operation"),
-		constant(op.Domain.Full(op.SDKName)), local(fields[0].Name))
-	f.P("            let v = %s { %s };", f.of(op.Domain, typeName(op.Request)), strings.Join(values, ", "))
-	if op.Method.Result == "" {
-		f.P("            w.exchange(&v).await.map(drop)")
-	} else {
-		f.P("            let r = w.exchange(&v).await?;")
-		f.P("            Ok(%s {", result)
-		for _, field := range op.Reply.Values() {
-			value := "r." + local(field.Name)
-			if ms := field.Milliseconds(); ms > 0 && field.Optional() {
-				value = fmt.Sprintf("%s.map(|n| crate::options::time(n, %d))", value, ms)
-			} else if ms > 0 {
-				value = fmt.Sprintf("crate::options::time(%s, %d)", value, ms)
-			}
-			f.P("                %s: %s,", local(field.Name), value)
-		}
-		f.P("            })")
+	f.comment("    ", "config.invalid for an invalid argument, or the error of the request. "+doc[1])
+	if m.Pager != nil {
+		f.P("    #[must_use]")
+		f.P("    pub fn %s(%s) -> crate::Updates<Result<%s, Error>> {", local(m.SDKName), parameters, resultType(m))
+		f.request(m)
+		f.pages(m.Pager)
+		f.P("    }")
+		return
 	}
-	f.P("        })")
-	f.P("        .await")
+	f.P("    pub async fn %s(%s) -> Result<%s, Error> {", local(m.SDKName), parameters, resultType(m))
+	f.request(m)
+	const ask = "self.0.core().ask(&request?).await"
+	switch {
+	case m.Result != nil:
+		f.P("        %s.map(decode_%s)", ask, m.Result.Name)
+	case m.Returns != nil:
+		f.P("        let r = %s?;", ask)
+		f.P("        Ok(%s)", f.decodeField(m.Returns))
+	default:
+		f.P("        %s.map(drop)", ask)
+	}
 	f.P("    }")
 }
 
-// textForms returns the formats that read a field from a text, and that write it as one.
-func textForms(field *descriptor.Field) (parse, show string) {
-	const parsed = "v[%d].parse().map_err(invalid)?"
-	switch {
-	case field.Milliseconds() > 0:
-		return durationType + "::from_millis(" + parsed + ")", "%s.as_millis().to_string()"
-	case field.Kind == descriptor.Number || field.Kind == descriptor.Boolean:
-		return parsed, "%s.to_string()"
-	case field.Kind == descriptor.Blob:
-		return "v[%d]", "String::from_utf8_lossy(&%s).into_owned()"
+// request writes the statement that checks the arguments and builds the request, as a Result.
+func (f *file) request(m *descriptor.Method) {
+	subject, operation := `""`, f.use("generated", "names")+"::operation::"+constant(m.Domain.Full(m.SDKName))
+	if m.Subject() != nil && !m.Spread {
+		subject = local(m.Subject().Name) + ".as_ref()"
 	}
-	return "v[%d]", "%s.to_string()"
+	f.P("        let request = crate::method::checked(%s, %s, || {", operation, subject)
+	if m.Spread {
+		f.P("            let one = %s;", f.encode(m.Arguments[0], local(m.Arguments[0].Name), operation))
+	}
+	f.P("            Ok(%s {", wire(m.Request))
+	if m.Spread {
+		for _, field := range m.Request.Values() {
+			f.P("                %s: one.%[1]s,", local(field.Name))
+		}
+	} else {
+		for _, v := range m.Arguments {
+			_, owned := argument(v)
+			f.P("                %s: %s,", local(v.Name), f.encodeField(v, owned, operation))
+		}
+	}
+	for _, v := range m.Options {
+		f.P("                %s: %s,", local(v.Name), f.encodeField(v, "options."+local(v.Name), operation))
+	}
+	if m.Pager != nil {
+		f.P("                %s: None,", local(m.Pager.Cursor.Name))
+		f.pageSize(m.Pager.Size)
+	}
+	f.P("            })")
+	f.P("        });")
 }
 
-// calls writes the function by which the driver calls the printed methods.
-func (f *file) calls() error {
-	f.P("")
-	f.comment("", source.CallComment)
-	f.P("pub async fn call_method(client: &crate::Client, name: &str, v: &[&str]) -> Result<Vec<Option<String>>, %s> {",
-		f.use("error", "Error"))
-	for _, op := range f.Methods() {
-		arguments, keep := []string{}, ""
-		for i, field := range op.Request.Values() {
-			parse, _ := textForms(field)
-			arguments = append(arguments, fmt.Sprintf(parse, i))
+func (f *file) pageSize(size *descriptor.Field) {
+	if size == nil {
+		return
+	}
+	most := f.limit(size.Max)
+	if size.Max.Bound != nil && size.Bits != 64 {
+		most += " as " + f.typeOf(size)
+	}
+	if size.Optional() {
+		most = "Some(" + most + ")"
+	}
+	f.P("                %s: %s,", local(size.Name), most)
+}
+
+func (f *file) pages(pager *descriptor.Pager) {
+	next := "r." + local(pager.Next.Name)
+	more := next + ".is_some()"
+	if pager.More != nil {
+		more = "r." + local(pager.More.Name)
+	}
+	f.P("        crate::method::paged(&self.0, request, |request| &mut request.%s, |r| crate::method::Page {",
+		local(pager.Cursor.Name))
+	f.P("            more: %s,", more)
+	f.P("            next: %s,", next)
+	f.P("            items: %s,", f.decodeField(pager.Items))
+	f.P("        })")
+}
+
+// needs writes which capabilities a request of an operation needs, if it can need any.
+func (f *file) needs(op *descriptor.Operation) {
+	var terms []string
+	for _, need := range op.Requirements() {
+		term := "crate::generated::session::capability::" + constant(need.Capability)
+		if need.Field != nil {
+			term = fmt.Sprintf("self.%s.as_ref().map_or(0, |_| %s)", local(need.Field.Name), term)
 		}
-		if op.Method.Result != "" {
-			keep = "let r = "
-		}
-		f.P("    if name == %s && v.len() == %d {", quoted(op.Text()), len(arguments))
-		f.P("        %sclient.%s().%s(%s).await?;", keep, local(op.Domain.Name), local(op.SDKName), strings.Join(arguments, ", "))
-		f.P("        return Ok(vec![")
-		for _, field := range op.Reply.Values() {
-			if _, show := textForms(field); field.Optional() {
-				f.P("            r.%s.map(|v| %s),", local(field.Name), fmt.Sprintf(show, "v"))
-			} else {
-				f.P("            Some(%s),", fmt.Sprintf(show, "r."+local(field.Name)))
-			}
-		}
-		f.P("        ]);")
+		terms = append(terms, term)
+	}
+	if len(terms) > 0 {
+		f.P("")
+		f.P("    fn needs(&self) -> u32 {")
+		f.P("        %s", strings.Join(terms, " | "))
 		f.P("    }")
 	}
-	f.P(`    Err(%s(format!("there is no method {name} with {} arguments", v.len())))`, f.use("error", "invalid"))
-	f.P("}")
-	return nil
 }

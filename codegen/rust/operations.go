@@ -39,6 +39,7 @@ func (f *file) operation(op *descriptor.Operation) {
 		f.P("        Ok(())")
 	}
 	f.P("    }")
+	f.needs(op)
 	f.P("}")
 	if op.Reply != nil {
 		f.P("")

@@ -33,6 +33,12 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 		if err := print(f); err != nil && failed == nil {
 			failed = err
 		}
+		if name == "calls" {
+			root.P(`#[cfg(feature = "test-util")]`)
+		}
+		if name == "calls" || name == "methods" {
+			root.P(`#[allow(clippy::style, clippy::complexity, reason = "one expression serves every kind of field")]`)
+		}
 		root.P("pub mod %s;", name)
 		files = append(files, f.output())
 	}
@@ -43,7 +49,7 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 	add("bounds", "The bounds, in the units of their names.", (*file).bounds)
 	add("defaults", "The defaults of clients, and where they find a broker.", (*file).defaults)
 	add("errors", "What codes and conditions mean.", (*file).errors)
-	add("methods", "The methods that are one request and its reply.", (*file).methods)
+	add("methods", "The generated methods and their public types.", (*file).methods)
 	add("calls", "The same by name, for the driver.", (*file).calls)
 	add("names", "The texts that programs see.", (*file).names)
 	add("registry", "What a client knows of a record before it reads it.", (*file).registry)

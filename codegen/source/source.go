@@ -12,9 +12,9 @@ import (
 // Width is the most columns of a line that can be wrapped.
 const Width = 120
 
-// CallComment describes the function of a test kit by which the driver calls the printed methods.
-const CallComment = "Calls a method that is printed from the specification by its name, for the conformance driver. " +
-	"Arguments and results are texts, as the driver protocol has them."
+// CallComment describes the function of a test kit by which the driver calls the generated methods.
+const CallComment = "Calls a generated method by its name, for the conformance driver. " +
+	"Arguments and results have the form that the driver protocol gives them."
 
 // Text is a file in the making.
 type Text struct{ strings.Builder }

@@ -2,159 +2,163 @@ package typescript
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/source"
 )
 
-// methods writes for each domain the class with its printed methods, which the client of the domain extends.
-func (f *file) methods() error {
-	for _, d := range f.Domains {
-		if len(d.Methods()) == 0 {
-			continue
-		}
-		for _, op := range d.Methods() {
-			if fields := op.Request.Values()[1:]; len(fields) > 0 {
-				f.publicInterface(optionsName(op)+" extends CallOptions", "The arguments of "+op.Text()+".", fields)
-			}
-			if op.Method.Result != "" {
-				f.publicInterface(source.Pascal(op.Method.Result), op.ResultComment(), op.Reply.Values())
-			}
-		}
-		f.P("")
-		f.doc("", "The operations of "+d.Name+" that are one request and its reply.")
-		f.P("export class %sMethods {", source.Pascal(d.Name))
-		f.P("  readonly #client: %s;", f.useType("../client.js", "Client"))
-		f.P("")
-		f.P("  /** @internal */")
-		f.P("  constructor(client: Client) {")
-		f.P("    this.#client = client;")
-		f.P("  }")
-		for _, op := range d.Methods() {
-			f.method(op)
-		}
-		f.P("}")
+// methodsModule is the module with the generated methods of a domain. Each domain has its own, so that a bundle
+// contains only the domains that a program imports.
+func methodsModule(d *descriptor.Domain) string { return "./" + d.Name + "_methods.js" }
+
+// methods writes the public types of a domain and the base class of its client. The class exists even without methods,
+// so that the first one needs no change to hand-written code.
+func (f *file) methods(d *descriptor.Domain) error {
+	for _, t := range d.Types {
+		f.declare(t)
 	}
+	for _, m := range d.Methods() {
+		f.options(m)
+	}
+	client := f.useType("../client.js", "Client")
+	f.P("")
+	f.doc("", "The generated methods of the "+d.Name+" client.")
+	f.P("export class %sMethods {", source.Pascal(d.Name))
+	if len(d.Methods()) == 0 {
+		f.P("  /** @internal */")
+		f.P("  constructor(_: %s) {}", client)
+		f.P("}")
+		return nil
+	}
+	f.P("  readonly #client: %s;", client)
+	f.P("")
+	f.P("  /** @internal */")
+	f.P("  constructor(client: %s) {", client)
+	f.P("    this.#client = client;")
+	f.P("  }")
+	for _, m := range d.Methods() {
+		f.method(m)
+	}
+	f.P("}")
 	return nil
 }
 
-func optionsName(op *descriptor.Operation) string {
-	return source.Pascal(op.Domain.Full(op.SDKName)) + "Options"
-}
-
-// publicName is the name of a field of a method.
-func publicName(field *descriptor.Field) string {
-	if field.Milliseconds() > 0 {
-		return source.Camel(field.Name) + "Ms"
+func (f *file) options(m *descriptor.Method) {
+	if m.OptionsName == "" {
+		return
 	}
-	return source.Camel(field.Name)
-}
-
-func (f *file) publicType(field *descriptor.Field) string {
-	if field.Milliseconds() > 0 {
-		return "number"
-	}
-	return f.typeOf(field)
-}
-
-func (f *file) publicInterface(name, doc string, fields []*descriptor.Field) {
 	f.P("")
-	f.doc("", doc)
-	f.P("export interface %s {", name)
-	for _, field := range fields {
-		typ := f.publicType(field)
-		if field.Optional() {
-			typ += " | undefined"
-		}
-		f.doc("  ", field.MethodComment())
-		f.P("  readonly %s: %s;", publicName(field), typ)
+	f.doc("", m.OptionsDoc())
+	f.P("export interface %s extends %s {", source.Pascal(m.OptionsName), f.useType("../client.js", "CallOptions"))
+	for _, v := range m.Options {
+		f.doc("  ", v.Documentation())
+		f.P("  readonly %s?: %s | undefined;", publicName(v), f.publicType(v, asInput))
 	}
 	f.P("}")
 }
 
-func (f *file) method(op *descriptor.Operation) {
-	fields := op.Request.Values()
-	subject, operation := local(fields[0].Name), f.use(module(op.Domain), local(op.Domain.Full(op.Name)))
-	options, result, keep := f.useType("../client.js", "CallOptions")+" = {}", "void", ""
-	if len(fields) > 1 {
-		options = optionsName(op)
+// resultType returns the type that a method resolves to, or that a pager yields.
+func (f *file) resultType(m *descriptor.Method) string {
+	switch output := m.Output(); {
+	case m.Result != nil:
+		return source.Pascal(m.Result.Name)
+	case output == nil:
+		return "void"
+	case output.Nullable:
+		return f.publicType(output, asOutput) + " | undefined"
+	default:
+		return f.publicType(output, asOutput)
 	}
-	if op.Method.Result != "" {
-		result, keep = source.Pascal(op.Method.Result), "const r = "
+}
+
+func (f *file) method(m *descriptor.Method) {
+	name, parameters, doc := source.Camel(m.SDKName), "", m.Documentation()
+	for _, v := range m.Arguments {
+		parameters += parameterName(v) + ": " + f.publicType(v, asInput) + ", "
+		doc = append(doc, parameterName(v)+": "+v.Documentation())
+	}
+	if m.OptionsName == "" {
+		parameters += "options: " + f.useType("../client.js", "CallOptions") + " = {}"
+	} else {
+		parameters += "options: " + source.Pascal(m.OptionsName) + " = {}"
+	}
+	subject, operation := "''", f.use(module(m.Domain), local(m.Domain.Full(m.Name)))
+	if v := m.Subject(); v != nil && m.Spread {
+		subject = parameterName(m.Arguments[0]) + "." + publicName(v)
+	} else if v != nil {
+		subject = parameterName(v)
 	}
 	f.P("")
-	f.doc("  ", descriptor.Sentence(op.Doc), op.Refusals())
-	f.P("  %s(%s: string, options: %s): Promise<%s> {", source.Camel(op.SDKName), subject, options, result)
-	f.P("    return this.#client.operation(%s, %s, async () => {", operation, subject)
-	f.P("      const v = {")
-	f.P("        %s: %s,", source.Camel(fields[0].Name), subject)
-	for _, field := range fields[1:] {
-		value := "options." + publicName(field)
-		if ms := field.Milliseconds(); ms > 0 {
-			value = fmt.Sprintf("%s(%s, %s, %d)", f.use("../options.js", "units"), quoted(publicName(field)), value, ms)
-			if f.typeOf(field) == "bigint" {
-				value = "BigInt(" + value + ")"
-			}
-		}
-		f.P("        %s: %s,", source.Camel(field.Name), value)
+	f.doc("  ", doc...)
+	if m.Pager != nil {
+		f.P("  %s(%s): AsyncIterableIterator<%s> {", name, parameters, f.resultType(m))
+		f.request(m)
+		f.pages(m.Pager, operation, subject)
+		f.P("  }")
+		return
 	}
-	f.P("      };")
-	f.P("      %sawait this.#client.exchange(%s, v, options.signal);", keep, operation)
-	if op.Method.Result != "" {
-		f.P("      return {")
-		for _, field := range op.Reply.Values() {
-			value := "r." + source.Camel(field.Name)
-			if ms := field.Milliseconds(); ms > 0 && field.Optional() {
-				value = fmt.Sprintf("%s === undefined ? undefined : Number(%[1]s) * %d", value, ms)
-			} else if ms > 0 {
-				value = fmt.Sprintf("Number(%s) * %d", value, ms)
-			}
-			f.P("        %s: %s,", publicName(field), value)
-		}
-		f.P("      };")
+	f.P("  async %s(%s): Promise<%s> {", name, parameters, f.resultType(m))
+	f.request(m)
+	ask := fmt.Sprintf("await %s(this.#client, %s, %s, request, options.signal)", f.use("../method.js", "ask"), operation, subject)
+	switch {
+	case m.Result != nil:
+		f.P("    return decode%s(%s);", source.Pascal(m.Result.Name), ask)
+	case m.Returns != nil:
+		f.P("    const r = %s;", ask)
+		f.P("    return %s;", f.decodeField(m.Returns))
+	default:
+		f.P("    %s;", ask)
 	}
-	f.P("    });")
 	f.P("  }")
 }
 
-// parsers read a text as a value of a type.
-var parsers = map[string]string{
-	"string": "String(v[%d])", "number": "Number(v[%d])", "bigint": "BigInt(String(v[%d]))", "boolean": "v[%d] === 'true'",
-	"Uint8Array": "new TextEncoder().encode(v[%d])",
+// request writes the function that checks the arguments and builds the request.
+func (f *file) request(m *descriptor.Method) {
+	typ, operation := f.useType(module(m.Domain), typeName(m.Request)), quoted(m.Text())
+	if m.Spread {
+		f.P("    const request = (): %s => %s;", typ, f.encode(m.Arguments[0], parameterName(m.Arguments[0]), operation))
+		return
+	}
+	f.P("    const request = (): %s => ({", typ)
+	for _, v := range m.Arguments {
+		f.P("      %s: %s,", source.Camel(v.Name), f.encodeField(v, parameterName(v), operation))
+	}
+	for _, v := range m.Options {
+		f.P("      %s: %s,", source.Camel(v.Name), f.encodeField(v, "options."+publicName(v), operation))
+	}
+	if m.Pager != nil && m.Pager.Size != nil {
+		f.P("      %s: %s,", source.Camel(m.Pager.Size.Name), widened(m.Pager.Size, f.limit(m.Pager.Size.Max)))
+	}
+	f.P("    });")
 }
 
-// calls writes the function by which the driver calls the printed methods.
-func (f *file) calls() error {
-	f.P("")
-	f.doc("", source.CallComment)
-	f.P("export async function callMethod(")
-	f.P("  client: %s,", f.useType("../client.js", "Client"))
-	f.P("  name: string,")
-	f.P("  v: readonly string[],")
-	f.P("  signal: AbortSignal,")
-	f.P("): Promise<(string | undefined)[]> {")
-	for _, op := range f.Methods() {
-		options, keep := "", ""
-		for i, field := range op.Request.Values()[1:] {
-			options += publicName(field) + ": " + fmt.Sprintf(parsers[f.publicType(field)], i+1) + ", "
-		}
-		if op.Method.Result != "" {
-			keep = "const r = "
-		}
-		f.P("  if (name === %s) {", quoted(op.Text()))
-		f.P("    %sawait client.%s.%s(String(v[0]), { %ssignal });", keep, source.Camel(op.Domain.Name), source.Camel(op.SDKName), options)
-		f.P("    return [")
-		for _, field := range op.Reply.Values() {
-			if field.Kind == descriptor.Blob {
-				f.P("      r.%s && new TextDecoder().decode(r.%[1]s),", publicName(field))
-			} else {
-				f.P("      r.%s?.toString(),", publicName(field))
-			}
-		}
-		f.P("    ];")
-		f.P("  }")
+func (f *file) pages(pager *descriptor.Pager, operation, subject string) {
+	next := "r." + source.Camel(pager.Next.Name)
+	more := next + " !== undefined"
+	if pager.More != nil {
+		more = "r." + source.Camel(pager.More.Name)
 	}
-	f.P("  throw new RangeError(`there is no method ${name}`);")
-	f.P("}")
-	return nil
+	f.P("    return %s(this.#client, %s, %s, request, options.signal, {", f.use("../pages.js", "paged"), operation, subject)
+	f.P("      items: (r) => %s,", f.decodeField(pager.Items))
+	f.P("      more: (r) => %s,", more)
+	f.P("      next: (r) => %s,", next)
+	f.P("      cursor: %s,", quoted(source.Camel(pager.Cursor.Name)))
+	f.P("    });")
+}
+
+// needs writes which capabilities a request of an operation needs, if it can need any.
+func (f *file) needs(op *descriptor.Operation) {
+	parameter, terms := "", []string{}
+	for _, need := range op.Requirements() {
+		term := f.use("./session.js", "Capability") + "." + source.Camel(need.Capability)
+		if need.Field != nil {
+			parameter = "request"
+			term = fmt.Sprintf("(request.%s === undefined ? 0 : %s)", source.Camel(need.Field.Name), term)
+		}
+		terms = append(terms, term)
+	}
+	if len(terms) > 0 {
+		f.P("  needs: (%s) => %s,", parameter, strings.Join(terms, " | "))
+	}
 }

@@ -39,6 +39,7 @@ func (f *file) operation(op *descriptor.Operation) {
 	f.P("  readOnly: %t,", op.ReadOnly)
 	f.P("  subject: %s,", subject)
 	f.P("  check: %s,", check)
+	f.needs(op)
 	f.P("  request: %s,", f.codec(op.Request))
 	if op.Reply != nil {
 		f.P("  reply: %s,", f.codec(op.Reply))

@@ -31,7 +31,9 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 	add("defaults.ts", (*file).defaults)
 	add("errors.ts", (*file).errors)
 	add("messages.ts", (*file).messages)
-	add("methods.ts", (*file).methods)
+	for _, d := range p.ClientDomains() {
+		add(d.Name+"_methods.ts", func(f *file) error { return f.methods(d) })
+	}
 	add("calls.ts", (*file).calls)
 	add("names.ts", (*file).names)
 	add("registry.ts", (*file).registry)

@@ -1,7 +1,6 @@
 package oracle
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -275,6 +274,10 @@ func (l *loader) domain(root, wire node) {
 	}
 	for name, n := range root.get("structs").pairs() {
 		*d.structs[name] = *l.layout(name, n.get("fields"), d)
+		d.structs[name].isStruct = true
+		d.structs[name].shown = presentation{
+			n.get("method", "map").yes(), n.get("method", "optional").texts(), n.get("method", "as_bool").texts(),
+		}
 	}
 	for name, n := range root.get("unions").pairs() {
 		u := d.unions[name]
@@ -341,7 +344,7 @@ func (l *loader) operation(d *domain, name string, op, wire node) {
 		}
 		l.add(reply)
 		if op.get("method").has() {
-			l.spec.methods = append(l.spec.methods, method{d.name + "." + cmp.Or(op.get("sdk_name").str(), name), request, reply, op.get("errors").texts()})
+			l.spec.methods = append(l.spec.methods, methodOf(d, name, op, request, reply))
 		}
 	}
 }
@@ -384,7 +387,7 @@ func (l *loader) field(n node, d *domain, before *layout) *field {
 		open: n.get("later_bytes").str() == "ignored", secret: n.get("role").str() == "secret", clamps: n.get("above").str() == "clamp", cuts: n.get("above").str() == "cut",
 	}
 	f.holds = d.structs[n.get("holds").str()]
-	f.text, f.unit = n.get("text").str(), n.get("unit").str()
+	f.text, f.unit, f.needs = n.get("text").str(), n.get("unit").str(), n.get("needs").str()
 	l.typed(f, f.typ, n, d)
 	f.form = map[string]listForm{"flagged": flaggedList, "until_end": untilEnd}[n.get("form").str()]
 	if f.counter = widths[n.get("count").str()]; f.counter == 0 {
@@ -439,6 +442,9 @@ func (l *loader) ranges(f *field, n node) {
 	f.max = math.MaxUint64
 	if lowest.has() {
 		f.ranged, f.min = true, l.value(lowest, f)
+	}
+	if highest.has() {
+		f.largest = l.value(highest, f)
 	}
 	if highest.has() && !f.clamps {
 		f.ranged, f.max = true, l.value(highest, f)

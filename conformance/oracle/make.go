@@ -426,20 +426,7 @@ func (k *maker) presences(src source, lv level) {
 	if tails := k.tailGroup(lv); tails != nil {
 		groups = append(groups, tails)
 	}
-	combinations := []option{{"", func(Value) {}}}
-	for _, g := range groups {
-		var next []option
-		for _, before := range combinations {
-			for _, o := range g {
-				next = append(next, option{joinNames(before.name, o.name), func(v Value) {
-					before.set(v)
-					o.set(v)
-				}})
-			}
-		}
-		combinations = next
-	}
-	for _, c := range combinations {
+	for _, c := range combinations(groups) {
 		v := maps.Clone(lv.base)
 		c.set(v)
 		name := "with-" + c.name
@@ -453,6 +440,53 @@ func (k *maker) presences(src source, lv level) {
 		}
 		k.value(src, place(lv.prefix)+name, lv.put(v), src.m.clauses)
 	}
+}
+
+// combinationsMax limits the vectors for one layout's optional fields, whose combinations double with each field.
+const combinationsMax = 256
+
+// combinations returns every way to take one option of each group. If there are too many, it returns the first options
+// of all groups, every other option alone, and the last options of all groups.
+func combinations(groups [][]option) []option {
+	all := product(groups)
+	if all != nil {
+		return all
+	}
+	firsts, lasts := make([][]option, len(groups)), make([][]option, len(groups))
+	for i, g := range groups {
+		firsts[i], lasts[i] = g[:1], g[len(g)-1:]
+	}
+	all = product(firsts)
+	for i, g := range groups {
+		for _, o := range g[1:] {
+			all = append(all, product(slices.Replace(slices.Clone(firsts), i, i+1, []option{o}))...)
+		}
+	}
+	if len(groups) == 1 {
+		return all
+	}
+	return append(all, product(lasts)...)
+}
+
+// product returns all combinations, or nil if there are more than combinationsMax.
+func product(groups [][]option) []option {
+	all := []option{{"", func(Value) {}}}
+	for _, g := range groups {
+		if len(all)*len(g) > combinationsMax {
+			return nil
+		}
+		var next []option
+		for _, before := range all {
+			for _, o := range g {
+				next = append(next, option{joinNames(before.name, o.name), func(v Value) {
+					before.set(v)
+					o.set(v)
+				}})
+			}
+		}
+		all = next
+	}
+	return all
 }
 
 func joinNames(a, b string) string { return strings.Trim(a+"+"+b, "+") }

@@ -1,120 +1,330 @@
 package oracle
 
 import (
-	"fmt"
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
-	"time"
 )
 
-// method is an operation whose method is printed in every SDK.
+// method is an operation whose method is generated in every SDK.
 type method struct {
 	name           string // in SDKs
 	request, reply *message
 	errors         []string
+	needs          string
+	takes          *layout // the struct that stands for the whole request; may be nil
+	returns        string
+	paged          paging
 }
 
-// Methods returns examples for every printed method, as the variable $methods of scenarios has them.
+// paging names the fields of a listing. All are empty for any other operation.
+type paging struct{ by, size, items, next, more string }
+
+// presentation is how generated methods show a struct.
+type presentation struct {
+	isMap            bool
+	optional, asBool []string
+}
+
+func methodOf(d *domain, name string, op node, request, reply *message) method {
+	paged := func(key string) string { return op.get("paged", key).str() }
+	return method{
+		name: d.name + "." + cmp.Or(op.get("sdk_name").str(), name), request: request, reply: reply,
+		errors: op.get("errors").texts(), needs: op.get("needs").str(),
+		takes: d.structs[op.get("method", "takes").str()], returns: op.get("method", "returns").str(),
+		paged: paging{paged("by"), paged("size"), paged("items"), paged("next"), paged("more")},
+	}
+}
+
+// requiredCapabilities are those without which no SDK connects. The scenario's old broker has no others.
+var requiredCapabilities = []string{"correlation", "lifecycle", "live_inventory"}
+
+// Methods returns the cases of every generated method, as the variable $methods of scenarios has them.
 func (s *Spec) Methods() []any {
 	var all []any
 	for _, m := range s.methods {
-		request, full := s.example(m.request), s.example(m.reply)
-		values := texts(m.request, request)
-		unset, bare := maps.Clone(request), maps.Clone(full)
-		for name, value := range unset {
-			if _, is := value.(bool); is {
-				unset[name] = false
-			}
-		}
-		for _, f := range m.reply.layout.fields {
-			if f.presence == when {
-				bare[f.whenName] = false
-				delete(bare, f.name)
-			}
-		}
-		var refusals []any
+		request := s.example(m.request)
+		var refusals, calls, supported, unsupported, invalid []any
 		for _, name := range m.errors {
 			e, _ := s.Error(name)
 			refusals = append(refusals, map[string]any{"code": e.Text, "number": uint64(e.Number), "class": e.Class, "retry": e.Retry})
 		}
+		requests := 0
+		for i, variant := range m.requests(request) {
+			replies := m.replies(s.example(m.reply), i)
+			call := m.call(variant, replies)
+			calls, requests = append(calls, call), requests+len(replies)
+			if missing := m.missingCapability(variant); missing != "" {
+				unsupported = append(unsupported, map[string]any{"values": call["values"], "capability": missing})
+			} else {
+				supported = append(supported, call)
+			}
+		}
+		for _, bad := range invalidVariants(m.inputs(), request, m.request.domain) {
+			invalid = append(invalid, m.arguments(bad))
+		}
 		all = append(all, map[string]any{
-			"name": m.name, "message": m.request.name, "values": values,
-			"refusals": refusals, "invalid": invalid(m.request, values),
-			"calls": []any{m.call(request, full), m.call(unset, bare)},
+			"name": m.name, "message": m.request.name, "values": m.arguments(request), "requests": uint64(requests),
+			"calls": calls, "refusals": refusals, "invalid": invalid, "stuck": m.stuck(request, s.example(m.reply)),
+			"supported": supported, "unsupported": unsupported,
 		})
 	}
 	return all
 }
 
-// call returns a request and its reply, as they are on the wire and as a driver has them.
-func (m method) call(request, reply map[string]any) map[string]any {
-	return map[string]any{"request": request, "values": texts(m.request, request), "reply": reply, "result": texts(m.reply, reply)}
+// inputs returns the request fields that a caller sets.
+func (m method) inputs() *layout {
+	if m.takes != nil {
+		return m.takes
+	}
+	return &layout{fields: slices.DeleteFunc(m.request.layout.values(), func(f *field) bool {
+		return f.name == m.paged.by || f.name == m.paged.size
+	})}
 }
 
-// arguments returns the fields of a message that a method has.
-func arguments(m *message) []*field {
-	return slices.DeleteFunc(slices.Clone(m.layout.fields), func(f *field) bool { return f.fixed })
+// requests returns the variants of a full request: itself, the least that can be sent, and that with each option alone.
+// An option whose zero is a value of its own is also sent as zero.
+func (m method) requests(full Value) []Value {
+	inputs := m.inputs()
+	least := bare(inputs, full, emptyLists)
+	out := []Value{full, least, bare(inputs, full, keepLists)}
+	for _, f := range inputs.values() {
+		if f.presence == always {
+			continue
+		}
+		out = append(out, with(least, f.name, full[f.name]))
+		if zero := f.zero(); zero != nil && !f.zeroMeansAbsent() {
+			out = append(out, with(least, f.name, zero))
+		}
+	}
+	return out
+}
+
+// replies returns the replies to one variant of the request. The first variant gets everything, and two pages.
+func (m method) replies(full Value, variant int) []Value {
+	last := bare(m.reply.layout, full, lists(variant == 1))
+	switch {
+	case variant > 0:
+		return []Value{last}
+	case m.paged.by == "":
+		return []Value{full}
+	}
+	return []Value{full, last}
+}
+
+// call returns one case: the arguments and result as a driver has them, and the requests and replies on the wire.
+func (m method) call(request Value, replies []Value) map[string]any {
+	sent := matcher(m.inputs(), request)
+	if size := m.request.layout.find(m.paged.size); size != nil {
+		sent[size.name] = size.largest
+	}
+	var exchanges []any
+	cursor := any(absent)
+	for _, reply := range replies {
+		if m.paged.by != "" {
+			sent = with(sent, m.paged.by, cursor)
+			cursor = reply[m.paged.next]
+		}
+		exchanges = append(exchanges, map[string]any{"request": plain(sent), "reply": plain(reply)})
+	}
+	return map[string]any{"values": m.arguments(request), "exchanges": exchanges, "result": m.result(replies)}
+}
+
+// stuck returns, for a listing, a reply that would make a pager ask for the same page for ever.
+func (m method) stuck(request, reply Value) []any {
+	if m.paged.by == "" {
+		return nil
+	}
+	return []any{map[string]any{"values": m.arguments(request), "reply": plain(reply)}}
+}
+
+func (m method) arguments(request Value) map[string]any {
+	values := publicFields(m.inputs(), request, asArgument)
+	if m.takes != nil {
+		return map[string]any{m.takes.name: values}
+	}
+	return values
+}
+
+// result returns the matcher of what the method returns.
+func (m method) result(replies []Value) any {
+	l := m.reply.layout
+	switch {
+	case m.paged.by != "":
+		items := []any{}
+		for _, reply := range replies {
+			items = append(items, public(l.find(m.paged.items), reply[m.paged.items], asResult).([]any)...)
+		}
+		return items
+	case m.returns != "":
+		return publicFields(l, replies[0], asResult)[m.returns]
+	case len(l.values()) == 0:
+		return absent
+	}
+	return publicFields(l, replies[0], asResult)
+}
+
+// missingCapability returns a pattern of the capabilities that a request needs and the oldest supported broker lacks.
+// It is empty if there are none.
+func (m method) missingCapability(request Value) string {
+	needs := []string{m.needs}
+	for _, f := range m.request.layout.fields {
+		if request[f.name] != nil {
+			needs = append(needs, f.needs)
+		}
+	}
+	needs = slices.DeleteFunc(needs, func(name string) bool { return name == "" || slices.Contains(requiredCapabilities, name) })
+	return strings.Join(needs, "|")
 }
 
 // example returns a value with every field, none of them the zero of its type. Its bytes are text.
-func (s *Spec) example(m *message) map[string]any {
-	v := (&maker{s: s}).full(m.layout, m.domain)
-	for i, f := range arguments(m) {
-		switch f.kind {
-		case bytesKind:
-			v[f.name] = []byte(sampleText(f, i))
-		case boolKind:
-			v[f.name] = true
+func (s *Spec) example(m *message) Value {
+	return (&maker{s: s}).distinct(m.layout, m.domain, 0)
+}
+
+// distinct is a full value whose neighbouring fields and list items differ, so that a swap shows.
+func (k *maker) distinct(l *layout, d *domain, offset int) Value {
+	v := Value{}
+	for i, f := range l.values() {
+		v[f.name] = k.distinctValue(f, d, offset+i)
+	}
+	return v
+}
+
+func (k *maker) distinctValue(f *field, d *domain, index int) any {
+	switch {
+	case f.kind == boolKind:
+		return true
+	case f.kind == bytesKind:
+		return []byte(sampleText(f, index))
+	case f.kind == partKind:
+		return k.distinct(f.part, d, index)
+	case f.kind == listKind && f.bound != nil && f.bound.value < 2:
+		return []any{k.distinctValue(f.elem, d, 0)}
+	case f.kind == listKind:
+		return []any{k.distinctValue(f.elem, d, 0), k.distinctValue(f.elem, d, 1)}
+	case f.enum != nil:
+		return f.enum.values[len(f.enum.values)-1]
+	case f.format == "unix_ms":
+		return uint64(1_893_456_000_123 + index)
+	}
+	return k.sample(f, index, d)
+}
+
+// lists is whether bare empties the lists that are always present.
+type lists bool
+
+const (
+	emptyLists lists = true
+	keepLists  lists = false
+)
+
+// bare returns a value without anything that may be left out, at any depth, and with every bool false.
+func bare(l *layout, full Value, empty lists) Value {
+	v := Value{}
+	for _, f := range l.values() {
+		switch {
+		case f.presence != always && f.presence != rest:
+		case slices.Contains(l.shown.optional, f.name):
+			v[f.name] = f.zero()
+		default:
+			v[f.name] = bareValue(f, full[f.name], empty)
 		}
 	}
 	return v
 }
 
-// unitMs are the units of times.
-var unitMs = map[string]uint64{"s": uint64(time.Second.Milliseconds()), "ms": 1}
+func bareValue(f *field, full any, empty lists) any {
+	switch f.kind {
+	case boolKind:
+		return false
+	case partKind:
+		return bare(f.part, full.(Value), empty)
+	case listKind:
+		if empty {
+			return []any{}
+		}
+		return []any{bareValue(f.elem, full.([]any)[0], empty)}
+	}
+	return full
+}
 
-// texts returns the fields of a value as a driver reads and writes them.
-func texts(m *message, v map[string]any) []any {
-	out := []any{}
-	for _, f := range arguments(m) {
-		switch value := v[f.name].(type) {
-		case nil:
-			out = append(out, nil)
-		case []byte:
-			out = append(out, string(value))
-		case uint64:
-			out = append(out, fmt.Sprint(value*max(unitMs[f.unit], 1)))
-		default:
-			out = append(out, fmt.Sprint(value))
+// invalidVariants returns copies of a value that a method must reject, each with one invalid field at some depth.
+func invalidVariants(l *layout, good Value, d *domain) (out []Value) {
+	for _, f := range l.values() {
+		for _, bad := range invalidValues(f, good[f.name], d) {
+			out = append(out, with(good, f.name, bad))
 		}
 	}
 	return out
 }
 
-// invalid returns lists of arguments that a method must refuse, each with one that is wrong.
-func invalid(m *message, good []any) (out []any) {
-	for i, f := range arguments(m) {
-		add := func(bad any) { out = append(out, slices.Replace(slices.Clone(good), i, i+1, any(fmt.Sprint(bad)))) }
-		unit := unitMs[f.unit]
-		if i == 0 {
-			add(m.domain.scheme.name + "://")
+// milliseconds is a duration that is no whole number of its field's unit.
+type milliseconds uint64
+
+func invalidValues(f *field, good any, d *domain) (out []any) {
+	switch f.kind {
+	case routeKind:
+		return []any{d.scheme.name + "://"}
+	case partKind:
+		for _, bad := range invalidVariants(f.part, good.(Value), d) {
+			out = append(out, bad)
 		}
-		if unit > 1 {
-			add((f.min+1)*unit - 1) // no whole unit
+		return out
+	case listKind:
+		first := good.([]any)[0]
+		for _, bad := range invalidValues(f.elem, first, d) {
+			out = append(out, []any{bad})
 		}
-		if unit > 0 && f.width < widths["u64"] {
-			add((1<<(8*f.width) + f.min) * unit) // a valid time if it is cut to the width of the field
+		if f.bound != nil && (f.elem.part == nil || !f.elem.part.shown.isMap) {
+			out = append(out, slices.Repeat([]any{first}, int(f.bound.value)+1))
 		}
-		if f.ranged && f.max < 1<<(8*min(f.width, widths["u32"]))-1 { // one more fits the type of the argument
-			add((f.max + 1) * max(unit, 1))
+		return out
+	case textKind, bytesKind:
+		if f.bound != nil && !f.cuts {
+			out = append(out, strings.Repeat("x", int(f.bound.value)+1))
 		}
-		if i > 0 && f.bound != nil && !f.cuts {
-			add(strings.Repeat("x", int(f.bound.value)+1))
-		}
-		if f.min > 0 || f.nonzero {
-			add((max(f.min, 1) - 1) * max(unit, 1))
-		}
+		return out
+	}
+	unit := unitMs[f.unit]
+	if unit > 1 {
+		out = append(out, milliseconds((f.min+1)*unit-1))
+	}
+	if unit > 0 && f.width < widths["u64"] {
+		out = append(out, 1<<(8*f.width)+f.min) // a valid time if it is cut to the width of the field
+	}
+	if f.ranged && f.max < 1<<(8*min(f.width, widths["u32"]))-1 { // one more fits the type of the argument
+		out = append(out, f.max+1)
+	}
+	if below := max(f.min, 1) - 1; f.rejectsZero() && (below > 0 || f.presence == always) { // zero leaves an option unset
+		out = append(out, below)
 	}
 	return out
+}
+
+// with returns a copy of a value with one field replaced.
+func with(v Value, name string, value any) Value {
+	v = maps.Clone(v)
+	v[name] = value
+	return v
+}
+
+// plain returns a value made only of the types that scenarios know.
+func plain(v any) any {
+	switch v := v.(type) {
+	case Value:
+		out := map[string]any{}
+		for name, member := range v {
+			out[name] = plain(member)
+		}
+		return out
+	case []any:
+		out := []any{}
+		for _, member := range v {
+			out = append(out, plain(member))
+		}
+		return out
+	}
+	return v
 }

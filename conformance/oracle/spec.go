@@ -131,6 +131,9 @@ type layout struct {
 	name   string
 	open   bool // later bytes are ignored
 	fields []*field
+
+	isStruct bool
+	shown    presentation // of a struct
 }
 
 // presence defines when a field is on the wire.
@@ -186,6 +189,8 @@ type field struct {
 	bytes       *bound // of all elements
 	ranged      bool
 	min, max    uint64
+	largest     uint64 // the max of the specification, also where it clamps
+	needs       string
 	clamps      bool
 	cuts        bool
 	nonzero     bool

@@ -19,7 +19,7 @@ const (
 	VarAuth      = "AUTH"      // anonymous, token
 	VarCA        = "CA"        // file with the certificate that signs those of links with TLS
 	VarOtherCA   = "OTHER_CA"  // file with a certificate that signs none of them
-	VarMethods   = "methods"   // examples for every printed method
+	VarMethods   = "methods"   // examples for every generated method
 	VarBound     = "bound"
 )
 

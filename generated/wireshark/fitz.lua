@@ -706,7 +706,7 @@ layouts["queue.enqueue.request"] = {
   {name = "body", kind = "bytes",
     doc = "The message."},
   {name = "delay", kind = "number", size = 8, unit = "s", presence = "tail_flag",
-    doc = "Time until it is ready."},
+    doc = "How long the broker holds the message back before a consumer can receive it."},
 }
 layouts["queue.enqueue.reply"] = {
   {name = "message_id", kind = "number", size = 8,
@@ -1092,13 +1092,13 @@ layouts["stream.notify"] = {
 }
 layouts["schedule.entry"] = {
   {name = "route", kind = "route",
-    doc = "Identity of the definition."},
+    doc = "The identity of the definition, such as schedule://acme/ops/report/run."},
   {name = "cron", kind = "string",
-    doc = "When it is due, in UTC."},
+    doc = "When it is due: minute, hour, day, month and weekday, in UTC."},
   {name = "mode", kind = "number", size = 1, names = "schedule.delivery_mode", closed = true,
     doc = "Who receives it."},
   {name = "payload", kind = "bytes",
-    doc = "What is delivered."},
+    doc = "The body of every occurrence."},
 }
 layouts["schedule.create.request"] = {
   {name = "route", kind = "route",

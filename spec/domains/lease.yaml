@@ -102,7 +102,10 @@ operations:
 
   query:
     message: 403
-    method: {result: lease_info}
+    method:
+      result: lease_info
+      options: none
+      doc: Returns who holds a route and how many owners wait for it. The holder can change right after the reply.
     doc: Who holds one route, and how many wait for it.
     access: {level: read, on: route, as: exact}
     request:

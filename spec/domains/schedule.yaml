@@ -12,20 +12,25 @@ enums:
     doc: Who receives an occurrence.
     values:
       broadcast: {value: 0, doc: Every matching registration.}
-      single: {value: 1, doc: One of them.}
+      single: {value: 1, doc: Each occurrence goes to only one of the matching subscribers.}
 
 structs:
   entry:
     doc: One definition.
+    method: {optional: [payload, mode], as_bool: [mode], frozen: true}
     fields:
-      - {name: route, type: route, bound: route_bytes_max, doc: Identity of the definition.}
-      - {name: cron, type: string, bound: schedule_cron_bytes_max, code: SCHEDULE_INVALID_CRON, doc: "When it is due, in UTC."}
+      - {name: route, type: route, bound: route_bytes_max, doc: "The identity of the definition, such as schedule://acme/ops/report/run."}
+      - {name: cron, type: string, bound: schedule_cron_bytes_max, code: SCHEDULE_INVALID_CRON, doc: "When it is due: minute, hour, day, month and weekday, in UTC."}
       - {name: mode, type: delivery_mode, code: SCHEDULE_INVALID_DELIVERY_MODE, doc: Who receives it.}
-      - {name: payload, type: bytes, bound: schedule_entry_bytes_max, doc: What is delivered.}
+      - {name: payload, type: bytes, bound: schedule_entry_bytes_max, doc: The body of every occurrence.}
 
 operations:
   create:
     message: 700
+    method:
+      takes: entry
+      options: none
+      doc: Stores a definition, replacing any with the same route. The broker validates the cron expression.
     doc: Store a definition, in place of one with the same route.
     access: {level: write, on: route, as: exact}
     request:
@@ -40,6 +45,9 @@ operations:
 
   cancel:
     message: 701
+    method:
+      options: none
+      doc: Removes a definition. Cancelling one that does not exist succeeds.
     doc: Remove a definition. One that does not exist counts as removed.
     access: {level: write, on: route, as: exact}
     request:
@@ -99,6 +107,9 @@ operations:
     doc: Store several definitions, all or none. Access is needed to every route.
     access: {level: write}
     sdk_name: create_many
+    method:
+      options: none
+      doc: Stores one or more definitions with distinct routes, all or none.
     checked_by_handler: true
     request:
       - {name: entries, type: list<entry>, bound: schedule_batch_max, bytes: record_value_max, doc: The definitions.}
@@ -112,6 +123,10 @@ operations:
     doc: Read one page of definitions behind another.
     access: {level: read, as: everything}
     sdk_name: list
+    method:
+      options: none
+      doc: Yields every definition, ordered by route. It needs read access to schedule://**.
+    paged: {by: continuation, items: entries, next: continuation, more: has_more, size: limit}
     request:
       - {name: continuation, type: string, bound: schedule_cursor_bytes_max, presence: flag, doc: Of the page before.}
       - {name: limit, type: u64, unit: items, max: schedule_list_page_max, above: clamp, presence: flag, doc: Most definitions.}

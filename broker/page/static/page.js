@@ -1423,7 +1423,7 @@ function textOf(problem) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.1.0";
-var specFingerprint = 0xcc2337bc94fc820cn;
+var specFingerprint = 0xeea723e07bfb308fn;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -2118,7 +2118,253 @@ function ownRefusal(code, text) {
   return refused(leaseAcquire.type, "lease", { code: Number(number), message: text }, false);
 }
 
-// ../../generated/typescript/src/gen/methods.ts
+// ../../generated/typescript/src/gen/notice.ts
+function writeNoticePublishRequest(w, v) {
+  w.text(v.route, routeBytesMax);
+  w.bytes(v.body, noticeBodyMax - textBytes(v.route));
+}
+function readNoticePublishRequest(r) {
+  const route = r.route(routeBytesMax);
+  const body = r.bytes(noticeBodyMax - textBytes(route));
+  return { route, body };
+}
+function writeNoticeSubscribeRequest(w, v) {
+  w.text(v.pattern, routeBytesMax);
+}
+function readNoticeSubscribeRequest(r) {
+  const pattern = r.route(routeBytesMax);
+  return { pattern };
+}
+function writeNoticeSubscribeReply(w, v) {
+  w.u8(0);
+  w.u8(1);
+  w.u64(w.nonZero(v.subscriptionId));
+}
+function readNoticeSubscribeReply(r) {
+  r.constant(r.u8(), 0);
+  r.constant(r.u8(), 1);
+  const subscriptionId = r.nonZero(r.u64());
+  return { subscriptionId };
+}
+function writeNoticeUnsubscribeRequest(w, v) {
+  w.u64(v.subscriptionId);
+}
+function readNoticeUnsubscribeRequest(r) {
+  const subscriptionId = r.u64();
+  return { subscriptionId };
+}
+function writeNoticeUnsubscribeReply(w) {
+  w.u8(0);
+}
+function readNoticeUnsubscribeReply(r) {
+  r.constant(r.u8(), 0);
+  return {};
+}
+function writeNoticeNotify(w, v) {
+  w.u64(v.subscriptionId);
+  w.text(v.concreteRoute, routeBytesMax);
+  w.bytes(v.body, recordValueMax2);
+}
+function readNoticeNotify(r) {
+  const subscriptionId = r.u64();
+  const concreteRoute = r.route(routeBytesMax);
+  const body = r.bytes(recordValueMax2);
+  return { subscriptionId, concreteRoute, body };
+}
+function writeNoticeLost(w, v) {
+  w.u64(v.subscriptionId);
+  w.u64(v.count);
+}
+function readNoticeLost(r) {
+  const subscriptionId = r.u64();
+  const count2 = r.u64();
+  return { subscriptionId, count: count2 };
+}
+var noticePublish = {
+  name: "notice.publish",
+  domain: "notice",
+  type: 500,
+  readOnly: false,
+  subject: (request) => request.route,
+  check: (text) => void parseRoute(noticeRoutes, text),
+  request: /* @__PURE__ */ codec(writeNoticePublishRequest, readNoticePublishRequest)
+};
+var noticeSubscribe = {
+  name: "notice.subscribe",
+  domain: "notice",
+  type: 501,
+  readOnly: false,
+  subject: (request) => request.pattern,
+  check: (text) => void parseSelector(noticeRoutes, text),
+  request: /* @__PURE__ */ codec(writeNoticeSubscribeRequest, readNoticeSubscribeRequest),
+  reply: /* @__PURE__ */ codec(writeNoticeSubscribeReply, readNoticeSubscribeReply)
+};
+var noticeUnsubscribe = {
+  name: "notice.unsubscribe",
+  domain: "notice",
+  type: 502,
+  readOnly: false,
+  subject: () => "",
+  check: () => {
+  },
+  request: /* @__PURE__ */ codec(writeNoticeUnsubscribeRequest, readNoticeUnsubscribeRequest),
+  reply: /* @__PURE__ */ codec(writeNoticeUnsubscribeReply, readNoticeUnsubscribeReply)
+};
+var noticeFeed = {
+  domain: 5,
+  subscribe: noticeSubscribe,
+  unsubscribe: noticeUnsubscribe,
+  byId: true,
+  begin: (selector) => ({ pattern: selector }),
+  end: (_, id) => ({ subscriptionId: id }),
+  id: (reply) => reply.subscriptionId
+};
+var noticeNotify = /* @__PURE__ */ message(504, writeNoticeNotify, readNoticeNotify);
+var noticeLost = /* @__PURE__ */ message(580, writeNoticeLost, readNoticeLost);
+
+// ../../generated/typescript/src/window.ts
+var turnMessages = 256;
+var turnMs = 5;
+function windowOf(client) {
+  client.window ??= new Window(client);
+  return client.window;
+}
+var Window = class {
+  /** Sessions that have ended with unconfirmed publishes. */
+  losses = 0;
+  #client;
+  #line = /* @__PURE__ */ new Map();
+  #counts;
+  #turn;
+  constructor(client) {
+    this.#client = client;
+    onAbort(client.life, () => this.#endTurn());
+  }
+  /** Returns the session for what is new, if there is one with room. Throws when the client is closed. */
+  vacant() {
+    const { closed, usable } = this.#client;
+    if (closed !== void 0) throw closed;
+    return usable !== void 0 && this.hasRoom(usable) ? usable : void 0;
+  }
+  hasRoom(session) {
+    const counts = this.#of(session);
+    if (counts.sent - counts.confirmed < sdkPublishWindowBytes) return true;
+    void this.#barrier(counts);
+    return false;
+  }
+  /** Sends a message and counts it, with or without room. */
+  charge(session, message2, publish = false) {
+    session.tell(message2);
+    const counts = this.#of(session);
+    counts.sent += message2.length + sdkPublishOverhead;
+    if (publish) counts.published = counts.sent;
+    if (counts.sent - counts.confirmed >= sdkPublishWindowBytes / 2) void this.#barrier(counts);
+  }
+  /**
+   * Repeats an attempt to send until it returns true or throws. Nothing new overtakes it, because it is made as soon as
+   * there is a session or room.
+   */
+  async wait(bytes, attempt, signal, mostMs = Infinity) {
+    const client = this.#client;
+    const leave = client.enqueue(bytes);
+    const sent = new Deferred();
+    const giveUp = (reason) => {
+      this.#line.delete(sent);
+      sent.reject(reason);
+    };
+    this.#line.set(sent, attempt);
+    const stopSignal = onAbort(signal, () => giveUp(signal?.reason));
+    const stopTimer = client.clock.setTimer(Math.min(mostMs, client.limits.requestTimeoutMs), () => {
+      const why = client.usable === void 0 ? "no session" : "earlier messages are not confirmed";
+      giveUp(failure("request.timeout", why, void 0, "rejected"));
+    });
+    try {
+      await sent.promise;
+    } finally {
+      stopTimer();
+      stopSignal();
+      leave();
+    }
+  }
+  /** Makes all attempts: a frame for a session that is being left must not stay behind what waits for the next. */
+  wake() {
+    for (const [sent, attempt] of this.#line) {
+      try {
+        if (!attempt()) continue;
+        sent.resolve();
+      } catch (error) {
+        sent.reject(error);
+      }
+      this.#line.delete(sent);
+    }
+  }
+  /** A loop that awaits only fulfilled promises would keep renewals and reading from running. */
+  pace() {
+    const now = this.#client.clock.now();
+    this.#turn ??= { began: now, over: new Deferred(), stop: nextTurn(() => this.#endTurn()), count: 0 };
+    const turn = this.#turn;
+    return ++turn.count >= turnMessages || now - turn.began >= turnMs ? turn.over.promise : void 0;
+  }
+  #endTurn() {
+    this.#turn?.stop();
+    this.#turn?.over.resolve();
+    this.#turn = void 0;
+  }
+  #of(session) {
+    if (this.#counts?.session === session) return this.#counts;
+    const counts = { session, sent: 0, published: 0, confirmed: 0 };
+    void session.ended.promise.then(() => {
+      if (counts.confirmed < counts.published) this.losses++;
+      counts.barrier?.resolve();
+    });
+    this.#counts = counts;
+    return counts;
+  }
+  /** Waits for the barrier that is under way, or sends one (N-10). Any reply will do. */
+  #barrier(counts) {
+    if (counts.barrier !== void 0) return counts.barrier.promise;
+    const { session, sent } = counts;
+    const barrier = new Deferred();
+    counts.barrier = barrier;
+    const arrived = () => {
+      counts.confirmed = sent;
+      counts.barrier = void 0;
+      barrier.resolve();
+      this.wake();
+    };
+    const { type, request } = noticeUnsubscribe;
+    session.post({ type, value: request.encode({ subscriptionId: 0n }), arrived });
+    return barrier.promise;
+  }
+  /** Waits until all is confirmed up to where a mark is now, or the session has ended. */
+  async confirm(mark) {
+    const counts = this.#counts;
+    if (counts === void 0) return;
+    const sent = counts[mark];
+    while (counts.confirmed < sent && counts.session.over === void 0) await this.#barrier(counts);
+  }
+};
+var encoder2 = new TextEncoder();
+function bytesOf(body, name = "body") {
+  if (ArrayBuffer.isView(body) && body.length === body.byteLength) return body;
+  if (typeof body === "string" && body.isWellFormed()) return encoder2.encode(body);
+  throw invalid(`${name} must be a Uint8Array, or a string without unpaired surrogates`);
+}
+
+// ../../generated/typescript/src/method.ts
+function ask2(client, op, route, make, signal) {
+  return client.operation(op, route, () => client.exchange(op, make(), signal));
+}
+
+// ../../generated/typescript/src/gen/lease_methods.ts
+function decodeLeaseInfo(r) {
+  return {
+    held: r.held,
+    ownerId: r.ownerId,
+    ttlRemainingMs: r.ttlRemaining === void 0 ? void 0 : Number(r.ttlRemaining) * 1e3,
+    pendingWaiters: r.pendingWaiters
+  };
+}
 var LeaseMethods = class {
   #client;
   /** @internal */
@@ -2126,22 +2372,15 @@ var LeaseMethods = class {
     this.#client = client;
   }
   /**
-   * Who holds one route, and how many wait for it.
+   * Returns who holds a route and how many owners wait for it. The holder can change right after the reply.
    * The broker may refuse it with lease.queue_full, lease.bad_request, lease.unauthorized.
+   * route: The route asked for.
    */
-  query(route, options = {}) {
-    return this.#client.operation(leaseQuery, route, async () => {
-      const v = {
-        route
-      };
-      const r = await this.#client.exchange(leaseQuery, v, options.signal);
-      return {
-        held: r.held,
-        ownerId: r.ownerId,
-        ttlRemainingMs: r.ttlRemaining === void 0 ? void 0 : Number(r.ttlRemaining) * 1e3,
-        pendingWaiters: r.pendingWaiters
-      };
+  async query(route, options = {}) {
+    const request = () => ({
+      route
     });
+    return decodeLeaseInfo(await ask2(this.#client, leaseQuery, route, request, options.signal));
   }
 };
 
@@ -3461,6 +3700,7 @@ var Session = class {
    */
   async exchange(op, request, signal, more = {}) {
     try {
+      if (op.needs !== void 0) this.#require(op.needs(request));
       const value = await this.call({ type: op.type, value: encode(op, request), ...more }, signal);
       const refusal = decodeRefusal(value);
       if (refusal !== void 0) throw refused(op.type, op.domain, refusal);
@@ -3474,6 +3714,12 @@ var Session = class {
     } catch (error) {
       throw named(op.name, op.subject(request), error);
     }
+  }
+  #require(capabilities) {
+    const missing = Object.entries(Capability).find(([, bit]) => (capabilities & ~this.hello.capabilities & bit) !== 0);
+    if (missing === void 0) return;
+    const name = missing[0].replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+    throw failure("conn.unsupported", `the broker lacks the capability ${name}`);
   }
   // Reading and writing.
   received(message2) {
@@ -5319,238 +5565,12 @@ var ListingTab = class extends Tab {
   }
 };
 
-// ../../generated/typescript/src/gen/notice.ts
-function writeNoticePublishRequest(w, v) {
-  w.text(v.route, routeBytesMax);
-  w.bytes(v.body, noticeBodyMax - textBytes(v.route));
-}
-function readNoticePublishRequest(r) {
-  const route = r.route(routeBytesMax);
-  const body = r.bytes(noticeBodyMax - textBytes(route));
-  return { route, body };
-}
-function writeNoticeSubscribeRequest(w, v) {
-  w.text(v.pattern, routeBytesMax);
-}
-function readNoticeSubscribeRequest(r) {
-  const pattern = r.route(routeBytesMax);
-  return { pattern };
-}
-function writeNoticeSubscribeReply(w, v) {
-  w.u8(0);
-  w.u8(1);
-  w.u64(w.nonZero(v.subscriptionId));
-}
-function readNoticeSubscribeReply(r) {
-  r.constant(r.u8(), 0);
-  r.constant(r.u8(), 1);
-  const subscriptionId = r.nonZero(r.u64());
-  return { subscriptionId };
-}
-function writeNoticeUnsubscribeRequest(w, v) {
-  w.u64(v.subscriptionId);
-}
-function readNoticeUnsubscribeRequest(r) {
-  const subscriptionId = r.u64();
-  return { subscriptionId };
-}
-function writeNoticeUnsubscribeReply(w) {
-  w.u8(0);
-}
-function readNoticeUnsubscribeReply(r) {
-  r.constant(r.u8(), 0);
-  return {};
-}
-function writeNoticeNotify(w, v) {
-  w.u64(v.subscriptionId);
-  w.text(v.concreteRoute, routeBytesMax);
-  w.bytes(v.body, recordValueMax2);
-}
-function readNoticeNotify(r) {
-  const subscriptionId = r.u64();
-  const concreteRoute = r.route(routeBytesMax);
-  const body = r.bytes(recordValueMax2);
-  return { subscriptionId, concreteRoute, body };
-}
-function writeNoticeLost(w, v) {
-  w.u64(v.subscriptionId);
-  w.u64(v.count);
-}
-function readNoticeLost(r) {
-  const subscriptionId = r.u64();
-  const count2 = r.u64();
-  return { subscriptionId, count: count2 };
-}
-var noticePublish = {
-  name: "notice.publish",
-  domain: "notice",
-  type: 500,
-  readOnly: false,
-  subject: (request) => request.route,
-  check: (text) => void parseRoute(noticeRoutes, text),
-  request: /* @__PURE__ */ codec(writeNoticePublishRequest, readNoticePublishRequest)
-};
-var noticeSubscribe = {
-  name: "notice.subscribe",
-  domain: "notice",
-  type: 501,
-  readOnly: false,
-  subject: (request) => request.pattern,
-  check: (text) => void parseSelector(noticeRoutes, text),
-  request: /* @__PURE__ */ codec(writeNoticeSubscribeRequest, readNoticeSubscribeRequest),
-  reply: /* @__PURE__ */ codec(writeNoticeSubscribeReply, readNoticeSubscribeReply)
-};
-var noticeUnsubscribe = {
-  name: "notice.unsubscribe",
-  domain: "notice",
-  type: 502,
-  readOnly: false,
-  subject: () => "",
-  check: () => {
-  },
-  request: /* @__PURE__ */ codec(writeNoticeUnsubscribeRequest, readNoticeUnsubscribeRequest),
-  reply: /* @__PURE__ */ codec(writeNoticeUnsubscribeReply, readNoticeUnsubscribeReply)
-};
-var noticeFeed = {
-  domain: 5,
-  subscribe: noticeSubscribe,
-  unsubscribe: noticeUnsubscribe,
-  byId: true,
-  begin: (selector) => ({ pattern: selector }),
-  end: (_, id) => ({ subscriptionId: id }),
-  id: (reply) => reply.subscriptionId
-};
-var noticeNotify = /* @__PURE__ */ message(504, writeNoticeNotify, readNoticeNotify);
-var noticeLost = /* @__PURE__ */ message(580, writeNoticeLost, readNoticeLost);
-
-// ../../generated/typescript/src/window.ts
-var turnMessages = 256;
-var turnMs = 5;
-function windowOf(client) {
-  client.window ??= new Window(client);
-  return client.window;
-}
-var Window = class {
-  /** Sessions that have ended with unconfirmed publishes. */
-  losses = 0;
-  #client;
-  #line = /* @__PURE__ */ new Map();
-  #counts;
-  #turn;
-  constructor(client) {
-    this.#client = client;
-    onAbort(client.life, () => this.#endTurn());
-  }
-  /** Returns the session for what is new, if there is one with room. Throws when the client is closed. */
-  vacant() {
-    const { closed, usable } = this.#client;
-    if (closed !== void 0) throw closed;
-    return usable !== void 0 && this.hasRoom(usable) ? usable : void 0;
-  }
-  hasRoom(session) {
-    const counts = this.#of(session);
-    if (counts.sent - counts.confirmed < sdkPublishWindowBytes) return true;
-    void this.#barrier(counts);
-    return false;
-  }
-  /** Sends a message and counts it, with or without room. */
-  charge(session, message2, publish = false) {
-    session.tell(message2);
-    const counts = this.#of(session);
-    counts.sent += message2.length + sdkPublishOverhead;
-    if (publish) counts.published = counts.sent;
-    if (counts.sent - counts.confirmed >= sdkPublishWindowBytes / 2) void this.#barrier(counts);
-  }
-  /**
-   * Repeats an attempt to send until it returns true or throws. Nothing new overtakes it, because it is made as soon as
-   * there is a session or room.
-   */
-  async wait(bytes, attempt, signal, mostMs = Infinity) {
-    const client = this.#client;
-    const leave = client.enqueue(bytes);
-    const sent = new Deferred();
-    const giveUp = (reason) => {
-      this.#line.delete(sent);
-      sent.reject(reason);
-    };
-    this.#line.set(sent, attempt);
-    const stopSignal = onAbort(signal, () => giveUp(signal?.reason));
-    const stopTimer = client.clock.setTimer(Math.min(mostMs, client.limits.requestTimeoutMs), () => {
-      const why = client.usable === void 0 ? "no session" : "earlier messages are not confirmed";
-      giveUp(failure("request.timeout", why, void 0, "rejected"));
-    });
-    try {
-      await sent.promise;
-    } finally {
-      stopTimer();
-      stopSignal();
-      leave();
-    }
-  }
-  /** Makes all attempts: a frame for a session that is being left must not stay behind what waits for the next. */
-  wake() {
-    for (const [sent, attempt] of this.#line) {
-      try {
-        if (!attempt()) continue;
-        sent.resolve();
-      } catch (error) {
-        sent.reject(error);
-      }
-      this.#line.delete(sent);
-    }
-  }
-  /** A loop that awaits only fulfilled promises would keep renewals and reading from running. */
-  pace() {
-    const now = this.#client.clock.now();
-    this.#turn ??= { began: now, over: new Deferred(), stop: nextTurn(() => this.#endTurn()), count: 0 };
-    const turn = this.#turn;
-    return ++turn.count >= turnMessages || now - turn.began >= turnMs ? turn.over.promise : void 0;
-  }
-  #endTurn() {
-    this.#turn?.stop();
-    this.#turn?.over.resolve();
-    this.#turn = void 0;
-  }
-  #of(session) {
-    if (this.#counts?.session === session) return this.#counts;
-    const counts = { session, sent: 0, published: 0, confirmed: 0 };
-    void session.ended.promise.then(() => {
-      if (counts.confirmed < counts.published) this.losses++;
-      counts.barrier?.resolve();
-    });
-    this.#counts = counts;
-    return counts;
-  }
-  /** Waits for the barrier that is under way, or sends one (N-10). Any reply will do. */
-  #barrier(counts) {
-    if (counts.barrier !== void 0) return counts.barrier.promise;
-    const { session, sent } = counts;
-    const barrier = new Deferred();
-    counts.barrier = barrier;
-    const arrived = () => {
-      counts.confirmed = sent;
-      counts.barrier = void 0;
-      barrier.resolve();
-      this.wake();
-    };
-    const { type, request } = noticeUnsubscribe;
-    session.post({ type, value: request.encode({ subscriptionId: 0n }), arrived });
-    return barrier.promise;
-  }
-  /** Waits until all is confirmed up to where a mark is now, or the session has ended. */
-  async confirm(mark) {
-    const counts = this.#counts;
-    if (counts === void 0) return;
-    const sent = counts[mark];
-    while (counts.confirmed < sent && counts.session.over === void 0) await this.#barrier(counts);
+// ../../generated/typescript/src/gen/notice_methods.ts
+var NoticeMethods = class {
+  /** @internal */
+  constructor(_) {
   }
 };
-var encoder2 = new TextEncoder();
-function bytesOf(body, name = "body") {
-  if (ArrayBuffer.isView(body) && body.length === body.byteLength) return body;
-  if (typeof body === "string" && body.isWellFormed()) return encoder2.encode(body);
-  throw invalid(`${name} must be a Uint8Array, or a string without unpaired surrogates`);
-}
 
 // ../../generated/typescript/src/notice/publisher.ts
 var Publisher = class {
@@ -5767,11 +5787,12 @@ function notice(client) {
   if (!client.domains.has(domain)) client.domains.set(domain, new NoticeClient(client));
   return client.domains.get(domain);
 }
-var NoticeClient = class {
+var NoticeClient = class extends NoticeMethods {
   #client;
   #publisher;
   /** @internal */
   constructor(client) {
+    super(client);
     this.#client = client;
     this.#publisher = new Publisher(client);
   }

@@ -1,8 +1,12 @@
 package main
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
+	"path"
 
+	"github.com/fitzwire/fitz/codegen"
 	"github.com/fitzwire/fitz/codegen/findings"
 	"github.com/fitzwire/fitz/codegen/load"
 	"github.com/fitzwire/fitz/codegen/model"
@@ -14,12 +18,15 @@ type checkCmd struct{}
 
 // Run implements the command.
 func (*checkCmd) Run(a *app) error {
-	_, list, err := a.checked()
+	spec, list, err := a.checked()
 	if err != nil {
 		return err
 	}
 	if len(list) > 0 {
 		return a.refuse(list)
+	}
+	if err := a.checkGenerator(spec); err != nil {
+		return err
 	}
 	constraints, err := load.Constraints()
 	if err != nil {
@@ -27,6 +34,21 @@ func (*checkCmd) Run(a *app) error {
 	}
 	fmt.Fprintf(a.log, "%s: in order by %d rules and %d schema constraints\n", a.Spec, len(rules.All()), len(constraints))
 	return nil
+}
+
+// checkGenerator generates in memory, so that check also reports what some language cannot express.
+func (a *app) checkGenerator(spec *model.Spec) error {
+	templates := folder{a.files, path.Join(spec.Dir, spec.Tree, "sdk-templates")}
+	if _, err := fs.Stat(templates, "go"); errors.Is(err, fs.ErrNotExist) {
+		fmt.Fprintf(a.log, "%s: its tree has no sdk-templates, so the generator was not tried\n", a.Spec)
+		return nil
+	}
+	_, err := codegen.Generate(spec, templates)
+	var found *findings.Finding
+	if errors.As(err, &found) {
+		return a.refuse(findings.List{*found})
+	}
+	return err
 }
 
 // checked loads the specification and returns it with all findings of the loader and the rules.

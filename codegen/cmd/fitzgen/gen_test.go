@@ -218,7 +218,7 @@ func TestPrinterNamesThePlace(t *testing.T) {
 	if err := os.WriteFile(lease, regexp.MustCompile(`(?m)^.*name: renewals,.*\n`).ReplaceAll(text, nil), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	fitzgen(t, exitOK, "check", args[0], args[1])
+	fitzgen(t, exitFindings, "check", args[0], args[1])
 	args = append(args, "--out", t.TempDir()) // the folder in the tree is a link to the present one
 	out := fitzgen(t, exitFindings, append([]string{"gen"}, args...)...)
 	if !regexp.MustCompile(`lease\.yaml:\d+:3: GENERATE: .*renewals`).MatchString(out) {

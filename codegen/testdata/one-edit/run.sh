@@ -20,19 +20,36 @@ done
 [ ! -d "$root/.task/rust" ] || cp -Rp "$root/.task/rust" .task/rust
 export PYTHONPATH="$copy/sdk-templates/python/src"
 
-for patch in codegen/testdata/one-edit/*.patch; do git apply --stat --apply "$patch"; done
+edits=codegen/testdata/one-edit
+
+# The first patch is a whole feature: an operation with two options and a paged list of structs, and an option on ENQUEUE.
+if git apply --numstat "$edits/census.patch" | cut -f3 | grep -vE '^(spec|broker)/'; then
+  echo "census.patch may touch only spec/ and broker/" >&2
+  exit 1
+fi
+git apply --stat --apply "$edits/census.patch"
 "$programs/fitzgen" gen >/dev/null
-# The test kit of Go contains the broker, which does not compile without handlers. It stays the broker of before.
-cp "$root"/generated/go/dispatch/*.go generated/go/dispatch/
+go build -tags testclock -o .task/fitzd-test ./broker/cmd/fitzd-test
+
+# The second one adds every kind of field, and a method to every domain, but no handlers. The Go test kit contains the
+# broker, which would not compile without them, so dispatch stays as it is.
+cp -R generated/go/dispatch .task/dispatch
+git apply --stat --apply "$edits/every-kind.patch"
+"$programs/fitzgen" gen >/dev/null
+cp .task/dispatch/*.go generated/go/dispatch/
 
 for package in generated/go generated/typescript generated/python generated/rust generated/dotnet; do
-  methods=$(find "$package" -type f -iname 'methods.*')
-  for text in 'an owner is in the line of a route' 'The owner that waits' 'waiters in front of it' 'lease.not_waiting'; do
-    grep -qF "$text" "$methods" || { echo "$package: the documentation of the method lacks \"$text\"" >&2; exit 1; }
+  docs=$(find "$package" -type f -iname '*methods.*' -exec cat {} + | tr -d '*/\n' | tr -s ' \t' ' ')
+  for text in 'the message counts of the matching queues' 'Queues with fewer ready messages are skipped. The default is 0.' \
+    'The range is 1 to 10. The default is 10' 'if the queue has this many ready messages' 'queue.unauthorized'; do
+    case $docs in
+    *"$text"*) ;;
+    *) echo "$package: the documentation of the methods lacks \"$text\"" >&2 && exit 1 ;;
+    esac
   done
-  grep -hE '[Pp]osition(Async)?\(.*(string|str)' "$methods" | sed "s|^ *|$package: |"
 done
 
-"$programs/fitz-conformance" run --scenario METHOD-CALLS --traces --json run.json \
-  --broker "'$programs/fitzd-test'" --broker-virtual "'$programs/fitzd-test'"
-grep -qF lease.position run.json || { echo "the suite has not called the new method" >&2; exit 1; }
+cp "$edits/ONE-EDIT.yaml" conformance/scenarios/client/
+"$programs/fitz-conformance" run --scenario METHOD-CALLS,ONE-EDIT --transport tcp --traces --json run.json \
+  --broker "'$copy/.task/fitzd-test'" --broker-virtual "'$copy/.task/fitzd-test'"
+grep -qF kv.give_conditional run.json || { echo "the suite has not called the new methods" >&2; exit 1; }

@@ -1,13 +1,16 @@
 # yaml-language-server: $schema=../schema.json
 id: METHOD-CALLS
-title: every printed method sends its arguments, returns its reply, fails with each of its codes, and sends nothing that is invalid
+title: every generated method sends its arguments and options, returns its reply or pages, fails with each of its codes, and sends nothing invalid
 proves: [E-02]
 subject: client
 time: virtual
-needs: [method]
+needs: [methods]
 budget_ms: 60000 # its steps grow with the specification
 steps:
   - connect: c1
+  - {fake: old, script: {hello: {capabilities: [correlation, lifecycle, live_inventory]}}}
+  - {link: c2, to: old}
+  - connect: c2
   - each:
       in: $methods
       var: m
@@ -25,14 +28,32 @@ steps:
             in: $m.calls
             var: one
             steps:
-              - answer: {link: c1, dir: up, message: $m.message, form: reply, value: $one.reply}
+              - each:
+                  in: $one.exchanges
+                  var: x
+                  steps:
+                    - answer: {link: c1, dir: up, message: $m.message, form: reply, value: $x.reply}
               - mark: asking
               - do: method.call
                 on: c1
                 args: {method: $m.name, values: $one.values}
                 ok: {values: $one.result}
-              - count: {link: c1, dir: up, message: $m.message, at: read, since: asking, where: $one.request, is: 1}
-        - count: {link: c1, dir: up, message: $m.message, at: read, is: $m.calls.count}
+              - each:
+                  in: $one.exchanges
+                  var: x
+                  steps:
+                    - count: {link: c1, dir: up, message: $m.message, at: read, since: asking, where: $x.request, is: 1}
+        - count: {link: c1, dir: up, message: $m.message, at: read, is: $m.requests}
+        # A page that leads to itself ends the listing.
+        - each:
+            in: $m.stuck
+            var: one
+            steps:
+              - answer: {link: c1, dir: up, message: $m.message, form: reply, value: $one.reply, times: 2}
+              - do: method.call
+                on: c1
+                args: {method: $m.name, values: $one.values}
+                err: {code: protocol.violation, operation: $m.name}
         - each:
             in: $m.refusals
             var: e
@@ -44,7 +65,30 @@ steps:
                 args: {method: $m.name, values: $m.values}
                 call: calling
               - await: {link: c1, dir: up, message: $m.message, at: read, since: before}
-              - advance: {s: 1, only: driver} # a read is tried again
+              - advance: {s: 1, only: driver} # a read is retried
               - join: calling
                 err: {code: $e.code, number: $e.number, class: $e.class, retry: $e.retry, wire: true, operation: $m.name, text: refused}
               - lift: refusing
+        # An old broker gets no request that needs what it lacks, and every other one.
+        - each:
+            in: $m.unsupported
+            var: one
+            steps:
+              - do: method.call
+                on: c2
+                args: {method: $m.name, values: $one.values}
+                err: {code: conn.unsupported, wire: false, operation: $m.name, text: {$re: $one.capability}}
+        - count: {link: c2, dir: up, message: $m.message, at: read, is: 0}
+        - each:
+            in: $m.supported
+            var: one
+            steps:
+              - each:
+                  in: $one.exchanges
+                  var: x
+                  steps:
+                    - answer: {link: c2, dir: up, message: $m.message, form: reply, value: $x.reply}
+              - do: method.call
+                on: c2
+                args: {method: $m.name, values: $one.values}
+                ok: {values: $one.result}

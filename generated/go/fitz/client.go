@@ -434,6 +434,9 @@ func (a anySession) Exchange(
 	}
 	for attempt := 0; ; {
 		s, err := c.ready(ctx, len(value), 0)
+		if err == nil && op.Needs != nil {
+			err = s.require(op.Needs(message))
+		}
 		if err == nil {
 			err = s.exchange(ctx, &request{typ: op.Type, value: value}, reply)
 		}

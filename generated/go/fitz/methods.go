@@ -3,37 +3,173 @@
 package fitz
 
 import (
+	"cmp"
 	"context"
+	"iter"
 	"time"
 
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	routeGrammar "github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// LeaseInfo is the result of lease.query: who holds one route, and how many wait for it.
+// LeaseInfo is the result of lease.query.
 type LeaseInfo struct {
-	Held           bool          // Whether somebody holds it.
-	OwnerID        string        // Logical owner. Only set when held is true.
-	TTLRemaining   time.Duration // Whole seconds left, rounded down. Only set when held is true.
-	PendingWaiters uint32        // Number of waiters of the route.
+	// Whether somebody holds it.
+	Held bool
+	// Logical owner. Only set when held is true.
+	OwnerID string
+	// Whole seconds left, rounded down. Only set when held is true.
+	TTLRemaining time.Duration
+	// Number of waiters of the route.
+	PendingWaiters uint32
 }
 
-// Query: who holds one route, and how many wait for it. The broker may refuse it with lease.queue_full,
-// lease.bad_request, lease.unauthorized.
+func decodeLeaseInfo(r wire.LeaseQueryReply) (v LeaseInfo) {
+	v.Held = r.Held
+	if r.Held {
+		v.OwnerID = r.OwnerID
+	}
+	if r.Held {
+		v.TTLRemaining = sdk.Time(r.TTLRemaining, 1000)
+	}
+	v.PendingWaiters = r.PendingWaiters
+	return v
+}
+
+// ScheduleEntry is one definition.
+type ScheduleEntry struct {
+	// The identity of the definition, such as schedule://acme/ops/report/run.
+	Route string
+	// When it is due: minute, hour, day, month and weekday, in UTC. The limit is 256 bytes (schedule_cron_bytes_max).
+	Cron string
+	// The body of every occurrence. The limit is 61000 bytes (schedule_entry_bytes_max). The default is empty.
+	Payload []byte
+	// If true, each occurrence goes to only one of the matching subscribers. The default is false.
+	Single bool
+}
+
+func encodeScheduleEntry(e *encoder, v ScheduleEntry) (w wire.ScheduleEntry) {
+	defer e.within(v.Route)()
+	w.Route = encodeRoute(e, routeGrammar.Schedule.ParseRoute, v.Route)
+	w.Cron = v.Cron
+	w.Payload = v.Payload
+	w.Mode = encodeSwitch[wire.ScheduleDeliveryMode](v.Single)
+	return w
+}
+
+func decodeScheduleEntry(r wire.ScheduleEntry) (v ScheduleEntry) {
+	v.Route = r.Route
+	v.Cron = r.Cron
+	v.Payload = r.Payload
+	v.Single = r.Mode != 0
+	return v
+}
+
+// Query returns who holds a route and how many owners wait for it. The holder can change right after the reply.
+//
+// The broker may refuse it with lease.queue_full, lease.bad_request, lease.unauthorized.
 //
 // route: The route asked for.
-func (c *LeaseClient) Query(ctx context.Context, route string) (_ LeaseInfo, err error) {
-	ctx, endSpan := c.client.begin(ctx, &sdk.LeaseQueryOperation, route)
-	defer func() {
-		endSpan(err)
-	}()
-	var v wire.LeaseQueryRequest
-	v.Route = route
-	r, err := sdk.LeaseQuery(ctx, anySession{c.client}, &v)
-	return LeaseInfo{
-		Held:           r.Held,
-		OwnerID:        r.OwnerID,
-		PendingWaiters: r.PendingWaiters,
-		TTLRemaining:   sdk.Time(r.TTLRemaining, 1000),
-	}, err
+func (c *LeaseClient) Query(ctx context.Context, route string) (v LeaseInfo, err error) {
+	e := encoder{op: &sdk.LeaseQueryOperation, route: route}
+	var request wire.LeaseQueryRequest
+	request.Route = route
+	var r wire.LeaseQueryReply
+	if err := e.ask(ctx, c.client, &request, &r); err != nil {
+		return v, err
+	}
+	return decodeLeaseInfo(r), nil
+}
+
+// SendOptions are the options of Send. Nil and the zero value mean the defaults.
+type SendOptions struct {
+	// How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and
+	// is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
+	Delay time.Duration
+}
+
+// Send stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or
+// a cancellation, the message may have been stored; sending it again stores a second message with another ID.
+//
+// The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+//
+// route: The queue.
+//
+// body: The message. The limit is 65495 bytes (queue_body_max), less the length of route.
+func (c *QueueClient) Send(ctx context.Context, route string, body []byte, o *SendOptions) (v uint64, err error) {
+	o = cmp.Or(o, &SendOptions{})
+	e := encoder{op: &sdk.QueueEnqueueOperation, route: route}
+	var request wire.QueueEnqueueRequest
+	request.Route = route
+	request.Body = body
+	if o.Delay != 0 {
+		request.Delay, request.HasDelay = encodeDuration[uint64](&e, "delay", o.Delay, 1000), true
+	}
+	var r wire.QueueEnqueueReply
+	if err := e.ask(ctx, c.client, &request, &r); err != nil {
+		return v, err
+	}
+	v = r.MessageID
+	return v, nil
+}
+
+// Create stores a definition, replacing any with the same route. The broker validates the cron expression.
+//
+// The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+// schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
+//
+// entry: One definition.
+func (c *ScheduleClient) Create(ctx context.Context, entry ScheduleEntry) error {
+	e := encoder{op: &sdk.ScheduleCreateOperation, route: entry.Route}
+	request := wire.ScheduleCreateRequest(encodeScheduleEntry(&e, entry))
+	return e.ask(ctx, c.client, &request, &wire.ScheduleCreateReply{})
+}
+
+// Cancel removes a definition. Cancelling one that does not exist succeeds.
+//
+// The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+// schedule.timeout.
+//
+// route: Identity of the definition.
+func (c *ScheduleClient) Cancel(ctx context.Context, route string) error {
+	e := encoder{op: &sdk.ScheduleCancelOperation, route: route}
+	var request wire.ScheduleCancelRequest
+	request.Route = route
+	return e.ask(ctx, c.client, &request, &wire.ScheduleCancelReply{})
+}
+
+// CreateMany stores one or more definitions with distinct routes, all or none.
+//
+// The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+// schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
+//
+// entries: The definitions. It holds at most 256 items (schedule_batch_max).
+func (c *ScheduleClient) CreateMany(ctx context.Context, entries []ScheduleEntry) error {
+	e := encoder{op: &sdk.ScheduleCreateBatchOperation, route: ""}
+	var request wire.ScheduleCreateBatchRequest
+	request.Entries = encodeItems(entries, func(one ScheduleEntry) wire.ScheduleEntry { return encodeScheduleEntry(&e, one) })
+	return e.ask(ctx, c.client, &request, &wire.ScheduleCreateBatchReply{})
+}
+
+// List yields every definition, ordered by route. It needs read access to schedule://**. It requests each page when
+// the iteration reaches it, and stops at the first error.
+//
+// The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
+func (c *ScheduleClient) List(ctx context.Context) iter.Seq2[ScheduleEntry, error] {
+	e := encoder{op: &sdk.ScheduleListV2Operation, route: ""}
+	var request wire.ScheduleListV2Request
+	request.Limit = bounds.ScheduleListPageMax
+	request.HasLimit = true
+	return paged(&e, func(cursor string, resumed bool) (listingPage[ScheduleEntry, string], error) {
+		request := request // each loop over the result starts from the first page
+		request.Continuation, request.HasContinuation = cursor, resumed
+		var r wire.ScheduleListV2Reply
+		err := e.ask(ctx, c.client, &request, &r)
+		return listingPage[ScheduleEntry, string]{
+			items: decodeItems(r.Entries, func(one wire.ScheduleEntry) ScheduleEntry { return decodeScheduleEntry(one) }),
+			more:  r.HasMore, next: r.Continuation, hasNext: r.HasContinuation,
+		}, err
+	})
 }

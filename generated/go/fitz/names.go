@@ -255,7 +255,6 @@ const (
 	OpKVView             = "kv.view"              // Run a read-only transaction.
 	OpKVUpdate           = "kv.update"            // Run a read-write transaction.
 	OpKVSubscribe        = "kv.subscribe"         // Subscribe to commit notifications.
-	OpQueueSend          = "queue.send"           // Store a message.
 	OpQueueReceive       = "queue.receive"        // Reserve messages.
 	OpQueueExtend        = "queue.extend"         // Replace the expiry of a reservation.
 	OpQueueComplete      = "queue.complete"       // Remove a reserved message.
@@ -265,12 +264,13 @@ const (
 	OpStreamLast         = "stream.last"          // Ask for the latest record.
 	OpStreamInfo         = "stream.info"          // Ask for the offsets of a resource.
 	OpStreamSubscribe    = "stream.subscribe"     // Subscribe to commit notifications.
-	OpScheduleCreate     = "schedule.create"      // Store a definition.
-	OpScheduleCreateMany = "schedule.create_many" // Store several definitions.
-	OpScheduleCancel     = "schedule.cancel"      // Remove a definition.
-	OpScheduleList       = "schedule.list"        // Ask for one page of definitions.
 	OpScheduleSubscribe  = "schedule.subscribe"   // Subscribe to schedule occurrences.
 	OpLeaseQuery         = "lease.query"          // Who holds one route, and how many wait for it.
+	OpQueueSend          = "queue.send"           // Store one message.
+	OpScheduleCreate     = "schedule.create"      // Store a definition, in place of one with the same route.
+	OpScheduleCancel     = "schedule.cancel"      // Remove a definition. One that does not exist counts as removed.
+	OpScheduleCreateMany = "schedule.create_many" // Store several definitions, all or none. Access is needed to every route.
+	OpScheduleList       = "schedule.list"        // Read one page of definitions behind another.
 )
 
 // Names of attributes of spans and metrics. Concrete routes are for spans and logs only, tokens for nothing.

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -393,6 +394,14 @@ func (s *session) exchange(ctx context.Context, r *request, reply sdk.Reply) err
 		return err
 	}
 	return s.decode(r.typ, value, reply)
+}
+
+// require fails with conn.unsupported unless the broker has all the capabilities.
+func (s *session) require(capabilities wire.Capabilities) error {
+	if missing := capabilities &^ s.hello.Capabilities; missing != 0 {
+		return local(sdk.CodeConnUnsupported, "the broker lacks the capability "+strings.Join(missing.Names(), ", "), nil)
+	}
+	return nil
 }
 
 // decode reads a last reply. One that is neither a success nor a refusal ends the session.

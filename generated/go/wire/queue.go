@@ -163,7 +163,8 @@ type QueueEnqueueRequest struct {
 	Route string
 	// The message; at most queue_body_max bytes.
 	Body []byte
-	// Time until it is ready; in seconds, at most queue_delay_secs_max, on the wire only with HasDelay.
+	// How long the broker holds the message back before a consumer can receive it; in seconds, at most
+	// queue_delay_secs_max, on the wire only with HasDelay.
 	Delay    uint64
 	HasDelay bool
 }

@@ -93,7 +93,7 @@ var layoutQueueEnqueueRequest = codec.Layout{
 			Name:     "delay",
 			Field:    &fieldQueueEnqueueRequestDelay,
 			Type:     codec.TypeU64,
-			Doc:      "Time until it is ready.",
+			Doc:      "How long the broker holds the message back before a consumer can receive it.",
 			Unit:     "s",
 			Ranged:   true,
 			Most:     bounds.QueueDelaySecsMax,

@@ -17,7 +17,7 @@ type ScheduleDeliveryMode uint8
 const (
 	// ScheduleDeliveryModeBroadcast: every matching registration.
 	ScheduleDeliveryModeBroadcast ScheduleDeliveryMode = 0
-	// ScheduleDeliveryModeSingle: one of them.
+	// ScheduleDeliveryModeSingle: each occurrence goes to only one of the matching subscribers.
 	ScheduleDeliveryModeSingle ScheduleDeliveryMode = 1
 )
 
@@ -39,13 +39,13 @@ func (e ScheduleDeliveryMode) Known() bool {
 
 // ScheduleEntry is a part of other values. One definition.
 type ScheduleEntry struct {
-	// Identity of the definition; at most route_bytes_max bytes.
+	// The identity of the definition, such as schedule://acme/ops/report/run; at most route_bytes_max bytes.
 	Route string
-	// When it is due, in UTC; at most schedule_cron_bytes_max bytes.
+	// When it is due: minute, hour, day, month and weekday, in UTC; at most schedule_cron_bytes_max bytes.
 	Cron string
 	// Who receives it.
 	Mode ScheduleDeliveryMode
-	// What is delivered; at most schedule_entry_bytes_max bytes.
+	// The body of every occurrence; at most schedule_entry_bytes_max bytes.
 	Payload []byte
 }
 

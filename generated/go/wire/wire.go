@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.1.0"
-	SpecFingerprint uint64 = 0x1d0143107cef70dc
+	SpecFingerprint uint64 = 0xeea723e07bfb308f
 	HelloVersion           = 1
 )
 

@@ -28,6 +28,11 @@ pub(crate) trait Request: Record {
 
     /// Checks a route or selector.
     fn check(subject: &str) -> Result<(), RouteError>;
+
+    /// Returns the capabilities that a broker must have for it.
+    fn needs(&self) -> u32 {
+        0
+    }
 }
 
 /// A request whose success is answered.

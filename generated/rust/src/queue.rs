@@ -6,14 +6,12 @@ use std::time::Duration;
 
 use crate::client::Open;
 use crate::error::{Error, invalid, violation};
-use crate::generated::bounds::{
-    QUEUE_BATCH_MAX, QUEUE_DELAY_SECS_MAX, QUEUE_RESERVATION_SECS_MAX, QUEUE_WAIT_SECS_MAX,
-};
+use crate::generated::bounds::{QUEUE_BATCH_MAX, QUEUE_RESERVATION_SECS_MAX, QUEUE_WAIT_SECS_MAX};
 use crate::generated::defaults::QUEUE_RESERVATION;
 use crate::generated::names::operation;
 use crate::generated::queue::{
-    QueueCompleteRequest, QueueEnqueueRequest, QueueExtendRequest, QueueReserveReply, QueueReserveRequest,
-    QueueReserveRoutedRequest, QueueReservedMessage, QueueRoutedMessage, QueueSubscribeRequest,
+    QueueCompleteRequest, QueueExtendRequest, QueueReserveReply, QueueReserveRequest, QueueReserveRoutedRequest,
+    QueueReservedMessage, QueueRoutedMessage, QueueSubscribeRequest,
 };
 use crate::lease::SubscribeOptions;
 use crate::notice::{NoticeSubscription, subscribe};
@@ -25,17 +23,6 @@ use crate::session::Session;
 /// A message is delivered at least once. Times are whole seconds, and are never rounded.
 #[derive(Clone)]
 pub struct QueueClient(pub(crate) Arc<Open>);
-
-/// How to send a message.
-#[derive(Clone, Debug, Default)]
-pub struct SendOptions {
-    delay: Duration,
-}
-
-options!(SendOptions {
-    /// Time until the message can be received.
-    delay: Duration,
-});
 
 /// How to receive messages.
 #[derive(Clone, Debug)]
@@ -76,25 +63,6 @@ pub struct QueueBacklog {
 }
 
 impl QueueClient {
-    /// Stores a message, bytes or text, and returns its id.
-    ///
-    /// # Errors
-    ///
-    /// What the request has failed with. After an error with the [outcome](Error::outcome) unknown the message may have
-    /// been stored, as when this is dropped; a message that is sent again has another id.
-    pub async fn send(
-        &self,
-        route: impl AsRef<str>,
-        body: impl AsRef<[u8]>,
-        options: SendOptions,
-    ) -> Result<u64, Error> {
-        let (route, body) = (route.as_ref().to_owned(), body.as_ref().to_vec());
-        let checked = check_seconds("delay", options.delay, 0, QUEUE_DELAY_SECS_MAX);
-        checked.map_err(|error| error.named(operation::QUEUE_SEND, &route))?;
-        let delay = Some(options.delay.as_secs()).filter(|&delay| delay > 0);
-        Ok(self.0.core().ask(&QueueEnqueueRequest { route, body, delay }).await?.message_id)
-    }
-
     /// Reserves the oldest messages of the queues that match a selector; none when the wait is over. The caller
     /// completes each message, and extends it when the work takes longer; [`consume`](Self::consume) does both.
     /// Messages that come for a receive that was dropped are given back.

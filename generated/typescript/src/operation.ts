@@ -20,6 +20,8 @@ export interface OneWay<Request> extends Named {
   /** Checks a route or selector. Throws RouteError. */
   readonly check: (subject: string) => void;
   readonly request: Codec<Request>;
+  /** Returns the capabilities that a broker must have for a request. */
+  readonly needs?: (request: Request) => number;
 }
 
 /** A request with the reply to a success. */

@@ -41,7 +41,7 @@ internal sealed record Arguments
     public string[] ExceptTypes { get; init; } = [];
     public Arguments[] Entries { get; init; } = [];
     public string Method { get; init; } = "";
-    public string[] Values { get; init; } = [];
+    public JsonObject Values { get; init; } = [];
     public JsonNode[]? Tokens { get; init; }
     public bool WaitForBroker { get; init; }
     public bool ManualRenew { get; init; }

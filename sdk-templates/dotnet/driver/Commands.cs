@@ -98,9 +98,9 @@ internal static partial class Commands
         },
         ["method.call"] = async call =>
         {
-            string?[] values = await Methods.CallAsync(
+            JsonNode? values = await Methods.CallNamedAsync(
                 call.Client, call.Args.Method, call.Args.Values, call.CancellationToken);
-            return new() { ["values"] = new JsonArray([.. values.Select(value => (JsonNode?)value)]) };
+            return new() { ["values"] = values };
         },
         ["lease.run"] = Done(RunAsync),
         ["lease.finish"] = Done(Finish),

@@ -78,7 +78,7 @@ internal sealed class Driver
     public static JsonObject Hello(string? ev = null)
     {
         const string Features =
-            "virtual real labels tcp ws lease scoped method list sub obs vectors stats rng wall token tokens tls"
+            "virtual real labels tcp ws lease scoped methods list sub obs vectors stats rng wall token tokens tls"
             + " notice rpc kv queue stream schedule";
         return new()
         {

@@ -36,7 +36,7 @@ var hello = result{
 	"protocol": 1, "name": "fitz-go", "version": wire.SpecVersion, "language": "go",
 	"features": []string{
 		"virtual", "real", "labels", "tcp", "ws", "lease", "scoped", "list", "sub", "obs", "vectors", "stats", "rng",
-		"wall", "token", "tokens", "tls", "method", "notice", "rpc", "kv", "queue", "stream", "schedule",
+		"wall", "token", "tokens", "tls", "methods", "notice", "rpc", "kv", "queue", "stream", "schedule",
 	},
 }
 
@@ -277,7 +277,7 @@ type args struct {
 	TokenFile, CAFile, ServerName, ClientCert, ClientKey      string
 	OwnerID, Token                                            *string // nil: not given
 	Method                                                    string
-	Values                                                    []string
+	Values                                                    map[string]any
 	Tokens                                                    []any
 	WaitForBroker, ManualRenew, Heed, Paused, IncludeRenewals bool
 	ID, Request                                               uint64

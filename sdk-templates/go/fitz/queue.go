@@ -22,25 +22,6 @@ func (c *Client) Queue() *QueueClient { return &QueueClient{c} }
 // secondMs is the unit of the times of queues.
 const secondMs = int(time.Second / time.Millisecond)
 
-// SendOptions are the options of Send. Nil and the zero value mean the defaults.
-type SendOptions struct {
-	Delay time.Duration // until the message can be received
-}
-
-// Send stores a message and returns its id. After an error with the outcome unknown, and after the error of ctx, it may
-// have been stored; a message that is sent again has another id.
-func (q *QueueClient) Send(ctx context.Context, route string, body []byte, o *SendOptions) (id uint64, err error) {
-	op := &sdk.QueueEnqueueOperation
-	delay, err := sdk.Units[uint64]("delay", cmp.Or(o, &SendOptions{}).Delay, secondMs)
-	if err != nil {
-		return 0, in(op.Name, route, invalid(err))
-	}
-	var reply wire.QueueEnqueueReply
-	enqueue := &wire.QueueEnqueueRequest{Route: route, Body: body, Delay: delay, HasDelay: delay > 0}
-	err = q.client.ask(ctx, op, route, enqueue, &reply)
-	return reply.MessageID, err
-}
-
 // QueueMessage is a message that this client has reserved. Unless it is completed, it is delivered again when its
 // reservation expires or the session ends.
 type QueueMessage struct {

@@ -16,6 +16,9 @@ type Operation struct {
 	Type     wire.MessageType
 	ReadOnly bool                    // it changes nothing, so that it may be sent again
 	Check    func(text string) error // reports what is wrong with the route or selector of a request
+
+	// Needs returns the capabilities that a broker must have for a request. It is nil if no request needs any.
+	Needs func(request Message) wire.Capabilities
 }
 
 // Feed is how the registrations of a domain are made and ended.
@@ -55,7 +58,7 @@ type Number interface {
 	uint8 | uint16 | uint32 | uint64
 }
 
-// Units returns a time of a printed method in the unit of its field. It is never rounded (L-102).
+// Units returns a time of a generated method in the unit of its field. It is never rounded (L-102).
 func Units[T Number](name string, d time.Duration, unitMs int) (T, error) {
 	unit := time.Duration(unitMs) * time.Millisecond
 	if units := T(d / unit); d >= 0 && time.Duration(units)*unit == d {

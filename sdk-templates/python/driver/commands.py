@@ -31,7 +31,7 @@ from fitzwire import (
     Subscription,
     connect,
 )
-from fitzwire.testing import call_method
+from fitzwire.testing import call_named
 
 Command: TypeAlias = Callable[[Call], Coroutine[Any, Any, Result | None]]
 
@@ -265,7 +265,7 @@ async def lease_query(call: Call) -> Result:
 
 @command("method.call")
 async def method_call(call: Call) -> Result:
-    return {"values": await call_method(call.client, call.args["method"], call.args["values"])}
+    return {"values": await call_named(call.client, call.args["method"], call.args["values"])}
 
 
 @command("lease.run")

@@ -33,7 +33,7 @@ from fitzwire.testing import SPEC_VERSION
 Result: TypeAlias = dict[str, Any]
 
 FEATURES = (
-    "virtual real labels tcp ws lease scoped method list sub obs vectors stats rng wall token tokens tls notice rpc "
+    "virtual real labels tcp ws lease scoped methods list sub obs vectors stats rng wall token tokens tls notice rpc "
     "kv queue stream schedule"
 )
 

@@ -428,7 +428,10 @@ impl Core {
         loop {
             let bytes = request.encode().map_err(invalid)?.len();
             let result = match self.ready(bytes, Duration::ZERO).await {
-                Ok(session) => session.exchange(request).await,
+                Ok(session) => {
+                    session.require(request.needs())?;
+                    session.exchange(request).await
+                }
                 Err(error) => Err(error),
             };
             let again = |error: &Error| matches!(error.retry(), Retry::Backoff | Retry::Reconnect);

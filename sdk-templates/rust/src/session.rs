@@ -245,6 +245,14 @@ impl Session {
         self.lock().over.clone()
     }
 
+    /// Fails with `conn.unsupported` unless the broker has all the capabilities.
+    pub fn require(&self, capabilities: u32) -> Result<(), Error> {
+        match capability::NAMES.iter().find(|(_, bit)| capabilities & !self.capabilities & bit != 0) {
+            Some((name, _)) => Err(failure(Code::ConnUnsupported, format!("the broker lacks the capability {name}"))),
+            None => Ok(()),
+        }
+    }
+
     /// Whether the broker has announced a capability.
     pub fn can(&self, capability: u32) -> bool {
         self.capabilities & capability != 0

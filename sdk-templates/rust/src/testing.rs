@@ -3,6 +3,7 @@
 mod broker;
 mod calls;
 mod leases;
+mod named;
 mod notices;
 
 use std::collections::BTreeMap;
@@ -12,8 +13,9 @@ use std::task::{Poll, Waker};
 use std::time::{Duration, SystemTime};
 
 pub use self::broker::{Garble, TestBroker};
+pub use self::named::{NamedValue, call_method};
 pub use crate::codec::{CodecError, Refusal, push_record, split_records};
-pub use crate::generated::calls::call_method;
+pub use crate::generated::calls::call_named;
 pub use crate::generated::defaults::SPEC_VERSION;
 pub use crate::generated::registry::RECORDS;
 pub use crate::generated::session::decode_refusal;

@@ -25,8 +25,8 @@ function declarations({ program, checker }, file, out) {
   for (const exported of checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(file)))) {
     const { name } = exported;
     const symbol = exported.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported;
-    // Printed methods are compared where they are inherited, and their options are arguments in other languages.
-    const own = /(Methods|Options)$/.test(name) && symbol.declarations[0].path.endsWith('/gen/methods.d.ts');
+    // Generated methods are compared where they are inherited.
+    const own = name.endsWith('Methods') && symbol.declarations[0].path.endsWith('_methods.d.ts');
     const line = (kind, ...rest) => out(own ? 'other' : kind, ...rest);
     if (!(symbol.flags & SymbolFlags.Type)) {
       for (const text of declared(symbol)) {

@@ -77,7 +77,7 @@ const known = {
   types: [] as string[],
   exceptTypes: [] as string[],
   entries: [] as Record<string, unknown>[],
-  values: [] as string[],
+  values: {} as Record<string, unknown>,
   tokens: [] as (string | { error: string })[],
 };
 

@@ -13,7 +13,7 @@ import {
 } from '@fitzwire/client';
 import { notice } from '@fitzwire/client/notice';
 import { rpc } from '@fitzwire/client/rpc';
-import { callMethod } from '@fitzwire/client/testing';
+import { callNamed } from '@fitzwire/client/testing';
 import { bodyOf, given, hex } from './arguments.js';
 import { type Call, type Commands, describe, Failure, type Result } from './driver.js';
 import { kvCommands } from './kv.js';
@@ -77,7 +77,7 @@ export const commands: Commands = {
   'lease.finish': finish,
 
   'method.call': async (call) => ({
-    values: await callMethod(call.handle('client'), call.args.method ?? '', call.args.values ?? [], call.signal),
+    values: await callNamed(call.handle('client'), call.args.method ?? '', call.args.values ?? {}, call.signal),
   }),
 
   'list.open': (call) => {

@@ -19,7 +19,7 @@ const driver = new Driver(
       'ws',
       'lease',
       'scoped',
-      'method',
+      'methods',
       'notice',
       'rpc',
       'list',

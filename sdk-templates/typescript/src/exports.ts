@@ -5,7 +5,7 @@ export type { CallOptions, Client, ClientStats, ConnStatus } from './client.js';
 export type { Clock } from './clock.js';
 export { FitzError, LeaseLostError, SubscriptionLostError } from './error.js';
 export * from './gen/errors.js';
-export type * from './gen/methods.js';
+export type * from './gen/lease_methods.js';
 export type {
   ChangeKind,
   ConnState,

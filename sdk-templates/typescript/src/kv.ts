@@ -3,8 +3,9 @@
  *
  * @module
  */
+
 import type { CallOptions, Client } from './client.js';
-import { checked, copyOf, insist, persist, readOnHints } from './durable/requests.js';
+import { insist, persist, readOnHints } from './durable/requests.js';
 import { Sequence } from './durable/sequence.js';
 import { type Terms, transact, type WriteOptions } from './durable/transaction.js';
 import { checkSubject, failure } from './failures.js';
@@ -20,11 +21,14 @@ import {
   kvNotify,
   kvRollback,
 } from './gen/kv.js';
+import { KvMethods } from './gen/kv_methods.js';
 import { kvRoutes } from './gen/routes.js';
 import { compare, type KvPair, KvTransaction, type Scan, type ScanOptions, scanOf } from './kv/transaction.js';
 import type { SubscribeOptions } from './lease.js';
+import { checked, copyOf } from './method.js';
 import { type NoticeSubscription, notices, subscribe } from './notice/subscription.js';
 
+export type * from './gen/kv_methods.js';
 export type { KvClient, KvPair, KvTransaction, ScanOptions, WriteOptions };
 
 /** A key that has another value than before, or none any more. */
@@ -46,11 +50,12 @@ export function kv(client: Client): KvClient {
  * Reads and changes keyspaces, one for each route such as `kv://acme/config/web`. Keys are any bytes, and are ordered
  * by them. Keys and values are copied at once, a text as UTF-8.
  */
-class KvClient {
+class KvClient extends KvMethods {
   readonly #client: Client;
 
   /** @internal */
   constructor(client: Client) {
+    super(client);
     this.#client = client;
   }
 

@@ -4,7 +4,7 @@ import { Deferred, onAbort, underBoth } from './clock.js';
 import { checkSubject, codeOf, failure, invalid, isUnsent } from './failures.js';
 import { acquireWaitMs, renewFraction, subscriptionBuffer } from './gen/defaults.js';
 import { leaseAcquire, leaseSubscribe } from './gen/lease.js';
-import { LeaseMethods } from './gen/methods.js';
+import { LeaseMethods } from './gen/lease_methods.js';
 import type { Lease } from './handle.js';
 import { type LeaseChange, type LeaseEntry, type ListOptions, leasePages, Pager } from './list.js';
 import { InventoryObserver, type ObserveOptions } from './observer.js';

@@ -3,10 +3,12 @@
  *
  * @module
  */
+
 import type { CallOptions, Client } from './client.js';
 import { encodeRecord } from './codec.js';
 import type { OperationName } from './gen/names.js';
 import { noticeFeed, noticeLost, noticeNotify, noticePublish } from './gen/notice.js';
+import { NoticeMethods } from './gen/notice_methods.js';
 import { noticeRoutes } from './gen/routes.js';
 import type { SubscribeOptions } from './lease.js';
 import { type NoticeRefusal, Publisher } from './notice/publisher.js';
@@ -15,6 +17,7 @@ import type { Source } from './registration.js';
 import { encode } from './session.js';
 import { bytesOf } from './window.js';
 
+export type * from './gen/notice_methods.js';
 export type { Notice, NoticeEvent, NoticeGap } from './notice/subscription.js';
 export type { NoticeClient, NoticeRefusal, NoticeSubscription };
 
@@ -38,12 +41,13 @@ export function notice(client: Client): NoticeClient {
 }
 
 /** Publishes and subscribes. Notices are live: delivered at most once, and never stored. */
-class NoticeClient {
+class NoticeClient extends NoticeMethods {
   readonly #client: Client;
   readonly #publisher: Publisher;
 
   /** @internal */
   constructor(client: Client) {
+    super(client);
     this.#client = client;
     this.#publisher = new Publisher(client);
   }

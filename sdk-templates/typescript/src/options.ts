@@ -125,7 +125,7 @@ export function checkSeconds(name: string, ms: number, min: number, max: number)
   throw invalid(`${name} must be whole seconds from ${min} s to ${max} s, not ${ms} ms`);
 }
 
-/** Returns a time of a printed method in the unit of its field. It is never rounded (L-102). */
+/** Returns a time of a generated method in the unit of its field. It is never rounded (L-102). */
 export function units(name: string, ms: number, unitMs: number): number {
   if (Number.isSafeInteger(ms) && ms >= 0 && ms % unitMs === 0) return ms / unitMs;
   throw invalid(`${name} must be a multiple of ${unitMs}, at least 0, not ${ms}`);

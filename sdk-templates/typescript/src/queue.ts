@@ -3,15 +3,16 @@
  *
  * @module
  */
+
 import type { CallOptions, Client } from './client.js';
-import { ask, copyOf } from './durable/requests.js';
 import { checkSubject, invalid, isUnsent } from './failures.js';
-import { queueBatchMax, queueDelaySecsMax } from './gen/bounds.js';
-import { queueEnqueue, queueFeed, queueNotify, queueReserve } from './gen/queue.js';
+import { queueBatchMax } from './gen/bounds.js';
+import { queueFeed, queueNotify, queueReserve } from './gen/queue.js';
+import { QueueMethods } from './gen/queue_methods.js';
 import { queueRoutes } from './gen/routes.js';
 import type { SubscribeOptions } from './lease.js';
 import { type NoticeSubscription, notices, type QueueBacklog, subscribe } from './notice/subscription.js';
-import { checkNumber, checkSeconds, units } from './options.js';
+import { checkNumber, units } from './options.js';
 import { consumeDefaults, QueueConsumer, type QueueHandler } from './queue/consumer.js';
 import {
   longestWaitMs,
@@ -23,13 +24,8 @@ import {
   type Wanted,
 } from './queue/message.js';
 
+export type * from './gen/queue_methods.js';
 export type { QueueBacklog, QueueClient, QueueConsumer, QueueHandler, QueueMessage };
-
-/** Options of `send`. */
-export interface SendOptions extends CallOptions {
-  /** Until the message can be received. */
-  readonly delayMs?: number | undefined;
-}
 
 /** Options of `receive`. */
 export interface ReceiveOptions extends CallOptions {
@@ -65,24 +61,13 @@ export function queue(client: Client): QueueClient {
  * Sends and receives messages that wait in the broker, in one queue for each route such as `queue://acme/jobs/mail`. A
  * message is delivered at least once. Times are whole seconds, and are never rounded.
  */
-class QueueClient {
+class QueueClient extends QueueMethods {
   readonly #client: Client;
 
   /** @internal */
   constructor(client: Client) {
+    super(client);
     this.#client = client;
-  }
-
-  /**
-   * Stores a message and returns its id. The body is copied at once, a text as UTF-8. After an error with the outcome
-   * `unknown`, and after the reason of the signal, it may have been stored; a message that is sent again has another id.
-   */
-  async send(route: string, body: Uint8Array | string, { delayMs = 0, signal }: SendOptions = {}): Promise<bigint> {
-    const request = () => {
-      checkSeconds('delayMs', delayMs, 0, queueDelaySecsMax);
-      return { route, body: copyOf(body, 'body'), delay: BigInt(delayMs / secondMs) || undefined };
-    };
-    return (await ask(this.#client, queueEnqueue, route, request, signal)).messageId;
   }
 
   /**

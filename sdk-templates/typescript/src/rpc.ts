@@ -3,6 +3,7 @@
  *
  * @module
  */
+
 import type { CallOptions as Abortable, Client } from './client.js';
 import { underBoth } from './clock.js';
 import { concat } from './codec.js';
@@ -10,12 +11,14 @@ import { checkSubject, invalid } from './failures.js';
 import { rpcWorkerCreditMax, sdkAnswerBytesMax, sdkFrameOverhead } from './gen/bounds.js';
 import { rpcConcurrency } from './gen/defaults.js';
 import { rpcCall } from './gen/rpc.js';
+import { RpcMethods } from './gen/rpc_methods.js';
 import { Stream } from './iteration.js';
 import { checkNumber } from './options.js';
 import { call } from './rpc/calls.js';
 import type { RpcHandler, RpcRequest } from './rpc/invocation.js';
 import { RpcWorker, rpcServe } from './rpc/worker.js';
 
+export type * from './gen/rpc_methods.js';
 export type { RpcClient, RpcHandler, RpcRequest, RpcWorker };
 
 /** Options of a call of a worker. */
@@ -45,12 +48,13 @@ export function rpc(client: Client): RpcClient {
 }
 
 /** Calls workers and serves calls. A call goes to one worker, at most once. */
-class RpcClient {
+class RpcClient extends RpcMethods {
   readonly #client: Client;
   readonly #served: Set<string> = new Set();
 
   /** @internal */
   constructor(client: Client) {
+    super(client);
     this.#client = client;
   }
 

@@ -323,6 +323,7 @@ export class Session implements Receiver {
    */
   async exchange<Q, A>(op: Operation<Q, A>, request: Q, signal?: AbortSignal, more: Follow = {}): Promise<A> {
     try {
+      if (op.needs !== undefined) this.#require(op.needs(request));
       const value = await this.call({ type: op.type, value: encode(op, request), ...more }, signal);
       const refusal = decodeRefusal(value);
       if (refusal !== undefined) throw refused(op.type, op.domain, refusal);
@@ -336,6 +337,13 @@ export class Session implements Receiver {
     } catch (error) {
       throw named(op.name as OperationName, op.subject(request), error);
     }
+  }
+
+  #require(capabilities: number): void {
+    const missing = Object.entries(Capability).find(([, bit]) => (capabilities & ~this.hello.capabilities & bit) !== 0);
+    if (missing === undefined) return;
+    const name = missing[0].replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+    throw failure('conn.unsupported', `the broker lacks the capability ${name}`);
   }
 
   // Reading and writing.

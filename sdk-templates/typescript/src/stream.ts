@@ -3,9 +3,10 @@
  *
  * @module
  */
+
 import type { CallOptions, Client } from './client.js';
 import { Reader } from './codec.js';
-import { ask, copyOf, insist } from './durable/requests.js';
+import { insist } from './durable/requests.js';
 import { type Terms, transact, type WriteOptions } from './durable/transaction.js';
 import { invalid, named, numberOf, refused, violation } from './failures.js';
 import {
@@ -18,9 +19,12 @@ import {
   streamLast,
   streamRollback,
 } from './gen/stream.js';
+import { StreamMethods } from './gen/stream_methods.js';
+import { ask, copyOf } from './method.js';
 import type { Operation } from './operation.js';
 import { type ReadOptions, recordOf, StreamReader, type StreamRecord } from './stream/reader.js';
 
+export type * from './gen/stream_methods.js';
 export type { ReadOptions, StreamClient, StreamReader, StreamRecord, StreamWriter, WriteOptions };
 
 /** A record that is to be appended. It is copied at once, a text as UTF-8. */
@@ -53,11 +57,12 @@ export function stream(client: Client): StreamClient {
 }
 
 /** Appends to logs and reads them. There is one log for each route such as `stream://acme/orders/17`. */
-class StreamClient {
+class StreamClient extends StreamMethods {
   readonly #client: Client;
 
   /** @internal */
   constructor(client: Client) {
+    super(client);
     this.#client = client;
   }
 

@@ -53,14 +53,16 @@ var idioms = []idiom{
 	{"go", re(`^parse_(\w+)$`), "$1.parse"},
 	{"", re(`^(client|connect_options)\.connect$`), "connect"},
 	{"", re(`^try_(\w+_options)`), "$1"},
+	{"", re(`^(lease|notice|rpc|kv|queue|stream|schedule)_(\w+_options)\b`), "$2"}, // Python has only the method's name
 	{"python", re(`^stream_options\b`), "call_options"},
-	{"python", re(`^(update|put|insert|delete|append|writer)_options\b`), "write_options"},
+	{"", re(`^(update|put|insert|delete|append|writer)_options\b`), "write_options"},
 	{"python", re(`^follow_options\b`), "read_options"},
 	{"python", re(`^watch_options\b`), "subscribe_options"},
 	{"go", re(`^with_`), "connect_options."},
 	{"go", re(`^(option|limits|connect_options\.limits)\b`), "connect_options"},
 	{"", re(`^(node_connect_|client_|tls_)?options\b`), "connect_options"},
 	{"", re(`^connect_options\.tls$`), ""},
+	{"", re(`^\w+_options$`), ""}, // only its members count: Python has no type for a method without options
 
 	// Enumerations whose values have fields.
 	{"", re(`^change_kind\b`), "inventory_change"},

@@ -200,11 +200,13 @@ internal static class Check
     }
 
     /// <summary>Returns a text that is a route or selector of an operation.</summary>
-    public static string Subject(Operation operation, string subject)
+    public static string Subject(Operation operation, string subject) => Subject(operation.Check, subject);
+
+    public static string Subject(Action<string> parse, string subject)
     {
         try
         {
-            operation.Check(subject);
+            parse(subject);
             return subject;
         }
         catch (RouteException error)

@@ -27,6 +27,9 @@ internal class Operation<TRequest> : Operation
     public required Func<TRequest, string> Subject { get; init; }
 
     public required Codec<TRequest> Request { get; init; }
+
+    /// <summary>Returns the capabilities that a broker must have for a request. Null: it never needs any.</summary>
+    public Func<TRequest, Wire.Capability>? Needs { get; init; }
 }
 
 /// <summary>A request with the reply to a success.</summary>

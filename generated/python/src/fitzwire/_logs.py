@@ -13,6 +13,7 @@ from ._engine import Engine
 from ._error import changed
 from ._failures import naming, own_refusal, violation
 from ._gen import stream as wire
+from ._gen.stream_methods import StreamMethods
 from ._options import check_type
 from ._reader import Axis, Reading, StreamReader, StreamRecord, stream_record
 from ._transaction import transacting
@@ -112,11 +113,8 @@ class StreamWriter:
         return first
 
 
-class StreamClient:
+class StreamClient(StreamMethods):
     """Appends to logs and reads them. There is one log for each route such as `stream://acme/orders/17`."""
-
-    def __init__(self, engine: Engine) -> None:
-        self._engine = engine
 
     async def append(self, route: str, *entries: StreamEntry, buffered: bool = False) -> int:
         """Stores records at the end of a log, all or none, and returns the offset of the first.

@@ -363,9 +363,16 @@ class Session:
             timeout = self.engine.options.request_timeout
         subject = op.subject(request)
         try:
+            if op.needs is not None:
+                self._require(op.needs(request))
             return self.success(op, await self.call(Call(op.type, encode(op, request), **callbacks), timeout))
         except FitzError as error:
             raise named(cast(OperationName, op.name), subject, error) from error.__cause__
+
+    def _require(self, capabilities: int) -> None:
+        if missing := Capability(capabilities & ~int(self.hello.capabilities)):
+            names = ", ".join(str(one.name).lower() for one in missing)
+            raise failure("conn.unsupported", f"the broker lacks the capability {names}")
 
     def success(self, op: Operation[Q, A], value: bytes) -> A:
         """Reads a reply, and raises a refusal. One that is neither a success nor a refusal ends the session."""

@@ -2,18 +2,65 @@
 //! The same by name, for the driver.
 
 use crate::error::{Error, invalid};
+use crate::testing::{NamedValue};
 
-/// Calls a method that is printed from the specification by its name, for the conformance driver. Arguments and results
-/// are texts, as the driver protocol has them.
-pub async fn call_method(client: &crate::Client, name: &str, v: &[&str]) -> Result<Vec<Option<String>>, Error> {
-    if name == "lease.query" && v.len() == 1 {
-        let r = client.lease().query(v[0]).await?;
-        return Ok(vec![
-            Some(r.held.to_string()),
-            r.owner_id.map(|v| v.to_string()),
-            r.ttl_remaining.map(|v| v.as_millis().to_string()),
-            Some(r.pending_waiters.to_string()),
-        ]);
+/// Calls a generated method by its name, for the conformance driver. Arguments and results have the form that the
+/// driver protocol gives them.
+pub async fn call_named(client: &crate::Client, name: &str, v: &NamedValue) -> Result<NamedValue, Error> {
+    match name {
+        "lease.query" => {
+            client.lease().query(v.field("route")?.parse::<String>()?).await.map(show_lease_info)
+        }
+        "queue.send" => {
+            let out = crate::SendOptions::default();
+            let out = match v.get("delay") { Some(x) => out.delay(std::time::Duration::from_millis(x.parse()?)), None => out };
+            let r = client.queue().send(v.field("route")?.parse::<String>()?, v.field("body")?.parse::<String>()?.into_bytes(), out).await?;
+            Ok(NamedValue::text(r))
+        }
+        "schedule.create" => {
+            client.schedule().create(parse_schedule_entry(v.field("entry")?)?).await.map(|()| NamedValue::Null)
+        }
+        "schedule.cancel" => {
+            client.schedule().cancel(v.field("route")?.parse::<String>()?).await.map(|()| NamedValue::Null)
+        }
+        "schedule.create_many" => {
+            client.schedule().create_many(crate::method::encode_items(v.field("entries")?.items()?, |one| Ok(parse_schedule_entry(one)?))?).await.map(|()| NamedValue::Null)
+        }
+        "schedule.list" => {
+            let (mut items, mut all) = (client.schedule().list(), Vec::new());
+            while let Some(one) = items.next().await.transpose()? {
+                all.push(show_schedule_entry(one));
+            }
+            Ok(NamedValue::List(all))
+        }
+        _ => Err(invalid(format!("there is no method {name}"))),
     }
-    Err(invalid(format!("there is no method {name} with {} arguments", v.len())))
+}
+
+fn show_lease_info(r: crate::LeaseInfo) -> NamedValue {
+    NamedValue::record([
+        ("held", NamedValue::text(r.held)),
+        ("owner_id", r.owner_id.map_or(NamedValue::Null, |one| NamedValue::text(one))),
+        ("ttl_remaining", r.ttl_remaining.map_or(NamedValue::Null, |one| NamedValue::text(one.as_millis()))),
+        ("pending_waiters", NamedValue::text(r.pending_waiters)),
+    ])
+}
+
+fn parse_schedule_entry(v: &NamedValue) -> Result<crate::ScheduleEntry, Error> {
+    let out = crate::ScheduleEntry {
+        route: match v.get("route") { Some(x) => x.parse::<String>()?, None => Default::default() },
+        cron: match v.get("cron") { Some(x) => x.parse::<String>()?, None => Default::default() },
+        payload: match v.get("payload") { Some(x) => x.parse::<String>()?.into_bytes(), None => Default::default() },
+        single: match v.get("single") { Some(x) => x.parse::<bool>()?, None => Default::default() },
+    };
+    Ok(out)
+}
+
+fn show_schedule_entry(r: crate::ScheduleEntry) -> NamedValue {
+    NamedValue::record([
+        ("route", NamedValue::text(r.route)),
+        ("cron", NamedValue::text(r.cron)),
+        ("payload", NamedValue::text(String::from_utf8_lossy(&r.payload))),
+        ("single", NamedValue::text(r.single)),
+    ])
 }

@@ -12,7 +12,10 @@ pub mod schedule;
 pub mod bounds;
 pub mod defaults;
 pub mod errors;
+#[allow(clippy::style, clippy::complexity, reason = "one expression serves every kind of field")]
 pub mod methods;
+#[cfg(feature = "test-util")]
+#[allow(clippy::style, clippy::complexity, reason = "one expression serves every kind of field")]
 pub mod calls;
 pub mod names;
 pub mod registry;

@@ -113,8 +113,6 @@ pub mod operation {
     pub const KV_UPDATE: &str = "kv.update";
     /// Subscribe to commit notifications.
     pub const KV_SUBSCRIBE: &str = "kv.subscribe";
-    /// Store a message.
-    pub const QUEUE_SEND: &str = "queue.send";
     /// Reserve messages.
     pub const QUEUE_RECEIVE: &str = "queue.receive";
     /// Replace the expiry of a reservation.
@@ -133,18 +131,20 @@ pub mod operation {
     pub const STREAM_INFO: &str = "stream.info";
     /// Subscribe to commit notifications.
     pub const STREAM_SUBSCRIBE: &str = "stream.subscribe";
-    /// Store a definition.
-    pub const SCHEDULE_CREATE: &str = "schedule.create";
-    /// Store several definitions.
-    pub const SCHEDULE_CREATE_MANY: &str = "schedule.create_many";
-    /// Remove a definition.
-    pub const SCHEDULE_CANCEL: &str = "schedule.cancel";
-    /// Ask for one page of definitions.
-    pub const SCHEDULE_LIST: &str = "schedule.list";
     /// Subscribe to schedule occurrences.
     pub const SCHEDULE_SUBSCRIBE: &str = "schedule.subscribe";
     /// Who holds one route, and how many wait for it.
     pub const LEASE_QUERY: &str = "lease.query";
+    /// Store one message.
+    pub const QUEUE_SEND: &str = "queue.send";
+    /// Store a definition, in place of one with the same route.
+    pub const SCHEDULE_CREATE: &str = "schedule.create";
+    /// Remove a definition. One that does not exist counts as removed.
+    pub const SCHEDULE_CANCEL: &str = "schedule.cancel";
+    /// Store several definitions, all or none. Access is needed to every route.
+    pub const SCHEDULE_CREATE_MANY: &str = "schedule.create_many";
+    /// Read one page of definitions behind another.
+    pub const SCHEDULE_LIST: &str = "schedule.list";
 }
 
 /// What happened without being the result of a call.

@@ -70,7 +70,8 @@ pub struct QueueEnqueueRequest {
     pub route: String,
     /// The message; at most queue_body_max bytes.
     pub body: Vec<u8>,
-    /// Time until it is ready; in seconds, at most queue_delay_secs_max.
+    /// How long the broker holds the message back before a consumer can receive it; in seconds, at most
+    /// queue_delay_secs_max.
     pub delay: Option<u64>,
 }
 

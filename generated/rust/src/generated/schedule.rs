@@ -12,7 +12,7 @@ use crate::pattern::{RouteError, parse_route, parse_selector};
 pub enum ScheduleDeliveryMode {
     /// Every matching registration.
     Broadcast = 0,
-    /// One of them.
+    /// Each occurrence goes to only one of the matching subscribers.
     Single = 1,
 }
 
@@ -35,13 +35,13 @@ impl Closed for ScheduleDeliveryMode {
 /// One definition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScheduleEntry {
-    /// Identity of the definition; at most route_bytes_max bytes.
+    /// The identity of the definition, such as schedule://acme/ops/report/run; at most route_bytes_max bytes.
     pub route: String,
-    /// When it is due, in UTC; at most schedule_cron_bytes_max bytes.
+    /// When it is due: minute, hour, day, month and weekday, in UTC; at most schedule_cron_bytes_max bytes.
     pub cron: String,
     /// Who receives it.
     pub mode: ScheduleDeliveryMode,
-    /// What is delivered; at most schedule_entry_bytes_max bytes.
+    /// The body of every occurrence; at most schedule_entry_bytes_max bytes.
     pub payload: Vec<u8>,
 }
 

@@ -2,41 +2,13 @@
 
 import type { Client } from '../client.js';
 import { orAbort } from '../clock.js';
-import { codeOf, isTransient, named, refused } from '../failures.js';
+import { codeOf, isTransient, refused } from '../failures.js';
 import { gapBackoff, retryBackoff } from '../gen/defaults.js';
-import type { OperationName } from '../gen/names.js';
 import { decodeRefusal } from '../gen/session.js';
 import { type NoticeEvent, subscribe } from '../notice/subscription.js';
 import type { OneWay, Operation } from '../operation.js';
 import type { Source } from '../registration.js';
 import type { Follow, Session } from '../session.js';
-import { bytesOf } from '../window.js';
-
-/** Returns bytes that the program cannot change any more. */
-export function copyOf(content: Uint8Array | string, name: string): Uint8Array {
-  const bytes = bytesOf(content, name);
-  return bytes === content ? new Uint8Array(bytes) : bytes;
-}
-
-/** Reads the arguments of an operation that has not begun, and names that in an error. */
-export function checked<T>(operation: OperationName, route: string, read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    throw named(operation, route, error);
-  }
-}
-
-/** Carries out an operation of one request, in whatever session the client has. The request is made at once. */
-export function ask<Q, A>(
-  client: Client,
-  op: Operation<Q, A>,
-  route: string,
-  make: () => Q,
-  signal: AbortSignal | undefined,
-): Promise<A> {
-  return client.operation(op, route, () => client.exchange(op, make(), signal));
-}
 
 /** Sends a request that frees something and that nothing waits for, again when the broker could not execute it. */
 export function insist<Q>(session: Session, op: OneWay<Q>, request: Q, attempt = 0): void {

@@ -3,7 +3,7 @@
 import type { Backoff } from '../operation.js';
 
 export const specVersion = '0.1.0';
-export const specFingerprint = 0x1d0143107cef70dcn;
+export const specFingerprint = 0xeea723e07bfb308fn;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -79,7 +79,6 @@ export type OperationName =
   | 'kv.view'
   | 'kv.update'
   | 'kv.subscribe'
-  | 'queue.send'
   | 'queue.receive'
   | 'queue.extend'
   | 'queue.complete'
@@ -89,12 +88,13 @@ export type OperationName =
   | 'stream.last'
   | 'stream.info'
   | 'stream.subscribe'
-  | 'schedule.create'
-  | 'schedule.create_many'
-  | 'schedule.cancel'
-  | 'schedule.list'
   | 'schedule.subscribe'
-  | 'lease.query';
+  | 'lease.query'
+  | 'queue.send'
+  | 'schedule.create'
+  | 'schedule.cancel'
+  | 'schedule.create_many'
+  | 'schedule.list';
 
 /** What happened without being the result of a call. */
 export type EventName =

@@ -73,7 +73,10 @@ export interface QueueEnqueueRequest {
   readonly route: string;
   /** The message; at most queue_body_max bytes. */
   readonly body: Uint8Array;
-  /** Time until it is ready; in seconds, at most queue_delay_secs_max. */
+  /**
+   * How long the broker holds the message back before a consumer can receive it; in seconds, at most
+   * queue_delay_secs_max.
+   */
   readonly delay?: bigint | undefined;
 }
 

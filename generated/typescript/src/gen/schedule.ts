@@ -19,20 +19,20 @@ import { scheduleRoutes } from './routes.js';
 export const ScheduleDeliveryMode = {
   /** Every matching registration. */
   broadcast: 0,
-  /** One of them. */
+  /** Each occurrence goes to only one of the matching subscribers. */
   single: 1,
 } as const;
 export type ScheduleDeliveryMode = (typeof ScheduleDeliveryMode)[keyof typeof ScheduleDeliveryMode];
 
 /** One definition. */
 export interface ScheduleEntry {
-  /** Identity of the definition; at most route_bytes_max bytes. */
+  /** The identity of the definition, such as schedule://acme/ops/report/run; at most route_bytes_max bytes. */
   readonly route: string;
-  /** When it is due, in UTC; at most schedule_cron_bytes_max bytes. */
+  /** When it is due: minute, hour, day, month and weekday, in UTC; at most schedule_cron_bytes_max bytes. */
   readonly cron: string;
   /** Who receives it. */
   readonly mode: ScheduleDeliveryMode;
-  /** What is delivered; at most schedule_entry_bytes_max bytes. */
+  /** The body of every occurrence; at most schedule_entry_bytes_max bytes. */
   readonly payload: Uint8Array;
 }
 

@@ -7,9 +7,10 @@
  * @module
  */
 export { CodecError, encodeRecord, splitRecords, type WireRecord } from '../codec.js';
-export { callMethod } from '../gen/calls.js';
+export { callNamed } from '../gen/calls.js';
 export { specVersion } from '../gen/defaults.js';
 export { messages, type RecordCodec } from '../gen/messages.js';
 export { decodeRefusal, type Refusal } from '../gen/session.js';
 export { TestBroker, type TestBrokerOptions } from './broker.js';
 export { ManualClock } from './clock.js';
+export { callMethod } from './positional.js';

@@ -49,7 +49,7 @@ internal static partial class Failures
     }
 
     /// <summary>Returns the name of a value as all SDKs show it.</summary>
-    private static string Word(Enum value) => JsonNamingPolicy.SnakeCaseLower.ConvertName(value.ToString());
+    public static string Word(Enum value) => JsonNamingPolicy.SnakeCaseLower.ConvertName(value.ToString());
 
     /// <summary>Makes the error of a refusal. Its code is never guessed from its text (E-02, E-04, E-05).</summary>
     public static FitzException Refused(int type, string domain, Refusal refusal)

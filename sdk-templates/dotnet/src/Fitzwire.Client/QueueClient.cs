@@ -1,14 +1,6 @@
-using System.Text;
 using Fitzwire.Wire;
 
 namespace Fitzwire;
-
-/// <summary>How to send.</summary>
-public sealed record SendOptions
-{
-    /// <summary>Until the message can be received.</summary>
-    public TimeSpan Delay { get; init; }
-}
 
 /// <summary>How to receive.</summary>
 public sealed record ReceiveOptions
@@ -55,31 +47,6 @@ public partial class QueueClient
     internal QueueClient(Engine engine) => _engine = engine;
 
     private Engine Engine => _engine ?? throw new NotSupportedException("queues without a client");
-
-    /// <summary>Stores a message and returns its id. The body is copied at once.</summary>
-    /// <remarks>
-    /// After an exception with the outcome unknown, and after a cancellation, it may have been stored; a message that
-    /// is sent again has another id.
-    /// </remarks>
-    public virtual Task<ulong> SendAsync(
-        string route,
-        ReadOnlyMemory<byte> body,
-        SendOptions? options = null,
-        CancellationToken cancellationToken = default) =>
-        Engine.OperationAsync(Operations.QueueEnqueue, route, async () =>
-        {
-            ulong delay = Units.Of<ulong>("Delay", options?.Delay ?? default, Units.SecondMs);
-            QueueEnqueueReply reply = await Engine.ExchangeAsync(
-                Operations.QueueEnqueue,
-                new() { Route = route, Body = body.ToArray(), Delay = delay == 0 ? null : delay },
-                cancellationToken);
-            return reply.MessageId;
-        });
-
-    /// <summary>Sends a text as UTF-8.</summary>
-    public virtual Task<ulong> SendAsync(
-        string route, string body, SendOptions? options = null, CancellationToken cancellationToken = default) =>
-        SendAsync(route, Encoding.UTF8.GetBytes(body), options, cancellationToken);
 
     /// <summary>
     /// Reserves the oldest messages of the queues that match a selector. It returns none when the wait is over. The

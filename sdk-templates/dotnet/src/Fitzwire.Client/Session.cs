@@ -401,6 +401,7 @@ internal sealed class Session
         string subject = operation.Subject(request);
         try
         {
+            if (operation.Needs is { } needs) Require(needs(request));
             var sent = new Request(operation.Type, Encode(operation, request));
             return Read(operation, await CallAsync(more?.Invoke(sent) ?? sent, cancellationToken));
         }
@@ -408,6 +409,14 @@ internal sealed class Session
         {
             throw Failures.Named(operation.Name, subject, error);
         }
+    }
+
+    private void Require(Capability capabilities)
+    {
+        Capability missing = capabilities & ~Capabilities;
+        if (missing == 0) return;
+        string name = Failures.Word(Enum.GetValues<Capability>().First(one => missing.HasFlag(one)));
+        throw Failures.Of(ErrorCodes.ConnUnsupported, $"the broker lacks the capability {name}");
     }
 
     /// <summary>Returns a success and throws a refusal. A reply that is neither ends the session.</summary>

@@ -52,7 +52,7 @@ from ._publisher import NoticeRefusal
 from ._queue import QueueClient
 from ._reader import StreamReader, StreamRecord
 from ._rpc import RpcClient, RpcWorker
-from ._schedule import ScheduleClient, ScheduleEntry
+from ._schedule import ScheduleClient
 from ._selector import Selector
 from ._subscription import Subscription
 from ._telemetry import FitzEvent, Hooks, OperationInfo
@@ -122,7 +122,6 @@ __all__ = [
     "RpcRequest",
     "RpcWorker",
     "ScheduleClient",
-    "ScheduleEntry",
     "Seconds",
     "Selector",
     "Stale",

@@ -5,11 +5,11 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass, replace
 from typing import Final
 
-from ._engine import Engine
 from ._failures import failure, naming, violation
 from ._gen import kv as wire
 from ._gen.bounds import KV_SCAN_PAGE_MAX, OBS_VIEW_ITEMS_MAX
 from ._gen.defaults import SUBSCRIPTION_BUFFER
+from ._gen.kv_methods import KvMethods
 from ._gen.names import OperationName
 from ._gen.routes import KV_ROUTES
 from ._gen.session import Capability
@@ -149,14 +149,11 @@ async def begin(transaction: Transaction, mode: wire.KvTxMode) -> int:
     return (await transaction.begin(wire.KV_BEGIN, request, wire.KV_ROLLBACK, undo)).tx
 
 
-class KvClient:
+class KvClient(KvMethods):
     """Reads and changes keyspaces, one for each route such as `kv://acme/config/web`.
 
     Keys and values are any bytes, and keys are ordered by them. Both are copied, a text as UTF-8.
     """
-
-    def __init__(self, engine: Engine) -> None:
-        self._engine = engine
 
     @asynccontextmanager
     async def view(self, route: str) -> AsyncGenerator[KvTransaction, None]:

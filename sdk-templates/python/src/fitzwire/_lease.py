@@ -8,7 +8,7 @@ from ._error import FitzError
 from ._failures import invalid, is_unsent, named
 from ._gen.defaults import ACQUIRE_WAIT, SUBSCRIPTION_BUFFER
 from ._gen.lease import LEASE_ACQUIRE, LEASE_SUBSCRIBE
-from ._gen.methods import LeaseMethods
+from ._gen.lease_methods import LeaseMethods
 from ._handle import Held, Lease, OnLost, Opening
 from ._keys import LeaseKey
 from ._list import Cursor, LeasePages, Pager

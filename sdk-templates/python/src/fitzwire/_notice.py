@@ -14,6 +14,7 @@ from ._gen.defaults import GAP_BACKOFF, GAP_BACKOFF_RESET, SUBSCRIPTION_BUFFER
 from ._gen.errors import Unauthorized
 from ._gen.names import OperationName, SubscriptionLostReason
 from ._gen.notice import NOTICE_FEED, NOTICE_LOST, NOTICE_NOTIFY, NOTICE_PUBLISH, NoticePublishRequest
+from ._gen.notice_methods import NoticeMethods
 from ._gen.routes import NOTICE_ROUTES
 from ._handle import Opening
 from ._lease import BUFFER_MAX
@@ -63,11 +64,8 @@ NoticeEvent: TypeAlias = Notice | NoticeGap
 """One item of a NoticeSubscription."""
 
 
-class NoticeClient:
+class NoticeClient(NoticeMethods):
     """Publishes and subscribes. Notices are live: delivered at most once, and never stored."""
-
-    def __init__(self, engine: Engine) -> None:
-        self._engine = engine
 
     async def publish(self, route: str, body: bytes | bytearray | memoryview | str) -> None:
         """Hands a notice to the session.

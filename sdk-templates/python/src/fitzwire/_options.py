@@ -167,7 +167,7 @@ def check_seconds(name: str, value: Seconds, least: int, most: int | None) -> in
 
 
 def whole_units(name: str, value: object, unit_ms: int) -> int:
-    """Returns a time of a printed method in the unit of its field. It is never rounded (L-102)."""
+    """Returns a time of a generated method in the unit of its field. It is never rounded (L-102)."""
     if isinstance(value, int | float) and 0 <= value < 1 << 64:
         units, rest = divmod(round(value * 1_000_000), unit_ms * 1000)  # microseconds: 0.1 + 0.2 is 300 ms
         if rest == 0:

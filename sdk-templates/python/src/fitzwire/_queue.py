@@ -4,12 +4,12 @@ from typing import Final
 
 from ._clock import Seconds
 from ._consumer import Consumer, QueueConsumer, QueueHandler
-from ._engine import Engine
 from ._error import FitzError, changed
 from ._failures import is_unsent, naming
 from ._gen import queue as wire
 from ._gen.bounds import QUEUE_BATCH_MAX, QUEUE_RESERVATION_SECS_MAX, QUEUE_WAIT_SECS_MAX
 from ._gen.defaults import QUEUE_CONCURRENCY, QUEUE_RESERVATION, SUBSCRIPTION_BUFFER
+from ._gen.queue_methods import QueueMethods
 from ._gen.routes import QUEUE_ROUTES
 from ._handle import Opening
 from ._message import QueueMessage, Reserved, reserve
@@ -17,7 +17,6 @@ from ._notice import Notice, NoticeSubscription, QueueBacklog, decoders, subscri
 from ._options import check_number, check_seconds
 from ._registration import Source
 from ._session import check
-from ._window import Data, bytes_of
 
 
 def hint(push: wire.QueueNotify) -> Notice:
@@ -28,25 +27,11 @@ def hint(push: wire.QueueNotify) -> Notice:
 HINTS: Final = Source(wire.QUEUE_FEED, decoders(wire.QUEUE_NOTIFY, QUEUE_ROUTES, hint))
 
 
-class QueueClient:
+class QueueClient(QueueMethods):
     """Sends and receives messages that wait in the broker, in one queue for each route such as `queue://acme/jobs/mail`.
 
     A message is delivered at least once. Times are whole seconds, and are never rounded.
     """
-
-    def __init__(self, engine: Engine) -> None:
-        self._engine = engine
-
-    async def send(self, route: str, body: Data, *, delay: Seconds = 0) -> int:
-        """Stores a message that can be received after the delay, and returns its id. A text is sent as UTF-8.
-
-        After an error with the outcome `unknown`, and after a cancellation, it may have been stored; a message that is
-        sent again has another id.
-        """
-        with naming(wire.QUEUE_ENQUEUE, route):
-            seconds = check_seconds("delay", delay, 0, None)
-            request = wire.QueueEnqueueRequest(route=route, body=bytes_of(body), delay=seconds or None)
-        return (await self._engine.ask(wire.QUEUE_ENQUEUE, request)).message_id
 
     async def receive(
         self, selector: str, *, count: int = 1, wait: Seconds = 0, reservation: Seconds = QUEUE_RESERVATION

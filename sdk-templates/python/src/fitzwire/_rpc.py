@@ -7,11 +7,11 @@ from math import ceil, inf
 from ._calls import Outgoing
 from ._clock import TICK, Seconds
 from ._codec import encode_record
-from ._engine import Engine
 from ._failures import invalid
 from ._gen.bounds import RPC_BUDGET_MS_MAX, RPC_WORKER_CREDIT_MAX, SDK_FRAME_OVERHEAD
 from ._gen.defaults import RPC_CONCURRENCY
 from ._gen.rpc import RPC_CALL, RpcBudgetExt, RpcCallRequest
+from ._gen.rpc_methods import RpcMethods
 from ._handle import Opening
 from ._invocation import RpcHandler
 from ._options import check_number
@@ -21,11 +21,8 @@ from ._window import bytes_of
 from ._worker import RPC_SERVE, Worker
 
 
-class RpcClient:
+class RpcClient(RpcMethods):
     """Calls workers and serves calls. A call goes to one worker, at most once."""
-
-    def __init__(self, engine: Engine) -> None:
-        self._engine = engine
 
     async def call(
         self, route: str, body: bytes | bytearray | memoryview | str, *, timeout: Seconds | None = None

@@ -1,6 +1,7 @@
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 
+use fitzwire::testing::NamedValue;
 use fitzwire::{
     AcquireOptions, CallOptions, Client, ConnectOptions, InventoryObserver, Lease, LeaseState, ListOptions,
     ObserveOptions, ServeOptions, SubscribeOptions,
@@ -49,9 +50,9 @@ pub async fn run(command: &str, call: &Call) -> Outcome {
             Ok(Value::Null)
         }
         "method.call" => {
-            let values: Vec<&str> = call.list("values").filter_map(Value::as_str).collect();
-            let values = fitzwire::testing::call_method(&client(call)?, &call.word("method"), &values).await?;
-            Ok(json!({ "values": values }))
+            let values = named_value(call.args.get("values").unwrap_or(&Value::Null));
+            let values = fitzwire::testing::call_named(&client(call)?, &call.word("method"), &values).await?;
+            Ok(json!({ "values": json_of(values) }))
         }
         "vector.read" => read_vector(&call.word("bytes"), &call.word("dir")),
         _ => match command.split_once('.') {
@@ -477,4 +478,23 @@ async fn rpc_command(act: &str, call: &Call) -> Outcome {
         _ => return unsupported(act),
     }
     Ok(Value::Null)
+}
+
+fn named_value(json: &Value) -> NamedValue {
+    match json {
+        Value::Null => NamedValue::Null,
+        Value::String(text) => NamedValue::Text(text.clone()),
+        Value::Array(items) => NamedValue::List(items.iter().map(named_value).collect()),
+        Value::Object(fields) => NamedValue::Record(fields.iter().map(|(k, v)| (k.clone(), named_value(v))).collect()),
+        other => NamedValue::Text(other.to_string()),
+    }
+}
+
+fn json_of(value: NamedValue) -> Value {
+    match value {
+        NamedValue::Null => Value::Null,
+        NamedValue::Text(text) => text.into(),
+        NamedValue::List(items) => items.into_iter().map(json_of).collect(),
+        NamedValue::Record(fields) => fields.into_iter().map(|(name, value)| (name, json_of(value))).collect(),
+    }
 }

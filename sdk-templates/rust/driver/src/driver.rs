@@ -315,7 +315,7 @@ pub fn hello() -> Value {
         "language": "rust",
         "features": [
             "virtual", "real", "labels", "tcp", "ws", "lease", "scoped", "list", "sub", "obs", "vectors", "stats",
-            "rng", "wall", "token", "tokens", "tls", "method", "notice", "rpc", "kv", "queue", "stream", "schedule",
+            "rng", "wall", "token", "tokens", "tls", "methods", "notice", "rpc", "kv", "queue", "stream", "schedule",
         ],
     })
 }

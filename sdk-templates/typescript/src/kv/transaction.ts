@@ -1,11 +1,11 @@
 import type { CallOptions } from '../client.js';
-import { checked, copyOf } from '../durable/requests.js';
 import { type Emit, Sequence } from '../durable/sequence.js';
 import type { Transaction } from '../durable/transaction.js';
 import { failure, violation } from '../failures.js';
 import { kvScanPageMax } from '../gen/bounds.js';
 import { type KvScanRequest, kvDelete, kvDeleteRange, kvGet, kvInsert, kvPut, kvScan } from '../gen/kv.js';
 import { Capability } from '../gen/session.js';
+import { checked, copyOf } from '../method.js';
 import { checkNumber } from '../options.js';
 
 /** A key with its value. */

@@ -1,6 +1,6 @@
 import type { CallOptions, Client } from '../client.js';
 import { codec } from '../codec.js';
-import { ask, checked, persist, readOnHints } from '../durable/requests.js';
+import { persist, readOnHints } from '../durable/requests.js';
 import { type Emit, Sequence } from '../durable/sequence.js';
 import { checkSubject, invalid, named, violation } from '../failures.js';
 import { streamReadItemsMax } from '../gen/bounds.js';
@@ -17,6 +17,7 @@ import {
   streamReadGlobal,
   writeStreamConditions,
 } from '../gen/stream.js';
+import { ask, checked } from '../method.js';
 import { notices } from '../notice/subscription.js';
 import { checkNumber } from '../options.js';
 

@@ -74,7 +74,10 @@ internal sealed record QueueEnqueueRequest
     /// <summary>The message; at most queue_body_max bytes.</summary>
     public required byte[] Body { get; init; }
 
-    /// <summary>Time until it is ready; in seconds, at most queue_delay_secs_max.</summary>
+    /// <summary>
+    /// How long the broker holds the message back before a consumer can receive it; in seconds, at most
+    /// queue_delay_secs_max.
+    /// </summary>
     public ulong? Delay { get; init; }
 
     public static void Write(Writer w, QueueEnqueueRequest v)

@@ -7,23 +7,27 @@ internal enum ScheduleDeliveryMode : byte
     /// <summary>Every matching registration.</summary>
     Broadcast = 0,
 
-    /// <summary>One of them.</summary>
+    /// <summary>Each occurrence goes to only one of the matching subscribers.</summary>
     Single = 1,
 }
 
 /// <summary>One definition.</summary>
 internal sealed record ScheduleEntry
 {
-    /// <summary>Identity of the definition; at most route_bytes_max bytes.</summary>
+    /// <summary>
+    /// The identity of the definition, such as schedule://acme/ops/report/run; at most route_bytes_max bytes.
+    /// </summary>
     public required string Route { get; init; }
 
-    /// <summary>When it is due, in UTC; at most schedule_cron_bytes_max bytes.</summary>
+    /// <summary>
+    /// When it is due: minute, hour, day, month and weekday, in UTC; at most schedule_cron_bytes_max bytes.
+    /// </summary>
     public required string Cron { get; init; }
 
     /// <summary>Who receives it.</summary>
     public required ScheduleDeliveryMode Mode { get; init; }
 
-    /// <summary>What is delivered; at most schedule_entry_bytes_max bytes.</summary>
+    /// <summary>The body of every occurrence; at most schedule_entry_bytes_max bytes.</summary>
     public required byte[] Payload { get; init; }
 
     public static void Write(Writer w, ScheduleEntry v)

@@ -67,9 +67,6 @@ public static class FitzTelemetry
     /// <summary>Subscribe to commit notifications.</summary>
     public const string KvSubscribeOperation = "kv.subscribe";
 
-    /// <summary>Store a message.</summary>
-    public const string QueueSendOperation = "queue.send";
-
     /// <summary>Reserve messages.</summary>
     public const string QueueReceiveOperation = "queue.receive";
 
@@ -97,23 +94,26 @@ public static class FitzTelemetry
     /// <summary>Subscribe to commit notifications.</summary>
     public const string StreamSubscribeOperation = "stream.subscribe";
 
-    /// <summary>Store a definition.</summary>
-    public const string ScheduleCreateOperation = "schedule.create";
-
-    /// <summary>Store several definitions.</summary>
-    public const string ScheduleCreateManyOperation = "schedule.create_many";
-
-    /// <summary>Remove a definition.</summary>
-    public const string ScheduleCancelOperation = "schedule.cancel";
-
-    /// <summary>Ask for one page of definitions.</summary>
-    public const string ScheduleListOperation = "schedule.list";
-
     /// <summary>Subscribe to schedule occurrences.</summary>
     public const string ScheduleSubscribeOperation = "schedule.subscribe";
 
     /// <summary>Who holds one route, and how many wait for it.</summary>
     public const string LeaseQueryOperation = "lease.query";
+
+    /// <summary>Store one message.</summary>
+    public const string QueueSendOperation = "queue.send";
+
+    /// <summary>Store a definition, in place of one with the same route.</summary>
+    public const string ScheduleCreateOperation = "schedule.create";
+
+    /// <summary>Remove a definition. One that does not exist counts as removed.</summary>
+    public const string ScheduleCancelOperation = "schedule.cancel";
+
+    /// <summary>Store several definitions, all or none. Access is needed to every route.</summary>
+    public const string ScheduleCreateManyOperation = "schedule.create_many";
+
+    /// <summary>Read one page of definitions behind another.</summary>
+    public const string ScheduleListOperation = "schedule.list";
 
     /// <summary>The system above.</summary>
     public const string SystemAttribute = "messaging.system";

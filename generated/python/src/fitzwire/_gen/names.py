@@ -80,7 +80,6 @@ OperationName: TypeAlias = Literal[
     "kv.view",
     "kv.update",
     "kv.subscribe",
-    "queue.send",
     "queue.receive",
     "queue.extend",
     "queue.complete",
@@ -90,12 +89,13 @@ OperationName: TypeAlias = Literal[
     "stream.last",
     "stream.info",
     "stream.subscribe",
-    "schedule.create",
-    "schedule.create_many",
-    "schedule.cancel",
-    "schedule.list",
     "schedule.subscribe",
     "lease.query",
+    "queue.send",
+    "schedule.create",
+    "schedule.cancel",
+    "schedule.create_many",
+    "schedule.list",
 ]
 """What an error or a span belongs to."""
 

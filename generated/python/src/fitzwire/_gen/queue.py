@@ -86,7 +86,9 @@ class QueueEnqueueRequest:
     body: bytes
     """The message; at most queue_body_max bytes."""
     delay: int | None = None
-    """Time until it is ready; in seconds, at most queue_delay_secs_max."""
+    """How long the broker holds the message back before a consumer can receive it; in seconds, at most
+    queue_delay_secs_max.
+    """
 
 
 def write_queue_enqueue_request(w: Writer, v: QueueEnqueueRequest) -> None:

@@ -29,7 +29,7 @@ class ScheduleDeliveryMode(IntEnum):
     BROADCAST = 0
     """Every matching registration."""
     SINGLE = 1
-    """One of them."""
+    """Each occurrence goes to only one of the matching subscribers."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -37,13 +37,13 @@ class ScheduleEntry:
     """One definition."""
 
     route: str
-    """Identity of the definition; at most route_bytes_max bytes."""
+    """The identity of the definition, such as schedule://acme/ops/report/run; at most route_bytes_max bytes."""
     cron: str
-    """When it is due, in UTC; at most schedule_cron_bytes_max bytes."""
+    """When it is due: minute, hour, day, month and weekday, in UTC; at most schedule_cron_bytes_max bytes."""
     mode: ScheduleDeliveryMode
     """Who receives it."""
     payload: bytes
-    """What is delivered; at most schedule_entry_bytes_max bytes."""
+    """The body of every occurrence; at most schedule_entry_bytes_max bytes."""
 
 
 def write_schedule_entry(w: Writer, v: ScheduleEntry) -> None:

@@ -1,13 +1,14 @@
 """What tests use: a clock that moves by hand, a broker in memory, and the records of the protocol."""
 
 from .._codec import Codec, CodecError, Record, Refusal, encode_record, split_records
-from .._gen.calls import call_method
+from .._gen.calls import call_named
 from .._gen.defaults import SPEC_VERSION
 from .._gen.messages import MESSAGES
 from .._gen.session import decode_refusal
 from .._operation import RecordCodec
 from ._broker import TestBroker
 from ._clock import ManualClock, settle
+from ._positional import call_method
 
 __all__ = [
     "MESSAGES",
@@ -20,6 +21,7 @@ __all__ = [
     "Refusal",
     "TestBroker",
     "call_method",
+    "call_named",
     "decode_refusal",
     "encode_record",
     "settle",

@@ -21,6 +21,7 @@ structs:
     clauses: [T-03]
   place:
     doc: Where a listing goes on.
+    method: {map: false, frozen: false, optional: [offset], as_bool: []}
     fields:
       - {name: offset, type: u64, role: opaque, doc: Passed over.}
 unions:

@@ -53,7 +53,7 @@ func init() {
 		}),
 
 		"method.call": on(func(ctx context.Context, c *call, x *fitz.Client) (result, error) {
-			values, err := methods.Call(ctx, x, c.Args.Method, c.Args.Values)
+			values, err := methods.CallNamed(ctx, x, c.Args.Method, c.Args.Values)
 			return result{"values": values}, err
 		}),
 

@@ -1,0 +1,321 @@
+package descriptor
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/fitzwire/fitz/codegen/model"
+)
+
+// direction is whether a program hands a value to a method or gets it back.
+type direction bool
+
+const (
+	sent     direction = true
+	received direction = false
+)
+
+// resolveMethods builds the public form of every operation with the key method, and reports the first one that
+// cannot be generated.
+func (p *Protocol) resolveMethods() error {
+	for _, d := range p.Domains {
+		for _, op := range d.Operations {
+			if op.Method == nil {
+				continue
+			}
+			op.API = &Method{Operation: op}
+			for _, step := range []func() error{op.checkExchange, op.API.resolveOutput, op.API.resolveInputs} {
+				if err := step(); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	if err := p.checkNeeds(); err != nil {
+		return err
+	}
+	return p.checkPublicNames()
+}
+
+// checkExchange rejects an operation whose method has to be hand-written.
+func (op *Operation) checkExchange() error {
+	twin := slices.ContainsFunc(op.Domain.Operations, func(o *Operation) bool { return o.Twin && o.Number == op.Number })
+	switch {
+	case op.Reply == nil || op.Deferred != nil || op.Parks || twin || op.Registers != "":
+		return Errorf(op.Where("method"), "a generated method sends one request and ends with its reply")
+	case op.Domain.Number == 0:
+		return Errorf(op.Where("method"), "the domain %s has no client that could hold the method", op.Domain.Name)
+	}
+	if route := op.Request.firstRoute(); route != nil && route.Optional() {
+		return Errorf(route.Pos, "%s: the first route of a generated method is always present", route.Name)
+	}
+	return nil
+}
+
+func (m *Method) resolveOutput() (err error) {
+	given := 0
+	for _, is := range []bool{m.Method.Result != "", m.Method.Returns != "", m.Paged != nil} {
+		if is {
+			given++
+		}
+	}
+	if given != min(1, len(m.Reply.Values())) {
+		return Errorf(m.Where("method"),
+			"a generated method has one of result, returns and paged if its reply has fields, and only then")
+	}
+	switch {
+	case m.Paged != nil:
+		return m.resolvePager()
+	case m.Method.Returns != "":
+		field := m.Reply.Find(m.Method.Returns)
+		if field == nil || field.Const != nil {
+			return Errorf(m.Where("method/returns"), "the reply has no field %s", m.Method.Returns)
+		}
+		m.Returns, err = valueOf(field, received)
+	case m.Method.Result != "":
+		m.Result = &Type{Name: m.Method.Result, Doc: "The result of " + m.Text() + ".", Record: m.Reply, Received: true}
+		m.Result.Fields, err = valuesOf(m.Reply.Values(), received)
+		m.Domain.Types = append(m.Domain.Types, m.Result)
+	}
+	return err
+}
+
+func (m *Method) resolvePager() (err error) {
+	paged := m.Paged
+	pager := &Pager{
+		Cursor: m.Request.Find(paged.By), Size: m.Request.Find(paged.Size),
+		Next: m.Reply.Find(paged.Next), More: m.Reply.Find(paged.More),
+	}
+	m.Pager = pager
+	for _, f := range []*Field{pager.Cursor, pager.Next} {
+		if !flagged(f) || f.Kind != Text && (f.Kind != Number || f.Format != "") {
+			return Errorf(f.Pos, "%s: the cursor of a generated pager is a string or number with a presence flag", f.Name)
+		}
+	}
+	if paged.More != "" && (pager.More == nil || pager.More.Kind != Boolean || pager.More.Optional()) {
+		return Errorf(m.Where("paged/more"), "the reply has no bool %s that is always present", paged.More)
+	}
+	if size := pager.Size; paged.Size != "" && (size == nil || size.Max == nil || size.Optional() && !flagged(size)) {
+		return Errorf(m.Where("paged/size"), "the request has no number %s with a max", paged.Size)
+	}
+	if pager.Items, err = valueOf(m.Reply.Find(paged.Items), received); err != nil {
+		return err
+	}
+	if pager.Items.Shape != Sequence || pager.Items.Optional() {
+		return Errorf(pager.Items.Pos, "%s: the items of a generated pager are a list that is always present", paged.Items)
+	}
+	return nil
+}
+
+func (m *Method) resolveInputs() error {
+	if m.Method.Options != model.NoOptions {
+		m.OptionsName = cmp.Or(m.Method.Options, m.Domain.Full(m.SDKName)+"_options")
+	}
+	if m.Method.Takes != "" {
+		return m.resolveSpread()
+	}
+	fields := m.Request.Values()
+	if pager := m.Pager; pager != nil {
+		fields = slices.DeleteFunc(fields, func(f *Field) bool { return f == pager.Cursor || f == pager.Size })
+	}
+	values, err := valuesOf(fields, sent)
+	for _, v := range values {
+		switch {
+		case !v.Omittable:
+			m.Arguments = append(m.Arguments, v)
+		case m.OptionsName == "":
+			return Errorf(v.Pos, "%s: an option would change the signature of %s, which has no options parameter",
+				v.Name, m.Text())
+		default:
+			m.Options = append(m.Options, v)
+		}
+	}
+	return err
+}
+
+// resolveSpread makes the struct that a method takes its only argument.
+func (m *Method) resolveSpread() error {
+	name := m.Method.Takes
+	same := func(a, b *Field) bool {
+		return a.Name == b.Name && a.Type == b.Type && a.Presence == b.Presence && a.Unit == b.Unit
+	}
+	for _, r := range m.Domain.Records {
+		if r.Part != StructPart || r.Name != name || !slices.EqualFunc(r.Values(), m.Request.Values(), same) {
+			continue
+		}
+		if m.Pager != nil {
+			return Errorf(m.Where("method/takes"), "a generated pager sets its cursor itself, so it cannot take a struct")
+		}
+		named := model.Named{Name: name, Doc: r.Doc, Pos: m.Where("method/takes")}
+		field := &Field{Field: &model.Field{Named: named, Type: name}, Owner: m.Request, Kind: Structure, Record: r}
+		argument, err := valueOf(field, sent)
+		m.Arguments, m.Spread = []*Value{argument}, true
+		return err
+	}
+	return Errorf(m.Where("method/takes"), "there is no struct %s with the same fields as the request", name)
+}
+
+func flagged(f *Field) bool {
+	return f.Presence.Kind == model.Flagged || f.Presence.Kind == model.TailFlagged
+}
+
+func valuesOf(fields []*Field, dir direction) (values []*Value, err error) {
+	for _, f := range fields {
+		v, err := valueOf(f, dir)
+		if err != nil {
+			return nil, err
+		}
+		values = append(values, v)
+	}
+	return values, nil
+}
+
+// valueOf returns the public form of a field, and adds the types that it needs to its domain.
+func valueOf(f *Field, dir direction) (*Value, error) {
+	v := &Value{Field: f, Name: f.Name}
+	if err := v.resolveShape(dir); err != nil {
+		return nil, err
+	}
+	reply := f.Owner.Part == ReplyPart
+	if f.Optional() && !flagged(f) && (!reply || f.When == nil || f.When.Kind != Boolean) {
+		return nil, Errorf(f.Pos, "%s: a field of a generated method is always present, has a presence flag, "+
+			"or is in a reply and depends on a bool", f.Name)
+	}
+	v.Omittable = f.Optional() && !reply
+	v.Nullable = f.Optional() && (reply || !v.zeroMeansAbsent())
+	return v, nil
+}
+
+// zeroMeansAbsent reports whether sending the zero value could mean nothing else than leaving the field out.
+func (v *Value) zeroMeansAbsent() bool {
+	defaultsToZero := v.Default != nil && v.Default.Value == 0
+	switch v.Shape {
+	case String, Bytes, Sequence, Map:
+		return v.Kind != Route
+	case Bool, Switch:
+		return v.Default == nil || defaultsToZero
+	case Duration:
+		return v.Default == nil || defaultsToZero || v.rejectsZero()
+	case Integer:
+		return defaultsToZero || v.rejectsZero()
+	}
+	return false
+}
+
+func (v *Value) rejectsZero() bool { return v.Nonzero || v.Min != nil && v.Min.Value > 0 }
+
+func (v *Value) resolveShape(dir direction) (err error) {
+	f := v.Field
+	switch {
+	case f.Kind == Number && f.Format == "unix_ms" && f.Bits == 64:
+		v.Shape = Instant
+	case f.Kind == Number && f.Format != "":
+		return Errorf(f.Pos, "%s: the format %s has no public form in a generated method", f.Name, f.Format)
+	case f.Kind == Number && f.Milliseconds() > 0:
+		v.Shape = Duration
+	case f.Kind == Number:
+		v.Shape = Integer
+	case f.Kind == Boolean:
+		v.Shape = Bool
+	case f.Kind == Text || f.Kind == Route:
+		v.Shape = String
+	case f.Kind == Blob:
+		v.Shape = Bytes
+	case f.Kind == Enumeration:
+		return v.resolveEnum(dir)
+	case f.Kind == Structure:
+		v.Shape = Struct
+		v.Type, err = structType(f.Record, dir)
+	case f.Kind == List && f.Elem.Record != nil && f.Elem.Record.method.Map:
+		v.Shape = Map
+		pair := f.Elem.Record
+		if len(pair.Fields) != 2 || slices.ContainsFunc(pair.Fields, func(f *Field) bool { return f.Kind != Text || f.Optional() }) {
+			return Errorf(pair.Pos, "the entries of a map have two strings that are always present")
+		}
+	case f.Kind == List:
+		v.Shape = Sequence
+		v.Elem, err = valueOf(f.Elem, dir)
+	default:
+		return Errorf(f.Pos, "%s: unions and UUIDs have no public form in a generated method", f.Name)
+	}
+	return err
+}
+
+func (v *Value) resolveEnum(dir direction) error {
+	e := v.Enum
+	if !e.Closed {
+		return Errorf(v.Pos, "%s: an open enumeration has no public form in a generated method", v.Name)
+	}
+	if !slices.Contains(v.Owner.method.AsBool, v.Name) || v.Field != v.Owner.Find(v.Name) {
+		v.Shape = Word
+		v.Type = e.Domain.declare(&Type{Name: e.Domain.Full(e.Name), Doc: Sentence(e.Doc), Enum: e}, dir)
+		return nil
+	}
+	if len(e.Values) != 2 || e.Values[0].Value+e.Values[1].Value != 1 || v.Optional() {
+		return Errorf(v.Pos, "%s: as_bool needs a field that is always present and has the values 0 and 1", v.Name)
+	}
+	_, on := v.Choices()
+	v.Shape, v.Name = Switch, on.Name
+	return nil
+}
+
+// structType returns the public form of a struct.
+func structType(r *Record, dir direction) (*Type, error) {
+	values, err := valuesOf(r.Values(), dir)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range slices.Concat(r.method.AsBool, r.method.Optional) {
+		if f := r.Find(name); f == nil || f.Const != nil || slices.Contains(r.method.AsBool, name) && f.Kind != Enumeration {
+			return nil, Errorf(r.Pos, "the method key of %s names %s, which is no suitable field", r.Name, name)
+		}
+	}
+	// Fields keep their places when the struct grows: required ones, then those that optional lists, then the rest.
+	rank := map[*Value]int{}
+	for _, v := range values {
+		i := slices.Index(r.method.Optional, v.Field.Name)
+		switch {
+		case i >= 0 && (v.Optional() || v.rejectsZero() || !v.zeroMeansAbsent()):
+			return nil, Errorf(v.Pos, "%s: optional needs a field that is always present and defaults to zero", v.Name)
+		case i >= 0:
+			v.Omittable, rank[v] = true, 1+i
+		case v.Omittable:
+			rank[v] = 1 + len(r.method.Optional)
+		}
+		if r.method.Frozen && (v.Type != nil || v.Shape == Instant) {
+			return nil, Errorf(v.Pos, "%s: every field of a frozen struct has a zero value", v.Name)
+		}
+	}
+	if len(values) == 0 {
+		return nil, Errorf(r.Pos, "%s has only constants, so it has no public form", r.Name)
+	}
+	slices.SortStableFunc(values, func(a, b *Value) int { return rank[a] - rank[b] })
+	t := &Type{Name: r.Full(), Doc: Sentence(r.Doc), Record: r, Fields: values, Frozen: r.method.Frozen}
+	return r.Domain.declare(t, dir), nil
+}
+
+// declare adds a type to the domain unless it is there, notes its use, and returns the domain's copy.
+func (d *Domain) declare(t *Type, dir direction) *Type {
+	if i := slices.IndexFunc(d.Types, func(o *Type) bool { return o.Enum == t.Enum && o.Record == t.Record }); i >= 0 {
+		t = d.Types[i]
+	} else {
+		d.Types = append(d.Types, t)
+	}
+	t.Sent = t.Sent || dir == sent
+	t.Received = t.Received || dir == received
+	return t
+}
+
+// checkNeeds rejects needs on a field where no SDK would act on it.
+func (p *Protocol) checkNeeds() error {
+	for r := range p.All() {
+		for _, f := range r.Fields {
+			isOption := r.Part == RequestPart &&
+				slices.ContainsFunc(r.Operation.Requirements(), func(n Need) bool { return n.Field == f })
+			if f.Needs != "" && !isOption {
+				return Errorf(f.Where("needs"), "%s: only an option of a generated method can need a capability", f.Name)
+			}
+		}
+	}
+	return nil
+}

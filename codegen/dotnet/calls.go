@@ -1,0 +1,129 @@
+package dotnet
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/fitzwire/fitz/codegen/descriptor"
+	"github.com/fitzwire/fitz/codegen/source"
+)
+
+// calls writes the function by which the driver calls the generated methods.
+func (f *file) calls() error {
+	f.P("")
+	f.P("using System.Text.Json.Nodes;")
+	f.P("")
+	f.P("#pragma warning disable CA1859 // every conversion returns a JsonNode, whatever its kind")
+	f.P("")
+	f.P("public static partial class Methods")
+	f.P("{")
+	f.summary("    ", source.CallComment)
+	f.P("    public static async Task<JsonNode?> CallNamedAsync(")
+	f.P("        FitzClient client, string name, JsonNode v, CancellationToken cancellationToken)")
+	f.P("    {")
+	for _, m := range f.Methods() {
+		f.P("        if (name == %s)", quoted(m.Text()))
+		f.P("        {")
+		f.call(m)
+		f.P("        }")
+	}
+	f.P(`        throw new ArgumentException($"there is no method {name}", nameof(name));`)
+	f.P("    }")
+	for _, t := range f.PublicTypes() {
+		name := source.Pascal(t.Name)
+		if t.Record != nil && t.Sent {
+			f.P("")
+			f.P("    private static %s Parse%[1]s(JsonNode v) =>", name)
+			f.P("        %s;", construct(t, parseField))
+		}
+		if t.Record != nil && t.Received {
+			f.P("")
+			f.P("    private static JsonNode Show(%s r) => new JsonObject", name)
+			f.P("    {")
+			for _, v := range t.Fields {
+				f.P("        [%s] = %s,", quoted(v.Name), showField(v, "r."+propertyName(v)))
+			}
+			f.P("    };")
+		}
+	}
+	f.P("}")
+	return nil
+}
+
+func (f *file) call(m *descriptor.Method) {
+	const indent = "            "
+	var arguments, options []string
+	for _, v := range m.Arguments {
+		arguments = append(arguments, parseField(v))
+	}
+	for _, v := range m.Options {
+		options = append(options, propertyName(v)+" = "+parseField(v))
+	}
+	if m.OptionsName != "" {
+		arguments = append(arguments, fmt.Sprintf("new %s { %s }", source.Pascal(m.OptionsName), strings.Join(options, ", ")))
+	}
+	call := fmt.Sprintf("client.%s.%sAsync(%s).ConfigureAwait(false)", source.Pascal(m.Domain.Name), source.Pascal(m.SDKName),
+		strings.Join(append(arguments, "cancellationToken"), ", "))
+	switch {
+	case m.Pager != nil:
+		f.P("%sList<JsonNode?> all = [];", indent)
+		f.P("%sawait foreach (var item in %s) all.Add(%s);", indent, call, show(m.Output(), "item"))
+		f.P("%sreturn ShowList(all);", indent)
+	case m.Result != nil:
+		f.P("%sreturn Show(await %s);", indent, call)
+	case m.Returns != nil:
+		f.P("%svar r = await %s;", indent, call)
+		f.P("%sreturn %s;", indent, showField(m.Returns, "r"))
+	default:
+		f.P("%sawait %s;", indent, call)
+		f.P("%sreturn null;", indent)
+	}
+}
+
+// parseField is parse for a value of the object v, which may be absent.
+func parseField(v *descriptor.Value) string {
+	x := "v[" + quoted(v.Name) + "]"
+	if v.Omittable {
+		return ifPresent(v, x, func(x string) string { return parse(v, x) }, unset(v))
+	}
+	return parse(v, x+"!")
+}
+
+// parse returns the expression that reads a public value from its form in the driver protocol.
+func parse(v *descriptor.Value, x string) string {
+	switch v.Shape {
+	case descriptor.Bytes:
+		return "ParseBytes(" + x + ")"
+	case descriptor.Duration:
+		return "Units.Time(Parse<ulong>(" + x + "), 1)"
+	case descriptor.Instant:
+		return "Conversions.Instant(Parse<ulong>(" + x + "))"
+	case descriptor.Word:
+		return fmt.Sprintf("ParseWord<%s>(%s)", valueType(v), x)
+	case descriptor.Struct:
+		return fmt.Sprintf("Parse%s(%s)", valueType(v), x)
+	case descriptor.Sequence:
+		return fmt.Sprintf("%s.AsArray().Select(item => %s).ToArray()", x, parse(v.Elem, "item!"))
+	case descriptor.Map:
+		return "ParseMap(" + x + ")"
+	}
+	return fmt.Sprintf("Parse<%s>(%s)", valueType(v), x)
+}
+
+func showField(v *descriptor.Value, x string) string {
+	if v.Nullable {
+		return ifPresent(v, x, func(x string) string { return show(v, x) }, "null")
+	}
+	return show(v, x)
+}
+
+// show is the opposite of parse.
+func show(v *descriptor.Value, x string) string {
+	switch v.Shape {
+	case descriptor.Struct:
+		return "Show(" + x + ")"
+	case descriptor.Sequence:
+		return fmt.Sprintf("ShowList(%s.Select(each => %s))", x, show(v.Elem, "each"))
+	}
+	return "ShowValue(" + x + ")"
+}

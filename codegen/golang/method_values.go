@@ -1,0 +1,230 @@
+package golang
+
+import (
+	"fmt"
+
+	"github.com/fitzwire/fitz/codegen/descriptor"
+)
+
+func (g *lines) public(t *descriptor.Type) string { return g.use(sdkPath, g.exported(t.Name)) }
+
+// isPointer reports whether nil stands for an absent value. Words and instants have a zero value that can, and a field
+// of a result needs nothing if a bool beside it tells.
+func isPointer(v *descriptor.Value) bool {
+	told := v.When != nil && v.Owner.Operation.Method.Result != ""
+	return v.Nullable && !told && v.Shape != descriptor.Word && v.Shape != descriptor.Instant
+}
+
+// fieldType returns the public type of a value that may be absent.
+func (g *lines) fieldType(v *descriptor.Value) string {
+	if isPointer(v) {
+		return "*" + g.valueType(v)
+	}
+	return g.valueType(v)
+}
+
+func (g *lines) valueType(v *descriptor.Value) string {
+	switch v.Shape {
+	case descriptor.Switch:
+		return "bool"
+	case descriptor.Duration:
+		return g.use("time", "Duration")
+	case descriptor.Instant:
+		return g.use("time", "Time")
+	case descriptor.Word, descriptor.Struct:
+		return g.public(v.Type)
+	case descriptor.Sequence:
+		return "[]" + g.valueType(v.Elem)
+	case descriptor.Map:
+		return "map[string]string"
+	}
+	return g.wireType(v.Field)
+}
+
+// wireType returns the codec's type of a field that is no list.
+func (g *lines) wireType(f *descriptor.Field) string {
+	switch f.Kind {
+	case descriptor.Number:
+		return fmt.Sprintf("uint%d", f.Bits)
+	case descriptor.Boolean:
+		return "bool"
+	case descriptor.Blob:
+		return "[]byte"
+	case descriptor.Enumeration:
+		return g.use(wirePath, g.enumName(f.Enum))
+	case descriptor.Structure:
+		return g.use(wirePath, g.typeName(f.Record))
+	}
+	return "string"
+}
+
+func (g *lines) structure(name string, fields []*descriptor.Value) {
+	g.P("type %s struct {", name)
+	for _, v := range fields {
+		g.comment(v.Documentation())
+		g.P("%s %s", g.exported(v.Name), g.fieldType(v))
+	}
+	g.P("}")
+}
+
+// declare writes a public type and its conversions.
+func (g *lines) declare(t *descriptor.Type) {
+	name := g.exported(t.Name)
+	g.P("")
+	g.comment(name + " is " + descriptor.Lower(t.Doc) + ".")
+	if t.Enum != nil {
+		g.words(t)
+		return
+	}
+	g.structure(name, t.Fields)
+	wire := g.use(wirePath, g.typeName(t.Record))
+	if t.Sent {
+		g.P("\nfunc encode%s(e *encoder, v %[1]s) (w %s) {", name, wire)
+		if subject := t.Subject(); subject != nil {
+			g.P("defer e.within(v.%s)()", g.exported(subject.Name))
+		}
+		for _, v := range t.Fields {
+			g.encodeField(v, "v."+g.exported(v.Name), "w", "e")
+		}
+		g.P("return w\n}")
+	}
+	if t.Received {
+		g.P("\nfunc decode%s(r %s) (v %[1]s) {", name, wire)
+		for _, v := range t.Fields {
+			g.decodeField(v, "v."+g.exported(v.Name))
+		}
+		g.P("return v\n}")
+	}
+}
+
+// words writes an enumeration as strings, so that the zero value is none of them.
+func (g *lines) words(t *descriptor.Type) {
+	name := g.exported(t.Name)
+	g.P("type %s string", name)
+	g.P("\n// The values of %s.\nconst (", name)
+	for _, word := range t.Enum.Values {
+		g.comment(descriptor.Sentence(word.Doc))
+		g.P("%s %s = %q", g.exported(t.Name, word.Name), name, word.Name)
+	}
+	g.P(")")
+	g.P("\nvar numbersOf%s = map[%[1]s]%s{", name, g.use(wirePath, g.enumName(t.Enum)))
+	for _, word := range t.Enum.Values {
+		g.P("%s: %d,", g.exported(t.Name, word.Name), word.Value)
+	}
+	g.P("}")
+}
+
+// isSet returns the condition that the public value x is not its zero value.
+func isSet(v *descriptor.Value, x string) string {
+	if isPointer(v) {
+		return x + " != nil"
+	}
+	switch v.Shape {
+	case descriptor.Bool:
+		return x
+	case descriptor.String, descriptor.Word:
+		return x + ` != ""`
+	case descriptor.Instant:
+		return "!" + x + ".IsZero()"
+	case descriptor.Bytes, descriptor.Sequence, descriptor.Map:
+		return "len(" + x + ") > 0"
+	}
+	return x + " != 0"
+}
+
+// encodeField writes the statement that sets a field of a wire record from the public value x.
+func (g *lines) encodeField(v *descriptor.Value, x, record, encoder string) {
+	name := g.fieldName(v.Field)
+	if !v.Optional() {
+		g.P("%s.%s = %s", record, name, g.encode(v, x, encoder))
+		return
+	}
+	g.P("if %s {", isSet(v, x))
+	if isPointer(v) {
+		x = "*" + x
+	}
+	g.P("%s.%s, %[1]s.Has%[2]s = %s, true", record, name, g.encode(v, x, encoder))
+	g.P("}")
+}
+
+// encode returns the expression that checks the public value x and converts it to its wire form.
+func (g *lines) encode(v *descriptor.Value, x, e string) string {
+	switch v.Shape {
+	case descriptor.Switch:
+		return fmt.Sprintf("encodeSwitch[%s](%s)", g.wireType(v.Field), x)
+	case descriptor.String:
+		if v.Kind == descriptor.Route && !v.IsSubject() {
+			g.imports[routePath] = true
+			return fmt.Sprintf("encodeRoute(%s, %s, %s)", e, grammarOf(g.exported(v.Owner.Domain.Scheme), v.Field.Type), x)
+		}
+	case descriptor.Duration:
+		return fmt.Sprintf("encodeDuration[%s](%s, %q, %s, %d)", g.wireType(v.Field), e, v.Name, x, v.Milliseconds())
+	case descriptor.Instant:
+		return fmt.Sprintf("encodeInstant(%s, %q, %s)", e, v.Name, x)
+	case descriptor.Word:
+		return fmt.Sprintf("encodeWord(%s, %q, %s, numbersOf%s)", e, v.Name, x, g.exported(v.Type.Name))
+	case descriptor.Struct:
+		return fmt.Sprintf("encode%s(%s, %s)", g.exported(v.Type.Name), e, x)
+	case descriptor.Sequence:
+		if item := g.encode(v.Elem, "one", e); item != "one" {
+			return fmt.Sprintf("encodeItems(%s, func(one %s) %s { return %s })",
+				x, g.valueType(v.Elem), g.wireType(v.Elem.Field), item)
+		}
+	case descriptor.Map:
+		_, key, value := v.Pair()
+		return fmt.Sprintf("encodePairs(%s, func(key, value string) %s { return %[2]s{%s: key, %s: value} })",
+			x, g.wireType(v.Field.Elem), g.fieldName(key), g.fieldName(value))
+	}
+	return x
+}
+
+// grammarOf returns the function that parses the routes or selectors of a scheme.
+func grammarOf(scheme, kind string) string {
+	return routeAlias + "." + scheme + ".Parse" + descriptor.Capital(kind)
+}
+
+// routeAlias is the name under which package route is imported, because methods have a parameter called route.
+const routeAlias = "routeGrammar"
+
+// decodeField writes the statement that sets the target from a field of the wire record r.
+func (g *lines) decodeField(v *descriptor.Value, target string) {
+	name := g.fieldName(v.Field)
+	value := g.decode(v, "r."+name)
+	if isPointer(v) {
+		value = "decodePresent(" + value + ")"
+	}
+	switch {
+	case v.When != nil:
+		g.P("if r.%s {\n%s = %s\n}", g.fieldName(v.When), target, value)
+	case v.Optional():
+		g.P("if r.Has%s {\n%s = %s\n}", name, target, value)
+	default:
+		g.P("%s = %s", target, value)
+	}
+}
+
+// decode returns the expression that converts the wire value x to its public form.
+func (g *lines) decode(v *descriptor.Value, x string) string {
+	switch v.Shape {
+	case descriptor.Switch:
+		return x + " != 0"
+	case descriptor.Duration:
+		return fmt.Sprintf("%s(%s, %d)", g.use(sdkNamesPath, "Time"), x, v.Milliseconds())
+	case descriptor.Instant:
+		return "decodeInstant(" + x + ")"
+	case descriptor.Word:
+		return fmt.Sprintf("decodeWord(%s, numbersOf%s)", x, g.exported(v.Type.Name))
+	case descriptor.Struct:
+		return fmt.Sprintf("decode%s(%s)", g.exported(v.Type.Name), x)
+	case descriptor.Sequence:
+		if item := g.decode(v.Elem, "one"); item != "one" {
+			return fmt.Sprintf("decodeItems(%s, func(one %s) %s { return %s })",
+				x, g.wireType(v.Elem.Field), g.valueType(v.Elem), item)
+		}
+	case descriptor.Map:
+		_, key, value := v.Pair()
+		return fmt.Sprintf("decodePairs(%s, func(one %s) (string, string) { return one.%s, one.%s })",
+			x, g.wireType(v.Field.Elem), g.fieldName(key), g.fieldName(value))
+	}
+	return x
+}

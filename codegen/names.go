@@ -1,0 +1,70 @@
+package codegen
+
+import (
+	"io/fs"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/fitzwire/fitz/codegen/descriptor"
+)
+
+// handWritten tells where each SDK has its hand-written source, and how that declares a type.
+var handWritten = []struct {
+	dir, extension string
+	declaration    *regexp.Regexp
+}{
+	{"go/fitz", ".go", regexp.MustCompile(`(?m)^(?:type|func) ([A-Z]\w*)`)},
+	{"typescript/src", ".ts", regexp.MustCompile(`(?m)^(?:export )?(?:class|interface|type) (\w+)`)},
+	{"python/src", ".py", regexp.MustCompile(`(?m)^class (\w+)`)},
+	{"rust/src", ".rs", regexp.MustCompile(`(?m)^pub (?:struct|enum|trait|type) (\w+)`)},
+	{"dotnet/src", ".cs", regexp.MustCompile(`(?m)^(?:public|internal) [a-z ]*(?:class|record|struct|enum|interface) (\w+)`)},
+}
+
+// clientMethod is a hand-written method of a domain's client in Go. The other SDKs have the same ones (sdk:parity).
+var clientMethod = regexp.MustCompile(`(?m)^func \(\w+ \*(\w+)Client\) ([A-Z]\w*)\(`)
+
+// checkHandWrittenNames reports a generated method or public type whose name hand-written code of some SDK has taken.
+func checkHandWrittenNames(p *descriptor.Protocol, templates fs.FS) error {
+	taken := map[string]string{} // the file that has each folded name
+	for _, sdk := range handWritten {
+		err := fs.WalkDir(templates, sdk.dir, func(name string, entry fs.DirEntry, err error) error {
+			switch {
+			case err != nil:
+				return err
+			case entry.IsDir() && slices.Contains(GenDirs, name):
+				return fs.SkipDir
+			case entry.IsDir() || path.Ext(name) != sdk.extension || strings.HasSuffix(name, "_test.go"):
+				return nil
+			}
+			content, err := fs.ReadFile(templates, name)
+			for _, match := range sdk.declaration.FindAllSubmatch(content, -1) {
+				taken[fold(string(match[1]))] = name
+			}
+			if sdk.extension == ".go" {
+				for _, match := range clientMethod.FindAllSubmatch(content, -1) {
+					taken[fold(string(match[1])+"."+string(match[2]))] = name
+				}
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	for _, m := range p.Methods() {
+		if file := taken[fold(m.Text())]; file != "" {
+			return descriptor.Errorf(m.Where("method"), "the SDKs have a method %s already (%s)", m.Text(), file)
+		}
+	}
+	for _, n := range p.PublicNames() {
+		if file := taken[fold(n.Name)]; file != "" {
+			return descriptor.Errorf(n.Pos, "the public type %s needs a name of its own (%s has it)", n.Name, file)
+		}
+	}
+	return nil
+}
+
+// fold removes from a name what differs between languages.
+func fold(name string) string { return strings.ToLower(strings.ReplaceAll(name, "_", "")) }

@@ -1,0 +1,124 @@
+package python
+
+import (
+	"fmt"
+
+	"github.com/fitzwire/fitz/codegen/descriptor"
+	"github.com/fitzwire/fitz/codegen/source"
+)
+
+// calls writes the function by which the driver calls the generated methods.
+func (f *file) calls() error {
+	json := f.use("typing", "Any")
+	for _, t := range f.PublicTypes() {
+		if t.Record == nil {
+			continue
+		}
+		name := f.public(t.Record.Domain, t)
+		if t.Sent {
+			f.section()
+			f.P("def parse_%s(v: %s) -> %s:", t.Name, json, name)
+			f.arguments("    ", t.Fields)
+			f.P("    return %s(**given)", name)
+		}
+		if t.Received {
+			f.section()
+			f.P("def show_%s(r: %s) -> %s:", t.Name, name, json)
+			f.P("    return {")
+			for _, v := range t.Fields {
+				f.P("        %s: %s,", quoted(v.Name), f.showField(v, "r."+local(v.Name)))
+			}
+			f.P("    }")
+		}
+	}
+	f.section()
+	f.P("async def call_named(client: %s, name: str, v: dict[str, %s]) -> %[2]s:", f.use(".._client", "Client"), json)
+	f.docstring("    ", source.CallComment)
+	for _, m := range f.Methods() {
+		f.P("    if name == %s:", quoted(m.Text()))
+		f.P("        return await call_%s(client, v)", m.Domain.Full(m.SDKName))
+	}
+	f.P(`    raise ValueError(f"there is no method {name}")`)
+	for _, m := range f.Methods() {
+		f.call(m)
+	}
+	return nil
+}
+
+func (f *file) call(m *descriptor.Method) {
+	f.section()
+	f.P("async def call_%s(client: Client, v: dict[str, Any]) -> Any:", m.Domain.Full(m.SDKName))
+	f.arguments("    ", m.Inputs())
+	call := fmt.Sprintf("client.%s.%s(**given)", local(m.Domain.Name), local(m.SDKName))
+	switch {
+	case m.Pager != nil:
+		f.P("    return [%s async for one in %s]", f.show(m.Output(), "one"), call)
+	case m.Result != nil:
+		f.P("    return show_%s(await %s)", m.Result.Name, call)
+	case m.Returns != nil:
+		f.P("    r = await %s", call)
+		f.P("    return %s", f.showField(m.Returns, "r"))
+	default:
+		f.P("    await %s", call)
+	}
+}
+
+// arguments writes the statements that collect the values of v which are present.
+func (f *file) arguments(indent string, values []*descriptor.Value) {
+	f.P("%sgiven: dict[str, Any] = {}", indent)
+	for _, v := range values {
+		f.P("%sif %s in v:", indent, quoted(v.Name))
+		f.P("%s    given[%s] = %s", indent, quoted(local(v.Name)), f.parse(v, "v["+quoted(v.Name)+"]"))
+	}
+}
+
+// parse returns the expression that reads a public value from its form in the driver protocol.
+func (f *file) parse(v *descriptor.Value, x string) string {
+	switch v.Shape {
+	case descriptor.Integer:
+		return "int(" + x + ")"
+	case descriptor.Bool, descriptor.Switch:
+		return x + ` == "true"`
+	case descriptor.Bytes:
+		return x + ".encode()"
+	case descriptor.Duration:
+		return "int(" + x + ") / 1000"
+	case descriptor.Instant:
+		return fmt.Sprintf("%s(int(%s))", f.use(".._method", "decode_instant"), x)
+	case descriptor.Struct:
+		return fmt.Sprintf("parse_%s(%s)", v.Type.Name, x)
+	case descriptor.Sequence:
+		return fmt.Sprintf("[%s for one in %s]", f.parse(v.Elem, "one"), x)
+	}
+	return x
+}
+
+func (f *file) showField(v *descriptor.Value, x string) string {
+	if v.Nullable {
+		return fmt.Sprintf("None if %s is None else %s", x, f.show(v, x))
+	}
+	return f.show(v, x)
+}
+
+// show is the opposite of parse.
+func (f *file) show(v *descriptor.Value, x string) string {
+	switch v.Shape {
+	case descriptor.Integer:
+		return "str(" + x + ")"
+	case descriptor.Bool, descriptor.Switch:
+		return "str(" + x + ").lower()"
+	case descriptor.Bytes:
+		return x + ".decode()"
+	case descriptor.Duration:
+		return "str(round(" + x + " * 1000))"
+	case descriptor.Instant:
+		return fmt.Sprintf("str(%s(%s, %s))", f.use(".._method", "encode_instant"), quoted(v.Name), x)
+	case descriptor.Struct:
+		return fmt.Sprintf("show_%s(%s)", v.Type.Name, x)
+	case descriptor.Sequence:
+		return fmt.Sprintf("[%s for one in %s]", f.show(v.Elem, "one"), x)
+	case descriptor.Map:
+		return "dict(" + x + ")"
+	}
+	return x
+}

@@ -1,0 +1,230 @@
+package python
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/fitzwire/fitz/codegen/descriptor"
+	"github.com/fitzwire/fitz/codegen/source"
+)
+
+// position is where an annotation stands. A parameter accepts more than a field holds.
+type position bool
+
+const (
+	asParameter position = true
+	asField     position = false
+)
+
+// public imports a public type of a domain.
+func (f *file) public(d *descriptor.Domain, t *descriptor.Type) string {
+	return f.use("."+methodsModule(d), source.Pascal(t.Name))
+}
+
+// wire imports a type of the codec under a name that cannot collide with its public form.
+func (f *file) wire(d *descriptor.Domain, name string) string {
+	f.of(d, name+" as Wire"+name)
+	return "Wire" + name
+}
+
+// annotation returns the public type of a value.
+func (f *file) annotation(v *descriptor.Value, at position) string {
+	var typ string
+	switch v.Shape {
+	case descriptor.Switch:
+		typ = "bool"
+	case descriptor.Bytes:
+		typ = "bytes"
+		if at == asParameter {
+			typ = f.use(".._window", "Data")
+		}
+	case descriptor.Duration:
+		typ = f.use(".._clock", "Seconds")
+	case descriptor.Instant:
+		typ = f.use(".._method", "Instant")
+	case descriptor.Word, descriptor.Struct:
+		typ = f.public(v.Owner.Domain, v.Type)
+	case descriptor.Sequence:
+		container := "Sequence"
+		if at == asParameter {
+			container = "Iterable"
+		}
+		typ = f.use("collections.abc", container) + "[" + f.annotation(v.Elem, at) + "]"
+	case descriptor.Map:
+		typ = f.use("collections.abc", "Mapping") + "[str, str]"
+	default:
+		typ = f.typeOf(v.Field)
+	}
+	if v.Nullable {
+		typ += " | None"
+	}
+	return typ
+}
+
+// unset returns the value of an option that the caller has left out.
+func (f *file) unset(v *descriptor.Value) string {
+	if v.Nullable {
+		return "None"
+	}
+	switch v.Shape {
+	case descriptor.Bool, descriptor.Switch:
+		return "False"
+	case descriptor.String:
+		return `""`
+	case descriptor.Bytes:
+		return `b""`
+	case descriptor.Sequence:
+		return "()"
+	case descriptor.Map:
+		return f.use(".._method", "NO_ENTRIES")
+	}
+	return "0"
+}
+
+// declare writes a public type, with the functions that convert a struct or result.
+func (f *file) declare(t *descriptor.Type) {
+	name := source.Pascal(t.Name)
+	f.section()
+	if t.Enum != nil {
+		words, doc := []string{}, []string{t.Doc}
+		for _, word := range t.Enum.Values {
+			words, doc = append(words, quoted(word.Name)), append(doc, word.Name+": "+descriptor.Sentence(word.Doc))
+		}
+		f.P("%s: %s = %s[%s]", name, f.use("typing", "TypeAlias"), f.use("typing", "Literal"), strings.Join(words, ", "))
+		f.docstring("", doc...)
+		return
+	}
+	keywords := ""
+	if t.IsResult() {
+		keywords = ", kw_only=True"
+	}
+	f.P("@%s(frozen=True, slots=True%s)", f.use("dataclasses", "dataclass"), keywords)
+	f.P("class %s:", name)
+	f.docstring("    ", t.Doc)
+	f.P("")
+	for _, v := range t.Fields {
+		initial := ""
+		switch {
+		case v.Omittable && v.Shape == descriptor.Map:
+			initial = fmt.Sprintf(" = %s(default_factory=dict[str, str])", f.use("dataclasses", "field"))
+		case v.Omittable:
+			initial = " = " + f.unset(v)
+		}
+		f.P("    %s: %s%s", local(v.Name), f.annotation(v, asField), initial)
+		f.docstring("    ", v.Documentation())
+	}
+	if t.Sent {
+		f.encoder(t)
+	}
+	if t.Received {
+		f.decoder(t)
+	}
+}
+
+func (f *file) encoder(t *descriptor.Type) {
+	name, wire, indent := source.Pascal(t.Name), f.wire(t.Record.Domain, typeName(t.Record)), "    "
+	f.section()
+	f.P("def encode_%s(operation: %s, v: %s) -> %s:", t.Name, f.use(".._operation", "Named"), name, wire)
+	f.P("    %s(%s, v, %s)", f.use(".._options", "check_type"), quoted(t.Record.Name), name)
+	if subject := t.Subject(); subject != nil {
+		f.P("    with %s(operation, v.%s):", f.use(".._failures", "naming"), local(subject.Name))
+		indent += "    "
+	}
+	f.P("%sreturn %s(", indent, wire)
+	for _, v := range t.Fields {
+		f.P("%s    %s=%s,", indent, local(v.Field.Name), f.encodeField(v, "v."+local(v.Name), "operation"))
+	}
+	f.P("%s)", indent)
+}
+
+func (f *file) decoder(t *descriptor.Type) {
+	f.section()
+	f.P("def decode_%s(r: %s) -> %s:", t.Name, f.wire(t.Record.Domain, typeName(t.Record)), source.Pascal(t.Name))
+	f.P("    return %s(", source.Pascal(t.Name))
+	for _, v := range t.Fields {
+		f.P("        %s=%s,", local(v.Name), f.decodeField(v, "r"))
+	}
+	f.P("    )")
+}
+
+// encodeField is encode for a value that may be absent.
+func (f *file) encodeField(v *descriptor.Value, x, operation string) string {
+	encoded := f.encode(v, x, operation)
+	switch {
+	case !v.Optional() || v.Nullable && encoded == x:
+		return encoded
+	case v.Nullable:
+		return fmt.Sprintf("None if %s is None else %s", x, encoded)
+	}
+	return encoded + " or None"
+}
+
+// encode returns the expression that checks the public value x and converts it to its wire form.
+func (f *file) encode(v *descriptor.Value, x, operation string) string {
+	d, name := v.Owner.Domain, quoted(v.Name)
+	switch v.Shape {
+	case descriptor.Switch:
+		off, on := v.Choices()
+		return fmt.Sprintf("%s.%s if %s else %[1]s.%[4]s", f.wire(d, enumName(v.Enum)), constant(on.Name), x, constant(off.Name))
+	case descriptor.String:
+		if v.Kind == descriptor.Route && !v.IsSubject() {
+			return fmt.Sprintf("%s(%s, %s, %s)", f.use(".._method", "encode_route"),
+				f.use(".._pattern", "parse_"+v.Field.Type), f.use(".routes", constant(d.Scheme)+"_ROUTES"), x)
+		}
+	case descriptor.Bytes:
+		return fmt.Sprintf("%s(%s, %s)", f.use(".._window", "bytes_of"), x, name)
+	case descriptor.Duration:
+		return fmt.Sprintf("%s(%s, %s, %d)", f.use(".._method", "encode_duration"), name, x, v.Milliseconds())
+	case descriptor.Instant:
+		return fmt.Sprintf("%s(%s, %s)", f.use(".._method", "encode_instant"), name, x)
+	case descriptor.Word:
+		return fmt.Sprintf("%s(%s, %s, %s)", f.use(".._method", "encode_word"), name, x, f.wire(d, enumName(v.Enum)))
+	case descriptor.Struct:
+		return fmt.Sprintf("encode_%s(%s, %s)", v.Type.Name, operation, x)
+	case descriptor.Sequence:
+		return fmt.Sprintf("tuple(%s for one in %s(%s, %s))",
+			f.encode(v.Elem, "one", operation), f.use(".._method", "encode_items"), name, x)
+	case descriptor.Map:
+		pair, key, value := v.Pair()
+		return fmt.Sprintf("tuple(%s(%s=one[0], %s=one[1]) for one in %s(%s, %s))", f.wire(d, typeName(pair)),
+			local(key.Name), local(value.Name), f.use(".._method", "encode_pairs"), name, x)
+	}
+	return x
+}
+
+// decodeField is decode for a field of a wire record, which may be absent.
+func (f *file) decodeField(v *descriptor.Value, record string) string {
+	x := record + "." + local(v.Field.Name)
+	decoded := f.decode(v, x)
+	if !v.Optional() || v.Nullable && decoded == x {
+		return decoded
+	}
+	return fmt.Sprintf("%s if %s is None else %s", f.unset(v), x, decoded)
+}
+
+// decode returns the expression that converts the wire value x to its public form.
+func (f *file) decode(v *descriptor.Value, x string) string {
+	switch v.Shape {
+	case descriptor.Switch:
+		_, on := v.Choices()
+		return fmt.Sprintf("%s == %s.%s", x, f.wire(v.Owner.Domain, enumName(v.Enum)), constant(on.Name))
+	case descriptor.Duration:
+		if v.Unit == "ms" {
+			return x + " / 1000"
+		}
+	case descriptor.Instant:
+		return fmt.Sprintf("%s(%s)", f.use(".._method", "decode_instant"), x)
+	case descriptor.Word:
+		return fmt.Sprintf("%s(%s)", f.use(".._method", "decode_word"), x)
+	case descriptor.Struct:
+		return fmt.Sprintf("decode_%s(%s)", v.Type.Name, x)
+	case descriptor.Sequence:
+		if item := f.decode(v.Elem, "one"); item != "one" {
+			return fmt.Sprintf("tuple(%s for one in %s)", item, x)
+		}
+	case descriptor.Map:
+		_, key, value := v.Pair()
+		return fmt.Sprintf("{one.%s: one.%s for one in %s}", local(key.Name), local(value.Name), x)
+	}
+	return x
+}

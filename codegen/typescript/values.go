@@ -1,0 +1,269 @@
+package typescript
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/fitzwire/fitz/codegen/descriptor"
+	"github.com/fitzwire/fitz/codegen/source"
+)
+
+// position is where a type stands. Its value is the type that bytes have there.
+type position string
+
+const (
+	asInput  position = "Uint8Array | string"
+	asOutput position = "Uint8Array"
+	inStruct position = "Payload" // a struct serves as input and output, so bytes are its type parameter
+)
+
+// publicName is the name of a property. Durations are milliseconds, and their names say so.
+func publicName(v *descriptor.Value) string {
+	if v.Shape == descriptor.Duration {
+		return source.Camel(v.Name) + "Ms"
+	}
+	return source.Camel(v.Name)
+}
+
+func parameterName(v *descriptor.Value) string { return local(publicName(v)) }
+
+// publicType returns the type of a value that is present.
+func (f *file) publicType(v *descriptor.Value, at position) string {
+	switch v.Shape {
+	case descriptor.Switch:
+		return "boolean"
+	case descriptor.Bytes:
+		return string(at)
+	case descriptor.Duration:
+		return "number"
+	case descriptor.Instant:
+		return "Date"
+	case descriptor.Word:
+		return f.useType(methodsModule(v.Owner.Domain), source.Pascal(v.Type.Name))
+	case descriptor.Struct:
+		return f.structType(v.Type, at)
+	case descriptor.Sequence:
+		item := f.publicType(v.Elem, at)
+		if item == string(asInput) {
+			item = "(" + item + ")"
+		}
+		return "readonly " + item + "[]"
+	case descriptor.Map:
+		return "Readonly<Record<string, string>>"
+	}
+	return f.typeOf(v.Field)
+}
+
+func (f *file) structType(t *descriptor.Type, at position) string {
+	name := f.useType(methodsModule(t.Record.Domain), source.Pascal(t.Name))
+	if t.IsResult() {
+		return name
+	}
+	if t.HasBytes() && at != asInput {
+		name += "<" + string(at) + ">"
+	}
+	if len(t.Omittable()) > 0 && at == asOutput {
+		name = "Required<" + name + ">"
+	}
+	return name
+}
+
+// wire imports a type of the codec under a name that cannot collide with its public form.
+func (f *file) wire(r *descriptor.Record) string {
+	f.useType(module(r.Domain), typeName(r)+" as Wire"+typeName(r))
+	return "Wire" + typeName(r)
+}
+
+// declare writes a public type and its conversions.
+func (f *file) declare(t *descriptor.Type) {
+	f.P("")
+	if t.Enum != nil {
+		f.publicEnum(t)
+		return
+	}
+	name, parameter, at := source.Pascal(t.Name), "", inStruct
+	if t.IsResult() {
+		at = asOutput
+	} else if t.HasBytes() {
+		parameter = fmt.Sprintf("<%s = %s>", inStruct, asInput)
+	}
+	f.doc("", t.Doc)
+	f.P("export interface %s%s {", name, parameter)
+	for _, v := range t.Fields {
+		property, typ := publicName(v), f.publicType(v, at)
+		if v.Omittable {
+			property += "?"
+		}
+		if v.Nullable {
+			typ += " | undefined"
+		}
+		f.doc("  ", v.Documentation())
+		f.P("  readonly %s: %s;", property, typ)
+	}
+	f.P("}")
+	if t.Sent {
+		f.encoder(t)
+	}
+	if t.Received {
+		f.P("")
+		f.P("function decode%s(r: %s): %s {", name, f.wire(t.Record), f.structType(t, asOutput))
+		f.P("  return {")
+		for _, v := range t.Fields {
+			f.P("    %s: %s,", publicName(v), f.decodeField(v))
+		}
+		f.P("  };")
+		f.P("}")
+	}
+}
+
+func (f *file) publicEnum(t *descriptor.Type) {
+	words, numbers, doc := []string{}, []string{}, []string{t.Doc}
+	for _, word := range t.Enum.Values {
+		words = append(words, quoted(word.Name))
+		numbers = append(numbers, fmt.Sprintf("%s: %d", word.Name, word.Value))
+		doc = append(doc, word.Name+": "+descriptor.Sentence(word.Doc))
+	}
+	f.doc("", doc...)
+	f.P("export type %s = %s;", source.Pascal(t.Name), strings.Join(words, " | "))
+	f.P("")
+	f.P("const numbersOf%s = { %s } as const;", source.Pascal(t.Name), strings.Join(numbers, ", "))
+}
+
+func (f *file) encoder(t *descriptor.Type) {
+	parameters, open, end := "v: "+source.Pascal(t.Name), "{", "}"
+	if t.NamesErrors() {
+		parameters += ", operation: " + f.useType("./names.js", "OperationName")
+	}
+	if subject := t.Subject(); subject != nil {
+		open, end = fmt.Sprintf("%s(operation, v.%s, () => ({", f.use("../method.js", "checked"), publicName(subject)), "}))"
+	}
+	f.P("")
+	f.P("function encode%s(%s): %s {", source.Pascal(t.Name), parameters, f.wire(t.Record))
+	f.P("  return %s", open)
+	for _, v := range t.Fields {
+		f.P("    %s: %s,", source.Camel(v.Field.Name), f.encodeField(v, "v."+publicName(v), "operation"))
+	}
+	f.P("  %s;", end)
+	f.P("}")
+}
+
+// zero returns the public value that stands for an absent one, where that is not undefined.
+func (f *file) zero(v *descriptor.Value) string {
+	switch v.Shape {
+	case descriptor.Bool, descriptor.Switch:
+		return "false"
+	case descriptor.String:
+		return "''"
+	case descriptor.Bytes:
+		return "new Uint8Array()"
+	case descriptor.Sequence:
+		return "[]"
+	case descriptor.Map:
+		return "{}"
+	case descriptor.Integer:
+		if v.Bits == 64 {
+			return "0n"
+		}
+	}
+	return "0"
+}
+
+// widened converts a number to the type of a wire field.
+func widened(field *descriptor.Field, x string) string {
+	if field.Bits == 64 {
+		return "BigInt(" + x + ")"
+	}
+	return x
+}
+
+// encodeField is encode for a value that the caller may leave out.
+func (f *file) encodeField(v *descriptor.Value, x, operation string) string {
+	switch {
+	case !v.Omittable:
+		return f.encode(v, x, operation)
+	case v.Nullable:
+		return fmt.Sprintf("%s === undefined ? undefined : %s", x, f.encode(v, x, operation))
+	}
+	encoded := f.encode(v, fmt.Sprintf("(%s === undefined ? %s : %[1]s)", x, f.zero(v)), operation)
+	if v.Optional() {
+		return f.use("../method.js", "unlessZero") + "(" + encoded + ")"
+	}
+	return encoded
+}
+
+// encode returns the expression that checks the public value x and converts it to its wire form.
+func (f *file) encode(v *descriptor.Value, x, operation string) string {
+	name := quoted(publicName(v))
+	helper := func(function string, arguments ...string) string {
+		return f.use("../method.js", function) + "(" + strings.Join(arguments, ", ") + ")"
+	}
+	switch v.Shape {
+	case descriptor.Switch:
+		return x + " ? 1 : 0"
+	case descriptor.String:
+		if v.Kind == descriptor.Route && !v.IsSubject() {
+			return helper("encodeRoute", f.use("../pattern.js", "parse"+descriptor.Capital(v.Field.Type)),
+				f.use("./routes.js", source.Camel(v.Owner.Domain.Scheme)+"Routes"), x)
+		}
+	case descriptor.Bytes:
+		return helper("copyOf", x, name)
+	case descriptor.Duration:
+		if v.Unit == "s" && v.Max != nil && v.Above != "clamp" {
+			return widened(v.Field, helper("encodeSeconds", name, x, f.limit(v.Max)))
+		}
+		return widened(v.Field, fmt.Sprintf("%s(%s, %s, %d)", f.use("../options.js", "units"), name, x, v.Milliseconds()))
+	case descriptor.Instant:
+		return helper("encodeInstant", name, x)
+	case descriptor.Word:
+		return helper("encodeWord", name, x, "numbersOf"+source.Pascal(v.Type.Name))
+	case descriptor.Struct:
+		if v.Type.NamesErrors() {
+			x += ", " + operation
+		}
+		return fmt.Sprintf("encode%s(%s)", source.Pascal(v.Type.Name), x)
+	case descriptor.Sequence:
+		return fmt.Sprintf("%s.map((one) => %s)", x, f.encode(v.Elem, "one", operation))
+	case descriptor.Map:
+		_, key, value := v.Pair()
+		return fmt.Sprintf("%s.map((one) => ({ %s: one[0], %s: one[1] }))",
+			helper("encodePairs", name, x), source.Camel(key.Name), source.Camel(value.Name))
+	}
+	return x
+}
+
+// decodeField is decode for a field of the wire record r, which may be absent.
+func (f *file) decodeField(v *descriptor.Value) string {
+	x := "r." + source.Camel(v.Field.Name)
+	decoded, absent := f.decode(v, x), "undefined"
+	if !v.Optional() || v.Nullable && decoded == x {
+		return decoded
+	}
+	if !v.Nullable {
+		absent = f.zero(v)
+	}
+	return fmt.Sprintf("%s === undefined ? %s : %s", x, absent, decoded)
+}
+
+// decode returns the expression that converts the wire value x to its public form.
+func (f *file) decode(v *descriptor.Value, x string) string {
+	switch v.Shape {
+	case descriptor.Switch:
+		return x + " !== 0"
+	case descriptor.Duration:
+		return fmt.Sprintf("Number(%s) * %d", x, v.Milliseconds())
+	case descriptor.Instant:
+		return f.use("../method.js", "decodeInstant") + "(" + x + ")"
+	case descriptor.Word:
+		return fmt.Sprintf("%s(%s, numbersOf%s)", f.use("../method.js", "decodeWord"), x, source.Pascal(v.Type.Name))
+	case descriptor.Struct:
+		return fmt.Sprintf("decode%s(%s)", source.Pascal(v.Type.Name), x)
+	case descriptor.Sequence:
+		if item := f.decode(v.Elem, "one"); item != "one" {
+			return fmt.Sprintf("%s.map((one) => %s)", x, item)
+		}
+	case descriptor.Map:
+		_, key, value := v.Pair()
+		return fmt.Sprintf("Object.fromEntries(%s.map((one) => [one.%s, one.%s]))", x, source.Camel(key.Name), source.Camel(value.Name))
+	}
+	return x
+}

@@ -1,0 +1,22 @@
+package oracle
+
+import (
+	"fmt"
+	"testing"
+)
+
+func TestManyOptionalFieldsDoNotMultiplyTheVectors(t *testing.T) {
+	for fields, want := range map[int]int{3: 8, 8: 256, 9: 11, 20: 22} {
+		var groups [][]option
+		for i := range fields {
+			groups = append(groups, []option{{"", func(Value) {}}, {fmt.Sprint("field", i), func(Value) {}}})
+		}
+		names := map[string]bool{}
+		for _, c := range combinations(groups) {
+			names[c.name] = true
+		}
+		if len(names) != want {
+			t.Errorf("%d optional fields give %d combinations, want %d", fields, len(names), want)
+		}
+	}
+}

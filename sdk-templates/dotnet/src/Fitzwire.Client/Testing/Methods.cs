@@ -1,0 +1,48 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json.Nodes;
+
+namespace Fitzwire.Testing;
+
+/// <summary>Lets the conformance driver call the generated methods by name.</summary>
+public static partial class Methods
+{
+    /// <summary>
+    /// Calls <c>lease.query</c> with positional values. Prefer <see cref="CallNamedAsync"/>, which knows every
+    /// generated method.
+    /// </summary>
+    public static async Task<string?[]> CallAsync(
+        FitzClient client, string name, string[] v, CancellationToken cancellationToken)
+    {
+        if (name != "lease.query") throw new ArgumentException($"there is no method {name}", nameof(name));
+        JsonNode? info = await CallNamedAsync(client, name, new JsonObject { ["route"] = v[0] }, cancellationToken)
+            .ConfigureAwait(false);
+        return [.. info!.AsObject().Select(field => (string?)field.Value)];
+    }
+
+    internal static T Parse<T>(JsonNode node)
+        where T : IParsable<T> => T.Parse(node.GetValue<string>(), CultureInfo.InvariantCulture);
+
+    internal static ReadOnlyMemory<byte> ParseBytes(JsonNode node) => Encoding.UTF8.GetBytes(node.GetValue<string>());
+
+    internal static T ParseWord<T>(JsonNode node)
+        where T : struct, Enum => Enum.GetValues<T>().Single(value => Failures.Word(value) == node.GetValue<string>());
+
+    internal static IReadOnlyDictionary<string, string> ParseMap(JsonNode node) =>
+        Conversions.Map(node.AsObject().Select(entry => (entry.Key, entry.Value!.GetValue<string>())));
+
+    internal static JsonNode ShowList(IEnumerable<JsonNode?> items) => new JsonArray([.. items]);
+
+    /// <summary>Returns the driver protocol's form of anything but a struct or list.</summary>
+    internal static JsonNode ShowValue(object value) => value switch
+    {
+        IReadOnlyDictionary<string, string> map =>
+            new JsonObject(map.Select(entry => KeyValuePair.Create(entry.Key, (JsonNode?)entry.Value))),
+        bool flag => ShowValue(flag ? "true" : "false"),
+        ReadOnlyMemory<byte> bytes => ShowValue(Encoding.UTF8.GetString(bytes.Span)),
+        TimeSpan time => ShowValue(time.Ticks / TimeSpan.TicksPerMillisecond),
+        DateTimeOffset time => ShowValue(time.ToUnixTimeMilliseconds()),
+        Enum word => ShowValue(Failures.Word(word)),
+        _ => JsonValue.Create(Convert.ToString(value, CultureInfo.InvariantCulture))!,
+    };
+}

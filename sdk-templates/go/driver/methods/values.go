@@ -1,0 +1,82 @@
+//lint:file-ignore U1000 The generated calls use these, as far as the specification needs them.
+
+// Package methods lets the conformance driver call the generated methods by name.
+package methods
+
+import (
+	"context"
+	"fmt"
+	"iter"
+
+	"github.com/fitzwire/fitz/generated/go/fitz"
+)
+
+// Call calls lease.query with positional values.
+//
+// Deprecated: Use CallNamed, which knows every generated method.
+func Call(ctx context.Context, c *fitz.Client, name string, v []string) ([]any, error) {
+	if name != "lease.query" || len(v) != 1 {
+		return nil, fmt.Errorf("there is no method %s with %d arguments", name, len(v))
+	}
+	r, err := c.Lease().Query(ctx, v[0])
+	out := []any{fmt.Sprint(r.Held), nil, nil, fmt.Sprint(r.PendingWaiters)}
+	if r.Held {
+		out[1], out[2] = r.OwnerID, fmt.Sprint(r.TTLRemaining.Milliseconds())
+	}
+	return out, err
+}
+
+// parser reads the values of the driver protocol, and keeps an error about one that has the wrong form.
+type parser struct{ err error }
+
+func parseAs[T any](p *parser, x any) T {
+	value, ok := x.(T)
+	if !ok {
+		p.err = fmt.Errorf("want a %T, not %v", value, x)
+	}
+	return value
+}
+
+// scan reads a number or bool from its string.
+func scan[T any](p *parser, x any) (value T) {
+	if _, err := fmt.Sscan(parseAs[string](p, x), &value); err != nil {
+		p.err = fmt.Errorf("%v: %w", x, err)
+	}
+	return value
+}
+
+func parseMap(p *parser, x any) map[string]string {
+	out := map[string]string{}
+	for key, value := range parseAs[map[string]any](p, x) {
+		out[key] = parseAs[string](p, value)
+	}
+	return out
+}
+
+// showMap returns a map that JSON does not write as null.
+func showMap(entries map[string]string) map[string]string {
+	if entries == nil {
+		return map[string]string{}
+	}
+	return entries
+}
+
+func pointer[T any](value T) *T { return &value }
+
+func convert[From, To any](items []From, one func(From) To) []To {
+	out := []To{}
+	for _, item := range items {
+		out = append(out, one(item))
+	}
+	return out
+}
+
+func collect[T any](items iter.Seq2[T, error]) (all []T, _ error) {
+	for item, err := range items {
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, item)
+	}
+	return all, nil
+}
