@@ -146,10 +146,17 @@ type call struct {
 // command starts what a line asks for. An error means that the line is no command.
 func (d *driver) command(line []byte) error {
 	c := &call{driver: d}
-	line = keys.ReplaceAllFunc(line, func(key []byte) []byte { return bytes.ReplaceAll(key, []byte("_"), nil) })
-	decoder := json.NewDecoder(bytes.NewReader(line))
+	folded := keys.ReplaceAllFunc(line, func(key []byte) []byte { return bytes.ReplaceAll(key, []byte("_"), nil) })
+	decoder := json.NewDecoder(bytes.NewReader(folded))
 	decoder.DisallowUnknownFields()
 	bad := decoder.Decode(c)
+	if bad == nil && c.Args.Values != nil { // the keys of a method's values keep their underscores
+		var exact struct {
+			Args struct{ Values map[string]any }
+		}
+		bad = json.Unmarshal(line, &exact)
+		c.Args.Values = exact.Args.Values
+	}
 	if c.ID == 0 {
 		return fmt.Errorf("not a command: %w", cmp.Or(bad, errors.New("no id")))
 	}
