@@ -44,6 +44,9 @@ func TestValuesBelowANarrowedRangeAreClamped(t *testing.T) {
 func TestCommasInsideOfAnItem(t *testing.T) {
 	for text, want := range map[string][]string{
 		"a,b":                           {"a", "b"},
+		"api=orders,fitz":               {"api=orders", "fitz"},
+		"tenant=a,tenant=b":             {"tenant=a", "tenant=b"},
+		"dc=com,dc=acme":                {"dc=com,dc=acme"},
 		"CN=idp,O=acme":                 {"CN=idp,O=acme"},
 		"CN=idp, O=Acme, Inc.":          {"CN=idp, O=Acme, Inc."},
 		"a, CN=idp,O=acme,https://b":    {"a", "CN=idp,O=acme", "https://b"},

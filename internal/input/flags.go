@@ -11,8 +11,8 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// Flags makes a parser read durations, booleans, enumerations and whole numbers as this package does, and strings with
-// the tag type:"file" as a Path.
+// Flags makes a parser read durations, booleans, enumerations and whole numbers as this package does, strings with
+// the tag type:"file" as a Path, and lists with the tag type:"names" as Names.
 func Flags() kong.Option {
 	standard := kong.NewRegistry().RegisterDefaults()
 	options := []kong.Option{
@@ -20,6 +20,7 @@ func Flags() kong.Option {
 		kong.KindMapper(reflect.Bool, boolFlag{}),
 		kong.KindMapper(reflect.String, enumFlag(standard.ForType(reflect.TypeFor[string]()))),
 		kong.NamedMapper("file", kong.MapperFunc(pathFlag)),
+		kong.NamedMapper("names", kong.MapperFunc(namesFlag)),
 	}
 	for _, number := range []any{int(0), int64(0), uint(0), uint32(0), uint64(0)} {
 		typ := reflect.TypeOf(number)

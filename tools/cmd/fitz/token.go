@@ -31,7 +31,7 @@ type mintCmd struct {
 	Permission []string      `name:"permission" required:"" sep:"none" placeholder:"PATTERN#ACCESS" help:"A permission to grant; repeatable. ACCESS is read, write or *; without #ACCESS it is *."`
 	Subject    string        `name:"subject" default:"${token_subject}" placeholder:"NAME" help:"Subject (the sub claim)."`
 	Issuer     string        `name:"issuer" default:"" placeholder:"NAME" help:"Issuer (the iss claim). It must be empty if the broker has no issuer configured."`
-	Audience   []string      `name:"audience" default:"${token_audience}" placeholder:"NAME" help:"Audience (the aud claim)."`
+	Audience   []string      `name:"audience" type:"names" default:"${token_audience}" placeholder:"NAME" help:"Audience (the aud claim)."`
 	TTL        time.Duration `name:"ttl" default:"1h" help:"How long it is valid, in whole seconds."`
 }
 
@@ -110,8 +110,8 @@ func (a *app) secret(path string) ([]byte, error) {
 type inspectCmd struct {
 	Token      string   `arg:"" optional:"" default:"-" help:"The token, or - to read it from standard input."`
 	SecretFile string   `name:"secret-file" type:"file" placeholder:"PATH" help:"Verify the token with the secret in this file, as a broker does."`
-	Issuer     []string `name:"issuer" placeholder:"NAME" help:"Issuers that the broker accepts; without one the issuer must be empty."`
-	Audience   []string `name:"audience" placeholder:"NAME" help:"Audiences that the broker accepts (default ${token_audiences})."`
+	Issuer     []string `name:"issuer" type:"names" placeholder:"NAME" help:"Issuers that the broker accepts; without one the issuer must be empty."`
+	Audience   []string `name:"audience" type:"names" placeholder:"NAME" help:"Audiences that the broker accepts (default ${token_audiences})."`
 
 	FamilyClaim       string `name:"family-claim" placeholder:"NAME" help:"Claim that selects the family (default ${token_family_claim})."`
 	OrganisationClaim string `name:"organisation-claim" placeholder:"NAME" help:"Claim that takes precedence over the family claim when present."`

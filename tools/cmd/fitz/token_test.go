@@ -217,6 +217,25 @@ func TestInspectVerifies(t *testing.T) {
 	}
 }
 
+func TestInspectKeepsADistinguishedNameWhole(t *testing.T) {
+	secret := secretFile(t, tokenSecret)
+	for _, test := range []struct {
+		flag, issuer string
+		code         int
+	}{
+		{"CN=idp,O=acme", "CN=idp,O=acme", exitOK},
+		{"CN=idp,O=acme", "O=acme", exitFailure},
+		{`CN=a\,O=x,CN=b\,O=x`, "CN=b,O=x", exitOK},
+		{"a,b", "b", exitOK},
+	} {
+		token := inspected(t, func(c *devtoken.Claims) { c.Issuer = test.issuer })
+		got := tokens(t, nil, "", "inspect", token, "--secret-file", secret, "--issuer", test.flag, "--issuer", "other")
+		if got.code != test.code {
+			t.Errorf("--issuer %s with a token of %s: %+v", test.flag, test.issuer, got)
+		}
+	}
+}
+
 func TestInspectRefuses(t *testing.T) {
 	for name, test := range map[string]struct {
 		stdin string
