@@ -105,6 +105,7 @@ func compareVersions(old, cur *version) []Finding {
 	c.framing()
 	c.capabilities()
 	c.messages()
+	c.domainNumbers()
 	c.envelopes()
 	c.errorCodes()
 	c.texts()

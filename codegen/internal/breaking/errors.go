@@ -53,6 +53,24 @@ func (c *comparison) answerForm(old, cur *frame) {
 	}
 }
 
+// mistakes checks that a request which never reaches its domain gets the released error.
+func (c *comparison) mistakes(old, cur *frame) {
+	before, after := old.op.Mistakes, cur.op.Mistakes
+	for _, key := range [][3]string{
+		{"malformed", before.Malformed, after.Malformed}, {"route", before.Route, after.Route},
+		{"denied", before.Denied, after.Denied}, {"not_accepted", before.NotAccepted, after.NotAccepted},
+	} {
+		name, was, is := key[0], key[1], key[2]
+		oldCode := find(c.old.Errors, func(e *model.ErrorCode) bool { return e.Name == was })
+		curCode := find(c.cur.Errors, func(e *model.ErrorCode) bool { return e.Name == is })
+		if was == is || oldCode == nil || curCode != nil && curCode.Code == oldCode.Code {
+			continue
+		}
+		w := c.errorWitness(oldCode, "").meaning("sent for the mistake "+name, is+" is sent instead")
+		c.report(after.Pos, ErrorClass, OldClient, w, "the error for the mistake %s changes from %s to %s", name, was, is)
+	}
+}
+
 // errorWitness returns a released frame that carries an error code and a message.
 func (c *comparison) errorWitness(code *model.ErrorCode, message string) Witness {
 	hasCode := func(f *model.Field) bool { return f.Name == "code" }

@@ -143,7 +143,12 @@ func (c *comparison) field(old, cur slot) {
 		return either(c.witness(old.in.frame, old.encode(old.value)), c.witness(cur.in.frame, cur.encode(cur.value)))
 	}
 	if was, is := old.encoding(), cur.encoding(); was != is {
-		c.report(cur.Where("type"), Layout, Both, witness(), "the type of %s changes from %s to %s", cur.Name, was, is)
+		w := witness()
+		if !w.differs() { // ordinary text is valid as bytes and as a string
+			const notText = "\xff"
+			w = either(c.witness(old.in.frame, old.withBytes(notText)), c.witness(cur.in.frame, cur.withBytes(notText)))
+		}
+		c.report(cur.Where("type"), Layout, Both, w, "the type of %s changes from %s to %s", cur.Name, was, is)
 		return
 	}
 	if old.LaterIgnored && !cur.LaterIgnored {

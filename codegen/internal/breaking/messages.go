@@ -3,7 +3,9 @@ package breaking
 import (
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/fitzwire/fitz/codegen/model"
 	"github.com/fitzwire/fitz/conformance/oracle"
 )
 
@@ -80,6 +82,30 @@ func (c *comparison) frame(old, cur *frame) {
 	}
 	if old.form == oracle.Request {
 		c.answerForm(old, cur)
+		c.mistakes(old, cur)
+		c.access(old, cur)
 	}
 	c.fields(old.root(), cur.root())
+}
+
+// access checks that the permissions that allowed a released request still do. Only the level all includes others.
+func (c *comparison) access(old, cur *frame) {
+	before, after := old.op.Access, cur.op.Access
+	if before == nil || after == nil || before.As == after.As && (before.Level == after.Level || before.Level == "all") {
+		return
+	}
+	needs := func(a *model.Access) string { return strings.TrimSpace("needs access " + a.Level + " " + a.As) }
+	w := c.witness(old).meaning(needs(before), needs(after))
+	c.report(after.Pos, Meaning, OldClient, w, "%s needs another permission", cur.message)
+}
+
+// domainNumbers compares the numbers by which SUB_ENDED names a domain.
+func (c *comparison) domainNumbers() {
+	for _, old := range c.old.Domains {
+		if cur := c.cur.Domain(old.Name); cur != nil && cur.Number != old.Number {
+			w := c.carrier("domain_number", uint64(old.Number)).meaning("the domain is "+old.Name, "it is not "+old.Name)
+			c.report(cur.Where("number"), Number, Both, w,
+				"the number of the domain %s changes from %d to %d", cur.Name, old.Number, cur.Number)
+		}
+	}
 }

@@ -80,6 +80,14 @@ func (g group) slot(i int) slot {
 	}}
 }
 
+// withBytes encodes the frame with some content in a bytes field, and with the ordinary value in any other field.
+func (s slot) withBytes(content string) []byte {
+	if s.Type == "bytes" && s.Holds == "" {
+		return s.encode(content)
+	}
+	return s.encode(s.value)
+}
+
 // element returns the only element of a list.
 func (s slot) element() slot {
 	s.in.last, s.in.open = false, false

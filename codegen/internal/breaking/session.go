@@ -56,11 +56,14 @@ func (v *version) describeBit(bit int) string {
 }
 
 // hello returns the frame in which a released broker announces its capabilities.
-func (c *comparison) hello() Witness {
+func (c *comparison) hello() Witness { return c.carrier("capabilities", c.old.announced()) }
+
+// carrier returns a frame from a released broker in which the field of a format has a value.
+func (c *comparison) carrier(format string, value uint64) Witness {
 	for _, f := range c.old.frames {
-		i := slices.IndexFunc(f.fields, func(field *model.Field) bool { return field.Format == "capabilities" })
+		i := slices.IndexFunc(f.fields, func(field *model.Field) bool { return field.Format == format })
 		if i >= 0 && f.dir == oracle.Down {
-			return c.witness(f, f.root().slot(i).encode(c.old.announced()))
+			return c.witness(f, f.root().slot(i).encode(value))
 		}
 	}
 	return c.witness(c.old.refusable())
