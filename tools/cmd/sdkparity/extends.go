@@ -3,6 +3,7 @@ package main
 import (
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -13,6 +14,11 @@ func extends(surface string, old line, detail string) bool {
 	}
 	if old.kind == "default" || old.kind == "error" {
 		return false
+	}
+	if old.kind == "minimum" {
+		before, oldErr := strconv.ParseInt(old.detail, 10, 64)
+		after, newErr := strconv.ParseInt(detail, 10, 64)
+		return oldErr == nil && newErr == nil && after <= before
 	}
 	switch surface {
 	case programs:

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,7 +17,7 @@ const programs = "programs"
 
 // programKinds are the kinds of its lines. The detail of a command or a route lists what a caller must supply.
 var programKinds = []string{
-	"command", "arguments", "flag", "choice", "exit", "json", "variable", "setting", "limit",
+	"command", "arguments", "flag", "choice", "exit", "json", "variable", "setting", "limit", "minimum",
 	"route", "parameter", "field", "metric", "label", "task", "package",
 }
 
@@ -56,18 +57,22 @@ func readYAML(file string, into any) error {
 func (s *surface) settings() error {
 	var spec struct {
 		Listeners, Settings map[string]struct {
-			Env             string
-			Aliases, Values []string
+			Env, Address, Default string
+			Aliases, Values       []string
 		}
 		Aliases map[string]any
 	}
 	err := readYAML("spec/broker.yaml", &spec)
 	for name, listener := range spec.Listeners {
 		s.add("setting", "", name)
+		s.add("default", listener.Address, name)
 		s.add("variable", name, "fitzd", listener.Env)
 	}
 	for name, setting := range spec.Settings {
 		s.add("setting", "", name)
+		if setting.Default != "" {
+			s.add("default", setting.Default, name)
+		}
 		for _, variable := range append(setting.Aliases, setting.Env) {
 			s.add("variable", name, "fitzd", variable)
 		}
@@ -85,12 +90,14 @@ func (s *surface) limits() error {
 	var spec struct {
 		Bounds map[string]struct {
 			Settable bool `yaml:"operator_may_change"`
+			Least    string
 		}
 	}
 	err := readYAML("spec/bounds.yaml", &spec)
 	for name, bound := range spec.Bounds {
 		if bound.Settable {
 			s.add("limit", "", name)
+			s.add("minimum", cmp.Or(bound.Least, "1"), name)
 		}
 	}
 	return err

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -46,6 +47,38 @@ func TestRenamedDeclarationsAreFound(t *testing.T) {
 	for file, rename := range renames {
 		if strings.Contains(before, rename.want) || !strings.Contains(after, rename.want) {
 			t.Errorf("%s: want %q after the rename, and only then", file, rename.want)
+		}
+	}
+}
+
+func TestRaisedMinimumsAndChangedDefaultsAreFound(t *testing.T) {
+	t.Chdir("../../..")
+	_, recorded, err := api{Name: programs}.readRecord()
+	if err != nil {
+		t.Fatal(err)
+	}
+	changed := t.TempDir()
+	edit := strings.NewReplacer("least: 1000,", "least: 1001,", "localhost:4191", "localhost:5191", "default: tid", "default: org")
+	for _, file := range []string{"spec/bounds.yaml", "spec/broker.yaml"} {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		writeFile(t, filepath.Join(changed, file), edit.Replace(string(text)))
+	}
+	t.Chdir(changed)
+	var s surface
+	if err := errors.Join(s.settings(), s.limits()); err != nil {
+		t.Fatal(err)
+	}
+	lines, err := parse(programs, s.String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	findings := strings.Join(api{programs, lines}.broken(recorded, nil), "\n")
+	for _, want := range []string{"minimum\tconnect_wait_ms\t1000", "default\ttcp\t", "default\tfamily_claim\ttid"} {
+		if !strings.Contains(findings, "changed: "+want) {
+			t.Errorf("no finding for %q", want)
 		}
 	}
 }
