@@ -688,7 +688,7 @@ layouts["queue.reserved_message"] = {
   {name = "token", kind = "number", size = 8,
     doc = "The reservation."},
   {name = "body", kind = "bytes",
-    doc = "The message body."},
+    doc = "What was enqueued."},
 }
 layouts["queue.routed_message"] = {
   {name = "concrete_route", kind = "route",
@@ -698,7 +698,7 @@ layouts["queue.routed_message"] = {
   {name = "token", kind = "number", size = 8,
     doc = "The reservation."},
   {name = "body", kind = "bytes",
-    doc = "The message body."},
+    doc = "What was enqueued."},
 }
 layouts["queue.enqueue.request"] = {
   {name = "route", kind = "route",

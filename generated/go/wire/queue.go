@@ -15,7 +15,7 @@ type QueueReservedMessage struct {
 	MessageID uint64
 	// The reservation.
 	Token uint64
-	// The message body; at most record_value_max bytes.
+	// What was enqueued; at most record_value_max bytes.
 	Body []byte
 }
 
@@ -87,7 +87,7 @@ type QueueRoutedMessage struct {
 	MessageID uint64
 	// The reservation.
 	Token uint64
-	// The message body; at most record_value_max bytes.
+	// What was enqueued; at most record_value_max bytes.
 	Body []byte
 }
 

@@ -13,7 +13,7 @@ pub struct QueueReservedMessage {
     pub message_id: u64,
     /// The reservation.
     pub token: u64,
-    /// The message body; at most record_value_max bytes.
+    /// What was enqueued; at most record_value_max bytes.
     pub body: Vec<u8>,
 }
 
@@ -41,7 +41,7 @@ pub struct QueueRoutedMessage {
     pub message_id: u64,
     /// The reservation.
     pub token: u64,
-    /// The message body; at most record_value_max bytes.
+    /// What was enqueued; at most record_value_max bytes.
     pub body: Vec<u8>,
 }
 

@@ -20,7 +20,7 @@ export interface QueueReservedMessage {
   readonly messageId: bigint;
   /** The reservation. */
   readonly token: bigint;
-  /** The message body; at most record_value_max bytes. */
+  /** What was enqueued; at most record_value_max bytes. */
   readonly body: Uint8Array;
 }
 
@@ -45,7 +45,7 @@ export interface QueueRoutedMessage {
   readonly messageId: bigint;
   /** The reservation. */
   readonly token: bigint;
-  /** The message body; at most record_value_max bytes. */
+  /** What was enqueued; at most record_value_max bytes. */
   readonly body: Uint8Array;
 }
 

@@ -10,7 +10,7 @@ internal sealed record QueueReservedMessage
     /// <summary>The reservation.</summary>
     public required ulong Token { get; init; }
 
-    /// <summary>The message body; at most record_value_max bytes.</summary>
+    /// <summary>What was enqueued; at most record_value_max bytes.</summary>
     public required byte[] Body { get; init; }
 
     public static void Write(Writer w, QueueReservedMessage v)
@@ -41,7 +41,7 @@ internal sealed record QueueRoutedMessage
     /// <summary>The reservation.</summary>
     public required ulong Token { get; init; }
 
-    /// <summary>The message body; at most record_value_max bytes.</summary>
+    /// <summary>What was enqueued; at most record_value_max bytes.</summary>
     public required byte[] Body { get; init; }
 
     public static void Write(Writer w, QueueRoutedMessage v)

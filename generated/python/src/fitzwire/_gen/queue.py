@@ -30,7 +30,7 @@ class QueueReservedMessage:
     token: int
     """The reservation."""
     body: bytes
-    """The message body; at most record_value_max bytes."""
+    """What was enqueued; at most record_value_max bytes."""
 
 
 def write_queue_reserved_message(w: Writer, v: QueueReservedMessage) -> None:
@@ -57,7 +57,7 @@ class QueueRoutedMessage:
     token: int
     """The reservation."""
     body: bytes
-    """The message body; at most record_value_max bytes."""
+    """What was enqueued; at most record_value_max bytes."""
 
 
 def write_queue_routed_message(w: Writer, v: QueueRoutedMessage) -> None:
