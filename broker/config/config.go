@@ -172,18 +172,18 @@ func (b *builder) lookup(s settings.Setting) (given, bool) {
 
 func (b *builder) find(typ, flag, env string, aliases []string, key string) (given, bool) {
 	if v, ok := b.flags.values[flag]; ok {
-		var list []string
+		var texts, list []string
 		for _, text := range v {
-			list = append(list, splitValue(typ, text)...)
+			text = cleaned(typ, text)
+			texts = append(texts, text)
+			list = append(list, cleanedItems(typ, text)...)
 		}
-		return given{text: strings.Join(v, ","), list: list, from: "--" + flag}, true
+		return given{text: strings.Join(texts, ","), list: list, from: "--" + flag}, true
 	}
 	for _, name := range append([]string{env}, aliases...) {
 		if v := b.env(name); v != "" {
-			if typ != typeSecret && typ != typePath { // their exact bytes may be in use
-				v = input.Clean(v)
-			}
-			return given{text: v, list: splitValue(typ, v), from: name}, true
+			v = cleaned(typ, v)
+			return given{text: v, list: cleanedItems(typ, v), from: name}, true
 		}
 	}
 	if v, ok := b.file.values[key]; ok {
@@ -382,7 +382,7 @@ func (b *builder) aliases() {
 func (b *builder) alias(sets string) (value, name string) {
 	for _, a := range settings.Aliases {
 		if a.Sets == sets {
-			return input.Clean(b.env(a.Name)), a.Name
+			return cleaned("", b.env(a.Name)), a.Name
 		}
 	}
 	return "", ""
@@ -430,10 +430,18 @@ func (b *builder) withAliases(v given, inFile bool, portName string) given {
 	if err != nil {
 		return v
 	}
-	if bind, name := b.alias(aliasBind); bind != "" && !inFile {
-		host, v.from = strings.Trim(bind, "[]"), name
+	bind, name := b.alias(aliasBind)
+	switch bound := (Listener{Host: strings.Trim(bind, "[]")}); {
+	case bind == "":
+	case !inFile:
+		host, v.from = bound.Host, name
+	case !bound.Loopback() && (Listener{Host: host}).Loopback(): // in a container, no client could connect
+		b.warn(v.from, "%s does not apply to this address, so other machines cannot reach %s", name, v.text)
 	}
-	if p, name := b.alias(portName); p != "" {
+	switch p, name := b.alias(portName); {
+	case strings.HasPrefix(p, "tcp://"):
+		b.warn(name, "ignored: Kubernetes sets this variable for a service of that name")
+	case p != "":
 		port, v.from = p, name
 	}
 	v.text = net.JoinHostPort(host, port)

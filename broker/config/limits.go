@@ -76,8 +76,10 @@ func (b *builder) limits() {
 		apply(aliasIdleSeconds, value, from)
 	}
 	s := settings.SettingLimits
-	b.pairs(splitList(input.Clean(b.env(s.Env))), s.Env, apply)
-	b.pairs(splitList(strings.Join(b.flags.values[s.Flag], ",")), "--"+s.Flag, apply)
+	b.pairs(cleanedItems(s.Type, input.Clean(b.env(s.Env))), s.Env, apply)
+	for _, text := range b.flags.values[s.Flag] {
+		b.pairs(cleanedItems(s.Type, input.Clean(text)), "--"+s.Flag, apply)
+	}
 	b.checkLimits(set)
 }
 

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,6 +15,26 @@ import (
 // warn adds a warning about what was given at a place.
 func (b *builder) warn(where, format string, args ...any) {
 	b.config.Warnings = append(b.config.Warnings, Problem{where, fmt.Sprintf(format, args...)}.String())
+}
+
+// cleaned returns the value of a flag or variable without the quotes and white space around it. A blank value is
+// returned unchanged, so that it is not mistaken for an unset one.
+func cleaned(typ, text string) string {
+	if typ == typeSecret || typ == typePath { // their exact bytes may be in use
+		return text
+	}
+	return cmp.Or(input.Clean(text), text)
+}
+
+// cleanedItems splits the value of a flag or variable into its items, each of which may have its own quotes.
+func cleanedItems(typ, text string) []string {
+	var items []string
+	for _, item := range splitValue(typ, text) {
+		if item = input.Clean(item); item != "" {
+			items = append(items, item)
+		}
+	}
+	return items
 }
 
 // path returns the path that the value of the setting name means.

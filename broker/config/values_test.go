@@ -125,3 +125,23 @@ func TestSecretOfAVariableKeepsItsBytes(t *testing.T) {
 		t.Errorf("%q, warnings %q", c.Auth.HMACSecret, c.Warnings)
 	}
 }
+
+// No shell removes the quotes from the arguments in a Kubernetes manifest or a compose file.
+func TestQuotesAroundFlagsAndItemsAreIgnored(t *testing.T) {
+	tls := []string{"--tls-cert=c", "--tls-key=k"}
+	want := inForce(t, load(t, append(tls, "--tcp=localhost:1", "--audience=a,b", "--issuer=i,j", "--role-claim=groups",
+		"--family=a=1", "--limit=drain_grace_ms=5,connections_max=7"), nil))
+	got := inForce(t, load(t, append(tls, `--tcp="localhost:1"`, `--audience="a,b"`, "--role-claim=groups ",
+		`--family='a=1'`, `--limit="drain_grace_ms=5,connections_max=7"`), map[string]string{"FITZ_ISSUERS": `"i", "j"`}))
+	if got != want {
+		t.Errorf("%s\nwant\n%s", got, want)
+	}
+}
+
+func TestBlankAuthRequiredDoesNotMeanAnonymous(t *testing.T) {
+	for _, value := range []string{" ", `""`, "\r"} {
+		if got := problems(t, nil, map[string]string{"FITZ_AUTH_REQUIRED": value}); !strings.Contains(got[0], "is not true or false") {
+			t.Errorf("%q: %q", value, got)
+		}
+	}
+}
