@@ -44,6 +44,7 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 	add("messages", "The table of all records, for tests and the driver.", (*file).messages)
 	for _, d := range p.ClientDomains() {
 		add(methodsModule(d), "The generated methods of "+d.Name+".", func(f *file) error { return f.methods(d) })
+		add(blockingModule(d), "The generated blocking methods of "+d.Name+".", func(f *file) error { return f.blocking(d) })
 	}
 	add("methods", "The public types of all generated methods.", (*file).exports)
 	add("calls", "The generated methods by name, for the driver.", (*file).calls)

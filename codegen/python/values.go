@@ -40,6 +40,9 @@ func (f *file) annotation(v *descriptor.Value, at position) string {
 		}
 	case descriptor.Duration:
 		typ = f.use(".._clock", "Seconds")
+		if at == asParameter {
+			typ += " | " + f.use("datetime", "timedelta")
+		}
 	case descriptor.Instant:
 		typ = f.use(".._method", "Instant")
 	case descriptor.Word, descriptor.Struct:
@@ -110,7 +113,11 @@ func (f *file) declare(t *descriptor.Type) {
 		case v.Omittable:
 			initial = " = " + f.unset(v)
 		}
-		f.P("    %s: %s%s", local(v.Name), f.annotation(v, asField), initial)
+		typ := f.annotation(v, asField)
+		if v.Shape == descriptor.Duration && !t.Received { // only programs fill it
+			typ = f.annotation(v, asParameter)
+		}
+		f.P("    %s: %s%s", local(v.Name), typ, initial)
 		f.docstring("    ", v.Documentation())
 	}
 	if t.Sent {

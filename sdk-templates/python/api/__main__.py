@@ -105,7 +105,7 @@ def declaration(name: str, value: Any) -> Lines:
 
 def lines() -> Lines:
     variants = choices(sdk.InventoryChange)  # other languages have no types for them
-    for module, prefix in (sdk, ""), (load(".testing"), "testing."):
+    for module, prefix in (sdk, ""), (load(".testing"), "testing."), (load(".sync"), "sync."):
         for name in module.__all__:
             value = getattr(module, name)
             for kind, path, detail in declaration(name, value):

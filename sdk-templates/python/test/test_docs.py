@@ -6,6 +6,7 @@ import asyncio
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import venv
@@ -39,6 +40,24 @@ def test_blocks_of_the_readme_run(broker: dict[str, str], number: int) -> None:
         done = subprocess.run([sys.executable, "-c", block], env=environment(broker), capture_output=True, text=True)
         assert (done.returncode, done.stderr) == (0, "")
         assert done.stdout
+
+
+def test_the_flask_app_feeds_the_blocking_worker(broker: dict[str, str]) -> None:
+    app, worker = [block for block in BLOCKS if "fitzwire.sync" in block]
+    requests = """
+print(app.test_client().post("/orders/17/ship").status_code)
+with fitz.lease.acquire("lease://shop/orders/18", ttl=30):
+    print(app.test_client().post("/orders/18/ship").status_code)
+"""
+    run = [sys.executable, "-uc"]
+    done = subprocess.run([*run, app + requests], env=environment(broker), capture_output=True, text=True)
+    assert (done.stdout, done.stderr) == ("202\n409\n", "")
+    terminal = "import signal; signal.signal(signal.SIGINT, signal.default_int_handler)\n"  # a job may ignore it
+    with subprocess.Popen([*run, terminal + worker], env=environment(broker), stdout=subprocess.PIPE) as process:
+        assert process.stdout is not None
+        line = process.stdout.readline()
+        process.send_signal(signal.SIGINT)
+    assert (line, process.returncode) == (b"shipping order 17\n", -signal.SIGINT)
 
 
 def test_types_of_the_blocks_are_right(tmp_path: Path) -> None:

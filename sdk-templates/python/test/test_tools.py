@@ -30,7 +30,7 @@ def test_everything_that_programs_see_has_a_type() -> None:
 
 
 def test_reference_pages_are_made_without_a_warning(tmp_path: Path) -> None:
-    make = [sys.executable, "-m", "pdoc", "fitzwire", "fitzwire.testing", "--output-directory", tmp_path]
+    make = [sys.executable, "-m", "pdoc", "fitzwire", "fitzwire.sync", "fitzwire.testing", "-o", tmp_path]
     done = subprocess.run(make, env={**os.environ, "PYTHONWARNINGS": "error"}, capture_output=True, text=True)
     assert (done.returncode, done.stderr) == (0, "")
     assert "wait_lost" in (tmp_path / "fitzwire.html").read_text()

@@ -107,7 +107,7 @@ async def ask(session: Session, terms: Terms, wait: int, line: list[Session]) ->
             engine.spawn(release(session, key, reply.fencing_token))  # L-73
 
     request = LeaseAcquireRequest(route=key.route, owner_id=key.owner, ttl=terms.ttl, wait=wait)
-    timeout = wait + engine.options.request_timeout
+    timeout = wait + engine.request_timeout
     return await session.exchange(LEASE_ACQUIRE, request, timeout, queued=queued, unwanted=unwanted)
 
 

@@ -31,7 +31,7 @@ from ._gen.names import ConnState, OperationName
 from ._gen.session import Goaway
 from ._keys import Keys
 from ._operation import Backoff, Named, Operation
-from ._options import Options, default_owner
+from ._options import Options, default_owner, seconds_of
 from ._publisher import Publisher
 from ._session import Session, encode
 from ._stream import Stream
@@ -75,6 +75,9 @@ class Engine:
         self.options = options
         self.address: Address = parse_address(options.url or os.environ.get(URL_ENV) or DEFAULT_URL)
         self.clock: Clock = options.clock
+        self.connect_timeout: Seconds = seconds_of(options.connect_timeout)
+        self.request_timeout: Seconds = seconds_of(options.request_timeout)
+        self.close_timeout: Seconds = seconds_of(options.close_timeout)
         self.owner: str = options.owner_id or default_owner()
         self.closed: FitzError | None = None
         """Why no new call begins any more."""
@@ -217,7 +220,7 @@ class Engine:
         late = failure(
             "conn.refused", "no session within the connect timeout: is this the port of a broker for this scheme?"
         )
-        stop = self.clock.call_later(self.options.connect_timeout, lambda: scope.end(late))
+        stop = self.clock.call_later(self.connect_timeout, lambda: scope.end(late))
         try:
             async with scope:
                 session = await self._attempt()
@@ -283,7 +286,7 @@ class Engine:
         if self.usable is not None:
             return self.usable
         leave = self.enqueue(size)
-        late = self.clock.now() + wait + self.options.request_timeout
+        late = self.clock.now() + wait + self.request_timeout
         try:
             while True:
                 if self.closed is not None:
@@ -486,13 +489,13 @@ class Engine:
         if session is not None:
             # A broker that does not answer gets half of the close timeout for releases and notices, and for the
             # releases no more than the leases last.
-            late = self.clock.now() + self.options.close_timeout / 2
+            late = self.clock.now() + self.close_timeout / 2
             leases = list(session.leases)
             left = max((lease.deadline - self.clock.now() for lease in leases), default=0)
             releases = [release for lease in leases if (release := lease.release(closed)) is not None]
             if releases:
                 released = asyncio.gather(*releases, return_exceptions=True)
-                await first(self.clock, max(min(self.options.close_timeout / 2, left), 0), released, session.ended)
+                await first(self.clock, max(min(self.close_timeout / 2, left), 0), released, session.ended)
             await self.window.confirm(late)  # a program that must know calls flush
         self.life.set_result(None)
         if self._running is not None:
@@ -503,7 +506,7 @@ class Engine:
             task.cancel()
         if self._tasks:
             await asyncio.wait(list(self._tasks))
-        end = self.clock.now() + self.options.close_timeout / 4
+        end = self.clock.now() + self.close_timeout / 4
         for drained in self._finish_serving():  # the handlers are cancelled and clean up
             await first(self.clock, end - self.clock.now(), drained)
         self._set_status("closed", reason=closed)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Coroutine, Generator
 from contextlib import AbstractAsyncContextManager
+from datetime import timedelta
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Literal, TypeAlias, TypeVar
 
@@ -75,7 +76,7 @@ async def release(session: Session, key: LeaseKey, token: int) -> None:
     engine = session.engine
     request = LeaseReleaseRequest(route=key.route, owner_id=key.owner, fencing_token=token)
     try:
-        await session.exchange(LEASE_RELEASE, request, min(RELEASE_TIMEOUT, engine.options.request_timeout))
+        await session.exchange(LEASE_RELEASE, request, min(RELEASE_TIMEOUT, engine.request_timeout))
     except FitzError as error:
         if is_unsent(error):
             return  # the lease has ended with the session
@@ -325,14 +326,14 @@ class Lease:
         await asyncio.shield(self._held.over)
         return self._held.lost
 
-    async def extend(self, ttl: Seconds) -> None:
+    async def extend(self, ttl: Seconds | timedelta) -> None:
         """Replaces the ttl, from now on and for the renewals that follow. It may shorten the lease.
 
         A failure does not end the lease unless the broker answers that it is gone.
         """
         await self._held.session.engine.operation(LEASE_RENEW, self.route, self._extend(ttl))
 
-    async def _extend(self, ttl: Seconds) -> None:
+    async def _extend(self, ttl: Seconds | timedelta) -> None:
         whole = check_ttl(ttl)
         self._held.look()
         try:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
 from typing import Final, Unpack, get_args
 
 from ._acquire import Terms, grant
@@ -30,8 +31,8 @@ class LeaseClient(LeaseMethods):
         self,
         route: str,
         *,
-        ttl: Seconds,
-        wait: Seconds = ACQUIRE_WAIT,
+        ttl: Seconds | timedelta,
+        wait: Seconds | timedelta = ACQUIRE_WAIT,
         owner_id: str | None = None,
         auto_renew: bool = True,
         on_lost: OnLost = "cancel",
@@ -52,7 +53,7 @@ class LeaseClient(LeaseMethods):
         self,
         route: str,
         *,
-        ttl: Seconds,
+        ttl: Seconds | timedelta,
         owner_id: str | None = None,
         auto_renew: bool = True,
         on_lost: OnLost = "cancel",
@@ -91,14 +92,22 @@ class LeaseClient(LeaseMethods):
         return InventoryObserver(self._engine, str(selector), options)
 
     async def _acquire(
-        self, route: str, ttl: Seconds, wait: Seconds, owner_id: str | None, auto_renew: bool, on_lost: OnLost
+        self,
+        route: str,
+        ttl: Seconds | timedelta,
+        wait: Seconds | timedelta,
+        owner_id: str | None,
+        auto_renew: bool,
+        on_lost: OnLost,
     ) -> Lease:
         if on_lost not in get_args(OnLost):
             raise named("lease.acquire", route, invalid(f'on_lost must be "cancel" or "signal", not {on_lost!r}'))
         taking = self._take(route, ttl, wait, owner_id, auto_renew)
         return Lease(await self._engine.operation(LEASE_ACQUIRE, route, taking), on_lost)
 
-    async def _take(self, route: str, ttl: Seconds, wait: Seconds, owner_id: str | None, auto_renew: bool) -> Held:
+    async def _take(
+        self, route: str, ttl: Seconds | timedelta, wait: Seconds | timedelta, owner_id: str | None, auto_renew: bool
+    ) -> Held:
         engine = self._engine
         engine.check_process()
         check(LEASE_ACQUIRE, route)

@@ -35,7 +35,7 @@ SECOND_MS: Final = 1000
 LAST_INSTANT_MS: Final = (datetime.max.replace(tzinfo=UTC) - EPOCH) // MILLISECOND
 
 
-def encode_duration(name: str, value: Seconds, unit_ms: int) -> int:
+def encode_duration(name: str, value: Seconds | timedelta, unit_ms: int) -> int:
     """Returns a duration in the unit of its field, without rounding."""
     return check_seconds(name, value, 0, None) if unit_ms == SECOND_MS else whole_units(name, value, unit_ms)
 

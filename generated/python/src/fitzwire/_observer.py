@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Generator
 from dataclasses import dataclass, replace
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any, Final, Literal, TypeAlias, TypedDict, cast
 from weakref import WeakSet
 
@@ -27,7 +27,7 @@ from ._gen.lease import LEASE_SUBSCRIBE
 from ._gen.names import ObserverState, StaleReason
 from ._inventory import Inventory, Item, aged, differences, find, item_of, ordered, same_holding
 from ._list import LEASE_CHANGES, LeaseChange, LeaseEntry, LeasePages
-from ._options import check_number
+from ._options import check_number, seconds_of
 from ._registration import Watcher
 from ._selector import Selector
 from ._session import Session, check
@@ -41,12 +41,12 @@ if TYPE_CHECKING:
 class ObserveOptions(TypedDict, total=False):
     """How to observe."""
 
-    expected_ttl: Seconds
+    expected_ttl: Seconds | timedelta
     """The shortest ttl that the observed leases use. A full listing is made again and again, at intervals of half of it
     between `reconcile_min` and `reconcile_max`, and of `reconcile_max` when it is not given.
     """
-    reconcile_min: Seconds
-    reconcile_max: Seconds
+    reconcile_min: Seconds | timedelta
+    reconcile_max: Seconds | timedelta
     reconcile_jitter: float
     """Relative spread of the intervals."""
     page_size: int
@@ -74,7 +74,7 @@ class Settings:
         self.reconcile_min, self.reconcile_max = least, most
         expected = options.get("expected_ttl")
         if expected is not None:
-            self._time("expected_ttl", expected, 1.0, LEASE_TTL_SECS_MAX)
+            expected = self._time("expected_ttl", expected, 1.0, LEASE_TTL_SECS_MAX)
         self.interval: Seconds = most if expected is None else min(max(expected / 2, least), most)
         """Time between two listings without its jitter (OB-40)."""
         self.reconcile_jitter = options.get("reconcile_jitter", RECONCILE_JITTER)
@@ -86,7 +86,8 @@ class Settings:
         self.max_items = check_number("max_items", options.get("max_items", OBS_VIEW_ITEMS_MAX), 1, 10_000_000)
 
     @staticmethod
-    def _time(name: str, value: Seconds, least: Seconds, most: Seconds) -> Seconds:
+    def _time(name: str, value: Seconds | timedelta, least: Seconds, most: Seconds) -> Seconds:
+        value = seconds_of(value)
         if least <= value <= most:
             return value
         raise invalid(f"{name} must be from {least} s to {most} s, not {value} s")

@@ -8,6 +8,7 @@ import socket
 import ssl
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
+from datetime import timedelta
 from math import inf
 from typing import Final, TypeAlias
 
@@ -53,11 +54,11 @@ class Options:
     """Name that the certificate of the broker must have, instead of the host of the address."""
     hooks: Hooks | None = None
 
-    connect_timeout: Seconds = CONNECT_TIMEOUT
+    connect_timeout: Seconds | timedelta = CONNECT_TIMEOUT
     """For one attempt to connect."""
-    request_timeout: Seconds = REQUEST_TIMEOUT
+    request_timeout: Seconds | timedelta = REQUEST_TIMEOUT
     """For one request, time to wait in line for a lease not counted."""
-    close_timeout: Seconds = SDK_CLOSE_TIMEOUT_MS / 1000
+    close_timeout: Seconds | timedelta = SDK_CLOSE_TIMEOUT_MS / 1000
     """For closing the client, the release of its leases included."""
     in_flight: int = IN_FLIGHT
     """Requests that are sent and not answered."""
@@ -80,8 +81,8 @@ class Options:
     def _check(self) -> None:
         """Raises `config.invalid` for a value that is out of its range."""
         for name in ("connect_timeout", "request_timeout", "close_timeout"):
-            if not getattr(self, name) > 0:
-                raise invalid(f"{name} must be above 0 s, not {getattr(self, name)}")
+            if not seconds_of(getattr(self, name)) > 0:
+                raise invalid(f"{name} must be above 0 s, not {seconds_of(getattr(self, name))}")
         for name in ("in_flight", "queue", "queue_bytes", "max_frame", "status_events"):
             check_number(name, getattr(self, name), 1, None)
         if self.owner_id is not None:
@@ -149,7 +150,11 @@ def check_owner(owner_id: str) -> str:
     raise invalid(f'owner_id must have {limit} and not begin with "{SESSION_PREFIX}"')
 
 
-def check_ttl(ttl: Seconds) -> int:
+def seconds_of(duration: Seconds | timedelta) -> Seconds:
+    return duration.total_seconds() if isinstance(duration, timedelta) else duration
+
+
+def check_ttl(ttl: Seconds | timedelta) -> int:
     """Returns the ttl of a lease in whole seconds."""
     return check_seconds("ttl", ttl, 1, LEASE_TTL_SECS_MAX)
 
@@ -159,8 +164,9 @@ def check_type(name: str, value: object, expected: type) -> None:
         raise invalid(f"{name} must be a {expected.__name__}, not {type(value).__name__}")
 
 
-def check_seconds(name: str, value: Seconds, least: int, most: int | None) -> int:
+def check_seconds(name: str, value: Seconds | timedelta, least: int, most: int | None) -> int:
     """Returns a time in whole seconds, which is never rounded (L-102)."""
+    value = seconds_of(value)
     number = isinstance(value, int | float)  # pyright: ignore[reportUnnecessaryIsInstance]
     if number and least <= value <= (most or value) and value != inf and value == int(value):
         return int(value)
@@ -170,6 +176,7 @@ def check_seconds(name: str, value: Seconds, least: int, most: int | None) -> in
 
 def whole_units(name: str, value: object, unit_ms: int) -> int:
     """Returns a time of a generated method in the unit of its field. It is never rounded (L-102)."""
+    value = seconds_of(value) if isinstance(value, timedelta) else value
     if isinstance(value, int | float) and 0 <= value < 1 << 64:
         units, rest = divmod(round(value * 1_000_000), unit_ms * 1000)  # microseconds: 0.1 + 0.2 is 300 ms
         if rest == 0:

@@ -61,7 +61,7 @@ class Publisher:
         engine.check_process()
         if engine.closed is not None:
             raise changed(engine.closed)
-        reported, late = self._reported, engine.clock.now() + engine.options.request_timeout
+        reported, late = self._reported, engine.clock.now() + engine.request_timeout
         if line := [engine.window.line[attempt] for attempt in self._waiting]:
             await asyncio.wait(line)  # their timeouts come before that of the flush
         if not await engine.window.confirm(late, only_publishes=True):

@@ -203,7 +203,7 @@ class Session:
         """Returns when a request that was submitted is sent, or raises why it never will be."""
         if call.label == 0:
             call.left = asyncio.get_running_loop().create_future()
-            await first(self.engine.clock, self.engine.options.request_timeout, call.left, call.reply)
+            await first(self.engine.clock, self.engine.request_timeout, call.left, call.reply)
         if call.label == 0:
             self.give_up(call, failure("request.timeout", "too many requests are awaiting a reply"))
             call.reply.result()
@@ -360,7 +360,7 @@ class Session:
         The callbacks are those of Call.
         """
         if timeout is None:
-            timeout = self.engine.options.request_timeout
+            timeout = self.engine.request_timeout
         subject = op.subject(request)
         try:
             if op.needs is not None:
@@ -512,7 +512,7 @@ class Session:
             return
         if self._finish(reason):
             self._transport.leave()
-        await first(self.engine.clock, self.engine.options.close_timeout / 4, self._disconnected)
+        await first(self.engine.clock, self.engine.close_timeout / 4, self._disconnected)
         if not self._disconnected.done():
             self._transport.close()
             await first(self.engine.clock, None, self._disconnected)

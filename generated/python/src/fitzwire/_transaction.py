@@ -59,7 +59,7 @@ class Transaction:
     async def begin(self, op: Operation[Q, A], request: Q, rollback: OneWay[R], undo: Callable[[A], R]) -> A:
         """Sends BEGIN until it has its turn. undo makes the ROLLBACK of a reply."""
         engine, attempt, in_line = self._engine, 0, False
-        late = engine.clock.now() + engine.options.request_timeout
+        late = engine.clock.now() + engine.request_timeout
         with naming(self.op, self.route), ExitStack() as leaving:
             value = encode(op, request)
             while True:
@@ -97,7 +97,7 @@ class Transaction:
 
     async def _exchange(self, op: Operation[Q, A], call: Call, commits: bool = False) -> A:
         with self._rejecting(commits):
-            return self.session.success(op, await self.session.call(call, self._engine.options.request_timeout))
+            return self.session.success(op, await self.session.call(call, self._engine.request_timeout))
 
     @contextmanager
     def _rejecting(self, commits: bool = False) -> Generator[None]:
@@ -139,7 +139,7 @@ class Transaction:
             while len(self._writes) > most:
                 op, call = self._writes.popleft()
                 with self._rejecting():
-                    self.session.success(op, await self.session.answer(call, self._engine.options.request_timeout))
+                    self.session.success(op, await self.session.answer(call, self._engine.request_timeout))
             if self._error is not None:
                 raise changed(self._error)
 

@@ -2,6 +2,7 @@ from __future__ import annotations
 
 from contextlib import suppress
 from dataclasses import dataclass
+from datetime import timedelta
 from typing import Any
 
 from ._clock import Seconds
@@ -73,7 +74,7 @@ async def reserve(session: Session, selector: str, count: int, wait: int, reserv
     op: Operation[Any, Any] = wire.QUEUE_RESERVE_ROUTED if "*" in selector else wire.QUEUE_RESERVE
     request = wire.QueueReserveRequest(selector=selector, reservation=reservation, batch=count, wait=wait)
     with engine.operating(op, selector):
-        timeout = wait + engine.options.request_timeout
+        timeout = wait + engine.request_timeout
         messages = read(await session.exchange(op, request, timeout, unwanted=unwanted, parks=wait > 0))
         if len(messages) > count:
             mistake = violation("more messages than were asked for")
@@ -96,7 +97,7 @@ class QueueMessage:
         self._reserved = reserved
         self._consumed = consumed
 
-    async def extend(self, reservation: Seconds) -> None:
+    async def extend(self, reservation: Seconds | timedelta) -> None:
         """Lets the reservation expire after so many whole seconds from now on, which may be sooner than before.
 
         So a message that is extended and forgotten is delivered again after that time. In a later session it fails

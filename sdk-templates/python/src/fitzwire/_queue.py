@@ -1,5 +1,6 @@
 from __future__ import annotations
 
+from datetime import timedelta
 from typing import Final
 
 from ._clock import Seconds
@@ -34,7 +35,12 @@ class QueueClient(QueueMethods):
     """
 
     async def receive(
-        self, selector: str, *, count: int = 1, wait: Seconds = 0, reservation: Seconds = QUEUE_RESERVATION
+        self,
+        selector: str,
+        *,
+        count: int = 1,
+        wait: Seconds | timedelta = 0,
+        reservation: Seconds | timedelta = QUEUE_RESERVATION,
     ) -> list[QueueMessage]:
         """Reserves at most count of the oldest messages of the queues that match a selector.
 
@@ -53,7 +59,7 @@ class QueueClient(QueueMethods):
         handler: QueueHandler,
         *,
         concurrency: int = QUEUE_CONCURRENCY,
-        reservation: Seconds = QUEUE_RESERVATION,
+        reservation: Seconds | timedelta = QUEUE_RESERVATION,
     ) -> Opening[QueueConsumer]:
         """Starts a consumer of the queues that match a selector such as `queue://acme/jobs/*`.
 
@@ -84,7 +90,7 @@ class QueueClient(QueueMethods):
                 return messages
 
     async def _consume(
-        self, selector: str, handler: QueueHandler, concurrency: int, reservation: Seconds
+        self, selector: str, handler: QueueHandler, concurrency: int, reservation: Seconds | timedelta
     ) -> QueueConsumer:
         with naming(wire.QUEUE_RESERVE, selector):
             check_number("concurrency", concurrency, 1, QUEUE_BATCH_MAX)
@@ -95,5 +101,5 @@ class QueueClient(QueueMethods):
         return QueueConsumer(Consumer(self._engine, selector, handler, concurrency, seconds, messages))
 
 
-def check_reservation(reservation: Seconds) -> int:
+def check_reservation(reservation: Seconds | timedelta) -> int:
     return check_seconds("reservation", reservation, 1, QUEUE_RESERVATION_SECS_MAX)

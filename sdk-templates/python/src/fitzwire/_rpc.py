@@ -2,6 +2,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import AsyncGenerator
+from datetime import timedelta
 from math import ceil, inf
 
 from ._calls import Outgoing
@@ -14,7 +15,7 @@ from ._gen.rpc import RPC_CALL, RpcBudgetExt, RpcCallRequest
 from ._gen.rpc_methods import RpcMethods
 from ._handle import Opening
 from ._invocation import RpcHandler
-from ._options import check_number
+from ._options import check_number, seconds_of
 from ._session import check, encode
 from ._stream import Stream
 from ._window import bytes_of
@@ -25,7 +26,7 @@ class RpcClient(RpcMethods):
     """Calls workers and serves calls. A call goes to one worker, at most once."""
 
     async def call(
-        self, route: str, body: bytes | bytearray | memoryview | str, *, timeout: Seconds | None = None
+        self, route: str, body: bytes | bytearray | memoryview | str, *, timeout: Seconds | timedelta | None = None
     ) -> bytes:
         """Returns the answer of one worker of the route, all its frames joined. A text is sent as UTF-8.
 
@@ -35,11 +36,11 @@ class RpcClient(RpcMethods):
         It fails with `rpc.route_not_registered` when there is no worker, and with `rpc.backend_error` when the handler
         has failed. A call is never repeated: the `outcome` of its error says whether a worker may have run it.
         """
-        limit = self._engine.options.request_timeout if timeout is None else timeout
+        limit = self._engine.request_timeout if timeout is None else seconds_of(timeout)
         return b"".join([frame async for frame in self._frames(route, body, limit, joined=True)])
 
     def stream(
-        self, route: str, body: bytes | bytearray | memoryview | str, *, timeout: Seconds | None = None
+        self, route: str, body: bytes | bytearray | memoryview | str, *, timeout: Seconds | timedelta | None = None
     ) -> AsyncGenerator[bytes, None]:
         """Is `call` with the frames as they come. Without a timeout it lasts while frames keep coming.
 
@@ -49,7 +50,7 @@ class RpcClient(RpcMethods):
         Nothing slows the worker down. A loop that falls far behind fails with `request.overload`, and the broker closes
         a connection that is too slow for the frames, with all that depends on it (P-19).
         """
-        return self._frames(route, body, inf if timeout is None else timeout, joined=False)
+        return self._frames(route, body, inf if timeout is None else seconds_of(timeout), joined=False)
 
     def serve(self, pattern: str, handler: RpcHandler, *, concurrency: int = RPC_CONCURRENCY) -> Opening[RpcWorker]:
         """Registers a handler for the routes that match a pattern such as `rpc://acme/images/**`.

@@ -96,7 +96,7 @@ class Window:
 
         leave = engine.enqueue(size)
         sent = self.line[attempt] = asyncio.get_running_loop().create_future()
-        stop = engine.clock.call_later(min(most, engine.options.request_timeout), overdue)
+        stop = engine.clock.call_later(min(most, engine.request_timeout), overdue)
         try:
             await sent
         finally:

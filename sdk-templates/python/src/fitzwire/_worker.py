@@ -94,7 +94,7 @@ class Worker:
         """Drains, and waits until the broker has the last frames, so that the process may end."""
         engine = self._engine
         await asyncio.shield(self.drain())
-        await engine.window.confirm(engine.clock.now() + engine.options.request_timeout)
+        await engine.window.confirm(engine.clock.now() + engine.request_timeout)
 
     def _withdraw(self) -> None:
         for enlistment in self.enlistments:

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
 from typing import TYPE_CHECKING
 
 from .._clock import Seconds
@@ -21,7 +22,7 @@ class QueueMethods:
     def __init__(self, engine: Engine) -> None:
         self._engine = engine
 
-    async def send(self, route: str, body: Data, *, delay: Seconds = 0) -> int:
+    async def send(self, route: str, body: Data, *, delay: Seconds | timedelta = 0) -> int:
         """Stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or
         a cancellation, the message may have been stored; sending it again stores a second message with another ID.
         The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.

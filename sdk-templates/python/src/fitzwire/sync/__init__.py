@@ -1,0 +1,43 @@
+"""The blocking client, for code without asyncio such as Django, Flask and scripts.
+
+It has the methods of the async client, which documents them in full, with `close` for `aclose`. Errors and data
+classes are those of `fitzwire`. Ctrl-C cancels a call, as cancelling its task does in the async client.
+"""
+
+from ._client import Client, connect
+from ._items import Items
+from ._kv import KvClient, KvTransaction
+from ._lease import Lease, LeaseClient, Pager, Subscription
+from ._notice import NoticeClient, NoticeSubscription
+from ._observer import InventoryObserver
+from ._queue import QueueClient, QueueConsumer, QueueHandler, QueueMessage
+from ._rpc import RpcClient, RpcHandler, RpcRequest, RpcWorker
+from ._schedule import ScheduleClient
+from ._stream import StreamClient, StreamReader, StreamWriter
+
+__all__ = [
+    "Client",
+    "InventoryObserver",
+    "Items",
+    "KvClient",
+    "KvTransaction",
+    "Lease",
+    "LeaseClient",
+    "NoticeClient",
+    "NoticeSubscription",
+    "Pager",
+    "QueueClient",
+    "QueueConsumer",
+    "QueueHandler",
+    "QueueMessage",
+    "RpcClient",
+    "RpcHandler",
+    "RpcRequest",
+    "RpcWorker",
+    "ScheduleClient",
+    "StreamClient",
+    "StreamReader",
+    "StreamWriter",
+    "Subscription",
+    "connect",
+]

@@ -1,0 +1,96 @@
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable
+from datetime import timedelta
+from functools import wraps
+from typing import ParamSpec, Self
+
+import fitzwire
+
+from .._client import ClientStats
+from .._clock import Seconds
+from .._engine import ConnStatus
+from .._options import Options
+from ._connection import Connection
+from ._items import Items
+from ._kv import KvClient
+from ._lease import LeaseClient
+from ._loop import Background
+from ._notice import NoticeClient
+from ._queue import QueueClient
+from ._rpc import RpcClient
+from ._schedule import ScheduleClient
+from ._stream import StreamClient
+
+P = ParamSpec("P")
+
+
+class Client:
+    """A connection to a broker that reconnects until it is closed. `connect` makes it.
+
+    Any number of threads can share it. In a forked child it opens a connection of its own on first use, and never
+    touches the parent's. A client that is still open when the interpreter exits is closed then.
+    """
+
+    def __init__(self, connection: Connection) -> None:
+        self._connection = connection
+        self.lease: LeaseClient = LeaseClient(connection)
+        self.notice: NoticeClient = NoticeClient(connection)
+        self.rpc: RpcClient = RpcClient(connection)
+        self.kv: KvClient = KvClient(connection)
+        self.queue: QueueClient = QueueClient(connection)
+        self.stream: StreamClient = StreamClient(connection)
+        self.schedule: ScheduleClient = ScheduleClient(connection)
+
+    @property
+    def status(self) -> ConnStatus:
+        """The current state."""
+        return self._connection.get(lambda client: client.status)
+
+    def status_changes(self) -> Items[ConnStatus]:
+        """Yields the current state and then every change, until the client is closed."""
+        return self._connection.items(lambda client: client.status_changes())
+
+    def stats(self) -> ClientStats:
+        """Returns the counts of requests, leases and subscriptions in this process."""
+        return self._connection.get(lambda client: client.stats())
+
+    def drain(self, timeout: Seconds | timedelta | None = None) -> None:
+        """Lets handlers and running calls finish, then closes. A timeout or Ctrl-C closes the client at once."""
+        Background.current().wait(lambda: self._connection.finish(fitzwire.Client.drain), timeout)
+
+    def close(self) -> None:
+        """Releases every lease and ends the session, within the close timeout. Calls fail with `conn.closed`."""
+        Background.current().end(lambda: self._connection.finish(fitzwire.Client.aclose))
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
+def taking(options: Callable[P, Options]) -> Callable[[Callable[[Options], Client]], Callable[P, Client]]:
+    """Gives a function the parameters of Options, so that they are declared once."""
+
+    def decorate(function: Callable[[Options], Client]) -> Callable[P, Client]:
+        @wraps(function)
+        def spread(*args: P.args, **kwargs: P.kwargs) -> Client:
+            return function(options(*args, **kwargs))
+
+        vars(spread)["__signature__"] = inspect.signature(options).replace(return_annotation=Client)
+        return spread
+
+    return decorate
+
+
+@taking(Options)
+def connect(options: Options) -> Client:
+    """Opens a blocking client. It takes the arguments of `fitzwire.connect` and raises the same errors.
+
+    A token function runs in a thread and may block. Hooks run on the client's own thread and must not block.
+    """
+    connection = Connection(options)
+    connection.open()
+    return Client(connection)

@@ -1,0 +1,130 @@
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Generator
+from contextlib import AbstractAsyncContextManager, contextmanager
+from functools import partial
+
+import fitzwire
+
+from .._gen.defaults import SUBSCRIPTION_BUFFER
+from .._gen.kv_blocking import BlockingKvMethods
+from .._kv import KvChange, KvPair
+from .._window import Data
+from ._connection import Handle
+from ._items import Items
+from ._loop import Background
+from ._notice import NoticeSubscription
+
+
+class KvTransaction(Handle[fitzwire.KvTransaction]):
+    """A transaction while its block runs. If a write fails, so does the rest, and nothing is committed."""
+
+    def get(self, key: Data) -> bytes | None:
+        """Returns the value of a key, or None if it is absent."""
+        return self._loop.run(lambda: self._inner.get(key))
+
+    def put(self, key: Data, value: Data) -> None:
+        """Sets the value of a key."""
+        self._loop.run(lambda: self._inner.put(key, value))
+
+    def insert(self, key: Data, value: Data) -> None:
+        """Sets the value of an absent key. Otherwise it raises `kv.key_exists`, and the transaction continues."""
+        self._loop.run(lambda: self._inner.insert(key, value))
+
+    def delete(self, key: Data) -> None:
+        """Removes a key, if it is present."""
+        self._loop.run(lambda: self._inner.delete(key))
+
+    def delete_range(self, start: Data, end: Data) -> None:
+        """Removes the keys with start <= key < end."""
+        self._loop.run(lambda: self._inner.delete_range(start, end))
+
+    def scan(
+        self,
+        *,
+        prefix: Data | None = None,
+        start: Data | None = None,
+        end: Data | None = None,
+        reverse: bool = False,
+        page_size: int | None = None,
+    ) -> Items[KvPair]:
+        """Yields the pairs with the prefix and start <= key < end, in ascending order or in reverse."""
+        pairs = self._inner.scan(prefix=prefix, start=start, end=end, reverse=reverse, page_size=page_size)
+        return Items(self._loop, pairs)
+
+
+class KvClient(BlockingKvMethods):
+    """The blocking form of `fitzwire.KvClient`."""
+
+    @contextmanager
+    def view(self, route: str) -> Generator[KvTransaction, None, None]:
+        """Runs a `with` block in a read-only transaction, which sees the keyspace as of one moment."""
+        yield from self._transact(lambda client: client.kv.view(route))
+
+    @contextmanager
+    def update(self, route: str, *, buffered: bool = False) -> Generator[KvTransaction, None, None]:
+        """Runs a `with` block in a read-write transaction, and commits it unless the block raises.
+
+        The commit returns after fsync unless buffered is true. After an error with the outcome `unknown`, or Ctrl-C at
+        the end of the block, the transaction may have been committed.
+        """
+        yield from self._transact(lambda client: client.kv.update(route, buffered=buffered))
+
+    def _transact(
+        self, begin: Callable[[fitzwire.Client], AbstractAsyncContextManager[fitzwire.KvTransaction]]
+    ) -> Generator[KvTransaction, None, None]:
+        loop, block = Background.current(), self._connection.get(begin)
+
+        async def roll_back(cause: object) -> None:
+            error = cause if isinstance(cause, Exception) else asyncio.CancelledError()
+            await block.__aexit__(type(error), error, error.__traceback__)
+
+        transaction = loop.run(block.__aenter__, undo=roll_back)
+        try:
+            yield KvTransaction(transaction)
+        except BaseException as error:
+            loop.end(partial(roll_back, error))
+            raise
+        loop.run(lambda: block.__aexit__(None, None, None))
+
+    def get(self, route: str, key: Data) -> bytes | None:
+        """Returns the value of a key, or None if it is absent."""
+        return self._connection.run(lambda client: client.kv.get(route, key))
+
+    def put(self, route: str, key: Data, value: Data, *, buffered: bool = False) -> None:
+        """Sets the value of a key, in a transaction of its own."""
+        self._connection.run(lambda client: client.kv.put(route, key, value, buffered=buffered))
+
+    def insert(self, route: str, key: Data, value: Data, *, buffered: bool = False) -> None:
+        """Sets the value of an absent key, in a transaction of its own. Otherwise it raises `kv.key_exists`."""
+        self._connection.run(lambda client: client.kv.insert(route, key, value, buffered=buffered))
+
+    def delete(self, route: str, key: Data, *, buffered: bool = False) -> None:
+        """Removes a key, in a transaction of its own."""
+        self._connection.run(lambda client: client.kv.delete(route, key, buffered=buffered))
+
+    def scan(
+        self,
+        route: str,
+        *,
+        prefix: Data | None = None,
+        start: Data | None = None,
+        end: Data | None = None,
+        reverse: bool = False,
+        page_size: int | None = None,
+    ) -> Items[KvPair]:
+        """Runs `KvTransaction.scan` in a view of its own, which lasts until the iterator is exhausted or closed."""
+        return self._connection.items(
+            lambda client: client.kv.scan(
+                route, prefix=prefix, start=start, end=end, reverse=reverse, page_size=page_size
+            )
+        )
+
+    def watch(self, pattern: str, *, buffer: int = SUBSCRIPTION_BUFFER) -> NoticeSubscription:
+        """Yields a hint with the route for every commit to a keyspace that matches a pattern."""
+        return NoticeSubscription(self._connection.run(lambda client: client.kv.watch(pattern, buffer=buffer)))
+
+    def watch_prefix(self, route: str, prefix: Data) -> Items[list[KvChange]]:
+        """Yields all keys that have a prefix, and after each commit those that changed. It survives reconnects."""
+        return self._connection.items(lambda client: client.kv.watch_prefix(route, prefix))

@@ -1,0 +1,169 @@
+from __future__ import annotations
+
+from datetime import timedelta
+from typing import Self, Unpack
+
+import fitzwire
+
+from .._clock import Seconds
+from .._error import LeaseLost
+from .._gen.defaults import ACQUIRE_WAIT, SUBSCRIPTION_BUFFER
+from .._gen.lease_blocking import BlockingLeaseMethods
+from .._gen.names import LeaseState
+from .._list import Cursor, LeaseChange, LeaseEntry, Page
+from .._observer import ObserveOptions
+from ._connection import Connection, Handle
+from ._items import Items
+from ._loop import Background
+from ._observer import InventoryObserver
+
+
+class Lease(Handle[fitzwire.Lease]):
+    """A held lease, which is renewed in the background until it is released or lost.
+
+    A `with` block releases it at the end. A thread cannot be cancelled, so the block keeps running if the lease is
+    lost, and LeaseLost is raised at its end. Check `state` between steps, and pass on the fencing token.
+    """
+
+    @property
+    def route(self) -> str:
+        """What is held."""
+        return self._inner.route
+
+    @property
+    def owner_id(self) -> str:
+        """The logical owner."""
+        return self._inner.owner_id
+
+    @property
+    def fencing_token(self) -> int:
+        """A number that grows with every grant of the route within one lifetime of the broker."""
+        return self._loop.get(lambda: self._inner.fencing_token)
+
+    @property
+    def broker_lifetime(self) -> str:
+        """Identity of the broker process that granted the lease."""
+        return self._inner.broker_lifetime
+
+    @property
+    def state(self) -> LeaseState:
+        """Whether the lease is held, released or lost."""
+        return self._loop.get(lambda: self._inner.state)
+
+    @property
+    def remaining(self) -> Seconds:
+        """Time until the lease is lost unless it is renewed."""
+        return self._loop.get(lambda: self._inner.remaining)
+
+    @property
+    def lost(self) -> LeaseLost | None:
+        """How the lease was lost, or None if it was not."""
+        return self._loop.get(lambda: self._inner.lost)
+
+    def wait_lost(self, timeout: Seconds | timedelta | None = None) -> LeaseLost | None:
+        """Waits until the lease is lost, or returns None once it is released. Raises TimeoutError after the timeout."""
+        return self._loop.wait(self._inner.wait_lost, timeout)
+
+    def extend(self, ttl: Seconds | timedelta) -> None:
+        """Replaces the ttl, from now on and for later renewals. It may shorten the lease."""
+        self._loop.run(lambda: self._inner.extend(ttl))
+
+    def release(self) -> None:
+        """Ends the lease and waits for the broker's reply. It does nothing if the lease has ended."""
+        self._loop.end(self._inner.release)
+
+    def __enter__(self) -> Self:
+        self._loop.run(self._inner.__aenter__, undo=fitzwire.Lease.release)
+        return self
+
+    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: object) -> None:
+        self._loop.end(lambda: self._inner.__aexit__(kind, error, trace))
+
+    def __repr__(self) -> str:
+        return repr(self._inner)
+
+
+class Pager:
+    """A listing that has not begun. Every loop over it, or over its pages, lists one snapshot."""
+
+    def __init__(self, connection: Connection, selector: str, page_size: int | None, cursor: Cursor | None) -> None:
+        self._connection = connection
+        self._selector = selector
+        self._page_size = page_size
+        self._cursor = cursor
+
+    def _list(self, client: fitzwire.Client) -> fitzwire.Pager:
+        return client.lease.list(self._selector, page_size=self._page_size, cursor=self._cursor)
+
+    def pages(self) -> Items[Page[LeaseEntry]]:
+        """Yields page by page."""
+        return self._connection.items(lambda client: self._list(client).pages())
+
+    def __iter__(self) -> Items[LeaseEntry]:
+        return self._connection.items(lambda client: aiter(self._list(client)))
+
+
+class Subscription(Items[LeaseChange]):
+    """Yields every change of the matching leases, and raises SubscriptionLost if it may have missed one."""
+
+    def __init__(self, inner: fitzwire.Subscription) -> None:
+        super().__init__(Background.current(), inner)
+        self.selector: str = inner.selector
+        """What was subscribed to."""
+
+
+class LeaseClient(BlockingLeaseMethods):
+    """The blocking form of `fitzwire.LeaseClient`."""
+
+    def acquire(
+        self,
+        route: str,
+        *,
+        ttl: Seconds | timedelta,
+        wait: Seconds | timedelta = ACQUIRE_WAIT,
+        owner_id: str | None = None,
+        auto_renew: bool = True,
+    ) -> Lease:
+        """Takes a lease, waiting up to wait while another owner or thread holds it. Both times are whole seconds.
+
+        Use the result in a `with`. Without auto_renew the lease expires after its ttl unless you call `extend`.
+        """
+        inner = self._connection.run(
+            lambda client: client.lease.acquire(
+                route, ttl=ttl, wait=wait, owner_id=owner_id, auto_renew=auto_renew, on_lost="signal"
+            ),
+            undo=release,
+        )
+        return Lease(inner)
+
+    def try_acquire(
+        self, route: str, *, ttl: Seconds | timedelta, owner_id: str | None = None, auto_renew: bool = True
+    ) -> Lease | None:
+        """Takes the lease, or returns None if another owner or this client holds it."""
+        inner = self._connection.run(
+            lambda client: client.lease.try_acquire(
+                route, ttl=ttl, owner_id=owner_id, auto_renew=auto_renew, on_lost="signal"
+            ),
+            undo=release,
+        )
+        return None if inner is None else Lease(inner)
+
+    def list(self, selector: str, *, page_size: int | None = None, cursor: Cursor | None = None) -> Pager:
+        """Lists the leases that match a selector. Nothing is sent before a loop."""
+        return Pager(self._connection, selector, page_size, cursor)
+
+    def subscribe(self, selector: str, *, buffer: int = SUBSCRIPTION_BUFFER) -> Subscription:
+        """Yields every change of the leases that match a selector. Unlike an observer, it ends with the session."""
+        return Subscription(self._connection.run(lambda client: client.lease.subscribe(selector, buffer=buffer)))
+
+    def observe(self, selector: str, **options: Unpack[ObserveOptions]) -> InventoryObserver:
+        """Starts an observer, which lives until it is closed. `ready` waits for its first inventory."""
+        inner = self._connection.run(
+            lambda client: client.lease.observe(selector, **options), undo=fitzwire.InventoryObserver.aclose
+        )
+        return InventoryObserver(inner)
+
+
+async def release(lease: fitzwire.Lease | None) -> None:
+    if lease is not None:
+        await lease.release()

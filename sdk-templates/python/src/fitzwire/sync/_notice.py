@@ -1,0 +1,36 @@
+from __future__ import annotations
+
+import fitzwire
+
+from .._gen.defaults import SUBSCRIPTION_BUFFER
+from .._gen.notice_blocking import BlockingNoticeMethods
+from .._notice import NoticeEvent
+from .._publisher import NoticeRefusal
+from .._window import Data
+from ._items import Items
+from ._loop import Background
+
+
+class NoticeSubscription(Items[NoticeEvent]):
+    """Yields notices, and gaps where some may be missing. It resumes after a reconnect."""
+
+    def __init__(self, inner: fitzwire.NoticeSubscription) -> None:
+        super().__init__(Background.current(), inner)
+        self.pattern: str = inner.pattern
+        """What was subscribed to."""
+
+
+class NoticeClient(BlockingNoticeMethods):
+    """The blocking form of `fitzwire.NoticeClient`."""
+
+    def publish(self, route: str, body: Data) -> None:
+        """Sends a notice without waiting for the broker. `flush` reports whether the broker accepted it."""
+        self._connection.run(lambda client: client.notice.publish(route, body))
+
+    def flush(self) -> list[NoticeRefusal]:
+        """Waits until the broker has handled all earlier notices, and returns those rejected since the last flush."""
+        return self._connection.run(lambda client: client.notice.flush())
+
+    def subscribe(self, pattern: str, *, buffer: int = SUBSCRIPTION_BUFFER) -> NoticeSubscription:
+        """Yields the notices whose routes match a pattern. With more than buffer unread, the oldest are dropped."""
+        return NoticeSubscription(self._connection.run(lambda client: client.notice.subscribe(pattern, buffer=buffer)))

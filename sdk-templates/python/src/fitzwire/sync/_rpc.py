@@ -1,0 +1,89 @@
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable
+from datetime import timedelta
+from typing import Self, TypeAlias
+
+import fitzwire
+
+from .._clock import Seconds
+from .._gen.defaults import RPC_CONCURRENCY
+from .._gen.rpc_blocking import BlockingRpcMethods
+from .._window import Data
+from ._connection import Handle
+from ._items import Items
+from ._threads import check_handler, handle
+
+
+class RpcRequest(Handle[fitzwire.RpcRequest]):
+    """A call as its handler sees it."""
+
+    def __init__(self, inner: fitzwire.RpcRequest) -> None:
+        super().__init__(inner)
+        self.route: str = inner.route
+        self.body: bytes = inner.body
+        self.budget: Seconds | None = inner.budget
+        """Time that was left when the broker passed the call on, or None if the caller set no limit."""
+        self.cancelled: threading.Event = threading.Event()
+        """Set when the call is cancelled or past its deadline, or the session or the worker has ended."""
+
+    def send(self, body: Data) -> None:
+        """Sends a frame of the response ahead of the result. Once the call is cancelled it raises `handle.stale`."""
+        self._loop.run(lambda: self._inner.send(body))
+
+
+RpcHandler: TypeAlias = Callable[[RpcRequest], Data | None]
+"""Serves one call in a thread, and returns the last frame. An exception reaches the caller as `rpc.backend_error`.
+
+It must return once `request.cancelled` is set: after rpc_cancel_grace_ms the broker closes the session, with its other
+calls and its leases.
+"""
+
+
+class RpcWorker(Handle[fitzwire.RpcWorker]):
+    """Serves calls until it is drained or closed. The end of a `with` block drains it; Ctrl-C then closes it."""
+
+    @property
+    def pattern(self) -> str:
+        """What is served."""
+        return self._inner.pattern
+
+    def drain(self, timeout: Seconds | timedelta | None = None) -> None:
+        """Takes no new calls and waits for the handlers. After a TimeoutError they continue until `close`."""
+        self._loop.wait(self._inner.drain, timeout)
+
+    def close(self) -> None:
+        """Cancels the handlers without waiting for them. Their calls fail with `rpc.worker_not_found`."""
+        self._loop.end(self._inner.aclose)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._loop.end(self._inner.__aexit__)
+
+
+class RpcClient(BlockingRpcMethods):
+    """The blocking form of `fitzwire.RpcClient`."""
+
+    def call(self, route: str, body: Data, *, timeout: Seconds | timedelta | None = None) -> bytes:
+        """Returns one worker's response, with all frames joined. The timeout defaults to the request timeout."""
+        return self._connection.run(lambda client: client.rpc.call(route, body, timeout=timeout))
+
+    def stream(self, route: str, body: Data, *, timeout: Seconds | timedelta | None = None) -> Items[bytes]:
+        """Yields the frames of a response. The first read makes the call, and closing the iterator cancels it."""
+        return self._connection.items(lambda client: client.rpc.stream(route, body, timeout=timeout))
+
+    def serve(self, pattern: str, handler: RpcHandler, *, concurrency: int = RPC_CONCURRENCY) -> RpcWorker:
+        """Registers a handler that runs in up to concurrency threads, and returns once the broker has confirmed."""
+        check_handler(handler)
+
+        async def answer(inner: fitzwire.RpcRequest) -> Data | None:
+            request = RpcRequest(inner)
+            return await handle(lambda: handler(request), request.cancelled)
+
+        worker = self._connection.run(
+            lambda client: client.rpc.serve(pattern, answer, concurrency=concurrency), undo=fitzwire.RpcWorker.aclose
+        )
+        return RpcWorker(worker)

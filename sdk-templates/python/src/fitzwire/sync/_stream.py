@@ -1,0 +1,107 @@
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+
+import fitzwire
+
+from .._gen.stream_blocking import BlockingStreamMethods
+from .._logs import StreamEntry, StreamInfo
+from .._reader import StreamRecord
+from ._connection import Connection, Handle
+from ._items import Items
+from ._loop import Background
+
+
+class StreamWriter(Handle[fitzwire.StreamWriter]):
+    """Appends to a log only at the offset that it expects."""
+
+    @property
+    def offset(self) -> int:
+        """The offset that the writer expects to be the next one."""
+        return self._inner.offset
+
+    def append(self, *entries: StreamEntry) -> int:
+        """Appends like `StreamClient.append`, or raises `stream.concurrency_conflict` if the log is elsewhere."""
+        return self._loop.run(lambda: self._inner.append(*entries))
+
+
+class StreamReader:
+    """Reads the logs of a selector in one order, one loop at a time. Every loop continues from the position."""
+
+    def __init__(
+        self, connection: Connection, read: Callable[[fitzwire.Client, int], fitzwire.StreamReader], position: int
+    ) -> None:
+        self._connection = connection
+        self._read = read
+        self._position = position
+
+    @property
+    def position(self) -> int:
+        """Where the reader continues. It stays valid forever as `from_` of the same selector."""
+        return self._position
+
+    def __iter__(self) -> Items[StreamRecord]:
+        inner = self._connection.get(lambda client: self._read(client, self._position))
+
+        def taken() -> None:  # after a timeout the inner reader can be one record ahead of the program
+            self._position = inner.position
+
+        return Items(Background.current(), aiter(inner), taken)
+
+
+class StreamClient(BlockingStreamMethods):
+    """The blocking form of `fitzwire.StreamClient`."""
+
+    def append(self, route: str, *entries: StreamEntry, buffered: bool = False) -> int:
+        """Stores records at the end of a log, all or none, and returns the offset of the first."""
+        return self._connection.run(lambda client: client.stream.append(route, *entries, buffered=buffered))
+
+    def writer(self, route: str, offset: int, *, buffered: bool = False) -> StreamWriter:
+        """Returns a writer that expects offset to be the next one of a log: 0 for a new log. Nothing is sent."""
+        return StreamWriter(self._connection.get(lambda client: client.stream.writer(route, offset, buffered=buffered)))
+
+    def read(
+        self,
+        selector: str,
+        *,
+        from_: int = 0,
+        types: Sequence[str] | None = None,
+        except_types: Sequence[str] | None = None,
+        type_prefix: str | None = None,
+        page_size: int | None = None,
+    ) -> StreamReader:
+        """Returns a reader that starts at the position from_ and ends after the last record of the matching logs."""
+
+        def read(client: fitzwire.Client, at: int) -> fitzwire.StreamReader:
+            return client.stream.read(
+                selector, from_=at, types=types, except_types=except_types, type_prefix=type_prefix, page_size=page_size
+            )
+
+        return StreamReader(self._connection, read, from_)
+
+    def follow(
+        self,
+        selector: str,
+        *,
+        from_: int = 0,
+        types: Sequence[str] | None = None,
+        except_types: Sequence[str] | None = None,
+        type_prefix: str | None = None,
+        page_size: int | None = None,
+    ) -> StreamReader:
+        """Returns a reader that also waits for further records. It misses and repeats none, even across reconnects."""
+
+        def follow(client: fitzwire.Client, at: int) -> fitzwire.StreamReader:
+            return client.stream.follow(
+                selector, from_=at, types=types, except_types=except_types, type_prefix=type_prefix, page_size=page_size
+            )
+
+        return StreamReader(self._connection, follow, from_)
+
+    def last(self, route: str) -> StreamRecord | None:
+        """Returns the latest record of a log, or None if it has none."""
+        return self._connection.run(lambda client: client.stream.last(route))
+
+    def info(self, route: str) -> StreamInfo:
+        """Describes a log."""
+        return self._connection.run(lambda client: client.stream.info(route))

@@ -1,0 +1,97 @@
+"""Runs the program's blocking functions in threads, on behalf of the event loop."""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+import os
+import threading
+from collections.abc import Callable
+from contextlib import suppress
+from contextvars import copy_context
+from queue import Empty, SimpleQueue
+from typing import Final, TypeAlias, TypeVar
+
+from .._failures import invalid
+
+T = TypeVar("T")
+
+Inbox: TypeAlias = SimpleQueue[Callable[[], Callable[[], object]]]
+"""The jobs of one thread. A job returns the function that reports its result."""
+
+IDLE_SECONDS: Final = 60
+
+IDLE: Final[list[Inbox]] = []
+"""Threads are reused because frameworks keep a database connection for each. They are daemons, unlike those of a
+ThreadPoolExecutor, so that a stuck handler cannot keep the process from exiting.
+"""
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=IDLE.clear)
+
+
+def serve(inbox: Inbox) -> None:
+    while True:
+        try:
+            report = inbox.get(timeout=IDLE_SECONDS)()
+        except Empty:
+            with suppress(ValueError):  # it was just taken, and a job is on its way
+                return IDLE.remove(inbox)
+        else:
+            IDLE.append(inbox)  # first, so that the next job finds this thread
+            report()
+
+
+def in_thread(function: Callable[[], T]) -> asyncio.Future[T]:
+    """Calls a function in a thread, with the current context variables. Cancelling the future does not stop it."""
+    loop, context = asyncio.get_running_loop(), copy_context()
+    future: asyncio.Future[T] = loop.create_future()
+
+    def report(settle: Callable[[], None]) -> Callable[[], object]:
+        return lambda: loop.call_soon_threadsafe(lambda: future.done() or settle())
+
+    def job() -> Callable[[], object]:
+        try:
+            result = context.run(function)
+        except BaseException as raised:
+            error = carried(raised)
+            return report(lambda: future.set_exception(error))
+        return report(lambda: future.set_result(result))
+
+    try:
+        inbox = IDLE.pop()
+    except IndexError:
+        inbox = Inbox()
+        threading.Thread(target=serve, args=(inbox,), name="fitzwire-handler", daemon=True).start()
+    inbox.put(job)
+    return future
+
+
+def carried(error: BaseException) -> Exception:
+    """Wraps what a future cannot carry, and what would stop the event loop, such as SystemExit."""
+    if isinstance(error, Exception) and not isinstance(error, StopIteration):
+        return error
+    wrapped = RuntimeError(f"it raised {error!r}")
+    wrapped.__cause__ = error
+    return wrapped
+
+
+def check_handler(handler: object) -> None:
+    if not callable(handler) or inspect.iscoroutinefunction(handler):
+        raise invalid(f"the handler of a blocking client must be a plain function, not {handler!r}")
+
+
+async def handle(handler: Callable[[], T], cancelled: threading.Event) -> T:
+    """Runs a handler in a thread. A cancellation sets the event and waits for the thread, which keeps its slot."""
+    running = in_thread(handler)
+    try:
+        result = await asyncio.shield(running)
+    except asyncio.CancelledError:
+        cancelled.set()
+        with suppress(Exception):
+            await running
+        raise  # also if the handler returned: it may have stopped halfway
+    if inspect.iscoroutine(result):
+        result.close()
+        raise invalid("the handler of a blocking client returned a coroutine, which nothing awaits")
+    return result

@@ -1,0 +1,162 @@
+"""The blocking client in a program of its own: fork, Ctrl-C and exit."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from textwrap import dedent
+
+PRELUDE = """
+import os, signal, sys, threading, warnings
+import fitzwire, fitzwire.sync
+
+warnings.filterwarnings("ignore", ".*multi-threaded")
+client = fitzwire.sync.connect()
+
+def code_of(call):
+    try:
+        call()
+    except fitzwire.FitzError as error:
+        return error.code
+
+def interrupt_when(condition):
+    def watch():
+        while not condition():
+            pass
+        os.kill(os.getpid(), signal.SIGINT)
+    signal.signal(signal.SIGINT, signal.default_int_handler)  # a background job inherits SIG_IGN
+    threading.Thread(target=watch).start()
+"""
+
+
+def run(broker: dict[str, str], program: str) -> list[str]:
+    """Returns the lines that a program prints. It must succeed without a warning."""
+    environment = {**os.environ, "FITZ_URL": f"tcp://{broker['tcp']}"}
+    command = [sys.executable, "-u", "-W", "error", "-c", PRELUDE + dedent(program)]
+    done = subprocess.run(command, env=environment, capture_output=True, text=True)
+    assert (done.returncode, done.stderr) == (0, "")
+    return done.stdout.splitlines()
+
+
+def test_a_child_gets_its_own_connection_and_leaves_that_of_its_parent_alone(broker: dict[str, str]) -> None:
+    program = """
+        leases = client.lease
+        with (
+            client,
+            client.rpc.serve("rpc://fork/pid", lambda _: str(os.getpid())),
+            client.notice.subscribe("notice://fork/a/b") as notices,
+            leases.acquire("lease://fork/sync/parent", ttl=600) as lease,
+            client.kv.update("kv://fork/a/b") as tx,
+        ):
+            tx.put("key", "parent")
+            client.rpc.call("rpc://fork/pid", "")  # leaves an idle thread, which the child lacks
+            if os.fork() == 0:
+                print(*map(code_of, [lambda: lease.state, notices.next, lambda: tx.get("key")]))
+                print(leases.try_acquire(lease.route, ttl=600))
+                print(leases.acquire("lease://fork/sync/child", ttl=600).owner_id != lease.owner_id)
+                print(int(client.rpc.call("rpc://fork/pid", "")) == os.getppid())
+                client.rpc.serve("rpc://fork/child", lambda _: "served")
+                print(client.rpc.call("rpc://fork/child", ""))
+                client.notice.publish("notice://fork/a/b", "from the child")
+                sys.exit()  # leaves every block, and runs the finalizers
+            print(os.wait()[1], next(notices).body, lease.state, leases.query(lease.route).held)
+            print(leases.query("lease://fork/sync/child").held, client.status.sessions, tx.get("key"))
+    """
+    assert run(broker, program) == [
+        "conn.closed conn.closed conn.closed",
+        "None",
+        "True",
+        "True",
+        "b'served'",
+        "0 b'from the child' held True",
+        "False 1 b'parent'",
+    ]
+
+
+def test_a_fork_is_safe_while_other_threads_make_calls(broker: dict[str, str]) -> None:
+    program = """
+        stop = threading.Event()
+        def busy():
+            while not stop.is_set():
+                client.kv.get("kv://fork/busy/a", "key")
+        threads = [threading.Thread(target=busy) for _ in range(3)]
+        for thread in threads:
+            thread.start()
+        for number in range(6):
+            if os.fork() == 0:
+                if number % 2:  # the others never connect
+                    client.queue.send("queue://fork/busy/a", "")
+                sys.exit()
+            assert os.wait()[1] == 0
+        stop.set()
+        for thread in threads:
+            thread.join()
+        print(len(client.queue.receive("queue://fork/busy/a", count=10)), client.status.sessions)
+    """
+    assert run(broker, program) == ["3 1"]
+
+
+def test_ctrl_c_cancels_a_call_and_keeps_the_client(broker: dict[str, str]) -> None:
+    program = """
+        route = "lease://interrupt/a/b"
+        other = fitzwire.sync.connect()
+        held = other.lease.acquire(route, ttl=600)
+        try:
+            interrupt_when(lambda: client.lease.query(route).pending_waiters)
+            client.lease.acquire(route, ttl=600, wait=600)
+        except KeyboardInterrupt:
+            print("acquiring", client.stats().acquiring)
+        held.release()
+        print(client.lease.acquire(route, ttl=600, wait=20).state)
+    """
+    assert run(broker, program) == ["acquiring 0", "held"]
+
+
+def test_ctrl_c_lets_the_handlers_of_a_consumer_finish(broker: dict[str, str]) -> None:
+    program = """
+        begun, interrupted = threading.Event(), threading.Event()
+        def handler(message):
+            begun.set()
+            interrupted.wait()
+            print("cancelled", message.cancelled.is_set())
+        try:
+            with client.queue.consume("queue://interrupt/a/b", handler) as consumer:
+                try:
+                    interrupt_when(begun.is_set)
+                    client.queue.send("queue://interrupt/a/b", "")
+                    consumer.wait()
+                finally:
+                    interrupted.set()
+        except KeyboardInterrupt:
+            client.close()  # a message that was not completed is ready again
+        with fitzwire.sync.connect() as other:
+            print(other.queue.receive("queue://interrupt/a/b"))
+    """
+    assert run(broker, program) == ["cancelled False", "[]"]
+
+
+def test_exit_closes_the_client_and_does_not_wait_for_a_stuck_handler(broker: dict[str, str]) -> None:
+    program = """
+        import atexit
+        class Report(fitzwire.Hooks):
+            def event(self, event):
+                if event.name == "fitz.lease.lost":
+                    print(event.error.reason)
+        client.close()
+        client = fitzwire.sync.connect(close_timeout=1, hooks=Report())
+        begun = threading.Event()
+        def stuck(message):
+            begun.set()
+            threading.Event().wait()
+        client.queue.send("queue://exit/a/b", "")
+        client.queue.consume("queue://exit/a/b", stuck)
+        begun.wait()
+        def holding():
+            with client.lease.acquire("lease://exit/a/b", ttl=600):
+                yield
+        suspended = holding()  # its block ends while the interpreter shuts down
+        next(suspended)
+        atexit.register(lambda: print(client.stats().leases))
+    """
+    assert run(broker, program) == ["1", "client_closed"]
