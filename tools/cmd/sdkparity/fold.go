@@ -62,7 +62,6 @@ var idioms = []idiom{
 	{"go", re(`^(option|limits|connect_options\.limits)\b`), "connect_options"},
 	{"", re(`^(node_connect_|client_|tls_)?options\b`), "connect_options"},
 	{"", re(`^connect_options\.tls$`), ""},
-	{"", re(`^\w+_options$`), ""}, // only its members count: Python has no type for a method without options
 
 	// Enumerations whose values have fields.
 	{"", re(`^change_kind\b`), "inventory_change"},
@@ -98,6 +97,11 @@ func fold(language string, l line) string {
 		if i.language == "" || i.language == language {
 			name = i.pattern.ReplaceAllString(name, i.with)
 		}
+	}
+	// Only the members of a method's options count, because Python has no type for a method without any. The options
+	// of a dialer belong to no method.
+	if l.kind == "type" && strings.HasSuffix(name, "_options") && name != "dial_options" {
+		return ""
 	}
 	return name
 }
