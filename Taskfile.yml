@@ -94,7 +94,7 @@ tasks:
         vars: {SCRIPT: drift, WHAT: drift of the script of the live page}
 
   check:compat:
-    desc: SDKs and programs keep everything that a release offered (includes sdk:parity); for a part, -- --only go,programs
+    desc: Check that the SDKs and programs keep everything that a release offered (includes sdk:parity); select parts with -- --only go,programs
     cmds:
       - go run ./tools/cmd/sdkparity --quiet {{.CLI_ARGS}}
 
@@ -104,17 +104,17 @@ tasks:
       - go run ./codegen/cmd/fitzgen selftest
 
   test:
-    desc: What a person runs before every commit, in minutes - build, format, rules, drift, unit and property tests, the conformance suite, a small fleet, for Go and every other language whose SDK was changed; the live page
+    desc: Run the checks for every commit (build, format, spec, generated code, unit and conformance tests, a small fleet, the live page) for Go and each changed SDK
     cmds:
       - go run ./tools/cmd/parts -task {{.TASK_EXE}} build check:format check:spec check:drift test:unit 'sdk:*' conformance fleet:small page:test
 
   test:ci:
-    desc: What CI runs after test - lint, other platforms, race detector, selftests, tests of programs, mutants of the change
+    desc: Run what CI adds to the task test (lint, other platforms, race detector, self-tests, program tests, affected mutants)
     cmds:
       - go run ./tools/cmd/parts -task {{.TASK_EXE}} check:lint check:platforms check:selftest test:programs test:race conformance:browser check:reference check:compat conformance:coverage conformance:mutants:changed
 
   test:full:
-    desc: The rest, which takes hours on two cores - all seeded faults, long random runs, real time, repeated suites, benchmarks
+    desc: Run the remaining tests, which take hours on two cores (all mutants, long randomized and real-time runs, more seeds, benchmarks)
     cmds:
       - task: conformance:mutants
       - task: sdk:one-edit
@@ -213,7 +213,7 @@ tasks:
       - npm run --silent build
 
   test:programs:
-    desc: The tests that test:unit leaves out - those that run whole programs or skip under -short
+    desc: Run the tests that test:unit omits because they start whole programs or are skipped with -short
     cmds:
       - |
         {{.GO_TEST}} $(go list ./... | grep -E '{{.PROGRAMS}}' | grep -v '/conformance$')
@@ -225,7 +225,7 @@ tasks:
       - '{{.GO_TEST}} ./conformance -ginkgo.label-filter "lease || vectors"' # the task conformance has run every case
 
   test:unshortened:
-    desc: The packages whose tests do less with -short, at their full size
+    desc: Run at full size the tests that -short reduces
     cmds:
       - |
         {{.GO_TEST}} $(git grep -l 'testing.Short()' -- '*_test.go' | xargs -n 1 dirname | sort -u | sed 's|^|./|')

@@ -19,7 +19,7 @@ func (b *Broker) countDescriptors() error {
 		return nil
 	}
 	if most <= reserved {
-		return fmt.Errorf("the system allows %d file descriptors; the broker needs more than %d (ulimit -n, LimitNOFILE)",
+		return fmt.Errorf("the OS allows %d file descriptors; the broker needs more than %d (ulimit -n, LimitNOFILE)",
 			most, reserved)
 	}
 	b.log.Warn("the system allows fewer file descriptors than connections_max needs; raise its limit (ulimit -n, LimitNOFILE)",

@@ -18,10 +18,10 @@ paths:
   readyz:
     path: /readyz
     open: true
-    doc: 200 while new sessions are taken, 503 until the store is open and from the first drain signal on.
+    doc: 200 while the broker accepts new sessions, 503 during startup and once shutdown has begun.
     answers:
-      - {status: 200, type: text, example: "ready\n", doc: New sessions are taken.}
-      - {status: 503, type: text, example: "draining\n", doc: The broker drains or has not begun.}
+      - {status: 200, type: text, example: "ready\n", doc: The broker accepts new sessions.}
+      - {status: 503, type: text, example: "draining\n", doc: The broker is starting or draining.}
   livez:
     path: /livez
     open: true
@@ -39,14 +39,14 @@ paths:
     path: /metrics
     doc: Metrics in the Prometheus text format.
     answers:
-      - {status: 200, type: text, example: "# HELP fitz_lease_held Leases held.\n# TYPE fitz_lease_held gauge\nfitz_lease_held 3\n", doc: All metrics of one moment.}
+      - {status: 200, type: text, example: "# HELP fitz_lease_held Leases held.\n# TYPE fitz_lease_held gauge\nfitz_lease_held 3\n", doc: A snapshot of all metrics.}
   status:
     path: /v1/status
     doc: "The broker's identity, state and use of its limits, as JSON."
     answers:
       - status: 200
         type: status
-        doc: The state of one moment.
+        doc: A snapshot of the state.
         example:
           program: fitzd
           version: 0.1.0
@@ -75,11 +75,11 @@ paths:
             - {name: inbound_total_bytes_max, used: 4096, limit: 134217728}
   leases:
     path: /v1/leases
-    doc: "Held leases of a family that match a selector, of one moment, as JSON. One listing runs at a time; others wait for it."
+    doc: "A snapshot of a family's held leases that match a selector, as JSON. One listing runs at a time; others wait for it."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: selector, type: string, required: true, example: "lease://acme/**", doc: "What to list: lease://realm/area/resource with * for one segment and ** for any number."}
-      - {name: limit, type: u32, example: "100", doc: "Most items of the answer, from 1 on. All when not given: the answer is a stream and costs the broker no memory."}
+      - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed, which costs the broker no memory."}
     answers:
       - status: 200
         type: leases
@@ -88,15 +88,15 @@ paths:
           leases:
             - {route: "lease://acme/renderers/1", owner_id: worker-7, holder_incarnation: "00f1e2d3c4b5a697", acquired_at: "2026-01-02T03:04:05.678Z", expires_in_seconds: 29, renewals: 2}
           truncated: false
-      - {status: 400, type: failure, doc: The family or the limit is no number from 1 on., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
-      - {status: 503, type: failure, doc: The inventory is unavailable. It is never shown as empty instead., example: {error: {code: inventory.unavailable, message: inventory unavailable}}}
+      - {status: 400, type: failure, doc: The family or limit is not a positive number., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 503, type: failure, doc: The inventory is unavailable. It is never reported as empty., example: {error: {code: inventory.unavailable, message: inventory unavailable}}}
   notice_subscriptions:
     path: /v1/notice/subscriptions
-    doc: "Registrations for notices in a family, as JSON. One listing runs at a time; others wait for it."
+    doc: "Notice subscriptions in a family, as JSON. One listing runs at a time; others wait for it."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
-      - {name: pattern, type: string, required: true, example: "notice://acme/**", doc: "What to list: the registrations whose pattern it contains. notice://** contains all."}
-      - {name: limit, type: u32, example: "100", doc: "Most items of the answer, from 1 on. All when not given: the answer is a stream."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: pattern, type: string, required: true, example: "notice://acme/**", doc: "Lists the registrations whose pattern is contained in this one. notice://** contains all."}
+      - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
     answers:
       - status: 200
         type: notice_subscriptions
@@ -105,14 +105,14 @@ paths:
           subscriptions:
             - {id: 7, pattern: "notice://acme/builds/**", session_incarnation: "00f1e2d3c4b5a697"}
           truncated: false
-      - {status: 400, type: failure, doc: "The family or the limit is no number from 1 on, or the pattern is none.", example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: "The family or limit is not a positive number, or the pattern is invalid.", example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
   rpc_workers:
     path: /v1/rpc/workers
-    doc: "Registrations of workers in a family, as JSON. One listing runs at a time; others wait for it."
+    doc: "RPC worker registrations in a family, as JSON. One listing runs at a time; others wait for it."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
-      - {name: pattern, type: string, required: true, example: "rpc://acme/**", doc: "What to list: the registrations whose pattern it contains. rpc://** contains all."}
-      - {name: limit, type: u32, example: "100", doc: "Most items of the answer, from 1 on. All when not given: the answer is a stream."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: pattern, type: string, required: true, example: "rpc://acme/**", doc: "Lists the registrations whose pattern is contained in this one. rpc://** contains all."}
+      - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
     answers:
       - status: 200
         type: rpc_workers
@@ -121,7 +121,7 @@ paths:
           workers:
             - {pattern: "rpc://acme/builds/**", session_incarnation: "00f1e2d3c4b5a697", credit: 16, running: 3, cancellation: true}
           truncated: false
-      - {status: 400, type: failure, doc: "The family or the limit is no number from 1 on, or the pattern is none.", example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: "The family or limit is not a positive number, or the pattern is invalid.", example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
   backup:
     path: /v1/backup
     guarded: true
@@ -131,59 +131,59 @@ paths:
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   kv_routes:
     path: /v1/kv/routes
-    doc: "Keyspaces of a family with their sizes, for which it reads them. One listing runs at a time; others wait for it."
+    doc: "A family's keyspaces with their sizes. This reads every matching keyspace. One listing runs at a time; others wait for it."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
-      - {name: selector, type: string, required: true, example: "kv://acme/**", doc: "What to list."}
-      - {name: limit, type: u32, example: "100", doc: "Most items of the answer, from 1 on. All when not given: the answer is a stream."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: selector, type: string, required: true, example: "kv://acme/**", doc: "The routes to list; * matches one segment and ** any number."}
+      - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
     answers:
       - status: 200
         type: kv_routes
         doc: "The items, ordered by route. Truncated JSON means that the listing is incomplete."
         example: {routes: [{route: "kv://acme/config/web", keys: 12, bytes: 3400}], truncated: false}
-      - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queues:
     path: /v1/queues
     doc: "Queues of a family with their backlog. One listing runs at a time; others wait for it."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
-      - {name: selector, type: string, required: true, example: "queue://acme/**", doc: "What to list."}
-      - {name: limit, type: u32, example: "100", doc: "Most items of the answer, from 1 on. All when not given: the answer is a stream."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: selector, type: string, required: true, example: "queue://acme/**", doc: "The routes to list; * matches one segment and ** any number."}
+      - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
     answers:
       - status: 200
         type: queues
         doc: "The items, ordered by route. Truncated JSON means that the listing is incomplete."
         example: {queues: [{route: "queue://acme/jobs/mail", ready: 40, delayed: 2, reserved: 8, dead: 1, oldest_seconds: 12.5}], truncated: false}
-      - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_letters:
     path: /v1/queues/dead
     guarded: true
     doc: "Dead letters with their bodies. One listing runs at a time; others wait for it."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
-      - {name: selector, type: string, required: true, example: "queue://acme/**", doc: "What to list."}
-      - {name: limit, type: u32, example: "100", doc: "Most items of the answer, from 1 on. All when not given: the answer is a stream."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: selector, type: string, required: true, example: "queue://acme/**", doc: "The routes to list; * matches one segment and ** any number."}
+      - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
     answers:
       - status: 200
         type: dead_letters
         doc: "The items, ordered by route. Truncated JSON means that the listing is incomplete."
         example: {messages: [{route: "queue://acme/jobs/mail", id: "7", attempts: 5, due_at: "2026-01-02T03:04:00.000Z", body: aGk=}], truncated: false}
-      - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_retry:
     path: /v1/queues/dead/retry
     guarded: true
     changes: true
-    doc: "Makes dead letters ready again, with no attempts."
+    doc: "Requeues dead letters and resets their attempt counts."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
-      - {name: ids, type: string, required: true, example: "7,9", doc: "Ids of messages with commas between them, or all."}
+      - {name: ids, type: string, required: true, example: "7,9", doc: "Comma-separated message IDs, or all."}
     answers:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
-      - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_drop:
     path: /v1/queues/dead/drop
@@ -191,12 +191,12 @@ paths:
     changes: true
     doc: "Removes dead letters."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
-      - {name: ids, type: string, required: true, example: "7,9", doc: "Ids of messages with commas between them, or all."}
+      - {name: ids, type: string, required: true, example: "7,9", doc: "Comma-separated message IDs, or all."}
     answers:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
-      - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_purge:
     path: /v1/queues/purge
@@ -204,25 +204,25 @@ paths:
     changes: true
     doc: "Removes every message of a queue, reserved ones too."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
     answers:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
-      - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   streams:
     path: /v1/streams
     doc: "Streams of a family with their offsets. One listing runs at a time; others wait for it."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
-      - {name: selector, type: string, required: true, example: "stream://acme/**", doc: "What to list."}
-      - {name: limit, type: u32, example: "100", doc: "Most items of the answer, from 1 on. All when not given: the answer is a stream."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: selector, type: string, required: true, example: "stream://acme/**", doc: "The routes to list; * matches one segment and ** any number."}
+      - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
     answers:
       - status: 200
         type: streams
         doc: "The items, ordered by route. Truncated JSON means that the listing is incomplete."
         example: {streams: [{route: "stream://acme/orders/created", first: 0, next: 900, bytes: 48000, oldest_seconds: 3600}], truncated: false}
-      - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   stream_drop:
     path: /v1/streams/drop
@@ -230,27 +230,27 @@ paths:
     changes: true
     doc: "Removes records from the front of streams."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: selector, type: string, required: true, example: "stream://acme/**", doc: "The streams."}
       - {name: before, type: string, required: true, example: "100", doc: "A position, as from_offset of a READ with the selector, or a time in RFC 3339."}
-      - {name: dry_run, type: string, example: "true", doc: "With true, nothing is removed and the answer is what would be."}
+      - {name: dry_run, type: string, example: "true", doc: "If true, nothing is removed, and the response counts what would be."}
     answers:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
-      - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   schedules:
     path: /v1/schedules
-    doc: "Definitions of a family with their times. One listing runs at a time; others wait for it."
+    doc: "A family's schedules with their next and last run times. One listing runs at a time; others wait for it."
     parameters:
-      - {name: family, type: u32, required: true, example: "1", doc: "Number of the family, from 1 on."}
-      - {name: selector, type: string, required: true, example: "schedule://acme/**", doc: "What to list."}
-      - {name: limit, type: u32, example: "100", doc: "Most items of the answer, from 1 on. All when not given: the answer is a stream."}
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: selector, type: string, required: true, example: "schedule://acme/**", doc: "The routes to list; * matches one segment and ** any number."}
+      - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
     answers:
       - status: 200
         type: schedules
         doc: "The items, ordered by route. Truncated JSON means that the listing is incomplete."
         example: {schedules: [{route: "schedule://acme/ops/report/run", cron: "* * * * *", mode: broadcast, next_at: "2026-01-02T03:04:00.000Z"}], truncated: false}
-      - {status: 400, type: failure, doc: A parameter is missing or wrong., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   page:
     path: /
@@ -288,26 +288,26 @@ paths:
       header is rejected (403, origin.invalid). A browser cannot send the admin token in a header, so it offers two
       subprotocols, bearer and the token in unpadded base64url; the broker selects the first.
     answers:
-      - {status: 101, type: empty, example: "", doc: The connection is a session from now on.}
-      - {status: 400, type: text, example: "WebSocket protocol violation\n", doc: The request is no WebSocket handshake.}
-      - {status: 503, type: failure, doc: "The broker is not ready, is at connections_max, or gives the page no session.", example: {error: {code: session.unavailable, message: the broker takes no new sessions}}}
+      - {status: 101, type: empty, example: "", doc: The connection is upgraded to a session.}
+      - {status: 400, type: text, example: "WebSocket protocol violation\n", doc: The request is not a WebSocket handshake.}
+      - {status: 503, type: failure, doc: "The broker is not ready, is at connections_max, or offers no session to the page.", example: {error: {code: session.unavailable, message: the broker takes no new sessions}}}
 
 refusals:                           # what every path may answer before it is looked at, one with token: true only a path that is not open
-  - {status: 401, token: true, type: failure, doc: "An admin token is configured or the path always asks for one, and the request has another one, or none.", example: {error: {code: token.invalid, message: the admin token is missing or wrong}}}
-  - {status: 403, type: failure, doc: "The Host header does not name this machine and port. Not asked on a listener that other machines can reach.", example: {error: {code: host.invalid, message: the Host header must name this machine}}}
+  - {status: 401, token: true, type: failure, doc: "The admin token is missing or wrong. It is required if one is configured, and always on some paths.", example: {error: {code: token.invalid, message: the admin token is missing or wrong}}}
+  - {status: 403, type: failure, doc: "The Host header does not name this machine and port. Only loopback listeners check this.", example: {error: {code: host.invalid, message: the Host header must name this machine}}}
 
 types:
   status:
     doc: State of a broker.
     fields:
       - {name: program, type: string, doc: Name of the program.}
-      - {name: version, type: string, doc: Version of the specification that it was made from.}
+      - {name: version, type: string, doc: Version of the specification that it was built from.}
       - {name: commit, type: string, doc: Commit of the build.}
       - {name: spec_fingerprint, type: string, pattern: "^[0-9a-f]{16}$", doc: Fingerprint of the specification.}
       - {name: lifetime, type: string, pattern: "^[0-9a-f]{32}$", doc: "Id of this lifetime of the broker, as clients get it in SERVER_HELLO."}
       - {name: started_at, type: string, pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+Z$", doc: "Wall clock of the broker at its start, RFC 3339."}
       - {name: uptime_seconds, type: seconds, doc: Time since the start.}
-      - {name: state, type: string, values: [starting, ready, draining], doc: "starting until the store is open, ready while new sessions are taken, draining from the first signal on."}
+      - {name: state, type: string, values: [starting, ready, draining], doc: "starting until startup is complete, ready while new sessions are accepted, draining once shutdown has begun."}
       - {name: listeners, type: list<listener>, doc: Every open address.}
       - {name: sessions, type: sessions, doc: Connections of clients.}
       - {name: leases, type: counts, doc: Totals over all families.}
@@ -315,10 +315,10 @@ types:
       - {name: notices, type: notices, doc: Notice totals.}
       - {name: rpc, type: rpc, doc: RPC totals.}
       - {name: storage, type: storage, doc: The store.}
-      - {name: kv, type: kv_status, doc: What that domain holds.}
-      - {name: queue, type: queue_status, doc: What that domain holds.}
-      - {name: stream, type: stream_status, doc: What that domain holds.}
-      - {name: schedule, type: schedule_status, doc: What that domain holds.}
+      - {name: kv, type: kv_status, doc: That domain's totals.}
+      - {name: queue, type: queue_status, doc: That domain's totals.}
+      - {name: stream, type: stream_status, doc: That domain's totals.}
+      - {name: schedule, type: schedule_status, doc: That domain's totals.}
       - {name: bounds, type: list<bound_use>, doc: The process's limits and their current use.}
   listener:
     doc: One open address.
@@ -326,15 +326,15 @@ types:
       - {name: name, type: string, doc: Name in the configuration.}
       - {name: transport, type: string, values: [tcp, websocket, admin], doc: Its transport.}
       - {name: address, type: string, doc: Address that it is bound to.}
-      - {name: auth, type: string, values: [anonymous, token], doc: Whether clients must show a token.}
-      - {name: tls, type: bool, doc: Whether it speaks TLS.}
+      - {name: auth, type: string, values: [anonymous, token], doc: Whether clients must present a token.}
+      - {name: tls, type: bool, doc: Whether it uses TLS.}
   sessions:
     doc: Connections of clients.
     fields:
       - {name: tcp, type: u64, doc: Sessions over TCP.}
       - {name: websocket, type: u64, doc: Sessions over WebSocket.}
       - {name: preauth, type: u64, doc: Connections without a complete first record.}
-      - {name: paused, type: u64, doc: Sessions from which nothing is read because their answers wait to be taken.}
+      - {name: paused, type: u64, doc: Sessions that are not being read because their replies are backed up.}
   counts:
     doc: Totals of the families.
     fields:
@@ -367,7 +367,7 @@ types:
     fields:
       - {name: route, type: string, doc: Concrete route.}
       - {name: owner_id, type: string, doc: The owner id chosen by the application.}
-      - {name: holder_incarnation, type: string, pattern: "^[0-9a-f]{16}$", doc: "Equal for all leases of one live session, as hexadecimal digits since a number of 64 bits does not survive every JSON reader."}
+      - {name: holder_incarnation, type: string, pattern: "^[0-9a-f]{16}$", doc: "Equal for all leases of one live session, in hexadecimal because some JSON readers cannot represent 64-bit numbers."}
       - {name: acquired_at, type: string, pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+Z$", doc: "Wall clock of the broker at the grant, RFC 3339."}
       - {name: expires_in_seconds, type: u64, doc: Whole seconds left.}
       - {name: renewals, type: u32, doc: Number of renewals.}
@@ -413,7 +413,7 @@ types:
       - {name: pattern, type: string, doc: Its pattern as the client sent it.}
       - {name: session_incarnation, type: string, pattern: "^[0-9a-f]{16}$", doc: "Equal for all registrations of one session, and to holder_incarnation of its leases."}
       - {name: credit, type: u32, doc: The number of concurrent calls that it accepts.}
-      - {name: running, type: u32, doc: "Calls that it has, cancelled ones included."}
+      - {name: running, type: u32, doc: "Its running calls, including cancelled ones."}
       - {name: cancellation, type: bool, doc: Whether it can be asked to stop a call.}
   kv_routes:
     doc: A listing.
@@ -454,9 +454,9 @@ types:
       - {name: delayed, type: u64, doc: "Messages that are still delayed."}
       - {name: reserved, type: u64, doc: "Messages that are reserved."}
       - {name: dead, type: u64, doc: "Dead letters."}
-      - {name: oldest_seconds, type: seconds, doc: "Time for which its first ready message has been due."}
+      - {name: oldest_seconds, type: seconds, doc: "How long its oldest ready message has been ready."}
   dead_letter:
-    doc: One message that was set aside.
+    doc: One dead-lettered message.
     fields:
       - {name: route, type: string, doc: "Concrete route."}
       - {name: id, type: string, doc: "Its id in decimal digits."}
@@ -475,7 +475,7 @@ types:
     doc: One definition.
     fields:
       - {name: route, type: string, doc: "Concrete route."}
-      - {name: cron, type: string, doc: "When it is due."}
+      - {name: cron, type: string, doc: "Its cron expression."}
       - {name: mode, type: string, doc: "broadcast or single."}
       - {name: next_at, type: string, doc: "Its next occurrence, RFC 3339."}
       - {name: last_at, type: string, optional: true, doc: "Its last occurrence in this lifetime of the broker, RFC 3339."}
@@ -492,7 +492,7 @@ types:
       - {name: bytes, type: u64, doc: "Its size in bytes."}
       - {name: files, type: u64, doc: "Its files."}
       - {name: free_bytes, type: u64, doc: "Free space on the file system, less the space reserved for the engine's manifest."}
-      - {name: reserve_bytes, type: u64, doc: "Free space below which nothing is added."}
+      - {name: reserve_bytes, type: u64, doc: "Free space below which writes that add data are rejected."}
   kv_status:
     doc: KV totals.
     fields:
@@ -523,8 +523,8 @@ types:
   page_access:
     doc: How the live page gets a session.
     fields:
-      - {name: auth, type: string, values: [anonymous, token, none], doc: "Whether its CONNECT must have the token of a client; none when it gets no session."}
-      - {name: problem, type: string, optional: true, doc: Why it gets none.}
+      - {name: auth, type: string, values: [anonymous, token, none], doc: "Whether its CONNECT needs a client JWT; none if the page gets no session."}
+      - {name: problem, type: string, optional: true, doc: Why the page gets no session.}
       - {name: anonymous_family, type: u32, doc: Family of anonymous sessions.}
   failure:
     doc: The body of every error response.
@@ -534,5 +534,5 @@ types:
     doc: Why a request failed.
     fields:
       - {name: code, type: string, doc: The error code.}
-      - {name: reason, type: string, optional: true, doc: Reason word of a selector that does not fit the grammar.}
+      - {name: reason, type: string, optional: true, doc: The reason code for an invalid selector.}
       - {name: message, type: string, doc: A human-readable message.}

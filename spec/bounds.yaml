@@ -17,7 +17,7 @@ bounds:
   frame_recv_max:
     {default: 1048576, least: 4644, unit: "bytes", scope: "transport message C→S", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "close `frame too large` (WS 1009)",
-     because: "a peer must not choose how much is kept before its message is complete"}
+     because: "a peer must not choose how much the broker buffers for an incomplete message"}
   sdk_frame_recv_max:
     {default: 1048576, unit: "bytes", scope: "transport message S→C, SDK", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "connection lost, protocol.violation",
@@ -40,8 +40,8 @@ bounds:
      because: "one address must not use up all slots; by default it may, because a whole fleet may connect through one proxy"}
   inbound_total_bytes_max:
     {default: 268435456, unit: "receive buffer bytes", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: pause,
-     beyond: "stop reading the sessions with the largest partial messages until below",
-     because: "the sum over all peers is what fills the memory of the broker"}
+     beyond: "stop reading the sessions with the largest partial messages until usage drops",
+     because: "per-session limits alone do not protect the broker's memory"}
   records_per_frame_max:
     {default: 256, unit: "records", scope: "transport message", chosen_by: peer, reaction: close,
      beyond: "close `bad frame`",
@@ -49,10 +49,10 @@ bounds:
   http_header_bytes_max:
     {default: 16384, unit: "bytes", scope: "WebSocket upgrade", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "431 and close",
-     because: "the peer broke the framing or does not read, so it cannot be sent an error"}
+     because: "an unauthenticated peer must not choose how much the broker buffers"}
   connections_max:
     {default: 10000, unit: "connections, and sessions whose leases outlast theirs", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: pause,
-     beyond: "stop accepting, backlog waits",
+     beyond: "stop accepting; new connections wait in the listen backlog",
      because: "closing after accepting would look like a rejected JWT (C-26)"}
   admin_connections_max:
     {default: 192, unit: "connections", scope: "admin interface", chosen_by: peer, reaction: evict,
@@ -81,27 +81,27 @@ bounds:
   session_in_flight_max:
     {default: 512, unit: "executing requests", scope: "session", chosen_by: peer, operator_may_change: true, reaction: pause,
      beyond: "stop reading the session",
-     because: "a peer that reads must never be cut"}
+     because: "backpressure keeps a client that reads its replies connected"}
   session_malformed_max:
     {default: 100, unit: "malformed requests", scope: "session", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "close `too many malformed requests`",
-     because: "the peer broke the framing or does not read, so it cannot be sent an error"}
+     because: "a client that keeps sending malformed requests is broken"}
   session_read_pause_frames:
     {default: 128, unit: "queued answers", scope: "session", chosen_by: peer, operator_may_change: true, reaction: pause,
      beyond: "stop reading the session",
-     because: "a peer that reads must never be cut"}
+     because: "backpressure keeps a client that reads its replies connected"}
   session_read_pause_bytes:
     {default: 8388608, unit: "queued answer bytes", scope: "session", chosen_by: peer, operator_may_change: true, reaction: pause,
      beyond: "stop reading the session",
-     because: "a peer that reads must never be cut"}
+     because: "backpressure keeps a client that reads its replies connected"}
   session_answer_frames_max:
     {default: 512, unit: "frames", scope: "session", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "close `slow consumer`",
-     because: "the peer broke the framing or does not read, so it cannot be sent an error"}
+     because: "a peer that does not read cannot be sent an error"}
   session_answer_bytes_max:
     {default: 33554432, least: 65540, unit: "bytes", scope: "session", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "close `slow consumer`",
-     because: "the peer broke the framing or does not read, so it cannot be sent an error"}
+     because: "a peer that does not read cannot be sent an error"}
   session_notify_frames_max:
     {default: 16384, unit: "frames", scope: "session", chosen_by: peer, operator_may_change: true, reaction: drop,
      beyond: "drop the NOTIFY, then W-83",
@@ -116,23 +116,23 @@ bounds:
      because: "notices must not end the registrations of other domains"}
   session_rpc_frames_max:
     {default: 1024, unit: "frames", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse,
-     beyond: "302: no credit from half on; 303: close; 305: status 6 or close (wire.md section 9)",
-     because: "the error fits in the request's reply"}
+     beyond: "302: the worker has no credit above half; 303: close; 305: status 6 or close (wire.md section 9)",
+     because: "a slow worker or caller must not fill the broker's memory"}
   session_rpc_bytes_max:
     {default: 8388608, unit: "bytes", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "as session_rpc_frames_max",
-     because: "the error fits in the request's reply"}
+     because: "a slow worker or caller must not fill the broker's memory"}
   outbound_total_bytes_max:
     {default: 1073741824, least: 131072, unit: "bytes", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "remove registrations and their queued NOTIFY frames, then close the session with the largest backlog",
-     because: "a registration can be made again, and a worker must not lose its leases because it also watches"}
+     because: "a client can resubscribe, and a worker must not lose its leases because it also subscribes"}
   read_ahead_bytes:
     {default: 32768, unit: "bytes", scope: "one read from a socket", chosen_by: local, reaction: none,
      beyond: "—",
-     because: "it only measures or schedules"}
+     because: "a tuning or accounting value; nothing is rejected"}
   read_ahead_buffers_max:
     {default: 256, unit: "buffers of read_ahead_bytes with bytes that are not taken yet", scope: "broker", chosen_by: peer, reaction: defer,
-     beyond: "sockets are read in small parts",
+     beyond: "sockets use small reads",
      because: "paused sessions must not hold unlimited memory"}
   session_batch_records_max:
     {default: 64, unit: "records that are executed while frames wait to be written", scope: "session", chosen_by: local, reaction: defer,
@@ -141,15 +141,15 @@ bounds:
   session_read_timeout_ms:
     {default: 30000, least: 1000, unit: "ms from the first byte of a transport message", scope: "session", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "close `idle`",
-     because: "the peer broke the framing or does not read, so it cannot be sent an error"}
+     because: "a peer that stops sending must not keep its session"}
   session_write_timeout_ms:
     {default: 30000, least: 1000, unit: "ms", scope: "session", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "close `write timeout`",
-     because: "the peer broke the framing or does not read, so it cannot be sent an error"}
+     because: "a peer that does not read cannot be sent an error"}
   correlation_table_max:
     {default: 8192, unit: "ids in flight", scope: "session", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "close `too many labels`",
-     because: "the peer broke the framing or does not read, so it cannot be sent an error"}
+     because: "every ID in flight takes memory, and a well-behaved client stays far below the limit"}
   cancel_memory_max:
     {default: 256, unit: "completed ids", scope: "session", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "oldest forgotten, CANCEL answers 2, 304 status 5",
@@ -157,15 +157,15 @@ bounds:
   heartbeat_ms:
     {default: 10000, least: 0, unit: "ms", scope: "session", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "client sends PING",
-     because: "it only measures or schedules"}
+     because: "a tuning or accounting value; nothing is rejected"}
   session_idle_ms:
     {default: 30000, least: 1000, unit: "ms", scope: "negotiated session", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "close `idle`",
-     because: "the peer broke the framing or does not read, so it cannot be sent an error"}
+     because: "a peer that stops sending must not keep its session"}
   sdk_request_timeout_ms:
     {default: 10000, unit: "ms", scope: "SDK request, waiting not counted", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "request.timeout",
-     because: "a client must be able to shut down in bounded time"}
+     because: "a call must not wait indefinitely"}
   sdk_close_timeout_ms:
     {default: 5000, unit: "ms", scope: "closing a client, release of its leases included", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "the rest is abandoned and counted",
@@ -177,123 +177,123 @@ bounds:
   sdk_peer_timeout_ms:
     {default: 25000, unit: "ms", scope: "SDK session", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "conn.lost",
-     because: "a new session is the only way to a known state"}
+     because: "only a new session restores a known state"}
   drain_grace_ms:
     {default: 25000, unit: "ms", scope: "broker", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "remaining sessions closed `going away`",
-     because: "it only measures or schedules"}
+     because: "clients need time to finish their work and disconnect"}
   domain_mailbox_max:
     {default: 16384, unit: "commands", scope: "family and domain", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "\"not accepted\" code of the domain",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   domain_mailbox_bytes_max:
     {default: 67108864, unit: "bytes of queued commands incl. 256 each", scope: "family and domain", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "\"not accepted\" code of the domain",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   command_deadline_control_ms:
     {default: 1000, unit: "ms", scope: "command of lease, notice, rpc, schedule", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "E-10, E-11",
-     because: "it only measures or schedules"}
+     because: "a request must not wait indefinitely in an overloaded broker"}
   command_deadline_kv_ms:
     {default: 4000, unit: "ms", scope: "KV command", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "E-11",
-     because: "it only measures or schedules"}
+     because: "a request must not wait indefinitely in an overloaded broker"}
   command_deadline_stream_ms:
     {default: 4000, unit: "ms", scope: "Stream command", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "E-11",
-     because: "it only measures or schedules"}
+     because: "a request must not wait indefinitely in an overloaded broker"}
   command_deadline_queue_ms:
     {default: 60000, unit: "ms", scope: "Queue command, waiting not counted", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "E-11",
-     because: "it only measures or schedules"}
+     because: "a request must not wait indefinitely in an overloaded broker"}
   error_message_max:
     {default: 900, unit: "bytes", scope: "error message", chosen_by: local, reaction: cut,
      beyond: "the sender truncates at a character boundary; an SDK accepts up to record_value_max and keeps the first 900 bytes",
      because: "a human-readable message can be truncated"}
   close_reason_max:
     {default: 123, unit: "bytes", scope: "WebSocket close text", chosen_by: local, reaction: cut,
-     beyond: "cut",
+     beyond: "truncated",
      because: "a human-readable message can be truncated"}
   reason_text_max:
     {default: 256, unit: "bytes", scope: "GOAWAY, SUB_ENDED reason", chosen_by: local, reaction: cut,
-     beyond: "the sender cuts; a longer one received: protocol.violation",
+     beyond: "the sender truncates; receiving a longer one is protocol.violation",
      because: "a human-readable message can be truncated"}
   service_name_max:
     {default: 128, unit: "bytes", scope: "message 5", chosen_by: peer, reaction: refuse,
      beyond: "dropped and counted",
-     because: "the error fits in the request's reply"}
+     because: "the name is for display only, and the message has no reply"}
   sdk_name_max:
     {default: 64, unit: "bytes", scope: "message 240", chosen_by: peer, reaction: close,
      beyond: "close `bad control record`",
-     because: "a new session is the only way to a known state"}
+     because: "the value is for display only, and the message has no reply to carry an error"}
   sdk_version_max:
     {default: 64, unit: "bytes", scope: "message 240", chosen_by: peer, reaction: close,
      beyond: "close `bad control record`",
-     because: "a new session is the only way to a known state"}
+     because: "the value is for display only, and the message has no reply to carry an error"}
   hello_ext_max:
     {default: 1024, unit: "bytes", scope: "SERVER_HELLO extension, SDK", chosen_by: peer, reaction: refuse,
      beyond: "protocol.violation",
-     because: "the error fits in the request's reply"}
+     because: "a broker must not choose how much a client keeps"}
   token_bytes_max:
     {default: 16384, least: 128, unit: "bytes", scope: "CONNECT", chosen_by: peer, operator_may_change: true, reaction: refuse,
-     beyond: "connect refused",
-     because: "the error fits in the request's reply"}
+     beyond: "CONNECT is rejected",
+     because: "an unauthenticated peer must not choose how much work its JWT costs"}
   token_nbf_leeway_ms:
     {default: 5000, unit: "ms", scope: "nbf of a token", chosen_by: peer, reaction: refuse,
-     beyond: "connect refused",
+     beyond: "CONNECT is rejected",
      because: "issuer and broker clocks differ, and a new JWT is used at once"}
   token_json_depth_max:
     {default: 16, unit: "levels", scope: "token", chosen_by: peer, operator_may_change: true, reaction: refuse,
-     beyond: "connect refused",
-     because: "the error fits in the request's reply"}
+     beyond: "CONNECT is rejected",
+     because: "an unauthenticated peer must not choose how much work its JWT costs"}
   permissions_max:
     {default: 1024, unit: "entries", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse,
-     beyond: "connect refused",
-     because: "the error fits in the request's reply"}
+     beyond: "CONNECT is rejected",
+     because: "an unauthenticated peer must not choose how much work its JWT costs"}
   permission_bytes_max:
     {default: 4102, unit: "bytes", scope: "permission entry (pattern + `#write`)", chosen_by: peer, reaction: refuse,
-     beyond: "connect refused",
-     because: "the error fits in the request's reply"}
+     beyond: "CONNECT is rejected",
+     because: "an unauthenticated peer must not choose how much work its JWT costs"}
   families_max:
     {default: 1024, unit: "families", scope: "broker", chosen_by: local, operator_may_change: true, reaction: refuse,
      beyond: "configuration rejected",
-     because: "it is found before anything is sent"}
+     because: "the configuration is validated at startup"}
   jwks_keys_max:
     {default: 64, unit: "keys", scope: "issuer", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "key set rejected; the old one stays in use",
-     because: "the error fits in the request's reply"}
+     because: "an issuer must not choose how much memory its key set takes"}
   jwks_response_bytes_max:
     {default: 262144, least: 1024, unit: "bytes", scope: "key set response", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "key set rejected; the old one stays in use",
-     because: "the error fits in the request's reply"}
+     because: "an issuer must not choose how much memory its key set takes"}
   route_bytes_max:
     {default: 4096, unit: "bytes", scope: "route or pattern field", chosen_by: peer, reaction: refuse,
      beyond: "reason `too_long`",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   route_segments_max:
     {default: 64, unit: "segments", scope: "route or pattern field", chosen_by: peer, reaction: refuse,
      beyond: "reason `too_many_segments`",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   containment_segments_max:
     {default: 127, unit: "segments of both patterns", scope: "permission check", chosen_by: peer, reaction: refuse,
      beyond: "not contained, denied",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   containment_states_max:
     {default: 16384, unit: "states", scope: "permission check", chosen_by: peer, reaction: refuse,
      beyond: "not contained, denied",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   wildcard_subs_per_session_max:
     {default: 128, unit: "registrations", scope: "session and domain", chosen_by: peer, reaction: refuse,
-     beyond: "cap code (W-93)",
-     because: "the error fits in the request's reply"}
+     beyond: "the domain's subscription limit code (W-93)",
+     because: "only that request needs to fail"}
   subs_per_session_max:
     {default: 1024, unit: "registrations", scope: "session and domain", chosen_by: peer, reaction: refuse,
-     beyond: "cap code (W-93)",
-     because: "the error fits in the request's reply"}
+     beyond: "the domain's subscription limit code (W-93)",
+     because: "only that request needs to fail"}
   subs_per_family_max:
     {default: 1000000, unit: "registrations", scope: "family and domain", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "\"not accepted\" code of the domain",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   fanout_slice_max:
     {default: 1024, unit: "targets", scope: "one event", chosen_by: peer, operator_may_change: true, reaction: defer,
      beyond: "continue in the next batch",
@@ -320,8 +320,8 @@ bounds:
      because: "the caller is local and can get an error at once"}
   sdk_cancelled_max:
     {default: 4096, unit: "abandoned requests whose last reply is outstanding", scope: "SDK client", chosen_by: local, operator_may_change: true, reaction: close,
-     beyond: "connection closed and opened anew",
-     because: "a new session is the only way to a known state"}
+     beyond: "the SDK reconnects",
+     because: "only a new session restores a known state"}
   sdk_status_events:
     {default: 64, unit: "events per status reader", scope: "SDK client", chosen_by: local, operator_may_change: true, reaction: evict,
      beyond: "the oldest is dropped, and the reader gets `missed(n)`",
@@ -332,7 +332,7 @@ bounds:
      because: "a slow logger must not delay the client"}
   sdk_queue_failures_max:
     {default: 4096, unit: "messages", scope: "SDK consumer", chosen_by: peer, reaction: evict,
-     beyond: "one is forgotten, and its delay begins anew",
+     beyond: "one message is forgotten, and its backoff restarts",
      because: "The wire has no count of attempts."}
   sdk_sub_buffer_max:
     {default: 1024, unit: "notifications", scope: "SDK subscription", chosen_by: peer, operator_may_change: true, reaction: drop,
@@ -345,7 +345,7 @@ bounds:
   sdk_publish_overhead:
     {default: 1024, unit: "bytes", scope: "publish, call or frame", chosen_by: local, reaction: none,
      beyond: "—",
-     because: "it only measures or schedules"}
+     because: "a tuning or accounting value; nothing is rejected"}
   sdk_answer_bytes_max:
     {default: 16777216, unit: "unread bytes, each frame with sdk_frame_overhead", scope: "call", chosen_by: peer, reaction: refuse,
      beyond: "the call is cancelled, P-42",
@@ -353,7 +353,7 @@ bounds:
   sdk_frame_overhead:
     {default: 64, unit: "bytes", scope: "unread frame of an answer", chosen_by: local, reaction: none,
      beyond: "—",
-     because: "it only measures or schedules"}
+     because: "a tuning or accounting value; nothing is rejected"}
   sdk_refusals_max:
     {default: 256, unit: "pairs of route and code between two flushes", scope: "SDK client", chosen_by: peer, reaction: drop,
      beyond: "counted in one more entry without a route (N-13)",
@@ -361,63 +361,63 @@ bounds:
   lease_owner_bytes_max:
     {default: 512, unit: "bytes", scope: "owner_id field", chosen_by: peer, reaction: refuse, codes: [LEASE_BAD_REQUEST],
      beyond: "5008",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   lease_ttl_secs_max:
     {default: 31536000, unit: "s", scope: "400, 401", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_BAD_REQUEST],
      beyond: "5008",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   lease_wait_secs_max:
     {default: 30, unit: "s", scope: "400", chosen_by: peer, reaction: refuse, codes: [LEASE_BAD_REQUEST],
      beyond: "5008",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   lease_waiters_per_key_max:
     {default: 100, unit: "waiters", scope: "route", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_QUEUE_FULL],
      beyond: "5007",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   lease_waiters_per_session_max:
     {default: 4096, unit: "waiters", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_QUEUE_FULL],
      beyond: "5007",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   lease_waiters_per_family_max:
     {default: 100000, unit: "waiters", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_QUEUE_FULL],
      beyond: "5007",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   lease_waiter_labels_max:
     {default: 8, unit: "labelled requests", scope: "waiter", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_BAD_REQUEST],
      beyond: "5008",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   leases_per_session_max:
     {default: 65536, unit: "leases", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_QUEUE_FULL],
      beyond: "5007",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   leases_per_family_max:
     {default: 1000000, unit: "leases", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_QUEUE_FULL],
      beyond: "5007",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   lease_session_bytes_max:
     {default: 33554432, least: 1024, unit: "bytes of leases, waiters and registrations: allocated capacity + 256 each", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_QUEUE_FULL, LEASE_BAD_REQUEST],
      beyond: "5007; on 407 5008 with the fixed text `subscription memory limit exceeded`",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   lease_family_bytes_max:
     {default: 1073741824, least: 1024, unit: "the same", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse,
-     beyond: "as lease_session_bytes_max",
-     because: "the error fits in the request's reply"}
+     beyond: "5007, also on 407",
+     because: "only that request needs to fail"}
   lease_fanout_jobs_max:
     {default: 1024, unit: "unfinished fan-outs", scope: "family", chosen_by: peer, operator_may_change: true, reaction: pause,
      beyond: "the family accepts no commands until below the limit",
-     because: "a peer that reads must never be cut"}
+     because: "backpressure loses no notification"}
   lease_acquired_at_bytes_max:
     {default: 64, unit: "bytes", scope: "acquired_at received by an SDK", chosen_by: peer, reaction: refuse,
      beyond: "protocol.violation",
-     because: "the error fits in the request's reply"}
+     because: "a broker must not choose how much a client keeps"}
   lease_owner_recv_bytes_max:
     {default: 1024, unit: "bytes", scope: "owner_id received by an SDK", chosen_by: peer, reaction: refuse,
      beyond: "protocol.violation",
-     because: "the error fits in the request's reply"}
+     because: "a broker must not choose how much a client keeps"}
   lease_expiry_lag_ms:
     {default: 50, unit: "ms", scope: "deadline", chosen_by: local, reaction: none,
      beyond: "metric fitz_lease_expiry_lag_seconds",
-     because: "it only measures or schedules"}
+     because: "a tuning or accounting value; nothing is rejected"}
   lease_slice_pushes_max:
     {default: 16384, unit: "notifications", scope: "sweep or fan-out slice", chosen_by: peer, operator_may_change: true, reaction: defer,
      beyond: "continue in the next batch",
@@ -429,15 +429,15 @@ bounds:
   lease_list_page_default:
     {default: 100, unit: "items", scope: "410", chosen_by: local, reaction: none,
      beyond: "—",
-     because: "it only measures or schedules"}
+     because: "a tuning or accounting value; nothing is rejected"}
   lease_recent_grants_max:
     {default: 1024, unit: "latest grants that are in no ordered map yet", scope: "family", chosen_by: local, reaction: defer,
-     beyond: "the oldest is put there",
-     because: "a listing must put them there first"}
+     beyond: "the oldest is indexed",
+     because: "a listing must index them first"}
   lease_list_page_max:
     {default: 500, unit: "items", scope: "410", chosen_by: peer, reaction: clamp,
      beyond: "treated as 500",
-     because: "less than asked is a valid answer"}
+     because: "returning less than requested is valid"}
   lease_list_page_bytes_max:
     {default: 60000, unit: "item bytes", scope: "410 reply", chosen_by: local, reaction: end_page,
      beyond: "page ends, has_next 1",
@@ -453,27 +453,27 @@ bounds:
   lease_snapshots_per_session_max:
     {default: 64, unit: "retained snapshots", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "one that lease_snapshot_yield_ms allows is evicted (LC-07), else 5007",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   lease_snapshots_max:
     {default: 10000, unit: "retained snapshots", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "as lease_snapshots_per_session_max",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   lease_snapshot_yield_ms:
     {default: 10000, unit: "ms", scope: "retained snapshot", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "can be evicted for a new listing at the snapshot limit",
      because: "the oldest is the least useful, and its loss is reported or counted"}
   lease_snapshot_session_bytes_max:
     {default: 33554432, unit: "pinned bytes (L-66)", scope: "session", chosen_by: peer, operator_may_change: true, reaction: evict,
-     beyond: "oldest of the session evicted",
+     beyond: "the session's oldest snapshot is evicted",
      because: "the oldest is the least useful, and its loss is reported or counted"}
   lease_snapshot_total_bytes_max:
     {default: 134217728, unit: "pinned bytes (L-66)", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: evict,
-     beyond: "oldest of the broker that pins any evicted",
+     beyond: "the oldest snapshot that pins any bytes is evicted",
      because: "the oldest is the least useful, and its loss is reported or counted"}
   lease_snapshot_change_overhead:
     {default: 512, unit: "bytes", scope: "accounting", chosen_by: local, reaction: none,
      beyond: "—",
-     because: "it only measures or schedules"}
+     because: "a tuning or accounting value; nothing is rejected"}
   lease_snapshot_idle_ms:
     {default: 300000, unit: "ms", scope: "retained snapshot", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "ended, LC-08",
@@ -497,15 +497,15 @@ bounds:
   obs_reconcile_min_ms:
     {default: 5000, unit: "ms", scope: "observer", chosen_by: local, operator_may_change: true, reaction: clamp,
      beyond: "clamp",
-     because: "a fleet must neither poll in a storm nor go blind"}
+     because: "too short an interval overloads the broker, and too long a one hides lost changes"}
   obs_reconcile_max_ms:
     {default: 60000, unit: "ms", scope: "observer", chosen_by: local, operator_may_change: true, reaction: clamp,
      beyond: "clamp",
-     because: "a fleet must neither poll in a storm nor go blind"}
+     because: "too short an interval overloads the broker, and too long a one hides lost changes"}
   notice_body_max:
     {default: 65519, minus: [route], unit: "bytes", scope: "500", chosen_by: peer, reaction: refuse,
      beyond: "rejected (N-04)",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   notice_fanout_targets_max:
     {default: 64, unit: "targets", scope: "slice of a publish", chosen_by: local, operator_may_change: true, reaction: defer,
      beyond: "continue in the next batch",
@@ -513,15 +513,15 @@ bounds:
   notice_jobs_max:
     {default: 4096, unit: "queued publishes, their bytes count for domain_mailbox_bytes_max", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "rejected (N-04)",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   notice_turn_slices_max:
     {default: 128, unit: "slices", scope: "turn of a family", chosen_by: local, operator_may_change: true, reaction: defer,
      beyond: "continue after other commands have run",
-     because: "writers must get the processor"}
+     because: "outbound writers need CPU time"}
   notice_publisher_slices_max:
     {default: 32, unit: "slices", scope: "one PUBLISH", chosen_by: local, operator_may_change: true, reaction: defer,
      beyond: "the remaining batches run in the background",
-     because: "the next request of the publisher may be a renewal"}
+     because: "the publisher's next request may be a lease renewal"}
   notice_jobs_per_session_max:
     {default: 2048, unit: "queued publishes", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "rejected (N-04)",
@@ -529,23 +529,23 @@ bounds:
   notice_lost_retry_ms:
     {default: 1000, unit: "ms", scope: "registration with a loss that is not reported", chosen_by: local, reaction: none,
      beyond: "—",
-     because: "it only measures or schedules"}
+     because: "a tuning or accounting value; nothing is rejected"}
   notice_family_bytes_max:
     {default: 2147483648, unit: "bytes of registrations: 3 × text + (segments + 2) × pattern_segment_overhead each", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [NOTICE_BUSY],
      beyond: "3006",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   pattern_segment_overhead:
     {default: 256, unit: "bytes", scope: "segment of a registration", chosen_by: local, reaction: none,
      beyond: "—",
-     because: "it only measures or schedules"}
+     because: "a tuning or accounting value; nothing is rejected"}
   storage_flush_ms:
     {default: 100, unit: "ms", scope: "broker", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "ST-03",
      because: "The window of acknowledged but unsynced changes that a crash can lose."}
   storage_reserve_bytes:
     {default: 1073741824, unit: "bytes free, at most a tenth of the file system", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse,
-     beyond: "what adds data is not accepted; below half of it writes wait for the background work (ST-06)",
-     because: "The engine needs room to free room."}
+     beyond: "writes that add data are rejected; below half of it, writes wait for compaction (ST-06)",
+     because: "Compaction needs free space before it can reclaim any."}
   storage_memory_bytes_max:
     {default: 1073741824, unit: "bytes", scope: "storage memory", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "as a file system of that size (ST-06)",
@@ -557,19 +557,19 @@ bounds:
   storage_waiting_max:
     {default: 65536, unit: "requests that wait for the store", scope: "family and domain", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "the broker is overloaded and did not execute the request",
-     because: "They outlast their sessions until their deadline."}
+     because: "Such requests stay in memory until their deadline, even if their session closes."}
   storage_cache_bytes:
     {default: 67108864, unit: "bytes", scope: "broker", chosen_by: local, operator_may_change: true, reaction: evict,
      beyond: "blocks are read from the disk again",
      because: "In addition to the OS page cache."}
   kv_cache_bytes:
     {default: 67108864, unit: "bytes of pairs that were read", scope: "broker", chosen_by: local, operator_may_change: true, reaction: evict,
-     beyond: "pairs are searched in the store again",
+     beyond: "values are read from the store again",
      because: "A storage engine lookup costs almost as much as the rest of a GET."}
   storage_memtable_bytes:
     {default: 33554432, unit: "bytes", scope: "broker", chosen_by: local, operator_may_change: true, reaction: none, least: 65536,
      beyond: "written to a table file",
-     because: "A start reads up to four of them from the log."}
+     because: "Startup replays up to four memtables from the log."}
   storage_open_files_max:
     {default: 256, unit: "file descriptors", scope: "broker with a data directory", chosen_by: local, reaction: evict,
      beyond: "files are reopened; reserved in addition to descriptors_reserved",
@@ -581,59 +581,59 @@ bounds:
   storage_fanout_jobs_max:
     {default: 4096, unit: "unfinished events", scope: "family and domain", chosen_by: peer, reaction: pause,
      beyond: "commands wait",
-     because: "Hints are not dropped, so what causes them is slowed down."}
+     because: "Notifications are not dropped, so the writes that cause them are slowed down."}
   queue_body_max:
     {default: 65495, minus: [route], unit: "bytes", scope: "200", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
      beyond: "4006",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   queue_delay_secs_max:
     {default: 31536000, unit: "s", scope: "200", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
      beyond: "4006",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   queue_reservation_secs_max:
     {default: 604800, unit: "s", scope: "202, 203", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
      beyond: "4006",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   queue_batch_max:
     {default: 1024, unit: "messages", scope: "202", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
      beyond: "4006",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   queue_wait_secs_max:
     {default: 30, unit: "s", scope: "202", chosen_by: peer, reaction: clamp,
      beyond: "treated as 30",
-     because: "less than asked is a valid answer"}
+     because: "returning less than requested is valid"}
   queue_waiters_per_queue_max:
     {default: 100, unit: "parked requests", scope: "queue", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   queue_parked_per_session_max:
     {default: 64, unit: "parked requests", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   queue_wildcard_queues_max:
     {default: 10000, unit: "matching queues", scope: "202", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
      beyond: "4006",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   queue_depth_max:
     {default: 1000000, unit: "messages", scope: "queue", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   queue_bytes_max:
     {default: 268435456, unit: "bytes incl. overhead", scope: "queue", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   queue_message_overhead:
     {default: 256, unit: "bytes", scope: "accounting", chosen_by: local, reaction: none,
      beyond: "—",
-     because: "it only measures or schedules"}
+     because: "a tuning or accounting value; nothing is rejected"}
   queue_reservations_per_session_max:
     {default: 65536, unit: "reservations", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   queues_per_family_max:
     {default: 100000, unit: "queues", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   queue_loss_window_ms:
     {default: 0, least: 0, unit: "ms", scope: "broker", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "—",
@@ -641,7 +641,7 @@ bounds:
   queue_attempts_max:
     {default: 0, unit: "reservations without COMPLETE, 0 for no limit", scope: "message", chosen_by: peer, operator_may_change: true, reaction: evict, least: 0,
      beyond: "dead letter (Q-18)",
-     because: "Only an operator knows when work is hopeless."}
+     because: "Only an operator knows when to stop retrying."}
   queue_idle_secs:
     {default: 3600, unit: "s", scope: "empty queue", chosen_by: local, operator_may_change: true, reaction: evict,
      beyond: "forgotten (Q-23)",
@@ -660,20 +660,20 @@ bounds:
      because: "Sixteen backlogs can be read at a time."}
   queue_cache_body_max:
     {default: 4096, unit: "bytes", scope: "body that counts for queue_cache_bodies_max", chosen_by: local, reaction: none,
-     beyond: "it is read alone",
-     because: "A larger one fills a block of a table file by itself."}
+     beyond: "the body is not prefetched",
+     because: "A larger body fills a whole block of a table file."}
   queue_parked_retry_ms:
     {default: 50, unit: "ms", scope: "session whose parked requests were skipped", chosen_by: local, reaction: none,
      beyond: "—",
-     because: "it only measures or schedules"}
+     because: "a tuning or accounting value; nothing is rejected"}
   kv_key_bytes_max:
     {default: 16384, unit: "bytes", scope: "key fields", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_INVALID_ROUTE],
      beyond: "1007",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   kv_value_bytes_max:
     {default: 65515, minus: [route, key], unit: "bytes", scope: "104, 105", chosen_by: peer, reaction: refuse, codes: [KV_INVALID_ROUTE],
      beyond: "1007",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   kv_scan_page_max:
     {default: 1024, unit: "entries", scope: "108 reply", chosen_by: local, reaction: end_page,
      beyond: "has_more 1",
@@ -681,27 +681,27 @@ bounds:
   kv_tx_per_session_max:
     {default: 256, unit: "open transactions", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY],
      beyond: "1014",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   kv_tx_per_family_max:
     {default: 65536, unit: "open transactions", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY],
      beyond: "1014",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   kv_tx_mutations_max:
     {default: 65536, unit: "operations", scope: "transaction", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_TRANSACTION_ABORTED],
      beyond: "1010, rolled back",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   kv_tx_bytes_max:
     {default: 16777216, unit: "bytes incl. overhead", scope: "transaction", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_TRANSACTION_ABORTED],
      beyond: "1010, rolled back",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   kv_mutation_overhead:
     {default: 64, unit: "bytes", scope: "accounting", chosen_by: local, reaction: none,
      beyond: "—",
-     because: "it only measures or schedules"}
+     because: "a tuning or accounting value; nothing is rejected"}
   kv_tx_idle_ms:
     {default: 300000, unit: "ms", scope: "transaction", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_TRANSACTION_NOT_FOUND],
      beyond: "rolled back, later 1001",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   kv_tx_total_bytes_max:
     {default: 1073741824, unit: "bytes incl. overhead and routes", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY],
      beyond: "1014",
@@ -713,19 +713,19 @@ bounds:
   rpc_worker_credit_max:
     {default: 1024, unit: "calls", scope: "registration", chosen_by: peer, reaction: refuse, codes: [RPC_INVALID_SUBSCRIPTION_PATTERN],
      beyond: "6012",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   rpc_pending_max:
     {default: 4096, unit: "calls", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_BACKPRESSURE],
      beyond: "6003",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   rpc_pending_per_route_max:
     {default: 1000, unit: "calls", scope: "route", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_BACKPRESSURE],
      beyond: "6003",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   rpc_pending_per_session_max:
     {default: 1024, unit: "calls", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_BACKPRESSURE],
      beyond: "6003",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   rpc_running_max:
     {default: 65536, unit: "calls", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: defer,
      beyond: "new calls wait, P-17",
@@ -733,7 +733,7 @@ bounds:
   rpc_family_bytes_max:
     {default: 268435456, unit: "bytes of registrations, as notice_family_bytes_max", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_BACKPRESSURE],
      beyond: "300: 6003",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   rpc_match_steps_max:
     {default: 65536, unit: "steps in the index, as match_steps_max", scope: "call", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_BACKPRESSURE],
      beyond: "6003",
@@ -745,59 +745,59 @@ bounds:
   rpc_retry_ms:
     {default: 10, unit: "ms", scope: "worker without room, family without a place", chosen_by: local, reaction: none,
      beyond: "retried (P-06)",
-     because: "it only measures or schedules"}
+     because: "a tuning or accounting value; nothing is rejected"}
   rpc_request_body_max:
     {default: 65505, minus: [route], unit: "bytes", scope: "302", chosen_by: peer, reaction: refuse, codes: [RPC_BACKEND_ERROR],
      beyond: "6010",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   rpc_response_body_max:
     {default: 65506, unit: "bytes", scope: "303", chosen_by: peer, reaction: refuse, codes: [RPC_BACKEND_ERROR],
      beyond: "fits no record; SDKs end the call with 6010",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   rpc_timeout_ms:
     {default: 30000, unit: "ms", scope: "call", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_TIMEOUT],
      beyond: "6001",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   rpc_budget_ms_max:
     {default: 86400000, unit: "ms", scope: "302 ext", chosen_by: peer, reaction: refuse, codes: [RPC_BACKEND_ERROR],
      beyond: "6010",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   rpc_cancel_grace_ms:
     {default: 5000, unit: "ms", scope: "cancelled call", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "close the worker session",
-     because: "the peer broke the framing or does not read, so it cannot be sent an error"}
+     because: "a handler that ignores cancellation would keep its credit forever"}
   stream_record_bytes_max:
     {default: 65403, unit: "bytes, route + body + metadata", scope: "601", chosen_by: peer, reaction: refuse, codes: [STREAM_RECORD_TOO_LARGE],
      beyond: "2013",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   stream_opaque_data_max:
     {default: 65530, unit: "bytes", scope: "data in 600, 602 replies", chosen_by: peer, reaction: refuse,
      beyond: "cannot be encoded",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   stream_ingest_metadata_max:
     {default: 4096, unit: "bytes", scope: "600", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_INVALID_SELECTOR],
      beyond: "2010",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   stream_discriminator_bytes_max:
     {default: 512, unit: "bytes", scope: "601, filter strings", chosen_by: peer, reaction: refuse, codes: [STREAM_INVALID_SELECTOR, STREAM_FILTER_INVALID_PAYLOAD],
      beyond: "601: 2010; filter: 2007",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   stream_filter_bytes_max:
     {default: 16384, unit: "bytes", scope: "604", chosen_by: peer, reaction: refuse, codes: [STREAM_FILTER_INVALID_PAYLOAD],
      beyond: "2007",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   stream_filter_clauses_max:
     {default: 64, unit: "clauses", scope: "604", chosen_by: peer, reaction: refuse, codes: [STREAM_FILTER_INVALID_PAYLOAD],
      beyond: "2007",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   stream_filter_values_max:
     {default: 256, unit: "values", scope: "clause", chosen_by: peer, reaction: refuse, codes: [STREAM_FILTER_INVALID_PAYLOAD],
      beyond: "2007",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   stream_read_items_max:
     {default: 1000, unit: "items", scope: "page", chosen_by: peer, reaction: clamp,
      beyond: "treated as 1,000",
-     because: "less than asked is a valid answer"}
+     because: "returning less than requested is valid"}
   stream_read_examined_max:
     {default: 10000, unit: "offsets", scope: "page", chosen_by: peer, operator_may_change: true, reaction: end_page,
      beyond: "page ends, has_more 1",
@@ -809,39 +809,39 @@ bounds:
   stream_sessions_per_session_max:
     {default: 64, unit: "append sessions", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
      beyond: "2014",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   stream_sessions_per_family_max:
     {default: 65536, unit: "append sessions", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
      beyond: "2014",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   stream_session_idle_ms:
     {default: 300000, unit: "ms", scope: "append session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_SESSION_NOT_FOUND],
      beyond: "rolled back, later 2003",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   stream_batch_events_max:
     {default: 1024, unit: "records", scope: "append session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_RECORD_TOO_LARGE],
      beyond: "2013",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   stream_batch_bytes_max:
     {default: 4194304, unit: "bytes", scope: "append session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_RECORD_TOO_LARGE],
      beyond: "2013",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   stream_notify_bytes_max:
     {default: 1024, unit: "bytes", scope: "609 json", chosen_by: local, reaction: refuse,
      beyond: "never larger; received: protocol.violation",
-     because: "it is found before anything is sent"}
+     because: "the payload has a fixed set of fields"}
   stream_notify_merge_ms:
     {default: 25, unit: "ms", scope: "resource", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "—",
-     because: "it only measures or schedules"}
+     because: "a tuning or accounting value; nothing is rejected"}
   streams_per_family_max:
     {default: 1000000, unit: "resources", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
      beyond: "2014",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   stream_family_bytes_max:
     {default: 268435456, unit: "bytes of the routes of its resources", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
      beyond: "2014",
-     because: "The route of every resource is kept in memory, and those of streams_per_family_max may take 4 GB."}
+     because: "The route of every resource is kept in memory, and streams_per_family_max alone would allow 4 GB."}
   stream_batch_total_bytes_max:
     {default: 1073741824, unit: "bytes incl. overhead and routes", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
      beyond: "2014",
@@ -853,27 +853,27 @@ bounds:
   schedule_cron_bytes_max:
     {default: 256, unit: "bytes", scope: "700, 706", chosen_by: peer, reaction: refuse, codes: [SCHEDULE_INVALID_CRON],
      beyond: "7002",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   schedule_entry_bytes_max:
     {default: 61000, unit: "bytes, route + cron + payload", scope: "700, 706", chosen_by: peer, reaction: refuse, codes: [SCHEDULE_PARSE_ERROR],
      beyond: "7004",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   schedule_batch_max:
     {default: 256, unit: "entries", scope: "706", chosen_by: peer, reaction: refuse, codes: [SCHEDULE_PARSE_ERROR],
      beyond: "7004",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   schedule_list_page_max:
     {default: 1000, unit: "entries", scope: "702, 707", chosen_by: peer, reaction: clamp,
      beyond: "treated as 1,000",
-     because: "less than asked is a valid answer"}
+     because: "returning less than requested is valid"}
   schedule_cursor_bytes_max:
     {default: 4224, unit: "bytes", scope: "707", chosen_by: peer, reaction: refuse, codes: [SCHEDULE_PARSE_ERROR],
      beyond: "7004",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   schedules_per_family_max:
     {default: 100000, unit: "definitions", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [SCHEDULE_LIMIT],
      beyond: "7003",
-     because: "the error fits in the request's reply"}
+     because: "only that request needs to fail"}
   schedule_family_bytes_max:
     {default: 268435456, unit: "bytes incl. overhead", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [SCHEDULE_LIMIT],
      beyond: "7003",
@@ -885,7 +885,7 @@ bounds:
   schedule_list_default:
     {default: 100, unit: "entries", scope: "702, 707", chosen_by: local, reaction: none,
      beyond: "—",
-     because: "The page of a request without a limit."}
+     because: "The page size for a request without a limit."}
   schedule_burst_bytes_max:
     {default: 262144, unit: "bytes of definitions", scope: "occurrences that are delivered at once", chosen_by: local, reaction: none,
      beyond: "continue with the next burst (H-08)",

@@ -4,16 +4,16 @@
 metrics:
   broker:
     - {name: fitz_build_info, type: gauge, labels: [version, commit, spec], doc: "Build information as labels; the value is always 1."}
-    - {name: fitz_start_time_seconds, type: gauge, doc: Unix time at which this lifetime of the broker began.}
-    - {name: fitz_ready, type: gauge, doc: "1 while new sessions are taken, 0 from the first drain signal on."}
+    - {name: fitz_start_time_seconds, type: gauge, doc: Unix time at which the broker started.}
+    - {name: fitz_ready, type: gauge, doc: "1 while the broker accepts new sessions, and 0 during startup and shutdown."}
     - {name: fitz_connections, type: gauge, doc: "Connections and retained sessions, which count for connections_max."}
     - {name: fitz_connections_limit, type: gauge, doc: "The setting connections_max, or less if the OS allows too few file descriptors. At the limit, new connections wait in the listen backlog."}
     - {name: fitz_accept_pauses_total, type: counter, doc: Times that connections_max was reached and accepting paused.}
-    - {name: fitz_accept_failures_total, type: counter, labels: [listener], doc: "Attempts to accept a connection that failed, such as for want of file descriptors."}
+    - {name: fitz_accept_failures_total, type: counter, labels: [listener], doc: "Failed accept calls, for example when file descriptors run out."}
     - {name: fitz_preauth_evictions_total, type: counter, labels: [bound], doc: "Connections evicted before their first complete record, by the limit reached."}
     - {name: fitz_unread_resets_total, type: counter, doc: "Closed connections that were reset because the peer did not read or close."}
-    - {name: fitz_log_dropped_lines_total, type: counter, doc: "Lines of the log that were dropped because its reader was gone or too slow."}
-    - {name: fitz_upgrade_refusals_total, type: counter, labels: [reason], doc: "HTTP requests at WebSocket listeners that became no session, by reason origin or handshake."}
+    - {name: fitz_log_dropped_lines_total, type: counter, doc: "Log lines dropped because the reader was gone or too slow."}
+    - {name: fitz_upgrade_refusals_total, type: counter, labels: [reason], doc: "Rejected WebSocket upgrades, by reason origin or handshake."}
     - {name: fitz_admin_refusals_total, type: counter, labels: [reason], doc: "Admin requests rejected before routing, by reason host, origin or token."}
   lease:
     - {name: fitz_lease_requests_total, type: counter, labels: [operation], doc: "Lease requests, including those rejected as malformed, invalid, unauthorized or over a limit."}
@@ -26,17 +26,17 @@ metrics:
     - {name: fitz_lease_list_identities_examined_total, type: counter, doc: Leases examined for LIST pages.}
     - {name: fitz_lease_list_items_total, type: counter, doc: Items returned on pages.}
     - {name: fitz_lease_notify_sent_total, type: counter, doc: NOTIFY and CHANGED frames enqueued.}
-    - {name: fitz_lease_notify_dropped_total, type: counter, doc: NOTIFY and CHANGED frames that found no room.}
+    - {name: fitz_lease_notify_dropped_total, type: counter, doc: NOTIFY and CHANGED frames dropped because an outbound queue was full.}
     - {name: fitz_lease_sub_ended_total, type: counter, doc: Registrations that the broker ended.}
     - {name: fitz_lease_list_cursor_resumes_total, type: counter, doc: Pages served from a kept snapshot.}
     - {name: fitz_lease_list_cursor_mismatches_total, type: counter, labels: [reason], doc: Rejected cursors.}
     - {name: fitz_lease_list_budget_exhausted_total, type: counter, labels: [bound], doc: Pages cut short by a work or size limit.}
     - {name: fitz_lease_list_snapshots, type: gauge, doc: Snapshots kept.}
-    - {name: fitz_lease_list_evictions_total, type: counter, doc: Snapshots that gave way to a budget.}
+    - {name: fitz_lease_list_evictions_total, type: counter, doc: Snapshots evicted at a limit.}
     - {name: fitz_lease_list_refused_total, type: counter, labels: [bound], doc: "Listings rejected because too many snapshots are retained."}
-    - {name: fitz_lease_expired_total, type: counter, doc: Leases that ended at their deadline.}
+    - {name: fitz_lease_expired_total, type: counter, doc: Leases that expired.}
     - {name: fitz_lease_expiry_lag_seconds, type: histogram, buckets: [0.001, 0.005, 0.01, 0.02, 0.05, 0.1, 0.5, 1, 5], doc: Time from a deadline to the removal.}
-    - {name: fitz_lease_waiter_timeouts_total, type: counter, doc: Waiters whose time was over.}
+    - {name: fitz_lease_waiter_timeouts_total, type: counter, doc: Queued acquires that timed out.}
     - {name: fitz_lease_fence_rejects_total, type: counter, doc: Requests with a wrong fencing token.}
     - {name: fitz_lease_cancelled_total, type: counter, doc: Waiting requests that were cancelled.}
     - {name: fitz_lease_families, type: gauge, doc: Families that have been used since the start.}
@@ -51,7 +51,7 @@ metrics:
     - {name: fitz_notice_subscriptions, type: gauge, labels: [kind], doc: Registrations by kind exact or wildcard.}
     - {name: fitz_notice_match_steps_total, type: counter, doc: Index nodes and segments examined for publishes.}
     - {name: fitz_notice_notify_sent_total, type: counter, doc: NOTIFY frames enqueued.}
-    - {name: fitz_notice_notify_dropped_total, type: counter, doc: NOTIFY frames that found no room or were taken out of a queue.}
+    - {name: fitz_notice_notify_dropped_total, type: counter, doc: NOTIFY frames dropped because an outbound queue was full.}
     - {name: fitz_notice_sub_ended_total, type: counter, doc: Registrations that the broker ended.}
     - {name: fitz_notice_charged_bytes, type: gauge, doc: Bytes charged to families for registrations.}
     - {name: fitz_notice_mailbox_commands, type: gauge, doc: Requests waiting for the family lock.}
@@ -65,8 +65,8 @@ metrics:
     - {name: fitz_rpc_free_credit, type: gauge, doc: Additional calls that the workers can accept.}
     - {name: fitz_rpc_waiting_calls, type: gauge, doc: Calls for which no worker has credit.}
     - {name: fitz_rpc_running_calls, type: gauge, doc: "Dispatched calls, cancelled ones included."}
-    - {name: fitz_rpc_cancellations_total, type: counter, labels: [status], doc: "Calls that callers gave up, by what became of them."}
-    - {name: fitz_rpc_frames_dropped_total, type: counter, doc: Frames of workers that belong to no call or to a cancelled one.}
+    - {name: fitz_rpc_cancellations_total, type: counter, labels: [status], doc: "Calls cancelled by their callers, by result."}
+    - {name: fitz_rpc_frames_dropped_total, type: counter, doc: Worker frames dropped because their call is unknown or cancelled.}
   storage:
     - {name: fitz_storage_open, type: gauge, doc: "1 while the store is open."}
     - {name: fitz_storage_flush_seconds, type: histogram, buckets: [0.0001, 0.0005, 0.001, 0.005, 0.02, 0.1, 0.5, 2, 10], doc: "Duration of a write, including its fsync."}
@@ -76,7 +76,7 @@ metrics:
     - {name: fitz_storage_bytes, type: gauge, doc: "The store's size on disk, or in memory with the setting storage memory."}
     - {name: fitz_storage_files, type: gauge, doc: "Files of the store."}
     - {name: fitz_storage_free_bytes, type: gauge, doc: "Free space on the file system, less the space reserved for the engine's manifest."}
-    - {name: fitz_storage_reserve_bytes, type: gauge, doc: "Free space below which nothing is added."}
+    - {name: fitz_storage_reserve_bytes, type: gauge, doc: "Free space below which writes that add data are rejected."}
     - {name: fitz_storage_flush_blocking, type: gauge, doc: "1 if the last group commit used a blocking fsync because the kernel offers no asynchronous one. That is equally safe but uses more CPU."}
     - {name: fitz_storage_kv_cache_hits_total, type: counter, doc: "Reads of a KV key that were answered from the cache."}
     - {name: fitz_storage_kv_cache_misses_total, type: counter, doc: "Reads of a KV key that is present and was not in the cache: the first after a start or a write, and those for which kv_cache_bytes is too small."}
@@ -87,7 +87,7 @@ metrics:
     - {name: fitz_kv_failures_total, type: counter, labels: [operation, code], doc: "Rejected requests, by error code."}
     - {name: fitz_kv_latency_seconds, type: histogram, labels: [operation], buckets: [0.00001, 0.00005, 0.0002, 0.001, 0.005, 0.02, 0.1], doc: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync."}
     - {name: fitz_kv_subscriptions, type: gauge, labels: [kind], doc: Registrations by kind exact or wildcard.}
-    - {name: fitz_kv_notify_dropped_total, type: counter, doc: NOTIFY frames that found no room or were taken out of a queue.}
+    - {name: fitz_kv_notify_dropped_total, type: counter, doc: NOTIFY frames dropped because an outbound queue was full.}
     - {name: fitz_kv_sub_ended_total, type: counter, doc: Registrations that the broker ended.}
     - {name: fitz_kv_transactions, type: gauge, doc: "Open transactions."}
     - {name: fitz_kv_transaction_bytes, type: gauge, doc: "Bytes that count for kv_tx_total_bytes_max."}
@@ -97,12 +97,12 @@ metrics:
     - {name: fitz_queue_failures_total, type: counter, labels: [operation, code], doc: "Rejected requests, by error code."}
     - {name: fitz_queue_latency_seconds, type: histogram, labels: [operation], buckets: [0.00001, 0.00005, 0.0002, 0.001, 0.005, 0.02, 0.1], doc: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync."}
     - {name: fitz_queue_subscriptions, type: gauge, labels: [kind], doc: Registrations by kind exact or wildcard.}
-    - {name: fitz_queue_notify_dropped_total, type: counter, doc: NOTIFY frames that found no room or were taken out of a queue.}
+    - {name: fitz_queue_notify_dropped_total, type: counter, doc: NOTIFY frames dropped because an outbound queue was full.}
     - {name: fitz_queue_sub_ended_total, type: counter, doc: Registrations that the broker ended.}
     - {name: fitz_queue_queues, type: gauge, doc: "Queues."}
     - {name: fitz_queue_messages, type: gauge, labels: [state], doc: "Messages by state ready, delayed, reserved or dead."}
     - {name: fitz_queue_parked, type: gauge, doc: "RESERVE requests that wait for a message."}
-    - {name: fitz_queue_oldest_seconds, type: gauge, doc: "Longest time for which the first ready message of a queue has been due."}
+    - {name: fitz_queue_oldest_seconds, type: gauge, doc: "How long the oldest ready message of any queue has been ready."}
     - {name: fitz_queue_returned_total, type: counter, doc: "Reservations that ended without COMPLETE."}
     - {name: fitz_queue_examined_total, type: counter, doc: "Messages examined for RESERVE."}
   stream:
@@ -110,7 +110,7 @@ metrics:
     - {name: fitz_stream_failures_total, type: counter, labels: [operation, code], doc: "Rejected requests, by error code."}
     - {name: fitz_stream_latency_seconds, type: histogram, labels: [operation], buckets: [0.00001, 0.00005, 0.0002, 0.001, 0.005, 0.02, 0.1], doc: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync."}
     - {name: fitz_stream_subscriptions, type: gauge, labels: [kind], doc: Registrations by kind exact or wildcard.}
-    - {name: fitz_stream_notify_dropped_total, type: counter, doc: NOTIFY frames that found no room or were taken out of a queue.}
+    - {name: fitz_stream_notify_dropped_total, type: counter, doc: NOTIFY frames dropped because an outbound queue was full.}
     - {name: fitz_stream_sub_ended_total, type: counter, doc: Registrations that the broker ended.}
     - {name: fitz_stream_resources, type: gauge, doc: "Resources."}
     - {name: fitz_stream_append_sessions, type: gauge, doc: "Open append sessions."}
@@ -127,28 +127,28 @@ metrics:
     - {name: fitz_schedule_failures_total, type: counter, labels: [operation, code], doc: "Rejected requests, by error code."}
     - {name: fitz_schedule_latency_seconds, type: histogram, labels: [operation], buckets: [0.00001, 0.00005, 0.0002, 0.001, 0.005, 0.02, 0.1], doc: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync."}
     - {name: fitz_schedule_subscriptions, type: gauge, labels: [kind], doc: Registrations by kind exact or wildcard.}
-    - {name: fitz_schedule_notify_dropped_total, type: counter, doc: NOTIFY frames that found no room or were taken out of a queue.}
+    - {name: fitz_schedule_notify_dropped_total, type: counter, doc: NOTIFY frames dropped because an outbound queue was full.}
     - {name: fitz_schedule_sub_ended_total, type: counter, doc: Registrations that the broker ended.}
     - {name: fitz_schedule_definitions, type: gauge, doc: "Definitions."}
     - {name: fitz_schedule_occurrences_total, type: counter, doc: "Occurrences, with or without a receiver."}
     - {name: fitz_schedule_lag_seconds, type: histogram, buckets: [0.01, 0.1, 0.5, 1, 5, 30], doc: "Time from the start of a minute until a family's occurrences are delivered."}
   session:
     - {name: fitz_sessions, type: gauge, labels: [transport], doc: Open sessions.}
-    - {name: fitz_sessions_retained, type: gauge, doc: Sessions whose connection the broker has closed and that hold leases until their clients must have noticed.}
+    - {name: fitz_sessions_retained, type: gauge, doc: Sessions closed by the broker that keep their leases until the client must have noticed.}
     - {name: fitz_sessions_preauth, type: gauge, doc: Connections without a complete first record.}
-    - {name: fitz_session_closes_total, type: counter, labels: [reason], doc: Sessions that ended by reason.}
+    - {name: fitz_session_closes_total, type: counter, labels: [reason], doc: "Closed sessions, by reason."}
     - {name: fitz_received_bytes_total, type: counter, labels: [transport], doc: "Bytes of complete transport messages from sessions, their headers included."}
-    - {name: fitz_sent_bytes_total, type: counter, labels: [transport], doc: Bytes that sockets of sessions took.}
-    - {name: fitz_records_received_total, type: counter, doc: Records taken from sessions.}
+    - {name: fitz_sent_bytes_total, type: counter, labels: [transport], doc: Bytes written to session sockets.}
+    - {name: fitz_records_received_total, type: counter, doc: Records received from sessions.}
     - {name: fitz_frames_sent_total, type: counter, doc: Transport messages handed to sockets.}
     - {name: fitz_malformed_requests_total, type: counter, doc: Requests answered as malformed.}
-    - {name: fitz_dropped_records_total, type: counter, doc: Records dropped as the protocol asks.}
+    - {name: fitz_dropped_records_total, type: counter, doc: Records that the protocol requires the broker to drop silently.}
     - {name: fitz_receive_buffer_bytes, type: gauge, doc: Bytes in receive buffers of incomplete messages.}
     - {name: fitz_receive_buffer_limit_bytes, type: gauge, doc: "Setting inbound_total_bytes_max, the most bytes in receive buffers."}
     - {name: fitz_outbound_queue_bytes, type: gauge, doc: Bytes in outbound queues.}
     - {name: fitz_outbound_queue_limit_bytes, type: gauge, doc: "The setting outbound_total_bytes_max, beyond which registrations and then sessions are closed."}
     - {name: fitz_outbound_queue_largest_bytes, type: gauge, doc: Bytes in the largest outbound queue of a session.}
-    - {name: fitz_sessions_paused, type: gauge, doc: Sessions from which nothing is read because their answers wait to be taken.}
+    - {name: fitz_sessions_paused, type: gauge, doc: Sessions that are not being read because their replies are backed up.}
     - {name: fitz_read_pauses_total, type: counter, doc: Times that reading of a session was paused.}
   auth:
     - {name: fitz_auth_accepts_total, type: counter, doc: CONNECT records whose token was accepted.}
@@ -156,8 +156,8 @@ metrics:
     - {name: fitz_permission_denials_total, type: counter, labels: [domain], doc: Requests denied for lack of permission.}
     - {name: fitz_jwks_refreshes_total, type: counter, labels: [result], doc: "Fetches of a key set from its URL, by result ok or failed."}
   reload:
-    - {name: fitz_reload_failures_total, type: counter, labels: [kind], doc: "Changed files that could not be taken into service, by kind of content."}
-    - {name: fitz_reload_last_success_timestamp_seconds, type: gauge, labels: [kind], doc: "Unix time at which content of that kind was last taken into service, at start or by a reload."}
+    - {name: fitz_reload_failures_total, type: counter, labels: [kind], doc: "Changed files that failed to load, by kind of content."}
+    - {name: fitz_reload_last_success_timestamp_seconds, type: gauge, labels: [kind], doc: "Unix time at which content of that kind was last loaded, at startup or by a reload."}
   tls:
     - {name: fitz_tls_handshakes_total, type: counter, labels: [listener], doc: TLS handshakes that were completed.}
     - {name: fitz_tls_handshake_failures_total, type: counter, labels: [reason], doc: "TLS handshakes that failed, by reason certificate, protocol, timeout, closed or other."}

@@ -156,7 +156,7 @@ func (a *Authority) loadKeys() error {
 	case kinds > 1:
 		return errors.New("only one of hmac_secret, hmac_secret_file and jwks can be given")
 	case len(c.JWKS) > 0 && len(c.Issuers) > 0:
-		return errors.New("issuers: the issuers of jwks are those of its key sets")
+		return errors.New("issuers: cannot be combined with jwks, which names its own issuers")
 	case len(c.JWKS) > 0:
 		return a.openKeySets()
 	case c.HMACSecretFile != "":

@@ -136,7 +136,7 @@ func fileParts() []cliref.Part {
 	for _, b := range bounds.All {
 		if n, ok := defaults.Get(b.Name); ok && b.OperatorMayChange {
 			limits.Items = append(limits.Items, cliref.Item{Term: b.Name,
-				Text: fmt.Sprintf("Default: %d %s for each %s. Beyond it: %s.", n, b.Unit, b.Scope, b.Beyond)})
+				Text: fmt.Sprintf("Default: %d %s for each %s. When exceeded: %s.", n, b.Unit, b.Scope, b.Beyond)})
 		}
 	}
 	synopsis := cliref.Part{Heading: "SYNOPSIS", Lines: []string{"fitzd --config FILE"}}

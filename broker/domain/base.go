@@ -22,7 +22,7 @@ type Turns interface {
 }
 
 // TextStoreLate is the message of a request whose deadline has passed (E-11).
-const TextStoreLate = "the store has not answered in time"
+const TextStoreLate = "the store did not answer in time"
 
 // Base is embedded in the families of a Durable. It has their registrations, the events on the way to those, and the requests that wait for
 // the store. It belongs to the lock of the mailbox, except for Shared, Number and Do.

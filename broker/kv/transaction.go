@@ -89,7 +89,7 @@ func (t *transaction) mutate(call peer.Call, verb store.Verb, key, value []byte,
 	case verb == store.DeleteRange && bytes.Compare(key, value) >= 0:
 		f.Decline(s, call, wire.CodeKVInvalidRoute, wire.TextRangeOrder)
 	case call.Type == wire.TypeKVInsert && t.has(key):
-		f.Decline(s, call, wire.CodeKVKeyExists, "the key is present")
+		f.Decline(s, call, wire.CodeKVKeyExists, "the key already exists")
 	case t.mutations >= f.Limits.KVTxMutationsMax || t.bytes+size > f.Limits.KVTxBytesMax:
 		f.Do(func() { f.rollBack(t, overBudget) })
 		f.Decline(s, call, wire.CodeKVTransactionAborted, "the transaction exceeds kv_tx_mutations_max or kv_tx_bytes_max and is rolled back")

@@ -183,7 +183,7 @@ func (f *family) expire(c *call) {
 	}
 	text, limit := textBudget, f.domain.limits.RPCTimeoutMs
 	if c.deadline.Sub(c.came) >= milliseconds(limit) {
-		text = fmt.Sprintf("rpc_timeout_ms of the broker (%d) is over", limit)
+		text = fmt.Sprintf("the call exceeded the broker's rpc_timeout_ms (%d)", limit)
 	}
 	f.domain.fail(c.caller.session, c.id, wire.CodeRPCTimeout, text)
 	f.abandon(c, wire.RPCStopReasonBrokerDeadline)
@@ -256,7 +256,7 @@ func (f *family) close(s peer.Session) {
 	for p.serving.Len() > 0 {
 		c := p.serving.Front().Value.(*call)
 		if c.caller != nil {
-			f.domain.fail(c.caller.session, c.id, wire.CodeRPCWorkerNotFound, "the worker has left")
+			f.domain.fail(c.caller.session, c.id, wire.CodeRPCWorkerNotFound, "the worker disconnected")
 		}
 		f.end(c)
 	}

@@ -376,7 +376,7 @@ func TestInterruptedRestore(t *testing.T) {
 	}
 	for _, survivor := range survivors {
 		if e, err := disk.Open(directory(survivor)); err != nil {
-			expectRefused(t, err, "data/VERSION", "a restore that has not ended")
+			expectRefused(t, err, "data/VERSION", "an interrupted restore")
 		} else if got := must(readAll(e)); len(got) > 0 && !maps.Equal(got, want) {
 			t.Fatalf("%d of %d pairs", len(got), len(want))
 		}

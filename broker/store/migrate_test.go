@@ -183,7 +183,7 @@ func TestPowerCutDuringMigratingRestore(t *testing.T) {
 		expectRows(t, disk.Open, withFormats(survivors[len(survivors)-1], testFormats()), last)
 		for i, files := range survivors {
 			if e, err := disk.Open(withFormats(files, testFormats())); err != nil {
-				expectRefused(t, err, "data/VERSION", "a restore that has not ended")
+				expectRefused(t, err, "data/VERSION", "an interrupted restore")
 			} else if got := must(readAll(e)); len(got) > 0 && !maps.Equal(got, last) {
 				t.Fatalf("seed %d, cut %d: %d of %d rows", seed, i, len(got), len(last))
 			}

@@ -137,7 +137,7 @@ func (s *Store) Refusal(need Need) string {
 	case need >= Removing && s.exceedsRoom(s.pending.Load()):
 		return textBehind
 	case need == Removing && s.free.Load() < s.reserve.Load()/2 && s.hasSnapshots():
-		return "storage full: a read-only transaction or a backup keeps what is removed"
+		return "storage full: a read-only transaction or a backup pins deleted data"
 	}
 	return ""
 }
@@ -145,7 +145,7 @@ func (s *Store) Refusal(need Need) string {
 // writeRoom is how many times its size a change can take, in logs, tables and their list, until the engine has merged it with the rest.
 const writeRoom = 8
 
-const textBehind = "storage behind: too little is free for more than what is being written"
+const textBehind = "storage behind: free space is too low to accept more while writes are pending"
 
 // exceedsRoom is false for the size of one request, so that there is always a way to remove data (ST-06).
 func (s *Store) exceedsRoom(bytes int64) bool {
@@ -157,7 +157,7 @@ func (s *Store) NoRoom(b Batch) string {
 	switch size := b.size(); {
 	case len(b) == 0:
 	case s.exceedsRoom(size):
-		return "storage full: too little is free for so large a change"
+		return "storage full: free space is too low for a change of this size"
 	case s.exceedsRoom(size + s.pending.Load()):
 		return textBehind
 	}
@@ -323,7 +323,7 @@ func (s *Store) Idle() (mark uint64, idle bool) {
 
 // Close flushes and closes the engine. Nothing reads any more.
 func (s *Store) Close() {
-	s.Refuse("the broker ends")
+	s.Refuse("the broker is shutting down")
 	s.mu.Lock()
 	s.ending = true
 	s.mu.Unlock()

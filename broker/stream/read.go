@@ -122,7 +122,7 @@ func (f *filter) holds(discriminator string) bool {
 // reply without the lock.
 func (d *Domain) inspect(s peer.Session, call peer.Call, sel pattern.Selector, answer func(*family, *resource) func() domain.Message) {
 	if sel.Masks()[0].Wild&1 != 0 {
-		d.Refuse(s, call, "", wire.CodeStreamInvalidSelector, pattern.WildcardNotAllowed.String()+": the realm must be named")
+		d.Refuse(s, call, "", wire.CodeStreamInvalidSelector, pattern.WildcardNotAllowed.String()+": the realm must not be a wildcard")
 		return
 	}
 	d.Execute(s, call, store.Reading, len(sel.Text()), func(f *family, _ clock.Instant) {

@@ -28,7 +28,7 @@ const formatKey = "i\x00\x00\x00\x00this backup has format %d and needs a newer 
 const partMax = 2 * bounds.RecordValueMax
 
 // ErrDamaged is the error of a backup that is not as it was written.
-var ErrDamaged = errors.New("the backup is damaged or incomplete")
+var ErrDamaged = errors.New("the backup is corrupt or incomplete")
 
 func appendPart(dst, part []byte) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(part))), part...)

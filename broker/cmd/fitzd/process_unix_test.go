@@ -259,7 +259,7 @@ func (p *process) until(what string, is func(adminapi.Status) bool) {
 func checkData(t *testing.T, dir string) string {
 	t.Helper()
 	code, stdout, stderr := command(t, "check", dir)
-	if code != program.ExitDone || !strings.HasSuffix(stdout, " is whole\n") {
+	if code != program.ExitDone || !strings.HasSuffix(stdout, " is intact\n") {
 		t.Fatalf("fitzd check: exit %d\n%s%s", code, stdout, stderr)
 	}
 	return stdout

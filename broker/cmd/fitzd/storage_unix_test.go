@@ -304,7 +304,7 @@ func TestBackupUnderLoad(t *testing.T) {
 	}
 
 	writeFile(t, file, backup[:len(backup)-1])
-	if code, _, stderr := command(t, "restore", file, restored); code != program.ExitFailed || !strings.Contains(stderr, "damaged or incomplete") {
+	if code, _, stderr := command(t, "restore", file, restored); code != program.ExitFailed || !strings.Contains(stderr, "corrupt or incomplete") {
 		t.Errorf("exit %d: %s", code, stderr)
 	}
 	writeFile(t, file, backup)

@@ -38,7 +38,7 @@ func checkData(c *config.Config, dir disk.Options, stdout io.Writer) error {
 	if err := broker.CheckData(c, engine, stdout, broker.WithStorageFailure(dir.Fail)); err != nil {
 		return fmt.Errorf("%s: %w", dir.Dir, err)
 	}
-	_, err = fmt.Fprintf(stdout, "%s is whole\n", dir.Dir)
+	_, err = fmt.Fprintf(stdout, "%s is intact\n", dir.Dir)
 	return err
 }
 

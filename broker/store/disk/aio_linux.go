@@ -80,7 +80,7 @@ func (a *aio) do(request iocb) (begun bool, err error) {
 	case !begun:
 		return false, nil
 	case events != 1:
-		return true, fmt.Errorf("the result of a flush is missing: %w", cmp.Or(err, error(errno)))
+		return true, fmt.Errorf("the result of an fsync is missing: %w", cmp.Or(err, error(errno)))
 	case event.result < 0:
 		return true, unix.Errno(-event.result)
 	}

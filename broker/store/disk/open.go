@@ -71,7 +71,7 @@ func Check(o Options) (data store.Engine, err error) {
 		if exists, err := e.verify(); err != nil {
 			return err
 		} else if !exists {
-			return fmt.Errorf("%s is no data directory", e.Dir)
+			return fmt.Errorf("%s is not a data directory", e.Dir)
 		}
 		if err := e.checkTables(); err != nil {
 			return err
@@ -116,7 +116,7 @@ func own(o Options, create bool, start func(*engine) error) (_ store.Engine, err
 	}
 	e := &engine{Options: o, format: o.Formats.Latest()}
 	if _, err := o.FS.Stat(o.dbDir()); err != nil && !create {
-		return nil, fmt.Errorf("%s is no data directory: %w", o.Dir, err)
+		return nil, fmt.Errorf("%s is not a data directory: %w", o.Dir, err)
 	}
 	if err := makeDir(o.FS, o.dbDir()); err != nil {
 		return nil, e.unwritable(err)
@@ -185,7 +185,7 @@ func (e *engine) verify() (served bool, err error) {
 	case present.count < e.writes:
 		return served, damaged(strings.Join(e.files("MANIFEST-", ".log"), " or "), fmt.Errorf("%d of %d writes are missing", e.writes-present.count, e.writes))
 	case !served && e.writes > 0:
-		return false, damaged(e.witnessFile(), errors.New("it is missing, as after a restore that has not ended"))
+		return false, damaged(e.witnessFile(), errors.New("it is missing, as after an interrupted restore"))
 	}
 	return served, nil
 }
@@ -212,7 +212,7 @@ func (e *engine) files(texts ...string) (paths []string) {
 
 // refused returns the error of an operation that the system has refused.
 func refused(cause error) error {
-	return fmt.Errorf("%w; run fitzd as the owner of the data directory, on a disk that can be written and has room", cause)
+	return fmt.Errorf("%w; run fitzd as the owner of the data directory, on a writable disk with free space", cause)
 }
 
 // damaged returns the error of a file that is not as it was written. One that cannot be read may be whole, and needs no backup.
@@ -220,7 +220,7 @@ func damaged(file string, cause error) error {
 	if errors.As(cause, new(*fs.PathError)) && !errors.Is(cause, fs.ErrNotExist) {
 		return refused(cause)
 	}
-	return fmt.Errorf("%s is damaged: %s; move the data directory away and restore a backup with fitzd restore", file, strings.Join(strings.Fields(cause.Error()), " "))
+	return fmt.Errorf("%s is corrupt: %s; move the data directory away and restore a backup with fitzd restore", file, strings.Join(strings.Fields(cause.Error()), " "))
 }
 
 func (e *engine) open(readOnly bool) (err error) {

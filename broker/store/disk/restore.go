@@ -61,7 +61,7 @@ func (e *engine) copyRows(r *backup.Reader) error {
 	var batch store.Batch
 	err := r.Each(func(key, value []byte) error {
 		if !slices.Contains(tables, store.Table(key[0])) {
-			return fmt.Errorf("the table %q is unknown in format %d: the backup is damaged, or another program wrote it", key[0], r.Format)
+			return fmt.Errorf("the table %q is unknown in format %d: the backup is corrupt, or another program wrote it", key[0], r.Format)
 		}
 		batch.Set(key, value)
 		if len(batch) < bounds.StorageSliceMax {

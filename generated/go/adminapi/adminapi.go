@@ -7,7 +7,7 @@ package adminapi
 type Status struct {
 	// Name of the program.
 	Program string `json:"program"`
-	// Version of the specification that it was made from.
+	// Version of the specification that it was built from.
 	Version string `json:"version"`
 	// Commit of the build.
 	Commit string `json:"commit"`
@@ -19,7 +19,7 @@ type Status struct {
 	StartedAt string `json:"started_at"`
 	// Time since the start.
 	UptimeSeconds float64 `json:"uptime_seconds"`
-	// starting until the store is open, ready while new sessions are taken, draining from the first signal on.
+	// starting until startup is complete, ready while new sessions are accepted, draining once shutdown has begun.
 	State string `json:"state"`
 	// Every open address.
 	Listeners []Listener `json:"listeners"`
@@ -35,13 +35,13 @@ type Status struct {
 	RPC RPC `json:"rpc"`
 	// The store.
 	Storage Storage `json:"storage"`
-	// What that domain holds.
+	// That domain's totals.
 	KV KVStatus `json:"kv"`
-	// What that domain holds.
+	// That domain's totals.
 	Queue QueueStatus `json:"queue"`
-	// What that domain holds.
+	// That domain's totals.
 	Stream StreamStatus `json:"stream"`
-	// What that domain holds.
+	// That domain's totals.
 	Schedule ScheduleStatus `json:"schedule"`
 	// The process's limits and their current use.
 	Bounds []BoundUse `json:"bounds"`
@@ -62,9 +62,9 @@ type Listener struct {
 	Transport string `json:"transport"`
 	// Address that it is bound to.
 	Address string `json:"address"`
-	// Whether clients must show a token.
+	// Whether clients must present a token.
 	Auth string `json:"auth"`
-	// Whether it speaks TLS.
+	// Whether it uses TLS.
 	Tls bool `json:"tls"`
 }
 
@@ -89,7 +89,7 @@ type Sessions struct {
 	Websocket uint64 `json:"websocket"`
 	// Connections without a complete first record.
 	Preauth uint64 `json:"preauth"`
-	// Sessions from which nothing is read because their answers wait to be taken.
+	// Sessions that are not being read because their replies are backed up.
 	Paused uint64 `json:"paused"`
 }
 
@@ -145,8 +145,7 @@ type Lease struct {
 	Route string `json:"route"`
 	// The owner id chosen by the application.
 	OwnerID string `json:"owner_id"`
-	// Equal for all leases of one live session, as hexadecimal digits since a number of 64 bits does not survive every JSON
-	// reader.
+	// Equal for all leases of one live session, in hexadecimal because some JSON readers cannot represent 64-bit numbers.
 	HolderIncarnation string `json:"holder_incarnation"`
 	// Wall clock of the broker at the grant, RFC 3339.
 	AcquiredAt string `json:"acquired_at"`
@@ -224,7 +223,7 @@ type RPCWorker struct {
 	SessionIncarnation string `json:"session_incarnation"`
 	// The number of concurrent calls that it accepts.
 	Credit uint32 `json:"credit"`
-	// Calls that it has, cancelled ones included.
+	// Its running calls, including cancelled ones.
 	Running uint32 `json:"running"`
 	// Whether it can be asked to stop a call.
 	Cancellation bool `json:"cancellation"`
@@ -292,11 +291,11 @@ type Queue struct {
 	Reserved uint64 `json:"reserved"`
 	// Dead letters.
 	Dead uint64 `json:"dead"`
-	// Time for which its first ready message has been due.
+	// How long its oldest ready message has been ready.
 	OldestSeconds float64 `json:"oldest_seconds"`
 }
 
-// DeadLetter is an object: one message that was set aside.
+// DeadLetter is an object: one dead-lettered message.
 type DeadLetter struct {
 	// Concrete route.
 	Route string `json:"route"`
@@ -328,7 +327,7 @@ type Stream struct {
 type Schedule struct {
 	// Concrete route.
 	Route string `json:"route"`
-	// When it is due.
+	// Its cron expression.
 	Cron string `json:"cron"`
 	// broadcast or single.
 	Mode string `json:"mode"`
@@ -358,7 +357,7 @@ type Storage struct {
 	Files uint64 `json:"files"`
 	// Free space on the file system, less the space reserved for the engine's manifest.
 	FreeBytes uint64 `json:"free_bytes"`
-	// Free space below which nothing is added.
+	// Free space below which writes that add data are rejected.
 	ReserveBytes uint64 `json:"reserve_bytes"`
 }
 
@@ -410,9 +409,9 @@ type ScheduleStatus struct {
 
 // PageAccess is an object: how the live page gets a session.
 type PageAccess struct {
-	// Whether its CONNECT must have the token of a client; none when it gets no session.
+	// Whether its CONNECT needs a client JWT; none if the page gets no session.
 	Auth string `json:"auth"`
-	// Why it gets none.
+	// Why the page gets no session.
 	Problem string `json:"problem,omitempty"`
 	// Family of anonymous sessions.
 	AnonymousFamily uint32 `json:"anonymous_family"`
@@ -435,7 +434,7 @@ type Failure struct {
 type FailureDetail struct {
 	// The error code.
 	Code string `json:"code"`
-	// Reason word of a selector that does not fit the grammar.
+	// The reason code for an invalid selector.
 	Reason string `json:"reason,omitempty"`
 	// A human-readable message.
 	Message string `json:"message"`

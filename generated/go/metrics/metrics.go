@@ -12,9 +12,9 @@ import (
 type Broker struct {
 	// BuildInfo is fitz_build_info: build information as labels; the value is always 1; labels: version, commit, spec.
 	BuildInfo *prometheus.GaugeVec
-	// StartTimeSeconds is fitz_start_time_seconds: unix time at which this lifetime of the broker began.
+	// StartTimeSeconds is fitz_start_time_seconds: unix time at which the broker started.
 	StartTimeSeconds prometheus.Gauge
-	// Ready is fitz_ready: 1 while new sessions are taken, 0 from the first drain signal on.
+	// Ready is fitz_ready: 1 while the broker accepts new sessions, and 0 during startup and shutdown.
 	Ready prometheus.Gauge
 	// Connections is fitz_connections: connections and retained sessions, which count for connections_max.
 	Connections prometheus.Gauge
@@ -23,8 +23,8 @@ type Broker struct {
 	ConnectionsLimit prometheus.Gauge
 	// AcceptPausesTotal is fitz_accept_pauses_total: times that connections_max was reached and accepting paused.
 	AcceptPausesTotal prometheus.Counter
-	// AcceptFailuresTotal is fitz_accept_failures_total: attempts to accept a connection that failed, such as for want of
-	// file descriptors; labels: listener.
+	// AcceptFailuresTotal is fitz_accept_failures_total: failed accept calls, for example when file descriptors run out;
+	// labels: listener.
 	AcceptFailuresTotal *prometheus.CounterVec
 	// PreauthEvictionsTotal is fitz_preauth_evictions_total: connections evicted before their first complete record, by the
 	// limit reached; labels: bound.
@@ -32,11 +32,10 @@ type Broker struct {
 	// UnreadResetsTotal is fitz_unread_resets_total: closed connections that were reset because the peer did not read or
 	// close.
 	UnreadResetsTotal prometheus.Counter
-	// LogDroppedLinesTotal is fitz_log_dropped_lines_total: lines of the log that were dropped because its reader was gone
-	// or too slow.
+	// LogDroppedLinesTotal is fitz_log_dropped_lines_total: log lines dropped because the reader was gone or too slow.
 	LogDroppedLinesTotal prometheus.Counter
-	// UpgradeRefusalsTotal is fitz_upgrade_refusals_total: HTTP requests at WebSocket listeners that became no session, by
-	// reason origin or handshake; labels: reason.
+	// UpgradeRefusalsTotal is fitz_upgrade_refusals_total: rejected WebSocket upgrades, by reason origin or handshake;
+	// labels: reason.
 	UpgradeRefusalsTotal *prometheus.CounterVec
 	// AdminRefusalsTotal is fitz_admin_refusals_total: admin requests rejected before routing, by reason host, origin or
 	// token; labels: reason.
@@ -49,16 +48,16 @@ func NewBroker(reg prometheus.Registerer) *Broker {
 	factory := promauto.With(reg)
 	return &Broker{
 		BuildInfo:             factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_build_info", Help: "Build information as labels; the value is always 1."}, []string{"version", "commit", "spec"}),
-		StartTimeSeconds:      factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_start_time_seconds", Help: "Unix time at which this lifetime of the broker began."}),
-		Ready:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_ready", Help: "1 while new sessions are taken, 0 from the first drain signal on."}),
+		StartTimeSeconds:      factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_start_time_seconds", Help: "Unix time at which the broker started."}),
+		Ready:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_ready", Help: "1 while the broker accepts new sessions, and 0 during startup and shutdown."}),
 		Connections:           factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_connections", Help: "Connections and retained sessions, which count for connections_max."}),
 		ConnectionsLimit:      factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_connections_limit", Help: "The setting connections_max, or less if the OS allows too few file descriptors. At the limit, new connections wait in the listen backlog."}),
 		AcceptPausesTotal:     factory.NewCounter(prometheus.CounterOpts{Name: "fitz_accept_pauses_total", Help: "Times that connections_max was reached and accepting paused."}),
-		AcceptFailuresTotal:   factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_accept_failures_total", Help: "Attempts to accept a connection that failed, such as for want of file descriptors."}, []string{"listener"}),
+		AcceptFailuresTotal:   factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_accept_failures_total", Help: "Failed accept calls, for example when file descriptors run out."}, []string{"listener"}),
 		PreauthEvictionsTotal: factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_preauth_evictions_total", Help: "Connections evicted before their first complete record, by the limit reached."}, []string{"bound"}),
 		UnreadResetsTotal:     factory.NewCounter(prometheus.CounterOpts{Name: "fitz_unread_resets_total", Help: "Closed connections that were reset because the peer did not read or close."}),
-		LogDroppedLinesTotal:  factory.NewCounter(prometheus.CounterOpts{Name: "fitz_log_dropped_lines_total", Help: "Lines of the log that were dropped because its reader was gone or too slow."}),
-		UpgradeRefusalsTotal:  factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_upgrade_refusals_total", Help: "HTTP requests at WebSocket listeners that became no session, by reason origin or handshake."}, []string{"reason"}),
+		LogDroppedLinesTotal:  factory.NewCounter(prometheus.CounterOpts{Name: "fitz_log_dropped_lines_total", Help: "Log lines dropped because the reader was gone or too slow."}),
+		UpgradeRefusalsTotal:  factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_upgrade_refusals_total", Help: "Rejected WebSocket upgrades, by reason origin or handshake."}, []string{"reason"}),
 		AdminRefusalsTotal:    factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_admin_refusals_total", Help: "Admin requests rejected before routing, by reason host, origin or token."}, []string{"reason"}),
 	}
 }
@@ -88,7 +87,8 @@ type Lease struct {
 	ListItemsTotal prometheus.Counter
 	// NotifySentTotal is fitz_lease_notify_sent_total: NOTIFY and CHANGED frames enqueued.
 	NotifySentTotal prometheus.Counter
-	// NotifyDroppedTotal is fitz_lease_notify_dropped_total: NOTIFY and CHANGED frames that found no room.
+	// NotifyDroppedTotal is fitz_lease_notify_dropped_total: NOTIFY and CHANGED frames dropped because an outbound queue
+	// was full.
 	NotifyDroppedTotal prometheus.Counter
 	// SubEndedTotal is fitz_lease_sub_ended_total: registrations that the broker ended.
 	SubEndedTotal prometheus.Counter
@@ -101,16 +101,16 @@ type Lease struct {
 	ListBudgetExhaustedTotal *prometheus.CounterVec
 	// ListSnapshots is fitz_lease_list_snapshots: snapshots kept.
 	ListSnapshots prometheus.Gauge
-	// ListEvictionsTotal is fitz_lease_list_evictions_total: snapshots that gave way to a budget.
+	// ListEvictionsTotal is fitz_lease_list_evictions_total: snapshots evicted at a limit.
 	ListEvictionsTotal prometheus.Counter
 	// ListRefusedTotal is fitz_lease_list_refused_total: listings rejected because too many snapshots are retained; labels:
 	// bound.
 	ListRefusedTotal *prometheus.CounterVec
-	// ExpiredTotal is fitz_lease_expired_total: leases that ended at their deadline.
+	// ExpiredTotal is fitz_lease_expired_total: leases that expired.
 	ExpiredTotal prometheus.Counter
 	// ExpiryLagSeconds is fitz_lease_expiry_lag_seconds: time from a deadline to the removal.
 	ExpiryLagSeconds prometheus.Histogram
-	// WaiterTimeoutsTotal is fitz_lease_waiter_timeouts_total: waiters whose time was over.
+	// WaiterTimeoutsTotal is fitz_lease_waiter_timeouts_total: queued acquires that timed out.
 	WaiterTimeoutsTotal prometheus.Counter
 	// FenceRejectsTotal is fitz_lease_fence_rejects_total: requests with a wrong fencing token.
 	FenceRejectsTotal prometheus.Counter
@@ -143,17 +143,17 @@ func NewLease(reg prometheus.Registerer) *Lease {
 		ListIdentitiesExaminedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_list_identities_examined_total", Help: "Leases examined for LIST pages."}),
 		ListItemsTotal:              factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_list_items_total", Help: "Items returned on pages."}),
 		NotifySentTotal:             factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_notify_sent_total", Help: "NOTIFY and CHANGED frames enqueued."}),
-		NotifyDroppedTotal:          factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_notify_dropped_total", Help: "NOTIFY and CHANGED frames that found no room."}),
+		NotifyDroppedTotal:          factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_notify_dropped_total", Help: "NOTIFY and CHANGED frames dropped because an outbound queue was full."}),
 		SubEndedTotal:               factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_sub_ended_total", Help: "Registrations that the broker ended."}),
 		ListCursorResumesTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_list_cursor_resumes_total", Help: "Pages served from a kept snapshot."}),
 		ListCursorMismatchesTotal:   factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_lease_list_cursor_mismatches_total", Help: "Rejected cursors."}, []string{"reason"}),
 		ListBudgetExhaustedTotal:    factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_lease_list_budget_exhausted_total", Help: "Pages cut short by a work or size limit."}, []string{"bound"}),
 		ListSnapshots:               factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_list_snapshots", Help: "Snapshots kept."}),
-		ListEvictionsTotal:          factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_list_evictions_total", Help: "Snapshots that gave way to a budget."}),
+		ListEvictionsTotal:          factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_list_evictions_total", Help: "Snapshots evicted at a limit."}),
 		ListRefusedTotal:            factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_lease_list_refused_total", Help: "Listings rejected because too many snapshots are retained."}, []string{"bound"}),
-		ExpiredTotal:                factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_expired_total", Help: "Leases that ended at their deadline."}),
+		ExpiredTotal:                factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_expired_total", Help: "Leases that expired."}),
 		ExpiryLagSeconds:            factory.NewHistogram(prometheus.HistogramOpts{Name: "fitz_lease_expiry_lag_seconds", Help: "Time from a deadline to the removal.", Buckets: []float64{0.001, 0.005, 0.01, 0.02, 0.05, 0.1, 0.5, 1.0, 5.0}}),
-		WaiterTimeoutsTotal:         factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_waiter_timeouts_total", Help: "Waiters whose time was over."}),
+		WaiterTimeoutsTotal:         factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_waiter_timeouts_total", Help: "Queued acquires that timed out."}),
 		FenceRejectsTotal:           factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_fence_rejects_total", Help: "Requests with a wrong fencing token."}),
 		CancelledTotal:              factory.NewCounter(prometheus.CounterOpts{Name: "fitz_lease_cancelled_total", Help: "Waiting requests that were cancelled."}),
 		Families:                    factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_lease_families", Help: "Families that have been used since the start."}),
@@ -180,8 +180,7 @@ type Notice struct {
 	MatchStepsTotal prometheus.Counter
 	// NotifySentTotal is fitz_notice_notify_sent_total: NOTIFY frames enqueued.
 	NotifySentTotal prometheus.Counter
-	// NotifyDroppedTotal is fitz_notice_notify_dropped_total: NOTIFY frames that found no room or were taken out of a
-	// queue.
+	// NotifyDroppedTotal is fitz_notice_notify_dropped_total: NOTIFY frames dropped because an outbound queue was full.
 	NotifyDroppedTotal prometheus.Counter
 	// SubEndedTotal is fitz_notice_sub_ended_total: registrations that the broker ended.
 	SubEndedTotal prometheus.Counter
@@ -206,7 +205,7 @@ func NewNotice(reg prometheus.Registerer) *Notice {
 		Subscriptions:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_notice_subscriptions", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
 		MatchStepsTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_notice_match_steps_total", Help: "Index nodes and segments examined for publishes."}),
 		NotifySentTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_notice_notify_sent_total", Help: "NOTIFY frames enqueued."}),
-		NotifyDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_notice_notify_dropped_total", Help: "NOTIFY frames that found no room or were taken out of a queue."}),
+		NotifyDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_notice_notify_dropped_total", Help: "NOTIFY frames dropped because an outbound queue was full."}),
 		SubEndedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_notice_sub_ended_total", Help: "Registrations that the broker ended."}),
 		ChargedBytes:       factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_notice_charged_bytes", Help: "Bytes charged to families for registrations."}),
 		MailboxCommands:    factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_notice_mailbox_commands", Help: "Requests waiting for the family lock."}),
@@ -233,10 +232,10 @@ type RPC struct {
 	WaitingCalls prometheus.Gauge
 	// RunningCalls is fitz_rpc_running_calls: dispatched calls, cancelled ones included.
 	RunningCalls prometheus.Gauge
-	// CancellationsTotal is fitz_rpc_cancellations_total: calls that callers gave up, by what became of them; labels:
-	// status.
+	// CancellationsTotal is fitz_rpc_cancellations_total: calls cancelled by their callers, by result; labels: status.
 	CancellationsTotal *prometheus.CounterVec
-	// FramesDroppedTotal is fitz_rpc_frames_dropped_total: frames of workers that belong to no call or to a cancelled one.
+	// FramesDroppedTotal is fitz_rpc_frames_dropped_total: worker frames dropped because their call is unknown or
+	// cancelled.
 	FramesDroppedTotal prometheus.Counter
 }
 
@@ -252,8 +251,8 @@ func NewRPC(reg prometheus.Registerer) *RPC {
 		FreeCredit:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_rpc_free_credit", Help: "Additional calls that the workers can accept."}),
 		WaitingCalls:       factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_rpc_waiting_calls", Help: "Calls for which no worker has credit."}),
 		RunningCalls:       factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_rpc_running_calls", Help: "Dispatched calls, cancelled ones included."}),
-		CancellationsTotal: factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_rpc_cancellations_total", Help: "Calls that callers gave up, by what became of them."}, []string{"status"}),
-		FramesDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_rpc_frames_dropped_total", Help: "Frames of workers that belong to no call or to a cancelled one."}),
+		CancellationsTotal: factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_rpc_cancellations_total", Help: "Calls cancelled by their callers, by result."}, []string{"status"}),
+		FramesDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_rpc_frames_dropped_total", Help: "Worker frames dropped because their call is unknown or cancelled."}),
 	}
 }
 
@@ -276,7 +275,7 @@ type Storage struct {
 	// FreeBytes is fitz_storage_free_bytes: free space on the file system, less the space reserved for the engine's
 	// manifest.
 	FreeBytes prometheus.Gauge
-	// ReserveBytes is fitz_storage_reserve_bytes: free space below which nothing is added.
+	// ReserveBytes is fitz_storage_reserve_bytes: free space below which writes that add data are rejected.
 	ReserveBytes prometheus.Gauge
 	// FlushBlocking is fitz_storage_flush_blocking: 1 if the last group commit used a blocking fsync because the kernel
 	// offers no asynchronous one. That is equally safe but uses more CPU.
@@ -306,7 +305,7 @@ func NewStorage(reg prometheus.Registerer) *Storage {
 		Bytes:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_bytes", Help: "The store's size on disk, or in memory with the setting storage memory."}),
 		Files:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_files", Help: "Files of the store."}),
 		FreeBytes:             factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_free_bytes", Help: "Free space on the file system, less the space reserved for the engine's manifest."}),
-		ReserveBytes:          factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_reserve_bytes", Help: "Free space below which nothing is added."}),
+		ReserveBytes:          factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_reserve_bytes", Help: "Free space below which writes that add data are rejected."}),
 		FlushBlocking:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_flush_blocking", Help: "1 if the last group commit used a blocking fsync because the kernel offers no asynchronous one. That is equally safe but uses more CPU."}),
 		KVCacheHitsTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_kv_cache_hits_total", Help: "Reads of a KV key that were answered from the cache."}),
 		KVCacheMissesTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_kv_cache_misses_total", Help: "Reads of a KV key that is present and was not in the cache: the first after a start or a write, and those for which kv_cache_bytes is too small."}),
@@ -326,7 +325,7 @@ type KV struct {
 	LatencySeconds *prometheus.HistogramVec
 	// Subscriptions is fitz_kv_subscriptions: registrations by kind exact or wildcard; labels: kind.
 	Subscriptions *prometheus.GaugeVec
-	// NotifyDroppedTotal is fitz_kv_notify_dropped_total: NOTIFY frames that found no room or were taken out of a queue.
+	// NotifyDroppedTotal is fitz_kv_notify_dropped_total: NOTIFY frames dropped because an outbound queue was full.
 	NotifyDroppedTotal prometheus.Counter
 	// SubEndedTotal is fitz_kv_sub_ended_total: registrations that the broker ended.
 	SubEndedTotal prometheus.Counter
@@ -348,7 +347,7 @@ func NewKV(reg prometheus.Registerer) *KV {
 		FailuresTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_kv_failures_total", Help: "Rejected requests, by error code."}, []string{"operation", "code"}),
 		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_kv_latency_seconds", Help: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
 		Subscriptions:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_kv_subscriptions", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
-		NotifyDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_kv_notify_dropped_total", Help: "NOTIFY frames that found no room or were taken out of a queue."}),
+		NotifyDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_kv_notify_dropped_total", Help: "NOTIFY frames dropped because an outbound queue was full."}),
 		SubEndedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_kv_sub_ended_total", Help: "Registrations that the broker ended."}),
 		Transactions:       factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_kv_transactions", Help: "Open transactions."}),
 		TransactionBytes:   factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_kv_transaction_bytes", Help: "Bytes that count for kv_tx_total_bytes_max."}),
@@ -367,7 +366,7 @@ type Queue struct {
 	LatencySeconds *prometheus.HistogramVec
 	// Subscriptions is fitz_queue_subscriptions: registrations by kind exact or wildcard; labels: kind.
 	Subscriptions *prometheus.GaugeVec
-	// NotifyDroppedTotal is fitz_queue_notify_dropped_total: NOTIFY frames that found no room or were taken out of a queue.
+	// NotifyDroppedTotal is fitz_queue_notify_dropped_total: NOTIFY frames dropped because an outbound queue was full.
 	NotifyDroppedTotal prometheus.Counter
 	// SubEndedTotal is fitz_queue_sub_ended_total: registrations that the broker ended.
 	SubEndedTotal prometheus.Counter
@@ -377,7 +376,7 @@ type Queue struct {
 	Messages *prometheus.GaugeVec
 	// Parked is fitz_queue_parked: RESERVE requests that wait for a message.
 	Parked prometheus.Gauge
-	// OldestSeconds is fitz_queue_oldest_seconds: longest time for which the first ready message of a queue has been due.
+	// OldestSeconds is fitz_queue_oldest_seconds: how long the oldest ready message of any queue has been ready.
 	OldestSeconds prometheus.Gauge
 	// ReturnedTotal is fitz_queue_returned_total: reservations that ended without COMPLETE.
 	ReturnedTotal prometheus.Counter
@@ -394,12 +393,12 @@ func NewQueue(reg prometheus.Registerer) *Queue {
 		FailuresTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_failures_total", Help: "Rejected requests, by error code."}, []string{"operation", "code"}),
 		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_queue_latency_seconds", Help: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
 		Subscriptions:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_subscriptions", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
-		NotifyDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_notify_dropped_total", Help: "NOTIFY frames that found no room or were taken out of a queue."}),
+		NotifyDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_notify_dropped_total", Help: "NOTIFY frames dropped because an outbound queue was full."}),
 		SubEndedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_sub_ended_total", Help: "Registrations that the broker ended."}),
 		Queues:             factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_queues", Help: "Queues."}),
 		Messages:           factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_messages", Help: "Messages by state ready, delayed, reserved or dead."}, []string{"state"}),
 		Parked:             factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_parked", Help: "RESERVE requests that wait for a message."}),
-		OldestSeconds:      factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_oldest_seconds", Help: "Longest time for which the first ready message of a queue has been due."}),
+		OldestSeconds:      factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_oldest_seconds", Help: "How long the oldest ready message of any queue has been ready."}),
 		ReturnedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_returned_total", Help: "Reservations that ended without COMPLETE."}),
 		ExaminedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_examined_total", Help: "Messages examined for RESERVE."}),
 	}
@@ -416,8 +415,7 @@ type Stream struct {
 	LatencySeconds *prometheus.HistogramVec
 	// Subscriptions is fitz_stream_subscriptions: registrations by kind exact or wildcard; labels: kind.
 	Subscriptions *prometheus.GaugeVec
-	// NotifyDroppedTotal is fitz_stream_notify_dropped_total: NOTIFY frames that found no room or were taken out of a
-	// queue.
+	// NotifyDroppedTotal is fitz_stream_notify_dropped_total: NOTIFY frames dropped because an outbound queue was full.
 	NotifyDroppedTotal prometheus.Counter
 	// SubEndedTotal is fitz_stream_sub_ended_total: registrations that the broker ended.
 	SubEndedTotal prometheus.Counter
@@ -452,7 +450,7 @@ func NewStream(reg prometheus.Registerer) *Stream {
 		FailuresTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_stream_failures_total", Help: "Rejected requests, by error code."}, []string{"operation", "code"}),
 		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_stream_latency_seconds", Help: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
 		Subscriptions:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_stream_subscriptions", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
-		NotifyDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_notify_dropped_total", Help: "NOTIFY frames that found no room or were taken out of a queue."}),
+		NotifyDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_notify_dropped_total", Help: "NOTIFY frames dropped because an outbound queue was full."}),
 		SubEndedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_sub_ended_total", Help: "Registrations that the broker ended."}),
 		Resources:          factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_resources", Help: "Resources."}),
 		AppendSessions:     factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_append_sessions", Help: "Open append sessions."}),
@@ -478,8 +476,7 @@ type Schedule struct {
 	LatencySeconds *prometheus.HistogramVec
 	// Subscriptions is fitz_schedule_subscriptions: registrations by kind exact or wildcard; labels: kind.
 	Subscriptions *prometheus.GaugeVec
-	// NotifyDroppedTotal is fitz_schedule_notify_dropped_total: NOTIFY frames that found no room or were taken out of a
-	// queue.
+	// NotifyDroppedTotal is fitz_schedule_notify_dropped_total: NOTIFY frames dropped because an outbound queue was full.
 	NotifyDroppedTotal prometheus.Counter
 	// SubEndedTotal is fitz_schedule_sub_ended_total: registrations that the broker ended.
 	SubEndedTotal prometheus.Counter
@@ -500,7 +497,7 @@ func NewSchedule(reg prometheus.Registerer) *Schedule {
 		FailuresTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_schedule_failures_total", Help: "Rejected requests, by error code."}, []string{"operation", "code"}),
 		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_schedule_latency_seconds", Help: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
 		Subscriptions:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_schedule_subscriptions", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
-		NotifyDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_schedule_notify_dropped_total", Help: "NOTIFY frames that found no room or were taken out of a queue."}),
+		NotifyDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_schedule_notify_dropped_total", Help: "NOTIFY frames dropped because an outbound queue was full."}),
 		SubEndedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_schedule_sub_ended_total", Help: "Registrations that the broker ended."}),
 		Definitions:        factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_schedule_definitions", Help: "Definitions."}),
 		OccurrencesTotal:   factory.NewCounter(prometheus.CounterOpts{Name: "fitz_schedule_occurrences_total", Help: "Occurrences, with or without a receiver."}),
@@ -512,25 +509,25 @@ func NewSchedule(reg prometheus.Registerer) *Schedule {
 type Session struct {
 	// Sessions is fitz_sessions: open sessions; labels: transport.
 	Sessions *prometheus.GaugeVec
-	// SessionsRetained is fitz_sessions_retained: sessions whose connection the broker has closed and that hold leases
-	// until their clients must have noticed.
+	// SessionsRetained is fitz_sessions_retained: sessions closed by the broker that keep their leases until the client
+	// must have noticed.
 	SessionsRetained prometheus.Gauge
 	// SessionsPreauth is fitz_sessions_preauth: connections without a complete first record.
 	SessionsPreauth prometheus.Gauge
-	// ClosesTotal is fitz_session_closes_total: sessions that ended by reason; labels: reason.
+	// ClosesTotal is fitz_session_closes_total: closed sessions, by reason; labels: reason.
 	ClosesTotal *prometheus.CounterVec
 	// ReceivedBytesTotal is fitz_received_bytes_total: bytes of complete transport messages from sessions, their headers
 	// included; labels: transport.
 	ReceivedBytesTotal *prometheus.CounterVec
-	// SentBytesTotal is fitz_sent_bytes_total: bytes that sockets of sessions took; labels: transport.
+	// SentBytesTotal is fitz_sent_bytes_total: bytes written to session sockets; labels: transport.
 	SentBytesTotal *prometheus.CounterVec
-	// RecordsReceivedTotal is fitz_records_received_total: records taken from sessions.
+	// RecordsReceivedTotal is fitz_records_received_total: records received from sessions.
 	RecordsReceivedTotal prometheus.Counter
 	// FramesSentTotal is fitz_frames_sent_total: transport messages handed to sockets.
 	FramesSentTotal prometheus.Counter
 	// MalformedRequestsTotal is fitz_malformed_requests_total: requests answered as malformed.
 	MalformedRequestsTotal prometheus.Counter
-	// DroppedRecordsTotal is fitz_dropped_records_total: records dropped as the protocol asks.
+	// DroppedRecordsTotal is fitz_dropped_records_total: records that the protocol requires the broker to drop silently.
 	DroppedRecordsTotal prometheus.Counter
 	// ReceiveBufferBytes is fitz_receive_buffer_bytes: bytes in receive buffers of incomplete messages.
 	ReceiveBufferBytes prometheus.Gauge
@@ -544,7 +541,7 @@ type Session struct {
 	OutboundQueueLimitBytes prometheus.Gauge
 	// OutboundQueueLargestBytes is fitz_outbound_queue_largest_bytes: bytes in the largest outbound queue of a session.
 	OutboundQueueLargestBytes prometheus.Gauge
-	// SessionsPaused is fitz_sessions_paused: sessions from which nothing is read because their answers wait to be taken.
+	// SessionsPaused is fitz_sessions_paused: sessions that are not being read because their replies are backed up.
 	SessionsPaused prometheus.Gauge
 	// ReadPausesTotal is fitz_read_pauses_total: times that reading of a session was paused.
 	ReadPausesTotal prometheus.Counter
@@ -556,21 +553,21 @@ func NewSession(reg prometheus.Registerer) *Session {
 	factory := promauto.With(reg)
 	return &Session{
 		Sessions:                  factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_sessions", Help: "Open sessions."}, []string{"transport"}),
-		SessionsRetained:          factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_sessions_retained", Help: "Sessions whose connection the broker has closed and that hold leases until their clients must have noticed."}),
+		SessionsRetained:          factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_sessions_retained", Help: "Sessions closed by the broker that keep their leases until the client must have noticed."}),
 		SessionsPreauth:           factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_sessions_preauth", Help: "Connections without a complete first record."}),
-		ClosesTotal:               factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_session_closes_total", Help: "Sessions that ended by reason."}, []string{"reason"}),
+		ClosesTotal:               factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_session_closes_total", Help: "Closed sessions, by reason."}, []string{"reason"}),
 		ReceivedBytesTotal:        factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_received_bytes_total", Help: "Bytes of complete transport messages from sessions, their headers included."}, []string{"transport"}),
-		SentBytesTotal:            factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_sent_bytes_total", Help: "Bytes that sockets of sessions took."}, []string{"transport"}),
-		RecordsReceivedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_records_received_total", Help: "Records taken from sessions."}),
+		SentBytesTotal:            factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_sent_bytes_total", Help: "Bytes written to session sockets."}, []string{"transport"}),
+		RecordsReceivedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_records_received_total", Help: "Records received from sessions."}),
 		FramesSentTotal:           factory.NewCounter(prometheus.CounterOpts{Name: "fitz_frames_sent_total", Help: "Transport messages handed to sockets."}),
 		MalformedRequestsTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_malformed_requests_total", Help: "Requests answered as malformed."}),
-		DroppedRecordsTotal:       factory.NewCounter(prometheus.CounterOpts{Name: "fitz_dropped_records_total", Help: "Records dropped as the protocol asks."}),
+		DroppedRecordsTotal:       factory.NewCounter(prometheus.CounterOpts{Name: "fitz_dropped_records_total", Help: "Records that the protocol requires the broker to drop silently."}),
 		ReceiveBufferBytes:        factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_receive_buffer_bytes", Help: "Bytes in receive buffers of incomplete messages."}),
 		ReceiveBufferLimitBytes:   factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_receive_buffer_limit_bytes", Help: "Setting inbound_total_bytes_max, the most bytes in receive buffers."}),
 		OutboundQueueBytes:        factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_outbound_queue_bytes", Help: "Bytes in outbound queues."}),
 		OutboundQueueLimitBytes:   factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_outbound_queue_limit_bytes", Help: "The setting outbound_total_bytes_max, beyond which registrations and then sessions are closed."}),
 		OutboundQueueLargestBytes: factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_outbound_queue_largest_bytes", Help: "Bytes in the largest outbound queue of a session."}),
-		SessionsPaused:            factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_sessions_paused", Help: "Sessions from which nothing is read because their answers wait to be taken."}),
+		SessionsPaused:            factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_sessions_paused", Help: "Sessions that are not being read because their replies are backed up."}),
 		ReadPausesTotal:           factory.NewCounter(prometheus.CounterOpts{Name: "fitz_read_pauses_total", Help: "Times that reading of a session was paused."}),
 	}
 }
@@ -602,11 +599,10 @@ func NewAuth(reg prometheus.Registerer) *Auth {
 
 // Reload are the collectors of the group reload.
 type Reload struct {
-	// FailuresTotal is fitz_reload_failures_total: changed files that could not be taken into service, by kind of content;
-	// labels: kind.
+	// FailuresTotal is fitz_reload_failures_total: changed files that failed to load, by kind of content; labels: kind.
 	FailuresTotal *prometheus.CounterVec
 	// LastSuccessTimestampSeconds is fitz_reload_last_success_timestamp_seconds: unix time at which content of that kind
-	// was last taken into service, at start or by a reload; labels: kind.
+	// was last loaded, at startup or by a reload; labels: kind.
 	LastSuccessTimestampSeconds *prometheus.GaugeVec
 }
 
@@ -615,8 +611,8 @@ type Reload struct {
 func NewReload(reg prometheus.Registerer) *Reload {
 	factory := promauto.With(reg)
 	return &Reload{
-		FailuresTotal:               factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_reload_failures_total", Help: "Changed files that could not be taken into service, by kind of content."}, []string{"kind"}),
-		LastSuccessTimestampSeconds: factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_reload_last_success_timestamp_seconds", Help: "Unix time at which content of that kind was last taken into service, at start or by a reload."}, []string{"kind"}),
+		FailuresTotal:               factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_reload_failures_total", Help: "Changed files that failed to load, by kind of content."}, []string{"kind"}),
+		LastSuccessTimestampSeconds: factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_reload_last_success_timestamp_seconds", Help: "Unix time at which content of that kind was last loaded, at startup or by a reload."}, []string{"kind"}),
 	}
 }
 

@@ -186,7 +186,7 @@ func (k *asker) ask(ctx context.Context, path string, query url.Values) (io.Read
 	response, err := k.client.Do(request)
 	switch {
 	case err != nil && broken == exitLost:
-		return nil, &failure{code: broken, err: fmt.Errorf("the admin interface has not answered, and may have made the change: %w", err)}
+		return nil, &failure{code: broken, err: fmt.Errorf("the admin interface did not answer, and may have made the change: %w", err)}
 	case err != nil:
 		return nil, &failure{code: broken, err: fmt.Errorf("the admin interface cannot be reached: %w", err)}
 	case response.StatusCode != http.StatusOK:
@@ -291,7 +291,7 @@ func (a *app) showRemoval(removed bool, count uint64, thing, from string) error 
 	if removed {
 		return a.print("removed " + what)
 	}
-	return a.print("would remove " + what + "; --yes does it")
+	return a.print("would remove " + what + "; add --yes to confirm")
 }
 
 // counted is a number with a noun.

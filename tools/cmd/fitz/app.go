@@ -361,7 +361,7 @@ func (a *app) connect(ctx context.Context, more ...fitz.Option) (*fitz.Client, e
 	}
 	client, err := fitz.Connect(ctx, a.url, append(options, more...)...)
 	if errors.Is(err, fitz.ErrAuthRejected) && a.security.TokenFile == "" && a.variable(fitz.EnvToken) == "" {
-		return nil, fmt.Errorf("%w (the broker asks for a token: see --token-file)", err)
+		return nil, fmt.Errorf("%w (the broker requires a JWT: see --token-file)", err)
 	}
 	return client, err
 }

@@ -42,8 +42,8 @@ func TestBackup(t *testing.T) {
 		code    int
 		message string
 	}{
-		{strings.Replace(whole, "blue", "glue", 1), false, exitFailure, "damaged"},
-		{whole[:len(whole)-1], false, exitFailure, "damaged"},
+		{strings.Replace(whole, "blue", "glue", 1), false, exitFailure, "corrupt"},
+		{whole[:len(whole)-1], false, exitFailure, "corrupt"},
 		{whole[:len(whole)/2], true, exitUnavailable, "not complete"},
 		{"hello\n", false, exitFailure, "not a backup"},
 	} {

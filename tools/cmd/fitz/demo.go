@@ -23,12 +23,12 @@ import (
 )
 
 type demoCmd struct {
-	Workers   int           `name:"workers" default:"${demo_workers}" placeholder:"N" help:"Workers to start, 0 to ${demo_workers_max} (default ${demo_workers}). 0 shows a fleet that others run."`
+	Workers   int           `name:"workers" default:"${demo_workers}" placeholder:"N" help:"Workers to start, 0 to ${demo_workers_max} (default ${demo_workers}). With 0, only show an existing fleet."`
 	Resources int           `name:"resources" default:"${demo_resources}" placeholder:"M" help:"Resources that the fleet shares, 1 to ${demo_resources_max} (default ${demo_resources}). All workers need the same number."`
-	Round     time.Duration `name:"round" default:"${demo_round}" placeholder:"DURATION" help:"How often a worker looks for something to release (default ${demo_round})."`
+	Round     time.Duration `name:"round" default:"${demo_round}" placeholder:"DURATION" help:"Interval between rebalancing rounds (default ${demo_round})."`
 	TTL       time.Duration `name:"ttl" default:"${demo_ttl}" placeholder:"DURATION" help:"TTL of each lease, in whole seconds (default ${demo_ttl})."`
-	Churn     time.Duration `name:"churn" default:"${demo_churn}" placeholder:"DURATION" help:"How often a worker joins, leaves or is killed (default ${demo_churn}). 0: never."`
-	Worker    bool          `name:"worker" help:"Be one worker of the fleet and show nothing, until interrupted or killed."`
+	Churn     time.Duration `name:"churn" default:"${demo_churn}" placeholder:"DURATION" help:"How often a worker joins, leaves or is killed (default ${demo_churn}). 0 disables this."`
+	Worker    bool          `name:"worker" help:"Run as one worker of the fleet, without the view, until interrupted or killed."`
 	Name      string        `name:"name" placeholder:"ID" help:"Name of that worker (default HOST-PID-RANDOM)."`
 }
 
@@ -54,11 +54,11 @@ func demoVars() kong.Vars {
 
 // Help is the long help text.
 func (*demoCmd) Help() string {
-	return `Workers share the resources lease://demo/fleet/... by holding a lease for each. Everyone sees the fleet through an inventory observer,
-releases what others should have, and takes what is free, without a leader. After a change the fleet settles within three rounds.
+	return `Workers share the resources lease://demo/fleet/... by holding a lease for each. There is no leader: each worker observes the held leases,
+releases those above its share, and acquires free ones. After a change the fleet settles within three rounds.
 
-In a terminal the view is a live table. Otherwise each event is one line: joined, left, taken, moved, freed, stale, fresh.
-"fitz demo --worker" in another terminal is a process of its own that joins the fleet; end it by kill -9 and see what becomes of its leases.`
+On a terminal the view is a live table. Otherwise each event is one line: joined, left, taken, moved, freed, stale, fresh.
+"fitz demo --worker" in another terminal joins the fleet as a separate process. Stop it with kill -9 to see its leases move to the others.`
 }
 
 // Run shows or joins the fleet until interrupted.
@@ -94,7 +94,7 @@ func (c *demoCmd) settings(a *app) (fleet.Settings, error) {
 	case len(c.Name) > bounds.LeaseOwnerBytesMax:
 		return s, usage("--name is longer than %d bytes", bounds.LeaseOwnerBytesMax)
 	case c.Name != "" && !c.Worker:
-		return s, usage("--name is for --worker")
+		return s, usage("--name requires --worker")
 	}
 	if c.Name != "" {
 		if err := checkRoute(&route.Lease, fleet.PresenceRoute(c.Name)); err != nil {

@@ -93,7 +93,7 @@ func (*kvApplyCmd) Help() string {
 	return `Each line is one of these, or is empty, or begins with #:
 
 	put KEY VALUE
-	insert KEY VALUE       fails when the key is present
+	insert KEY VALUE       fails if the key exists
 	del KEY                also succeeds when it is absent
 	del-range START END    removes the keys with START <= key < END
 

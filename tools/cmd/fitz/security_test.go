@@ -74,7 +74,7 @@ func TestTokenOfTheCommandLine(t *testing.T) {
 		asked(t, env{fitz.EnvToken: bad}, exitOK, "free", with("--token-file", good)...)
 		asked(t, env{fitz.EnvTokenFile: good, fitz.EnvToken: ""}, exitOK, "free", query...)
 		asked(t, nil, exitUnavailable, "auth.rejected", query...)
-		asked(t, nil, exitUnavailable, "the broker asks for a token", query...)
+		asked(t, nil, exitUnavailable, "the broker requires a JWT", query...)
 		if said := asked(t, env{fitz.EnvToken: bad}, exitUnavailable, "auth.rejected", query...); strings.Contains(said, bad[:10]) {
 			t.Errorf("the token is shown: %s", said)
 		}

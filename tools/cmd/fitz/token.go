@@ -284,9 +284,9 @@ func (i inspection) lines() []string {
 	verdict := "not verified: this token may be forged"
 	switch {
 	case i.signed && !i.Verified:
-		verdict = "the signature is right, but the token is refused"
+		verdict = "the signature is valid, but a broker would reject the token"
 	case i.Verified:
-		verdict = "verified: signature, issuer, audience, subject and times are right"
+		verdict = "verified: signature, issuer, audience, subject and times are valid"
 	}
 	lines := []string{verdict}
 	add := func(name, value string) { lines = append(lines, fmt.Sprintf("%-11s %s", name, value)) }
@@ -317,7 +317,7 @@ func (i inspection) lines() []string {
 
 func (i inspection) expiry() string {
 	if i.Expires == "" {
-		return "never, or at no time that can be read"
+		return "never, or the time is invalid"
 	}
 	if ago, past := strings.CutPrefix(i.ExpiresIn, "-"); past || i.ExpiresIn == "0s" {
 		return fmt.Sprintf("%s (%s ago)", i.Expires, ago)

@@ -146,7 +146,7 @@ func (r *reader) record(offset int) int {
 	typ := wire.MessageType(record.Type)
 	start := len(r.data) - len(rest) - len(record.Value)
 	typeSize := start - offset - codec.RecordHeaderSize(0) + 1
-	r.add(offset, typeSize, "record type", typeName(typeSize), fmt.Sprintf("%d %s", record.Type, typ), "Number of the message.")
+	r.add(offset, typeSize, "record type", typeName(typeSize), fmt.Sprintf("%d %s", record.Type, typ), "Message type.")
 	r.add(offset+typeSize, start-offset-typeSize, "record length", codec.TypeU16.String(), fmt.Sprintf("%d bytes", len(record.Value)), "Length of the value.")
 	r.value(offset, start, typ, record.Value)
 	return start + len(record.Value)
@@ -160,7 +160,7 @@ func typeName(size int) string {
 }
 
 func (r *reader) badRecord(offset int, err error) {
-	reason, text, clause := wire.CloseBadFrame, "the record is cut off", "W-03"
+	reason, text, clause := wire.CloseBadFrame, "the record is truncated", "W-03"
 	if errors.Is(err, codec.ErrBadRecord) {
 		reason, text, clause = wire.CloseBadRecord, "the type is written in the long form although it is small", "W-01"
 	}
@@ -281,12 +281,12 @@ func (r *reader) refusal(start int, value []byte) bool {
 	r.add(start, 1, "status", codec.TypeU8.String(), strconv.Itoa(int(value[0]))+" refused", "A refusal follows.")
 	at := 1
 	if refusal.HasCode {
-		r.add(start+at, prefixBytes, "code", codec.TypeU32.String(), fmt.Sprintf("%d %s", refusal.Code, refusal.Code), "Number of the refusal.")
+		r.add(start+at, prefixBytes, "code", codec.TypeU32.String(), fmt.Sprintf("%d %s", refusal.Code, refusal.Code), "Error code.")
 		at += prefixBytes
 	}
-	r.add(start+at, prefixBytes, "message length", codec.TypeU32.String(), strconv.Itoa(len(value)-at-prefixBytes), "Bytes of message.")
+	r.add(start+at, prefixBytes, "message length", codec.TypeU32.String(), strconv.Itoa(len(value)-at-prefixBytes), "Length of the error message.")
 	at += prefixBytes
-	r.add(start+at, len(value)-at, "message", codec.TypeString.String(), strconv.Quote(string(value[at:])), "Text for people.")
+	r.add(start+at, len(value)-at, "message", codec.TypeString.String(), strconv.Quote(string(value[at:])), "Error message.")
 	return true
 }
 
@@ -305,7 +305,7 @@ func Hex(text string) ([]byte, error) {
 		case strings.IndexByte(" \t\r\n", digits[i]) >= 0:
 			continue
 		case digit < 0 || digits[i] < '0':
-			return nil, fmt.Errorf("character %d is no hexadecimal digit: %q", base+i+1, digits[i])
+			return nil, fmt.Errorf("character %d is not a hexadecimal digit: %q", base+i+1, digits[i])
 		case high < 0:
 			high = digit
 		default:
