@@ -129,7 +129,13 @@ tasks:
         vars: {FUZZTIME: 5m}
       - task: bench:smoke
       - task: test:peers
+      - task: test:install
       - task: soak
+
+  test:install:
+    desc: Install the programs and each SDK from a git URL of the last commit as the manual says, and run the quick starts
+    cmds:
+      - go test -count 1 -timeout 60m -run '^TestInstallFromGit$' -v ./internal/doctest -install
 
   test:peers:
     desc: Vet and test tools/peers, and run each benchmark row briefly

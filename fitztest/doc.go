@@ -7,7 +7,7 @@
 //		...
 //	})
 //
-// Nothing in it uses a socket or the clock of the machine directly, so that a broker, its connections and its clients can live in a
+// Except for StartProcess, which runs fitzd, nothing in it uses a socket or the clock of the machine directly, so that a broker, its connections and its clients can live in a
 // testing/synctest bubble: a lease of an hour then expires as soon as every goroutine of the test waits for it. Outside of a bubble
 // WithManualClock gives the broker a clock that moves only in Broker.Advance.
 //

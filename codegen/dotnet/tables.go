@@ -79,6 +79,9 @@ func (f *file) defaults() error {
 	f.P("    /// <summary>Environment variable with the address that a client connects to when none is given.</summary>")
 	f.P("    public const string UrlEnvironment = %s;", quoted(f.SDK.URLEnv))
 	f.P("")
+	f.summary("    ", "Environment variable that names the token file of a client that is given no token.")
+	f.P("    public const string TokenFileEnvironment = %s;", quoted(f.SDK.TokenFileEnv()))
+	f.P("")
 	for _, d := range f.Defaults {
 		f.setting(d)
 	}

@@ -298,6 +298,9 @@ func (g sdkGen) defaults() {
 	g.f.Add(doc("EnvURL is the environment variable with the address that a client connects to when none is given."))
 	g.f.Const().Id("EnvURL").Op("=").Lit(g.SDK.URLEnv)
 	g.f.Line()
+	g.f.Add(doc("EnvTokenFile is the environment variable that names the token file of a client that is given no token."))
+	g.f.Const().Id("EnvTokenFile").Op("=").Lit(g.SDK.TokenFileEnv())
+	g.f.Line()
 	if l := g.listener("tcp"); l != nil {
 		g.f.Add(doc("DefaultURL is the address of a broker on the same machine that was started without options."))
 		g.f.Const().Id("DefaultURL").Op("=").Lit(g.Spec.Protocol + "://" + l.Address)
@@ -371,6 +374,9 @@ func (g sdkGen) commandLine() {
 	g.f.Add(doc("Environment variables of the command line. The SDK does not look at them by itself."))
 	g.f.Const().DefsFunc(func(c *jen.Group) {
 		for _, v := range g.SDK.CommandLine {
+			if v.Env == g.SDK.TokenFileEnv() {
+				continue // defaults declares it
+			}
 			c.Id("Env" + g.exported(v.Name)).Op("=").Lit(v.Env).Comment(remark(descriptor.Lower(v.Doc)))
 		}
 	})

@@ -6,7 +6,6 @@ import (
 	"github.com/dave/jennifer/jen"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
-	"github.com/fitzwire/fitz/codegen/model"
 	"github.com/fitzwire/fitz/codegen/output"
 )
 
@@ -33,25 +32,31 @@ func (g printer) fieldVars(r *descriptor.Record) {
 	}
 	g.f.Add(doc("Fields of " + g.typeName(r) + " as errors name them."))
 	g.f.Var().DefsFunc(func(v *jen.Group) {
-		field := func(variable, path, bound string, code *model.ErrorCode, text string) {
+		field := func(variable, path string, f *descriptor.Field) {
 			p := &pairs{}
 			p.text("Name", path)
-			p.text("Bound", bound)
-			if code != nil {
-				p.add("Code", jen.Id("uint32").Call(jen.Id(g.codeName(code.Name))))
+			if f != nil {
+				p.text("Bound", boundName(f))
+				if len(f.Minus) > 0 {
+					p.text("Shared", f.LimitText())
+				}
+				p.text("BytesBound", f.BytesLimitText())
+				if f.Code != nil {
+					p.add("Code", jen.Id("uint32").Call(jen.Id(g.codeName(f.Code.Name))))
+				}
+				p.text("Text", f.Text)
 			}
-			p.text("Text", text)
 			if rules != "" {
 				p.add("Clause", jen.Id(rules))
 			}
 			v.Id(variable).Op("=").Qual(codecPath, "Field").Values(p.line()...)
 		}
-		field(g.messageVar(r), r.Path, "", nil, "")
+		field(g.messageVar(r), r.Path, nil)
 		if r.Status != nil {
-			field(g.statusVar(r), r.Path+".status", "", nil, "")
+			field(g.statusVar(r), r.Path+".status", nil)
 		}
 		for _, f := range r.Fields {
-			field(g.fieldVar(f), r.Path+"."+f.Name, boundName(f), f.Code, f.Text)
+			field(g.fieldVar(f), r.Path+"."+f.Name, f)
 		}
 	})
 	g.f.Line()

@@ -460,6 +460,17 @@ type SDK struct {
 	Telemetry Telemetry
 }
 
+// TokenFileEnv returns the variable that names the token file, which the SDKs read as well as the command line. It is
+// empty if the specification has none.
+func (s SDK) TokenFileEnv() string {
+	for _, v := range s.CommandLine {
+		if v.Name == "token_file" {
+			return v.Env
+		}
+	}
+	return ""
+}
+
 // EnvVariable is the name of an environment variable.
 type EnvVariable struct {
 	Named

@@ -218,6 +218,7 @@ func (f *file) writeValue(indent string, field *descriptor.Field, value string) 
 		f.P("%s%s", indent, f.writing(field, value))
 		return
 	}
+	f.P("%s%s", indent, naming(field))
 	flags := ""
 	switch field.Form {
 	case "flagged":
@@ -235,6 +236,22 @@ func (f *file) writeValue(indent string, field *descriptor.Field, value string) 
 
 // writing is the expression that writes a value.
 func (f *file) writing(field *descriptor.Field, value string) string {
+	if !field.Limited() {
+		return f.writingUnnamed(field, value)
+	}
+	return naming(field) + strings.TrimPrefix(f.writingUnnamed(field, value), "w")
+}
+
+// naming is the call that tells the writer how errors name a field and its limits. It returns the writer.
+func naming(field *descriptor.Field) string {
+	if field.Bytes != nil {
+		return fmt.Sprintf("w.field(%s, %s, %s)", quoted(field.Name), quoted(field.LimitText()), quoted(field.BytesLimitText()))
+	}
+	return fmt.Sprintf("w.field(%s, %s)", quoted(field.Name), quoted(field.LimitText()))
+}
+
+// writingUnnamed is the call of the writer that writes a value.
+func (f *file) writingUnnamed(field *descriptor.Field, value string) string {
 	most, rest := f.most(field, "v."), ""
 	if field.Presence.Kind == model.Rest {
 		rest = ", rest=True"

@@ -71,6 +71,8 @@ func (f *file) defaults() error {
 	}
 	f.P("%s = %s", f.final("URL_ENV"), quoted(f.SDK.URLEnv))
 	f.docstring("", "Environment variable with the address that a client connects to when none is given.")
+	f.P("%s = %s", f.final("TOKEN_FILE_ENV"), quoted(f.SDK.TokenFileEnv()))
+	f.docstring("", "Environment variable that names the token file of a client that is given no token.")
 	f.P("")
 	for _, d := range f.Defaults {
 		f.setting(d)

@@ -232,6 +232,22 @@ func (f *file) when(field *descriptor.Field, prefix string) string {
 
 // writing is the expression that writes a value, which is a field or, as v, a reference.
 func (f *file) writing(field *descriptor.Field, value string) string {
+	if !field.Limited() {
+		return f.writingUnnamed(field, value)
+	}
+	return naming(field) + strings.TrimPrefix(f.writingUnnamed(field, value), "w")
+}
+
+// naming is the call that tells the writer how errors name a field and its limits. It returns the writer.
+func naming(field *descriptor.Field) string {
+	if field.Bytes != nil {
+		return fmt.Sprintf("w.list_field(%s, %s, %s)", quoted(field.Name), quoted(field.LimitText()), quoted(field.BytesLimitText()))
+	}
+	return fmt.Sprintf("w.field(%s, %s)", quoted(field.Name), quoted(field.LimitText()))
+}
+
+// writingUnnamed is the call of the writer that writes a value.
+func (f *file) writingUnnamed(field *descriptor.Field, value string) string {
 	copied, shared := value, "&"+value
 	if value == "v" {
 		copied, shared = "*v", "v"

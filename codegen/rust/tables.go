@@ -60,6 +60,8 @@ func (f *file) defaults() error {
 	}
 	f.P("/// Environment variable with the address that a client connects to when none is given.")
 	f.P("pub const URL_ENV: &str = %s;", quoted(f.SDK.URLEnv))
+	f.P("/// Environment variable that names the token file of a client that is given no token.")
+	f.P("pub const TOKEN_FILE_ENV: &str = %s;", quoted(f.SDK.TokenFileEnv()))
 	f.P("")
 	for _, d := range f.Defaults {
 		f.setting(d)

@@ -77,8 +77,12 @@ func (k *Package) Name(p *descriptor.Protocol) string {
 	return ""
 }
 
+// templateOnly matches the lines of a manifest that the package does not get.
+var templateOnly = regexp.MustCompile(`(?m)^.*# template only.*\n`)
+
 // identify puts the name and the version of the specification into the manifest, which is JSON or TOML.
 func (k *Package) identify(p *descriptor.Protocol, content []byte) ([]byte, error) {
+	content = templateOnly.ReplaceAll(content, nil)
 	for key, value := range map[string]string{"name": k.Name(p), "version": p.Version} {
 		line := regexp.MustCompile(`(?m)^(  "` + key + `": |` + key + ` = )"[^"]*"`)
 		if len(line.FindAll(content, -1)) != 1 || strings.ContainsAny(value, `"\$`) || value == "" {

@@ -5,8 +5,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"regexp"
 	"runtime"
 	"runtime/debug"
+	"strings"
 )
 
 // Commit is the commit of the build; the linker sets it (`./task build`).
@@ -44,13 +46,31 @@ func commit() string {
 		return Commit
 	}
 	if build, ok := debug.ReadBuildInfo(); ok {
-		for _, setting := range build.Settings {
-			if setting.Key == "vcs.revision" {
-				return setting.Value
-			}
+		return commitOf(build)
+	}
+	return unknown
+}
+
+const unknown = "unknown"
+
+// pseudoVersion matches the version of an untagged commit, which ends with the commit's time and abbreviated hash.
+var pseudoVersion = regexp.MustCompile(`[-.]\d{14}-([0-9a-f]{12})(\+\w+)?$`)
+
+// commitOf returns the commit that the Go tool recorded. A build in a checkout records the revision. `go install` of a
+// module version records only that version: a pseudo-version contains the commit, and a tag stands for it.
+func commitOf(build *debug.BuildInfo) string {
+	for _, setting := range build.Settings {
+		if setting.Key == "vcs.revision" {
+			return setting.Value
 		}
 	}
-	return "unknown"
+	if match := pseudoVersion.FindStringSubmatch(build.Main.Version); match != nil {
+		return match[1]
+	}
+	if strings.HasPrefix(build.Main.Version, "v") {
+		return build.Main.Version
+	}
+	return unknown
 }
 
 // Write prints the information as one line, or as one JSON object.

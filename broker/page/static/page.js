@@ -15,7 +15,7 @@ function codec(write, read, open = false) {
       const w = new Writer();
       write(w, value);
       const bytes = w.finish();
-      if (bytes.length > recordValueMax) throw new CodecError("over bound", 0);
+      w.field("record", "record_value_max").fits(bytes.length, recordValueMax);
       return bytes;
     },
     decode(bytes) {
@@ -27,8 +27,12 @@ function codec(write, read, open = false) {
   };
 }
 var Checks = class {
+  /** Acts on a number that is not in its range. */
+  outOfRange(_min, _max) {
+    this.mistake("out of range", true);
+  }
   range(value, min, max) {
-    if (value < min || value > max) this.mistake("out of range", true);
+    if (value < min || value > max) this.outOfRange(min, max);
     return value;
   }
   nonZero(value) {
@@ -134,12 +138,12 @@ var Reader = class extends Checks {
   }
   bytes(max, rest = false) {
     const bytes = this.#span(rest);
-    if (bytes.length > max) this.mistake("over bound", true);
+    if (bytes.length > max) this.mistake("too large", true);
     return new Uint8Array(bytes);
   }
   text(max, rest = false) {
     const bytes = this.#span(rest);
-    if (bytes.length > max) this.mistake("over bound", true);
+    if (bytes.length > max) this.mistake("too large", true);
     try {
       return utf8.decode(bytes);
     } catch {
@@ -161,7 +165,7 @@ var Reader = class extends Checks {
   part(size2, max, read, open = false) {
     const outer = this.#end;
     if (size2 > outer - this.#next) this.mistake("truncated");
-    if (size2 > max) this.mistake("over bound", true);
+    if (size2 > max) this.mistake("too large", true);
     this.#end = this.#next + size2;
     const value = read(this);
     if (this.more && !open) this.mistake("trailing", false, this.#next);
@@ -180,15 +184,38 @@ var Reader = class extends Checks {
     if (counted && count2 > Math.floor((this.#end - start) / min)) this.mistake("bad count");
     const items = [];
     while (counted ? items.length < count2 : count2()) items.push(read(this));
-    if (items.length > max || this.#next - start > maxBytes) this.mistake("over bound", true, at);
+    if (items.length > max || this.#next - start > maxBytes) this.mistake("too large", true, at);
     return items;
   }
 };
 var Writer = class _Writer extends Checks {
   #buffer = new Uint8Array(256);
   #size = 0;
+  #field = "value";
+  #limit = "";
+  #bytesLimit = "";
   mistake(problem) {
     throw new CodecError(problem, this.#size);
+  }
+  /** Sets how errors name the field that is written next, its limit, and the limit of a list's size in bytes. */
+  field(name, limit, bytesLimit = "") {
+    this.#field = name;
+    this.#limit = limit;
+    this.#bytesLimit = bytesLimit;
+    return this;
+  }
+  /** Throws an error whose message names the field and its limit, which tell a caller more than an offset. */
+  #exceeds(problem) {
+    const error = new CodecError(problem, this.#size);
+    error.message = `${this.#field}: ${problem}${this.#limit && ` (${this.#limit})`}`;
+    throw error;
+  }
+  outOfRange(min, max) {
+    this.#exceeds(`must be from ${min} to ${max}`);
+  }
+  /** Checks the size of the current field. */
+  fits(size2, max, unit = "bytes") {
+    if (size2 > max) this.#exceeds(`${size2} ${unit}, but at most ${Math.max(max, 0)} ${unit} fit`);
   }
   /** Returns what was written. */
   finish() {
@@ -210,7 +237,7 @@ var Writer = class _Writer extends Checks {
     this.#buffer.set(bytes, at);
   }
   #number(value, size2) {
-    if (!Number.isInteger(value) || value < 0 || value >= 2 ** (8 * size2)) this.mistake("out of range");
+    if (!Number.isInteger(value) || value < 0 || value >= 2 ** (8 * size2)) this.outOfRange(0, 2 ** (8 * size2) - 1);
     const at = this.#room(size2);
     for (let i = at + size2, rest = value; i > at; rest /= 256) this.#buffer[--i] = rest;
   }
@@ -224,7 +251,7 @@ var Writer = class _Writer extends Checks {
     this.#number(value, 4);
   }
   u64(value) {
-    if (BigInt.asUintN(64, value) !== value) this.mistake("out of range");
+    if (BigInt.asUintN(64, value) !== value) this.outOfRange(0, BigInt.asUintN(64, -1n));
     const at = this.#room(8);
     new DataView(this.#buffer.buffer).setBigUint64(at, value);
   }
@@ -247,7 +274,7 @@ var Writer = class _Writer extends Checks {
     this.u64(BigInt(`0x${digits.slice(16)}`));
   }
   bytes(bytes, max, rest = false) {
-    if (bytes.length > max) this.mistake("over bound");
+    this.fits(bytes.length, max);
     if (!rest) this.u32(bytes.length);
     this.#append(bytes);
   }
@@ -260,20 +287,21 @@ var Writer = class _Writer extends Checks {
   part(size2, max, write, value) {
     const inner = new _Writer();
     write(inner, value);
-    if (inner.#size > max) this.mistake("over bound");
+    this.fits(inner.#size, max);
     this.#number(inner.#size, size2);
     this.#append(inner.finish());
   }
   /** Writes the elements of a list. With flags there is one in front of each, and one that ends the list. */
   list(items, max, maxBytes, write, flags = false) {
     const start = this.#size;
-    if (items.length > max) this.mistake("over bound");
+    const [name, bytesLimit] = [this.#field, this.#bytesLimit];
+    this.fits(items.length, max, "items");
     for (const item of items) {
       if (flags) this.bool(true);
       write(this, item);
     }
     if (flags) this.bool(false);
-    if (this.#size - start > maxBytes) this.mistake("over bound");
+    this.field(name, bytesLimit).fits(this.#size - start, maxBytes);
   }
 };
 function readRefusal(value, forms, max) {
@@ -877,12 +905,12 @@ var LeaseGrantKind = {
   alreadyQueued: 3
 };
 function writeLeaseItem(w, v) {
-  w.text(v.route, routeBytesMax);
-  w.text(v.ownerId, leaseOwnerRecvBytesMax);
-  w.u64(v.holderIncarnation);
-  w.text(v.acquiredAt, leaseAcquiredAtBytesMax);
-  w.u64(v.expiresIn);
-  w.u32(v.renewals);
+  w.field("route", "route_bytes_max").text(v.route, routeBytesMax);
+  w.field("owner_id", "lease_owner_recv_bytes_max").text(v.ownerId, leaseOwnerRecvBytesMax);
+  w.field("holder_incarnation", "").u64(v.holderIncarnation);
+  w.field("acquired_at", "lease_acquired_at_bytes_max").text(v.acquiredAt, leaseAcquiredAtBytesMax);
+  w.field("expires_in", "").u64(v.expiresIn);
+  w.field("renewals", "").u32(v.renewals);
 }
 function readLeaseItem(r) {
   const route = r.route(routeBytesMax);
@@ -894,8 +922,8 @@ function readLeaseItem(r) {
   return { route, ownerId, holderIncarnation, acquiredAt, expiresIn, renewals };
 }
 function writeLeaseCursor(w, v) {
-  w.u64(v.snapshotId);
-  w.u32(v.offset);
+  w.field("snapshot_id", "").u64(v.snapshotId);
+  w.field("offset", "").u32(v.offset);
 }
 function readLeaseCursor(r) {
   const snapshotId = r.u64();
@@ -903,14 +931,14 @@ function readLeaseCursor(r) {
   return { snapshotId, offset };
 }
 function writeLeaseLivePage(w, v) {
-  w.u64(v.revision);
+  w.field("revision", "").u64(v.revision);
 }
 function readLeaseLivePage(r) {
   const revision = r.u64();
   return { revision };
 }
 function writeLeaseChangeReleased(w, v) {
-  w.text(v.route, routeBytesMax);
+  w.field("route", "route_bytes_max").text(v.route, routeBytesMax);
 }
 function readLeaseChangeReleased(r) {
   const route = r.route(routeBytesMax);
@@ -943,11 +971,11 @@ function readLeaseChange(r) {
   return r.unknown();
 }
 function writeLeaseAcquireRequest(w, v) {
-  w.text(v.route, routeBytesMax);
-  w.text(v.ownerId, leaseOwnerBytesMax);
-  w.u64(w.range(v.ttl, 1, leaseTtlSecsMax));
+  w.field("route", "route_bytes_max").text(v.route, routeBytesMax);
+  w.field("owner_id", "lease_owner_bytes_max").text(v.ownerId, leaseOwnerBytesMax);
+  w.field("ttl", "lease_ttl_secs_max").u64(w.range(v.ttl, 1, leaseTtlSecsMax));
   if (v.wait !== void 0) {
-    w.u32(w.range(v.wait, 0, leaseWaitSecsMax));
+    w.field("wait", "lease_wait_secs_max").u32(w.range(v.wait, 0, leaseWaitSecsMax));
   }
 }
 function readLeaseAcquireRequest(r) {
@@ -959,8 +987,8 @@ function readLeaseAcquireRequest(r) {
 }
 function writeLeaseAcquireReply(w, v) {
   w.u8(0);
-  w.u8(w.known(v.kind, LeaseGrantKind));
-  w.u64(v.fencingToken);
+  w.field("kind", "").u8(w.known(v.kind, LeaseGrantKind));
+  w.field("fencing_token", "").u64(v.fencingToken);
 }
 function readLeaseAcquireReply(r) {
   r.constant(r.u8(), 0);
@@ -969,10 +997,10 @@ function readLeaseAcquireReply(r) {
   return { kind, fencingToken };
 }
 function writeLeaseRenewRequest(w, v) {
-  w.text(v.route, routeBytesMax);
-  w.text(v.ownerId, leaseOwnerBytesMax);
-  w.u64(v.fencingToken);
-  w.u64(w.range(v.ttl, 1, leaseTtlSecsMax));
+  w.field("route", "route_bytes_max").text(v.route, routeBytesMax);
+  w.field("owner_id", "lease_owner_bytes_max").text(v.ownerId, leaseOwnerBytesMax);
+  w.field("fencing_token", "").u64(v.fencingToken);
+  w.field("ttl", "lease_ttl_secs_max").u64(w.range(v.ttl, 1, leaseTtlSecsMax));
 }
 function readLeaseRenewRequest(r) {
   const route = r.route(routeBytesMax);
@@ -983,7 +1011,7 @@ function readLeaseRenewRequest(r) {
 }
 function writeLeaseRenewReply(w, v) {
   w.u8(0);
-  w.u64(v.fencingToken);
+  w.field("fencing_token", "").u64(v.fencingToken);
 }
 function readLeaseRenewReply(r) {
   r.constant(r.u8(), 0);
@@ -991,9 +1019,9 @@ function readLeaseRenewReply(r) {
   return { fencingToken };
 }
 function writeLeaseReleaseRequest(w, v) {
-  w.text(v.route, routeBytesMax);
-  w.text(v.ownerId, leaseOwnerBytesMax);
-  w.u64(v.fencingToken);
+  w.field("route", "route_bytes_max").text(v.route, routeBytesMax);
+  w.field("owner_id", "lease_owner_bytes_max").text(v.ownerId, leaseOwnerBytesMax);
+  w.field("fencing_token", "").u64(v.fencingToken);
 }
 function readLeaseReleaseRequest(r) {
   const route = r.route(routeBytesMax);
@@ -1009,7 +1037,7 @@ function readLeaseReleaseReply(r) {
   return {};
 }
 function writeLeaseQueryRequest(w, v) {
-  w.text(v.route, routeBytesMax);
+  w.field("route", "route_bytes_max").text(v.route, routeBytesMax);
 }
 function readLeaseQueryRequest(r) {
   const route = r.route(routeBytesMax);
@@ -1019,12 +1047,12 @@ function writeLeaseQueryReply(w, v) {
   w.u8(0);
   w.bool(v.held);
   if (w.announced(v.held, v.ownerId)) {
-    w.text(v.ownerId, leaseOwnerRecvBytesMax);
+    w.field("owner_id", "lease_owner_recv_bytes_max").text(v.ownerId, leaseOwnerRecvBytesMax);
   }
   if (w.announced(v.held, v.ttlRemaining)) {
-    w.u64(v.ttlRemaining);
+    w.field("ttl_remaining", "").u64(v.ttlRemaining);
   }
-  w.u32(v.pendingWaiters);
+  w.field("pending_waiters", "").u32(v.pendingWaiters);
 }
 function readLeaseQueryReply(r) {
   r.constant(r.u8(), 0);
@@ -1035,7 +1063,7 @@ function readLeaseQueryReply(r) {
   return { held, ownerId, ttlRemaining, pendingWaiters };
 }
 function writeLeaseSubscribeRequest(w, v) {
-  w.text(v.selector, routeBytesMax);
+  w.field("selector", "route_bytes_max").text(v.selector, routeBytesMax);
 }
 function readLeaseSubscribeRequest(r) {
   const selector = r.route(routeBytesMax);
@@ -1043,7 +1071,7 @@ function readLeaseSubscribeRequest(r) {
 }
 function writeLeaseSubscribeReply(w, v) {
   w.u8(0);
-  w.u64(v.subscriptionId);
+  w.field("subscription_id", "").u64(v.subscriptionId);
 }
 function readLeaseSubscribeReply(r) {
   r.constant(r.u8(), 0);
@@ -1051,7 +1079,7 @@ function readLeaseSubscribeReply(r) {
   return { subscriptionId };
 }
 function writeLeaseUnsubscribeRequest(w, v) {
-  w.text(v.selector, routeBytesMax);
+  w.field("selector", "route_bytes_max").text(v.selector, routeBytesMax);
 }
 function readLeaseUnsubscribeRequest(r) {
   const selector = r.route(routeBytesMax);
@@ -1065,11 +1093,11 @@ function readLeaseUnsubscribeReply(r) {
   return {};
 }
 function writeLeaseListRequest(w, v) {
-  w.text(v.selector, routeBytesMax);
+  w.field("selector", "route_bytes_max").text(v.selector, routeBytesMax);
   if (w.flag(v.cursor)) {
     writeLeaseCursor(w, v.cursor);
   }
-  w.u32(v.limit);
+  w.field("limit", "lease_list_page_max").u32(v.limit);
 }
 function readLeaseListRequest(r) {
   const selector = r.route(routeBytesMax);
@@ -1079,6 +1107,7 @@ function readLeaseListRequest(r) {
 }
 function writeLeaseListReply(w, v) {
   w.u8(0);
+  w.field("items", "lease_list_page_max", "lease_list_page_bytes_max");
   w.u32(v.items.length);
   w.list(v.items, leaseListPageMax, leaseListPageBytesMax, writeLeaseItem);
   if (w.flag(v.next)) {
@@ -1096,8 +1125,8 @@ function readLeaseListReply(r) {
   return { items, next: next2, live };
 }
 function writeLeaseChanged(w, v) {
-  w.u64(v.subscriptionId);
-  w.u64(v.revision);
+  w.field("subscription_id", "").u64(v.subscriptionId);
+  w.field("revision", "").u64(v.revision);
   writeLeaseChange(w, v.change);
 }
 function readLeaseChanged(r) {
@@ -1217,10 +1246,10 @@ function decodeRefusal(value) {
 }
 function writeLifecycleHello(w, v) {
   w.uuid(v.brokerLifetimeId);
-  w.u64(w.nonZero(v.sessionIncarnation));
-  w.u32(v.maxFrameBytes);
-  w.u32(v.heartbeatMs);
-  w.u64(v.specFingerprint);
+  w.field("session_incarnation", "").u64(w.nonZero(v.sessionIncarnation));
+  w.field("max_frame_bytes", "").u32(v.maxFrameBytes);
+  w.field("heartbeat_ms", "").u32(v.heartbeatMs);
+  w.field("spec_fingerprint", "").u64(v.specFingerprint);
 }
 function readLifecycleHello(r) {
   const brokerLifetimeId = r.uuid();
@@ -1231,31 +1260,31 @@ function readLifecycleHello(r) {
   return { brokerLifetimeId, sessionIncarnation, maxFrameBytes, heartbeatMs: heartbeatMs2, specFingerprint: specFingerprint2 };
 }
 function writeConnect(w, v) {
-  w.text(v.token, tokenBytesMax, true);
+  w.field("token", "token_bytes_max").text(v.token, tokenBytesMax, true);
 }
 function readConnect(r) {
   const token = r.text(tokenBytesMax, true);
   return { token };
 }
 function writeCorrelate(w, v) {
-  w.u64(w.nonZero(v.id));
+  w.field("id", "").u64(w.nonZero(v.id));
 }
 function readCorrelate(r) {
   const id = r.nonZero(r.u64());
   return { id };
 }
 function writeCorrelated(w, v) {
-  w.u64(w.nonZero(v.id));
+  w.field("id", "").u64(w.nonZero(v.id));
 }
 function readCorrelated(r) {
   const id = r.nonZero(r.u64());
   return { id };
 }
 function writeServerHello(w, v) {
-  w.u16(v.version);
-  w.u32(v.capabilities);
+  w.field("version", "").u16(v.version);
+  w.field("capabilities", "").u32(v.capabilities);
   if (w.announced((v.capabilities & Capability.lifecycle) !== 0, v.lifecycle)) {
-    w.part(2, helloExtMax, writeLifecycleHello, v.lifecycle);
+    w.field("lifecycle", "hello_ext_max").part(2, helloExtMax, writeLifecycleHello, v.lifecycle);
   }
 }
 function readServerHello(r) {
@@ -1265,10 +1294,10 @@ function readServerHello(r) {
   return { version, capabilities, lifecycle };
 }
 function writeClientHello(w, v) {
-  w.u32(v.capabilities);
-  w.text(v.sdkName, sdkNameMax);
-  w.text(v.sdkVersion, sdkVersionMax);
-  w.u64(v.specFingerprint);
+  w.field("capabilities", "").u32(v.capabilities);
+  w.field("sdk_name", "sdk_name_max").text(v.sdkName, sdkNameMax);
+  w.field("sdk_version", "sdk_version_max").text(v.sdkVersion, sdkVersionMax);
+  w.field("spec_fingerprint", "").u64(v.specFingerprint);
 }
 function readClientHello(r) {
   const capabilities = r.u32();
@@ -1278,23 +1307,23 @@ function readClientHello(r) {
   return { capabilities, sdkName, sdkVersion, specFingerprint: specFingerprint2 };
 }
 function writePing(w, v) {
-  w.u64(v.nonce);
+  w.field("nonce", "").u64(v.nonce);
 }
 function readPing(r) {
   const nonce = r.u64();
   return { nonce };
 }
 function writePong(w, v) {
-  w.u64(v.nonce);
+  w.field("nonce", "").u64(v.nonce);
 }
 function readPong(r) {
   const nonce = r.u64();
   return { nonce };
 }
 function writeGoaway(w, v) {
-  w.u32(v.graceMs);
-  w.u32(v.code);
-  w.text(cutText(v.reason, reasonTextMax), reasonTextMax);
+  w.field("grace_ms", "").u32(v.graceMs);
+  w.field("code", "").u32(v.code);
+  w.field("reason", "reason_text_max").text(cutText(v.reason, reasonTextMax), reasonTextMax);
 }
 function readGoaway(r) {
   const graceMs = r.u32();
@@ -1303,11 +1332,11 @@ function readGoaway(r) {
   return { graceMs, code, reason };
 }
 function writeSubEnded(w, v) {
-  w.u8(v.domain);
-  w.u64(v.subscriptionId);
-  w.u32(v.code);
-  w.u64(v.dropped);
-  w.text(cutText(v.reason, reasonTextMax), reasonTextMax);
+  w.field("domain", "").u8(v.domain);
+  w.field("subscription_id", "").u64(v.subscriptionId);
+  w.field("code", "").u32(v.code);
+  w.field("dropped", "").u64(v.dropped);
+  w.field("reason", "reason_text_max").text(cutText(v.reason, reasonTextMax), reasonTextMax);
 }
 function readSubEnded(r) {
   const domain2 = r.u8();
@@ -1318,15 +1347,15 @@ function readSubEnded(r) {
   return { domain: domain2, subscriptionId, code, dropped, reason };
 }
 function writeCancel(w, v) {
-  w.u64(v.correlationId);
+  w.field("correlation_id", "").u64(v.correlationId);
 }
 function readCancel(r) {
   const correlationId = r.u64();
   return { correlationId };
 }
 function writeCancelled(w, v) {
-  w.u64(v.correlationId);
-  w.u8(w.known(v.outcome, CancelOutcome));
+  w.field("correlation_id", "").u64(v.correlationId);
+  w.field("outcome", "").u8(w.known(v.outcome, CancelOutcome));
 }
 function readCancelled(r) {
   const correlationId = r.u64();
@@ -2120,8 +2149,8 @@ function ownRefusal(code, text) {
 
 // ../../generated/typescript/src/gen/notice.ts
 function writeNoticePublishRequest(w, v) {
-  w.text(v.route, routeBytesMax);
-  w.bytes(v.body, noticeBodyMax - textBytes(v.route));
+  w.field("route", "route_bytes_max").text(v.route, routeBytesMax);
+  w.field("body", "notice_body_max is 65519, shared with route").bytes(v.body, noticeBodyMax - textBytes(v.route));
 }
 function readNoticePublishRequest(r) {
   const route = r.route(routeBytesMax);
@@ -2129,7 +2158,7 @@ function readNoticePublishRequest(r) {
   return { route, body };
 }
 function writeNoticeSubscribeRequest(w, v) {
-  w.text(v.pattern, routeBytesMax);
+  w.field("pattern", "route_bytes_max").text(v.pattern, routeBytesMax);
 }
 function readNoticeSubscribeRequest(r) {
   const pattern = r.route(routeBytesMax);
@@ -2138,7 +2167,7 @@ function readNoticeSubscribeRequest(r) {
 function writeNoticeSubscribeReply(w, v) {
   w.u8(0);
   w.u8(1);
-  w.u64(w.nonZero(v.subscriptionId));
+  w.field("subscription_id", "").u64(w.nonZero(v.subscriptionId));
 }
 function readNoticeSubscribeReply(r) {
   r.constant(r.u8(), 0);
@@ -2147,7 +2176,7 @@ function readNoticeSubscribeReply(r) {
   return { subscriptionId };
 }
 function writeNoticeUnsubscribeRequest(w, v) {
-  w.u64(v.subscriptionId);
+  w.field("subscription_id", "").u64(v.subscriptionId);
 }
 function readNoticeUnsubscribeRequest(r) {
   const subscriptionId = r.u64();
@@ -2161,9 +2190,9 @@ function readNoticeUnsubscribeReply(r) {
   return {};
 }
 function writeNoticeNotify(w, v) {
-  w.u64(v.subscriptionId);
-  w.text(v.concreteRoute, routeBytesMax);
-  w.bytes(v.body, recordValueMax2);
+  w.field("subscription_id", "").u64(v.subscriptionId);
+  w.field("concrete_route", "route_bytes_max").text(v.concreteRoute, routeBytesMax);
+  w.field("body", "record_value_max").bytes(v.body, recordValueMax2);
 }
 function readNoticeNotify(r) {
   const subscriptionId = r.u64();
@@ -2172,8 +2201,8 @@ function readNoticeNotify(r) {
   return { subscriptionId, concreteRoute, body };
 }
 function writeNoticeLost(w, v) {
-  w.u64(v.subscriptionId);
-  w.u64(v.count);
+  w.field("subscription_id", "").u64(v.subscriptionId);
+  w.field("count", "").u64(v.count);
 }
 function readNoticeLost(r) {
   const subscriptionId = r.u64();
@@ -3609,7 +3638,8 @@ var Session = class {
     if (this.over !== void 0) return failure("handle.stale", "the session has ended");
     const max = this.hello.lifecycle?.maxFrameBytes ?? 0;
     if (max === 0 || message2.length <= max) return void 0;
-    return failure("config.invalid", "the request is longer than the broker accepts");
+    const text = `request: ${message2.length} bytes, but at most ${max} bytes fit (the broker's frame_recv_max)`;
+    return failure("config.invalid", text);
   }
   #send(call) {
     if (call.lane?.line.delete(call)) call.leave();

@@ -12,6 +12,9 @@ import (
 // EnvURL is the environment variable with the address that a client connects to when none is given.
 const EnvURL = "FITZ_URL"
 
+// EnvTokenFile is the environment variable that names the token file of a client that is given no token.
+const EnvTokenFile = "FITZ_TOKEN_FILE"
+
 // DefaultURL is the address of a broker on the same machine that was started without options.
 const DefaultURL = "fitz://localhost:4191"
 
@@ -85,7 +88,6 @@ const (
 // Environment variables of the command line. The SDK does not look at them by itself.
 const (
 	EnvToken         = "FITZ_TOKEN"       // the JWT to authenticate with
-	EnvTokenFile     = "FITZ_TOKEN_FILE"  // file with the token
 	EnvAuthorityFile = "FITZ_CA_FILE"     // CA certificates in PEM to trust instead of the system's
 	EnvServerName    = "FITZ_SERVER_NAME" // the name to verify in the broker's certificate, instead of the address's host
 	EnvClientCert    = "FITZ_CLIENT_CERT" // the client certificate in PEM

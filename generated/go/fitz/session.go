@@ -275,7 +275,7 @@ func (s *session) accepts(message []byte) error {
 		return errOver
 	}
 	if max := s.hello.Lifecycle.MaxFrameBytes; max > 0 && uint64(len(message)) > uint64(max) {
-		return local(sdk.CodeConfigInvalid, "the request is longer than the broker accepts", nil)
+		return invalid(fmt.Errorf("request: %d bytes, but at most %d bytes fit (the broker's frame_recv_max)", len(message), max))
 	}
 	return nil
 }

@@ -11,6 +11,9 @@ import (
 // EnvURL is the environment variable with the address that a client connects to when none is given.
 const EnvURL = "FITZ_URL"
 
+// EnvTokenFile is the environment variable that names the token file of a client that is given no token.
+const EnvTokenFile = "FITZ_TOKEN_FILE"
+
 // DefaultURL is the address of a broker on the same machine that was started without options.
 const DefaultURL = "fitz://localhost:4191"
 

@@ -98,7 +98,7 @@ var (
 	fieldKVPutRequestTx    = codec.Field{Name: "kv.put.tx", Clause: rulesKVPutRequest}
 	fieldKVPutRequestRoute = codec.Field{Name: "kv.put.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVPutRequest}
 	fieldKVPutRequestKey   = codec.Field{Name: "kv.put.key", Bound: "kv_key_bytes_max", Clause: rulesKVPutRequest}
-	fieldKVPutRequestValue = codec.Field{Name: "kv.put.value", Bound: "kv_value_bytes_max", Clause: rulesKVPutRequest}
+	fieldKVPutRequestValue = codec.Field{Name: "kv.put.value", Bound: "kv_value_bytes_max", Shared: "kv_value_bytes_max is 65515, shared with route and key", Clause: rulesKVPutRequest}
 )
 
 const rulesKVPutReply = "K-07, K-16, K-24"
@@ -117,7 +117,7 @@ var (
 	fieldKVInsertRequestTx    = codec.Field{Name: "kv.insert.tx", Clause: rulesKVInsertRequest}
 	fieldKVInsertRequestRoute = codec.Field{Name: "kv.insert.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVInsertRequest}
 	fieldKVInsertRequestKey   = codec.Field{Name: "kv.insert.key", Bound: "kv_key_bytes_max", Clause: rulesKVInsertRequest}
-	fieldKVInsertRequestValue = codec.Field{Name: "kv.insert.value", Bound: "kv_value_bytes_max", Clause: rulesKVInsertRequest}
+	fieldKVInsertRequestValue = codec.Field{Name: "kv.insert.value", Bound: "kv_value_bytes_max", Shared: "kv_value_bytes_max is 65515, shared with route and key", Clause: rulesKVInsertRequest}
 )
 
 const rulesKVInsertReply = "K-08, K-23"
@@ -185,7 +185,7 @@ const rulesKVScanReply = "K-10, K-11, K-12, K-13"
 var (
 	valueKVScanReply        = codec.Field{Name: "kv.scan.reply", Clause: rulesKVScanReply}
 	statusKVScanReply       = codec.Field{Name: "kv.scan.reply.status", Clause: rulesKVScanReply}
-	fieldKVScanReplyPairs   = codec.Field{Name: "kv.scan.reply.pairs", Bound: "kv_scan_page_max", Clause: rulesKVScanReply}
+	fieldKVScanReplyPairs   = codec.Field{Name: "kv.scan.reply.pairs", Bound: "kv_scan_page_max", BytesBound: "reply_value_max", Clause: rulesKVScanReply}
 	fieldKVScanReplyHasMore = codec.Field{Name: "kv.scan.reply.has_more", Clause: rulesKVScanReply}
 )
 

@@ -181,7 +181,7 @@ const rulesLeaseListReply = "L-50, L-51, L-56, L-58, L-59"
 var (
 	valueLeaseListReply      = codec.Field{Name: "lease.list.reply", Clause: rulesLeaseListReply}
 	statusLeaseListReply     = codec.Field{Name: "lease.list.reply.status", Clause: rulesLeaseListReply}
-	fieldLeaseListReplyItems = codec.Field{Name: "lease.list.reply.items", Bound: "lease_list_page_max", Clause: rulesLeaseListReply}
+	fieldLeaseListReplyItems = codec.Field{Name: "lease.list.reply.items", Bound: "lease_list_page_max", BytesBound: "lease_list_page_bytes_max", Clause: rulesLeaseListReply}
 	fieldLeaseListReplyNext  = codec.Field{Name: "lease.list.reply.next", Clause: rulesLeaseListReply}
 	fieldLeaseListReplyLive  = codec.Field{Name: "lease.list.reply.live", Clause: rulesLeaseListReply}
 )

@@ -10,7 +10,7 @@ const rulesNoticePublishRequest = "N-01, N-04, N-05, N-07, N-11"
 var (
 	valueNoticePublishRequest      = codec.Field{Name: "notice.publish", Clause: rulesNoticePublishRequest}
 	fieldNoticePublishRequestRoute = codec.Field{Name: "notice.publish.route", Bound: "route_bytes_max", Code: uint32(CodeNoticeInvalidRoute), Clause: rulesNoticePublishRequest}
-	fieldNoticePublishRequestBody  = codec.Field{Name: "notice.publish.body", Bound: "notice_body_max", Code: uint32(CodeNoticeInvalidRoute), Clause: rulesNoticePublishRequest}
+	fieldNoticePublishRequestBody  = codec.Field{Name: "notice.publish.body", Bound: "notice_body_max", Shared: "notice_body_max is 65519, shared with route", Code: uint32(CodeNoticeInvalidRoute), Clause: rulesNoticePublishRequest}
 )
 
 const rulesNoticeSubscribeRequest = "N-06, W-91"

@@ -27,7 +27,7 @@ const rulesQueueEnqueueRequest = "Q-01, Q-02, Q-03, Q-16, Q-17"
 var (
 	valueQueueEnqueueRequest      = codec.Field{Name: "queue.enqueue", Clause: rulesQueueEnqueueRequest}
 	fieldQueueEnqueueRequestRoute = codec.Field{Name: "queue.enqueue.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequestBody  = codec.Field{Name: "queue.enqueue.body", Bound: "queue_body_max", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequestBody  = codec.Field{Name: "queue.enqueue.body", Bound: "queue_body_max", Shared: "queue_body_max is 65495, shared with route", Clause: rulesQueueEnqueueRequest}
 	fieldQueueEnqueueRequestDelay = codec.Field{Name: "queue.enqueue.delay", Bound: "queue_delay_secs_max", Clause: rulesQueueEnqueueRequest}
 )
 
@@ -57,7 +57,7 @@ const rulesQueueReserveReply = "Q-04, Q-05, Q-06, Q-13"
 var (
 	valueQueueReserveReply         = codec.Field{Name: "queue.reserve.reply", Clause: rulesQueueReserveReply}
 	statusQueueReserveReply        = codec.Field{Name: "queue.reserve.reply.status", Clause: rulesQueueReserveReply}
-	fieldQueueReserveReplyMessages = codec.Field{Name: "queue.reserve.reply.messages", Bound: "queue_batch_max", Clause: rulesQueueReserveReply}
+	fieldQueueReserveReplyMessages = codec.Field{Name: "queue.reserve.reply.messages", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueReserveReply}
 )
 
 const rulesQueueReserveRoutedRequest = "Q-04, Q-05, Q-06, Q-13"
@@ -77,7 +77,7 @@ const rulesQueueReserveRoutedReply = "Q-04, Q-05, Q-06, Q-13"
 var (
 	valueQueueReserveRoutedReply         = codec.Field{Name: "queue.reserve_routed.reply", Clause: rulesQueueReserveRoutedReply}
 	statusQueueReserveRoutedReply        = codec.Field{Name: "queue.reserve_routed.reply.status", Clause: rulesQueueReserveRoutedReply}
-	fieldQueueReserveRoutedReplyMessages = codec.Field{Name: "queue.reserve_routed.reply.messages", Bound: "queue_batch_max", Clause: rulesQueueReserveRoutedReply}
+	fieldQueueReserveRoutedReplyMessages = codec.Field{Name: "queue.reserve_routed.reply.messages", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueReserveRoutedReply}
 )
 
 const rulesQueueExtendRequest = "Q-09, Q-21"

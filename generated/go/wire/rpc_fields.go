@@ -99,7 +99,7 @@ var (
 	valueRPCCallRequest       = codec.Field{Name: "rpc.call", Clause: rulesRPCCallRequest}
 	fieldRPCCallRequestCallID = codec.Field{Name: "rpc.call.call_id", Clause: rulesRPCCallRequest}
 	fieldRPCCallRequestRoute  = codec.Field{Name: "rpc.call.route", Bound: "route_bytes_max", Code: uint32(CodeRPCInvalidRoute), Clause: rulesRPCCallRequest}
-	fieldRPCCallRequestBody   = codec.Field{Name: "rpc.call.body", Bound: "rpc_request_body_max", Clause: rulesRPCCallRequest}
+	fieldRPCCallRequestBody   = codec.Field{Name: "rpc.call.body", Bound: "rpc_request_body_max", Shared: "rpc_request_body_max is 65505, shared with route", Clause: rulesRPCCallRequest}
 	fieldRPCCallRequestExt    = codec.Field{Name: "rpc.call.ext", Clause: rulesRPCCallRequest}
 )
 

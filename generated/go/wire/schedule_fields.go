@@ -64,7 +64,7 @@ var (
 	valueScheduleListReply        = codec.Field{Name: "schedule.list.reply", Clause: rulesScheduleListReply}
 	statusScheduleListReply       = codec.Field{Name: "schedule.list.reply.status", Clause: rulesScheduleListReply}
 	fieldScheduleListReplyTotal   = codec.Field{Name: "schedule.list.reply.total", Clause: rulesScheduleListReply}
-	fieldScheduleListReplyEntries = codec.Field{Name: "schedule.list.reply.entries", Bound: "schedule_list_page_max", Clause: rulesScheduleListReply}
+	fieldScheduleListReplyEntries = codec.Field{Name: "schedule.list.reply.entries", Bound: "schedule_list_page_max", BytesBound: "reply_value_max", Clause: rulesScheduleListReply}
 )
 
 const rulesScheduleSubscribeRequest = "W-91, W-93"
@@ -106,7 +106,7 @@ const rulesScheduleCreateBatchRequest = "H-03"
 // Fields of ScheduleCreateBatchRequest as errors name them.
 var (
 	valueScheduleCreateBatchRequest        = codec.Field{Name: "schedule.create_batch", Clause: rulesScheduleCreateBatchRequest}
-	fieldScheduleCreateBatchRequestEntries = codec.Field{Name: "schedule.create_batch.entries", Bound: "schedule_batch_max", Clause: rulesScheduleCreateBatchRequest}
+	fieldScheduleCreateBatchRequestEntries = codec.Field{Name: "schedule.create_batch.entries", Bound: "schedule_batch_max", BytesBound: "record_value_max", Clause: rulesScheduleCreateBatchRequest}
 )
 
 const rulesScheduleCreateBatchReply = "H-03"
@@ -135,7 +135,7 @@ var (
 	fieldScheduleListV2ReplyVersion      = codec.Field{Name: "schedule.list_v2.reply.version", Clause: rulesScheduleListV2Reply}
 	fieldScheduleListV2ReplyHasMore      = codec.Field{Name: "schedule.list_v2.reply.has_more", Clause: rulesScheduleListV2Reply}
 	fieldScheduleListV2ReplyContinuation = codec.Field{Name: "schedule.list_v2.reply.continuation", Bound: "schedule_cursor_bytes_max", Clause: rulesScheduleListV2Reply}
-	fieldScheduleListV2ReplyEntries      = codec.Field{Name: "schedule.list_v2.reply.entries", Bound: "schedule_list_page_max", Clause: rulesScheduleListV2Reply}
+	fieldScheduleListV2ReplyEntries      = codec.Field{Name: "schedule.list_v2.reply.entries", Bound: "schedule_list_page_max", BytesBound: "reply_value_max", Clause: rulesScheduleListV2Reply}
 )
 
 const rulesScheduleNotify = "H-08, H-09"

@@ -25,7 +25,7 @@ var (
 // Fields of StreamPage as errors name them.
 var (
 	valueStreamPage             = codec.Field{Name: "stream.page"}
-	fieldStreamPageItems        = codec.Field{Name: "stream.page.items", Bound: "stream_read_items_max"}
+	fieldStreamPageItems        = codec.Field{Name: "stream.page.items", Bound: "stream_read_items_max", BytesBound: "record_value_max"}
 	fieldStreamPageLastResource = codec.Field{Name: "stream.page.last_resource"}
 	fieldStreamPageLastArea     = codec.Field{Name: "stream.page.last_area"}
 	fieldStreamPageLastRealm    = codec.Field{Name: "stream.page.last_realm"}
@@ -54,7 +54,7 @@ var (
 // Fields of StreamGlobalPage as errors name them.
 var (
 	valueStreamGlobalPage             = codec.Field{Name: "stream.global_page"}
-	fieldStreamGlobalPageItems        = codec.Field{Name: "stream.global_page.items", Bound: "stream_read_items_max"}
+	fieldStreamGlobalPageItems        = codec.Field{Name: "stream.global_page.items", Bound: "stream_read_items_max", BytesBound: "record_value_max"}
 	fieldStreamGlobalPageLastResource = codec.Field{Name: "stream.global_page.last_resource"}
 	fieldStreamGlobalPageLastArea     = codec.Field{Name: "stream.global_page.last_area"}
 	fieldStreamGlobalPageLastRealm    = codec.Field{Name: "stream.global_page.last_realm"}
@@ -82,7 +82,7 @@ var (
 	valueStreamConditions        = codec.Field{Name: "stream.conditions"}
 	fieldStreamConditionsVersion = codec.Field{Name: "stream.conditions.version"}
 	fieldStreamConditionsMarker  = codec.Field{Name: "stream.conditions.marker"}
-	fieldStreamConditionsClauses = codec.Field{Name: "stream.conditions.clauses", Bound: "stream_filter_clauses_max"}
+	fieldStreamConditionsClauses = codec.Field{Name: "stream.conditions.clauses", Bound: "stream_filter_clauses_max", BytesBound: "stream_filter_bytes_max"}
 )
 
 // Fields of StreamChoice as errors name them.
@@ -164,7 +164,7 @@ var (
 // Fields of StreamConditionAnyOf as errors name them.
 var (
 	valueStreamConditionAnyOf        = codec.Field{Name: "stream.condition.any_of"}
-	fieldStreamConditionAnyOfChoices = codec.Field{Name: "stream.condition.any_of.choices", Bound: "stream_filter_values_max"}
+	fieldStreamConditionAnyOfChoices = codec.Field{Name: "stream.condition.any_of.choices", Bound: "stream_filter_values_max", BytesBound: "stream_filter_bytes_max"}
 )
 
 // Fields of StreamCondition as errors name them.

@@ -27,6 +27,7 @@ async def main() -> None:
                 print("not the leader any more:", lost.reason, flush=True)
             except fitzwire.FitzError as error:
                 print("trying again:", error, flush=True)
+                await asyncio.sleep(1)  # an error response comes at once
 
 
 if __name__ == "__main__":

@@ -12,6 +12,21 @@ pub struct CodecError {
     pub offset: usize,
 }
 
+/// Why a value cannot be written.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{text}")]
+pub struct EncodeError {
+    mistake: CodecError,
+    /// Names the field and its limit where there is one, which tell a caller more than an offset.
+    text: String,
+}
+
+impl From<EncodeError> for CodecError {
+    fn from(error: EncodeError) -> Self {
+        error.mistake
+    }
+}
+
 type Result<T> = std::result::Result<T, CodecError>;
 
 /// A group of fields in wire order.
@@ -34,12 +49,11 @@ pub trait Record: Sized {
     /// # Errors
     ///
     /// The first mistake.
-    fn encode(&self) -> Result<Vec<u8>> {
+    fn encode(&self) -> std::result::Result<Vec<u8>, EncodeError> {
         let mut w = Writer::default();
         self.write(&mut w);
-        if w.bytes.len() > RECORD_VALUE_MAX {
-            w.mistake = w.mistake.or(Some(CodecError { problem: "over bound", offset: 0 }));
-        }
+        let size = w.bytes.len();
+        w.field("record", "record_value_max").fits(size, RECORD_VALUE_MAX, "bytes");
         w.mistake.map_or(Ok(w.bytes), Err)
     }
 
@@ -56,7 +70,7 @@ pub trait Record: Sized {
 }
 
 /// What the length of a record can say.
-const RECORD_VALUE_MAX: usize = 0xffff;
+const RECORD_VALUE_MAX: u64 = 0xffff;
 
 /// A number of the wire, big-endian.
 pub trait Number: Copy + Into<u64> {
@@ -212,7 +226,7 @@ impl<'a> Reader<'a> {
     pub(crate) fn blob(&mut self, max: u64, rest: bool) -> Result<Vec<u8>> {
         let bytes = self.span(rest)?;
         if bytes.len() as u64 > max {
-            self.too_large("over bound", self.at);
+            self.too_large("too large", self.at);
         }
         Ok(bytes.to_vec())
     }
@@ -220,7 +234,7 @@ impl<'a> Reader<'a> {
     pub(crate) fn text(&mut self, max: u64, rest: bool) -> Result<String> {
         let bytes = self.span(rest)?;
         if bytes.len() as u64 > max {
-            self.too_large("over bound", self.at);
+            self.too_large("too large", self.at);
         }
         std::str::from_utf8(bytes)
             .map(str::to_owned)
@@ -246,7 +260,7 @@ impl<'a> Reader<'a> {
             return self.broken("truncated");
         }
         if size as u64 > max {
-            self.too_large("over bound", self.at);
+            self.too_large("too large", self.at);
         }
         self.end = self.next + size;
         let value = T::read(self)?;
@@ -293,7 +307,7 @@ impl<'a> Reader<'a> {
             items.push(read(self)?);
         }
         if items.len() as u64 > max || (self.next - start) as u64 > max_bytes {
-            self.too_large("over bound", first);
+            self.too_large("too large", first);
         }
         Ok(items)
     }
@@ -303,13 +317,45 @@ impl<'a> Reader<'a> {
 #[derive(Default)]
 pub struct Writer {
     bytes: Vec<u8>,
-    mistake: Option<CodecError>,
+    mistake: Option<EncodeError>,
+    field: &'static str,
+    limit: &'static str,
+    bytes_limit: &'static str,
 }
 
 impl Writer {
     fn check(&mut self, good: bool, problem: &'static str) {
         if !good && self.mistake.is_none() {
-            self.mistake = Some(CodecError { problem, offset: self.bytes.len() });
+            let mistake = CodecError { problem, offset: self.bytes.len() };
+            self.mistake = Some(EncodeError { mistake, text: mistake.to_string() });
+        }
+    }
+
+    /// Sets how errors name the field that is written next, and its limit.
+    pub(crate) fn field(&mut self, name: &'static str, limit: &'static str) -> &mut Self {
+        self.list_field(name, limit, "")
+    }
+
+    /// The same for a list that also has a limit of its size in bytes.
+    pub(crate) fn list_field(&mut self, name: &'static str, limit: &'static str, bytes: &'static str) -> &mut Self {
+        (self.field, self.limit, self.bytes_limit) = (name, limit, bytes);
+        self
+    }
+
+    /// Notes that the current field is beyond its limit.
+    #[cold]
+    fn exceeds(&mut self, problem: &'static str, how: std::fmt::Arguments<'_>) {
+        let text = match self.limit {
+            "" => format!("{}: {how}", self.field),
+            limit => format!("{}: {how} ({limit})", self.field),
+        };
+        self.mistake.get_or_insert(EncodeError { mistake: CodecError { problem, offset: self.bytes.len() }, text });
+    }
+
+    /// Checks the size of the current field.
+    fn fits(&mut self, size: usize, max: u64, unit: &str) {
+        if size as u64 > max {
+            self.exceeds("too large", format_args!("{size} {unit}, but at most {max} {unit} fit"));
         }
     }
 
@@ -318,7 +364,9 @@ impl Writer {
     }
 
     pub(crate) fn ranged(&mut self, value: impl Number, min: u64, max: u64) {
-        self.check((min..=max).contains(&value.into()), "out of range");
+        if !(min..=max).contains(&value.into()) {
+            self.exceeds("out of range", format_args!("must be from {min} to {max}"));
+        }
         value.put(self);
     }
 
@@ -343,7 +391,7 @@ impl Writer {
     }
 
     pub(crate) fn blob(&mut self, bytes: &[u8], max: u64, rest: bool) {
-        self.check(bytes.len() as u64 <= max, "over bound");
+        self.fits(bytes.len(), max, "bytes");
         if !rest {
             self.size(32, bytes.len());
         }
@@ -355,7 +403,7 @@ impl Writer {
     }
 
     fn size(&mut self, bits: u32, size: usize) {
-        self.check(size as u64 >> bits == 0, "over bound");
+        self.check(size as u64 >> bits == 0, "too large");
         let bytes = (size as u64).to_be_bytes();
         self.array(&bytes[8 - bits as usize / 8..]);
     }
@@ -364,13 +412,15 @@ impl Writer {
     pub(crate) fn part(&mut self, bits: u32, max: u64, value: &impl Record) {
         let mut inner = Self::default();
         value.write(&mut inner);
-        self.check(inner.mistake.is_none() && inner.bytes.len() as u64 <= max, "over bound");
+        self.mistake = self.mistake.take().or(inner.mistake);
+        self.fits(inner.bytes.len(), max, "bytes");
         self.size(bits, inner.bytes.len());
         self.array(&inner.bytes);
     }
 
     pub(crate) fn list<T>(&mut self, ends: Ends, items: &[T], max: u64, max_bytes: u64, write: impl Fn(&mut Self, &T)) {
-        self.check(items.len() as u64 <= max, "over bound");
+        let (name, bytes_limit) = (self.field, self.bytes_limit); // the items replace them
+        self.fits(items.len(), max, "items");
         if let Ends::Count(bits) = ends {
             self.size(bits, items.len());
         }
@@ -384,7 +434,8 @@ impl Writer {
         if matches!(ends, Ends::Flags) {
             self.flag(false);
         }
-        self.check((self.bytes.len() - start) as u64 <= max_bytes, "over bound");
+        let size = self.bytes.len() - start;
+        self.field(name, bytes_limit).fits(size, max_bytes, "bytes");
     }
 }
 

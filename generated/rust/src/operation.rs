@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use crate::codec::{CodecError, Record};
+use crate::codec::{CodecError, EncodeError, Record};
 use crate::pattern::RouteError;
 
 /// A message that is neither a request nor the reply to one.
@@ -57,7 +57,7 @@ pub(crate) struct Feed {
     /// Type of the records of UNSUBSCRIBE.
     pub unsubscribe: u16,
     /// Writes UNSUBSCRIBE for a selector and its id.
-    pub end: fn(&str, u64) -> Result<Vec<u8>, CodecError>,
+    pub end: fn(&str, u64) -> Result<Vec<u8>, EncodeError>,
 }
 
 /// Delays between attempts that grow up to a cap. Half of each is fixed, half is drawn.
@@ -99,7 +99,7 @@ pub struct RecordCodec {
 
 /// Reads a value and writes what was read.
 pub(crate) fn copy<T: Record>(value: &[u8]) -> Result<Vec<u8>, CodecError> {
-    T::decode(value)?.encode()
+    Ok(T::decode(value)?.encode()?)
 }
 
 /// Makes an enumeration of texts that all SDKs share.

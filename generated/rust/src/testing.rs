@@ -7,6 +7,7 @@ mod calls;
 mod leases;
 mod named;
 mod notices;
+mod process;
 
 use std::collections::BTreeMap;
 use std::future::{Future, poll_fn};
@@ -16,6 +17,7 @@ use std::time::{Duration, SystemTime};
 
 pub use self::broker::{Garble, TestBroker};
 pub use self::named::{NamedValue, call_method};
+pub use self::process::BrokerProcess;
 pub use crate::codec::{CodecError, Refusal, push_record, split_records};
 pub use crate::generated::calls::call_named;
 pub use crate::generated::defaults::SPEC_VERSION;

@@ -24,7 +24,7 @@ export function codec<T>(write: (w: Writer, value: T) => void, read: (r: Reader)
       const w = new Writer();
       write(w, value);
       const bytes = w.finish();
-      if (bytes.length > recordValueMax) throw new CodecError('over bound', 0);
+      w.field('record', 'record_value_max').fits(bytes.length, recordValueMax);
       return bytes;
     },
     decode(bytes) {
@@ -41,8 +41,13 @@ abstract class Checks {
   /** Acts on a mistake in the current field. One of size leaves the rest readable. */
   protected abstract mistake(problem: string, ofSize?: boolean): void;
 
+  /** Acts on a number that is not in its range. */
+  protected outOfRange(_min: number, _max: number | bigint): void {
+    this.mistake('out of range', true);
+  }
+
   range<N extends number | bigint>(value: N, min: number, max: number): N {
-    if (value < min || value > max) this.mistake('out of range', true);
+    if (value < min || value > max) this.outOfRange(min, max);
     return value;
   }
 
@@ -174,13 +179,13 @@ export class Reader extends Checks {
 
   bytes(max: number, rest = false): Uint8Array {
     const bytes = this.#span(rest);
-    if (bytes.length > max) this.mistake('over bound', true);
+    if (bytes.length > max) this.mistake('too large', true);
     return new Uint8Array(bytes);
   }
 
   text(max: number, rest = false): string {
     const bytes = this.#span(rest);
-    if (bytes.length > max) this.mistake('over bound', true);
+    if (bytes.length > max) this.mistake('too large', true);
     try {
       return utf8.decode(bytes);
     } catch {
@@ -203,7 +208,7 @@ export class Reader extends Checks {
   part<T>(size: number, max: number, read: (r: Reader) => T, open = false): T {
     const outer = this.#end;
     if (size > outer - this.#next) this.mistake('truncated');
-    if (size > max) this.mistake('over bound', true);
+    if (size > max) this.mistake('too large', true);
     this.#end = this.#next + size;
     const value = read(this);
     if (this.more && !open) this.mistake('trailing', false, this.#next);
@@ -223,7 +228,7 @@ export class Reader extends Checks {
     if (counted && count > Math.floor((this.#end - start) / min)) this.mistake('bad count');
     const items: T[] = [];
     while (counted ? items.length < count : count()) items.push(read(this));
-    if (items.length > max || this.#next - start > maxBytes) this.mistake('over bound', true, at);
+    if (items.length > max || this.#next - start > maxBytes) this.mistake('too large', true, at);
     return items;
   }
 }
@@ -232,9 +237,36 @@ export class Reader extends Checks {
 export class Writer extends Checks {
   #buffer: Uint8Array = new Uint8Array(256);
   #size = 0;
+  #field = 'value';
+  #limit = '';
+  #bytesLimit = '';
 
   protected override mistake(problem: string): void {
     throw new CodecError(problem, this.#size);
+  }
+
+  /** Sets how errors name the field that is written next, its limit, and the limit of a list's size in bytes. */
+  field(name: string, limit: string, bytesLimit = ''): this {
+    this.#field = name;
+    this.#limit = limit;
+    this.#bytesLimit = bytesLimit;
+    return this;
+  }
+
+  /** Throws an error whose message names the field and its limit, which tell a caller more than an offset. */
+  #exceeds(problem: string): never {
+    const error = new CodecError(problem, this.#size);
+    error.message = `${this.#field}: ${problem}${this.#limit && ` (${this.#limit})`}`;
+    throw error;
+  }
+
+  protected override outOfRange(min: number, max: number | bigint): void {
+    this.#exceeds(`must be from ${min} to ${max}`);
+  }
+
+  /** Checks the size of the current field. */
+  fits(size: number, max: number, unit = 'bytes'): void {
+    if (size > max) this.#exceeds(`${size} ${unit}, but at most ${Math.max(max, 0)} ${unit} fit`);
   }
 
   /** Returns what was written. */
@@ -260,7 +292,7 @@ export class Writer extends Checks {
   }
 
   #number(value: number, size: number): void {
-    if (!Number.isInteger(value) || value < 0 || value >= 2 ** (8 * size)) this.mistake('out of range');
+    if (!Number.isInteger(value) || value < 0 || value >= 2 ** (8 * size)) this.outOfRange(0, 2 ** (8 * size) - 1);
     const at = this.#room(size);
     for (let i = at + size, rest = value; i > at; rest /= 256) this.#buffer[--i] = rest; // which takes the lowest byte
   }
@@ -278,7 +310,7 @@ export class Writer extends Checks {
   }
 
   u64(value: bigint): void {
-    if (BigInt.asUintN(64, value) !== value) this.mistake('out of range');
+    if (BigInt.asUintN(64, value) !== value) this.outOfRange(0, BigInt.asUintN(64, -1n));
     const at = this.#room(8);
     new DataView(this.#buffer.buffer).setBigUint64(at, value);
   }
@@ -306,7 +338,7 @@ export class Writer extends Checks {
   }
 
   bytes(bytes: Uint8Array, max: number, rest = false): void {
-    if (bytes.length > max) this.mistake('over bound');
+    this.fits(bytes.length, max);
     if (!rest) this.u32(bytes.length);
     this.#append(bytes);
   }
@@ -321,7 +353,7 @@ export class Writer extends Checks {
   part<T>(size: number, max: number, write: (w: Writer, value: T) => void, value: T): void {
     const inner = new Writer();
     write(inner, value);
-    if (inner.#size > max) this.mistake('over bound');
+    this.fits(inner.#size, max);
     this.#number(inner.#size, size);
     this.#append(inner.finish());
   }
@@ -335,13 +367,14 @@ export class Writer extends Checks {
     flags = false,
   ): void {
     const start = this.#size;
-    if (items.length > max) this.mistake('over bound');
+    const [name, bytesLimit] = [this.#field, this.#bytesLimit]; // the items replace them
+    this.fits(items.length, max, 'items');
     for (const item of items) {
       if (flags) this.bool(true);
       write(this, item);
     }
     if (flags) this.bool(false);
-    if (this.#size - start > maxBytes) this.mistake('over bound');
+    this.field(name, bytesLimit).fits(this.#size - start, maxBytes);
   }
 }
 

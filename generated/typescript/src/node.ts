@@ -7,7 +7,7 @@ import { Client, type Platform } from './client.js';
 import { onListening, platformClock } from './clock.js';
 import { invalid } from './failures.js';
 import { tokenBytesMax } from './gen/bounds.js';
-import { urlEnv } from './gen/defaults.js';
+import { tokenFileEnv, urlEnv } from './gen/defaults.js';
 import { nodeDial, type TlsOptions } from './node/transport.js';
 import type { ConnectOptions } from './options.js';
 
@@ -21,6 +21,7 @@ onListening((signal) => setMaxListeners(0, signal));
 export interface NodeConnectOptions extends ConnectOptions {
   /**
    * File that holds the token of each session, in place of `token`. White space around the token does not count.
+   * Without either option, the default is the environment variable FITZ_TOKEN_FILE.
    */
   readonly tokenFile?: string;
   readonly tls?: TlsOptions;
@@ -38,7 +39,8 @@ export interface NodeConnectOptions extends ConnectOptions {
 export async function connect(url?: string, options: NodeConnectOptions = {}): Promise<Client> {
   const { tokenFile, tls, ...rest } = options;
   if (tokenFile !== undefined && rest.token !== undefined) throw invalid('give token or tokenFile, not both');
-  const token = tokenFile === undefined ? rest.token : () => readToken(tokenFile);
+  const file = tokenFile ?? (process.env[tokenFileEnv] || undefined);
+  const token = rest.token ?? (file === undefined ? undefined : () => readToken(file));
   const platform: Platform = {
     dial: nodeDial(tls),
     clock,

@@ -227,7 +227,8 @@ export class Session implements Receiver {
     if (this.over !== undefined) return failure('handle.stale', 'the session has ended');
     const max = this.hello.lifecycle?.maxFrameBytes ?? 0;
     if (max === 0 || message.length <= max) return undefined;
-    return failure('config.invalid', 'the request is longer than the broker accepts');
+    const text = `request: ${message.length} bytes, but at most ${max} bytes fit (the broker's frame_recv_max)`;
+    return failure('config.invalid', text);
   }
 
   #send(call: Call): void {

@@ -23,8 +23,7 @@ public class CodecTests
         }
         catch (CodecException error)
         {
-            string problem =
-                error.Message[..error.Message.IndexOf(" at byte ", StringComparison.Ordinal)].Replace(' ', '_');
+            string problem = error.Problem == "too large" ? "over_bound" : error.Problem.Replace(' ', '_');
             return new(null, codec, problem, offset + error.Offset);
         }
     }

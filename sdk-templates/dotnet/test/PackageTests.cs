@@ -99,6 +99,7 @@ public sealed partial class PackageTests : IDisposable
         string[] blocks = [.. Block().Matches(readme).Select(one => one.Groups[1].Value)];
         using var broker = new RealBroker("fitzd");
         environment["FITZ_URL"] = $"fitz://{broker.Addresses.Text("tcp")}";
+        environment["FITZ_BROKER_BINARY"] = RealBroker.Build(_folder);
         File.WriteAllText(program, blocks[0]);
         string output = Run(project, environment, "run");
         Assert.Matches("^holding lease://acme/renderers/1 as .+\nlease://acme/renderers/1 ", output);
@@ -112,6 +113,7 @@ public sealed partial class PackageTests : IDisposable
         Assert.Contains("\nnotice://acme/builds/7 passed\n", output, StringComparison.Ordinal);
         Assert.Contains("\nhello, Ada\nframe: hello, \nframe: Grace\n", output, StringComparison.Ordinal);
         Assert.Contains("\ncolour is blue\nordered tea\nrecord 0\n", output, StringComparison.Ordinal);
+        Assert.Contains("\nhandled hello\n", output, StringComparison.Ordinal);
         for (int i = 1; i < blocks.Length; i++) Assert.Matches($"(?m)^{i}\n[^\n]{{3}}", output);
     }
 

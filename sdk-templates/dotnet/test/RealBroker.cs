@@ -12,9 +12,8 @@ internal sealed class RealBroker : IDisposable
     /// <summary>Builds fitzd from its source, or fitzd-test, whose clock is moved by hand, and starts it.</summary>
     public RealBroker(string name, params string[] more)
     {
-        string program = Path.Combine(_folder.FullName, name);
+        string program = Build(_folder.FullName, name);
         string addresses = Path.Combine(_folder.FullName, "addresses.json");
-        Run("go", Vectors.Root, "build", "-tags=testclock", "-o", program, $"./broker/cmd/{name}");
         string[] flags =
         [
             "--tcp=127.0.0.1:0", "--http=off", "--admin=off", "--storage=memory", "--log-format=json", $"--addresses-file={addresses}",
@@ -32,6 +31,14 @@ internal sealed class RealBroker : IDisposable
     }
 
     public JsonNode Addresses { get; }
+
+    /// <summary>Builds a broker from its source into a folder, and returns its path.</summary>
+    public static string Build(string folder, string name = "fitzd")
+    {
+        string program = Path.Combine(folder, name);
+        Run("go", Vectors.Root, "build", "-tags=testclock", "-o", program, $"./broker/cmd/{name}");
+        return program;
+    }
 
     public int Port(string name) => int.Parse(Addresses.Text(name).Split(':')[^1], null);
 

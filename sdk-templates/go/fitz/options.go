@@ -72,6 +72,8 @@ func WithTokenSource(source func(context.Context) (string, error)) Option {
 
 // WithTokenFile sets a file that holds the token of each session. White space around the token does not count. A file
 // that cannot be read, is empty, or is longer than token_bytes_max is a source that fails.
+//
+// A client without a token option uses the file that the environment variable FITZ_TOKEN_FILE names, if that is set.
 func WithTokenFile(name string) Option {
 	return WithTokenSource(func(context.Context) (string, error) {
 		content, err := readTextFile(name)
@@ -183,6 +185,9 @@ func newOptions(list []Option) (*options, error) {
 	o := &options{
 		log: slog.New(slog.DiscardHandler), clock: systemClock{}, wall: time.Now, random: rand.Float64,
 		dial: new(net.Dialer).DialContext, owner: defaultOwner(),
+	}
+	if name := os.Getenv(sdk.EnvTokenFile); name != "" {
+		WithTokenFile(name)(o)
 	}
 	for _, option := range list {
 		option(o)

@@ -111,9 +111,21 @@ type wsTransport struct {
 	buf  bytes.Buffer
 }
 
+// strictEnd reports the end of a connection as io.ErrUnexpectedEOF. The WebSocket library takes io.EOF inside a frame
+// for the end of the message, and would deliver the part that has arrived.
+type strictEnd struct{ net.Conn }
+
+func (c strictEnd) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if errors.Is(err, io.EOF) {
+		err = io.ErrUnexpectedEOF
+	}
+	return n, err
+}
+
 // openWebSocket upgrades a connection. Redirects, proxies, compression and subprotocols are not used (W-21).
 func openWebSocket(ctx context.Context, a address, conn, raw net.Conn, max int64) (transport, error) {
-	given := func(context.Context, string, string) (net.Conn, error) { return conn, nil }
+	given := func(context.Context, string, string) (net.Conn, error) { return strictEnd{conn}, nil }
 	client := &http.Transport{DialContext: given, DialTLSContext: given,
 		MaxResponseHeaderBytes: bounds.HTTPHeaderBytesMax}
 	upgraded, response, err := websocket.Dial(ctx, a.url, &websocket.DialOptions{

@@ -2,9 +2,10 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
-from fitzd import fitzd
+from fitzd import build, fitzd
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -17,3 +18,9 @@ def broker() -> Iterator[dict[str, str]]:
     """Addresses of a running broker by name: tcp and http."""
     with fitzd() as addresses:
         yield addresses
+
+
+@pytest.fixture(scope="session")
+def binary(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """Path of fitzd."""
+    return build(tmp_path_factory.mktemp("bin"))

@@ -12,12 +12,18 @@ from tempfile import TemporaryDirectory
 ROOT = Path(__file__).resolve().parents[3]
 
 
+def build(folder: Path, name: str = "fitzd") -> Path:
+    """Builds fitzd from its source, or fitzd-test, whose clock is moved by hand, and returns its path."""
+    program = folder / name
+    subprocess.run(["go", "build", "-tags=testclock", "-o", program, f"./broker/cmd/{name}"], cwd=ROOT, check=True)
+    return program
+
+
 @contextmanager
 def fitzd(name: str = "fitzd", *flags: str) -> Generator[dict[str, str]]:
-    """Builds fitzd from its source, or fitzd-test, whose clock is moved by hand, and yields its addresses by name."""
+    """Builds a broker, starts it and yields its addresses by name."""
     with TemporaryDirectory() as folder:
-        program, file = Path(folder, name), Path(folder, "addresses.json")
-        subprocess.run(["go", "build", "-tags=testclock", "-o", program, f"./broker/cmd/{name}"], cwd=ROOT, check=True)
+        program, file = build(Path(folder), name), Path(folder, "addresses.json")
         common = ["--admin=off", "--storage=memory", "--log-format=json", f"--addresses-file={file}"]
         with subprocess.Popen(
             [program, "--tcp=127.0.0.1:0", "--http=127.0.0.1:0", *common, *flags], stderr=subprocess.PIPE, text=True

@@ -44,7 +44,8 @@ def attempt(read: Callable[[], Any], offset: int = 0) -> Found | Mistake:
         return Found(read())
     except CodecError as error:
         problem = re.sub(r" at byte \d+$", "", str(error)).replace(" ", "_")
-        return Mistake(problem, offset + error.offset)
+        too_large = re.search("^too large|but at most", str(error))
+        return Mistake("over_bound" if too_large else problem, offset + error.offset)
 
 
 def read_record(dir: str, raw: bytes) -> Found | Mistake:

@@ -36,7 +36,7 @@ def environment(broker: dict[str, str]) -> dict[str, str]:
 def test_blocks_of_the_readme_run(broker: dict[str, str], number: int) -> None:
     block = BLOCKS[number]
     compile(block, f"block {number}", "exec")
-    if "asyncio.run" in block:
+    if "asyncio.run" in block and "def test_" not in block:
         done = subprocess.run([sys.executable, "-c", block], env=environment(broker), capture_output=True, text=True)
         assert (done.returncode, done.stderr) == (0, "")
         assert done.stdout
@@ -100,7 +100,7 @@ def test_the_block_about_a_secured_broker_runs(tmp_path: Path) -> None:
             process.kill()
 
 
-def test_the_quick_start_runs_in_an_empty_folder(broker: dict[str, str], tmp_path: Path) -> None:
+def test_the_quick_start_runs_in_an_empty_folder(broker: dict[str, str], binary: Path, tmp_path: Path) -> None:
     """With the package as it is built, installed by the ordinary client."""
     source = shutil.copytree(PACKAGE, tmp_path / "source")
     build = [sys.executable, "-m", "build", "--no-isolation", "--outdir", tmp_path / "dist", source]
@@ -114,6 +114,16 @@ def test_the_quick_start_runs_in_an_empty_folder(broker: dict[str, str], tmp_pat
     done = subprocess.run(run, cwd=tmp_path, env=environment(broker), capture_output=True, text=True)
     assert (done.returncode, done.stderr) == (0, "")
     assert "holding lease://acme/renderers/1" in done.stdout
+
+    # The worker test of the README gets its fixture from the entry point of the installed package.
+    [worker] = [block for block in BLOCKS if "def test_" in block]
+    (tmp_path / "test_worker.py").write_text(worker)
+    [installed] = (tmp_path / "project" / "lib").glob("python*/site-packages")
+    for program, code, said in (binary, 0, "1 passed"), ("missing", 1, "cannot run missing: put fitzd on PATH"):
+        env = {**os.environ, "PYTHONPATH": str(installed), "FITZ_BROKER_BINARY": str(program)}
+        run = [sys.executable, "-m", "pytest", "test_worker.py"]
+        done = subprocess.run(run, cwd=tmp_path, env=env, capture_output=True, text=True)
+        assert done.returncode == code and said in done.stdout and "Traceback" not in done.stdout, done.stdout
 
 
 async def start(broker: dict[str, str], name: str, *args: str) -> asyncio.subprocess.Process:

@@ -30,9 +30,19 @@ type Asked = Pin<Box<dyn Future<Output = Result<String, Failure>> + Send>>;
 /// Where the token of a session comes from.
 #[derive(Clone)]
 pub(crate) enum Token {
+    /// No option has set one.
+    Environment,
     Text(String),
     File(PathBuf),
     Source(Arc<dyn Fn() -> Asked + Send + Sync>),
+}
+
+fn read_token(name: &Path) -> Result<String, Failure> {
+    let text = std::fs::read_to_string(name).map_err(|error| format!("{}: {error}", name.display()))?;
+    match text.trim_start_matches('\u{feff}').trim() {
+        token if !token.is_empty() && token.len() as u64 <= bounds::TOKEN_BYTES_MAX => Ok(token.to_owned()),
+        _ => Err(format!("{}: not a token", name.display()).into()),
+    }
 }
 
 impl Token {
@@ -40,13 +50,11 @@ impl Token {
     pub async fn ask(&self) -> Result<String, Failure> {
         match self {
             Self::Text(token) => Ok(token.clone()),
-            Self::File(name) => {
-                let text = std::fs::read_to_string(name).map_err(|error| format!("{}: {error}", name.display()))?;
-                match text.trim() {
-                    token if !token.is_empty() && token.len() as u64 <= bounds::TOKEN_BYTES_MAX => Ok(token.to_owned()),
-                    _ => Err(format!("{}: not a token", name.display()).into()),
-                }
-            }
+            Self::File(name) => read_token(name),
+            Self::Environment => match std::env::var_os(defaults::TOKEN_FILE_ENV) {
+                Some(name) if !name.is_empty() => read_token(name.as_ref()),
+                _ => Ok(String::new()),
+            },
             Self::Source(ask) => {
                 let token = caught(async { ask().await }).await.ok_or("it panicked")??;
                 if token.len() as u64 <= bounds::TOKEN_BYTES_MAX { Ok(token) } else { Err("not a token".into()) }
@@ -92,7 +100,7 @@ impl Default for ConnectOptions {
     fn default() -> Self {
         Self {
             owner_id: None,
-            token: Token::Text(String::new()),
+            token: Token::Environment,
             wait_for_broker: false,
             connect_timeout: defaults::CONNECT_TIMEOUT,
             request_timeout: defaults::REQUEST_TIMEOUT,
@@ -163,7 +171,8 @@ impl ConnectOptions {
         self
     }
 
-    /// File that holds the token of each session. White space around the token does not count.
+    /// File that holds the token of each session. White space around the token does not count. A client without a
+    /// token option uses the file that the environment variable `FITZ_TOKEN_FILE` names, if that is set.
     #[must_use]
     pub fn token_file(mut self, name: impl AsRef<Path>) -> Self {
         self.token = Token::File(name.as_ref().to_owned());

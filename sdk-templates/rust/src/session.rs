@@ -314,7 +314,8 @@ impl Session {
 
     fn check_length(&self, message: &[u8]) -> Result<(), Error> {
         if self.max_frame > 0 && message.len() > self.max_frame {
-            return Err(invalid("the request is longer than the broker accepts"));
+            let fit = format!("at most {} bytes fit (the broker's frame_recv_max)", self.max_frame);
+            return Err(invalid(format!("request: {} bytes, but {fit}", message.len())));
         }
         Ok(())
     }

@@ -26,7 +26,7 @@ fn all_vectors() -> Vec<Value> {
 
 /// What is wrong, in the words of the vectors.
 fn class(error: CodecError) -> String {
-    error.problem.replace(' ', "_")
+    error.problem.replace("too large", "over bound").replace(' ', "_")
 }
 
 /// The record that one end reads for a type, if it knows one.
@@ -58,7 +58,7 @@ fn read(record: &[u8], up: bool) -> Result<Option<Vec<u8>>, (String, usize)> {
             Ok(Some(again))
         }
         // It was read, and is larger than a sender may make it (W-13).
-        Err(error) if error.problem == "over bound" && error.offset > value.len() => Ok(None),
+        Err(error) if error.problem == "too large" && error.offset > value.len() => Ok(None),
         Err(error) => {
             let envelope = known.form == Form::Reply && error.problem == "bad constant" && error.offset == 0;
             let class = if envelope { "bad_envelope".to_owned() } else { class(error) };

@@ -18,6 +18,7 @@ fn cargo(folder: &Path, broker: &Fitzd, arguments: &str) -> String {
     let mut command = cargo::cargo(folder, arguments);
     // Without a profile of its own, cargo would take the build of the plain source for that of the package.
     command.args(["--config", "profile.dev.package.fitzwire.codegen-units=8"]);
+    command.env("FITZ_BROKER_BINARY", PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("package/fitzd"));
     run(command.env("CARGO_TARGET_DIR", built).env("FITZ_URL", &broker.url).env("RUSTDOCFLAGS", "-D warnings"))
 }
 

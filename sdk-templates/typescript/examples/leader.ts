@@ -1,4 +1,5 @@
 // Leader election: of all processes that run this program one works, and another one goes on when it ends.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { connect, LeaseLostError } from '@fitzwire/client';
 
 const election = 'lease://demo/leaders/report';
@@ -24,5 +25,6 @@ while (!signal.aborted) {
       error instanceof LeaseLostError ? 'not the leader any more:' : 'trying again:',
       (error as Error).message,
     );
+    await sleep(1000); // an error response comes at once
   }
 }

@@ -23,7 +23,8 @@ function attempt(read: () => unknown, offset: number): Answer {
     return { value: read() };
   } catch (error) {
     assert(error instanceof CodecError, `${error}`);
-    const problem = error.message.replace(/ at byte \d+$/, '').replaceAll(' ', '_');
+    const tooLarge = /^too large|but at most/.test(error.message);
+    const problem = tooLarge ? 'over_bound' : error.message.replace(/ at byte \d+$/, '').replaceAll(' ', '_');
     return { class: problem, offset: offset + error.offset };
   }
 }

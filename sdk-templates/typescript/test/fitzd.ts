@@ -18,15 +18,21 @@ export interface RealBroker extends AsyncDisposable {
   stop(): Promise<void>;
 }
 
-/** Builds fitzd from its source, or fitzd-test, whose clock is moved by hand, and starts it. */
-export async function startBroker(name: 'fitzd' | 'fitzd-test', ...flags: string[]): Promise<RealBroker> {
-  const folder = mkdtempSync(join(tmpdir(), 'fitzd-'));
+/** Builds fitzd from its source, or fitzd-test, whose clock is moved by hand, and returns its path. */
+export function buildBroker(name: 'fitzd' | 'fitzd-test'): string {
   const program = join(programs, name);
-  const file = join(folder, 'addresses.json');
   execFileSync('go', ['build', '-tags=testclock', '-o', program, `./broker/cmd/${name}`], {
     cwd: root,
     stdio: 'inherit',
   });
+  return program;
+}
+
+/** Builds a broker and starts it. */
+export async function startBroker(name: 'fitzd' | 'fitzd-test', ...flags: string[]): Promise<RealBroker> {
+  const folder = mkdtempSync(join(tmpdir(), 'fitzd-'));
+  const program = buildBroker(name);
+  const file = join(folder, 'addresses.json');
   const child: ChildProcess = spawn(
     program,
     [

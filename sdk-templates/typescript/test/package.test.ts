@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { connect } from '@fitzwire/client';
 import { buildSync } from 'esbuild';
-import { root, startBroker } from './fitzd.js';
+import { buildBroker, root, startBroker } from './fitzd.js';
 
 const here = fileURLToPath(new URL('../../', import.meta.url));
 const generated = fileURLToPath(new URL('../../../../generated/typescript/', import.meta.url));
@@ -102,7 +102,7 @@ test('the package, installed into an empty folder, does what its README and its 
   run(project, join(tools, 'tsc'), []);
 
   await using broker = await startBroker('fitzd');
-  const env = { FITZ_URL: `fitz://${broker.addresses.tcp}` };
+  const env = { FITZ_URL: `fitz://${broker.addresses.tcp}`, FITZ_BROKER_BINARY: buildBroker('fitzd') };
   const outputs = readme.flatMap(({ runs }, i) =>
     runs ? [run(project, process.execPath, [`readme-${i}.js`], env)] : [],
   );
@@ -110,6 +110,7 @@ test('the package, installed into an empty folder, does what its README and its 
   assert(outputs.includes('notice://acme/builds/42 passed\n'));
   assert(outputs.includes('hello world\nhello \nagain\n'));
   assert(outputs.includes('packing tea\n'));
+  assert(outputs.some((output) => output.includes('the worker handles a job')));
   assert.match(outputs[0] ?? '', /^holding lease:\/\/acme\/renderers\/1 as .+\nlease:\/\/acme\/renderers\/1 /);
   for (const [i, { runs }] of readme.entries()) {
     if (!runs) await t.test('the block about a secured broker runs', (t) => secured(t, `readme-${i}.js`));
@@ -179,4 +180,18 @@ test('the package, installed into an empty folder, does what its README and its 
     }
     for (const worker of workers) await worker.interrupt();
   });
+});
+
+test('the manifest that npm reads from a git URL describes the same package', () => {
+  const manifest = (name: string) => JSON.parse(readFileSync(new URL(name, root), 'utf8'));
+  const [fromGit, packed] = [manifest('package.json'), manifest('generated/typescript/package.json')];
+  for (const key of ['name', 'version', 'license', 'type', 'sideEffects', 'engines', 'dependencies']) {
+    assert.deepEqual(fromGit[key], packed[key], key);
+  }
+  const moved = JSON.stringify(packed.exports).replaceAll('./dist/', './generated/typescript/dist/');
+  assert.equal(JSON.stringify(fromGit.exports), moved);
+  for (const [name, version] of Object.entries(fromGit.devDependencies)) {
+    assert.equal(version, packed.devDependencies[name], name);
+  }
+  assert.match(packed.dependencies.ws, /^\^/, 'an exact version would keep users from security fixes');
 });

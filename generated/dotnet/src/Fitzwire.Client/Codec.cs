@@ -9,8 +9,12 @@ using System.Text.Unicode;
 namespace Fitzwire;
 
 /// <summary>What is wrong with bytes, or with a value that cannot be written.</summary>
-internal sealed class CodecException(string problem, int offset) : Exception($"{problem} at byte {offset}")
+internal sealed class CodecException(string problem, int offset, string? message = null)
+    : Exception(message ?? $"{problem} at byte {offset}")
 {
+    /// <summary>The kind of mistake in two or three words.</summary>
+    public string Problem { get; } = problem;
+
     /// <summary>Where the mistake is in the value, in bytes (D-10).</summary>
     public int Offset { get; } = offset;
 }
@@ -25,7 +29,8 @@ internal class Codec<T>(Action<Writer, T> write, Func<Reader, T> read, bool open
     {
         var writer = new Writer();
         write(writer, value);
-        return writer.Size <= ushort.MaxValue ? writer.Finish() : throw new CodecException("over bound", 0);
+        writer.Field("record", "record_value_max").Fits(writer.Size, ushort.MaxValue);
+        return writer.Finish();
     }
 
     public T Decode(ReadOnlyMemory<byte> bytes)
@@ -43,11 +48,14 @@ internal abstract class Checks
     /// <summary>Acts on a mistake in the current field. One of size leaves the rest readable.</summary>
     protected abstract void Mistake(string problem, bool ofSize = false);
 
+    /// <summary>Acts on a number that is not in its range.</summary>
+    protected virtual void OutOfRange(ulong min, ulong max) => Mistake("out of range", ofSize: true);
+
     public T Within<T>(T value, ulong min, ulong max)
         where T : IBinaryInteger<T>
     {
         ulong number = ulong.CreateTruncating(value);
-        if (number < min || number > max) Mistake("out of range", ofSize: true);
+        if (number < min || number > max) OutOfRange(min, max);
         return value;
     }
 
@@ -147,14 +155,14 @@ internal sealed class Reader(ReadOnlyMemory<byte> bytes) : Checks
     public byte[] Blob(int max, bool rest = false)
     {
         ReadOnlySpan<byte> blob = Span(rest);
-        if (blob.Length > max) Mistake("over bound", ofSize: true);
+        if (blob.Length > max) Mistake("too large", ofSize: true);
         return blob.ToArray();
     }
 
     public string Text(int max, bool rest = false)
     {
         ReadOnlySpan<byte> text = Span(rest);
-        if (text.Length > max) Mistake("over bound", ofSize: true);
+        if (text.Length > max) Mistake("too large", ofSize: true);
         int valid = 0;
         if (!Utf8.IsValid(text))
         {
@@ -178,7 +186,7 @@ internal sealed class Reader(ReadOnlyMemory<byte> bytes) : Checks
     {
         int outer = _end;
         if (size > outer - _next) Mistake("truncated");
-        if (size > max) Mistake("over bound", ofSize: true);
+        if (size > max) Mistake("too large", ofSize: true);
         _end = _next + (int)size;
         T value = read(this);
         if (More && !open) Mistake("trailing", false, _next);
@@ -206,7 +214,7 @@ internal sealed class Reader(ReadOnlyMemory<byte> bytes) : Checks
         int start = _next;
         var items = new List<T>();
         while (more(items.Count)) items.Add(read(this));
-        if (items.Count > max || _next - start > maxBytes) Mistake("over bound", true, at);
+        if (items.Count > max || _next - start > maxBytes) Mistake("too large", true, at);
         return [.. items];
     }
 }
@@ -215,10 +223,33 @@ internal sealed class Reader(ReadOnlyMemory<byte> bytes) : Checks
 internal sealed class Writer : Checks
 {
     private byte[] _buffer = new byte[256];
+    private (string Name, string Limit, string BytesLimit) _field = ("value", "", "");
 
     public int Size { get; private set; }
 
     protected override void Mistake(string problem, bool ofSize = false) => throw new CodecException(problem, Size);
+
+    /// <summary>
+    /// Sets how errors name the field that is written next, its limit, and the limit of a list's size in bytes.
+    /// </summary>
+    public Writer Field(string name, string limit, string bytesLimit = "")
+    {
+        _field = (name, limit, bytesLimit);
+        return this;
+    }
+
+    /// <summary>Returns an error that names the field and its limit, which tell a caller more than an offset.</summary>
+    private CodecException Exceeds(string problem, string how) =>
+        new(problem, Size, _field.Limit == "" ? $"{_field.Name}: {how}" : $"{_field.Name}: {how} ({_field.Limit})");
+
+    protected override void OutOfRange(ulong min, ulong max) =>
+        throw Exceeds("out of range", $"must be from {min} to {max}");
+
+    /// <summary>Checks the size of the current field.</summary>
+    public void Fits(int size, long max, string unit = "bytes")
+    {
+        if (size > max) throw Exceeds("too large", $"{size} {unit}, but at most {Math.Max(max, 0)} {unit} fit");
+    }
 
     /// <summary>Returns what was written.</summary>
     public byte[] Finish() => _buffer[..Size];
@@ -253,7 +284,7 @@ internal sealed class Writer : Checks
 
     public void Blob(ReadOnlySpan<byte> blob, int max, bool rest = false)
     {
-        if (blob.Length > max) Mistake("over bound");
+        Fits(blob.Length, max);
         if (!rest) U32((uint)blob.Length);
         blob.CopyTo(Append(blob.Length));
     }
@@ -270,7 +301,7 @@ internal sealed class Writer : Checks
     {
         var part = new Writer();
         write(part, value);
-        if (part.Size > max || part.Size >= 1L << (8 * size)) Mistake("over bound");
+        Fits(part.Size, Math.Min(max, (1L << (8 * size)) - 1));
         for (int i = size - 1; i >= 0; i--) U8((byte)(part.Size >> (8 * i)));
         part._buffer.AsSpan(0, part.Size).CopyTo(Append(part.Size));
     }
@@ -282,14 +313,15 @@ internal sealed class Writer : Checks
         IReadOnlyCollection<T> items, int max, int maxBytes, Action<Writer, T> write, bool flags = false)
     {
         int start = Size;
-        if (items.Count > max) Mistake("over bound");
+        (string name, _, string bytesLimit) = _field; // the items replace it
+        Fits(items.Count, max, "items");
         foreach (T item in items)
         {
             if (flags) Flag(true);
             write(this, item);
         }
         if (flags) Flag(false);
-        if (Size - start > maxBytes) Mistake("over bound");
+        Field(name, bytesLimit).Fits(Size - start, maxBytes);
     }
 }
 

@@ -24,7 +24,7 @@ public sealed class FitzClientOptions
 
     /// <summary>
     /// File that holds the token of each session, in place of <see cref="Token"/>. White space around it does not
-    /// count.
+    /// count. Without any token option, the default is the environment variable FITZ_TOKEN_FILE.
     /// </summary>
     public string? TokenFile { get; set; }
 
@@ -92,7 +92,10 @@ public sealed class FitzClientOptions
     {
         var copy = (FitzClientOptions)MemberwiseClone();
         copy.Loop ??= (TimeProvider as ManualTime)?.Loop ?? new();
-        if (TokenFile is { } file) copy.TokenSource = _ => ReadTokenAsync(file);
+        string? fromEnvironment = Environment.GetEnvironmentVariable(Defaults.TokenFileEnvironment);
+        bool useEnvironment = Token is null && TokenSource is null && !string.IsNullOrEmpty(fromEnvironment);
+        string? file = TokenFile ?? (useEnvironment ? fromEnvironment : null);
+        if (file is not null) copy.TokenSource = _ => ReadTokenAsync(file);
         if ((Token is null ? 0 : 1) + (TokenFile is null ? 0 : 1) + (TokenSource is null ? 0 : 1) > 1)
         {
             throw Failures.Invalid("give one of Token, TokenFile and TokenSource");

@@ -37,9 +37,13 @@ class Checks:
         """Acts on a mistake of size, which leaves the rest readable."""
         self.mistake(problem)
 
+    def out_of_range(self, least: int, most: float) -> None:
+        """Acts on a number that is not in its range."""
+        self.oversize("out of range")
+
     def within(self, value: int, least: int, most: float) -> int:
         if not least <= value <= most:
-            self.oversize("out of range")
+            self.out_of_range(least, most)
         return value
 
     def non_zero(self, value: int) -> int:
@@ -135,7 +139,7 @@ class Reader(Checks):
     def blob(self, most: int, rest: bool = False) -> bytes:
         span = self._span(rest)
         if len(span) > most:
-            self.oversize("over bound")
+            self.oversize("too large")
         return span
 
     def text(self, most: int, rest: bool = False) -> str:
@@ -163,7 +167,7 @@ class Reader(Checks):
         if size > outer - self._next:
             self.mistake("truncated")
         if size > most:
-            self.oversize("over bound")
+            self.oversize("too large")
         self._end = self._next + size
         value = read(self)
         if self.more and not open:
@@ -192,17 +196,38 @@ class Reader(Checks):
                 items.append(read(self))
         if len(items) > most or self._next - start > most_bytes:
             self._at = at
-            self.oversize("over bound")
+            self.oversize("too large")
         return tuple(items)
 
 
 class Writer(Checks):
     """Writes the fields of a value in wire order. The first mistake is raised."""
 
-    __slots__ = ("_out",)
+    __slots__ = ("_field", "_out")
 
     def __init__(self) -> None:
         self._out = bytearray()
+        self._field: tuple[str, str, str] = ("value", "", "")
+
+    def field(self, name: str, limit: str, bytes_limit: str = "") -> Writer:
+        """Sets how errors name the field that is written next, its limit, and the limit of a list's size in bytes."""
+        self._field = (name, limit, bytes_limit)
+        return self
+
+    def _exceeds(self, problem: str) -> NoReturn:
+        """Raises an error whose message names the field and its limit, which tell a caller more than an offset."""
+        name, limit, _ = self._field
+        error = CodecError(problem, len(self._out))
+        error.args = (f"{name}: {problem} ({limit})" if limit else f"{name}: {problem}",)
+        raise error from None
+
+    def out_of_range(self, least: int, most: float) -> None:
+        self._exceeds(f"must be from {least} to {most}")
+
+    def fits(self, size: int, most: int, unit: str = "bytes") -> None:
+        """Checks the size of the current field."""
+        if size > most:
+            self._exceeds(f"{size} {unit}, but at most {max(most, 0)} {unit} fit")
 
     def mistake(self, problem: str) -> NoReturn:
         raise CodecError(problem, len(self._out))
@@ -215,7 +240,7 @@ class Writer(Checks):
         try:
             self._out += value.to_bytes(size, "big")
         except OverflowError:
-            self.mistake("out of range")
+            self.out_of_range(0, 256**size - 1)
 
     def u8(self, value: int) -> None:
         self._number(value, 1)
@@ -247,8 +272,7 @@ class Writer(Checks):
         self._out += value
 
     def blob(self, value: bytes, most: int, rest: bool = False) -> None:
-        if len(value) > most:
-            self.mistake("over bound")
+        self.fits(len(value), most)
         if not rest:
             self.u32(len(value))
         self._out += value
@@ -265,8 +289,7 @@ class Writer(Checks):
         """Writes a part behind its length, which takes so many bytes."""
         inner = Writer()
         write(inner, value)
-        if len(inner._out) > most:
-            self.mistake("over bound")
+        self.fits(len(inner._out), most)
         self._number(len(inner._out), size)
         self._out += inner._out
 
@@ -280,16 +303,15 @@ class Writer(Checks):
     ) -> None:
         """Writes the elements of a list. With flags there is one in front of each, and one that ends the list."""
         start = len(self._out)
-        if len(items) > most:
-            self.mistake("over bound")
+        name, _, bytes_limit = self._field  # the items replace it
+        self.fits(len(items), most, "items")
         for item in items:
             if flags:
                 self.flag(True)
             write(self, item)
         if flags:
             self.flag(False)
-        if len(self._out) - start > most_bytes:
-            self.mistake("over bound")
+        self.field(name, bytes_limit).fits(len(self._out) - start, most_bytes)
 
 
 RECORD_VALUE_MAX: Final = 0xFFFF
@@ -310,7 +332,7 @@ class Codec(Generic[T]):
         self.write(w, value)
         encoded = w.finish()
         if len(encoded) > RECORD_VALUE_MAX:
-            raise CodecError("over bound", 0)
+            w.field("record", "record_value_max").fits(len(encoded), RECORD_VALUE_MAX)
         return encoded
 
     def decode(self, value: bytes) -> T:

@@ -22,7 +22,7 @@ from ._gen.bounds import (
     SDK_STATUS_EVENTS,
     TOKEN_BYTES_MAX,
 )
-from ._gen.defaults import CONNECT_TIMEOUT, IN_FLIGHT, MAX_FRAME, QUEUE, REQUEST_TIMEOUT
+from ._gen.defaults import CONNECT_TIMEOUT, IN_FLIGHT, MAX_FRAME, QUEUE, REQUEST_TIMEOUT, TOKEN_FILE_ENV
 from ._telemetry import Hooks
 from ._transport import Dial, dial
 
@@ -41,7 +41,9 @@ class Options:
     time. Tokens are in no error, event or status. Send them over TLS only, unless broker and client are on one machine.
     """
     token_file: str | os.PathLike[str] | None = None
-    """File that holds the token of each session, in place of `token`. White space around the token does not count."""
+    """File that holds the token of each session, in place of `token`. White space around the token does not count.
+    Without either option, the default is the environment variable FITZ_TOKEN_FILE.
+    """
     owner_id: str | None = None
     """Logical owner of the leases, which everybody with read access can see."""
     wait_for_broker: bool = False
@@ -96,6 +98,8 @@ class Options:
         """Returns the token of the next session."""
         if self.token_file is not None:
             return read_token(self.token_file)
+        if self.token is None and (name := os.environ.get(TOKEN_FILE_ENV)):
+            return read_token(name)
         if self.token is None or isinstance(self.token, str):
             return self.token or ""
         token = self.token()
@@ -118,7 +122,7 @@ def check_token(token: object) -> str:
 
 
 def read_token(name: str | os.PathLike[str]) -> str:
-    with open(name, encoding="utf-8") as file:
+    with open(name, encoding="utf-8-sig") as file:
         token = file.read().strip()
     if 0 < len(token.encode()) <= TOKEN_BYTES_MAX:
         return token

@@ -255,7 +255,8 @@ class Session:
         if self.over is not None:
             return failure("handle.stale", "the session has ended")
         if self.hello.lifecycle and 0 < self.hello.lifecycle.max_frame_bytes < len(message):
-            return failure("config.invalid", "the request is longer than the broker accepts")
+            fit = f"at most {self.hello.lifecycle.max_frame_bytes} bytes fit (the broker's frame_recv_max)"
+            return failure("config.invalid", f"request: {len(message)} bytes, but {fit}")
         return None
 
     def _send(self, call: Call, counts: bool = True) -> None:

@@ -17,6 +17,8 @@ pub const WEBSOCKET_PORT: u16 = 4190;
 pub const WEBSOCKET_PATH: &str = "/ws";
 /// Environment variable with the address that a client connects to when none is given.
 pub const URL_ENV: &str = "FITZ_URL";
+/// Environment variable that names the token file of a client that is given no token.
+pub const TOKEN_FILE_ENV: &str = "FITZ_TOKEN_FILE";
 
 pub const CONNECT_TIMEOUT: Duration = Duration::from_millis(10000);
 pub const REQUEST_TIMEOUT: Duration = Duration::from_millis(10000); // sdk_request_timeout_ms

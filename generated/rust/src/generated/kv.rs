@@ -69,8 +69,8 @@ pub struct KvPair {
 
 impl Record for KvPair {
     fn write(&self, w: &mut Writer) {
-        w.blob(&self.key, bounds::RECORD_VALUE_MAX, false);
-        w.blob(&self.value, bounds::RECORD_VALUE_MAX, false);
+        w.field("key", "record_value_max").blob(&self.key, bounds::RECORD_VALUE_MAX, false);
+        w.field("value", "record_value_max").blob(&self.value, bounds::RECORD_VALUE_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -89,7 +89,7 @@ pub struct KvCommitExt {
 
 impl Record for KvCommitExt {
     fn write(&self, w: &mut Writer) {
-        w.known(self.persistence);
+        w.field("persistence", "").known(self.persistence);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -112,10 +112,10 @@ pub struct KvBeginRequest {
 
 impl Record for KvBeginRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
-        w.known(self.mode);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("mode", "").known(self.mode);
         if let Some(v) = &self.persistence {
-            w.known(*v);
+            w.field("persistence", "").known(*v);
         }
     }
 
@@ -138,7 +138,7 @@ pub struct KvBeginReply {
 impl Record for KvBeginReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
-        w.u64(self.tx);
+        w.field("tx", "").u64(self.tx);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -162,8 +162,8 @@ pub struct KvCommitRequest {
 
 impl Record for KvCommitRequest {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.tx);
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("tx", "").u64(self.tx);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         if let Some(v) = &self.ext {
             v.write(w);
         }
@@ -206,8 +206,8 @@ pub struct KvRollbackRequest {
 
 impl Record for KvRollbackRequest {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.tx);
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("tx", "").u64(self.tx);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -248,9 +248,9 @@ pub struct KvGetRequest {
 
 impl Record for KvGetRequest {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.tx);
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
-        w.blob(&self.key, bounds::KV_KEY_BYTES_MAX, false);
+        w.field("tx", "").u64(self.tx);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("key", "kv_key_bytes_max").blob(&self.key, bounds::KV_KEY_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -274,7 +274,7 @@ impl Record for KvGetReply {
         w.u8(0);
         w.flag(self.value.is_some());
         if let Some(v) = &self.value {
-            w.blob(v, bounds::RECORD_VALUE_MAX, false);
+            w.field("value", "record_value_max").blob(v, bounds::RECORD_VALUE_MAX, false);
         }
     }
 
@@ -301,10 +301,10 @@ pub struct KvPutRequest {
 
 impl Record for KvPutRequest {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.tx);
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
-        w.blob(&self.key, bounds::KV_KEY_BYTES_MAX, false);
-        w.blob(&self.value, bounds::KV_VALUE_BYTES_MAX.saturating_sub(self.route.len() as u64).saturating_sub(self.key.len() as u64), false);
+        w.field("tx", "").u64(self.tx);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("key", "kv_key_bytes_max").blob(&self.key, bounds::KV_KEY_BYTES_MAX, false);
+        w.field("value", "kv_value_bytes_max is 65515, shared with route and key").blob(&self.value, bounds::KV_VALUE_BYTES_MAX.saturating_sub(self.route.len() as u64).saturating_sub(self.key.len() as u64), false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -349,10 +349,10 @@ pub struct KvInsertRequest {
 
 impl Record for KvInsertRequest {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.tx);
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
-        w.blob(&self.key, bounds::KV_KEY_BYTES_MAX, false);
-        w.blob(&self.value, bounds::KV_VALUE_BYTES_MAX.saturating_sub(self.route.len() as u64).saturating_sub(self.key.len() as u64), false);
+        w.field("tx", "").u64(self.tx);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("key", "kv_key_bytes_max").blob(&self.key, bounds::KV_KEY_BYTES_MAX, false);
+        w.field("value", "kv_value_bytes_max is 65515, shared with route and key").blob(&self.value, bounds::KV_VALUE_BYTES_MAX.saturating_sub(self.route.len() as u64).saturating_sub(self.key.len() as u64), false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -395,9 +395,9 @@ pub struct KvDeleteRequest {
 
 impl Record for KvDeleteRequest {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.tx);
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
-        w.blob(&self.key, bounds::KV_KEY_BYTES_MAX, false);
+        w.field("tx", "").u64(self.tx);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("key", "kv_key_bytes_max").blob(&self.key, bounds::KV_KEY_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -441,10 +441,10 @@ pub struct KvDeleteRangeRequest {
 
 impl Record for KvDeleteRangeRequest {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.tx);
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
-        w.blob(&self.start, bounds::KV_KEY_BYTES_MAX, false);
-        w.blob(&self.end, bounds::KV_KEY_BYTES_MAX, false);
+        w.field("tx", "").u64(self.tx);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("start", "kv_key_bytes_max").blob(&self.start, bounds::KV_KEY_BYTES_MAX, false);
+        w.field("end", "kv_key_bytes_max").blob(&self.end, bounds::KV_KEY_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -495,19 +495,19 @@ pub struct KvScanRequest {
 
 impl Record for KvScanRequest {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.tx);
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("tx", "").u64(self.tx);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.flag(self.start.is_some());
         if let Some(v) = &self.start {
-            w.blob(v, bounds::KV_KEY_BYTES_MAX, false);
+            w.field("start", "kv_key_bytes_max").blob(v, bounds::KV_KEY_BYTES_MAX, false);
         }
         w.flag(self.end.is_some());
         if let Some(v) = &self.end {
-            w.blob(v, bounds::KV_KEY_BYTES_MAX, false);
+            w.field("end", "kv_key_bytes_max").blob(v, bounds::KV_KEY_BYTES_MAX, false);
         }
         w.flag(self.limit.is_some());
         if let Some(v) = &self.limit {
-            w.u32(*v);
+            w.field("limit", "").u32(*v);
         }
         w.flag(self.reverse);
         if let Some(v) = &self.start_exclusive {
@@ -540,7 +540,7 @@ pub struct KvScanReply {
 impl Record for KvScanReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
-        w.list(Ends::Count(32), &self.pairs, bounds::KV_SCAN_PAGE_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+        w.list_field("pairs", "kv_scan_page_max", "reply_value_max").list(Ends::Count(32), &self.pairs, bounds::KV_SCAN_PAGE_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
         w.flag(self.has_more);
     }
 
@@ -562,7 +562,7 @@ pub struct KvSubscribeRequest {
 
 impl Record for KvSubscribeRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.pattern, bounds::ROUTE_BYTES_MAX, false);
+        w.field("pattern", "route_bytes_max").text(&self.pattern, bounds::ROUTE_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -582,7 +582,7 @@ pub struct KvSubscribeReply {
 impl Record for KvSubscribeReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
-        w.non_zero(self.subscription_id);
+        w.field("subscription_id", "").non_zero(self.subscription_id);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -602,7 +602,7 @@ pub struct KvUnsubscribeRequest {
 
 impl Record for KvUnsubscribeRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.pattern, bounds::ROUTE_BYTES_MAX, false);
+        w.field("pattern", "route_bytes_max").text(&self.pattern, bounds::ROUTE_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -642,9 +642,9 @@ pub struct KvNotify {
 
 impl Record for KvNotify {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.subscription_id);
-        w.text(&self.concrete_route, bounds::ROUTE_BYTES_MAX, false);
-        w.u64(self.mutation_count);
+        w.field("subscription_id", "").u64(self.subscription_id);
+        w.field("concrete_route", "route_bytes_max").text(&self.concrete_route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("mutation_count", "").u64(self.mutation_count);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {

@@ -58,12 +58,12 @@ pub struct LeaseItem {
 
 impl Record for LeaseItem {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
-        w.text(&self.owner_id, bounds::LEASE_OWNER_RECV_BYTES_MAX, false);
-        w.u64(self.holder_incarnation);
-        w.text(&self.acquired_at, bounds::LEASE_ACQUIRED_AT_BYTES_MAX, false);
-        w.u64(self.expires_in);
-        w.u32(self.renewals);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("owner_id", "lease_owner_recv_bytes_max").text(&self.owner_id, bounds::LEASE_OWNER_RECV_BYTES_MAX, false);
+        w.field("holder_incarnation", "").u64(self.holder_incarnation);
+        w.field("acquired_at", "lease_acquired_at_bytes_max").text(&self.acquired_at, bounds::LEASE_ACQUIRED_AT_BYTES_MAX, false);
+        w.field("expires_in", "").u64(self.expires_in);
+        w.field("renewals", "").u32(self.renewals);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -89,8 +89,8 @@ pub struct LeaseCursor {
 
 impl Record for LeaseCursor {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.snapshot_id);
-        w.u32(self.offset);
+        w.field("snapshot_id", "").u64(self.snapshot_id);
+        w.field("offset", "").u32(self.offset);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -110,7 +110,7 @@ pub struct LeaseLivePage {
 
 impl Record for LeaseLivePage {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.revision);
+        w.field("revision", "").u64(self.revision);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -128,7 +128,7 @@ pub struct LeaseChangeReleased {
 
 impl Record for LeaseChangeReleased {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -204,11 +204,11 @@ pub struct LeaseAcquireRequest {
 
 impl Record for LeaseAcquireRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
-        w.text(&self.owner_id, bounds::LEASE_OWNER_BYTES_MAX, false);
-        w.ranged(self.ttl, 1, bounds::LEASE_TTL_SECS_MAX);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("owner_id", "lease_owner_bytes_max").text(&self.owner_id, bounds::LEASE_OWNER_BYTES_MAX, false);
+        w.field("ttl", "lease_ttl_secs_max").ranged(self.ttl, 1, bounds::LEASE_TTL_SECS_MAX);
         if let Some(v) = &self.wait {
-            w.ranged(*v, 0, bounds::LEASE_WAIT_SECS_MAX);
+            w.field("wait", "lease_wait_secs_max").ranged(*v, 0, bounds::LEASE_WAIT_SECS_MAX);
         }
     }
 
@@ -234,8 +234,8 @@ pub struct LeaseAcquireReply {
 impl Record for LeaseAcquireReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
-        w.known(self.kind);
-        w.u64(self.fencing_token);
+        w.field("kind", "").known(self.kind);
+        w.field("fencing_token", "").u64(self.fencing_token);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -262,10 +262,10 @@ pub struct LeaseRenewRequest {
 
 impl Record for LeaseRenewRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
-        w.text(&self.owner_id, bounds::LEASE_OWNER_BYTES_MAX, false);
-        w.u64(self.fencing_token);
-        w.ranged(self.ttl, 1, bounds::LEASE_TTL_SECS_MAX);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("owner_id", "lease_owner_bytes_max").text(&self.owner_id, bounds::LEASE_OWNER_BYTES_MAX, false);
+        w.field("fencing_token", "").u64(self.fencing_token);
+        w.field("ttl", "lease_ttl_secs_max").ranged(self.ttl, 1, bounds::LEASE_TTL_SECS_MAX);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -288,7 +288,7 @@ pub struct LeaseRenewReply {
 impl Record for LeaseRenewReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
-        w.u64(self.fencing_token);
+        w.field("fencing_token", "").u64(self.fencing_token);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -312,9 +312,9 @@ pub struct LeaseReleaseRequest {
 
 impl Record for LeaseReleaseRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
-        w.text(&self.owner_id, bounds::LEASE_OWNER_BYTES_MAX, false);
-        w.u64(self.fencing_token);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("owner_id", "lease_owner_bytes_max").text(&self.owner_id, bounds::LEASE_OWNER_BYTES_MAX, false);
+        w.field("fencing_token", "").u64(self.fencing_token);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -352,7 +352,7 @@ pub struct LeaseQueryRequest {
 
 impl Record for LeaseQueryRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -380,12 +380,12 @@ impl Record for LeaseQueryReply {
         w.u8(0);
         w.flag(self.held);
         if let Some(v) = w.announced(self.held, &self.owner_id) {
-            w.text(v, bounds::LEASE_OWNER_RECV_BYTES_MAX, false);
+            w.field("owner_id", "lease_owner_recv_bytes_max").text(v, bounds::LEASE_OWNER_RECV_BYTES_MAX, false);
         }
         if let Some(v) = w.announced(self.held, &self.ttl_remaining) {
-            w.u64(*v);
+            w.field("ttl_remaining", "").u64(*v);
         }
-        w.u32(self.pending_waiters);
+        w.field("pending_waiters", "").u32(self.pending_waiters);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -408,7 +408,7 @@ pub struct LeaseSubscribeRequest {
 
 impl Record for LeaseSubscribeRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
+        w.field("selector", "route_bytes_max").text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -428,7 +428,7 @@ pub struct LeaseSubscribeReply {
 impl Record for LeaseSubscribeReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
-        w.u64(self.subscription_id);
+        w.field("subscription_id", "").u64(self.subscription_id);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -448,7 +448,7 @@ pub struct LeaseUnsubscribeRequest {
 
 impl Record for LeaseUnsubscribeRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
+        w.field("selector", "route_bytes_max").text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -488,12 +488,12 @@ pub struct LeaseListRequest {
 
 impl Record for LeaseListRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
+        w.field("selector", "route_bytes_max").text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
         w.flag(self.cursor.is_some());
         if let Some(v) = &self.cursor {
             v.write(w);
         }
-        w.u32(self.limit);
+        w.field("limit", "lease_list_page_max").u32(self.limit);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -519,7 +519,7 @@ pub struct LeaseListReply {
 impl Record for LeaseListReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
-        w.list(Ends::Count(32), &self.items, bounds::LEASE_LIST_PAGE_MAX, bounds::LEASE_LIST_PAGE_BYTES_MAX, |w, v| v.write(w));
+        w.list_field("items", "lease_list_page_max", "lease_list_page_bytes_max").list(Ends::Count(32), &self.items, bounds::LEASE_LIST_PAGE_MAX, bounds::LEASE_LIST_PAGE_BYTES_MAX, |w, v| v.write(w));
         w.flag(self.next.is_some());
         if let Some(v) = &self.next {
             v.write(w);
@@ -550,8 +550,8 @@ pub struct LeaseNotify {
 
 impl Record for LeaseNotify {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.subscription_id);
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("subscription_id", "").u64(self.subscription_id);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.u32(0);
     }
 
@@ -581,8 +581,8 @@ pub struct LeaseChanged {
 
 impl Record for LeaseChanged {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.subscription_id);
-        w.u64(self.revision);
+        w.field("subscription_id", "").u64(self.subscription_id);
+        w.field("revision", "").u64(self.revision);
         self.change.write(w);
     }
 

@@ -18,8 +18,8 @@ pub struct NoticePublishRequest {
 
 impl Record for NoticePublishRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
-        w.blob(&self.body, bounds::NOTICE_BODY_MAX.saturating_sub(self.route.len() as u64), false);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("body", "notice_body_max is 65519, shared with route").blob(&self.body, bounds::NOTICE_BODY_MAX.saturating_sub(self.route.len() as u64), false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -39,7 +39,7 @@ pub struct NoticeSubscribeRequest {
 
 impl Record for NoticeSubscribeRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.pattern, bounds::ROUTE_BYTES_MAX, false);
+        w.field("pattern", "route_bytes_max").text(&self.pattern, bounds::ROUTE_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -60,7 +60,7 @@ impl Record for NoticeSubscribeReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
         w.u8(1);
-        w.non_zero(self.subscription_id);
+        w.field("subscription_id", "").non_zero(self.subscription_id);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -81,7 +81,7 @@ pub struct NoticeUnsubscribeRequest {
 
 impl Record for NoticeUnsubscribeRequest {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.subscription_id);
+        w.field("subscription_id", "").u64(self.subscription_id);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -153,9 +153,9 @@ pub struct NoticeNotify {
 
 impl Record for NoticeNotify {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.subscription_id);
-        w.text(&self.concrete_route, bounds::ROUTE_BYTES_MAX, false);
-        w.blob(&self.body, bounds::RECORD_VALUE_MAX, false);
+        w.field("subscription_id", "").u64(self.subscription_id);
+        w.field("concrete_route", "route_bytes_max").text(&self.concrete_route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("body", "record_value_max").blob(&self.body, bounds::RECORD_VALUE_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -182,8 +182,8 @@ pub struct NoticeLost {
 
 impl Record for NoticeLost {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.subscription_id);
-        w.u64(self.count);
+        w.field("subscription_id", "").u64(self.subscription_id);
+        w.field("count", "").u64(self.count);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {

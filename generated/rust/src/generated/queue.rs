@@ -19,9 +19,9 @@ pub struct QueueReservedMessage {
 
 impl Record for QueueReservedMessage {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.message_id);
-        w.u64(self.token);
-        w.blob(&self.body, bounds::RECORD_VALUE_MAX, false);
+        w.field("message_id", "").u64(self.message_id);
+        w.field("token", "").u64(self.token);
+        w.field("body", "record_value_max").blob(&self.body, bounds::RECORD_VALUE_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -47,10 +47,10 @@ pub struct QueueRoutedMessage {
 
 impl Record for QueueRoutedMessage {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.concrete_route, bounds::ROUTE_BYTES_MAX, false);
-        w.u64(self.message_id);
-        w.u64(self.token);
-        w.blob(&self.body, bounds::RECORD_VALUE_MAX, false);
+        w.field("concrete_route", "route_bytes_max").text(&self.concrete_route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("message_id", "").u64(self.message_id);
+        w.field("token", "").u64(self.token);
+        w.field("body", "record_value_max").blob(&self.body, bounds::RECORD_VALUE_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -77,13 +77,13 @@ pub struct QueueEnqueueRequest {
 
 impl Record for QueueEnqueueRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
-        w.blob(&self.body, bounds::QUEUE_BODY_MAX.saturating_sub(self.route.len() as u64), false);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("body", "queue_body_max is 65495, shared with route").blob(&self.body, bounds::QUEUE_BODY_MAX.saturating_sub(self.route.len() as u64), false);
         if self.delay.is_some() {
             w.flag(self.delay.is_some());
         }
         if let Some(v) = &self.delay {
-            w.ranged(*v, 0, bounds::QUEUE_DELAY_SECS_MAX);
+            w.field("delay", "queue_delay_secs_max").ranged(*v, 0, bounds::QUEUE_DELAY_SECS_MAX);
         }
     }
 
@@ -106,7 +106,7 @@ pub struct QueueEnqueueReply {
 impl Record for QueueEnqueueReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
-        w.u64(self.message_id);
+        w.field("message_id", "").u64(self.message_id);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -132,15 +132,15 @@ pub struct QueueReserveRequest {
 
 impl Record for QueueReserveRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
-        w.ranged(self.reservation, 1, bounds::QUEUE_RESERVATION_SECS_MAX);
+        w.field("selector", "route_bytes_max").text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
+        w.field("reservation", "queue_reservation_secs_max").ranged(self.reservation, 1, bounds::QUEUE_RESERVATION_SECS_MAX);
         w.flag(self.batch.is_some());
         if let Some(v) = &self.batch {
-            w.ranged(*v, 0, bounds::QUEUE_BATCH_MAX);
+            w.field("batch", "queue_batch_max").ranged(*v, 0, bounds::QUEUE_BATCH_MAX);
         }
         w.flag(self.wait.is_some());
         if let Some(v) = &self.wait {
-            w.u64(*v);
+            w.field("wait", "queue_wait_secs_max").u64(*v);
         }
     }
 
@@ -164,7 +164,7 @@ pub struct QueueReserveReply {
 impl Record for QueueReserveReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
-        w.list(Ends::Count(32), &self.messages, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+        w.list_field("messages", "queue_batch_max", "reply_value_max").list(Ends::Count(32), &self.messages, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -190,15 +190,15 @@ pub struct QueueReserveRoutedRequest {
 
 impl Record for QueueReserveRoutedRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
-        w.ranged(self.reservation, 1, bounds::QUEUE_RESERVATION_SECS_MAX);
+        w.field("selector", "route_bytes_max").text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
+        w.field("reservation", "queue_reservation_secs_max").ranged(self.reservation, 1, bounds::QUEUE_RESERVATION_SECS_MAX);
         w.flag(self.batch.is_some());
         if let Some(v) = &self.batch {
-            w.ranged(*v, 0, bounds::QUEUE_BATCH_MAX);
+            w.field("batch", "queue_batch_max").ranged(*v, 0, bounds::QUEUE_BATCH_MAX);
         }
         w.flag(self.wait.is_some());
         if let Some(v) = &self.wait {
-            w.u64(*v);
+            w.field("wait", "queue_wait_secs_max").u64(*v);
         }
     }
 
@@ -222,7 +222,7 @@ pub struct QueueReserveRoutedReply {
 impl Record for QueueReserveRoutedReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
-        w.list(Ends::Count(32), &self.messages, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+        w.list_field("messages", "queue_batch_max", "reply_value_max").list(Ends::Count(32), &self.messages, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -248,10 +248,10 @@ pub struct QueueExtendRequest {
 
 impl Record for QueueExtendRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
-        w.u64(self.message_id);
-        w.u64(self.token);
-        w.ranged(self.reservation, 1, bounds::QUEUE_RESERVATION_SECS_MAX);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("message_id", "").u64(self.message_id);
+        w.field("token", "").u64(self.token);
+        w.field("reservation", "queue_reservation_secs_max").ranged(self.reservation, 1, bounds::QUEUE_RESERVATION_SECS_MAX);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -294,9 +294,9 @@ pub struct QueueCompleteRequest {
 
 impl Record for QueueCompleteRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
-        w.u64(self.message_id);
-        w.u64(self.token);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("message_id", "").u64(self.message_id);
+        w.field("token", "").u64(self.token);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -334,7 +334,7 @@ pub struct QueueSubscribeRequest {
 
 impl Record for QueueSubscribeRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.pattern, bounds::ROUTE_BYTES_MAX, false);
+        w.field("pattern", "route_bytes_max").text(&self.pattern, bounds::ROUTE_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -355,7 +355,7 @@ impl Record for QueueSubscribeReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
         w.u8(1);
-        w.non_zero(self.subscription_id);
+        w.field("subscription_id", "").non_zero(self.subscription_id);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -376,7 +376,7 @@ pub struct QueueUnsubscribeRequest {
 
 impl Record for QueueUnsubscribeRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.pattern, bounds::ROUTE_BYTES_MAX, false);
+        w.field("pattern", "route_bytes_max").text(&self.pattern, bounds::ROUTE_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -420,11 +420,11 @@ pub struct QueueNotify {
 
 impl Record for QueueNotify {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.subscription_id);
-        w.text(&self.concrete_route, bounds::ROUTE_BYTES_MAX, false);
-        w.u64(self.ready);
-        w.u64(self.delayed);
-        w.u64(self.inflight);
+        w.field("subscription_id", "").u64(self.subscription_id);
+        w.field("concrete_route", "route_bytes_max").text(&self.concrete_route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("ready", "").u64(self.ready);
+        w.field("delayed", "").u64(self.delayed);
+        w.field("inflight", "").u64(self.inflight);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {

@@ -133,7 +133,7 @@ impl Record for RpcBudgetExt {
     fn write(&self, w: &mut Writer) {
         w.u8(1);
         w.u8(1);
-        w.ranged(self.budget, 0, bounds::RPC_BUDGET_MS_MAX);
+        w.field("budget", "rpc_budget_ms_max").ranged(self.budget, 0, bounds::RPC_BUDGET_MS_MAX);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -156,7 +156,7 @@ pub struct RpcNoteGiveUp {
 impl Record for RpcNoteGiveUp {
     fn write(&self, w: &mut Writer) {
         w.array(&self.call_id);
-        w.known(self.reason);
+        w.field("reason", "").known(self.reason);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -228,7 +228,7 @@ pub struct RpcSignalStop {
 impl Record for RpcSignalStop {
     fn write(&self, w: &mut Writer) {
         w.array(&self.call_id);
-        w.known(self.reason);
+        w.field("reason", "").known(self.reason);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -250,7 +250,7 @@ pub struct RpcSignalOutcome {
 impl Record for RpcSignalOutcome {
     fn write(&self, w: &mut Writer) {
         w.array(&self.call_id);
-        w.known(self.status);
+        w.field("status", "").known(self.status);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -306,8 +306,8 @@ pub struct RpcSubscribeWorkerRequest {
 
 impl Record for RpcSubscribeWorkerRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.pattern, bounds::ROUTE_BYTES_MAX, false);
-        w.ranged(self.max_concurrent, 1, bounds::RPC_WORKER_CREDIT_MAX);
+        w.field("pattern", "route_bytes_max").text(&self.pattern, bounds::ROUTE_BYTES_MAX, false);
+        w.field("max_concurrent", "rpc_worker_credit_max").ranged(self.max_concurrent, 1, bounds::RPC_WORKER_CREDIT_MAX);
         if let Some(v) = &self.ext {
             v.write(w);
         }
@@ -350,7 +350,7 @@ pub struct RpcUnsubscribeWorkerRequest {
 
 impl Record for RpcUnsubscribeWorkerRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.pattern, bounds::ROUTE_BYTES_MAX, false);
+        w.field("pattern", "route_bytes_max").text(&self.pattern, bounds::ROUTE_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -395,8 +395,8 @@ pub struct RpcCallRequest {
 impl Record for RpcCallRequest {
     fn write(&self, w: &mut Writer) {
         w.array(&self.call_id);
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
-        w.blob(&self.body, bounds::RPC_REQUEST_BODY_MAX.saturating_sub(self.route.len() as u64), false);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("body", "rpc_request_body_max is 65505, shared with route").blob(&self.body, bounds::RPC_REQUEST_BODY_MAX.saturating_sub(self.route.len() as u64), false);
         if let Some(v) = &self.ext {
             v.write(w);
         }
@@ -428,8 +428,8 @@ pub struct RpcInvoke {
 impl Record for RpcInvoke {
     fn write(&self, w: &mut Writer) {
         w.array(&self.call_id);
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
-        w.blob(&self.body, bounds::RECORD_VALUE_MAX, false);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("body", "record_value_max").blob(&self.body, bounds::RECORD_VALUE_MAX, false);
         if let Some(v) = &self.ext {
             v.write(w);
         }
@@ -465,9 +465,9 @@ pub struct RpcResponse {
 impl Record for RpcResponse {
     fn write(&self, w: &mut Writer) {
         w.array(&self.call_id);
-        w.u64(self.sequence);
+        w.field("sequence", "").u64(self.sequence);
         w.flag(self.last);
-        w.blob(&self.body, bounds::RPC_RESPONSE_BODY_MAX, false);
+        w.field("body", "rpc_response_body_max").blob(&self.body, bounds::RPC_RESPONSE_BODY_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {

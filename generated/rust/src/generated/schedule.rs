@@ -47,10 +47,10 @@ pub struct ScheduleEntry {
 
 impl Record for ScheduleEntry {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
-        w.text(&self.cron, bounds::SCHEDULE_CRON_BYTES_MAX, false);
-        w.known(self.mode);
-        w.blob(&self.payload, bounds::SCHEDULE_ENTRY_BYTES_MAX, false);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("cron", "schedule_cron_bytes_max").text(&self.cron, bounds::SCHEDULE_CRON_BYTES_MAX, false);
+        w.field("mode", "").known(self.mode);
+        w.field("payload", "schedule_entry_bytes_max").blob(&self.payload, bounds::SCHEDULE_ENTRY_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -78,10 +78,10 @@ pub struct ScheduleCreateRequest {
 
 impl Record for ScheduleCreateRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
-        w.text(&self.cron, bounds::SCHEDULE_CRON_BYTES_MAX, false);
-        w.known(self.mode);
-        w.blob(&self.payload, bounds::SCHEDULE_ENTRY_BYTES_MAX, false);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("cron", "schedule_cron_bytes_max").text(&self.cron, bounds::SCHEDULE_CRON_BYTES_MAX, false);
+        w.field("mode", "").known(self.mode);
+        w.field("payload", "schedule_entry_bytes_max").blob(&self.payload, bounds::SCHEDULE_ENTRY_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -120,7 +120,7 @@ pub struct ScheduleCancelRequest {
 
 impl Record for ScheduleCancelRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -162,13 +162,13 @@ impl Record for ScheduleListRequest {
             w.flag(self.offset.is_some());
         }
         if let Some(v) = &self.offset {
-            w.u64(*v);
+            w.field("offset", "").u64(*v);
         }
         if self.limit.is_some() {
             w.flag(self.limit.is_some());
         }
         if let Some(v) = &self.limit {
-            w.u64(*v);
+            w.field("limit", "schedule_list_page_max").u64(*v);
         }
     }
 
@@ -192,8 +192,8 @@ pub struct ScheduleListReply {
 impl Record for ScheduleListReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
-        w.u64(self.total);
-        w.list(Ends::Flags, &self.entries, bounds::SCHEDULE_LIST_PAGE_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+        w.field("total", "").u64(self.total);
+        w.list_field("entries", "schedule_list_page_max", "reply_value_max").list(Ends::Flags, &self.entries, bounds::SCHEDULE_LIST_PAGE_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -214,7 +214,7 @@ pub struct ScheduleSubscribeRequest {
 
 impl Record for ScheduleSubscribeRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
+        w.field("selector", "route_bytes_max").text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -235,7 +235,7 @@ impl Record for ScheduleSubscribeReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
         w.u8(1);
-        w.non_zero(self.subscription_id);
+        w.field("subscription_id", "").non_zero(self.subscription_id);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -256,7 +256,7 @@ pub struct ScheduleUnsubscribeRequest {
 
 impl Record for ScheduleUnsubscribeRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
+        w.field("selector", "route_bytes_max").text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -292,7 +292,7 @@ pub struct ScheduleCreateBatchRequest {
 
 impl Record for ScheduleCreateBatchRequest {
     fn write(&self, w: &mut Writer) {
-        w.list(Ends::Count(32), &self.entries, bounds::SCHEDULE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        w.list_field("entries", "schedule_batch_max", "record_value_max").list(Ends::Count(32), &self.entries, bounds::SCHEDULE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -332,11 +332,11 @@ impl Record for ScheduleListV2Request {
     fn write(&self, w: &mut Writer) {
         w.flag(self.continuation.is_some());
         if let Some(v) = &self.continuation {
-            w.text(v, bounds::SCHEDULE_CURSOR_BYTES_MAX, false);
+            w.field("continuation", "schedule_cursor_bytes_max").text(v, bounds::SCHEDULE_CURSOR_BYTES_MAX, false);
         }
         w.flag(self.limit.is_some());
         if let Some(v) = &self.limit {
-            w.u64(*v);
+            w.field("limit", "schedule_list_page_max").u64(*v);
         }
     }
 
@@ -366,9 +366,9 @@ impl Record for ScheduleListV2Reply {
         w.flag(self.has_more);
         w.flag(self.continuation.is_some());
         if let Some(v) = &self.continuation {
-            w.text(v, bounds::SCHEDULE_CURSOR_BYTES_MAX, false);
+            w.field("continuation", "schedule_cursor_bytes_max").text(v, bounds::SCHEDULE_CURSOR_BYTES_MAX, false);
         }
-        w.list(Ends::Flags, &self.entries, bounds::SCHEDULE_LIST_PAGE_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+        w.list_field("entries", "schedule_list_page_max", "reply_value_max").list(Ends::Flags, &self.entries, bounds::SCHEDULE_LIST_PAGE_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -395,9 +395,9 @@ pub struct ScheduleNotify {
 
 impl Record for ScheduleNotify {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.subscription_id);
-        w.text(&self.concrete_route, bounds::ROUTE_BYTES_MAX, false);
-        w.blob(&self.payload, bounds::RECORD_VALUE_MAX, false);
+        w.field("subscription_id", "").u64(self.subscription_id);
+        w.field("concrete_route", "route_bytes_max").text(&self.concrete_route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("payload", "record_value_max").blob(&self.payload, bounds::RECORD_VALUE_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {

@@ -79,10 +79,10 @@ pub struct LifecycleHello {
 impl Record for LifecycleHello {
     fn write(&self, w: &mut Writer) {
         w.array(&self.broker_lifetime_id);
-        w.non_zero(self.session_incarnation);
-        w.u32(self.max_frame_bytes);
-        w.u32(self.heartbeat_ms);
-        w.u64(self.spec_fingerprint);
+        w.field("session_incarnation", "").non_zero(self.session_incarnation);
+        w.field("max_frame_bytes", "").u32(self.max_frame_bytes);
+        w.field("heartbeat_ms", "").u32(self.heartbeat_ms);
+        w.field("spec_fingerprint", "").u64(self.spec_fingerprint);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -105,7 +105,7 @@ pub struct Connect {
 
 impl Record for Connect {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.token, bounds::TOKEN_BYTES_MAX, true);
+        w.field("token", "token_bytes_max").text(&self.token, bounds::TOKEN_BYTES_MAX, true);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -128,7 +128,7 @@ pub struct Correlate {
 
 impl Record for Correlate {
     fn write(&self, w: &mut Writer) {
-        w.non_zero(self.id);
+        w.field("id", "").non_zero(self.id);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -151,7 +151,7 @@ pub struct Correlated {
 
 impl Record for Correlated {
     fn write(&self, w: &mut Writer) {
-        w.non_zero(self.id);
+        w.field("id", "").non_zero(self.id);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -180,10 +180,10 @@ impl Record for ServerHello {
     const OPEN: bool = true;
 
     fn write(&self, w: &mut Writer) {
-        w.u16(self.version);
-        w.u32(self.capabilities);
+        w.field("version", "").u16(self.version);
+        w.field("capabilities", "").u32(self.capabilities);
         if let Some(v) = w.announced(self.capabilities & capability::LIFECYCLE != 0, &self.lifecycle) {
-            w.part(16, bounds::HELLO_EXT_MAX, v);
+            w.field("lifecycle", "hello_ext_max").part(16, bounds::HELLO_EXT_MAX, v);
         }
     }
 
@@ -209,7 +209,7 @@ pub struct SessionMetadata {
 
 impl Record for SessionMetadata {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.service_name, bounds::SERVICE_NAME_MAX, false);
+        w.field("service_name", "service_name_max").text(&self.service_name, bounds::SERVICE_NAME_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -240,10 +240,10 @@ impl Record for ClientHello {
     const OPEN: bool = true;
 
     fn write(&self, w: &mut Writer) {
-        w.u32(self.capabilities);
-        w.text(&self.sdk_name, bounds::SDK_NAME_MAX, false);
-        w.text(&self.sdk_version, bounds::SDK_VERSION_MAX, false);
-        w.u64(self.spec_fingerprint);
+        w.field("capabilities", "").u32(self.capabilities);
+        w.field("sdk_name", "sdk_name_max").text(&self.sdk_name, bounds::SDK_NAME_MAX, false);
+        w.field("sdk_version", "sdk_version_max").text(&self.sdk_version, bounds::SDK_VERSION_MAX, false);
+        w.field("spec_fingerprint", "").u64(self.spec_fingerprint);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -269,7 +269,7 @@ pub struct Ping {
 
 impl Record for Ping {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.nonce);
+        w.field("nonce", "").u64(self.nonce);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -292,7 +292,7 @@ pub struct Pong {
 
 impl Record for Pong {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.nonce);
+        w.field("nonce", "").u64(self.nonce);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -321,9 +321,9 @@ impl Record for Goaway {
     const OPEN: bool = true;
 
     fn write(&self, w: &mut Writer) {
-        w.u32(self.grace_ms);
-        w.u32(self.code);
-        w.text(cut_text(&self.reason, bounds::REASON_TEXT_MAX), bounds::REASON_TEXT_MAX, false);
+        w.field("grace_ms", "").u32(self.grace_ms);
+        w.field("code", "").u32(self.code);
+        w.field("reason", "reason_text_max").text(cut_text(&self.reason, bounds::REASON_TEXT_MAX), bounds::REASON_TEXT_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -358,11 +358,11 @@ impl Record for SubEnded {
     const OPEN: bool = true;
 
     fn write(&self, w: &mut Writer) {
-        w.u8(self.domain);
-        w.u64(self.subscription_id);
-        w.u32(self.code);
-        w.u64(self.dropped);
-        w.text(cut_text(&self.reason, bounds::REASON_TEXT_MAX), bounds::REASON_TEXT_MAX, false);
+        w.field("domain", "").u8(self.domain);
+        w.field("subscription_id", "").u64(self.subscription_id);
+        w.field("code", "").u32(self.code);
+        w.field("dropped", "").u64(self.dropped);
+        w.field("reason", "reason_text_max").text(cut_text(&self.reason, bounds::REASON_TEXT_MAX), bounds::REASON_TEXT_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -389,7 +389,7 @@ pub struct Cancel {
 
 impl Record for Cancel {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.correlation_id);
+        w.field("correlation_id", "").u64(self.correlation_id);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -414,8 +414,8 @@ pub struct Cancelled {
 
 impl Record for Cancelled {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.correlation_id);
-        w.known(self.outcome);
+        w.field("correlation_id", "").u64(self.correlation_id);
+        w.field("outcome", "").known(self.outcome);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {

@@ -57,21 +57,21 @@ pub struct StreamEntry {
 
 impl Record for StreamEntry {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.resource_offset);
+        w.field("resource_offset", "").u64(self.resource_offset);
         w.flag(self.area_offset.is_some());
         if let Some(v) = &self.area_offset {
-            w.u64(*v);
+            w.field("area_offset", "").u64(*v);
         }
         w.flag(self.realm_offset.is_some());
         if let Some(v) = &self.realm_offset {
-            w.u64(*v);
+            w.field("realm_offset", "").u64(*v);
         }
-        w.blob(&self.body, bounds::RECORD_VALUE_MAX, false);
+        w.field("body", "record_value_max").blob(&self.body, bounds::RECORD_VALUE_MAX, false);
         w.flag(self.metadata.is_some());
         if let Some(v) = &self.metadata {
-            w.blob(v, bounds::RECORD_VALUE_MAX, false);
+            w.field("metadata", "record_value_max").blob(v, bounds::RECORD_VALUE_MAX, false);
         }
-        w.u64(self.created_at);
+        w.field("created_at", "").u64(self.created_at);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -96,7 +96,7 @@ pub struct StreamPageItem {
 
 impl Record for StreamPageItem {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.concrete_route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("concrete_route", "route_bytes_max").text(&self.concrete_route, bounds::ROUTE_BYTES_MAX, false);
         self.content.write(w);
     }
 
@@ -124,15 +124,15 @@ pub struct StreamPage {
 
 impl Record for StreamPage {
     fn write(&self, w: &mut Writer) {
-        w.list(Ends::Count(32), &self.items, bounds::STREAM_READ_ITEMS_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
-        w.u64(self.last_resource);
+        w.list_field("items", "stream_read_items_max", "record_value_max").list(Ends::Count(32), &self.items, bounds::STREAM_READ_ITEMS_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        w.field("last_resource", "").u64(self.last_resource);
         w.flag(self.last_area.is_some());
         if let Some(v) = &self.last_area {
-            w.u64(*v);
+            w.field("last_area", "").u64(*v);
         }
         w.flag(self.last_realm.is_some());
         if let Some(v) = &self.last_realm {
-            w.u64(*v);
+            w.field("last_realm", "").u64(*v);
         }
         w.flag(self.has_more);
     }
@@ -168,25 +168,25 @@ pub struct StreamGlobalEntry {
 
 impl Record for StreamGlobalEntry {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.resource_offset);
+        w.field("resource_offset", "").u64(self.resource_offset);
         w.flag(self.area_offset.is_some());
         if let Some(v) = &self.area_offset {
-            w.u64(*v);
+            w.field("area_offset", "").u64(*v);
         }
         w.flag(self.realm_offset.is_some());
         if let Some(v) = &self.realm_offset {
-            w.u64(*v);
+            w.field("realm_offset", "").u64(*v);
         }
         w.flag(self.global_offset.is_some());
         if let Some(v) = &self.global_offset {
-            w.u64(*v);
+            w.field("global_offset", "").u64(*v);
         }
-        w.blob(&self.body, bounds::RECORD_VALUE_MAX, false);
+        w.field("body", "record_value_max").blob(&self.body, bounds::RECORD_VALUE_MAX, false);
         w.flag(self.metadata.is_some());
         if let Some(v) = &self.metadata {
-            w.blob(v, bounds::RECORD_VALUE_MAX, false);
+            w.field("metadata", "record_value_max").blob(v, bounds::RECORD_VALUE_MAX, false);
         }
-        w.u64(self.created_at);
+        w.field("created_at", "").u64(self.created_at);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -212,7 +212,7 @@ pub struct StreamGlobalPageItem {
 
 impl Record for StreamGlobalPageItem {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.concrete_route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("concrete_route", "route_bytes_max").text(&self.concrete_route, bounds::ROUTE_BYTES_MAX, false);
         self.content.write(w);
     }
 
@@ -246,28 +246,28 @@ pub struct StreamGlobalPage {
 
 impl Record for StreamGlobalPage {
     fn write(&self, w: &mut Writer) {
-        w.list(Ends::Count(32), &self.items, bounds::STREAM_READ_ITEMS_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
-        w.u64(self.last_resource);
+        w.list_field("items", "stream_read_items_max", "record_value_max").list(Ends::Count(32), &self.items, bounds::STREAM_READ_ITEMS_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        w.field("last_resource", "").u64(self.last_resource);
         w.flag(self.last_area.is_some());
         if let Some(v) = &self.last_area {
-            w.u64(*v);
+            w.field("last_area", "").u64(*v);
         }
         w.flag(self.last_realm.is_some());
         if let Some(v) = &self.last_realm {
-            w.u64(*v);
+            w.field("last_realm", "").u64(*v);
         }
         w.flag(self.last_global.is_some());
         if let Some(v) = &self.last_global {
-            w.u64(*v);
+            w.field("last_global", "").u64(*v);
         }
         w.flag(self.has_more);
         w.flag(self.fingerprint.is_some());
         if let Some(v) = &self.fingerprint {
-            w.u64(*v);
+            w.field("fingerprint", "").u64(*v);
         }
         w.flag(self.watermark.is_some());
         if let Some(v) = &self.watermark {
-            w.u64(*v);
+            w.field("watermark", "").u64(*v);
         }
     }
 
@@ -309,21 +309,21 @@ impl Record for StreamMetadata {
     fn write(&self, w: &mut Writer) {
         w.flag(self.first.is_some());
         if let Some(v) = &self.first {
-            w.u64(*v);
+            w.field("first", "").u64(*v);
         }
         w.flag(self.last.is_some());
         if let Some(v) = &self.last {
-            w.u64(*v);
+            w.field("last", "").u64(*v);
         }
-        w.u64(self.record_count);
-        w.u64(self.max_batch_events);
-        w.u64(self.max_batch_bytes);
+        w.field("record_count", "").u64(self.record_count);
+        w.field("max_batch_events", "").u64(self.max_batch_events);
+        w.field("max_batch_bytes", "").u64(self.max_batch_bytes);
         w.flag(self.ttl_seconds.is_some());
         if let Some(v) = &self.ttl_seconds {
-            w.u64(*v);
+            w.field("ttl_seconds", "").u64(*v);
         }
-        w.u64(self.area_watermark);
-        w.u64(self.realm_watermark);
+        w.field("area_watermark", "").u64(self.area_watermark);
+        w.field("realm_watermark", "").u64(self.realm_watermark);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -350,7 +350,7 @@ impl Record for StreamConditions {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
         w.u8(241);
-        w.list(Ends::Count(32), &self.clauses, bounds::STREAM_FILTER_CLAUSES_MAX, bounds::STREAM_FILTER_BYTES_MAX, |w, v| v.write(w));
+        w.list_field("clauses", "stream_filter_clauses_max", "stream_filter_bytes_max").list(Ends::Count(32), &self.clauses, bounds::STREAM_FILTER_CLAUSES_MAX, bounds::STREAM_FILTER_BYTES_MAX, |w, v| v.write(w));
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -370,7 +370,7 @@ pub struct StreamChoice {
 
 impl Record for StreamChoice {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.text, bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false);
+        w.field("text", "stream_discriminator_bytes_max").text(&self.text, bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -408,8 +408,8 @@ pub struct StreamItemContentSkipped {
 
 impl Record for StreamItemContentSkipped {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.offset);
-        w.u8(self.reason);
+        w.field("offset", "").u64(self.offset);
+        w.field("reason", "").u8(self.reason);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -432,9 +432,9 @@ pub struct StreamItemContentSkippedRange {
 
 impl Record for StreamItemContentSkippedRange {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.first);
-        w.u64(self.last);
-        w.u8(self.reason);
+        w.field("first", "").u64(self.first);
+        w.field("last", "").u64(self.last);
+        w.field("reason", "").u8(self.reason);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -513,8 +513,8 @@ pub struct StreamGlobalItemContentSkipped {
 
 impl Record for StreamGlobalItemContentSkipped {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.offset);
-        w.u8(self.reason);
+        w.field("offset", "").u64(self.offset);
+        w.field("reason", "").u8(self.reason);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -537,9 +537,9 @@ pub struct StreamGlobalItemContentSkippedRange {
 
 impl Record for StreamGlobalItemContentSkippedRange {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.first);
-        w.u64(self.last);
-        w.u8(self.reason);
+        w.field("first", "").u64(self.first);
+        w.field("last", "").u64(self.last);
+        w.field("reason", "").u8(self.reason);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -598,7 +598,7 @@ pub struct StreamConditionSame {
 
 impl Record for StreamConditionSame {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.text, bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false);
+        w.field("text", "stream_discriminator_bytes_max").text(&self.text, bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -616,7 +616,7 @@ pub struct StreamConditionDifferent {
 
 impl Record for StreamConditionDifferent {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.text, bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false);
+        w.field("text", "stream_discriminator_bytes_max").text(&self.text, bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -634,7 +634,7 @@ pub struct StreamConditionStartsWith {
 
 impl Record for StreamConditionStartsWith {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.text, bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false);
+        w.field("text", "stream_discriminator_bytes_max").text(&self.text, bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -652,7 +652,7 @@ pub struct StreamConditionAnyOf {
 
 impl Record for StreamConditionAnyOf {
     fn write(&self, w: &mut Writer) {
-        w.list(Ends::Count(32), &self.choices, bounds::STREAM_FILTER_VALUES_MAX, bounds::STREAM_FILTER_BYTES_MAX, |w, v| v.write(w));
+        w.list_field("choices", "stream_filter_values_max", "stream_filter_bytes_max").list(Ends::Count(32), &self.choices, bounds::STREAM_FILTER_VALUES_MAX, bounds::STREAM_FILTER_BYTES_MAX, |w, v| v.write(w));
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -719,10 +719,10 @@ pub struct StreamBeginRequest {
 
 impl Record for StreamBeginRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.flag(self.ingest_metadata.is_some());
         if let Some(v) = &self.ingest_metadata {
-            w.blob(v, bounds::STREAM_INGEST_METADATA_MAX, false);
+            w.field("ingest_metadata", "stream_ingest_metadata_max").blob(v, bounds::STREAM_INGEST_METADATA_MAX, false);
         }
     }
 
@@ -746,8 +746,8 @@ pub struct StreamBeginReply {
 impl Record for StreamBeginReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
-        w.u64(self.append_session);
-        w.blob(&self.data, bounds::REPLY_VALUE_MAX, false);
+        w.field("append_session", "").u64(self.append_session);
+        w.field("data", "reply_value_max").blob(&self.data, bounds::REPLY_VALUE_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -776,16 +776,16 @@ pub struct StreamAppendRequest {
 
 impl Record for StreamAppendRequest {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.append_session);
-        w.u64(self.expected_offset);
-        w.blob(&self.body, bounds::RECORD_VALUE_MAX, false);
+        w.field("append_session", "").u64(self.append_session);
+        w.field("expected_offset", "").u64(self.expected_offset);
+        w.field("body", "record_value_max").blob(&self.body, bounds::RECORD_VALUE_MAX, false);
         w.flag(self.metadata.is_some());
         if let Some(v) = &self.metadata {
-            w.blob(v, bounds::RECORD_VALUE_MAX, false);
+            w.field("metadata", "record_value_max").blob(v, bounds::RECORD_VALUE_MAX, false);
         }
         w.flag(self.discriminator.is_some());
         if let Some(v) = &self.discriminator {
-            w.text(v, bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false);
+            w.field("discriminator", "stream_discriminator_bytes_max").text(v, bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false);
         }
     }
 
@@ -811,7 +811,7 @@ impl Record for StreamAppendReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
         w.u32(8);
-        w.u64(self.assigned_offset);
+        w.field("assigned_offset", "").u64(self.assigned_offset);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -834,7 +834,7 @@ pub struct StreamCommitRequest {
 
 impl Record for StreamCommitRequest {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.append_session);
+        w.field("append_session", "").u64(self.append_session);
         w.flag(self.sync);
     }
 
@@ -856,7 +856,7 @@ pub struct StreamCommitReply {
 impl Record for StreamCommitReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
-        w.blob(&self.data, bounds::REPLY_VALUE_MAX, false);
+        w.field("data", "reply_value_max").blob(&self.data, bounds::REPLY_VALUE_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -876,7 +876,7 @@ pub struct StreamRollbackRequest {
 
 impl Record for StreamRollbackRequest {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.append_session);
+        w.field("append_session", "").u64(self.append_session);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -924,28 +924,28 @@ pub struct StreamReadRequest {
 
 impl Record for StreamReadRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
-        w.u64(self.from_offset);
-        w.u64(self.limit);
+        w.field("selector", "route_bytes_max").text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
+        w.field("from_offset", "").u64(self.from_offset);
+        w.field("limit", "stream_read_items_max").u64(self.limit);
         w.flag(self.max_bytes.is_some());
         if let Some(v) = &self.max_bytes {
-            w.u64(*v);
+            w.field("max_bytes", "").u64(*v);
         }
         w.flag(self.filter.is_some());
         if let Some(v) = &self.filter {
-            w.blob(v, bounds::STREAM_FILTER_BYTES_MAX, false);
+            w.field("filter", "stream_filter_bytes_max").blob(v, bounds::STREAM_FILTER_BYTES_MAX, false);
         }
         if self.fingerprint.is_some() || self.watermark.is_some() {
             w.flag(self.fingerprint.is_some());
         }
         if let Some(v) = &self.fingerprint {
-            w.u64(*v);
+            w.field("fingerprint", "").u64(*v);
         }
         if self.watermark.is_some() {
             w.flag(self.watermark.is_some());
         }
         if let Some(v) = &self.watermark {
-            w.u64(*v);
+            w.field("watermark", "").u64(*v);
         }
     }
 
@@ -973,7 +973,7 @@ impl Record for StreamReadReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
         w.u8(0);
-        w.part(32, bounds::RECORD_VALUE_MAX, &self.page);
+        w.field("page", "record_value_max").part(32, bounds::RECORD_VALUE_MAX, &self.page);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -1006,28 +1006,28 @@ pub struct StreamReadGlobalRequest {
 
 impl Record for StreamReadGlobalRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
-        w.u64(self.from_offset);
-        w.u64(self.limit);
+        w.field("selector", "route_bytes_max").text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
+        w.field("from_offset", "").u64(self.from_offset);
+        w.field("limit", "stream_read_items_max").u64(self.limit);
         w.flag(self.max_bytes.is_some());
         if let Some(v) = &self.max_bytes {
-            w.u64(*v);
+            w.field("max_bytes", "").u64(*v);
         }
         w.flag(self.filter.is_some());
         if let Some(v) = &self.filter {
-            w.blob(v, bounds::STREAM_FILTER_BYTES_MAX, false);
+            w.field("filter", "stream_filter_bytes_max").blob(v, bounds::STREAM_FILTER_BYTES_MAX, false);
         }
         if self.fingerprint.is_some() || self.watermark.is_some() {
             w.flag(self.fingerprint.is_some());
         }
         if let Some(v) = &self.fingerprint {
-            w.u64(*v);
+            w.field("fingerprint", "").u64(*v);
         }
         if self.watermark.is_some() {
             w.flag(self.watermark.is_some());
         }
         if let Some(v) = &self.watermark {
-            w.u64(*v);
+            w.field("watermark", "").u64(*v);
         }
     }
 
@@ -1055,7 +1055,7 @@ impl Record for StreamReadGlobalReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
         w.u8(0);
-        w.part(32, bounds::RECORD_VALUE_MAX, &self.page);
+        w.field("page", "record_value_max").part(32, bounds::RECORD_VALUE_MAX, &self.page);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -1076,7 +1076,7 @@ pub struct StreamLastRequest {
 
 impl Record for StreamLastRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -1118,7 +1118,7 @@ pub struct StreamGetMetadataRequest {
 
 impl Record for StreamGetMetadataRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -1160,7 +1160,7 @@ pub struct StreamSubscribeRequest {
 
 impl Record for StreamSubscribeRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
+        w.field("selector", "route_bytes_max").text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -1181,7 +1181,7 @@ impl Record for StreamSubscribeReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
         w.u8(1);
-        w.non_zero(self.subscription_id);
+        w.field("subscription_id", "").non_zero(self.subscription_id);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -1202,7 +1202,7 @@ pub struct StreamUnsubscribeRequest {
 
 impl Record for StreamUnsubscribeRequest {
     fn write(&self, w: &mut Writer) {
-        w.text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
+        w.field("selector", "route_bytes_max").text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -1242,9 +1242,9 @@ pub struct StreamNotify {
 
 impl Record for StreamNotify {
     fn write(&self, w: &mut Writer) {
-        w.u64(self.subscription_id);
-        w.text(&self.concrete_route, bounds::ROUTE_BYTES_MAX, false);
-        w.text(&self.json, bounds::STREAM_NOTIFY_BYTES_MAX, false);
+        w.field("subscription_id", "").u64(self.subscription_id);
+        w.field("concrete_route", "route_bytes_max").text(&self.concrete_route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("json", "stream_notify_bytes_max").text(&self.json, bounds::STREAM_NOTIFY_BYTES_MAX, false);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {

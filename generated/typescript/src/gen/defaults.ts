@@ -14,6 +14,8 @@ export const webSocketPort = 4190;
 export const webSocketPath = '/ws';
 /** Environment variable with the address that a client connects to when none is given. */
 export const urlEnv = 'FITZ_URL';
+/** Environment variable that names the token file of a client that is given no token. */
+export const tokenFileEnv = 'FITZ_TOKEN_FILE';
 
 export const connectTimeoutMs = 10000;
 export const requestTimeoutMs = 10000; // sdk_request_timeout_ms

@@ -40,8 +40,8 @@ export interface KvPair {
 }
 
 export function writeKvPair(w: Writer, v: KvPair): void {
-  w.bytes(v.key, recordValueMax);
-  w.bytes(v.value, recordValueMax);
+  w.field('key', 'record_value_max').bytes(v.key, recordValueMax);
+  w.field('value', 'record_value_max').bytes(v.value, recordValueMax);
 }
 
 export function readKvPair(r: Reader): KvPair {
@@ -57,7 +57,7 @@ export interface KvCommitExt {
 }
 
 export function writeKvCommitExt(w: Writer, v: KvCommitExt): void {
-  w.u8(w.known(v.persistence, KvPersistence));
+  w.field('persistence', '').u8(w.known(v.persistence, KvPersistence));
 }
 
 export function readKvCommitExt(r: Reader): KvCommitExt {
@@ -79,10 +79,10 @@ export interface KvBeginRequest {
 }
 
 function writeKvBeginRequest(w: Writer, v: KvBeginRequest): void {
-  w.text(v.route, routeBytesMax);
-  w.u8(w.known(v.mode, KvTxMode));
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('mode', '').u8(w.known(v.mode, KvTxMode));
   if (v.persistence !== undefined) {
-    w.u8(w.known(v.persistence, KvPersistence));
+    w.field('persistence', '').u8(w.known(v.persistence, KvPersistence));
   }
 }
 
@@ -104,7 +104,7 @@ export interface KvBeginReply {
 
 function writeKvBeginReply(w: Writer, v: KvBeginReply): void {
   w.u8(0);
-  w.u64(v.tx);
+  w.field('tx', '').u64(v.tx);
 }
 
 function readKvBeginReply(r: Reader): KvBeginReply {
@@ -127,8 +127,8 @@ export interface KvCommitRequest {
 }
 
 function writeKvCommitRequest(w: Writer, v: KvCommitRequest): void {
-  w.u64(v.tx);
-  w.text(v.route, routeBytesMax);
+  w.field('tx', '').u64(v.tx);
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   if (v.ext !== undefined) {
     writeKvCommitExt(w, v.ext);
   }
@@ -169,8 +169,8 @@ export interface KvRollbackRequest {
 }
 
 function writeKvRollbackRequest(w: Writer, v: KvRollbackRequest): void {
-  w.u64(v.tx);
-  w.text(v.route, routeBytesMax);
+  w.field('tx', '').u64(v.tx);
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
 }
 
 function readKvRollbackRequest(r: Reader): KvRollbackRequest {
@@ -209,9 +209,9 @@ export interface KvGetRequest {
 }
 
 function writeKvGetRequest(w: Writer, v: KvGetRequest): void {
-  w.u64(v.tx);
-  w.text(v.route, routeBytesMax);
-  w.bytes(v.key, kvKeyBytesMax);
+  w.field('tx', '').u64(v.tx);
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('key', 'kv_key_bytes_max').bytes(v.key, kvKeyBytesMax);
 }
 
 function readKvGetRequest(r: Reader): KvGetRequest {
@@ -233,7 +233,7 @@ export interface KvGetReply {
 function writeKvGetReply(w: Writer, v: KvGetReply): void {
   w.u8(0);
   if (w.flag(v.value)) {
-    w.bytes(v.value, recordValueMax);
+    w.field('value', 'record_value_max').bytes(v.value, recordValueMax);
   }
 }
 
@@ -259,10 +259,10 @@ export interface KvPutRequest {
 }
 
 function writeKvPutRequest(w: Writer, v: KvPutRequest): void {
-  w.u64(v.tx);
-  w.text(v.route, routeBytesMax);
-  w.bytes(v.key, kvKeyBytesMax);
-  w.bytes(v.value, kvValueBytesMax - textBytes(v.route) - v.key.length);
+  w.field('tx', '').u64(v.tx);
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('key', 'kv_key_bytes_max').bytes(v.key, kvKeyBytesMax);
+  w.field('value', 'kv_value_bytes_max is 65515, shared with route and key').bytes(v.value, kvValueBytesMax - textBytes(v.route) - v.key.length);
 }
 
 function readKvPutRequest(r: Reader): KvPutRequest {
@@ -305,10 +305,10 @@ export interface KvInsertRequest {
 }
 
 function writeKvInsertRequest(w: Writer, v: KvInsertRequest): void {
-  w.u64(v.tx);
-  w.text(v.route, routeBytesMax);
-  w.bytes(v.key, kvKeyBytesMax);
-  w.bytes(v.value, kvValueBytesMax - textBytes(v.route) - v.key.length);
+  w.field('tx', '').u64(v.tx);
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('key', 'kv_key_bytes_max').bytes(v.key, kvKeyBytesMax);
+  w.field('value', 'kv_value_bytes_max is 65515, shared with route and key').bytes(v.value, kvValueBytesMax - textBytes(v.route) - v.key.length);
 }
 
 function readKvInsertRequest(r: Reader): KvInsertRequest {
@@ -349,9 +349,9 @@ export interface KvDeleteRequest {
 }
 
 function writeKvDeleteRequest(w: Writer, v: KvDeleteRequest): void {
-  w.u64(v.tx);
-  w.text(v.route, routeBytesMax);
-  w.bytes(v.key, kvKeyBytesMax);
+  w.field('tx', '').u64(v.tx);
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('key', 'kv_key_bytes_max').bytes(v.key, kvKeyBytesMax);
 }
 
 function readKvDeleteRequest(r: Reader): KvDeleteRequest {
@@ -393,10 +393,10 @@ export interface KvDeleteRangeRequest {
 }
 
 function writeKvDeleteRangeRequest(w: Writer, v: KvDeleteRangeRequest): void {
-  w.u64(v.tx);
-  w.text(v.route, routeBytesMax);
-  w.bytes(v.start, kvKeyBytesMax);
-  w.bytes(v.end, kvKeyBytesMax);
+  w.field('tx', '').u64(v.tx);
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('start', 'kv_key_bytes_max').bytes(v.start, kvKeyBytesMax);
+  w.field('end', 'kv_key_bytes_max').bytes(v.end, kvKeyBytesMax);
 }
 
 function readKvDeleteRangeRequest(r: Reader): KvDeleteRangeRequest {
@@ -445,16 +445,16 @@ export interface KvScanRequest {
 }
 
 function writeKvScanRequest(w: Writer, v: KvScanRequest): void {
-  w.u64(v.tx);
-  w.text(v.route, routeBytesMax);
+  w.field('tx', '').u64(v.tx);
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   if (w.flag(v.start)) {
-    w.bytes(v.start, kvKeyBytesMax);
+    w.field('start', 'kv_key_bytes_max').bytes(v.start, kvKeyBytesMax);
   }
   if (w.flag(v.end)) {
-    w.bytes(v.end, kvKeyBytesMax);
+    w.field('end', 'kv_key_bytes_max').bytes(v.end, kvKeyBytesMax);
   }
   if (w.flag(v.limit)) {
-    w.u32(v.limit);
+    w.field('limit', '').u32(v.limit);
   }
   w.bool(v.reverse);
   if (v.startExclusive !== undefined) {
@@ -486,6 +486,7 @@ export interface KvScanReply {
 
 function writeKvScanReply(w: Writer, v: KvScanReply): void {
   w.u8(0);
+  w.field('pairs', 'kv_scan_page_max', 'reply_value_max');
   w.u32(v.pairs.length);
   w.list(v.pairs, kvScanPageMax, replyValueMax, writeKvPair);
   w.bool(v.hasMore);
@@ -508,7 +509,7 @@ export interface KvSubscribeRequest {
 }
 
 function writeKvSubscribeRequest(w: Writer, v: KvSubscribeRequest): void {
-  w.text(v.pattern, routeBytesMax);
+  w.field('pattern', 'route_bytes_max').text(v.pattern, routeBytesMax);
 }
 
 function readKvSubscribeRequest(r: Reader): KvSubscribeRequest {
@@ -527,7 +528,7 @@ export interface KvSubscribeReply {
 
 function writeKvSubscribeReply(w: Writer, v: KvSubscribeReply): void {
   w.u8(0);
-  w.u64(w.nonZero(v.subscriptionId));
+  w.field('subscription_id', '').u64(w.nonZero(v.subscriptionId));
 }
 
 function readKvSubscribeReply(r: Reader): KvSubscribeReply {
@@ -546,7 +547,7 @@ export interface KvUnsubscribeRequest {
 }
 
 function writeKvUnsubscribeRequest(w: Writer, v: KvUnsubscribeRequest): void {
-  w.text(v.pattern, routeBytesMax);
+  w.field('pattern', 'route_bytes_max').text(v.pattern, routeBytesMax);
 }
 
 function readKvUnsubscribeRequest(r: Reader): KvUnsubscribeRequest {
@@ -584,9 +585,9 @@ export interface KvNotify {
 }
 
 function writeKvNotify(w: Writer, v: KvNotify): void {
-  w.u64(v.subscriptionId);
-  w.text(v.concreteRoute, routeBytesMax);
-  w.u64(v.mutationCount);
+  w.field('subscription_id', '').u64(v.subscriptionId);
+  w.field('concrete_route', 'route_bytes_max').text(v.concreteRoute, routeBytesMax);
+  w.field('mutation_count', '').u64(v.mutationCount);
 }
 
 function readKvNotify(r: Reader): KvNotify {

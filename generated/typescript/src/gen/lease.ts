@@ -48,12 +48,12 @@ export interface LeaseItem {
 }
 
 export function writeLeaseItem(w: Writer, v: LeaseItem): void {
-  w.text(v.route, routeBytesMax);
-  w.text(v.ownerId, leaseOwnerRecvBytesMax);
-  w.u64(v.holderIncarnation);
-  w.text(v.acquiredAt, leaseAcquiredAtBytesMax);
-  w.u64(v.expiresIn);
-  w.u32(v.renewals);
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('owner_id', 'lease_owner_recv_bytes_max').text(v.ownerId, leaseOwnerRecvBytesMax);
+  w.field('holder_incarnation', '').u64(v.holderIncarnation);
+  w.field('acquired_at', 'lease_acquired_at_bytes_max').text(v.acquiredAt, leaseAcquiredAtBytesMax);
+  w.field('expires_in', '').u64(v.expiresIn);
+  w.field('renewals', '').u32(v.renewals);
 }
 
 export function readLeaseItem(r: Reader): LeaseItem {
@@ -78,8 +78,8 @@ export interface LeaseCursor {
 }
 
 export function writeLeaseCursor(w: Writer, v: LeaseCursor): void {
-  w.u64(v.snapshotId);
-  w.u32(v.offset);
+  w.field('snapshot_id', '').u64(v.snapshotId);
+  w.field('offset', '').u32(v.offset);
 }
 
 export function readLeaseCursor(r: Reader): LeaseCursor {
@@ -98,7 +98,7 @@ export interface LeaseLivePage {
 }
 
 export function writeLeaseLivePage(w: Writer, v: LeaseLivePage): void {
-  w.u64(v.revision);
+  w.field('revision', '').u64(v.revision);
 }
 
 export function readLeaseLivePage(r: Reader): LeaseLivePage {
@@ -114,7 +114,7 @@ export interface LeaseChangeReleased {
 }
 
 export function writeLeaseChangeReleased(w: Writer, v: LeaseChangeReleased): void {
-  w.text(v.route, routeBytesMax);
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
 }
 
 export function readLeaseChangeReleased(r: Reader): LeaseChangeReleased {
@@ -181,11 +181,11 @@ export interface LeaseAcquireRequest {
 }
 
 function writeLeaseAcquireRequest(w: Writer, v: LeaseAcquireRequest): void {
-  w.text(v.route, routeBytesMax);
-  w.text(v.ownerId, leaseOwnerBytesMax);
-  w.u64(w.range(v.ttl, 1, leaseTtlSecsMax));
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('owner_id', 'lease_owner_bytes_max').text(v.ownerId, leaseOwnerBytesMax);
+  w.field('ttl', 'lease_ttl_secs_max').u64(w.range(v.ttl, 1, leaseTtlSecsMax));
   if (v.wait !== undefined) {
-    w.u32(w.range(v.wait, 0, leaseWaitSecsMax));
+    w.field('wait', 'lease_wait_secs_max').u32(w.range(v.wait, 0, leaseWaitSecsMax));
   }
 }
 
@@ -210,8 +210,8 @@ export interface LeaseAcquireReply {
 
 function writeLeaseAcquireReply(w: Writer, v: LeaseAcquireReply): void {
   w.u8(0);
-  w.u8(w.known(v.kind, LeaseGrantKind));
-  w.u64(v.fencingToken);
+  w.field('kind', '').u8(w.known(v.kind, LeaseGrantKind));
+  w.field('fencing_token', '').u64(v.fencingToken);
 }
 
 function readLeaseAcquireReply(r: Reader): LeaseAcquireReply {
@@ -237,10 +237,10 @@ export interface LeaseRenewRequest {
 }
 
 function writeLeaseRenewRequest(w: Writer, v: LeaseRenewRequest): void {
-  w.text(v.route, routeBytesMax);
-  w.text(v.ownerId, leaseOwnerBytesMax);
-  w.u64(v.fencingToken);
-  w.u64(w.range(v.ttl, 1, leaseTtlSecsMax));
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('owner_id', 'lease_owner_bytes_max').text(v.ownerId, leaseOwnerBytesMax);
+  w.field('fencing_token', '').u64(v.fencingToken);
+  w.field('ttl', 'lease_ttl_secs_max').u64(w.range(v.ttl, 1, leaseTtlSecsMax));
 }
 
 function readLeaseRenewRequest(r: Reader): LeaseRenewRequest {
@@ -262,7 +262,7 @@ export interface LeaseRenewReply {
 
 function writeLeaseRenewReply(w: Writer, v: LeaseRenewReply): void {
   w.u8(0);
-  w.u64(v.fencingToken);
+  w.field('fencing_token', '').u64(v.fencingToken);
 }
 
 function readLeaseRenewReply(r: Reader): LeaseRenewReply {
@@ -285,9 +285,9 @@ export interface LeaseReleaseRequest {
 }
 
 function writeLeaseReleaseRequest(w: Writer, v: LeaseReleaseRequest): void {
-  w.text(v.route, routeBytesMax);
-  w.text(v.ownerId, leaseOwnerBytesMax);
-  w.u64(v.fencingToken);
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('owner_id', 'lease_owner_bytes_max').text(v.ownerId, leaseOwnerBytesMax);
+  w.field('fencing_token', '').u64(v.fencingToken);
 }
 
 function readLeaseReleaseRequest(r: Reader): LeaseReleaseRequest {
@@ -323,7 +323,7 @@ export interface LeaseQueryRequest {
 }
 
 function writeLeaseQueryRequest(w: Writer, v: LeaseQueryRequest): void {
-  w.text(v.route, routeBytesMax);
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
 }
 
 function readLeaseQueryRequest(r: Reader): LeaseQueryRequest {
@@ -350,12 +350,12 @@ function writeLeaseQueryReply(w: Writer, v: LeaseQueryReply): void {
   w.u8(0);
   w.bool(v.held);
   if (w.announced(v.held, v.ownerId)) {
-    w.text(v.ownerId, leaseOwnerRecvBytesMax);
+    w.field('owner_id', 'lease_owner_recv_bytes_max').text(v.ownerId, leaseOwnerRecvBytesMax);
   }
   if (w.announced(v.held, v.ttlRemaining)) {
-    w.u64(v.ttlRemaining);
+    w.field('ttl_remaining', '').u64(v.ttlRemaining);
   }
-  w.u32(v.pendingWaiters);
+  w.field('pending_waiters', '').u32(v.pendingWaiters);
 }
 
 function readLeaseQueryReply(r: Reader): LeaseQueryReply {
@@ -377,7 +377,7 @@ export interface LeaseSubscribeRequest {
 }
 
 function writeLeaseSubscribeRequest(w: Writer, v: LeaseSubscribeRequest): void {
-  w.text(v.selector, routeBytesMax);
+  w.field('selector', 'route_bytes_max').text(v.selector, routeBytesMax);
 }
 
 function readLeaseSubscribeRequest(r: Reader): LeaseSubscribeRequest {
@@ -396,7 +396,7 @@ export interface LeaseSubscribeReply {
 
 function writeLeaseSubscribeReply(w: Writer, v: LeaseSubscribeReply): void {
   w.u8(0);
-  w.u64(v.subscriptionId);
+  w.field('subscription_id', '').u64(v.subscriptionId);
 }
 
 function readLeaseSubscribeReply(r: Reader): LeaseSubscribeReply {
@@ -415,7 +415,7 @@ export interface LeaseUnsubscribeRequest {
 }
 
 function writeLeaseUnsubscribeRequest(w: Writer, v: LeaseUnsubscribeRequest): void {
-  w.text(v.selector, routeBytesMax);
+  w.field('selector', 'route_bytes_max').text(v.selector, routeBytesMax);
 }
 
 function readLeaseUnsubscribeRequest(r: Reader): LeaseUnsubscribeRequest {
@@ -453,11 +453,11 @@ export interface LeaseListRequest {
 }
 
 function writeLeaseListRequest(w: Writer, v: LeaseListRequest): void {
-  w.text(v.selector, routeBytesMax);
+  w.field('selector', 'route_bytes_max').text(v.selector, routeBytesMax);
   if (w.flag(v.cursor)) {
     writeLeaseCursor(w, v.cursor);
   }
-  w.u32(v.limit);
+  w.field('limit', 'lease_list_page_max').u32(v.limit);
 }
 
 function readLeaseListRequest(r: Reader): LeaseListRequest {
@@ -482,6 +482,7 @@ export interface LeaseListReply {
 
 function writeLeaseListReply(w: Writer, v: LeaseListReply): void {
   w.u8(0);
+  w.field('items', 'lease_list_page_max', 'lease_list_page_bytes_max');
   w.u32(v.items.length);
   w.list(v.items, leaseListPageMax, leaseListPageBytesMax, writeLeaseItem);
   if (w.flag(v.next)) {
@@ -512,8 +513,8 @@ export interface LeaseNotify {
 }
 
 function writeLeaseNotify(w: Writer, v: LeaseNotify): void {
-  w.u64(v.subscriptionId);
-  w.text(v.route, routeBytesMax);
+  w.field('subscription_id', '').u64(v.subscriptionId);
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.u32(0);
 }
 
@@ -538,8 +539,8 @@ export interface LeaseChanged {
 }
 
 function writeLeaseChanged(w: Writer, v: LeaseChanged): void {
-  w.u64(v.subscriptionId);
-  w.u64(v.revision);
+  w.field('subscription_id', '').u64(v.subscriptionId);
+  w.field('revision', '').u64(v.revision);
   writeLeaseChange(w, v.change);
 }
 

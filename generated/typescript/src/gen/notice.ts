@@ -18,8 +18,8 @@ export interface NoticePublishRequest {
 }
 
 function writeNoticePublishRequest(w: Writer, v: NoticePublishRequest): void {
-  w.text(v.route, routeBytesMax);
-  w.bytes(v.body, noticeBodyMax - textBytes(v.route));
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('body', 'notice_body_max is 65519, shared with route').bytes(v.body, noticeBodyMax - textBytes(v.route));
 }
 
 function readNoticePublishRequest(r: Reader): NoticePublishRequest {
@@ -38,7 +38,7 @@ export interface NoticeSubscribeRequest {
 }
 
 function writeNoticeSubscribeRequest(w: Writer, v: NoticeSubscribeRequest): void {
-  w.text(v.pattern, routeBytesMax);
+  w.field('pattern', 'route_bytes_max').text(v.pattern, routeBytesMax);
 }
 
 function readNoticeSubscribeRequest(r: Reader): NoticeSubscribeRequest {
@@ -58,7 +58,7 @@ export interface NoticeSubscribeReply {
 function writeNoticeSubscribeReply(w: Writer, v: NoticeSubscribeReply): void {
   w.u8(0);
   w.u8(1);
-  w.u64(w.nonZero(v.subscriptionId));
+  w.field('subscription_id', '').u64(w.nonZero(v.subscriptionId));
 }
 
 function readNoticeSubscribeReply(r: Reader): NoticeSubscribeReply {
@@ -78,7 +78,7 @@ export interface NoticeUnsubscribeRequest {
 }
 
 function writeNoticeUnsubscribeRequest(w: Writer, v: NoticeUnsubscribeRequest): void {
-  w.u64(v.subscriptionId);
+  w.field('subscription_id', '').u64(v.subscriptionId);
 }
 
 function readNoticeUnsubscribeRequest(r: Reader): NoticeUnsubscribeRequest {
@@ -146,9 +146,9 @@ export interface NoticeNotify {
 }
 
 function writeNoticeNotify(w: Writer, v: NoticeNotify): void {
-  w.u64(v.subscriptionId);
-  w.text(v.concreteRoute, routeBytesMax);
-  w.bytes(v.body, recordValueMax);
+  w.field('subscription_id', '').u64(v.subscriptionId);
+  w.field('concrete_route', 'route_bytes_max').text(v.concreteRoute, routeBytesMax);
+  w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
 }
 
 function readNoticeNotify(r: Reader): NoticeNotify {
@@ -170,8 +170,8 @@ export interface NoticeLost {
 }
 
 function writeNoticeLost(w: Writer, v: NoticeLost): void {
-  w.u64(v.subscriptionId);
-  w.u64(v.count);
+  w.field('subscription_id', '').u64(v.subscriptionId);
+  w.field('count', '').u64(v.count);
 }
 
 function readNoticeLost(r: Reader): NoticeLost {

@@ -25,9 +25,9 @@ export interface QueueReservedMessage {
 }
 
 export function writeQueueReservedMessage(w: Writer, v: QueueReservedMessage): void {
-  w.u64(v.messageId);
-  w.u64(v.token);
-  w.bytes(v.body, recordValueMax);
+  w.field('message_id', '').u64(v.messageId);
+  w.field('token', '').u64(v.token);
+  w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
 }
 
 export function readQueueReservedMessage(r: Reader): QueueReservedMessage {
@@ -50,10 +50,10 @@ export interface QueueRoutedMessage {
 }
 
 export function writeQueueRoutedMessage(w: Writer, v: QueueRoutedMessage): void {
-  w.text(v.concreteRoute, routeBytesMax);
-  w.u64(v.messageId);
-  w.u64(v.token);
-  w.bytes(v.body, recordValueMax);
+  w.field('concrete_route', 'route_bytes_max').text(v.concreteRoute, routeBytesMax);
+  w.field('message_id', '').u64(v.messageId);
+  w.field('token', '').u64(v.token);
+  w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
 }
 
 export function readQueueRoutedMessage(r: Reader): QueueRoutedMessage {
@@ -81,11 +81,11 @@ export interface QueueEnqueueRequest {
 }
 
 function writeQueueEnqueueRequest(w: Writer, v: QueueEnqueueRequest): void {
-  w.text(v.route, routeBytesMax);
-  w.bytes(v.body, queueBodyMax - textBytes(v.route));
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('body', 'queue_body_max is 65495, shared with route').bytes(v.body, queueBodyMax - textBytes(v.route));
   if (v.delay !== undefined) {
     if (w.flag(v.delay)) {
-      w.u64(w.range(v.delay, 0, queueDelaySecsMax));
+      w.field('delay', 'queue_delay_secs_max').u64(w.range(v.delay, 0, queueDelaySecsMax));
     }
   }
 }
@@ -108,7 +108,7 @@ export interface QueueEnqueueReply {
 
 function writeQueueEnqueueReply(w: Writer, v: QueueEnqueueReply): void {
   w.u8(0);
-  w.u64(v.messageId);
+  w.field('message_id', '').u64(v.messageId);
 }
 
 function readQueueEnqueueReply(r: Reader): QueueEnqueueReply {
@@ -133,13 +133,13 @@ export interface QueueReserveRequest {
 }
 
 function writeQueueReserveRequest(w: Writer, v: QueueReserveRequest): void {
-  w.text(v.selector, routeBytesMax);
-  w.u64(w.range(v.reservation, 1, queueReservationSecsMax));
+  w.field('selector', 'route_bytes_max').text(v.selector, routeBytesMax);
+  w.field('reservation', 'queue_reservation_secs_max').u64(w.range(v.reservation, 1, queueReservationSecsMax));
   if (w.flag(v.batch)) {
-    w.u32(w.range(v.batch, 0, queueBatchMax));
+    w.field('batch', 'queue_batch_max').u32(w.range(v.batch, 0, queueBatchMax));
   }
   if (w.flag(v.wait)) {
-    w.u64(v.wait);
+    w.field('wait', 'queue_wait_secs_max').u64(v.wait);
   }
 }
 
@@ -162,6 +162,7 @@ export interface QueueReserveReply {
 
 function writeQueueReserveReply(w: Writer, v: QueueReserveReply): void {
   w.u8(0);
+  w.field('messages', 'queue_batch_max', 'reply_value_max');
   w.u32(v.messages.length);
   w.list(v.messages, queueBatchMax, replyValueMax, writeQueueReservedMessage);
 }
@@ -188,13 +189,13 @@ export interface QueueReserveRoutedRequest {
 }
 
 function writeQueueReserveRoutedRequest(w: Writer, v: QueueReserveRoutedRequest): void {
-  w.text(v.selector, routeBytesMax);
-  w.u64(w.range(v.reservation, 1, queueReservationSecsMax));
+  w.field('selector', 'route_bytes_max').text(v.selector, routeBytesMax);
+  w.field('reservation', 'queue_reservation_secs_max').u64(w.range(v.reservation, 1, queueReservationSecsMax));
   if (w.flag(v.batch)) {
-    w.u32(w.range(v.batch, 0, queueBatchMax));
+    w.field('batch', 'queue_batch_max').u32(w.range(v.batch, 0, queueBatchMax));
   }
   if (w.flag(v.wait)) {
-    w.u64(v.wait);
+    w.field('wait', 'queue_wait_secs_max').u64(v.wait);
   }
 }
 
@@ -217,6 +218,7 @@ export interface QueueReserveRoutedReply {
 
 function writeQueueReserveRoutedReply(w: Writer, v: QueueReserveRoutedReply): void {
   w.u8(0);
+  w.field('messages', 'queue_batch_max', 'reply_value_max');
   w.u32(v.messages.length);
   w.list(v.messages, queueBatchMax, replyValueMax, writeQueueRoutedMessage);
 }
@@ -243,10 +245,10 @@ export interface QueueExtendRequest {
 }
 
 function writeQueueExtendRequest(w: Writer, v: QueueExtendRequest): void {
-  w.text(v.route, routeBytesMax);
-  w.u64(v.messageId);
-  w.u64(v.token);
-  w.u64(w.range(v.reservation, 1, queueReservationSecsMax));
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('message_id', '').u64(v.messageId);
+  w.field('token', '').u64(v.token);
+  w.field('reservation', 'queue_reservation_secs_max').u64(w.range(v.reservation, 1, queueReservationSecsMax));
 }
 
 function readQueueExtendRequest(r: Reader): QueueExtendRequest {
@@ -287,9 +289,9 @@ export interface QueueCompleteRequest {
 }
 
 function writeQueueCompleteRequest(w: Writer, v: QueueCompleteRequest): void {
-  w.text(v.route, routeBytesMax);
-  w.u64(v.messageId);
-  w.u64(v.token);
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('message_id', '').u64(v.messageId);
+  w.field('token', '').u64(v.token);
 }
 
 function readQueueCompleteRequest(r: Reader): QueueCompleteRequest {
@@ -325,7 +327,7 @@ export interface QueueSubscribeRequest {
 }
 
 function writeQueueSubscribeRequest(w: Writer, v: QueueSubscribeRequest): void {
-  w.text(v.pattern, routeBytesMax);
+  w.field('pattern', 'route_bytes_max').text(v.pattern, routeBytesMax);
 }
 
 function readQueueSubscribeRequest(r: Reader): QueueSubscribeRequest {
@@ -345,7 +347,7 @@ export interface QueueSubscribeReply {
 function writeQueueSubscribeReply(w: Writer, v: QueueSubscribeReply): void {
   w.u8(0);
   w.u8(1);
-  w.u64(w.nonZero(v.subscriptionId));
+  w.field('subscription_id', '').u64(w.nonZero(v.subscriptionId));
 }
 
 function readQueueSubscribeReply(r: Reader): QueueSubscribeReply {
@@ -365,7 +367,7 @@ export interface QueueUnsubscribeRequest {
 }
 
 function writeQueueUnsubscribeRequest(w: Writer, v: QueueUnsubscribeRequest): void {
-  w.text(v.pattern, routeBytesMax);
+  w.field('pattern', 'route_bytes_max').text(v.pattern, routeBytesMax);
 }
 
 function readQueueUnsubscribeRequest(r: Reader): QueueUnsubscribeRequest {
@@ -407,11 +409,11 @@ export interface QueueNotify {
 }
 
 function writeQueueNotify(w: Writer, v: QueueNotify): void {
-  w.u64(v.subscriptionId);
-  w.text(v.concreteRoute, routeBytesMax);
-  w.u64(v.ready);
-  w.u64(v.delayed);
-  w.u64(v.inflight);
+  w.field('subscription_id', '').u64(v.subscriptionId);
+  w.field('concrete_route', 'route_bytes_max').text(v.concreteRoute, routeBytesMax);
+  w.field('ready', '').u64(v.ready);
+  w.field('delayed', '').u64(v.delayed);
+  w.field('inflight', '').u64(v.inflight);
 }
 
 function readQueueNotify(r: Reader): QueueNotify {

@@ -78,7 +78,7 @@ export interface RpcBudgetExt {
 export function writeRpcBudgetExt(w: Writer, v: RpcBudgetExt): void {
   w.u8(1);
   w.u8(1);
-  w.u32(w.range(v.budget, 0, rpcBudgetMsMax));
+  w.field('budget', 'rpc_budget_ms_max').u32(w.range(v.budget, 0, rpcBudgetMsMax));
 }
 
 export function readRpcBudgetExt(r: Reader): RpcBudgetExt {
@@ -99,7 +99,7 @@ export interface RpcNoteGiveUp {
 
 export function writeRpcNoteGiveUp(w: Writer, v: RpcNoteGiveUp): void {
   w.uuid(v.callId);
-  w.u8(w.known(v.reason, RpcCallerReason));
+  w.field('reason', '').u8(w.known(v.reason, RpcCallerReason));
 }
 
 export function readRpcNoteGiveUp(r: Reader): RpcNoteGiveUp {
@@ -159,7 +159,7 @@ export interface RpcSignalStop {
 
 export function writeRpcSignalStop(w: Writer, v: RpcSignalStop): void {
   w.uuid(v.callId);
-  w.u8(w.known(v.reason, RpcStopReason));
+  w.field('reason', '').u8(w.known(v.reason, RpcStopReason));
 }
 
 export function readRpcSignalStop(r: Reader): RpcSignalStop {
@@ -179,7 +179,7 @@ export interface RpcSignalOutcome {
 
 export function writeRpcSignalOutcome(w: Writer, v: RpcSignalOutcome): void {
   w.uuid(v.callId);
-  w.u8(w.known(v.status, RpcCancelStatus));
+  w.field('status', '').u8(w.known(v.status, RpcCancelStatus));
 }
 
 export function readRpcSignalOutcome(r: Reader): RpcSignalOutcome {
@@ -226,8 +226,8 @@ export interface RpcSubscribeWorkerRequest {
 }
 
 function writeRpcSubscribeWorkerRequest(w: Writer, v: RpcSubscribeWorkerRequest): void {
-  w.text(v.pattern, routeBytesMax);
-  w.u32(w.range(v.maxConcurrent, 1, rpcWorkerCreditMax));
+  w.field('pattern', 'route_bytes_max').text(v.pattern, routeBytesMax);
+  w.field('max_concurrent', 'rpc_worker_credit_max').u32(w.range(v.maxConcurrent, 1, rpcWorkerCreditMax));
   if (v.ext !== undefined) {
     writeRpcWorkerExt(w, v.ext);
   }
@@ -268,7 +268,7 @@ export interface RpcUnsubscribeWorkerRequest {
 }
 
 function writeRpcUnsubscribeWorkerRequest(w: Writer, v: RpcUnsubscribeWorkerRequest): void {
-  w.text(v.pattern, routeBytesMax);
+  w.field('pattern', 'route_bytes_max').text(v.pattern, routeBytesMax);
 }
 
 function readRpcUnsubscribeWorkerRequest(r: Reader): RpcUnsubscribeWorkerRequest {
@@ -311,8 +311,8 @@ export interface RpcCallRequest {
 
 function writeRpcCallRequest(w: Writer, v: RpcCallRequest): void {
   w.uuid(v.callId);
-  w.text(v.route, routeBytesMax);
-  w.bytes(v.body, rpcRequestBodyMax - textBytes(v.route));
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('body', 'rpc_request_body_max is 65505, shared with route').bytes(v.body, rpcRequestBodyMax - textBytes(v.route));
   if (v.ext !== undefined) {
     writeRpcBudgetExt(w, v.ext);
   }
@@ -343,8 +343,8 @@ export interface RpcInvoke {
 
 function writeRpcInvoke(w: Writer, v: RpcInvoke): void {
   w.uuid(v.callId);
-  w.text(v.route, routeBytesMax);
-  w.bytes(v.body, recordValueMax);
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
   if (v.ext !== undefined) {
     writeRpcBudgetExt(w, v.ext);
   }
@@ -375,9 +375,9 @@ export interface RpcResponse {
 
 function writeRpcResponse(w: Writer, v: RpcResponse): void {
   w.uuid(v.callId);
-  w.u64(v.sequence);
+  w.field('sequence', '').u64(v.sequence);
   w.bool(v.last);
-  w.bytes(v.body, rpcResponseBodyMax);
+  w.field('body', 'rpc_response_body_max').bytes(v.body, rpcResponseBodyMax);
 }
 
 function readRpcResponse(r: Reader): RpcResponse {

@@ -37,10 +37,10 @@ export interface ScheduleEntry {
 }
 
 export function writeScheduleEntry(w: Writer, v: ScheduleEntry): void {
-  w.text(v.route, routeBytesMax);
-  w.text(v.cron, scheduleCronBytesMax);
-  w.u8(w.known(v.mode, ScheduleDeliveryMode));
-  w.bytes(v.payload, scheduleEntryBytesMax);
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('cron', 'schedule_cron_bytes_max').text(v.cron, scheduleCronBytesMax);
+  w.field('mode', '').u8(w.known(v.mode, ScheduleDeliveryMode));
+  w.field('payload', 'schedule_entry_bytes_max').bytes(v.payload, scheduleEntryBytesMax);
 }
 
 export function readScheduleEntry(r: Reader): ScheduleEntry {
@@ -67,10 +67,10 @@ export interface ScheduleCreateRequest {
 }
 
 function writeScheduleCreateRequest(w: Writer, v: ScheduleCreateRequest): void {
-  w.text(v.route, routeBytesMax);
-  w.text(v.cron, scheduleCronBytesMax);
-  w.u8(w.known(v.mode, ScheduleDeliveryMode));
-  w.bytes(v.payload, scheduleEntryBytesMax);
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('cron', 'schedule_cron_bytes_max').text(v.cron, scheduleCronBytesMax);
+  w.field('mode', '').u8(w.known(v.mode, ScheduleDeliveryMode));
+  w.field('payload', 'schedule_entry_bytes_max').bytes(v.payload, scheduleEntryBytesMax);
 }
 
 function readScheduleCreateRequest(r: Reader): ScheduleCreateRequest {
@@ -107,7 +107,7 @@ export interface ScheduleCancelRequest {
 }
 
 function writeScheduleCancelRequest(w: Writer, v: ScheduleCancelRequest): void {
-  w.text(v.route, routeBytesMax);
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
 }
 
 function readScheduleCancelRequest(r: Reader): ScheduleCancelRequest {
@@ -145,12 +145,12 @@ export interface ScheduleListRequest {
 function writeScheduleListRequest(w: Writer, v: ScheduleListRequest): void {
   if (v.offset !== undefined || v.limit !== undefined) {
     if (w.flag(v.offset)) {
-      w.u64(v.offset);
+      w.field('offset', '').u64(v.offset);
     }
   }
   if (v.limit !== undefined) {
     if (w.flag(v.limit)) {
-      w.u64(v.limit);
+      w.field('limit', 'schedule_list_page_max').u64(v.limit);
     }
   }
 }
@@ -174,7 +174,8 @@ export interface ScheduleListReply {
 
 function writeScheduleListReply(w: Writer, v: ScheduleListReply): void {
   w.u8(0);
-  w.u64(v.total);
+  w.field('total', '').u64(v.total);
+  w.field('entries', 'schedule_list_page_max', 'reply_value_max');
   w.list(v.entries, scheduleListPageMax, replyValueMax, writeScheduleEntry, true);
 }
 
@@ -195,7 +196,7 @@ export interface ScheduleSubscribeRequest {
 }
 
 function writeScheduleSubscribeRequest(w: Writer, v: ScheduleSubscribeRequest): void {
-  w.text(v.selector, routeBytesMax);
+  w.field('selector', 'route_bytes_max').text(v.selector, routeBytesMax);
 }
 
 function readScheduleSubscribeRequest(r: Reader): ScheduleSubscribeRequest {
@@ -215,7 +216,7 @@ export interface ScheduleSubscribeReply {
 function writeScheduleSubscribeReply(w: Writer, v: ScheduleSubscribeReply): void {
   w.u8(0);
   w.u8(1);
-  w.u64(w.nonZero(v.subscriptionId));
+  w.field('subscription_id', '').u64(w.nonZero(v.subscriptionId));
 }
 
 function readScheduleSubscribeReply(r: Reader): ScheduleSubscribeReply {
@@ -235,7 +236,7 @@ export interface ScheduleUnsubscribeRequest {
 }
 
 function writeScheduleUnsubscribeRequest(w: Writer, v: ScheduleUnsubscribeRequest): void {
-  w.text(v.selector, routeBytesMax);
+  w.field('selector', 'route_bytes_max').text(v.selector, routeBytesMax);
 }
 
 function readScheduleUnsubscribeRequest(r: Reader): ScheduleUnsubscribeRequest {
@@ -269,6 +270,7 @@ export interface ScheduleCreateBatchRequest {
 }
 
 function writeScheduleCreateBatchRequest(w: Writer, v: ScheduleCreateBatchRequest): void {
+  w.field('entries', 'schedule_batch_max', 'record_value_max');
   w.u32(v.entries.length);
   w.list(v.entries, scheduleBatchMax, recordValueMax, writeScheduleEntry);
 }
@@ -307,10 +309,10 @@ export interface ScheduleListV2Request {
 
 function writeScheduleListV2Request(w: Writer, v: ScheduleListV2Request): void {
   if (w.flag(v.continuation)) {
-    w.text(v.continuation, scheduleCursorBytesMax);
+    w.field('continuation', 'schedule_cursor_bytes_max').text(v.continuation, scheduleCursorBytesMax);
   }
   if (w.flag(v.limit)) {
-    w.u64(v.limit);
+    w.field('limit', 'schedule_list_page_max').u64(v.limit);
   }
 }
 
@@ -338,8 +340,9 @@ function writeScheduleListV2Reply(w: Writer, v: ScheduleListV2Reply): void {
   w.u8(1);
   w.bool(v.hasMore);
   if (w.flag(v.continuation)) {
-    w.text(v.continuation, scheduleCursorBytesMax);
+    w.field('continuation', 'schedule_cursor_bytes_max').text(v.continuation, scheduleCursorBytesMax);
   }
+  w.field('entries', 'schedule_list_page_max', 'reply_value_max');
   w.list(v.entries, scheduleListPageMax, replyValueMax, writeScheduleEntry, true);
 }
 
@@ -366,9 +369,9 @@ export interface ScheduleNotify {
 }
 
 function writeScheduleNotify(w: Writer, v: ScheduleNotify): void {
-  w.u64(v.subscriptionId);
-  w.text(v.concreteRoute, routeBytesMax);
-  w.bytes(v.payload, recordValueMax);
+  w.field('subscription_id', '').u64(v.subscriptionId);
+  w.field('concrete_route', 'route_bytes_max').text(v.concreteRoute, routeBytesMax);
+  w.field('payload', 'record_value_max').bytes(v.payload, recordValueMax);
 }
 
 function readScheduleNotify(r: Reader): ScheduleNotify {

@@ -67,10 +67,10 @@ export interface LifecycleHello {
 
 export function writeLifecycleHello(w: Writer, v: LifecycleHello): void {
   w.uuid(v.brokerLifetimeId);
-  w.u64(w.nonZero(v.sessionIncarnation));
-  w.u32(v.maxFrameBytes);
-  w.u32(v.heartbeatMs);
-  w.u64(v.specFingerprint);
+  w.field('session_incarnation', '').u64(w.nonZero(v.sessionIncarnation));
+  w.field('max_frame_bytes', '').u32(v.maxFrameBytes);
+  w.field('heartbeat_ms', '').u32(v.heartbeatMs);
+  w.field('spec_fingerprint', '').u64(v.specFingerprint);
 }
 
 export function readLifecycleHello(r: Reader): LifecycleHello {
@@ -92,7 +92,7 @@ export interface Connect {
 }
 
 function writeConnect(w: Writer, v: Connect): void {
-  w.text(v.token, tokenBytesMax, true);
+  w.field('token', 'token_bytes_max').text(v.token, tokenBytesMax, true);
 }
 
 function readConnect(r: Reader): Connect {
@@ -110,7 +110,7 @@ export interface Correlate {
 }
 
 function writeCorrelate(w: Writer, v: Correlate): void {
-  w.u64(w.nonZero(v.id));
+  w.field('id', '').u64(w.nonZero(v.id));
 }
 
 function readCorrelate(r: Reader): Correlate {
@@ -128,7 +128,7 @@ export interface Correlated {
 }
 
 function writeCorrelated(w: Writer, v: Correlated): void {
-  w.u64(w.nonZero(v.id));
+  w.field('id', '').u64(w.nonZero(v.id));
 }
 
 function readCorrelated(r: Reader): Correlated {
@@ -150,10 +150,10 @@ export interface ServerHello {
 }
 
 function writeServerHello(w: Writer, v: ServerHello): void {
-  w.u16(v.version);
-  w.u32(v.capabilities);
+  w.field('version', '').u16(v.version);
+  w.field('capabilities', '').u32(v.capabilities);
   if (w.announced((v.capabilities & Capability.lifecycle) !== 0, v.lifecycle)) {
-    w.part(2, helloExtMax, writeLifecycleHello, v.lifecycle);
+    w.field('lifecycle', 'hello_ext_max').part(2, helloExtMax, writeLifecycleHello, v.lifecycle);
   }
 }
 
@@ -174,7 +174,7 @@ export interface SessionMetadata {
 }
 
 function writeSessionMetadata(w: Writer, v: SessionMetadata): void {
-  w.text(v.serviceName, serviceNameMax);
+  w.field('service_name', 'service_name_max').text(v.serviceName, serviceNameMax);
 }
 
 function readSessionMetadata(r: Reader): SessionMetadata {
@@ -198,10 +198,10 @@ export interface ClientHello {
 }
 
 function writeClientHello(w: Writer, v: ClientHello): void {
-  w.u32(v.capabilities);
-  w.text(v.sdkName, sdkNameMax);
-  w.text(v.sdkVersion, sdkVersionMax);
-  w.u64(v.specFingerprint);
+  w.field('capabilities', '').u32(v.capabilities);
+  w.field('sdk_name', 'sdk_name_max').text(v.sdkName, sdkNameMax);
+  w.field('sdk_version', 'sdk_version_max').text(v.sdkVersion, sdkVersionMax);
+  w.field('spec_fingerprint', '').u64(v.specFingerprint);
 }
 
 function readClientHello(r: Reader): ClientHello {
@@ -222,7 +222,7 @@ export interface Ping {
 }
 
 function writePing(w: Writer, v: Ping): void {
-  w.u64(v.nonce);
+  w.field('nonce', '').u64(v.nonce);
 }
 
 function readPing(r: Reader): Ping {
@@ -240,7 +240,7 @@ export interface Pong {
 }
 
 function writePong(w: Writer, v: Pong): void {
-  w.u64(v.nonce);
+  w.field('nonce', '').u64(v.nonce);
 }
 
 function readPong(r: Reader): Pong {
@@ -262,9 +262,9 @@ export interface Goaway {
 }
 
 function writeGoaway(w: Writer, v: Goaway): void {
-  w.u32(v.graceMs);
-  w.u32(v.code);
-  w.text(cutText(v.reason, reasonTextMax), reasonTextMax);
+  w.field('grace_ms', '').u32(v.graceMs);
+  w.field('code', '').u32(v.code);
+  w.field('reason', 'reason_text_max').text(cutText(v.reason, reasonTextMax), reasonTextMax);
 }
 
 function readGoaway(r: Reader): Goaway {
@@ -292,11 +292,11 @@ export interface SubEnded {
 }
 
 function writeSubEnded(w: Writer, v: SubEnded): void {
-  w.u8(v.domain);
-  w.u64(v.subscriptionId);
-  w.u32(v.code);
-  w.u64(v.dropped);
-  w.text(cutText(v.reason, reasonTextMax), reasonTextMax);
+  w.field('domain', '').u8(v.domain);
+  w.field('subscription_id', '').u64(v.subscriptionId);
+  w.field('code', '').u32(v.code);
+  w.field('dropped', '').u64(v.dropped);
+  w.field('reason', 'reason_text_max').text(cutText(v.reason, reasonTextMax), reasonTextMax);
 }
 
 function readSubEnded(r: Reader): SubEnded {
@@ -318,7 +318,7 @@ export interface Cancel {
 }
 
 function writeCancel(w: Writer, v: Cancel): void {
-  w.u64(v.correlationId);
+  w.field('correlation_id', '').u64(v.correlationId);
 }
 
 function readCancel(r: Reader): Cancel {
@@ -338,8 +338,8 @@ export interface Cancelled {
 }
 
 function writeCancelled(w: Writer, v: Cancelled): void {
-  w.u64(v.correlationId);
-  w.u8(w.known(v.outcome, CancelOutcome));
+  w.field('correlation_id', '').u64(v.correlationId);
+  w.field('outcome', '').u8(w.known(v.outcome, CancelOutcome));
 }
 
 function readCancelled(r: Reader): Cancelled {

@@ -47,18 +47,18 @@ export interface StreamEntry {
 }
 
 export function writeStreamEntry(w: Writer, v: StreamEntry): void {
-  w.u64(v.resourceOffset);
+  w.field('resource_offset', '').u64(v.resourceOffset);
   if (w.flag(v.areaOffset)) {
-    w.u64(v.areaOffset);
+    w.field('area_offset', '').u64(v.areaOffset);
   }
   if (w.flag(v.realmOffset)) {
-    w.u64(v.realmOffset);
+    w.field('realm_offset', '').u64(v.realmOffset);
   }
-  w.bytes(v.body, recordValueMax);
+  w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
   if (w.flag(v.metadata)) {
-    w.bytes(v.metadata, recordValueMax);
+    w.field('metadata', 'record_value_max').bytes(v.metadata, recordValueMax);
   }
-  w.u64(v.createdAt);
+  w.field('created_at', '').u64(v.createdAt);
 }
 
 export function readStreamEntry(r: Reader): StreamEntry {
@@ -80,7 +80,7 @@ export interface StreamPageItem {
 }
 
 export function writeStreamPageItem(w: Writer, v: StreamPageItem): void {
-  w.text(v.concreteRoute, routeBytesMax);
+  w.field('concrete_route', 'route_bytes_max').text(v.concreteRoute, routeBytesMax);
   writeStreamItemContent(w, v.content);
 }
 
@@ -105,14 +105,15 @@ export interface StreamPage {
 }
 
 export function writeStreamPage(w: Writer, v: StreamPage): void {
+  w.field('items', 'stream_read_items_max', 'record_value_max');
   w.u32(v.items.length);
   w.list(v.items, streamReadItemsMax, recordValueMax, writeStreamPageItem);
-  w.u64(v.lastResource);
+  w.field('last_resource', '').u64(v.lastResource);
   if (w.flag(v.lastArea)) {
-    w.u64(v.lastArea);
+    w.field('last_area', '').u64(v.lastArea);
   }
   if (w.flag(v.lastRealm)) {
-    w.u64(v.lastRealm);
+    w.field('last_realm', '').u64(v.lastRealm);
   }
   w.bool(v.hasMore);
 }
@@ -145,21 +146,21 @@ export interface StreamGlobalEntry {
 }
 
 export function writeStreamGlobalEntry(w: Writer, v: StreamGlobalEntry): void {
-  w.u64(v.resourceOffset);
+  w.field('resource_offset', '').u64(v.resourceOffset);
   if (w.flag(v.areaOffset)) {
-    w.u64(v.areaOffset);
+    w.field('area_offset', '').u64(v.areaOffset);
   }
   if (w.flag(v.realmOffset)) {
-    w.u64(v.realmOffset);
+    w.field('realm_offset', '').u64(v.realmOffset);
   }
   if (w.flag(v.globalOffset)) {
-    w.u64(v.globalOffset);
+    w.field('global_offset', '').u64(v.globalOffset);
   }
-  w.bytes(v.body, recordValueMax);
+  w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
   if (w.flag(v.metadata)) {
-    w.bytes(v.metadata, recordValueMax);
+    w.field('metadata', 'record_value_max').bytes(v.metadata, recordValueMax);
   }
-  w.u64(v.createdAt);
+  w.field('created_at', '').u64(v.createdAt);
 }
 
 export function readStreamGlobalEntry(r: Reader): StreamGlobalEntry {
@@ -182,7 +183,7 @@ export interface StreamGlobalPageItem {
 }
 
 export function writeStreamGlobalPageItem(w: Writer, v: StreamGlobalPageItem): void {
-  w.text(v.concreteRoute, routeBytesMax);
+  w.field('concrete_route', 'route_bytes_max').text(v.concreteRoute, routeBytesMax);
   writeStreamGlobalItemContent(w, v.content);
 }
 
@@ -213,24 +214,25 @@ export interface StreamGlobalPage {
 }
 
 export function writeStreamGlobalPage(w: Writer, v: StreamGlobalPage): void {
+  w.field('items', 'stream_read_items_max', 'record_value_max');
   w.u32(v.items.length);
   w.list(v.items, streamReadItemsMax, recordValueMax, writeStreamGlobalPageItem);
-  w.u64(v.lastResource);
+  w.field('last_resource', '').u64(v.lastResource);
   if (w.flag(v.lastArea)) {
-    w.u64(v.lastArea);
+    w.field('last_area', '').u64(v.lastArea);
   }
   if (w.flag(v.lastRealm)) {
-    w.u64(v.lastRealm);
+    w.field('last_realm', '').u64(v.lastRealm);
   }
   if (w.flag(v.lastGlobal)) {
-    w.u64(v.lastGlobal);
+    w.field('last_global', '').u64(v.lastGlobal);
   }
   w.bool(v.hasMore);
   if (w.flag(v.fingerprint)) {
-    w.u64(v.fingerprint);
+    w.field('fingerprint', '').u64(v.fingerprint);
   }
   if (w.flag(v.watermark)) {
-    w.u64(v.watermark);
+    w.field('watermark', '').u64(v.watermark);
   }
 }
 
@@ -268,19 +270,19 @@ export interface StreamMetadata {
 
 export function writeStreamMetadata(w: Writer, v: StreamMetadata): void {
   if (w.flag(v.first)) {
-    w.u64(v.first);
+    w.field('first', '').u64(v.first);
   }
   if (w.flag(v.last)) {
-    w.u64(v.last);
+    w.field('last', '').u64(v.last);
   }
-  w.u64(v.recordCount);
-  w.u64(v.maxBatchEvents);
-  w.u64(v.maxBatchBytes);
+  w.field('record_count', '').u64(v.recordCount);
+  w.field('max_batch_events', '').u64(v.maxBatchEvents);
+  w.field('max_batch_bytes', '').u64(v.maxBatchBytes);
   if (w.flag(v.ttlSeconds)) {
-    w.u64(v.ttlSeconds);
+    w.field('ttl_seconds', '').u64(v.ttlSeconds);
   }
-  w.u64(v.areaWatermark);
-  w.u64(v.realmWatermark);
+  w.field('area_watermark', '').u64(v.areaWatermark);
+  w.field('realm_watermark', '').u64(v.realmWatermark);
 }
 
 export function readStreamMetadata(r: Reader): StreamMetadata {
@@ -304,6 +306,7 @@ export interface StreamConditions {
 export function writeStreamConditions(w: Writer, v: StreamConditions): void {
   w.u8(0);
   w.u8(241);
+  w.field('clauses', 'stream_filter_clauses_max', 'stream_filter_bytes_max');
   w.u32(v.clauses.length);
   w.list(v.clauses, streamFilterClausesMax, streamFilterBytesMax, writeStreamCondition);
 }
@@ -322,7 +325,7 @@ export interface StreamChoice {
 }
 
 export function writeStreamChoice(w: Writer, v: StreamChoice): void {
-  w.text(v.text, streamDiscriminatorBytesMax);
+  w.field('text', 'stream_discriminator_bytes_max').text(v.text, streamDiscriminatorBytesMax);
 }
 
 export function readStreamChoice(r: Reader): StreamChoice {
@@ -356,8 +359,8 @@ export interface StreamItemContentSkipped {
 }
 
 export function writeStreamItemContentSkipped(w: Writer, v: StreamItemContentSkipped): void {
-  w.u64(v.offset);
-  w.u8(v.reason);
+  w.field('offset', '').u64(v.offset);
+  w.field('reason', '').u8(v.reason);
 }
 
 export function readStreamItemContentSkipped(r: Reader): StreamItemContentSkipped {
@@ -378,9 +381,9 @@ export interface StreamItemContentSkippedRange {
 }
 
 export function writeStreamItemContentSkippedRange(w: Writer, v: StreamItemContentSkippedRange): void {
-  w.u64(v.first);
-  w.u64(v.last);
-  w.u8(v.reason);
+  w.field('first', '').u64(v.first);
+  w.field('last', '').u64(v.last);
+  w.field('reason', '').u8(v.reason);
 }
 
 export function readStreamItemContentSkippedRange(r: Reader): StreamItemContentSkippedRange {
@@ -445,8 +448,8 @@ export interface StreamGlobalItemContentSkipped {
 }
 
 export function writeStreamGlobalItemContentSkipped(w: Writer, v: StreamGlobalItemContentSkipped): void {
-  w.u64(v.offset);
-  w.u8(v.reason);
+  w.field('offset', '').u64(v.offset);
+  w.field('reason', '').u8(v.reason);
 }
 
 export function readStreamGlobalItemContentSkipped(r: Reader): StreamGlobalItemContentSkipped {
@@ -467,9 +470,9 @@ export interface StreamGlobalItemContentSkippedRange {
 }
 
 export function writeStreamGlobalItemContentSkippedRange(w: Writer, v: StreamGlobalItemContentSkippedRange): void {
-  w.u64(v.first);
-  w.u64(v.last);
-  w.u8(v.reason);
+  w.field('first', '').u64(v.first);
+  w.field('last', '').u64(v.last);
+  w.field('reason', '').u8(v.reason);
 }
 
 export function readStreamGlobalItemContentSkippedRange(r: Reader): StreamGlobalItemContentSkippedRange {
@@ -516,7 +519,7 @@ export interface StreamConditionSame {
 }
 
 export function writeStreamConditionSame(w: Writer, v: StreamConditionSame): void {
-  w.text(v.text, streamDiscriminatorBytesMax);
+  w.field('text', 'stream_discriminator_bytes_max').text(v.text, streamDiscriminatorBytesMax);
 }
 
 export function readStreamConditionSame(r: Reader): StreamConditionSame {
@@ -532,7 +535,7 @@ export interface StreamConditionDifferent {
 }
 
 export function writeStreamConditionDifferent(w: Writer, v: StreamConditionDifferent): void {
-  w.text(v.text, streamDiscriminatorBytesMax);
+  w.field('text', 'stream_discriminator_bytes_max').text(v.text, streamDiscriminatorBytesMax);
 }
 
 export function readStreamConditionDifferent(r: Reader): StreamConditionDifferent {
@@ -548,7 +551,7 @@ export interface StreamConditionStartsWith {
 }
 
 export function writeStreamConditionStartsWith(w: Writer, v: StreamConditionStartsWith): void {
-  w.text(v.text, streamDiscriminatorBytesMax);
+  w.field('text', 'stream_discriminator_bytes_max').text(v.text, streamDiscriminatorBytesMax);
 }
 
 export function readStreamConditionStartsWith(r: Reader): StreamConditionStartsWith {
@@ -564,6 +567,7 @@ export interface StreamConditionAnyOf {
 }
 
 export function writeStreamConditionAnyOf(w: Writer, v: StreamConditionAnyOf): void {
+  w.field('choices', 'stream_filter_values_max', 'stream_filter_bytes_max');
   w.u32(v.choices.length);
   w.list(v.choices, streamFilterValuesMax, streamFilterBytesMax, writeStreamChoice);
 }
@@ -619,9 +623,9 @@ export interface StreamBeginRequest {
 }
 
 function writeStreamBeginRequest(w: Writer, v: StreamBeginRequest): void {
-  w.text(v.route, routeBytesMax);
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   if (w.flag(v.ingestMetadata)) {
-    w.bytes(v.ingestMetadata, streamIngestMetadataMax);
+    w.field('ingest_metadata', 'stream_ingest_metadata_max').bytes(v.ingestMetadata, streamIngestMetadataMax);
   }
 }
 
@@ -644,8 +648,8 @@ export interface StreamBeginReply {
 
 function writeStreamBeginReply(w: Writer, v: StreamBeginReply): void {
   w.u8(0);
-  w.u64(v.appendSession);
-  w.bytes(v.data, replyValueMax);
+  w.field('append_session', '').u64(v.appendSession);
+  w.field('data', 'reply_value_max').bytes(v.data, replyValueMax);
 }
 
 function readStreamBeginReply(r: Reader): StreamBeginReply {
@@ -673,14 +677,14 @@ export interface StreamAppendRequest {
 }
 
 function writeStreamAppendRequest(w: Writer, v: StreamAppendRequest): void {
-  w.u64(v.appendSession);
-  w.u64(v.expectedOffset);
-  w.bytes(v.body, recordValueMax);
+  w.field('append_session', '').u64(v.appendSession);
+  w.field('expected_offset', '').u64(v.expectedOffset);
+  w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
   if (w.flag(v.metadata)) {
-    w.bytes(v.metadata, recordValueMax);
+    w.field('metadata', 'record_value_max').bytes(v.metadata, recordValueMax);
   }
   if (w.flag(v.discriminator)) {
-    w.text(v.discriminator, streamDiscriminatorBytesMax);
+    w.field('discriminator', 'stream_discriminator_bytes_max').text(v.discriminator, streamDiscriminatorBytesMax);
   }
 }
 
@@ -705,7 +709,7 @@ export interface StreamAppendReply {
 function writeStreamAppendReply(w: Writer, v: StreamAppendReply): void {
   w.u8(0);
   w.u32(8);
-  w.u64(v.assignedOffset);
+  w.field('assigned_offset', '').u64(v.assignedOffset);
 }
 
 function readStreamAppendReply(r: Reader): StreamAppendReply {
@@ -727,7 +731,7 @@ export interface StreamCommitRequest {
 }
 
 function writeStreamCommitRequest(w: Writer, v: StreamCommitRequest): void {
-  w.u64(v.appendSession);
+  w.field('append_session', '').u64(v.appendSession);
   w.bool(v.sync);
 }
 
@@ -748,7 +752,7 @@ export interface StreamCommitReply {
 
 function writeStreamCommitReply(w: Writer, v: StreamCommitReply): void {
   w.u8(0);
-  w.bytes(v.data, replyValueMax);
+  w.field('data', 'reply_value_max').bytes(v.data, replyValueMax);
 }
 
 function readStreamCommitReply(r: Reader): StreamCommitReply {
@@ -767,7 +771,7 @@ export interface StreamRollbackRequest {
 }
 
 function writeStreamRollbackRequest(w: Writer, v: StreamRollbackRequest): void {
-  w.u64(v.appendSession);
+  w.field('append_session', '').u64(v.appendSession);
 }
 
 function readStreamRollbackRequest(r: Reader): StreamRollbackRequest {
@@ -813,23 +817,23 @@ export interface StreamReadRequest {
 }
 
 function writeStreamReadRequest(w: Writer, v: StreamReadRequest): void {
-  w.text(v.selector, routeBytesMax);
-  w.u64(v.fromOffset);
-  w.u64(v.limit);
+  w.field('selector', 'route_bytes_max').text(v.selector, routeBytesMax);
+  w.field('from_offset', '').u64(v.fromOffset);
+  w.field('limit', 'stream_read_items_max').u64(v.limit);
   if (w.flag(v.maxBytes)) {
-    w.u64(v.maxBytes);
+    w.field('max_bytes', '').u64(v.maxBytes);
   }
   if (w.flag(v.filter)) {
-    w.bytes(v.filter, streamFilterBytesMax);
+    w.field('filter', 'stream_filter_bytes_max').bytes(v.filter, streamFilterBytesMax);
   }
   if (v.fingerprint !== undefined || v.watermark !== undefined) {
     if (w.flag(v.fingerprint)) {
-      w.u64(v.fingerprint);
+      w.field('fingerprint', '').u64(v.fingerprint);
     }
   }
   if (v.watermark !== undefined) {
     if (w.flag(v.watermark)) {
-      w.u64(v.watermark);
+      w.field('watermark', '').u64(v.watermark);
     }
   }
 }
@@ -857,7 +861,7 @@ export interface StreamReadReply {
 function writeStreamReadReply(w: Writer, v: StreamReadReply): void {
   w.u8(0);
   w.u8(0);
-  w.part(4, recordValueMax, writeStreamPage, v.page);
+  w.field('page', 'record_value_max').part(4, recordValueMax, writeStreamPage, v.page);
 }
 
 function readStreamReadReply(r: Reader): StreamReadReply {
@@ -889,23 +893,23 @@ export interface StreamReadGlobalRequest {
 }
 
 function writeStreamReadGlobalRequest(w: Writer, v: StreamReadGlobalRequest): void {
-  w.text(v.selector, routeBytesMax);
-  w.u64(v.fromOffset);
-  w.u64(v.limit);
+  w.field('selector', 'route_bytes_max').text(v.selector, routeBytesMax);
+  w.field('from_offset', '').u64(v.fromOffset);
+  w.field('limit', 'stream_read_items_max').u64(v.limit);
   if (w.flag(v.maxBytes)) {
-    w.u64(v.maxBytes);
+    w.field('max_bytes', '').u64(v.maxBytes);
   }
   if (w.flag(v.filter)) {
-    w.bytes(v.filter, streamFilterBytesMax);
+    w.field('filter', 'stream_filter_bytes_max').bytes(v.filter, streamFilterBytesMax);
   }
   if (v.fingerprint !== undefined || v.watermark !== undefined) {
     if (w.flag(v.fingerprint)) {
-      w.u64(v.fingerprint);
+      w.field('fingerprint', '').u64(v.fingerprint);
     }
   }
   if (v.watermark !== undefined) {
     if (w.flag(v.watermark)) {
-      w.u64(v.watermark);
+      w.field('watermark', '').u64(v.watermark);
     }
   }
 }
@@ -933,7 +937,7 @@ export interface StreamReadGlobalReply {
 function writeStreamReadGlobalReply(w: Writer, v: StreamReadGlobalReply): void {
   w.u8(0);
   w.u8(0);
-  w.part(4, recordValueMax, writeStreamGlobalPage, v.page);
+  w.field('page', 'record_value_max').part(4, recordValueMax, writeStreamGlobalPage, v.page);
 }
 
 function readStreamReadGlobalReply(r: Reader): StreamReadGlobalReply {
@@ -953,7 +957,7 @@ export interface StreamLastRequest {
 }
 
 function writeStreamLastRequest(w: Writer, v: StreamLastRequest): void {
-  w.text(v.route, routeBytesMax);
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
 }
 
 function readStreamLastRequest(r: Reader): StreamLastRequest {
@@ -993,7 +997,7 @@ export interface StreamGetMetadataRequest {
 }
 
 function writeStreamGetMetadataRequest(w: Writer, v: StreamGetMetadataRequest): void {
-  w.text(v.route, routeBytesMax);
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
 }
 
 function readStreamGetMetadataRequest(r: Reader): StreamGetMetadataRequest {
@@ -1033,7 +1037,7 @@ export interface StreamSubscribeRequest {
 }
 
 function writeStreamSubscribeRequest(w: Writer, v: StreamSubscribeRequest): void {
-  w.text(v.selector, routeBytesMax);
+  w.field('selector', 'route_bytes_max').text(v.selector, routeBytesMax);
 }
 
 function readStreamSubscribeRequest(r: Reader): StreamSubscribeRequest {
@@ -1053,7 +1057,7 @@ export interface StreamSubscribeReply {
 function writeStreamSubscribeReply(w: Writer, v: StreamSubscribeReply): void {
   w.u8(0);
   w.u8(1);
-  w.u64(w.nonZero(v.subscriptionId));
+  w.field('subscription_id', '').u64(w.nonZero(v.subscriptionId));
 }
 
 function readStreamSubscribeReply(r: Reader): StreamSubscribeReply {
@@ -1073,7 +1077,7 @@ export interface StreamUnsubscribeRequest {
 }
 
 function writeStreamUnsubscribeRequest(w: Writer, v: StreamUnsubscribeRequest): void {
-  w.text(v.selector, routeBytesMax);
+  w.field('selector', 'route_bytes_max').text(v.selector, routeBytesMax);
 }
 
 function readStreamUnsubscribeRequest(r: Reader): StreamUnsubscribeRequest {
@@ -1111,9 +1115,9 @@ export interface StreamNotify {
 }
 
 function writeStreamNotify(w: Writer, v: StreamNotify): void {
-  w.u64(v.subscriptionId);
-  w.text(v.concreteRoute, routeBytesMax);
-  w.text(v.json, streamNotifyBytesMax);
+  w.field('subscription_id', '').u64(v.subscriptionId);
+  w.field('concrete_route', 'route_bytes_max').text(v.concreteRoute, routeBytesMax);
+  w.field('json', 'stream_notify_bytes_max').text(v.json, streamNotifyBytesMax);
 }
 
 function readStreamNotify(r: Reader): StreamNotify {

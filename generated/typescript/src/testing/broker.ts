@@ -30,6 +30,7 @@ interface Link extends Session {
   readonly direct: boolean;
 }
 
+/** Frozen: an SDK must never need a later capability to connect, or for an ordinary call. */
 const capabilities =
   Capability.correlation |
   Capability.sessionMetadata |
@@ -40,7 +41,8 @@ const capabilities =
 /**
  * A broker in memory for tests of programs. It serves leases, notices and calls as the real one does, but
  * knows no tokens, no bounds and no deadlines of calls, and has the faults of a network at call. It does not serve KV,
- * queues, streams and schedules: test those with `fitzd --storage memory`.
+ * queues, streams and schedules: their operations, and any added later, fail with an error that says so. Test those
+ * with `BrokerProcess`.
  *
  *     const clock = new ManualClock();
  *     const broker = new TestBroker({ clock });

@@ -292,7 +292,7 @@ internal sealed class Session
     }
 
     public FitzException? TooLong(byte[] message) => Hello is { MaxFrameBytes: > 0 and var max } && message.Length > max
-        ? Failures.Invalid("the request is longer than the broker accepts")
+        ? Failures.Invalid($"request: {message.Length} bytes, but at most {max} bytes fit (the broker's frame_recv_max)")
         : null;
 
     private static FitzException Unsent() => Failures.Of(ErrorCodes.HandleStale, "the session has ended");

@@ -82,6 +82,7 @@ internal static class Network
                 var chain = new X509Certificate2Collection();
                 chain.ImportFromPemFile(file);
                 var certificate = X509Certificate2.CreateFromPemFile(file, options.KeyFile);
+                if (OperatingSystem.IsWindows()) certificate = WithStoredKey(certificate);
                 secure.ClientCertificateContext = SslStreamCertificateContext.Create(certificate, chain, offline: true);
             }
             return secure;
@@ -90,6 +91,30 @@ internal static class Network
             when (error is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
             throw Failures.Invalid($"TLS: {error.Message}", error);
+        }
+    }
+
+    /// <summary>
+    /// Replaces a certificate with a copy whose key is in the user's key store. A key read from PEM is ephemeral, and
+    /// TLS on Windows cannot use such a key. The stored key is deleted when the copy is disposed or finalized.
+    /// </summary>
+    internal static X509Certificate2 WithStoredKey(X509Certificate2 ephemeral)
+    {
+        using (ephemeral)
+        {
+            byte[] exported = ephemeral.Export(X509ContentType.Pkcs12);
+            try
+            {
+#if NET9_0_OR_GREATER
+                return X509CertificateLoader.LoadPkcs12(exported, password: null);
+#else
+                return new X509Certificate2(exported);
+#endif
+            }
+            finally
+            {
+                CryptographicOperations.ZeroMemory(exported);
+            }
         }
     }
 }

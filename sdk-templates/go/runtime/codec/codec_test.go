@@ -306,7 +306,7 @@ func TestErrorTexts(t *testing.T) {
 	r := reader(9)
 	r.Range(&one, uint64(r.U8(&one)), 0, 1)
 	size := AsError(r.Finish(&whole))
-	if size.Text() != "one is wrong" || size.Error() != "toy.one at byte 0: out of range, see one_max" || size.Kind.Malformed() {
+	if size.Text() != "one is wrong" || size.Error() != "toy.one: must be from 0 to 1 (one_max)" || size.Kind.Malformed() {
 		t.Errorf("%q, %q", size.Text(), size.Error())
 	}
 	r = reader(9)

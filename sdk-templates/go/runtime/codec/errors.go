@@ -1,6 +1,10 @@
 package codec
 
-import "strconv"
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+)
 
 // Kind says what is wrong with a field.
 type Kind uint8
@@ -31,7 +35,7 @@ var kindNames = [kindEnd]string{
 	BadCount:   "bad count",
 	BadConst:   "bad constant",
 	Zero:       "zero",
-	OverBound:  "over bound",
+	OverBound:  "too large",
 	OutOfRange: "out of range",
 	RouteText:  "route text",
 }
@@ -54,6 +58,9 @@ type Field struct {
 	Code   uint32 // wire code of a mistake of size or of an unknown number (D-6), 0 when it is that of a malformed message
 	Text   string // text that goes with Code, "" when none is prescribed
 	Clause string // rules that the field implements
+
+	Shared     string // names Bound, its value and the other fields that count against it; "" when there are none
+	BytesBound string // name of the bound of a list's size in bytes, "" when it has none
 }
 
 // Error says what is wrong with a value, where, and what answers it.
@@ -73,6 +80,49 @@ type Error struct {
 	Field *Field
 
 	code uint32
+	excess
+}
+
+// excess is the size of a field that is too large, with its limit, or the range that a number is not in.
+type excess struct {
+	of               measure
+	got, least, most uint64
+}
+
+// measure says what an excess is about.
+type measure uint8
+
+const (
+	unmeasured measure = iota
+	fieldBytes
+	listItems
+	listBytes
+	recordBytes
+	numberValue
+)
+
+// recordBound is the name of the bound MaxRecordValue.
+const recordBound = "record_value_max"
+
+// describe says by how much a field misses its limit, and names the limit.
+func (x excess) describe(f *Field) string {
+	unit, limit := "bytes", cmp.Or(f.Shared, f.Bound)
+	switch x.of {
+	case listItems:
+		unit = "items"
+	case listBytes:
+		limit = f.BytesBound
+	case recordBytes:
+		limit = recordBound
+	}
+	text := fmt.Sprintf("%d %s, but at most %d %[2]s fit", x.got, unit, x.most)
+	if x.of == numberValue {
+		text = fmt.Sprintf("must be from %d to %d", x.least, x.most)
+	}
+	if limit != "" {
+		text += " (" + limit + ")"
+	}
+	return text
 }
 
 // Code returns the wire code that answers the mistake, 0 in messages that nothing answers.
@@ -86,8 +136,12 @@ func (e *Error) Text() string {
 	return e.Error()
 }
 
-// Error returns field, offset, kind and bound. It never contains a byte of the value.
+// Error returns the field with its size and limit, or with the offset and kind of the mistake. It never contains a
+// byte of the value.
 func (e *Error) Error() string {
+	if e.of != unmeasured {
+		return e.Field.Name + ": " + e.describe(e.Field)
+	}
 	text := e.Field.Name + " at byte " + strconv.Itoa(e.Offset) + ": " + e.Kind.String()
 	if e.Field.Bound != "" && !e.Kind.Malformed() {
 		text += ", see " + e.Field.Bound
@@ -114,8 +168,13 @@ func (m *mistakes) malformed(kind Kind, offset int, f *Field) {
 	m.hard = Error{Kind: kind, Offset: offset, Field: f, code: code}
 }
 
+// tooLarge notes a length, count or size above its bound.
+func (m *mistakes) tooLarge(of measure, offset int, f *Field, size, most int) {
+	m.oversize(OverBound, offset, f, excess{of: of, got: uint64(size), most: uint64(max(most, 0))})
+}
+
 // oversize notes a mistake of size.
-func (m *mistakes) oversize(kind Kind, offset int, f *Field) {
+func (m *mistakes) oversize(kind Kind, offset int, f *Field, x excess) {
 	if m.soft.Kind != 0 && m.soft.Offset <= offset {
 		return
 	}
@@ -123,19 +182,19 @@ func (m *mistakes) oversize(kind Kind, offset int, f *Field) {
 	if code == 0 {
 		code = m.code
 	}
-	m.soft = Error{Kind: kind, Offset: offset, Field: f, code: code}
+	m.soft = Error{Kind: kind, Offset: offset, Field: f, code: code, excess: x}
 }
 
 // err returns the mistake that decides, nil when there is none.
 func (m *mistakes) err() *Error {
-	decisive := m.hard
+	decisive := &m.hard
 	if decisive.Kind == 0 {
-		decisive = m.soft
+		decisive = &m.soft
 	}
 	if decisive.Kind == 0 {
 		return nil
 	}
-	return &Error{Kind: decisive.Kind, Offset: decisive.Offset, Field: decisive.Field, code: decisive.code}
+	return &Error{Kind: decisive.Kind, Offset: decisive.Offset, Field: decisive.Field, code: decisive.code, excess: decisive.excess}
 }
 
 // AsError returns err as the *Error that every codec returns, nil for nil.

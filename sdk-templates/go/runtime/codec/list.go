@@ -106,7 +106,9 @@ func (w *ListWalk) more(r *Reader) bool {
 // End checks the bounds of the list and returns it.
 func (w *ListWalk) End(r *Reader) List {
 	encoded := r.Since(w.items)
-	r.SizeAtMost(w.field, w.start, w.count, w.shape.Most)
+	if w.count > w.shape.Most {
+		r.tooLarge(listItems, w.start, w.field, w.count, w.shape.Most)
+	}
 	r.SizeAtMost(w.field, w.start, len(encoded), w.shape.MostBytes)
 	return List{form: w.shape.Form, count: w.count, encoded: encoded}
 }
@@ -114,7 +116,8 @@ func (w *ListWalk) End(r *Reader) List {
 // ListStart begins a list of n elements and reports whether they may follow.
 func (w *Writer) ListStart(f *Field, n int, shape ListShape) bool {
 	w.at = len(w.buf)
-	if !w.fits(f, n, shape.Most) {
+	if n > shape.Most {
+		w.tooLarge(listItems, w.Offset(), f, n, shape.Most)
 		return false
 	}
 	if shape.Form == ListCounted {

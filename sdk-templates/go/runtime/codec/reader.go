@@ -140,7 +140,7 @@ func (r *Reader) Bytes(f *Field, most int) []byte {
 func (r *Reader) Route(f *Field, most int) []byte {
 	text := r.sized(f)
 	if len(text) > most || !utf8.Valid(text) {
-		r.oversize(RouteText, r.at, f)
+		r.oversize(RouteText, r.at, f, excess{})
 	}
 	return text
 }
@@ -230,21 +230,21 @@ func (r *Reader) LeaveOpen(outer Part) {
 // AtMost checks a length, count or size of the field read last.
 func (r *Reader) AtMost(f *Field, size, most int) {
 	if size > most {
-		r.oversize(OverBound, r.at, f)
+		r.tooLarge(fieldBytes, r.at, f, size, most)
 	}
 }
 
 // SizeAtMost checks the size of a list that began with the count at offset start.
 func (r *Reader) SizeAtMost(f *Field, start, size, most int) {
 	if size > most {
-		r.oversize(OverBound, start, f)
+		r.tooLarge(listBytes, start, f, size, most)
 	}
 }
 
 // Range checks the number read last.
 func (r *Reader) Range(f *Field, number, least, most uint64) {
 	if number < least || number > most {
-		r.oversize(OutOfRange, r.at, f)
+		r.oversize(OutOfRange, r.at, f, excess{of: numberValue, least: least, most: most})
 	}
 }
 

@@ -26,7 +26,7 @@ func NewWriter(dst []byte, code uint32) Writer {
 // *Error. The field names the message.
 func (w *Writer) Finish(message *Field) ([]byte, error) {
 	if len(w.buf)-w.start > MaxRecordValue {
-		w.oversize(OverBound, 0, message)
+		w.tooLarge(recordBytes, 0, message, len(w.buf)-w.start, MaxRecordValue)
 	}
 	if err := w.err(); err != nil {
 		return w.buf[:w.start], err
@@ -103,7 +103,7 @@ func (w *Writer) Bytes(f *Field, b []byte, most int) {
 func (w *Writer) Route(f *Field, text string, most int) {
 	w.at = len(w.buf)
 	if len(text) > most || !utf8.ValidString(text) {
-		w.oversize(RouteText, w.at-w.start, f)
+		w.oversize(RouteText, w.at-w.start, f, excess{})
 		return
 	}
 	w.buf = AppendString(w.buf, text)
@@ -167,21 +167,21 @@ func (w *Writer) checkUTF8(f *Field, text string) {
 // AtMost checks a length, count or size of the field written last.
 func (w *Writer) AtMost(f *Field, size, most int) {
 	if size > most {
-		w.oversize(OverBound, w.at-w.start, f)
+		w.tooLarge(fieldBytes, w.at-w.start, f, size, most)
 	}
 }
 
 // SizeAtMost checks the size of a list that began with the count at offset start.
 func (w *Writer) SizeAtMost(f *Field, start, size, most int) {
 	if size > most {
-		w.oversize(OverBound, start, f)
+		w.tooLarge(listBytes, start, f, size, most)
 	}
 }
 
 // Range checks the number written last.
 func (w *Writer) Range(f *Field, number, least, most uint64) {
 	if number < least || number > most {
-		w.oversize(OutOfRange, w.at-w.start, f)
+		w.oversize(OutOfRange, w.at-w.start, f, excess{of: numberValue, least: least, most: most})
 	}
 }
 

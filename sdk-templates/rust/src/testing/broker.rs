@@ -20,7 +20,8 @@ use crate::testing::ManualClock;
 
 /// A broker in memory for tests of programs. It serves leases, notices and calls as the real one does, but knows no
 /// tokens, bounds or deadlines of calls, and has the faults of a network at call. KV, queues, streams and schedules
-/// need a real broker, such as `fitzd --storage=memory`. A clone is the same broker.
+/// need a [`BrokerProcess`](super::BrokerProcess): here their operations, and any added later, fail with an error that
+/// says so. A clone is the same broker.
 #[derive(Clone)]
 pub struct TestBroker(Arc<Broker>);
 
@@ -281,6 +282,7 @@ impl Broker {
                         heartbeat_ms: u32::try_from(HEARTBEAT_MS).unwrap_or(u32::MAX),
                         spec_fingerprint: SPEC_FINGERPRINT,
                     };
+                    // Frozen: an SDK must never need a later capability to connect, or for an ordinary call.
                     let capabilities = capability::CORRELATION
                         | capability::LIFECYCLE
                         | capability::LIVE_INVENTORY

@@ -60,6 +60,14 @@ impl Call {
     fn refuse(&self, code: Code, text: &str) {
         self.send(&coded(code, text));
     }
+
+    /// Rejects an operation that this broker lacks. The error response has no code, so no client retries it.
+    fn not_implemented(&self) {
+        const TEXT: &str =
+            "TestBroker does not implement this operation (it serves only leases, notices and RPC): use BrokerProcess";
+        let length = u32::try_from(TEXT.len()).unwrap_or_default().to_be_bytes();
+        self.send(&[&[crate::generated::session::CODED_STATUS][..], &length, TEXT.as_bytes()].concat());
+    }
 }
 
 #[derive(Clone)]
@@ -192,7 +200,8 @@ impl Leases {
                 call.reply(&LeaseUnsubscribeReply {});
             }
             LeaseListRequest::TYPE => self.list(&call, LeaseListRequest::decode(value)?),
-            _ => return Err(CodecError { problem: "unknown type", offset: 0 }),
+            _ if label == 0 => return Err(CodecError { problem: "unknown type", offset: 0 }),
+            _ => call.not_implemented(),
         }
         Ok(())
     }

@@ -18,13 +18,19 @@ pub fn run(command: &mut Command) -> String {
     text
 }
 
+/// Builds the broker from its source into a folder, and returns its path.
+pub fn build(folder: &Path) -> std::path::PathBuf {
+    let mut above = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
+    let root = above.find(|folder| folder.join("go.mod").exists()).expect("it is a part of the repository");
+    let program = folder.join("fitzd");
+    run(Command::new("go").current_dir(root).args(["build", "-o"]).arg(&program).arg("./broker/cmd/fitzd"));
+    program
+}
+
 impl Fitzd {
     /// Builds the broker from its source and starts it in a folder.
     pub fn start(folder: &Path, arguments: &[&str]) -> Self {
-        let mut above = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
-        let root = above.find(|folder| folder.join("go.mod").exists()).expect("it is a part of the repository");
-        let (program, addresses) = (folder.join("fitzd"), folder.join("addresses.json"));
-        run(Command::new("go").current_dir(root).args(["build", "-o"]).arg(&program).arg("./broker/cmd/fitzd"));
+        let (program, addresses) = (build(folder), folder.join("addresses.json"));
         let mut child = Command::new(program)
             .args(["--tcp=127.0.0.1:0", "--http=off", "--admin=off", "--storage=memory", "--log-format=json"])
             .arg(format!("--addresses-file={}", addresses.display()))

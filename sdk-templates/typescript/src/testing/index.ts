@@ -12,3 +12,4 @@ export { decodeRefusal, type Refusal } from '../gen/session.js';
 export { TestBroker, type TestBrokerOptions } from './broker.js';
 export { ManualClock } from './clock.js';
 export { callMethod } from './positional.js';
+export { BrokerProcess, type BrokerProcessOptions } from './process.js';

@@ -1,7 +1,7 @@
 import type { Clock } from '../clock.js';
-import { concat, encodeRecord, textBytes } from '../codec.js';
+import { concat, encodeRecord, textBytes, Writer } from '../codec.js';
 import { coded, numberOf } from '../failures.js';
-import { leaseListPageBytesMax, leaseListPageDefault, leaseListPageMax } from '../gen/bounds.js';
+import { errorMessageMax, leaseListPageBytesMax, leaseListPageDefault, leaseListPageMax } from '../gen/bounds.js';
 import type { ErrorCode } from '../gen/errors.js';
 import {
   type LeaseAcquireReply,
@@ -26,7 +26,7 @@ import {
 } from '../gen/lease.js';
 import { domainNumbers } from '../gen/registry.js';
 import { leaseRoutes } from '../gen/routes.js';
-import { CancelOutcome, cancelled, correlated, subEnded } from '../gen/session.js';
+import { CancelOutcome, cancelled, codedStatus, correlated, subEnded } from '../gen/session.js';
 import { compareRoutes } from '../inventory.js';
 import type { Message, Operation } from '../operation.js';
 import { type Pattern, parseRoute, parseSelector } from '../pattern.js';
@@ -40,6 +40,17 @@ export interface Session {
 /** Returns a message with one record. */
 export function record<T>(message: Message<T>, value: T): Uint8Array {
   return encodeRecord(message.type, message.encode(value));
+}
+
+/** Returns the error response to an operation that this broker lacks. It has no code, so no client retries it. */
+function notImplemented(): Uint8Array {
+  const w = new Writer();
+  w.u8(codedStatus);
+  w.text(
+    'TestBroker does not implement this operation (it serves only leases, notices and RPC): use BrokerProcess',
+    errorMessageMax,
+  );
+  return w.finish();
 }
 
 /** A request that is to be answered: once, or a second time behind a wait in line. */
@@ -158,8 +169,9 @@ export class Leases {
   /** Executes a request. Throws when it is one that no SDK sends. */
   execute(session: Session, label: bigint, type: number, value: Uint8Array): void {
     const run = this.#requests.get(type);
-    if (run === undefined || label === 0n) throw new Error(`a record of type ${type} with label ${label}`);
-    run(session, label, value);
+    if (label === 0n) throw new Error(`a record of type ${type} without a correlation ID`);
+    if (run !== undefined) run(session, label, value);
+    else session.send(concat([record(correlated, { id: label }), encodeRecord(type, notImplemented())]));
   }
 
   /** Gives up a request that waits (W-70 to W-75). */

@@ -18,6 +18,9 @@ internal static class Defaults
     /// <summary>Environment variable with the address that a client connects to when none is given.</summary>
     public const string UrlEnvironment = "FITZ_URL";
 
+    /// <summary>Environment variable that names the token file of a client that is given no token.</summary>
+    public const string TokenFileEnvironment = "FITZ_TOKEN_FILE";
+
     public static readonly TimeSpan ConnectTimeout = TimeSpan.FromMilliseconds(10000);
     public static readonly TimeSpan RequestTimeout = TimeSpan.FromMilliseconds(10000); // sdk_request_timeout_ms
     public const int MaxFrame = 1048576; // sdk_frame_recv_max

@@ -32,8 +32,8 @@ internal sealed record KvPair
 
     public static void Write(Writer w, KvPair v)
     {
-        w.Blob(v.Key, Bounds.RecordValueMax);
-        w.Blob(v.Value, Bounds.RecordValueMax);
+        w.Field("key", "record_value_max").Blob(v.Key, Bounds.RecordValueMax);
+        w.Field("value", "record_value_max").Blob(v.Value, Bounds.RecordValueMax);
     }
 
     public static KvPair Read(Reader r)
@@ -52,7 +52,7 @@ internal sealed record KvCommitExt
 
     public static void Write(Writer w, KvCommitExt v)
     {
-        w.U8((byte)w.Known(v.Persistence));
+        w.Field("persistence", "").U8((byte)w.Known(v.Persistence));
     }
 
     public static KvCommitExt Read(Reader r)
@@ -79,11 +79,11 @@ internal sealed record KvBeginRequest
 
     public static void Write(Writer w, KvBeginRequest v)
     {
-        w.Text(v.Route, Bounds.RouteBytesMax);
-        w.U8((byte)w.Known(v.Mode));
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("mode", "").U8((byte)w.Known(v.Mode));
         if (v.Persistence is { } persistence)
         {
-            w.U8((byte)w.Known(persistence));
+            w.Field("persistence", "").U8((byte)w.Known(persistence));
         }
     }
 
@@ -108,7 +108,7 @@ internal sealed record KvBeginReply
     public static void Write(Writer w, KvBeginReply v)
     {
         w.U8(0);
-        w.U64(v.Tx);
+        w.Field("tx", "").U64(v.Tx);
     }
 
     public static KvBeginReply Read(Reader r)
@@ -136,8 +136,8 @@ internal sealed record KvCommitRequest
 
     public static void Write(Writer w, KvCommitRequest v)
     {
-        w.U64(v.Tx);
-        w.Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("tx", "").U64(v.Tx);
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         if (v.Ext is { } ext)
         {
             KvCommitExt.Write(w, ext);
@@ -185,8 +185,8 @@ internal sealed record KvRollbackRequest
 
     public static void Write(Writer w, KvRollbackRequest v)
     {
-        w.U64(v.Tx);
-        w.Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("tx", "").U64(v.Tx);
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
     }
 
     public static KvRollbackRequest Read(Reader r)
@@ -232,9 +232,9 @@ internal sealed record KvGetRequest
 
     public static void Write(Writer w, KvGetRequest v)
     {
-        w.U64(v.Tx);
-        w.Text(v.Route, Bounds.RouteBytesMax);
-        w.Blob(v.Key, Bounds.KvKeyBytesMax);
+        w.Field("tx", "").U64(v.Tx);
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("key", "kv_key_bytes_max").Blob(v.Key, Bounds.KvKeyBytesMax);
     }
 
     public static KvGetRequest Read(Reader r)
@@ -261,7 +261,7 @@ internal sealed record KvGetReply
         w.Flag(v.Value is not null);
         if (v.Value is { } value)
         {
-            w.Blob(value, Bounds.RecordValueMax);
+            w.Field("value", "record_value_max").Blob(value, Bounds.RecordValueMax);
         }
     }
 
@@ -293,10 +293,10 @@ internal sealed record KvPutRequest
 
     public static void Write(Writer w, KvPutRequest v)
     {
-        w.U64(v.Tx);
-        w.Text(v.Route, Bounds.RouteBytesMax);
-        w.Blob(v.Key, Bounds.KvKeyBytesMax);
-        w.Blob(v.Value, Bounds.KvValueBytesMax - Texts.Bytes(v.Route) - v.Key.Length);
+        w.Field("tx", "").U64(v.Tx);
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("key", "kv_key_bytes_max").Blob(v.Key, Bounds.KvKeyBytesMax);
+        w.Field("value", "kv_value_bytes_max is 65515, shared with route and key").Blob(v.Value, Bounds.KvValueBytesMax - Texts.Bytes(v.Route) - v.Key.Length);
     }
 
     public static KvPutRequest Read(Reader r)
@@ -347,10 +347,10 @@ internal sealed record KvInsertRequest
 
     public static void Write(Writer w, KvInsertRequest v)
     {
-        w.U64(v.Tx);
-        w.Text(v.Route, Bounds.RouteBytesMax);
-        w.Blob(v.Key, Bounds.KvKeyBytesMax);
-        w.Blob(v.Value, Bounds.KvValueBytesMax - Texts.Bytes(v.Route) - v.Key.Length);
+        w.Field("tx", "").U64(v.Tx);
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("key", "kv_key_bytes_max").Blob(v.Key, Bounds.KvKeyBytesMax);
+        w.Field("value", "kv_value_bytes_max is 65515, shared with route and key").Blob(v.Value, Bounds.KvValueBytesMax - Texts.Bytes(v.Route) - v.Key.Length);
     }
 
     public static KvInsertRequest Read(Reader r)
@@ -398,9 +398,9 @@ internal sealed record KvDeleteRequest
 
     public static void Write(Writer w, KvDeleteRequest v)
     {
-        w.U64(v.Tx);
-        w.Text(v.Route, Bounds.RouteBytesMax);
-        w.Blob(v.Key, Bounds.KvKeyBytesMax);
+        w.Field("tx", "").U64(v.Tx);
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("key", "kv_key_bytes_max").Blob(v.Key, Bounds.KvKeyBytesMax);
     }
 
     public static KvDeleteRequest Read(Reader r)
@@ -450,10 +450,10 @@ internal sealed record KvDeleteRangeRequest
 
     public static void Write(Writer w, KvDeleteRangeRequest v)
     {
-        w.U64(v.Tx);
-        w.Text(v.Route, Bounds.RouteBytesMax);
-        w.Blob(v.Start, Bounds.KvKeyBytesMax);
-        w.Blob(v.End, Bounds.KvKeyBytesMax);
+        w.Field("tx", "").U64(v.Tx);
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("start", "kv_key_bytes_max").Blob(v.Start, Bounds.KvKeyBytesMax);
+        w.Field("end", "kv_key_bytes_max").Blob(v.End, Bounds.KvKeyBytesMax);
     }
 
     public static KvDeleteRangeRequest Read(Reader r)
@@ -513,22 +513,22 @@ internal sealed record KvScanRequest
 
     public static void Write(Writer w, KvScanRequest v)
     {
-        w.U64(v.Tx);
-        w.Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("tx", "").U64(v.Tx);
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Flag(v.Start is not null);
         if (v.Start is { } start)
         {
-            w.Blob(start, Bounds.KvKeyBytesMax);
+            w.Field("start", "kv_key_bytes_max").Blob(start, Bounds.KvKeyBytesMax);
         }
         w.Flag(v.End is not null);
         if (v.End is { } end)
         {
-            w.Blob(end, Bounds.KvKeyBytesMax);
+            w.Field("end", "kv_key_bytes_max").Blob(end, Bounds.KvKeyBytesMax);
         }
         w.Flag(v.Limit is not null);
         if (v.Limit is { } limit)
         {
-            w.U32(limit);
+            w.Field("limit", "").U32(limit);
         }
         w.Flag(v.Reverse);
         if (v.StartExclusive is { } startExclusive)
@@ -565,6 +565,7 @@ internal sealed record KvScanReply
     public static void Write(Writer w, KvScanReply v)
     {
         w.U8(0);
+        w.Field("pairs", "kv_scan_page_max", "reply_value_max");
         w.U32((uint)v.Pairs.Count);
         w.List(v.Pairs, Bounds.KvScanPageMax, Bounds.ReplyValueMax, KvPair.Write);
         w.Flag(v.HasMore);
@@ -590,7 +591,7 @@ internal sealed record KvSubscribeRequest
 
     public static void Write(Writer w, KvSubscribeRequest v)
     {
-        w.Text(v.Pattern, Bounds.RouteBytesMax);
+        w.Field("pattern", "route_bytes_max").Text(v.Pattern, Bounds.RouteBytesMax);
     }
 
     public static KvSubscribeRequest Read(Reader r)
@@ -612,7 +613,7 @@ internal sealed record KvSubscribeReply
     public static void Write(Writer w, KvSubscribeReply v)
     {
         w.U8(0);
-        w.U64(w.NonZero(v.SubscriptionId));
+        w.Field("subscription_id", "").U64(w.NonZero(v.SubscriptionId));
     }
 
     public static KvSubscribeReply Read(Reader r)
@@ -634,7 +635,7 @@ internal sealed record KvUnsubscribeRequest
 
     public static void Write(Writer w, KvUnsubscribeRequest v)
     {
-        w.Text(v.Pattern, Bounds.RouteBytesMax);
+        w.Field("pattern", "route_bytes_max").Text(v.Pattern, Bounds.RouteBytesMax);
     }
 
     public static KvUnsubscribeRequest Read(Reader r)
@@ -679,9 +680,9 @@ internal sealed record KvNotify
 
     public static void Write(Writer w, KvNotify v)
     {
-        w.U64(v.SubscriptionId);
-        w.Text(v.ConcreteRoute, Bounds.RouteBytesMax);
-        w.U64(v.MutationCount);
+        w.Field("subscription_id", "").U64(v.SubscriptionId);
+        w.Field("concrete_route", "route_bytes_max").Text(v.ConcreteRoute, Bounds.RouteBytesMax);
+        w.Field("mutation_count", "").U64(v.MutationCount);
     }
 
     public static KvNotify Read(Reader r)

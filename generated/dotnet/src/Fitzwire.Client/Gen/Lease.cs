@@ -43,12 +43,12 @@ internal sealed record LeaseItem
 
     public static void Write(Writer w, LeaseItem v)
     {
-        w.Text(v.Route, Bounds.RouteBytesMax);
-        w.Text(v.OwnerId, Bounds.LeaseOwnerRecvBytesMax);
-        w.U64(v.HolderIncarnation);
-        w.Text(v.AcquiredAt, Bounds.LeaseAcquiredAtBytesMax);
-        w.U64(v.ExpiresIn);
-        w.U32(v.Renewals);
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("owner_id", "lease_owner_recv_bytes_max").Text(v.OwnerId, Bounds.LeaseOwnerRecvBytesMax);
+        w.Field("holder_incarnation", "").U64(v.HolderIncarnation);
+        w.Field("acquired_at", "lease_acquired_at_bytes_max").Text(v.AcquiredAt, Bounds.LeaseAcquiredAtBytesMax);
+        w.Field("expires_in", "").U64(v.ExpiresIn);
+        w.Field("renewals", "").U32(v.Renewals);
     }
 
     public static LeaseItem Read(Reader r)
@@ -77,8 +77,8 @@ internal sealed record LeaseCursor
 
     public static void Write(Writer w, LeaseCursor v)
     {
-        w.U64(v.SnapshotId);
-        w.U32(v.Offset);
+        w.Field("snapshot_id", "").U64(v.SnapshotId);
+        w.Field("offset", "").U32(v.Offset);
     }
 
     public static LeaseCursor Read(Reader r)
@@ -100,7 +100,7 @@ internal sealed record LeaseLivePage
 
     public static void Write(Writer w, LeaseLivePage v)
     {
-        w.U64(v.Revision);
+        w.Field("revision", "").U64(v.Revision);
     }
 
     public static LeaseLivePage Read(Reader r)
@@ -118,7 +118,7 @@ internal sealed record LeaseChangeReleased : LeaseChange
 
     public static void Write(Writer w, LeaseChangeReleased v)
     {
-        w.Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
     }
 
     public static new LeaseChangeReleased Read(Reader r)
@@ -197,12 +197,12 @@ internal sealed record LeaseAcquireRequest
 
     public static void Write(Writer w, LeaseAcquireRequest v)
     {
-        w.Text(v.Route, Bounds.RouteBytesMax);
-        w.Text(v.OwnerId, Bounds.LeaseOwnerBytesMax);
-        w.U64(w.Within(v.Ttl, 1, Bounds.LeaseTtlSecsMax));
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("owner_id", "lease_owner_bytes_max").Text(v.OwnerId, Bounds.LeaseOwnerBytesMax);
+        w.Field("ttl", "lease_ttl_secs_max").U64(w.Within(v.Ttl, 1, Bounds.LeaseTtlSecsMax));
         if (v.Wait is { } wait)
         {
-            w.U32(w.Within(wait, 0, Bounds.LeaseWaitSecsMax));
+            w.Field("wait", "lease_wait_secs_max").U32(w.Within(wait, 0, Bounds.LeaseWaitSecsMax));
         }
     }
 
@@ -231,8 +231,8 @@ internal sealed record LeaseAcquireReply
     public static void Write(Writer w, LeaseAcquireReply v)
     {
         w.U8(0);
-        w.U8((byte)w.Known(v.Kind));
-        w.U64(v.FencingToken);
+        w.Field("kind", "").U8((byte)w.Known(v.Kind));
+        w.Field("fencing_token", "").U64(v.FencingToken);
     }
 
     public static LeaseAcquireReply Read(Reader r)
@@ -264,10 +264,10 @@ internal sealed record LeaseRenewRequest
 
     public static void Write(Writer w, LeaseRenewRequest v)
     {
-        w.Text(v.Route, Bounds.RouteBytesMax);
-        w.Text(v.OwnerId, Bounds.LeaseOwnerBytesMax);
-        w.U64(v.FencingToken);
-        w.U64(w.Within(v.Ttl, 1, Bounds.LeaseTtlSecsMax));
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("owner_id", "lease_owner_bytes_max").Text(v.OwnerId, Bounds.LeaseOwnerBytesMax);
+        w.Field("fencing_token", "").U64(v.FencingToken);
+        w.Field("ttl", "lease_ttl_secs_max").U64(w.Within(v.Ttl, 1, Bounds.LeaseTtlSecsMax));
     }
 
     public static LeaseRenewRequest Read(Reader r)
@@ -292,7 +292,7 @@ internal sealed record LeaseRenewReply
     public static void Write(Writer w, LeaseRenewReply v)
     {
         w.U8(0);
-        w.U64(v.FencingToken);
+        w.Field("fencing_token", "").U64(v.FencingToken);
     }
 
     public static LeaseRenewReply Read(Reader r)
@@ -320,9 +320,9 @@ internal sealed record LeaseReleaseRequest
 
     public static void Write(Writer w, LeaseReleaseRequest v)
     {
-        w.Text(v.Route, Bounds.RouteBytesMax);
-        w.Text(v.OwnerId, Bounds.LeaseOwnerBytesMax);
-        w.U64(v.FencingToken);
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("owner_id", "lease_owner_bytes_max").Text(v.OwnerId, Bounds.LeaseOwnerBytesMax);
+        w.Field("fencing_token", "").U64(v.FencingToken);
     }
 
     public static LeaseReleaseRequest Read(Reader r)
@@ -363,7 +363,7 @@ internal sealed record LeaseQueryRequest
 
     public static void Write(Writer w, LeaseQueryRequest v)
     {
-        w.Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
     }
 
     public static LeaseQueryRequest Read(Reader r)
@@ -398,14 +398,14 @@ internal sealed record LeaseQueryReply
         w.Announced(v.Held, v.OwnerId is not null);
         if (v.OwnerId is { } ownerId)
         {
-            w.Text(ownerId, Bounds.LeaseOwnerRecvBytesMax);
+            w.Field("owner_id", "lease_owner_recv_bytes_max").Text(ownerId, Bounds.LeaseOwnerRecvBytesMax);
         }
         w.Announced(v.Held, v.TtlRemaining is not null);
         if (v.TtlRemaining is { } ttlRemaining)
         {
-            w.U64(ttlRemaining);
+            w.Field("ttl_remaining", "").U64(ttlRemaining);
         }
-        w.U32(v.PendingWaiters);
+        w.Field("pending_waiters", "").U32(v.PendingWaiters);
     }
 
     public static LeaseQueryReply Read(Reader r)
@@ -430,7 +430,7 @@ internal sealed record LeaseSubscribeRequest
 
     public static void Write(Writer w, LeaseSubscribeRequest v)
     {
-        w.Text(v.Selector, Bounds.RouteBytesMax);
+        w.Field("selector", "route_bytes_max").Text(v.Selector, Bounds.RouteBytesMax);
     }
 
     public static LeaseSubscribeRequest Read(Reader r)
@@ -452,7 +452,7 @@ internal sealed record LeaseSubscribeReply
     public static void Write(Writer w, LeaseSubscribeReply v)
     {
         w.U8(0);
-        w.U64(v.SubscriptionId);
+        w.Field("subscription_id", "").U64(v.SubscriptionId);
     }
 
     public static LeaseSubscribeReply Read(Reader r)
@@ -474,7 +474,7 @@ internal sealed record LeaseUnsubscribeRequest
 
     public static void Write(Writer w, LeaseUnsubscribeRequest v)
     {
-        w.Text(v.Selector, Bounds.RouteBytesMax);
+        w.Field("selector", "route_bytes_max").Text(v.Selector, Bounds.RouteBytesMax);
     }
 
     public static LeaseUnsubscribeRequest Read(Reader r)
@@ -521,13 +521,13 @@ internal sealed record LeaseListRequest
 
     public static void Write(Writer w, LeaseListRequest v)
     {
-        w.Text(v.Selector, Bounds.RouteBytesMax);
+        w.Field("selector", "route_bytes_max").Text(v.Selector, Bounds.RouteBytesMax);
         w.Flag(v.Cursor is not null);
         if (v.Cursor is { } cursor)
         {
             LeaseCursor.Write(w, cursor);
         }
-        w.U32(v.Limit);
+        w.Field("limit", "lease_list_page_max").U32(v.Limit);
     }
 
     public static LeaseListRequest Read(Reader r)
@@ -559,6 +559,7 @@ internal sealed record LeaseListReply
     public static void Write(Writer w, LeaseListReply v)
     {
         w.U8(0);
+        w.Field("items", "lease_list_page_max", "lease_list_page_bytes_max");
         w.U32((uint)v.Items.Count);
         w.List(v.Items, Bounds.LeaseListPageMax, Bounds.LeaseListPageBytesMax, LeaseItem.Write);
         w.Flag(v.Next is not null);
@@ -596,8 +597,8 @@ internal sealed record LeaseNotify
 
     public static void Write(Writer w, LeaseNotify v)
     {
-        w.U64(v.SubscriptionId);
-        w.Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("subscription_id", "").U64(v.SubscriptionId);
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.U32(0);
     }
 
@@ -627,8 +628,8 @@ internal sealed record LeaseChanged
 
     public static void Write(Writer w, LeaseChanged v)
     {
-        w.U64(v.SubscriptionId);
-        w.U64(v.Revision);
+        w.Field("subscription_id", "").U64(v.SubscriptionId);
+        w.Field("revision", "").U64(v.Revision);
         LeaseChange.Write(w, v.Change);
     }
 

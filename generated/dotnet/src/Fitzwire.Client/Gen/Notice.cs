@@ -15,8 +15,8 @@ internal sealed record NoticePublishRequest
 
     public static void Write(Writer w, NoticePublishRequest v)
     {
-        w.Text(v.Route, Bounds.RouteBytesMax);
-        w.Blob(v.Body, Bounds.NoticeBodyMax - Texts.Bytes(v.Route));
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("body", "notice_body_max is 65519, shared with route").Blob(v.Body, Bounds.NoticeBodyMax - Texts.Bytes(v.Route));
     }
 
     public static NoticePublishRequest Read(Reader r)
@@ -38,7 +38,7 @@ internal sealed record NoticeSubscribeRequest
 
     public static void Write(Writer w, NoticeSubscribeRequest v)
     {
-        w.Text(v.Pattern, Bounds.RouteBytesMax);
+        w.Field("pattern", "route_bytes_max").Text(v.Pattern, Bounds.RouteBytesMax);
     }
 
     public static NoticeSubscribeRequest Read(Reader r)
@@ -61,7 +61,7 @@ internal sealed record NoticeSubscribeReply
     {
         w.U8(0);
         w.U8(1);
-        w.U64(w.NonZero(v.SubscriptionId));
+        w.Field("subscription_id", "").U64(w.NonZero(v.SubscriptionId));
     }
 
     public static NoticeSubscribeReply Read(Reader r)
@@ -84,7 +84,7 @@ internal sealed record NoticeUnsubscribeRequest
 
     public static void Write(Writer w, NoticeUnsubscribeRequest v)
     {
-        w.U64(v.SubscriptionId);
+        w.Field("subscription_id", "").U64(v.SubscriptionId);
     }
 
     public static NoticeUnsubscribeRequest Read(Reader r)
@@ -163,9 +163,9 @@ internal sealed record NoticeNotify
 
     public static void Write(Writer w, NoticeNotify v)
     {
-        w.U64(v.SubscriptionId);
-        w.Text(v.ConcreteRoute, Bounds.RouteBytesMax);
-        w.Blob(v.Body, Bounds.RecordValueMax);
+        w.Field("subscription_id", "").U64(v.SubscriptionId);
+        w.Field("concrete_route", "route_bytes_max").Text(v.ConcreteRoute, Bounds.RouteBytesMax);
+        w.Field("body", "record_value_max").Blob(v.Body, Bounds.RecordValueMax);
     }
 
     public static NoticeNotify Read(Reader r)
@@ -191,8 +191,8 @@ internal sealed record NoticeLost
 
     public static void Write(Writer w, NoticeLost v)
     {
-        w.U64(v.SubscriptionId);
-        w.U64(v.Count);
+        w.Field("subscription_id", "").U64(v.SubscriptionId);
+        w.Field("count", "").U64(v.Count);
     }
 
     public static NoticeLost Read(Reader r)

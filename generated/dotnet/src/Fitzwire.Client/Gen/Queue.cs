@@ -15,9 +15,9 @@ internal sealed record QueueReservedMessage
 
     public static void Write(Writer w, QueueReservedMessage v)
     {
-        w.U64(v.MessageId);
-        w.U64(v.Token);
-        w.Blob(v.Body, Bounds.RecordValueMax);
+        w.Field("message_id", "").U64(v.MessageId);
+        w.Field("token", "").U64(v.Token);
+        w.Field("body", "record_value_max").Blob(v.Body, Bounds.RecordValueMax);
     }
 
     public static QueueReservedMessage Read(Reader r)
@@ -46,10 +46,10 @@ internal sealed record QueueRoutedMessage
 
     public static void Write(Writer w, QueueRoutedMessage v)
     {
-        w.Text(v.ConcreteRoute, Bounds.RouteBytesMax);
-        w.U64(v.MessageId);
-        w.U64(v.Token);
-        w.Blob(v.Body, Bounds.RecordValueMax);
+        w.Field("concrete_route", "route_bytes_max").Text(v.ConcreteRoute, Bounds.RouteBytesMax);
+        w.Field("message_id", "").U64(v.MessageId);
+        w.Field("token", "").U64(v.Token);
+        w.Field("body", "record_value_max").Blob(v.Body, Bounds.RecordValueMax);
     }
 
     public static QueueRoutedMessage Read(Reader r)
@@ -82,12 +82,12 @@ internal sealed record QueueEnqueueRequest
 
     public static void Write(Writer w, QueueEnqueueRequest v)
     {
-        w.Text(v.Route, Bounds.RouteBytesMax);
-        w.Blob(v.Body, Bounds.QueueBodyMax - Texts.Bytes(v.Route));
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("body", "queue_body_max is 65495, shared with route").Blob(v.Body, Bounds.QueueBodyMax - Texts.Bytes(v.Route));
         if (v.Delay is not null) w.Flag(v.Delay is not null);
         if (v.Delay is { } delay)
         {
-            w.U64(w.Within(delay, 0, Bounds.QueueDelaySecsMax));
+            w.Field("delay", "queue_delay_secs_max").U64(w.Within(delay, 0, Bounds.QueueDelaySecsMax));
         }
     }
 
@@ -112,7 +112,7 @@ internal sealed record QueueEnqueueReply
     public static void Write(Writer w, QueueEnqueueReply v)
     {
         w.U8(0);
-        w.U64(v.MessageId);
+        w.Field("message_id", "").U64(v.MessageId);
     }
 
     public static QueueEnqueueReply Read(Reader r)
@@ -145,17 +145,17 @@ internal sealed record QueueReserveRequest
 
     public static void Write(Writer w, QueueReserveRequest v)
     {
-        w.Text(v.Selector, Bounds.RouteBytesMax);
-        w.U64(w.Within(v.Reservation, 1, Bounds.QueueReservationSecsMax));
+        w.Field("selector", "route_bytes_max").Text(v.Selector, Bounds.RouteBytesMax);
+        w.Field("reservation", "queue_reservation_secs_max").U64(w.Within(v.Reservation, 1, Bounds.QueueReservationSecsMax));
         w.Flag(v.Batch is not null);
         if (v.Batch is { } batch)
         {
-            w.U32(w.Within(batch, 0, Bounds.QueueBatchMax));
+            w.Field("batch", "queue_batch_max").U32(w.Within(batch, 0, Bounds.QueueBatchMax));
         }
         w.Flag(v.Wait is not null);
         if (v.Wait is { } wait)
         {
-            w.U64(wait);
+            w.Field("wait", "queue_wait_secs_max").U64(wait);
         }
     }
 
@@ -181,6 +181,7 @@ internal sealed record QueueReserveReply
     public static void Write(Writer w, QueueReserveReply v)
     {
         w.U8(0);
+        w.Field("messages", "queue_batch_max", "reply_value_max");
         w.U32((uint)v.Messages.Count);
         w.List(v.Messages, Bounds.QueueBatchMax, Bounds.ReplyValueMax, QueueReservedMessage.Write);
     }
@@ -215,17 +216,17 @@ internal sealed record QueueReserveRoutedRequest
 
     public static void Write(Writer w, QueueReserveRoutedRequest v)
     {
-        w.Text(v.Selector, Bounds.RouteBytesMax);
-        w.U64(w.Within(v.Reservation, 1, Bounds.QueueReservationSecsMax));
+        w.Field("selector", "route_bytes_max").Text(v.Selector, Bounds.RouteBytesMax);
+        w.Field("reservation", "queue_reservation_secs_max").U64(w.Within(v.Reservation, 1, Bounds.QueueReservationSecsMax));
         w.Flag(v.Batch is not null);
         if (v.Batch is { } batch)
         {
-            w.U32(w.Within(batch, 0, Bounds.QueueBatchMax));
+            w.Field("batch", "queue_batch_max").U32(w.Within(batch, 0, Bounds.QueueBatchMax));
         }
         w.Flag(v.Wait is not null);
         if (v.Wait is { } wait)
         {
-            w.U64(wait);
+            w.Field("wait", "queue_wait_secs_max").U64(wait);
         }
     }
 
@@ -251,6 +252,7 @@ internal sealed record QueueReserveRoutedReply
     public static void Write(Writer w, QueueReserveRoutedReply v)
     {
         w.U8(0);
+        w.Field("messages", "queue_batch_max", "reply_value_max");
         w.U32((uint)v.Messages.Count);
         w.List(v.Messages, Bounds.QueueBatchMax, Bounds.ReplyValueMax, QueueRoutedMessage.Write);
     }
@@ -283,10 +285,10 @@ internal sealed record QueueExtendRequest
 
     public static void Write(Writer w, QueueExtendRequest v)
     {
-        w.Text(v.Route, Bounds.RouteBytesMax);
-        w.U64(v.MessageId);
-        w.U64(v.Token);
-        w.U64(w.Within(v.Reservation, 1, Bounds.QueueReservationSecsMax));
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("message_id", "").U64(v.MessageId);
+        w.Field("token", "").U64(v.Token);
+        w.Field("reservation", "queue_reservation_secs_max").U64(w.Within(v.Reservation, 1, Bounds.QueueReservationSecsMax));
     }
 
     public static QueueExtendRequest Read(Reader r)
@@ -334,9 +336,9 @@ internal sealed record QueueCompleteRequest
 
     public static void Write(Writer w, QueueCompleteRequest v)
     {
-        w.Text(v.Route, Bounds.RouteBytesMax);
-        w.U64(v.MessageId);
-        w.U64(v.Token);
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("message_id", "").U64(v.MessageId);
+        w.Field("token", "").U64(v.Token);
     }
 
     public static QueueCompleteRequest Read(Reader r)
@@ -377,7 +379,7 @@ internal sealed record QueueSubscribeRequest
 
     public static void Write(Writer w, QueueSubscribeRequest v)
     {
-        w.Text(v.Pattern, Bounds.RouteBytesMax);
+        w.Field("pattern", "route_bytes_max").Text(v.Pattern, Bounds.RouteBytesMax);
     }
 
     public static QueueSubscribeRequest Read(Reader r)
@@ -400,7 +402,7 @@ internal sealed record QueueSubscribeReply
     {
         w.U8(0);
         w.U8(1);
-        w.U64(w.NonZero(v.SubscriptionId));
+        w.Field("subscription_id", "").U64(w.NonZero(v.SubscriptionId));
     }
 
     public static QueueSubscribeReply Read(Reader r)
@@ -423,7 +425,7 @@ internal sealed record QueueUnsubscribeRequest
 
     public static void Write(Writer w, QueueUnsubscribeRequest v)
     {
-        w.Text(v.Pattern, Bounds.RouteBytesMax);
+        w.Field("pattern", "route_bytes_max").Text(v.Pattern, Bounds.RouteBytesMax);
     }
 
     public static QueueUnsubscribeRequest Read(Reader r)
@@ -474,11 +476,11 @@ internal sealed record QueueNotify
 
     public static void Write(Writer w, QueueNotify v)
     {
-        w.U64(v.SubscriptionId);
-        w.Text(v.ConcreteRoute, Bounds.RouteBytesMax);
-        w.U64(v.Ready);
-        w.U64(v.Delayed);
-        w.U64(v.Inflight);
+        w.Field("subscription_id", "").U64(v.SubscriptionId);
+        w.Field("concrete_route", "route_bytes_max").Text(v.ConcreteRoute, Bounds.RouteBytesMax);
+        w.Field("ready", "").U64(v.Ready);
+        w.Field("delayed", "").U64(v.Delayed);
+        w.Field("inflight", "").U64(v.Inflight);
     }
 
     public static QueueNotify Read(Reader r)

@@ -79,7 +79,7 @@ internal sealed record RpcBudgetExt
     {
         w.U8(1);
         w.U8(1);
-        w.U32(w.Within(v.Budget, 0, Bounds.RpcBudgetMsMax));
+        w.Field("budget", "rpc_budget_ms_max").U32(w.Within(v.Budget, 0, Bounds.RpcBudgetMsMax));
     }
 
     public static RpcBudgetExt Read(Reader r)
@@ -103,7 +103,7 @@ internal sealed record RpcNoteGiveUp : RpcNote
     public static void Write(Writer w, RpcNoteGiveUp v)
     {
         w.Uuid(v.CallId);
-        w.U8((byte)w.Known(v.Reason));
+        w.Field("reason", "").U8((byte)w.Known(v.Reason));
     }
 
     public static new RpcNoteGiveUp Read(Reader r)
@@ -170,7 +170,7 @@ internal sealed record RpcSignalStop : RpcSignal
     public static void Write(Writer w, RpcSignalStop v)
     {
         w.Uuid(v.CallId);
-        w.U8((byte)w.Known(v.Reason));
+        w.Field("reason", "").U8((byte)w.Known(v.Reason));
     }
 
     public static new RpcSignalStop Read(Reader r)
@@ -193,7 +193,7 @@ internal sealed record RpcSignalOutcome : RpcSignal
     public static void Write(Writer w, RpcSignalOutcome v)
     {
         w.Uuid(v.CallId);
-        w.U8((byte)w.Known(v.Status));
+        w.Field("status", "").U8((byte)w.Known(v.Status));
     }
 
     public static new RpcSignalOutcome Read(Reader r)
@@ -247,8 +247,8 @@ internal sealed record RpcSubscribeWorkerRequest
 
     public static void Write(Writer w, RpcSubscribeWorkerRequest v)
     {
-        w.Text(v.Pattern, Bounds.RouteBytesMax);
-        w.U32(w.Within(v.MaxConcurrent, 1, Bounds.RpcWorkerCreditMax));
+        w.Field("pattern", "route_bytes_max").Text(v.Pattern, Bounds.RouteBytesMax);
+        w.Field("max_concurrent", "rpc_worker_credit_max").U32(w.Within(v.MaxConcurrent, 1, Bounds.RpcWorkerCreditMax));
         if (v.Ext is { } ext)
         {
             RpcWorkerExt.Write(w, ext);
@@ -295,7 +295,7 @@ internal sealed record RpcUnsubscribeWorkerRequest
 
     public static void Write(Writer w, RpcUnsubscribeWorkerRequest v)
     {
-        w.Text(v.Pattern, Bounds.RouteBytesMax);
+        w.Field("pattern", "route_bytes_max").Text(v.Pattern, Bounds.RouteBytesMax);
     }
 
     public static RpcUnsubscribeWorkerRequest Read(Reader r)
@@ -346,8 +346,8 @@ internal sealed record RpcCallRequest
     public static void Write(Writer w, RpcCallRequest v)
     {
         w.Uuid(v.CallId);
-        w.Text(v.Route, Bounds.RouteBytesMax);
-        w.Blob(v.Body, Bounds.RpcRequestBodyMax - Texts.Bytes(v.Route));
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("body", "rpc_request_body_max is 65505, shared with route").Blob(v.Body, Bounds.RpcRequestBodyMax - Texts.Bytes(v.Route));
         if (v.Ext is { } ext)
         {
             RpcBudgetExt.Write(w, ext);
@@ -385,8 +385,8 @@ internal sealed record RpcInvoke
     public static void Write(Writer w, RpcInvoke v)
     {
         w.Uuid(v.CallId);
-        w.Text(v.Route, Bounds.RouteBytesMax);
-        w.Blob(v.Body, Bounds.RecordValueMax);
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("body", "record_value_max").Blob(v.Body, Bounds.RecordValueMax);
         if (v.Ext is { } ext)
         {
             RpcBudgetExt.Write(w, ext);
@@ -424,9 +424,9 @@ internal sealed record RpcResponse
     public static void Write(Writer w, RpcResponse v)
     {
         w.Uuid(v.CallId);
-        w.U64(v.Sequence);
+        w.Field("sequence", "").U64(v.Sequence);
         w.Flag(v.Last);
-        w.Blob(v.Body, Bounds.RpcResponseBodyMax);
+        w.Field("body", "rpc_response_body_max").Blob(v.Body, Bounds.RpcResponseBodyMax);
     }
 
     public static RpcResponse Read(Reader r)

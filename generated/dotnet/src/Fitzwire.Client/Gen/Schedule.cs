@@ -32,10 +32,10 @@ internal sealed record ScheduleEntry
 
     public static void Write(Writer w, ScheduleEntry v)
     {
-        w.Text(v.Route, Bounds.RouteBytesMax);
-        w.Text(v.Cron, Bounds.ScheduleCronBytesMax);
-        w.U8((byte)w.Known(v.Mode));
-        w.Blob(v.Payload, Bounds.ScheduleEntryBytesMax);
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("cron", "schedule_cron_bytes_max").Text(v.Cron, Bounds.ScheduleCronBytesMax);
+        w.Field("mode", "").U8((byte)w.Known(v.Mode));
+        w.Field("payload", "schedule_entry_bytes_max").Blob(v.Payload, Bounds.ScheduleEntryBytesMax);
     }
 
     public static ScheduleEntry Read(Reader r)
@@ -68,10 +68,10 @@ internal sealed record ScheduleCreateRequest
 
     public static void Write(Writer w, ScheduleCreateRequest v)
     {
-        w.Text(v.Route, Bounds.RouteBytesMax);
-        w.Text(v.Cron, Bounds.ScheduleCronBytesMax);
-        w.U8((byte)w.Known(v.Mode));
-        w.Blob(v.Payload, Bounds.ScheduleEntryBytesMax);
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("cron", "schedule_cron_bytes_max").Text(v.Cron, Bounds.ScheduleCronBytesMax);
+        w.Field("mode", "").U8((byte)w.Known(v.Mode));
+        w.Field("payload", "schedule_entry_bytes_max").Blob(v.Payload, Bounds.ScheduleEntryBytesMax);
     }
 
     public static ScheduleCreateRequest Read(Reader r)
@@ -113,7 +113,7 @@ internal sealed record ScheduleCancelRequest
 
     public static void Write(Writer w, ScheduleCancelRequest v)
     {
-        w.Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
     }
 
     public static ScheduleCancelRequest Read(Reader r)
@@ -158,12 +158,12 @@ internal sealed record ScheduleListRequest
         if (v.Offset is not null || v.Limit is not null) w.Flag(v.Offset is not null);
         if (v.Offset is { } offset)
         {
-            w.U64(offset);
+            w.Field("offset", "").U64(offset);
         }
         if (v.Limit is not null) w.Flag(v.Limit is not null);
         if (v.Limit is { } limit)
         {
-            w.U64(limit);
+            w.Field("limit", "schedule_list_page_max").U64(limit);
         }
     }
 
@@ -190,7 +190,8 @@ internal sealed record ScheduleListReply
     public static void Write(Writer w, ScheduleListReply v)
     {
         w.U8(0);
-        w.U64(v.Total);
+        w.Field("total", "").U64(v.Total);
+        w.Field("entries", "schedule_list_page_max", "reply_value_max");
         w.List(v.Entries, Bounds.ScheduleListPageMax, Bounds.ReplyValueMax, ScheduleEntry.Write, flags: true);
     }
 
@@ -214,7 +215,7 @@ internal sealed record ScheduleSubscribeRequest
 
     public static void Write(Writer w, ScheduleSubscribeRequest v)
     {
-        w.Text(v.Selector, Bounds.RouteBytesMax);
+        w.Field("selector", "route_bytes_max").Text(v.Selector, Bounds.RouteBytesMax);
     }
 
     public static ScheduleSubscribeRequest Read(Reader r)
@@ -237,7 +238,7 @@ internal sealed record ScheduleSubscribeReply
     {
         w.U8(0);
         w.U8(1);
-        w.U64(w.NonZero(v.SubscriptionId));
+        w.Field("subscription_id", "").U64(w.NonZero(v.SubscriptionId));
     }
 
     public static ScheduleSubscribeReply Read(Reader r)
@@ -260,7 +261,7 @@ internal sealed record ScheduleUnsubscribeRequest
 
     public static void Write(Writer w, ScheduleUnsubscribeRequest v)
     {
-        w.Text(v.Selector, Bounds.RouteBytesMax);
+        w.Field("selector", "route_bytes_max").Text(v.Selector, Bounds.RouteBytesMax);
     }
 
     public static ScheduleUnsubscribeRequest Read(Reader r)
@@ -299,6 +300,7 @@ internal sealed record ScheduleCreateBatchRequest
 
     public static void Write(Writer w, ScheduleCreateBatchRequest v)
     {
+        w.Field("entries", "schedule_batch_max", "record_value_max");
         w.U32((uint)v.Entries.Count);
         w.List(v.Entries, Bounds.ScheduleBatchMax, Bounds.RecordValueMax, ScheduleEntry.Write);
     }
@@ -345,12 +347,12 @@ internal sealed record ScheduleListV2Request
         w.Flag(v.Continuation is not null);
         if (v.Continuation is { } continuation)
         {
-            w.Text(continuation, Bounds.ScheduleCursorBytesMax);
+            w.Field("continuation", "schedule_cursor_bytes_max").Text(continuation, Bounds.ScheduleCursorBytesMax);
         }
         w.Flag(v.Limit is not null);
         if (v.Limit is { } limit)
         {
-            w.U64(limit);
+            w.Field("limit", "schedule_list_page_max").U64(limit);
         }
     }
 
@@ -385,8 +387,9 @@ internal sealed record ScheduleListV2Reply
         w.Flag(v.Continuation is not null);
         if (v.Continuation is { } continuation)
         {
-            w.Text(continuation, Bounds.ScheduleCursorBytesMax);
+            w.Field("continuation", "schedule_cursor_bytes_max").Text(continuation, Bounds.ScheduleCursorBytesMax);
         }
+        w.Field("entries", "schedule_list_page_max", "reply_value_max");
         w.List(v.Entries, Bounds.ScheduleListPageMax, Bounds.ReplyValueMax, ScheduleEntry.Write, flags: true);
     }
 
@@ -418,9 +421,9 @@ internal sealed record ScheduleNotify
 
     public static void Write(Writer w, ScheduleNotify v)
     {
-        w.U64(v.SubscriptionId);
-        w.Text(v.ConcreteRoute, Bounds.RouteBytesMax);
-        w.Blob(v.Payload, Bounds.RecordValueMax);
+        w.Field("subscription_id", "").U64(v.SubscriptionId);
+        w.Field("concrete_route", "route_bytes_max").Text(v.ConcreteRoute, Bounds.RouteBytesMax);
+        w.Field("payload", "record_value_max").Blob(v.Payload, Bounds.RecordValueMax);
     }
 
     public static ScheduleNotify Read(Reader r)

@@ -71,10 +71,10 @@ internal sealed record LifecycleHello
     public static void Write(Writer w, LifecycleHello v)
     {
         w.Uuid(v.BrokerLifetimeId);
-        w.U64(w.NonZero(v.SessionIncarnation));
-        w.U32(v.MaxFrameBytes);
-        w.U32(v.HeartbeatMs);
-        w.U64(v.SpecFingerprint);
+        w.Field("session_incarnation", "").U64(w.NonZero(v.SessionIncarnation));
+        w.Field("max_frame_bytes", "").U32(v.MaxFrameBytes);
+        w.Field("heartbeat_ms", "").U32(v.HeartbeatMs);
+        w.Field("spec_fingerprint", "").U64(v.SpecFingerprint);
     }
 
     public static LifecycleHello Read(Reader r)
@@ -99,7 +99,7 @@ internal sealed record Connect
 
     public static void Write(Writer w, Connect v)
     {
-        w.Text(v.Token, Bounds.TokenBytesMax, rest: true);
+        w.Field("token", "token_bytes_max").Text(v.Token, Bounds.TokenBytesMax, rest: true);
     }
 
     public static Connect Read(Reader r)
@@ -120,7 +120,7 @@ internal sealed record Correlate
 
     public static void Write(Writer w, Correlate v)
     {
-        w.U64(w.NonZero(v.Id));
+        w.Field("id", "").U64(w.NonZero(v.Id));
     }
 
     public static Correlate Read(Reader r)
@@ -141,7 +141,7 @@ internal sealed record Correlated
 
     public static void Write(Writer w, Correlated v)
     {
-        w.U64(w.NonZero(v.Id));
+        w.Field("id", "").U64(w.NonZero(v.Id));
     }
 
     public static Correlated Read(Reader r)
@@ -170,12 +170,12 @@ internal sealed record ServerHello
 
     public static void Write(Writer w, ServerHello v)
     {
-        w.U16(v.Version);
-        w.U32(v.Capabilities);
+        w.Field("version", "").U16(v.Version);
+        w.Field("capabilities", "").U32(v.Capabilities);
         w.Announced((v.Capabilities & (uint)Capability.Lifecycle) != 0, v.Lifecycle is not null);
         if (v.Lifecycle is { } lifecycle)
         {
-            w.Part(2, Bounds.HelloExtMax, LifecycleHello.Write, lifecycle);
+            w.Field("lifecycle", "hello_ext_max").Part(2, Bounds.HelloExtMax, LifecycleHello.Write, lifecycle);
         }
     }
 
@@ -201,7 +201,7 @@ internal sealed record SessionMetadata
 
     public static void Write(Writer w, SessionMetadata v)
     {
-        w.Text(v.ServiceName, Bounds.ServiceNameMax);
+        w.Field("service_name", "service_name_max").Text(v.ServiceName, Bounds.ServiceNameMax);
     }
 
     public static SessionMetadata Read(Reader r)
@@ -231,10 +231,10 @@ internal sealed record ClientHello
 
     public static void Write(Writer w, ClientHello v)
     {
-        w.U32(v.Capabilities);
-        w.Text(v.SdkName, Bounds.SdkNameMax);
-        w.Text(v.SdkVersion, Bounds.SdkVersionMax);
-        w.U64(v.SpecFingerprint);
+        w.Field("capabilities", "").U32(v.Capabilities);
+        w.Field("sdk_name", "sdk_name_max").Text(v.SdkName, Bounds.SdkNameMax);
+        w.Field("sdk_version", "sdk_version_max").Text(v.SdkVersion, Bounds.SdkVersionMax);
+        w.Field("spec_fingerprint", "").U64(v.SpecFingerprint);
     }
 
     public static ClientHello Read(Reader r)
@@ -258,7 +258,7 @@ internal sealed record Ping
 
     public static void Write(Writer w, Ping v)
     {
-        w.U64(v.Nonce);
+        w.Field("nonce", "").U64(v.Nonce);
     }
 
     public static Ping Read(Reader r)
@@ -279,7 +279,7 @@ internal sealed record Pong
 
     public static void Write(Writer w, Pong v)
     {
-        w.U64(v.Nonce);
+        w.Field("nonce", "").U64(v.Nonce);
     }
 
     public static Pong Read(Reader r)
@@ -306,9 +306,9 @@ internal sealed record Goaway
 
     public static void Write(Writer w, Goaway v)
     {
-        w.U32(v.GraceMs);
-        w.U32(v.Code);
-        w.Text(Texts.Cut(v.Reason, Bounds.ReasonTextMax), Bounds.ReasonTextMax);
+        w.Field("grace_ms", "").U32(v.GraceMs);
+        w.Field("code", "").U32(v.Code);
+        w.Field("reason", "reason_text_max").Text(Texts.Cut(v.Reason, Bounds.ReasonTextMax), Bounds.ReasonTextMax);
     }
 
     public static Goaway Read(Reader r)
@@ -343,11 +343,11 @@ internal sealed record SubEnded
 
     public static void Write(Writer w, SubEnded v)
     {
-        w.U8(v.Domain);
-        w.U64(v.SubscriptionId);
-        w.U32(v.Code);
-        w.U64(v.Dropped);
-        w.Text(Texts.Cut(v.Reason, Bounds.ReasonTextMax), Bounds.ReasonTextMax);
+        w.Field("domain", "").U8(v.Domain);
+        w.Field("subscription_id", "").U64(v.SubscriptionId);
+        w.Field("code", "").U32(v.Code);
+        w.Field("dropped", "").U64(v.Dropped);
+        w.Field("reason", "reason_text_max").Text(Texts.Cut(v.Reason, Bounds.ReasonTextMax), Bounds.ReasonTextMax);
     }
 
     public static SubEnded Read(Reader r)
@@ -372,7 +372,7 @@ internal sealed record Cancel
 
     public static void Write(Writer w, Cancel v)
     {
-        w.U64(v.CorrelationId);
+        w.Field("correlation_id", "").U64(v.CorrelationId);
     }
 
     public static Cancel Read(Reader r)
@@ -396,8 +396,8 @@ internal sealed record Cancelled
 
     public static void Write(Writer w, Cancelled v)
     {
-        w.U64(v.CorrelationId);
-        w.U8((byte)w.Known(v.Outcome));
+        w.Field("correlation_id", "").U64(v.CorrelationId);
+        w.Field("outcome", "").U8((byte)w.Known(v.Outcome));
     }
 
     public static Cancelled Read(Reader r)

@@ -40,24 +40,24 @@ internal sealed record StreamEntry
 
     public static void Write(Writer w, StreamEntry v)
     {
-        w.U64(v.ResourceOffset);
+        w.Field("resource_offset", "").U64(v.ResourceOffset);
         w.Flag(v.AreaOffset is not null);
         if (v.AreaOffset is { } areaOffset)
         {
-            w.U64(areaOffset);
+            w.Field("area_offset", "").U64(areaOffset);
         }
         w.Flag(v.RealmOffset is not null);
         if (v.RealmOffset is { } realmOffset)
         {
-            w.U64(realmOffset);
+            w.Field("realm_offset", "").U64(realmOffset);
         }
-        w.Blob(v.Body, Bounds.RecordValueMax);
+        w.Field("body", "record_value_max").Blob(v.Body, Bounds.RecordValueMax);
         w.Flag(v.Metadata is not null);
         if (v.Metadata is { } metadata)
         {
-            w.Blob(metadata, Bounds.RecordValueMax);
+            w.Field("metadata", "record_value_max").Blob(metadata, Bounds.RecordValueMax);
         }
-        w.U64(v.CreatedAt);
+        w.Field("created_at", "").U64(v.CreatedAt);
     }
 
     public static StreamEntry Read(Reader r)
@@ -83,7 +83,7 @@ internal sealed record StreamPageItem
 
     public static void Write(Writer w, StreamPageItem v)
     {
-        w.Text(v.ConcreteRoute, Bounds.RouteBytesMax);
+        w.Field("concrete_route", "route_bytes_max").Text(v.ConcreteRoute, Bounds.RouteBytesMax);
         StreamItemContent.Write(w, v.Content);
     }
 
@@ -115,18 +115,19 @@ internal sealed record StreamPage
 
     public static void Write(Writer w, StreamPage v)
     {
+        w.Field("items", "stream_read_items_max", "record_value_max");
         w.U32((uint)v.Items.Count);
         w.List(v.Items, Bounds.StreamReadItemsMax, Bounds.RecordValueMax, StreamPageItem.Write);
-        w.U64(v.LastResource);
+        w.Field("last_resource", "").U64(v.LastResource);
         w.Flag(v.LastArea is not null);
         if (v.LastArea is { } lastArea)
         {
-            w.U64(lastArea);
+            w.Field("last_area", "").U64(lastArea);
         }
         w.Flag(v.LastRealm is not null);
         if (v.LastRealm is { } lastRealm)
         {
-            w.U64(lastRealm);
+            w.Field("last_realm", "").U64(lastRealm);
         }
         w.Flag(v.HasMore);
     }
@@ -168,29 +169,29 @@ internal sealed record StreamGlobalEntry
 
     public static void Write(Writer w, StreamGlobalEntry v)
     {
-        w.U64(v.ResourceOffset);
+        w.Field("resource_offset", "").U64(v.ResourceOffset);
         w.Flag(v.AreaOffset is not null);
         if (v.AreaOffset is { } areaOffset)
         {
-            w.U64(areaOffset);
+            w.Field("area_offset", "").U64(areaOffset);
         }
         w.Flag(v.RealmOffset is not null);
         if (v.RealmOffset is { } realmOffset)
         {
-            w.U64(realmOffset);
+            w.Field("realm_offset", "").U64(realmOffset);
         }
         w.Flag(v.GlobalOffset is not null);
         if (v.GlobalOffset is { } globalOffset)
         {
-            w.U64(globalOffset);
+            w.Field("global_offset", "").U64(globalOffset);
         }
-        w.Blob(v.Body, Bounds.RecordValueMax);
+        w.Field("body", "record_value_max").Blob(v.Body, Bounds.RecordValueMax);
         w.Flag(v.Metadata is not null);
         if (v.Metadata is { } metadata)
         {
-            w.Blob(metadata, Bounds.RecordValueMax);
+            w.Field("metadata", "record_value_max").Blob(metadata, Bounds.RecordValueMax);
         }
-        w.U64(v.CreatedAt);
+        w.Field("created_at", "").U64(v.CreatedAt);
     }
 
     public static StreamGlobalEntry Read(Reader r)
@@ -217,7 +218,7 @@ internal sealed record StreamGlobalPageItem
 
     public static void Write(Writer w, StreamGlobalPageItem v)
     {
-        w.Text(v.ConcreteRoute, Bounds.RouteBytesMax);
+        w.Field("concrete_route", "route_bytes_max").Text(v.ConcreteRoute, Bounds.RouteBytesMax);
         StreamGlobalItemContent.Write(w, v.Content);
     }
 
@@ -258,34 +259,35 @@ internal sealed record StreamGlobalPage
 
     public static void Write(Writer w, StreamGlobalPage v)
     {
+        w.Field("items", "stream_read_items_max", "record_value_max");
         w.U32((uint)v.Items.Count);
         w.List(v.Items, Bounds.StreamReadItemsMax, Bounds.RecordValueMax, StreamGlobalPageItem.Write);
-        w.U64(v.LastResource);
+        w.Field("last_resource", "").U64(v.LastResource);
         w.Flag(v.LastArea is not null);
         if (v.LastArea is { } lastArea)
         {
-            w.U64(lastArea);
+            w.Field("last_area", "").U64(lastArea);
         }
         w.Flag(v.LastRealm is not null);
         if (v.LastRealm is { } lastRealm)
         {
-            w.U64(lastRealm);
+            w.Field("last_realm", "").U64(lastRealm);
         }
         w.Flag(v.LastGlobal is not null);
         if (v.LastGlobal is { } lastGlobal)
         {
-            w.U64(lastGlobal);
+            w.Field("last_global", "").U64(lastGlobal);
         }
         w.Flag(v.HasMore);
         w.Flag(v.Fingerprint is not null);
         if (v.Fingerprint is { } fingerprint)
         {
-            w.U64(fingerprint);
+            w.Field("fingerprint", "").U64(fingerprint);
         }
         w.Flag(v.Watermark is not null);
         if (v.Watermark is { } watermark)
         {
-            w.U64(watermark);
+            w.Field("watermark", "").U64(watermark);
         }
     }
 
@@ -335,23 +337,23 @@ internal sealed record StreamMetadata
         w.Flag(v.First is not null);
         if (v.First is { } first)
         {
-            w.U64(first);
+            w.Field("first", "").U64(first);
         }
         w.Flag(v.Last is not null);
         if (v.Last is { } last)
         {
-            w.U64(last);
+            w.Field("last", "").U64(last);
         }
-        w.U64(v.RecordCount);
-        w.U64(v.MaxBatchEvents);
-        w.U64(v.MaxBatchBytes);
+        w.Field("record_count", "").U64(v.RecordCount);
+        w.Field("max_batch_events", "").U64(v.MaxBatchEvents);
+        w.Field("max_batch_bytes", "").U64(v.MaxBatchBytes);
         w.Flag(v.TtlSeconds is not null);
         if (v.TtlSeconds is { } ttlSeconds)
         {
-            w.U64(ttlSeconds);
+            w.Field("ttl_seconds", "").U64(ttlSeconds);
         }
-        w.U64(v.AreaWatermark);
-        w.U64(v.RealmWatermark);
+        w.Field("area_watermark", "").U64(v.AreaWatermark);
+        w.Field("realm_watermark", "").U64(v.RealmWatermark);
     }
 
     public static StreamMetadata Read(Reader r)
@@ -380,6 +382,7 @@ internal sealed record StreamConditions
     {
         w.U8(0);
         w.U8(241);
+        w.Field("clauses", "stream_filter_clauses_max", "stream_filter_bytes_max");
         w.U32((uint)v.Clauses.Count);
         w.List(v.Clauses, Bounds.StreamFilterClausesMax, Bounds.StreamFilterBytesMax, StreamCondition.Write);
     }
@@ -401,7 +404,7 @@ internal sealed record StreamChoice
 
     public static void Write(Writer w, StreamChoice v)
     {
-        w.Text(v.Text, Bounds.StreamDiscriminatorBytesMax);
+        w.Field("text", "stream_discriminator_bytes_max").Text(v.Text, Bounds.StreamDiscriminatorBytesMax);
     }
 
     public static StreamChoice Read(Reader r)
@@ -440,8 +443,8 @@ internal sealed record StreamItemContentSkipped : StreamItemContent
 
     public static void Write(Writer w, StreamItemContentSkipped v)
     {
-        w.U64(v.Offset);
-        w.U8((byte)v.Reason);
+        w.Field("offset", "").U64(v.Offset);
+        w.Field("reason", "").U8((byte)v.Reason);
     }
 
     public static new StreamItemContentSkipped Read(Reader r)
@@ -466,9 +469,9 @@ internal sealed record StreamItemContentSkippedRange : StreamItemContent
 
     public static void Write(Writer w, StreamItemContentSkippedRange v)
     {
-        w.U64(v.First);
-        w.U64(v.Last);
-        w.U8((byte)v.Reason);
+        w.Field("first", "").U64(v.First);
+        w.Field("last", "").U64(v.Last);
+        w.Field("reason", "").U8((byte)v.Reason);
     }
 
     public static new StreamItemContentSkippedRange Read(Reader r)
@@ -540,8 +543,8 @@ internal sealed record StreamGlobalItemContentSkipped : StreamGlobalItemContent
 
     public static void Write(Writer w, StreamGlobalItemContentSkipped v)
     {
-        w.U64(v.Offset);
-        w.U8((byte)v.Reason);
+        w.Field("offset", "").U64(v.Offset);
+        w.Field("reason", "").U8((byte)v.Reason);
     }
 
     public static new StreamGlobalItemContentSkipped Read(Reader r)
@@ -566,9 +569,9 @@ internal sealed record StreamGlobalItemContentSkippedRange : StreamGlobalItemCon
 
     public static void Write(Writer w, StreamGlobalItemContentSkippedRange v)
     {
-        w.U64(v.First);
-        w.U64(v.Last);
-        w.U8((byte)v.Reason);
+        w.Field("first", "").U64(v.First);
+        w.Field("last", "").U64(v.Last);
+        w.Field("reason", "").U8((byte)v.Reason);
     }
 
     public static new StreamGlobalItemContentSkippedRange Read(Reader r)
@@ -619,7 +622,7 @@ internal sealed record StreamConditionSame : StreamCondition
 
     public static void Write(Writer w, StreamConditionSame v)
     {
-        w.Text(v.Text, Bounds.StreamDiscriminatorBytesMax);
+        w.Field("text", "stream_discriminator_bytes_max").Text(v.Text, Bounds.StreamDiscriminatorBytesMax);
     }
 
     public static new StreamConditionSame Read(Reader r)
@@ -637,7 +640,7 @@ internal sealed record StreamConditionDifferent : StreamCondition
 
     public static void Write(Writer w, StreamConditionDifferent v)
     {
-        w.Text(v.Text, Bounds.StreamDiscriminatorBytesMax);
+        w.Field("text", "stream_discriminator_bytes_max").Text(v.Text, Bounds.StreamDiscriminatorBytesMax);
     }
 
     public static new StreamConditionDifferent Read(Reader r)
@@ -655,7 +658,7 @@ internal sealed record StreamConditionStartsWith : StreamCondition
 
     public static void Write(Writer w, StreamConditionStartsWith v)
     {
-        w.Text(v.Text, Bounds.StreamDiscriminatorBytesMax);
+        w.Field("text", "stream_discriminator_bytes_max").Text(v.Text, Bounds.StreamDiscriminatorBytesMax);
     }
 
     public static new StreamConditionStartsWith Read(Reader r)
@@ -675,6 +678,7 @@ internal sealed record StreamConditionAnyOf : StreamCondition
 
     public static void Write(Writer w, StreamConditionAnyOf v)
     {
+        w.Field("choices", "stream_filter_values_max", "stream_filter_bytes_max");
         w.U32((uint)v.Choices.Count);
         w.List(v.Choices, Bounds.StreamFilterValuesMax, Bounds.StreamFilterBytesMax, StreamChoice.Write);
     }
@@ -736,11 +740,11 @@ internal sealed record StreamBeginRequest
 
     public static void Write(Writer w, StreamBeginRequest v)
     {
-        w.Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Flag(v.IngestMetadata is not null);
         if (v.IngestMetadata is { } ingestMetadata)
         {
-            w.Blob(ingestMetadata, Bounds.StreamIngestMetadataMax);
+            w.Field("ingest_metadata", "stream_ingest_metadata_max").Blob(ingestMetadata, Bounds.StreamIngestMetadataMax);
         }
     }
 
@@ -767,8 +771,8 @@ internal sealed record StreamBeginReply
     public static void Write(Writer w, StreamBeginReply v)
     {
         w.U8(0);
-        w.U64(v.AppendSession);
-        w.Blob(v.Data, Bounds.ReplyValueMax);
+        w.Field("append_session", "").U64(v.AppendSession);
+        w.Field("data", "reply_value_max").Blob(v.Data, Bounds.ReplyValueMax);
     }
 
     public static StreamBeginReply Read(Reader r)
@@ -803,18 +807,18 @@ internal sealed record StreamAppendRequest
 
     public static void Write(Writer w, StreamAppendRequest v)
     {
-        w.U64(v.AppendSession);
-        w.U64(v.ExpectedOffset);
-        w.Blob(v.Body, Bounds.RecordValueMax);
+        w.Field("append_session", "").U64(v.AppendSession);
+        w.Field("expected_offset", "").U64(v.ExpectedOffset);
+        w.Field("body", "record_value_max").Blob(v.Body, Bounds.RecordValueMax);
         w.Flag(v.Metadata is not null);
         if (v.Metadata is { } metadata)
         {
-            w.Blob(metadata, Bounds.RecordValueMax);
+            w.Field("metadata", "record_value_max").Blob(metadata, Bounds.RecordValueMax);
         }
         w.Flag(v.Discriminator is not null);
         if (v.Discriminator is { } discriminator)
         {
-            w.Text(discriminator, Bounds.StreamDiscriminatorBytesMax);
+            w.Field("discriminator", "stream_discriminator_bytes_max").Text(discriminator, Bounds.StreamDiscriminatorBytesMax);
         }
     }
 
@@ -842,7 +846,7 @@ internal sealed record StreamAppendReply
     {
         w.U8(0);
         w.U32(8);
-        w.U64(v.AssignedOffset);
+        w.Field("assigned_offset", "").U64(v.AssignedOffset);
     }
 
     public static StreamAppendReply Read(Reader r)
@@ -868,7 +872,7 @@ internal sealed record StreamCommitRequest
 
     public static void Write(Writer w, StreamCommitRequest v)
     {
-        w.U64(v.AppendSession);
+        w.Field("append_session", "").U64(v.AppendSession);
         w.Flag(v.Sync);
     }
 
@@ -892,7 +896,7 @@ internal sealed record StreamCommitReply
     public static void Write(Writer w, StreamCommitReply v)
     {
         w.U8(0);
-        w.Blob(v.Data, Bounds.ReplyValueMax);
+        w.Field("data", "reply_value_max").Blob(v.Data, Bounds.ReplyValueMax);
     }
 
     public static StreamCommitReply Read(Reader r)
@@ -914,7 +918,7 @@ internal sealed record StreamRollbackRequest
 
     public static void Write(Writer w, StreamRollbackRequest v)
     {
-        w.U64(v.AppendSession);
+        w.Field("append_session", "").U64(v.AppendSession);
     }
 
     public static StreamRollbackRequest Read(Reader r)
@@ -973,28 +977,28 @@ internal sealed record StreamReadRequest
 
     public static void Write(Writer w, StreamReadRequest v)
     {
-        w.Text(v.Selector, Bounds.RouteBytesMax);
-        w.U64(v.FromOffset);
-        w.U64(v.Limit);
+        w.Field("selector", "route_bytes_max").Text(v.Selector, Bounds.RouteBytesMax);
+        w.Field("from_offset", "").U64(v.FromOffset);
+        w.Field("limit", "stream_read_items_max").U64(v.Limit);
         w.Flag(v.MaxBytes is not null);
         if (v.MaxBytes is { } maxBytes)
         {
-            w.U64(maxBytes);
+            w.Field("max_bytes", "").U64(maxBytes);
         }
         w.Flag(v.Filter is not null);
         if (v.Filter is { } filter)
         {
-            w.Blob(filter, Bounds.StreamFilterBytesMax);
+            w.Field("filter", "stream_filter_bytes_max").Blob(filter, Bounds.StreamFilterBytesMax);
         }
         if (v.Fingerprint is not null || v.Watermark is not null) w.Flag(v.Fingerprint is not null);
         if (v.Fingerprint is { } fingerprint)
         {
-            w.U64(fingerprint);
+            w.Field("fingerprint", "").U64(fingerprint);
         }
         if (v.Watermark is not null) w.Flag(v.Watermark is not null);
         if (v.Watermark is { } watermark)
         {
-            w.U64(watermark);
+            w.Field("watermark", "").U64(watermark);
         }
     }
 
@@ -1024,7 +1028,7 @@ internal sealed record StreamReadReply
     {
         w.U8(0);
         w.U8(0);
-        w.Part(4, Bounds.RecordValueMax, StreamPage.Write, v.Page);
+        w.Field("page", "record_value_max").Part(4, Bounds.RecordValueMax, StreamPage.Write, v.Page);
     }
 
     public static StreamReadReply Read(Reader r)
@@ -1067,28 +1071,28 @@ internal sealed record StreamReadGlobalRequest
 
     public static void Write(Writer w, StreamReadGlobalRequest v)
     {
-        w.Text(v.Selector, Bounds.RouteBytesMax);
-        w.U64(v.FromOffset);
-        w.U64(v.Limit);
+        w.Field("selector", "route_bytes_max").Text(v.Selector, Bounds.RouteBytesMax);
+        w.Field("from_offset", "").U64(v.FromOffset);
+        w.Field("limit", "stream_read_items_max").U64(v.Limit);
         w.Flag(v.MaxBytes is not null);
         if (v.MaxBytes is { } maxBytes)
         {
-            w.U64(maxBytes);
+            w.Field("max_bytes", "").U64(maxBytes);
         }
         w.Flag(v.Filter is not null);
         if (v.Filter is { } filter)
         {
-            w.Blob(filter, Bounds.StreamFilterBytesMax);
+            w.Field("filter", "stream_filter_bytes_max").Blob(filter, Bounds.StreamFilterBytesMax);
         }
         if (v.Fingerprint is not null || v.Watermark is not null) w.Flag(v.Fingerprint is not null);
         if (v.Fingerprint is { } fingerprint)
         {
-            w.U64(fingerprint);
+            w.Field("fingerprint", "").U64(fingerprint);
         }
         if (v.Watermark is not null) w.Flag(v.Watermark is not null);
         if (v.Watermark is { } watermark)
         {
-            w.U64(watermark);
+            w.Field("watermark", "").U64(watermark);
         }
     }
 
@@ -1118,7 +1122,7 @@ internal sealed record StreamReadGlobalReply
     {
         w.U8(0);
         w.U8(0);
-        w.Part(4, Bounds.RecordValueMax, StreamGlobalPage.Write, v.Page);
+        w.Field("page", "record_value_max").Part(4, Bounds.RecordValueMax, StreamGlobalPage.Write, v.Page);
     }
 
     public static StreamReadGlobalReply Read(Reader r)
@@ -1141,7 +1145,7 @@ internal sealed record StreamLastRequest
 
     public static void Write(Writer w, StreamLastRequest v)
     {
-        w.Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
     }
 
     public static StreamLastRequest Read(Reader r)
@@ -1188,7 +1192,7 @@ internal sealed record StreamGetMetadataRequest
 
     public static void Write(Writer w, StreamGetMetadataRequest v)
     {
-        w.Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
     }
 
     public static StreamGetMetadataRequest Read(Reader r)
@@ -1235,7 +1239,7 @@ internal sealed record StreamSubscribeRequest
 
     public static void Write(Writer w, StreamSubscribeRequest v)
     {
-        w.Text(v.Selector, Bounds.RouteBytesMax);
+        w.Field("selector", "route_bytes_max").Text(v.Selector, Bounds.RouteBytesMax);
     }
 
     public static StreamSubscribeRequest Read(Reader r)
@@ -1258,7 +1262,7 @@ internal sealed record StreamSubscribeReply
     {
         w.U8(0);
         w.U8(1);
-        w.U64(w.NonZero(v.SubscriptionId));
+        w.Field("subscription_id", "").U64(w.NonZero(v.SubscriptionId));
     }
 
     public static StreamSubscribeReply Read(Reader r)
@@ -1281,7 +1285,7 @@ internal sealed record StreamUnsubscribeRequest
 
     public static void Write(Writer w, StreamUnsubscribeRequest v)
     {
-        w.Text(v.Selector, Bounds.RouteBytesMax);
+        w.Field("selector", "route_bytes_max").Text(v.Selector, Bounds.RouteBytesMax);
     }
 
     public static StreamUnsubscribeRequest Read(Reader r)
@@ -1326,9 +1330,9 @@ internal sealed record StreamNotify
 
     public static void Write(Writer w, StreamNotify v)
     {
-        w.U64(v.SubscriptionId);
-        w.Text(v.ConcreteRoute, Bounds.RouteBytesMax);
-        w.Text(v.Json, Bounds.StreamNotifyBytesMax);
+        w.Field("subscription_id", "").U64(v.SubscriptionId);
+        w.Field("concrete_route", "route_bytes_max").Text(v.ConcreteRoute, Bounds.RouteBytesMax);
+        w.Field("json", "stream_notify_bytes_max").Text(v.Json, Bounds.StreamNotifyBytesMax);
     }
 
     public static StreamNotify Read(Reader r)

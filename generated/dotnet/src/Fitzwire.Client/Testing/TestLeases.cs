@@ -121,8 +121,21 @@ internal sealed partial class TestDomains
     public void Execute(ITestSession session, ulong label, ushort type, ReadOnlyMemory<byte> value)
     {
         bool known = _requests.TryGetValue(type, out Action<ITestSession, ulong, ReadOnlyMemory<byte>>? run);
-        if (!known) throw new InvalidOperationException($"a record of type {type} with label {label}");
-        run!(session, label, value);
+        if (known) run!(session, label, value);
+        else if (label != 0) NotImplemented(session, label, type);
+        else throw new InvalidOperationException($"a record of type {type} without a correlation ID");
+    }
+
+    /// <summary>Rejects an operation that this broker lacks. The error has no code, so no client retries it.</summary>
+    private static void NotImplemented(ITestSession session, ulong label, ushort type)
+    {
+        const string Text =
+            "TestBroker does not implement this operation (it serves only leases, notices and RPC): use BrokerProcess";
+        var error = new Writer();
+        error.U8(Refusals.CodedStatus);
+        error.Text(Text, Bounds.ErrorMessageMax);
+        byte[] correlated = Messages.Correlated.Record(new() { Id = label });
+        session.Send([.. correlated, .. new WireRecord(type, error.Finish()).Encode()]);
     }
 
     /// <summary>Gives up a request that waits (W-70 to W-75).</summary>

@@ -18,6 +18,8 @@ WEBSOCKET_PORT: Final = 4190
 WEBSOCKET_PATH: Final = "/ws"
 URL_ENV: Final = "FITZ_URL"
 """Environment variable with the address that a client connects to when none is given."""
+TOKEN_FILE_ENV: Final = "FITZ_TOKEN_FILE"
+"""Environment variable that names the token file of a client that is given no token."""
 
 CONNECT_TIMEOUT: Final = 10.0
 REQUEST_TIMEOUT: Final = 10.0  # sdk_request_timeout_ms

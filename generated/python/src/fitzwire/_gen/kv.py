@@ -50,8 +50,8 @@ class KvPair:
 
 
 def write_kv_pair(w: Writer, v: KvPair) -> None:
-    w.blob(v.key, RECORD_VALUE_MAX)
-    w.blob(v.value, RECORD_VALUE_MAX)
+    w.field("key", "record_value_max").blob(v.key, RECORD_VALUE_MAX)
+    w.field("value", "record_value_max").blob(v.value, RECORD_VALUE_MAX)
 
 
 def read_kv_pair(r: Reader) -> KvPair:
@@ -69,7 +69,7 @@ class KvCommitExt:
 
 
 def write_kv_commit_ext(w: Writer, v: KvCommitExt) -> None:
-    w.u8(w.known(v.persistence, KvPersistence))
+    w.field("persistence", "").u8(w.known(v.persistence, KvPersistence))
 
 
 def read_kv_commit_ext(r: Reader) -> KvCommitExt:
@@ -92,10 +92,10 @@ class KvBeginRequest:
 
 
 def write_kv_begin_request(w: Writer, v: KvBeginRequest) -> None:
-    w.text(v.route, ROUTE_BYTES_MAX)
-    w.u8(w.known(v.mode, KvTxMode))
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("mode", "").u8(w.known(v.mode, KvTxMode))
     if v.persistence is not None:
-        w.u8(w.known(v.persistence, KvPersistence))
+        w.field("persistence", "").u8(w.known(v.persistence, KvPersistence))
 
 
 def read_kv_begin_request(r: Reader) -> KvBeginRequest:
@@ -117,7 +117,7 @@ class KvBeginReply:
 
 def write_kv_begin_reply(w: Writer, v: KvBeginReply) -> None:
     w.u8(0)
-    w.u64(v.tx)
+    w.field("tx", "").u64(v.tx)
 
 
 def read_kv_begin_reply(r: Reader) -> KvBeginReply:
@@ -141,8 +141,8 @@ class KvCommitRequest:
 
 
 def write_kv_commit_request(w: Writer, v: KvCommitRequest) -> None:
-    w.u64(v.tx)
-    w.text(v.route, ROUTE_BYTES_MAX)
+    w.field("tx", "").u64(v.tx)
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     if v.ext is not None:
         write_kv_commit_ext(w, v.ext)
 
@@ -183,8 +183,8 @@ class KvRollbackRequest:
 
 
 def write_kv_rollback_request(w: Writer, v: KvRollbackRequest) -> None:
-    w.u64(v.tx)
-    w.text(v.route, ROUTE_BYTES_MAX)
+    w.field("tx", "").u64(v.tx)
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
 
 
 def read_kv_rollback_request(r: Reader) -> KvRollbackRequest:
@@ -224,9 +224,9 @@ class KvGetRequest:
 
 
 def write_kv_get_request(w: Writer, v: KvGetRequest) -> None:
-    w.u64(v.tx)
-    w.text(v.route, ROUTE_BYTES_MAX)
-    w.blob(v.key, KV_KEY_BYTES_MAX)
+    w.field("tx", "").u64(v.tx)
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("key", "kv_key_bytes_max").blob(v.key, KV_KEY_BYTES_MAX)
 
 
 def read_kv_get_request(r: Reader) -> KvGetRequest:
@@ -250,7 +250,7 @@ def write_kv_get_reply(w: Writer, v: KvGetReply) -> None:
     w.u8(0)
     w.flag(v.value is not None)
     if v.value is not None:
-        w.blob(v.value, RECORD_VALUE_MAX)
+        w.field("value", "record_value_max").blob(v.value, RECORD_VALUE_MAX)
 
 
 def read_kv_get_reply(r: Reader) -> KvGetReply:
@@ -276,10 +276,10 @@ class KvPutRequest:
 
 
 def write_kv_put_request(w: Writer, v: KvPutRequest) -> None:
-    w.u64(v.tx)
-    w.text(v.route, ROUTE_BYTES_MAX)
-    w.blob(v.key, KV_KEY_BYTES_MAX)
-    w.blob(v.value, KV_VALUE_BYTES_MAX - len(v.route.encode()) - len(v.key))
+    w.field("tx", "").u64(v.tx)
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("key", "kv_key_bytes_max").blob(v.key, KV_KEY_BYTES_MAX)
+    w.field("value", "kv_value_bytes_max is 65515, shared with route and key").blob(v.value, KV_VALUE_BYTES_MAX - len(v.route.encode()) - len(v.key))
 
 
 def read_kv_put_request(r: Reader) -> KvPutRequest:
@@ -323,10 +323,10 @@ class KvInsertRequest:
 
 
 def write_kv_insert_request(w: Writer, v: KvInsertRequest) -> None:
-    w.u64(v.tx)
-    w.text(v.route, ROUTE_BYTES_MAX)
-    w.blob(v.key, KV_KEY_BYTES_MAX)
-    w.blob(v.value, KV_VALUE_BYTES_MAX - len(v.route.encode()) - len(v.key))
+    w.field("tx", "").u64(v.tx)
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("key", "kv_key_bytes_max").blob(v.key, KV_KEY_BYTES_MAX)
+    w.field("value", "kv_value_bytes_max is 65515, shared with route and key").blob(v.value, KV_VALUE_BYTES_MAX - len(v.route.encode()) - len(v.key))
 
 
 def read_kv_insert_request(r: Reader) -> KvInsertRequest:
@@ -368,9 +368,9 @@ class KvDeleteRequest:
 
 
 def write_kv_delete_request(w: Writer, v: KvDeleteRequest) -> None:
-    w.u64(v.tx)
-    w.text(v.route, ROUTE_BYTES_MAX)
-    w.blob(v.key, KV_KEY_BYTES_MAX)
+    w.field("tx", "").u64(v.tx)
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("key", "kv_key_bytes_max").blob(v.key, KV_KEY_BYTES_MAX)
 
 
 def read_kv_delete_request(r: Reader) -> KvDeleteRequest:
@@ -413,10 +413,10 @@ class KvDeleteRangeRequest:
 
 
 def write_kv_delete_range_request(w: Writer, v: KvDeleteRangeRequest) -> None:
-    w.u64(v.tx)
-    w.text(v.route, ROUTE_BYTES_MAX)
-    w.blob(v.start, KV_KEY_BYTES_MAX)
-    w.blob(v.end, KV_KEY_BYTES_MAX)
+    w.field("tx", "").u64(v.tx)
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("start", "kv_key_bytes_max").blob(v.start, KV_KEY_BYTES_MAX)
+    w.field("end", "kv_key_bytes_max").blob(v.end, KV_KEY_BYTES_MAX)
 
 
 def read_kv_delete_range_request(r: Reader) -> KvDeleteRangeRequest:
@@ -466,17 +466,17 @@ class KvScanRequest:
 
 
 def write_kv_scan_request(w: Writer, v: KvScanRequest) -> None:
-    w.u64(v.tx)
-    w.text(v.route, ROUTE_BYTES_MAX)
+    w.field("tx", "").u64(v.tx)
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.flag(v.start is not None)
     if v.start is not None:
-        w.blob(v.start, KV_KEY_BYTES_MAX)
+        w.field("start", "kv_key_bytes_max").blob(v.start, KV_KEY_BYTES_MAX)
     w.flag(v.end is not None)
     if v.end is not None:
-        w.blob(v.end, KV_KEY_BYTES_MAX)
+        w.field("end", "kv_key_bytes_max").blob(v.end, KV_KEY_BYTES_MAX)
     w.flag(v.limit is not None)
     if v.limit is not None:
-        w.u32(v.limit)
+        w.field("limit", "").u32(v.limit)
     w.flag(v.reverse)
     if v.start_exclusive is not None:
         w.flag(v.start_exclusive)
@@ -515,6 +515,7 @@ class KvScanReply:
 
 def write_kv_scan_reply(w: Writer, v: KvScanReply) -> None:
     w.u8(0)
+    w.field("pairs", "kv_scan_page_max", "reply_value_max")
     w.u32(len(v.pairs))
     w.items(v.pairs, KV_SCAN_PAGE_MAX, REPLY_VALUE_MAX, write_kv_pair)
     w.flag(v.has_more)
@@ -538,7 +539,7 @@ class KvSubscribeRequest:
 
 
 def write_kv_subscribe_request(w: Writer, v: KvSubscribeRequest) -> None:
-    w.text(v.pattern, ROUTE_BYTES_MAX)
+    w.field("pattern", "route_bytes_max").text(v.pattern, ROUTE_BYTES_MAX)
 
 
 def read_kv_subscribe_request(r: Reader) -> KvSubscribeRequest:
@@ -558,7 +559,7 @@ class KvSubscribeReply:
 
 def write_kv_subscribe_reply(w: Writer, v: KvSubscribeReply) -> None:
     w.u8(0)
-    w.u64(w.non_zero(v.subscription_id))
+    w.field("subscription_id", "").u64(w.non_zero(v.subscription_id))
 
 
 def read_kv_subscribe_reply(r: Reader) -> KvSubscribeReply:
@@ -578,7 +579,7 @@ class KvUnsubscribeRequest:
 
 
 def write_kv_unsubscribe_request(w: Writer, v: KvUnsubscribeRequest) -> None:
-    w.text(v.pattern, ROUTE_BYTES_MAX)
+    w.field("pattern", "route_bytes_max").text(v.pattern, ROUTE_BYTES_MAX)
 
 
 def read_kv_unsubscribe_request(r: Reader) -> KvUnsubscribeRequest:
@@ -617,9 +618,9 @@ class KvNotify:
 
 
 def write_kv_notify(w: Writer, v: KvNotify) -> None:
-    w.u64(v.subscription_id)
-    w.text(v.concrete_route, ROUTE_BYTES_MAX)
-    w.u64(v.mutation_count)
+    w.field("subscription_id", "").u64(v.subscription_id)
+    w.field("concrete_route", "route_bytes_max").text(v.concrete_route, ROUTE_BYTES_MAX)
+    w.field("mutation_count", "").u64(v.mutation_count)
 
 
 def read_kv_notify(r: Reader) -> KvNotify:

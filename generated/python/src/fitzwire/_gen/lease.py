@@ -57,12 +57,12 @@ class LeaseItem:
 
 
 def write_lease_item(w: Writer, v: LeaseItem) -> None:
-    w.text(v.route, ROUTE_BYTES_MAX)
-    w.text(v.owner_id, LEASE_OWNER_RECV_BYTES_MAX)
-    w.u64(v.holder_incarnation)
-    w.text(v.acquired_at, LEASE_ACQUIRED_AT_BYTES_MAX)
-    w.u64(v.expires_in)
-    w.u32(v.renewals)
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("owner_id", "lease_owner_recv_bytes_max").text(v.owner_id, LEASE_OWNER_RECV_BYTES_MAX)
+    w.field("holder_incarnation", "").u64(v.holder_incarnation)
+    w.field("acquired_at", "lease_acquired_at_bytes_max").text(v.acquired_at, LEASE_ACQUIRED_AT_BYTES_MAX)
+    w.field("expires_in", "").u64(v.expires_in)
+    w.field("renewals", "").u32(v.renewals)
 
 
 def read_lease_item(r: Reader) -> LeaseItem:
@@ -95,8 +95,8 @@ class LeaseCursor:
 
 
 def write_lease_cursor(w: Writer, v: LeaseCursor) -> None:
-    w.u64(v.snapshot_id)
-    w.u32(v.offset)
+    w.field("snapshot_id", "").u64(v.snapshot_id)
+    w.field("offset", "").u32(v.offset)
 
 
 def read_lease_cursor(r: Reader) -> LeaseCursor:
@@ -116,7 +116,7 @@ class LeaseLivePage:
 
 
 def write_lease_live_page(w: Writer, v: LeaseLivePage) -> None:
-    w.u64(v.revision)
+    w.field("revision", "").u64(v.revision)
 
 
 def read_lease_live_page(r: Reader) -> LeaseLivePage:
@@ -133,7 +133,7 @@ class LeaseChangeReleased:
 
 
 def write_lease_change_released(w: Writer, v: LeaseChangeReleased) -> None:
-    w.text(v.route, ROUTE_BYTES_MAX)
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
 
 
 def read_lease_change_released(r: Reader) -> LeaseChangeReleased:
@@ -199,11 +199,11 @@ class LeaseAcquireRequest:
 
 
 def write_lease_acquire_request(w: Writer, v: LeaseAcquireRequest) -> None:
-    w.text(v.route, ROUTE_BYTES_MAX)
-    w.text(v.owner_id, LEASE_OWNER_BYTES_MAX)
-    w.u64(w.within(v.ttl, 1, LEASE_TTL_SECS_MAX))
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("owner_id", "lease_owner_bytes_max").text(v.owner_id, LEASE_OWNER_BYTES_MAX)
+    w.field("ttl", "lease_ttl_secs_max").u64(w.within(v.ttl, 1, LEASE_TTL_SECS_MAX))
     if v.wait is not None:
-        w.u32(w.within(v.wait, 0, LEASE_WAIT_SECS_MAX))
+        w.field("wait", "lease_wait_secs_max").u32(w.within(v.wait, 0, LEASE_WAIT_SECS_MAX))
 
 
 def read_lease_acquire_request(r: Reader) -> LeaseAcquireRequest:
@@ -228,8 +228,8 @@ class LeaseAcquireReply:
 
 def write_lease_acquire_reply(w: Writer, v: LeaseAcquireReply) -> None:
     w.u8(0)
-    w.u8(w.known(v.kind, LeaseGrantKind))
-    w.u64(v.fencing_token)
+    w.field("kind", "").u8(w.known(v.kind, LeaseGrantKind))
+    w.field("fencing_token", "").u64(v.fencing_token)
 
 
 def read_lease_acquire_reply(r: Reader) -> LeaseAcquireReply:
@@ -256,10 +256,10 @@ class LeaseRenewRequest:
 
 
 def write_lease_renew_request(w: Writer, v: LeaseRenewRequest) -> None:
-    w.text(v.route, ROUTE_BYTES_MAX)
-    w.text(v.owner_id, LEASE_OWNER_BYTES_MAX)
-    w.u64(v.fencing_token)
-    w.u64(w.within(v.ttl, 1, LEASE_TTL_SECS_MAX))
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("owner_id", "lease_owner_bytes_max").text(v.owner_id, LEASE_OWNER_BYTES_MAX)
+    w.field("fencing_token", "").u64(v.fencing_token)
+    w.field("ttl", "lease_ttl_secs_max").u64(w.within(v.ttl, 1, LEASE_TTL_SECS_MAX))
 
 
 def read_lease_renew_request(r: Reader) -> LeaseRenewRequest:
@@ -282,7 +282,7 @@ class LeaseRenewReply:
 
 def write_lease_renew_reply(w: Writer, v: LeaseRenewReply) -> None:
     w.u8(0)
-    w.u64(v.fencing_token)
+    w.field("fencing_token", "").u64(v.fencing_token)
 
 
 def read_lease_renew_reply(r: Reader) -> LeaseRenewReply:
@@ -306,9 +306,9 @@ class LeaseReleaseRequest:
 
 
 def write_lease_release_request(w: Writer, v: LeaseReleaseRequest) -> None:
-    w.text(v.route, ROUTE_BYTES_MAX)
-    w.text(v.owner_id, LEASE_OWNER_BYTES_MAX)
-    w.u64(v.fencing_token)
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("owner_id", "lease_owner_bytes_max").text(v.owner_id, LEASE_OWNER_BYTES_MAX)
+    w.field("fencing_token", "").u64(v.fencing_token)
 
 
 def read_lease_release_request(r: Reader) -> LeaseReleaseRequest:
@@ -345,7 +345,7 @@ class LeaseQueryRequest:
 
 
 def write_lease_query_request(w: Writer, v: LeaseQueryRequest) -> None:
-    w.text(v.route, ROUTE_BYTES_MAX)
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
 
 
 def read_lease_query_request(r: Reader) -> LeaseQueryRequest:
@@ -374,11 +374,11 @@ def write_lease_query_reply(w: Writer, v: LeaseQueryReply) -> None:
     w.flag(v.held)
     w.announced(v.held, v.owner_id)
     if v.owner_id is not None:
-        w.text(v.owner_id, LEASE_OWNER_RECV_BYTES_MAX)
+        w.field("owner_id", "lease_owner_recv_bytes_max").text(v.owner_id, LEASE_OWNER_RECV_BYTES_MAX)
     w.announced(v.held, v.ttl_remaining)
     if v.ttl_remaining is not None:
-        w.u64(v.ttl_remaining)
-    w.u32(v.pending_waiters)
+        w.field("ttl_remaining", "").u64(v.ttl_remaining)
+    w.field("pending_waiters", "").u32(v.pending_waiters)
 
 
 def read_lease_query_reply(r: Reader) -> LeaseQueryReply:
@@ -401,7 +401,7 @@ class LeaseSubscribeRequest:
 
 
 def write_lease_subscribe_request(w: Writer, v: LeaseSubscribeRequest) -> None:
-    w.text(v.selector, ROUTE_BYTES_MAX)
+    w.field("selector", "route_bytes_max").text(v.selector, ROUTE_BYTES_MAX)
 
 
 def read_lease_subscribe_request(r: Reader) -> LeaseSubscribeRequest:
@@ -421,7 +421,7 @@ class LeaseSubscribeReply:
 
 def write_lease_subscribe_reply(w: Writer, v: LeaseSubscribeReply) -> None:
     w.u8(0)
-    w.u64(v.subscription_id)
+    w.field("subscription_id", "").u64(v.subscription_id)
 
 
 def read_lease_subscribe_reply(r: Reader) -> LeaseSubscribeReply:
@@ -441,7 +441,7 @@ class LeaseUnsubscribeRequest:
 
 
 def write_lease_unsubscribe_request(w: Writer, v: LeaseUnsubscribeRequest) -> None:
-    w.text(v.selector, ROUTE_BYTES_MAX)
+    w.field("selector", "route_bytes_max").text(v.selector, ROUTE_BYTES_MAX)
 
 
 def read_lease_unsubscribe_request(r: Reader) -> LeaseUnsubscribeRequest:
@@ -480,11 +480,11 @@ class LeaseListRequest:
 
 
 def write_lease_list_request(w: Writer, v: LeaseListRequest) -> None:
-    w.text(v.selector, ROUTE_BYTES_MAX)
+    w.field("selector", "route_bytes_max").text(v.selector, ROUTE_BYTES_MAX)
     w.flag(v.cursor is not None)
     if v.cursor is not None:
         write_lease_cursor(w, v.cursor)
-    w.u32(v.limit)
+    w.field("limit", "lease_list_page_max").u32(v.limit)
 
 
 def read_lease_list_request(r: Reader) -> LeaseListRequest:
@@ -510,6 +510,7 @@ class LeaseListReply:
 
 def write_lease_list_reply(w: Writer, v: LeaseListReply) -> None:
     w.u8(0)
+    w.field("items", "lease_list_page_max", "lease_list_page_bytes_max")
     w.u32(len(v.items))
     w.items(v.items, LEASE_LIST_PAGE_MAX, LEASE_LIST_PAGE_BYTES_MAX, write_lease_item)
     w.flag(v.next is not None)
@@ -540,8 +541,8 @@ class LeaseNotify:
 
 
 def write_lease_notify(w: Writer, v: LeaseNotify) -> None:
-    w.u64(v.subscription_id)
-    w.text(v.route, ROUTE_BYTES_MAX)
+    w.field("subscription_id", "").u64(v.subscription_id)
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.u32(0)
 
 
@@ -567,8 +568,8 @@ class LeaseChanged:
 
 
 def write_lease_changed(w: Writer, v: LeaseChanged) -> None:
-    w.u64(v.subscription_id)
-    w.u64(v.revision)
+    w.field("subscription_id", "").u64(v.subscription_id)
+    w.field("revision", "").u64(v.revision)
     write_lease_change(w, v.change)
 
 

@@ -26,8 +26,8 @@ class NoticePublishRequest:
 
 
 def write_notice_publish_request(w: Writer, v: NoticePublishRequest) -> None:
-    w.text(v.route, ROUTE_BYTES_MAX)
-    w.blob(v.body, NOTICE_BODY_MAX - len(v.route.encode()))
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("body", "notice_body_max is 65519, shared with route").blob(v.body, NOTICE_BODY_MAX - len(v.route.encode()))
 
 
 def read_notice_publish_request(r: Reader) -> NoticePublishRequest:
@@ -47,7 +47,7 @@ class NoticeSubscribeRequest:
 
 
 def write_notice_subscribe_request(w: Writer, v: NoticeSubscribeRequest) -> None:
-    w.text(v.pattern, ROUTE_BYTES_MAX)
+    w.field("pattern", "route_bytes_max").text(v.pattern, ROUTE_BYTES_MAX)
 
 
 def read_notice_subscribe_request(r: Reader) -> NoticeSubscribeRequest:
@@ -68,7 +68,7 @@ class NoticeSubscribeReply:
 def write_notice_subscribe_reply(w: Writer, v: NoticeSubscribeReply) -> None:
     w.u8(0)
     w.u8(1)
-    w.u64(w.non_zero(v.subscription_id))
+    w.field("subscription_id", "").u64(w.non_zero(v.subscription_id))
 
 
 def read_notice_subscribe_reply(r: Reader) -> NoticeSubscribeReply:
@@ -89,7 +89,7 @@ class NoticeUnsubscribeRequest:
 
 
 def write_notice_unsubscribe_request(w: Writer, v: NoticeUnsubscribeRequest) -> None:
-    w.u64(v.subscription_id)
+    w.field("subscription_id", "").u64(v.subscription_id)
 
 
 def read_notice_unsubscribe_request(r: Reader) -> NoticeUnsubscribeRequest:
@@ -159,9 +159,9 @@ class NoticeNotify:
 
 
 def write_notice_notify(w: Writer, v: NoticeNotify) -> None:
-    w.u64(v.subscription_id)
-    w.text(v.concrete_route, ROUTE_BYTES_MAX)
-    w.blob(v.body, RECORD_VALUE_MAX)
+    w.field("subscription_id", "").u64(v.subscription_id)
+    w.field("concrete_route", "route_bytes_max").text(v.concrete_route, ROUTE_BYTES_MAX)
+    w.field("body", "record_value_max").blob(v.body, RECORD_VALUE_MAX)
 
 
 def read_notice_notify(r: Reader) -> NoticeNotify:
@@ -184,8 +184,8 @@ class NoticeLost:
 
 
 def write_notice_lost(w: Writer, v: NoticeLost) -> None:
-    w.u64(v.subscription_id)
-    w.u64(v.count)
+    w.field("subscription_id", "").u64(v.subscription_id)
+    w.field("count", "").u64(v.count)
 
 
 def read_notice_lost(r: Reader) -> NoticeLost:

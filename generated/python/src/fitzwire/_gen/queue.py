@@ -34,9 +34,9 @@ class QueueReservedMessage:
 
 
 def write_queue_reserved_message(w: Writer, v: QueueReservedMessage) -> None:
-    w.u64(v.message_id)
-    w.u64(v.token)
-    w.blob(v.body, RECORD_VALUE_MAX)
+    w.field("message_id", "").u64(v.message_id)
+    w.field("token", "").u64(v.token)
+    w.field("body", "record_value_max").blob(v.body, RECORD_VALUE_MAX)
 
 
 def read_queue_reserved_message(r: Reader) -> QueueReservedMessage:
@@ -61,10 +61,10 @@ class QueueRoutedMessage:
 
 
 def write_queue_routed_message(w: Writer, v: QueueRoutedMessage) -> None:
-    w.text(v.concrete_route, ROUTE_BYTES_MAX)
-    w.u64(v.message_id)
-    w.u64(v.token)
-    w.blob(v.body, RECORD_VALUE_MAX)
+    w.field("concrete_route", "route_bytes_max").text(v.concrete_route, ROUTE_BYTES_MAX)
+    w.field("message_id", "").u64(v.message_id)
+    w.field("token", "").u64(v.token)
+    w.field("body", "record_value_max").blob(v.body, RECORD_VALUE_MAX)
 
 
 def read_queue_routed_message(r: Reader) -> QueueRoutedMessage:
@@ -92,11 +92,11 @@ class QueueEnqueueRequest:
 
 
 def write_queue_enqueue_request(w: Writer, v: QueueEnqueueRequest) -> None:
-    w.text(v.route, ROUTE_BYTES_MAX)
-    w.blob(v.body, QUEUE_BODY_MAX - len(v.route.encode()))
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("body", "queue_body_max is 65495, shared with route").blob(v.body, QUEUE_BODY_MAX - len(v.route.encode()))
     if v.delay is not None:
         w.flag(True)
-        w.u64(w.within(v.delay, 0, QUEUE_DELAY_SECS_MAX))
+        w.field("delay", "queue_delay_secs_max").u64(w.within(v.delay, 0, QUEUE_DELAY_SECS_MAX))
 
 
 def read_queue_enqueue_request(r: Reader) -> QueueEnqueueRequest:
@@ -118,7 +118,7 @@ class QueueEnqueueReply:
 
 def write_queue_enqueue_reply(w: Writer, v: QueueEnqueueReply) -> None:
     w.u8(0)
-    w.u64(v.message_id)
+    w.field("message_id", "").u64(v.message_id)
 
 
 def read_queue_enqueue_reply(r: Reader) -> QueueEnqueueReply:
@@ -144,14 +144,14 @@ class QueueReserveRequest:
 
 
 def write_queue_reserve_request(w: Writer, v: QueueReserveRequest) -> None:
-    w.text(v.selector, ROUTE_BYTES_MAX)
-    w.u64(w.within(v.reservation, 1, QUEUE_RESERVATION_SECS_MAX))
+    w.field("selector", "route_bytes_max").text(v.selector, ROUTE_BYTES_MAX)
+    w.field("reservation", "queue_reservation_secs_max").u64(w.within(v.reservation, 1, QUEUE_RESERVATION_SECS_MAX))
     w.flag(v.batch is not None)
     if v.batch is not None:
-        w.u32(w.within(v.batch, 0, QUEUE_BATCH_MAX))
+        w.field("batch", "queue_batch_max").u32(w.within(v.batch, 0, QUEUE_BATCH_MAX))
     w.flag(v.wait is not None)
     if v.wait is not None:
-        w.u64(v.wait)
+        w.field("wait", "queue_wait_secs_max").u64(v.wait)
 
 
 def read_queue_reserve_request(r: Reader) -> QueueReserveRequest:
@@ -174,6 +174,7 @@ class QueueReserveReply:
 
 def write_queue_reserve_reply(w: Writer, v: QueueReserveReply) -> None:
     w.u8(0)
+    w.field("messages", "queue_batch_max", "reply_value_max")
     w.u32(len(v.messages))
     w.items(v.messages, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_reserved_message)
 
@@ -201,14 +202,14 @@ class QueueReserveRoutedRequest:
 
 
 def write_queue_reserve_routed_request(w: Writer, v: QueueReserveRoutedRequest) -> None:
-    w.text(v.selector, ROUTE_BYTES_MAX)
-    w.u64(w.within(v.reservation, 1, QUEUE_RESERVATION_SECS_MAX))
+    w.field("selector", "route_bytes_max").text(v.selector, ROUTE_BYTES_MAX)
+    w.field("reservation", "queue_reservation_secs_max").u64(w.within(v.reservation, 1, QUEUE_RESERVATION_SECS_MAX))
     w.flag(v.batch is not None)
     if v.batch is not None:
-        w.u32(w.within(v.batch, 0, QUEUE_BATCH_MAX))
+        w.field("batch", "queue_batch_max").u32(w.within(v.batch, 0, QUEUE_BATCH_MAX))
     w.flag(v.wait is not None)
     if v.wait is not None:
-        w.u64(v.wait)
+        w.field("wait", "queue_wait_secs_max").u64(v.wait)
 
 
 def read_queue_reserve_routed_request(r: Reader) -> QueueReserveRoutedRequest:
@@ -231,6 +232,7 @@ class QueueReserveRoutedReply:
 
 def write_queue_reserve_routed_reply(w: Writer, v: QueueReserveRoutedReply) -> None:
     w.u8(0)
+    w.field("messages", "queue_batch_max", "reply_value_max")
     w.u32(len(v.messages))
     w.items(v.messages, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_routed_message)
 
@@ -258,10 +260,10 @@ class QueueExtendRequest:
 
 
 def write_queue_extend_request(w: Writer, v: QueueExtendRequest) -> None:
-    w.text(v.route, ROUTE_BYTES_MAX)
-    w.u64(v.message_id)
-    w.u64(v.token)
-    w.u64(w.within(v.reservation, 1, QUEUE_RESERVATION_SECS_MAX))
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("message_id", "").u64(v.message_id)
+    w.field("token", "").u64(v.token)
+    w.field("reservation", "queue_reservation_secs_max").u64(w.within(v.reservation, 1, QUEUE_RESERVATION_SECS_MAX))
 
 
 def read_queue_extend_request(r: Reader) -> QueueExtendRequest:
@@ -303,9 +305,9 @@ class QueueCompleteRequest:
 
 
 def write_queue_complete_request(w: Writer, v: QueueCompleteRequest) -> None:
-    w.text(v.route, ROUTE_BYTES_MAX)
-    w.u64(v.message_id)
-    w.u64(v.token)
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("message_id", "").u64(v.message_id)
+    w.field("token", "").u64(v.token)
 
 
 def read_queue_complete_request(r: Reader) -> QueueCompleteRequest:
@@ -342,7 +344,7 @@ class QueueSubscribeRequest:
 
 
 def write_queue_subscribe_request(w: Writer, v: QueueSubscribeRequest) -> None:
-    w.text(v.pattern, ROUTE_BYTES_MAX)
+    w.field("pattern", "route_bytes_max").text(v.pattern, ROUTE_BYTES_MAX)
 
 
 def read_queue_subscribe_request(r: Reader) -> QueueSubscribeRequest:
@@ -363,7 +365,7 @@ class QueueSubscribeReply:
 def write_queue_subscribe_reply(w: Writer, v: QueueSubscribeReply) -> None:
     w.u8(0)
     w.u8(1)
-    w.u64(w.non_zero(v.subscription_id))
+    w.field("subscription_id", "").u64(w.non_zero(v.subscription_id))
 
 
 def read_queue_subscribe_reply(r: Reader) -> QueueSubscribeReply:
@@ -384,7 +386,7 @@ class QueueUnsubscribeRequest:
 
 
 def write_queue_unsubscribe_request(w: Writer, v: QueueUnsubscribeRequest) -> None:
-    w.text(v.pattern, ROUTE_BYTES_MAX)
+    w.field("pattern", "route_bytes_max").text(v.pattern, ROUTE_BYTES_MAX)
 
 
 def read_queue_unsubscribe_request(r: Reader) -> QueueUnsubscribeRequest:
@@ -427,11 +429,11 @@ class QueueNotify:
 
 
 def write_queue_notify(w: Writer, v: QueueNotify) -> None:
-    w.u64(v.subscription_id)
-    w.text(v.concrete_route, ROUTE_BYTES_MAX)
-    w.u64(v.ready)
-    w.u64(v.delayed)
-    w.u64(v.inflight)
+    w.field("subscription_id", "").u64(v.subscription_id)
+    w.field("concrete_route", "route_bytes_max").text(v.concrete_route, ROUTE_BYTES_MAX)
+    w.field("ready", "").u64(v.ready)
+    w.field("delayed", "").u64(v.delayed)
+    w.field("inflight", "").u64(v.inflight)
 
 
 def read_queue_notify(r: Reader) -> QueueNotify:

@@ -90,7 +90,7 @@ class RpcBudgetExt:
 def write_rpc_budget_ext(w: Writer, v: RpcBudgetExt) -> None:
     w.u8(1)
     w.u8(1)
-    w.u32(w.within(v.budget, 0, RPC_BUDGET_MS_MAX))
+    w.field("budget", "rpc_budget_ms_max").u32(w.within(v.budget, 0, RPC_BUDGET_MS_MAX))
 
 
 def read_rpc_budget_ext(r: Reader) -> RpcBudgetExt:
@@ -112,7 +112,7 @@ class RpcNoteGiveUp:
 
 def write_rpc_note_give_up(w: Writer, v: RpcNoteGiveUp) -> None:
     w.uuid(v.call_id)
-    w.u8(w.known(v.reason, RpcCallerReason))
+    w.field("reason", "").u8(w.known(v.reason, RpcCallerReason))
 
 
 def read_rpc_note_give_up(r: Reader) -> RpcNoteGiveUp:
@@ -172,7 +172,7 @@ class RpcSignalStop:
 
 def write_rpc_signal_stop(w: Writer, v: RpcSignalStop) -> None:
     w.uuid(v.call_id)
-    w.u8(w.known(v.reason, RpcStopReason))
+    w.field("reason", "").u8(w.known(v.reason, RpcStopReason))
 
 
 def read_rpc_signal_stop(r: Reader) -> RpcSignalStop:
@@ -193,7 +193,7 @@ class RpcSignalOutcome:
 
 def write_rpc_signal_outcome(w: Writer, v: RpcSignalOutcome) -> None:
     w.uuid(v.call_id)
-    w.u8(w.known(v.status, RpcCancelStatus))
+    w.field("status", "").u8(w.known(v.status, RpcCancelStatus))
 
 
 def read_rpc_signal_outcome(r: Reader) -> RpcSignalOutcome:
@@ -239,8 +239,8 @@ class RpcSubscribeWorkerRequest:
 
 
 def write_rpc_subscribe_worker_request(w: Writer, v: RpcSubscribeWorkerRequest) -> None:
-    w.text(v.pattern, ROUTE_BYTES_MAX)
-    w.u32(w.within(v.max_concurrent, 1, RPC_WORKER_CREDIT_MAX))
+    w.field("pattern", "route_bytes_max").text(v.pattern, ROUTE_BYTES_MAX)
+    w.field("max_concurrent", "rpc_worker_credit_max").u32(w.within(v.max_concurrent, 1, RPC_WORKER_CREDIT_MAX))
     if v.ext is not None:
         write_rpc_worker_ext(w, v.ext)
 
@@ -281,7 +281,7 @@ class RpcUnsubscribeWorkerRequest:
 
 
 def write_rpc_unsubscribe_worker_request(w: Writer, v: RpcUnsubscribeWorkerRequest) -> None:
-    w.text(v.pattern, ROUTE_BYTES_MAX)
+    w.field("pattern", "route_bytes_max").text(v.pattern, ROUTE_BYTES_MAX)
 
 
 def read_rpc_unsubscribe_worker_request(r: Reader) -> RpcUnsubscribeWorkerRequest:
@@ -325,8 +325,8 @@ class RpcCallRequest:
 
 def write_rpc_call_request(w: Writer, v: RpcCallRequest) -> None:
     w.uuid(v.call_id)
-    w.text(v.route, ROUTE_BYTES_MAX)
-    w.blob(v.body, RPC_REQUEST_BODY_MAX - len(v.route.encode()))
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("body", "rpc_request_body_max is 65505, shared with route").blob(v.body, RPC_REQUEST_BODY_MAX - len(v.route.encode()))
     if v.ext is not None:
         write_rpc_budget_ext(w, v.ext)
 
@@ -357,8 +357,8 @@ class RpcInvoke:
 
 def write_rpc_invoke(w: Writer, v: RpcInvoke) -> None:
     w.uuid(v.call_id)
-    w.text(v.route, ROUTE_BYTES_MAX)
-    w.blob(v.body, RECORD_VALUE_MAX)
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("body", "record_value_max").blob(v.body, RECORD_VALUE_MAX)
     if v.ext is not None:
         write_rpc_budget_ext(w, v.ext)
 
@@ -389,9 +389,9 @@ class RpcResponse:
 
 def write_rpc_response(w: Writer, v: RpcResponse) -> None:
     w.uuid(v.call_id)
-    w.u64(v.sequence)
+    w.field("sequence", "").u64(v.sequence)
     w.flag(v.last)
-    w.blob(v.body, RPC_RESPONSE_BODY_MAX)
+    w.field("body", "rpc_response_body_max").blob(v.body, RPC_RESPONSE_BODY_MAX)
 
 
 def read_rpc_response(r: Reader) -> RpcResponse:

@@ -47,10 +47,10 @@ class ScheduleEntry:
 
 
 def write_schedule_entry(w: Writer, v: ScheduleEntry) -> None:
-    w.text(v.route, ROUTE_BYTES_MAX)
-    w.text(v.cron, SCHEDULE_CRON_BYTES_MAX)
-    w.u8(w.known(v.mode, ScheduleDeliveryMode))
-    w.blob(v.payload, SCHEDULE_ENTRY_BYTES_MAX)
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("cron", "schedule_cron_bytes_max").text(v.cron, SCHEDULE_CRON_BYTES_MAX)
+    w.field("mode", "").u8(w.known(v.mode, ScheduleDeliveryMode))
+    w.field("payload", "schedule_entry_bytes_max").blob(v.payload, SCHEDULE_ENTRY_BYTES_MAX)
 
 
 def read_schedule_entry(r: Reader) -> ScheduleEntry:
@@ -78,10 +78,10 @@ class ScheduleCreateRequest:
 
 
 def write_schedule_create_request(w: Writer, v: ScheduleCreateRequest) -> None:
-    w.text(v.route, ROUTE_BYTES_MAX)
-    w.text(v.cron, SCHEDULE_CRON_BYTES_MAX)
-    w.u8(w.known(v.mode, ScheduleDeliveryMode))
-    w.blob(v.payload, SCHEDULE_ENTRY_BYTES_MAX)
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("cron", "schedule_cron_bytes_max").text(v.cron, SCHEDULE_CRON_BYTES_MAX)
+    w.field("mode", "").u8(w.known(v.mode, ScheduleDeliveryMode))
+    w.field("payload", "schedule_entry_bytes_max").blob(v.payload, SCHEDULE_ENTRY_BYTES_MAX)
 
 
 def read_schedule_create_request(r: Reader) -> ScheduleCreateRequest:
@@ -119,7 +119,7 @@ class ScheduleCancelRequest:
 
 
 def write_schedule_cancel_request(w: Writer, v: ScheduleCancelRequest) -> None:
-    w.text(v.route, ROUTE_BYTES_MAX)
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
 
 
 def read_schedule_cancel_request(r: Reader) -> ScheduleCancelRequest:
@@ -158,12 +158,12 @@ class ScheduleListRequest:
 def write_schedule_list_request(w: Writer, v: ScheduleListRequest) -> None:
     if v.offset is not None:
         w.flag(True)
-        w.u64(v.offset)
+        w.field("offset", "").u64(v.offset)
     elif v.limit is not None:
         w.flag(False)
     if v.limit is not None:
         w.flag(True)
-        w.u64(v.limit)
+        w.field("limit", "schedule_list_page_max").u64(v.limit)
 
 
 def read_schedule_list_request(r: Reader) -> ScheduleListRequest:
@@ -186,7 +186,8 @@ class ScheduleListReply:
 
 def write_schedule_list_reply(w: Writer, v: ScheduleListReply) -> None:
     w.u8(0)
-    w.u64(v.total)
+    w.field("total", "").u64(v.total)
+    w.field("entries", "schedule_list_page_max", "reply_value_max")
     w.items(v.entries, SCHEDULE_LIST_PAGE_MAX, REPLY_VALUE_MAX, write_schedule_entry, flags=True)
 
 
@@ -208,7 +209,7 @@ class ScheduleSubscribeRequest:
 
 
 def write_schedule_subscribe_request(w: Writer, v: ScheduleSubscribeRequest) -> None:
-    w.text(v.selector, ROUTE_BYTES_MAX)
+    w.field("selector", "route_bytes_max").text(v.selector, ROUTE_BYTES_MAX)
 
 
 def read_schedule_subscribe_request(r: Reader) -> ScheduleSubscribeRequest:
@@ -229,7 +230,7 @@ class ScheduleSubscribeReply:
 def write_schedule_subscribe_reply(w: Writer, v: ScheduleSubscribeReply) -> None:
     w.u8(0)
     w.u8(1)
-    w.u64(w.non_zero(v.subscription_id))
+    w.field("subscription_id", "").u64(w.non_zero(v.subscription_id))
 
 
 def read_schedule_subscribe_reply(r: Reader) -> ScheduleSubscribeReply:
@@ -250,7 +251,7 @@ class ScheduleUnsubscribeRequest:
 
 
 def write_schedule_unsubscribe_request(w: Writer, v: ScheduleUnsubscribeRequest) -> None:
-    w.text(v.selector, ROUTE_BYTES_MAX)
+    w.field("selector", "route_bytes_max").text(v.selector, ROUTE_BYTES_MAX)
 
 
 def read_schedule_unsubscribe_request(r: Reader) -> ScheduleUnsubscribeRequest:
@@ -285,6 +286,7 @@ class ScheduleCreateBatchRequest:
 
 
 def write_schedule_create_batch_request(w: Writer, v: ScheduleCreateBatchRequest) -> None:
+    w.field("entries", "schedule_batch_max", "record_value_max")
     w.u32(len(v.entries))
     w.items(v.entries, SCHEDULE_BATCH_MAX, RECORD_VALUE_MAX, write_schedule_entry)
 
@@ -325,10 +327,10 @@ class ScheduleListV2Request:
 def write_schedule_list_v2_request(w: Writer, v: ScheduleListV2Request) -> None:
     w.flag(v.continuation is not None)
     if v.continuation is not None:
-        w.text(v.continuation, SCHEDULE_CURSOR_BYTES_MAX)
+        w.field("continuation", "schedule_cursor_bytes_max").text(v.continuation, SCHEDULE_CURSOR_BYTES_MAX)
     w.flag(v.limit is not None)
     if v.limit is not None:
-        w.u64(v.limit)
+        w.field("limit", "schedule_list_page_max").u64(v.limit)
 
 
 def read_schedule_list_v2_request(r: Reader) -> ScheduleListV2Request:
@@ -357,7 +359,8 @@ def write_schedule_list_v2_reply(w: Writer, v: ScheduleListV2Reply) -> None:
     w.flag(v.has_more)
     w.flag(v.continuation is not None)
     if v.continuation is not None:
-        w.text(v.continuation, SCHEDULE_CURSOR_BYTES_MAX)
+        w.field("continuation", "schedule_cursor_bytes_max").text(v.continuation, SCHEDULE_CURSOR_BYTES_MAX)
+    w.field("entries", "schedule_list_page_max", "reply_value_max")
     w.items(v.entries, SCHEDULE_LIST_PAGE_MAX, REPLY_VALUE_MAX, write_schedule_entry, flags=True)
 
 
@@ -385,9 +388,9 @@ class ScheduleNotify:
 
 
 def write_schedule_notify(w: Writer, v: ScheduleNotify) -> None:
-    w.u64(v.subscription_id)
-    w.text(v.concrete_route, ROUTE_BYTES_MAX)
-    w.blob(v.payload, RECORD_VALUE_MAX)
+    w.field("subscription_id", "").u64(v.subscription_id)
+    w.field("concrete_route", "route_bytes_max").text(v.concrete_route, ROUTE_BYTES_MAX)
+    w.field("payload", "record_value_max").blob(v.payload, RECORD_VALUE_MAX)
 
 
 def read_schedule_notify(r: Reader) -> ScheduleNotify:

@@ -77,10 +77,10 @@ class LifecycleHello:
 
 def write_lifecycle_hello(w: Writer, v: LifecycleHello) -> None:
     w.uuid(v.broker_lifetime_id)
-    w.u64(w.non_zero(v.session_incarnation))
-    w.u32(v.max_frame_bytes)
-    w.u32(v.heartbeat_ms)
-    w.u64(v.spec_fingerprint)
+    w.field("session_incarnation", "").u64(w.non_zero(v.session_incarnation))
+    w.field("max_frame_bytes", "").u32(v.max_frame_bytes)
+    w.field("heartbeat_ms", "").u32(v.heartbeat_ms)
+    w.field("spec_fingerprint", "").u64(v.spec_fingerprint)
 
 
 def read_lifecycle_hello(r: Reader) -> LifecycleHello:
@@ -109,7 +109,7 @@ class Connect:
 
 
 def write_connect(w: Writer, v: Connect) -> None:
-    w.text(v.token, TOKEN_BYTES_MAX, rest=True)
+    w.field("token", "token_bytes_max").text(v.token, TOKEN_BYTES_MAX, rest=True)
 
 
 def read_connect(r: Reader) -> Connect:
@@ -128,7 +128,7 @@ class Correlate:
 
 
 def write_correlate(w: Writer, v: Correlate) -> None:
-    w.u64(w.non_zero(v.id))
+    w.field("id", "").u64(w.non_zero(v.id))
 
 
 def read_correlate(r: Reader) -> Correlate:
@@ -147,7 +147,7 @@ class Correlated:
 
 
 def write_correlated(w: Writer, v: Correlated) -> None:
-    w.u64(w.non_zero(v.id))
+    w.field("id", "").u64(w.non_zero(v.id))
 
 
 def read_correlated(r: Reader) -> Correlated:
@@ -170,11 +170,11 @@ class ServerHello:
 
 
 def write_server_hello(w: Writer, v: ServerHello) -> None:
-    w.u16(v.version)
-    w.u32(v.capabilities)
+    w.field("version", "").u16(v.version)
+    w.field("capabilities", "").u32(v.capabilities)
     w.announced(v.capabilities & Capability.LIFECYCLE != 0, v.lifecycle)
     if v.lifecycle is not None:
-        w.part(2, HELLO_EXT_MAX, write_lifecycle_hello, v.lifecycle)
+        w.field("lifecycle", "hello_ext_max").part(2, HELLO_EXT_MAX, write_lifecycle_hello, v.lifecycle)
 
 
 def read_server_hello(r: Reader) -> ServerHello:
@@ -195,7 +195,7 @@ class SessionMetadata:
 
 
 def write_session_metadata(w: Writer, v: SessionMetadata) -> None:
-    w.text(v.service_name, SERVICE_NAME_MAX)
+    w.field("service_name", "service_name_max").text(v.service_name, SERVICE_NAME_MAX)
 
 
 def read_session_metadata(r: Reader) -> SessionMetadata:
@@ -220,10 +220,10 @@ class ClientHello:
 
 
 def write_client_hello(w: Writer, v: ClientHello) -> None:
-    w.u32(v.capabilities)
-    w.text(v.sdk_name, SDK_NAME_MAX)
-    w.text(v.sdk_version, SDK_VERSION_MAX)
-    w.u64(v.spec_fingerprint)
+    w.field("capabilities", "").u32(v.capabilities)
+    w.field("sdk_name", "sdk_name_max").text(v.sdk_name, SDK_NAME_MAX)
+    w.field("sdk_version", "sdk_version_max").text(v.sdk_version, SDK_VERSION_MAX)
+    w.field("spec_fingerprint", "").u64(v.spec_fingerprint)
 
 
 def read_client_hello(r: Reader) -> ClientHello:
@@ -250,7 +250,7 @@ class Ping:
 
 
 def write_ping(w: Writer, v: Ping) -> None:
-    w.u64(v.nonce)
+    w.field("nonce", "").u64(v.nonce)
 
 
 def read_ping(r: Reader) -> Ping:
@@ -269,7 +269,7 @@ class Pong:
 
 
 def write_pong(w: Writer, v: Pong) -> None:
-    w.u64(v.nonce)
+    w.field("nonce", "").u64(v.nonce)
 
 
 def read_pong(r: Reader) -> Pong:
@@ -292,9 +292,9 @@ class Goaway:
 
 
 def write_goaway(w: Writer, v: Goaway) -> None:
-    w.u32(v.grace_ms)
-    w.u32(v.code)
-    w.text(cut_text(v.reason, REASON_TEXT_MAX), REASON_TEXT_MAX)
+    w.field("grace_ms", "").u32(v.grace_ms)
+    w.field("code", "").u32(v.code)
+    w.field("reason", "reason_text_max").text(cut_text(v.reason, REASON_TEXT_MAX), REASON_TEXT_MAX)
 
 
 def read_goaway(r: Reader) -> Goaway:
@@ -323,11 +323,11 @@ class SubEnded:
 
 
 def write_sub_ended(w: Writer, v: SubEnded) -> None:
-    w.u8(v.domain)
-    w.u64(v.subscription_id)
-    w.u32(v.code)
-    w.u64(v.dropped)
-    w.text(cut_text(v.reason, REASON_TEXT_MAX), REASON_TEXT_MAX)
+    w.field("domain", "").u8(v.domain)
+    w.field("subscription_id", "").u64(v.subscription_id)
+    w.field("code", "").u32(v.code)
+    w.field("dropped", "").u64(v.dropped)
+    w.field("reason", "reason_text_max").text(cut_text(v.reason, REASON_TEXT_MAX), REASON_TEXT_MAX)
 
 
 def read_sub_ended(r: Reader) -> SubEnded:
@@ -350,7 +350,7 @@ class Cancel:
 
 
 def write_cancel(w: Writer, v: Cancel) -> None:
-    w.u64(v.correlation_id)
+    w.field("correlation_id", "").u64(v.correlation_id)
 
 
 def read_cancel(r: Reader) -> Cancel:
@@ -371,8 +371,8 @@ class Cancelled:
 
 
 def write_cancelled(w: Writer, v: Cancelled) -> None:
-    w.u64(v.correlation_id)
-    w.u8(w.known(v.outcome, CancelOutcome))
+    w.field("correlation_id", "").u64(v.correlation_id)
+    w.field("outcome", "").u8(w.known(v.outcome, CancelOutcome))
 
 
 def read_cancelled(r: Reader) -> Cancelled:

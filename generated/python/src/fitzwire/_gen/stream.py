@@ -57,18 +57,18 @@ class StreamEntry:
 
 
 def write_stream_entry(w: Writer, v: StreamEntry) -> None:
-    w.u64(v.resource_offset)
+    w.field("resource_offset", "").u64(v.resource_offset)
     w.flag(v.area_offset is not None)
     if v.area_offset is not None:
-        w.u64(v.area_offset)
+        w.field("area_offset", "").u64(v.area_offset)
     w.flag(v.realm_offset is not None)
     if v.realm_offset is not None:
-        w.u64(v.realm_offset)
-    w.blob(v.body, RECORD_VALUE_MAX)
+        w.field("realm_offset", "").u64(v.realm_offset)
+    w.field("body", "record_value_max").blob(v.body, RECORD_VALUE_MAX)
     w.flag(v.metadata is not None)
     if v.metadata is not None:
-        w.blob(v.metadata, RECORD_VALUE_MAX)
-    w.u64(v.created_at)
+        w.field("metadata", "record_value_max").blob(v.metadata, RECORD_VALUE_MAX)
+    w.field("created_at", "").u64(v.created_at)
 
 
 def read_stream_entry(r: Reader) -> StreamEntry:
@@ -99,7 +99,7 @@ class StreamPageItem:
 
 
 def write_stream_page_item(w: Writer, v: StreamPageItem) -> None:
-    w.text(v.concrete_route, ROUTE_BYTES_MAX)
+    w.field("concrete_route", "route_bytes_max").text(v.concrete_route, ROUTE_BYTES_MAX)
     write_stream_item_content(w, v.content)
 
 
@@ -126,15 +126,16 @@ class StreamPage:
 
 
 def write_stream_page(w: Writer, v: StreamPage) -> None:
+    w.field("items", "stream_read_items_max", "record_value_max")
     w.u32(len(v.items))
     w.items(v.items, STREAM_READ_ITEMS_MAX, RECORD_VALUE_MAX, write_stream_page_item)
-    w.u64(v.last_resource)
+    w.field("last_resource", "").u64(v.last_resource)
     w.flag(v.last_area is not None)
     if v.last_area is not None:
-        w.u64(v.last_area)
+        w.field("last_area", "").u64(v.last_area)
     w.flag(v.last_realm is not None)
     if v.last_realm is not None:
-        w.u64(v.last_realm)
+        w.field("last_realm", "").u64(v.last_realm)
     w.flag(v.has_more)
 
 
@@ -174,21 +175,21 @@ class StreamGlobalEntry:
 
 
 def write_stream_global_entry(w: Writer, v: StreamGlobalEntry) -> None:
-    w.u64(v.resource_offset)
+    w.field("resource_offset", "").u64(v.resource_offset)
     w.flag(v.area_offset is not None)
     if v.area_offset is not None:
-        w.u64(v.area_offset)
+        w.field("area_offset", "").u64(v.area_offset)
     w.flag(v.realm_offset is not None)
     if v.realm_offset is not None:
-        w.u64(v.realm_offset)
+        w.field("realm_offset", "").u64(v.realm_offset)
     w.flag(v.global_offset is not None)
     if v.global_offset is not None:
-        w.u64(v.global_offset)
-    w.blob(v.body, RECORD_VALUE_MAX)
+        w.field("global_offset", "").u64(v.global_offset)
+    w.field("body", "record_value_max").blob(v.body, RECORD_VALUE_MAX)
     w.flag(v.metadata is not None)
     if v.metadata is not None:
-        w.blob(v.metadata, RECORD_VALUE_MAX)
-    w.u64(v.created_at)
+        w.field("metadata", "record_value_max").blob(v.metadata, RECORD_VALUE_MAX)
+    w.field("created_at", "").u64(v.created_at)
 
 
 def read_stream_global_entry(r: Reader) -> StreamGlobalEntry:
@@ -221,7 +222,7 @@ class StreamGlobalPageItem:
 
 
 def write_stream_global_page_item(w: Writer, v: StreamGlobalPageItem) -> None:
-    w.text(v.concrete_route, ROUTE_BYTES_MAX)
+    w.field("concrete_route", "route_bytes_max").text(v.concrete_route, ROUTE_BYTES_MAX)
     write_stream_global_item_content(w, v.content)
 
 
@@ -254,25 +255,26 @@ class StreamGlobalPage:
 
 
 def write_stream_global_page(w: Writer, v: StreamGlobalPage) -> None:
+    w.field("items", "stream_read_items_max", "record_value_max")
     w.u32(len(v.items))
     w.items(v.items, STREAM_READ_ITEMS_MAX, RECORD_VALUE_MAX, write_stream_global_page_item)
-    w.u64(v.last_resource)
+    w.field("last_resource", "").u64(v.last_resource)
     w.flag(v.last_area is not None)
     if v.last_area is not None:
-        w.u64(v.last_area)
+        w.field("last_area", "").u64(v.last_area)
     w.flag(v.last_realm is not None)
     if v.last_realm is not None:
-        w.u64(v.last_realm)
+        w.field("last_realm", "").u64(v.last_realm)
     w.flag(v.last_global is not None)
     if v.last_global is not None:
-        w.u64(v.last_global)
+        w.field("last_global", "").u64(v.last_global)
     w.flag(v.has_more)
     w.flag(v.fingerprint is not None)
     if v.fingerprint is not None:
-        w.u64(v.fingerprint)
+        w.field("fingerprint", "").u64(v.fingerprint)
     w.flag(v.watermark is not None)
     if v.watermark is not None:
-        w.u64(v.watermark)
+        w.field("watermark", "").u64(v.watermark)
 
 
 def read_stream_global_page(r: Reader) -> StreamGlobalPage:
@@ -321,18 +323,18 @@ class StreamMetadata:
 def write_stream_metadata(w: Writer, v: StreamMetadata) -> None:
     w.flag(v.first is not None)
     if v.first is not None:
-        w.u64(v.first)
+        w.field("first", "").u64(v.first)
     w.flag(v.last is not None)
     if v.last is not None:
-        w.u64(v.last)
-    w.u64(v.record_count)
-    w.u64(v.max_batch_events)
-    w.u64(v.max_batch_bytes)
+        w.field("last", "").u64(v.last)
+    w.field("record_count", "").u64(v.record_count)
+    w.field("max_batch_events", "").u64(v.max_batch_events)
+    w.field("max_batch_bytes", "").u64(v.max_batch_bytes)
     w.flag(v.ttl_seconds is not None)
     if v.ttl_seconds is not None:
-        w.u64(v.ttl_seconds)
-    w.u64(v.area_watermark)
-    w.u64(v.realm_watermark)
+        w.field("ttl_seconds", "").u64(v.ttl_seconds)
+    w.field("area_watermark", "").u64(v.area_watermark)
+    w.field("realm_watermark", "").u64(v.realm_watermark)
 
 
 def read_stream_metadata(r: Reader) -> StreamMetadata:
@@ -367,6 +369,7 @@ class StreamConditions:
 def write_stream_conditions(w: Writer, v: StreamConditions) -> None:
     w.u8(0)
     w.u8(241)
+    w.field("clauses", "stream_filter_clauses_max", "stream_filter_bytes_max")
     w.u32(len(v.clauses))
     w.items(v.clauses, STREAM_FILTER_CLAUSES_MAX, STREAM_FILTER_BYTES_MAX, write_stream_condition)
 
@@ -387,7 +390,7 @@ class StreamChoice:
 
 
 def write_stream_choice(w: Writer, v: StreamChoice) -> None:
-    w.text(v.text, STREAM_DISCRIMINATOR_BYTES_MAX)
+    w.field("text", "stream_discriminator_bytes_max").text(v.text, STREAM_DISCRIMINATOR_BYTES_MAX)
 
 
 def read_stream_choice(r: Reader) -> StreamChoice:
@@ -423,8 +426,8 @@ class StreamItemContentSkipped:
 
 
 def write_stream_item_content_skipped(w: Writer, v: StreamItemContentSkipped) -> None:
-    w.u64(v.offset)
-    w.u8(v.reason)
+    w.field("offset", "").u64(v.offset)
+    w.field("reason", "").u8(v.reason)
 
 
 def read_stream_item_content_skipped(r: Reader) -> StreamItemContentSkipped:
@@ -446,9 +449,9 @@ class StreamItemContentSkippedRange:
 
 
 def write_stream_item_content_skipped_range(w: Writer, v: StreamItemContentSkippedRange) -> None:
-    w.u64(v.first)
-    w.u64(v.last)
-    w.u8(v.reason)
+    w.field("first", "").u64(v.first)
+    w.field("last", "").u64(v.last)
+    w.field("reason", "").u8(v.reason)
 
 
 def read_stream_item_content_skipped_range(r: Reader) -> StreamItemContentSkippedRange:
@@ -513,8 +516,8 @@ class StreamGlobalItemContentSkipped:
 
 
 def write_stream_global_item_content_skipped(w: Writer, v: StreamGlobalItemContentSkipped) -> None:
-    w.u64(v.offset)
-    w.u8(v.reason)
+    w.field("offset", "").u64(v.offset)
+    w.field("reason", "").u8(v.reason)
 
 
 def read_stream_global_item_content_skipped(r: Reader) -> StreamGlobalItemContentSkipped:
@@ -536,9 +539,9 @@ class StreamGlobalItemContentSkippedRange:
 
 
 def write_stream_global_item_content_skipped_range(w: Writer, v: StreamGlobalItemContentSkippedRange) -> None:
-    w.u64(v.first)
-    w.u64(v.last)
-    w.u8(v.reason)
+    w.field("first", "").u64(v.first)
+    w.field("last", "").u64(v.last)
+    w.field("reason", "").u8(v.reason)
 
 
 def read_stream_global_item_content_skipped_range(r: Reader) -> StreamGlobalItemContentSkippedRange:
@@ -584,7 +587,7 @@ class StreamConditionSame:
 
 
 def write_stream_condition_same(w: Writer, v: StreamConditionSame) -> None:
-    w.text(v.text, STREAM_DISCRIMINATOR_BYTES_MAX)
+    w.field("text", "stream_discriminator_bytes_max").text(v.text, STREAM_DISCRIMINATOR_BYTES_MAX)
 
 
 def read_stream_condition_same(r: Reader) -> StreamConditionSame:
@@ -601,7 +604,7 @@ class StreamConditionDifferent:
 
 
 def write_stream_condition_different(w: Writer, v: StreamConditionDifferent) -> None:
-    w.text(v.text, STREAM_DISCRIMINATOR_BYTES_MAX)
+    w.field("text", "stream_discriminator_bytes_max").text(v.text, STREAM_DISCRIMINATOR_BYTES_MAX)
 
 
 def read_stream_condition_different(r: Reader) -> StreamConditionDifferent:
@@ -618,7 +621,7 @@ class StreamConditionStartsWith:
 
 
 def write_stream_condition_starts_with(w: Writer, v: StreamConditionStartsWith) -> None:
-    w.text(v.text, STREAM_DISCRIMINATOR_BYTES_MAX)
+    w.field("text", "stream_discriminator_bytes_max").text(v.text, STREAM_DISCRIMINATOR_BYTES_MAX)
 
 
 def read_stream_condition_starts_with(r: Reader) -> StreamConditionStartsWith:
@@ -635,6 +638,7 @@ class StreamConditionAnyOf:
 
 
 def write_stream_condition_any_of(w: Writer, v: StreamConditionAnyOf) -> None:
+    w.field("choices", "stream_filter_values_max", "stream_filter_bytes_max")
     w.u32(len(v.choices))
     w.items(v.choices, STREAM_FILTER_VALUES_MAX, STREAM_FILTER_BYTES_MAX, write_stream_choice)
 
@@ -689,10 +693,10 @@ class StreamBeginRequest:
 
 
 def write_stream_begin_request(w: Writer, v: StreamBeginRequest) -> None:
-    w.text(v.route, ROUTE_BYTES_MAX)
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.flag(v.ingest_metadata is not None)
     if v.ingest_metadata is not None:
-        w.blob(v.ingest_metadata, STREAM_INGEST_METADATA_MAX)
+        w.field("ingest_metadata", "stream_ingest_metadata_max").blob(v.ingest_metadata, STREAM_INGEST_METADATA_MAX)
 
 
 def read_stream_begin_request(r: Reader) -> StreamBeginRequest:
@@ -715,8 +719,8 @@ class StreamBeginReply:
 
 def write_stream_begin_reply(w: Writer, v: StreamBeginReply) -> None:
     w.u8(0)
-    w.u64(v.append_session)
-    w.blob(v.data, REPLY_VALUE_MAX)
+    w.field("append_session", "").u64(v.append_session)
+    w.field("data", "reply_value_max").blob(v.data, REPLY_VALUE_MAX)
 
 
 def read_stream_begin_reply(r: Reader) -> StreamBeginReply:
@@ -745,15 +749,15 @@ class StreamAppendRequest:
 
 
 def write_stream_append_request(w: Writer, v: StreamAppendRequest) -> None:
-    w.u64(v.append_session)
-    w.u64(v.expected_offset)
-    w.blob(v.body, RECORD_VALUE_MAX)
+    w.field("append_session", "").u64(v.append_session)
+    w.field("expected_offset", "").u64(v.expected_offset)
+    w.field("body", "record_value_max").blob(v.body, RECORD_VALUE_MAX)
     w.flag(v.metadata is not None)
     if v.metadata is not None:
-        w.blob(v.metadata, RECORD_VALUE_MAX)
+        w.field("metadata", "record_value_max").blob(v.metadata, RECORD_VALUE_MAX)
     w.flag(v.discriminator is not None)
     if v.discriminator is not None:
-        w.text(v.discriminator, STREAM_DISCRIMINATOR_BYTES_MAX)
+        w.field("discriminator", "stream_discriminator_bytes_max").text(v.discriminator, STREAM_DISCRIMINATOR_BYTES_MAX)
 
 
 def read_stream_append_request(r: Reader) -> StreamAppendRequest:
@@ -784,7 +788,7 @@ class StreamAppendReply:
 def write_stream_append_reply(w: Writer, v: StreamAppendReply) -> None:
     w.u8(0)
     w.u32(8)
-    w.u64(v.assigned_offset)
+    w.field("assigned_offset", "").u64(v.assigned_offset)
 
 
 def read_stream_append_reply(r: Reader) -> StreamAppendReply:
@@ -807,7 +811,7 @@ class StreamCommitRequest:
 
 
 def write_stream_commit_request(w: Writer, v: StreamCommitRequest) -> None:
-    w.u64(v.append_session)
+    w.field("append_session", "").u64(v.append_session)
     w.flag(v.sync)
 
 
@@ -829,7 +833,7 @@ class StreamCommitReply:
 
 def write_stream_commit_reply(w: Writer, v: StreamCommitReply) -> None:
     w.u8(0)
-    w.blob(v.data, REPLY_VALUE_MAX)
+    w.field("data", "reply_value_max").blob(v.data, REPLY_VALUE_MAX)
 
 
 def read_stream_commit_reply(r: Reader) -> StreamCommitReply:
@@ -849,7 +853,7 @@ class StreamRollbackRequest:
 
 
 def write_stream_rollback_request(w: Writer, v: StreamRollbackRequest) -> None:
-    w.u64(v.append_session)
+    w.field("append_session", "").u64(v.append_session)
 
 
 def read_stream_rollback_request(r: Reader) -> StreamRollbackRequest:
@@ -896,23 +900,23 @@ class StreamReadRequest:
 
 
 def write_stream_read_request(w: Writer, v: StreamReadRequest) -> None:
-    w.text(v.selector, ROUTE_BYTES_MAX)
-    w.u64(v.from_offset)
-    w.u64(v.limit)
+    w.field("selector", "route_bytes_max").text(v.selector, ROUTE_BYTES_MAX)
+    w.field("from_offset", "").u64(v.from_offset)
+    w.field("limit", "stream_read_items_max").u64(v.limit)
     w.flag(v.max_bytes is not None)
     if v.max_bytes is not None:
-        w.u64(v.max_bytes)
+        w.field("max_bytes", "").u64(v.max_bytes)
     w.flag(v.filter is not None)
     if v.filter is not None:
-        w.blob(v.filter, STREAM_FILTER_BYTES_MAX)
+        w.field("filter", "stream_filter_bytes_max").blob(v.filter, STREAM_FILTER_BYTES_MAX)
     if v.fingerprint is not None:
         w.flag(True)
-        w.u64(v.fingerprint)
+        w.field("fingerprint", "").u64(v.fingerprint)
     elif v.watermark is not None:
         w.flag(False)
     if v.watermark is not None:
         w.flag(True)
-        w.u64(v.watermark)
+        w.field("watermark", "").u64(v.watermark)
 
 
 def read_stream_read_request(r: Reader) -> StreamReadRequest:
@@ -947,7 +951,7 @@ class StreamReadReply:
 def write_stream_read_reply(w: Writer, v: StreamReadReply) -> None:
     w.u8(0)
     w.u8(0)
-    w.part(4, RECORD_VALUE_MAX, write_stream_page, v.page)
+    w.field("page", "record_value_max").part(4, RECORD_VALUE_MAX, write_stream_page, v.page)
 
 
 def read_stream_read_reply(r: Reader) -> StreamReadReply:
@@ -980,23 +984,23 @@ class StreamReadGlobalRequest:
 
 
 def write_stream_read_global_request(w: Writer, v: StreamReadGlobalRequest) -> None:
-    w.text(v.selector, ROUTE_BYTES_MAX)
-    w.u64(v.from_offset)
-    w.u64(v.limit)
+    w.field("selector", "route_bytes_max").text(v.selector, ROUTE_BYTES_MAX)
+    w.field("from_offset", "").u64(v.from_offset)
+    w.field("limit", "stream_read_items_max").u64(v.limit)
     w.flag(v.max_bytes is not None)
     if v.max_bytes is not None:
-        w.u64(v.max_bytes)
+        w.field("max_bytes", "").u64(v.max_bytes)
     w.flag(v.filter is not None)
     if v.filter is not None:
-        w.blob(v.filter, STREAM_FILTER_BYTES_MAX)
+        w.field("filter", "stream_filter_bytes_max").blob(v.filter, STREAM_FILTER_BYTES_MAX)
     if v.fingerprint is not None:
         w.flag(True)
-        w.u64(v.fingerprint)
+        w.field("fingerprint", "").u64(v.fingerprint)
     elif v.watermark is not None:
         w.flag(False)
     if v.watermark is not None:
         w.flag(True)
-        w.u64(v.watermark)
+        w.field("watermark", "").u64(v.watermark)
 
 
 def read_stream_read_global_request(r: Reader) -> StreamReadGlobalRequest:
@@ -1031,7 +1035,7 @@ class StreamReadGlobalReply:
 def write_stream_read_global_reply(w: Writer, v: StreamReadGlobalReply) -> None:
     w.u8(0)
     w.u8(0)
-    w.part(4, RECORD_VALUE_MAX, write_stream_global_page, v.page)
+    w.field("page", "record_value_max").part(4, RECORD_VALUE_MAX, write_stream_global_page, v.page)
 
 
 def read_stream_read_global_reply(r: Reader) -> StreamReadGlobalReply:
@@ -1052,7 +1056,7 @@ class StreamLastRequest:
 
 
 def write_stream_last_request(w: Writer, v: StreamLastRequest) -> None:
-    w.text(v.route, ROUTE_BYTES_MAX)
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
 
 
 def read_stream_last_request(r: Reader) -> StreamLastRequest:
@@ -1093,7 +1097,7 @@ class StreamGetMetadataRequest:
 
 
 def write_stream_get_metadata_request(w: Writer, v: StreamGetMetadataRequest) -> None:
-    w.text(v.route, ROUTE_BYTES_MAX)
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
 
 
 def read_stream_get_metadata_request(r: Reader) -> StreamGetMetadataRequest:
@@ -1134,7 +1138,7 @@ class StreamSubscribeRequest:
 
 
 def write_stream_subscribe_request(w: Writer, v: StreamSubscribeRequest) -> None:
-    w.text(v.selector, ROUTE_BYTES_MAX)
+    w.field("selector", "route_bytes_max").text(v.selector, ROUTE_BYTES_MAX)
 
 
 def read_stream_subscribe_request(r: Reader) -> StreamSubscribeRequest:
@@ -1155,7 +1159,7 @@ class StreamSubscribeReply:
 def write_stream_subscribe_reply(w: Writer, v: StreamSubscribeReply) -> None:
     w.u8(0)
     w.u8(1)
-    w.u64(w.non_zero(v.subscription_id))
+    w.field("subscription_id", "").u64(w.non_zero(v.subscription_id))
 
 
 def read_stream_subscribe_reply(r: Reader) -> StreamSubscribeReply:
@@ -1176,7 +1180,7 @@ class StreamUnsubscribeRequest:
 
 
 def write_stream_unsubscribe_request(w: Writer, v: StreamUnsubscribeRequest) -> None:
-    w.text(v.selector, ROUTE_BYTES_MAX)
+    w.field("selector", "route_bytes_max").text(v.selector, ROUTE_BYTES_MAX)
 
 
 def read_stream_unsubscribe_request(r: Reader) -> StreamUnsubscribeRequest:
@@ -1215,9 +1219,9 @@ class StreamNotify:
 
 
 def write_stream_notify(w: Writer, v: StreamNotify) -> None:
-    w.u64(v.subscription_id)
-    w.text(v.concrete_route, ROUTE_BYTES_MAX)
-    w.text(v.json, STREAM_NOTIFY_BYTES_MAX)
+    w.field("subscription_id", "").u64(v.subscription_id)
+    w.field("concrete_route", "route_bytes_max").text(v.concrete_route, ROUTE_BYTES_MAX)
+    w.field("json", "stream_notify_bytes_max").text(v.json, STREAM_NOTIFY_BYTES_MAX)
 
 
 def read_stream_notify(r: Reader) -> StreamNotify:

@@ -11,10 +11,12 @@ from .._operation import RecordCodec
 from ._broker import TestBroker
 from ._clock import ManualClock, settle
 from ._positional import call_method
+from ._process import BrokerProcess
 
 __all__ = [
     "MESSAGES",
     "SPEC_VERSION",
+    "BrokerProcess",
     "Codec",
     "CodecError",
     "ManualClock",

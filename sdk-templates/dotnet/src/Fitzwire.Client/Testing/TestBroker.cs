@@ -7,7 +7,8 @@ namespace Fitzwire.Testing;
 /// <summary>
 /// A broker in memory for tests of programs. It serves leases, notices and calls as the real one does,
 /// but knows no tokens, no bounds and no deadlines of calls, and has the faults of a network at call. It serves no KV,
-/// queues, streams or schedules: test those with <c>fitzd --storage memory</c>.
+/// queues, streams or schedules: their operations, and any added later, fail with an error that says so. Test those
+/// with <see cref="BrokerProcess"/>.
 /// </summary>
 /// <example>
 /// <code>
@@ -22,6 +23,7 @@ namespace Fitzwire.Testing;
 /// </example>
 public sealed class TestBroker
 {
+    /// <summary>Frozen: an SDK must never need a later capability to connect, or for an ordinary call.</summary>
     private const Capability Capabilities = Capability.Correlation | Capability.SessionMetadata | Capability.Lifecycle
         | Capability.LiveInventory | Capability.RpcCancellation;
 

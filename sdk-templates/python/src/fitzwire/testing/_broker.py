@@ -27,6 +27,7 @@ from ._calls import Calls
 from ._leases import Leases, record
 from ._notices import Notices
 
+# Frozen: an SDK must never need a later capability to connect, or for an ordinary call.
 CAPABILITIES = (
     Capability.CORRELATION
     | Capability.SESSION_METADATA
@@ -40,8 +41,8 @@ class TestBroker:
     """A broker in memory for tests of programs.
 
     It serves leases, notices and calls as the real one does, but knows no tokens, no bounds and no deadlines of calls,
-    and has the faults of a network at call. It does not serve KV, queues, streams and schedules: test those with
-    `fitzd --storage=memory`.
+    and has the faults of a network at call. It does not serve KV, queues, streams and schedules: their operations,
+    and any added later, fail with an error that says so. Test those with `BrokerProcess`.
 
         clock = ManualClock()
         broker = TestBroker(clock)

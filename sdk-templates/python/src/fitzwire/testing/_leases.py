@@ -44,7 +44,16 @@ from .._gen.lease import (
 from .._gen.names import ErrorCode
 from .._gen.registry import LEASE_DOMAIN
 from .._gen.routes import LEASE_ROUTES
-from .._gen.session import CANCELLED, CORRELATED, SUB_ENDED, Cancelled, CancelOutcome, Correlated, SubEnded
+from .._gen.session import (
+    CANCELLED,
+    CODED_STATUS,
+    CORRELATED,
+    SUB_ENDED,
+    Cancelled,
+    CancelOutcome,
+    Correlated,
+    SubEnded,
+)
 from .._inventory import order_of
 from .._operation import Message, Operation
 from .._pattern import Pattern, parse_route, parse_selector
@@ -60,6 +69,15 @@ class Session(Protocol):
     incarnation: int
 
     def send(self, message: bytes) -> None: ...
+
+
+def not_implemented() -> bytes:
+    """Returns the error response to an operation that this broker lacks. It has no code, so no client retries it."""
+    text = "TestBroker does not implement this operation (it serves only leases, notices and RPC): use BrokerProcess"
+    w = Writer()
+    w.u8(CODED_STATUS)
+    w.text(text, len(text))
+    return w.finish()
 
 
 def record(message: Message[T], value: T) -> bytes:
@@ -160,9 +178,12 @@ class Leases:
     def execute(self, session: Session, label: int, type: int, value: bytes) -> None:
         """Executes a request. Raises ValueError when it is one that no SDK sends."""
         run = self._requests.get(type)
-        if run is None or label == 0:
-            raise ValueError(f"a record of type {type} with label {label}")
-        run(session, label, value)
+        if label == 0:
+            raise ValueError(f"a record of type {type} without a correlation ID")
+        if run is None:
+            session.send(record(CORRELATED, Correlated(id=label)) + encode_record(type, not_implemented()))
+        else:
+            run(session, label, value)
 
     def cancel(self, session: Session, label: int) -> None:
         """Gives up a request that waits (W-70 to W-75)."""

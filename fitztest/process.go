@@ -1,0 +1,99 @@
+package fitztest
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+const (
+	binaryVariable = "FITZ_BROKER_BINARY"
+	startTimeout   = time.Minute
+	startPoll      = 10 * time.Millisecond
+)
+
+// BrokerProcess is a fitzd process with memory storage on free loopback ports. Use it where Start does not fit: for a
+// program under test that opens its own sockets, or to test against an installed release.
+type BrokerProcess struct {
+	URL          string // address of the TCP listener
+	WebSocketURL string // address of the WebSocket listener
+
+	command *exec.Cmd
+	exited  chan struct{}
+}
+
+// StartProcess starts fitzd with the given extra arguments, waits until it accepts connections, and stops it when the
+// test ends. The program is the one that FITZ_BROKER_BINARY names, or else fitzd on PATH. It inherits no FITZ_*
+// variable. StartProcess fails the test if there is no such program. Do not call it in a testing/synctest bubble.
+func StartProcess(tb testing.TB, args ...string) *BrokerProcess {
+	tb.Helper()
+	p, err := startProcess(tb.TempDir(), args)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	tb.Cleanup(p.Stop)
+	return p
+}
+
+// Stop kills the broker and waits for it to exit. Further calls do nothing.
+func (p *BrokerProcess) Stop() {
+	_ = p.command.Process.Kill() // it may have exited
+	<-p.exited
+}
+
+func startProcess(folder string, args []string) (*BrokerProcess, error) {
+	binary := cmp.Or(os.Getenv(binaryVariable), "fitzd")
+	addresses := filepath.Join(folder, "addresses.json")
+	log, err := os.Create(filepath.Join(folder, "log"))
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = log.Close() }() // the process has its own descriptor
+	command := exec.Command(binary, append([]string{
+		"--tcp=127.0.0.1:0", "--http=127.0.0.1:0", "--admin=off", "--storage=memory", "--addresses-file=" + addresses,
+	}, args...)...)
+	command.Env = slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "FITZ_") })
+	command.Stderr = log
+	if err := command.Start(); err != nil {
+		return nil, fmt.Errorf("cannot run %s: put fitzd on PATH or set %s to its path: %w", binary, binaryVariable, err)
+	}
+	p := &BrokerProcess{command: command, exited: make(chan struct{})}
+	go func() {
+		_ = command.Wait() // the log says why
+		close(p.exited)
+	}()
+	if err := p.readAddresses(addresses); err != nil {
+		p.Stop()
+		output, _ := os.ReadFile(log.Name())
+		return nil, fmt.Errorf("%s did not start: %w: %s", binary, err, strings.TrimSpace(string(output)))
+	}
+	return p, nil
+}
+
+// readAddresses waits for the file that the broker writes once all its listeners accept connections.
+func (p *BrokerProcess) readAddresses(name string) error {
+	late := time.After(startTimeout)
+	for {
+		if text, err := os.ReadFile(name); err == nil {
+			var bound struct{ TCP, HTTP string }
+			err := json.Unmarshal(text, &bound)
+			p.URL, p.WebSocketURL = "fitz://"+bound.TCP, "ws://"+bound.HTTP+"/ws"
+			return err
+		}
+		select {
+		case <-p.exited:
+			return errors.New(p.command.ProcessState.String())
+		case <-late:
+			return fmt.Errorf("not ready after %v", startTimeout)
+		case <-time.After(startPoll):
+		}
+	}
+}

@@ -1,0 +1,72 @@
+package fitztest_test
+
+import (
+	"errors"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/fitzwire/fitz/fitztest"
+	"github.com/fitzwire/fitz/generated/go/fitz"
+)
+
+// failing records why a test has failed.
+type failing struct {
+	testing.TB
+	why chan string
+}
+
+func (f failing) Fatal(args ...any) {
+	f.why <- fmt.Sprint(args...)
+	runtime.Goexit()
+}
+
+func startFailure(t *testing.T, args ...string) string {
+	f := failing{t, make(chan string, 1)}
+	go func() {
+		fitztest.StartProcess(f, args...)
+		f.why <- "it has started"
+	}()
+	return <-f.why
+}
+
+func TestMissingBrokerBinaryIsOneLine(t *testing.T) {
+	t.Setenv("FITZ_BROKER_BINARY", "")
+	t.Setenv("PATH", t.TempDir())
+	if why := startFailure(t); !strings.Contains(why, "put fitzd on PATH or set FITZ_BROKER_BINARY") || strings.Contains(why, "\n") {
+		t.Error(why)
+	}
+}
+
+func TestBrokerProcess(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds programs")
+	}
+	binary := filepath.Join(t.TempDir(), "fitzd.exe")
+	if out, err := exec.Command("go", "build", "-o", binary, "../broker/cmd/fitzd").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	t.Setenv("FITZ_BROKER_BINARY", binary)
+	t.Setenv("FITZ_CONFIG", "missing.yaml") // must not reach the broker
+	if why := startFailure(t, "--no-such-flag"); !strings.Contains(why, "unknown flag --no-such-flag") {
+		t.Error(why)
+	}
+	broker := fitztest.StartProcess(t)
+	for _, url := range []string{broker.URL, broker.WebSocketURL} {
+		client, err := fitz.Connect(t.Context(), url)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := client.Queue().Send(t.Context(), "queue://a/b/c", []byte("tea"), nil); err != nil {
+			t.Error(err)
+		}
+		client.Close()
+	}
+	broker.Stop()
+	if _, err := fitz.Connect(t.Context(), broker.URL); !errors.Is(err, fitz.ErrConnRefused) {
+		t.Errorf("after Stop: %v", err)
+	}
+}

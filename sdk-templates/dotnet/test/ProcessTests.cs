@@ -1,0 +1,109 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Fitzwire.Testing;
+
+namespace Fitzwire.Tests;
+
+/// <summary>
+/// The real broker of the test kit, and what programs learn from errors and take from the environment. These tests set
+/// variables of the process, so no others run at the same time.
+/// </summary>
+[CollectionDefinition(DisableParallelization = true)]
+[Collection(typeof(ProcessTests))]
+public sealed class ProcessTests
+{
+    private const string Jobs = "queue://a/b/c";
+
+    private static readonly Lazy<string> Binary = new(() => RealBroker.Build(AppContext.BaseDirectory));
+
+    [Fact]
+    public void AMissingBrokerIsOneLineAndAFailingOneShowsItsLog()
+    {
+        var error = Assert.Throws<InvalidOperationException>(() => BrokerProcess.Start($"{Binary.Value}-missing"));
+        Assert.Matches("^cannot run .*: put fitzd on PATH or set FITZ_BROKER_BINARY .*$", error.Message);
+        error = Assert.Throws<InvalidOperationException>(() => BrokerProcess.Start(Binary.Value, ["--no-such-flag"]));
+        Assert.Contains("unknown flag --no-such-flag", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task TheTokenFileAndTheBinaryDefaultToTheEnvironment()
+    {
+        var variables = new Dictionary<string, string>
+        {
+            ["FITZ_BROKER_BINARY"] = Binary.Value,
+            ["FITZ_TOKEN_FILE"] = "missing-token",
+            ["FITZ_CONFIG"] = "missing.yaml", // must not reach the broker
+        };
+        foreach ((string name, string value) in variables) Environment.SetEnvironmentVariable(name, value);
+        try
+        {
+            using var broker = new BrokerProcess();
+            var options = new FitzClientOptions { Url = broker.Url };
+            FitzException error = await Assert.ThrowsAnyAsync<FitzException>(() => FitzClient.ConnectAsync(options));
+            Assert.Contains("missing-token", error.Message, StringComparison.Ordinal);
+            options.Token = "";
+            await (await FitzClient.ConnectAsync(options)).DisposeAsync();
+            broker.Dispose();
+            error = await Assert.ThrowsAnyAsync<FitzException>(() => FitzClient.ConnectAsync(options));
+            Assert.Equal(ErrorCodes.ConnRefused, error.Code);
+        }
+        finally
+        {
+            foreach (string name in variables.Keys) Environment.SetEnvironmentVariable(name, null);
+        }
+    }
+
+    [Fact]
+    public async Task ErrorsNameALackingOperationAndAnExceededLimit()
+    {
+        await using FitzClient client = await FitzClient.ConnectAsync(new TestBroker(new ManualTime()).Serve());
+        Lease lease = await client.Lease.AcquireAsync("lease://a/b/c", TimeSpan.FromSeconds(60));
+        FitzException error = await Assert.ThrowsAnyAsync<FitzException>(() => client.Queue.SendAsync(Jobs, "tea"));
+        Assert.Contains("TestBroker does not implement this operation", error.Message, StringComparison.Ordinal);
+        Assert.Equal(LeaseState.Held, lease.State);
+
+        error = await Assert.ThrowsAsync<ConfigException>(() => client.Queue.SendAsync(Jobs, new byte[70000]));
+        const string Want = "body: 70000 bytes, but at most 65482 bytes fit (queue_body_max is 65495, shared with route)";
+        Assert.Contains(Want, error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task AWebSocketCutInsideAFrameIsALostConnection()
+    {
+        using var broker = BrokerProcess.Start(Binary.Value);
+        using var relay = new TcpListener(IPAddress.Loopback, 0);
+        relay.Start();
+        Task relayed = Task.Run(async () =>
+        {
+            using TcpClient down = await relay.AcceptTcpClientAsync();
+            using var up = new TcpClient("127.0.0.1", new Uri(broker.WebSocketUrl).Port);
+            _ = down.GetStream().CopyToAsync(up.GetStream());
+            byte[] data = new byte[65536];
+            while (await up.GetStream().ReadAsync(data) is > 0 and var size)
+            {
+                await down.GetStream().WriteAsync(data.AsMemory(0, size > 2000 ? 516 : size));
+                if (size > 2000) return;
+            }
+        });
+        var options = new FitzClientOptions { Url = $"ws://{relay.LocalEndpoint}/ws" };
+        await using FitzClient client = await FitzClient.ConnectAsync(options);
+        await client.Queue.SendAsync(Jobs, new byte[3000]);
+        FitzException error = await Assert.ThrowsAnyAsync<FitzException>(() => client.Queue.ReceiveAsync(Jobs));
+        Assert.Equal(ErrorCodes.ConnLost, error.Code);
+        await relayed;
+    }
+
+    [Fact]
+    public void AClientCertificateKeepsItsKeyWhenThatIsStored()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        X509Certificate2 ephemeral = new CertificateRequest("CN=a", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UtcNow);
+        using X509Certificate2 stored = Network.WithStoredKey(ephemeral);
+        using ECDsa signer = stored.GetECDsaPrivateKey()!;
+        byte[] data = [1];
+        Assert.True(key.VerifyData(data, signer.SignData(data, HashAlgorithmName.SHA256), HashAlgorithmName.SHA256));
+    }
+}

@@ -1,0 +1,77 @@
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import time
+from collections.abc import Sequence
+from contextlib import ExitStack
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import Final, Self
+
+from .._gen.defaults import SCHEME
+
+BINARY_VARIABLE: Final = "FITZ_BROKER_BINARY"
+START_TIMEOUT: Final = 60
+START_POLL: Final = 0.01
+
+
+class BrokerProcess:
+    """A real broker for tests: a fitzd process with memory storage on free loopback ports.
+
+    It serves every domain, on real time. With pytest, the fixture `fitz_broker` starts one for each test.
+
+        with BrokerProcess() as broker:
+            async with connect(broker.url) as client:
+                ...
+    """
+
+    url: str
+    """Address of the TCP listener."""
+    websocket_url: str
+    """Address of the WebSocket listener."""
+
+    def __init__(self, *, binary: str | os.PathLike[str] | None = None, args: Sequence[str] = ()) -> None:
+        """Starts fitzd with further arguments, and blocks until it accepts connections.
+
+        The default binary is the environment variable FITZ_BROKER_BINARY, else `fitzd` on PATH. It inherits no `FITZ_*`
+        variable. Raises RuntimeError if the program is missing, or with its log if it does not start.
+        """
+        program = os.fspath(binary or os.environ.get(BINARY_VARIABLE) or "fitzd")
+        with ExitStack() as cleanup:
+            folder = Path(cleanup.enter_context(TemporaryDirectory(prefix="fitzd-")))
+            addresses, log = folder / "addresses.json", folder / "log"
+            process = spawn(program, [f"--addresses-file={addresses}", *args], log)
+            cleanup.callback(process.wait)
+            cleanup.callback(process.kill)
+            late = time.monotonic() + START_TIMEOUT
+            while not addresses.exists():
+                if process.poll() is not None or time.monotonic() > late:
+                    raise RuntimeError(f"{program} did not start: {log.read_text('utf-8', 'replace').strip()}")
+                time.sleep(START_POLL)
+            bound = json.loads(addresses.read_bytes())
+            self.url = f"{SCHEME}://{bound['tcp']}"
+            self.websocket_url = f"ws://{bound['http']}/ws"
+            self._cleanup = cleanup.pop_all()
+
+    def stop(self) -> None:
+        """Kills the broker and waits for it to exit. Its data is gone then. Further calls do nothing."""
+        self._cleanup.close()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
+
+
+def spawn(program: str, args: Sequence[str], log: Path) -> subprocess.Popen[bytes]:
+    command = [program, "--tcp=127.0.0.1:0", "--http=127.0.0.1:0", "--admin=off", "--storage=memory", *args]
+    environment = {name: value for name, value in os.environ.items() if not name.startswith("FITZ_")}
+    with log.open("wb") as output:
+        try:
+            return subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+        except OSError as error:
+            advice = f"put fitzd on PATH or set {BINARY_VARIABLE} to its path"
+            raise RuntimeError(f"cannot run {program}: {advice} ({error.strerror})") from None

@@ -1,0 +1,94 @@
+//! The real broker of the test kit, and what programs learn from errors and take from the environment.
+
+#[path = "support/fitzd.rs"]
+#[allow(dead_code, reason = "only the build is used")]
+mod fitzd;
+
+use std::path::PathBuf;
+use std::process::Command;
+use std::sync::LazyLock;
+use std::time::Duration;
+
+use fitzwire::testing::{BrokerProcess, ManualClock, TestBroker};
+use fitzwire::{AcquireOptions, Code, ConnectOptions, ReceiveOptions, Retry, SendOptions};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpListener, TcpStream};
+
+const JOBS: &str = "queue://a/b/c";
+
+static BINARY: LazyLock<PathBuf> =
+    LazyLock::new(|| fitzd::build(&PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("process")));
+
+#[test]
+fn a_missing_broker_is_one_line_and_a_failing_one_shows_its_log() {
+    let missing = BrokerProcess::start_binary(BINARY.with_extension("missing"), &[]).unwrap_err().to_string();
+    assert!(missing.contains("put fitzd on PATH or set FITZ_BROKER_BINARY") && !missing.contains('\n'), "{missing}");
+    let failing = BrokerProcess::start_binary(&*BINARY, &["--no-such-flag"]).unwrap_err().to_string();
+    assert!(failing.contains("unknown flag --no-such-flag"), "{failing}");
+}
+
+#[tokio::test]
+async fn the_broker_is_gone_when_it_is_dropped() {
+    let broker = BrokerProcess::start_binary(&*BINARY, &[]).unwrap();
+    let url = broker.url().to_owned();
+    fitzwire::connect(&url).await.unwrap().close().await;
+    drop(broker);
+    assert_eq!(fitzwire::connect(&url).await.err().unwrap().code(), Code::ConnRefused);
+}
+
+#[tokio::test]
+async fn errors_name_a_lacking_operation_and_an_exceeded_limit() {
+    let clock = ManualClock::default();
+    let broker = TestBroker::new(&clock, || Duration::ZERO);
+    let client = ConnectOptions::new().broker(&broker, false).clock(&clock).connect("").await.unwrap();
+    let lease = client.lease().acquire("lease://a/b/c", AcquireOptions::ttl(Duration::from_secs(60))).await.unwrap();
+
+    let error = client.queue().send(JOBS, "tea", SendOptions::default()).await.unwrap_err();
+    assert!(error.to_string().contains("TestBroker does not implement this operation"), "{error}");
+    assert_eq!(error.retry(), Retry::Never);
+    assert!(client.lease().query(lease.route()).await.unwrap().held, "the session has ended");
+
+    let error = client.queue().send(JOBS, vec![0; 70000], SendOptions::default()).await.unwrap_err();
+    let want = "body: 70000 bytes, but at most 65482 bytes fit (queue_body_max is 65495, shared with route)";
+    assert!(error.code() == Code::ConfigInvalid && error.to_string().contains(want), "{error}");
+}
+
+/// A test cannot safely change its own environment, so this one runs itself in a process that has the variables.
+#[tokio::test]
+async fn the_token_file_and_the_binary_default_to_the_environment() {
+    if std::env::var("FITZ_TOKEN_FILE").as_deref() != Ok("missing-token") {
+        let mut command = Command::new(std::env::current_exe().unwrap());
+        command.arg("the_token_file_and_the_binary").env("FITZ_TOKEN_FILE", "missing-token");
+        command.env("FITZ_BROKER_BINARY", &*BINARY).env("FITZ_CONFIG", "missing.yaml");
+        return assert!(fitzd::run(&mut command).contains("1 passed"));
+    }
+    let broker = BrokerProcess::start(&[]).unwrap();
+    let error = fitzwire::connect(broker.url()).await.err().unwrap();
+    assert!(error.to_string().contains("missing-token"), "{error}");
+    ConnectOptions::new().token("").connect(broker.url()).await.unwrap().close().await;
+}
+
+#[tokio::test]
+async fn a_websocket_cut_inside_a_frame_is_a_lost_connection() {
+    let broker = BrokerProcess::start_binary(&*BINARY, &[]).unwrap();
+    let mut upstream = TcpStream::connect(broker.websocket_url().split('/').nth(2).unwrap()).await.unwrap();
+    let relay = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("ws://{}/ws", relay.local_addr().unwrap());
+    tokio::spawn(async move {
+        let (mut client, _) = relay.accept().await.unwrap();
+        let (mut up, mut down) = (vec![0; 65536], vec![0; 65536]);
+        loop {
+            tokio::select! {
+                Ok(size) = client.read(&mut up) => upstream.write_all(&up[..size]).await.unwrap(),
+                Ok(size) = upstream.read(&mut down) => match size {
+                    0..=2000 => client.write_all(&down[..size]).await.unwrap(),
+                    _ => return client.write_all(&down[..516]).await.unwrap(),
+                },
+            }
+        }
+    });
+    let client = fitzwire::connect(url).await.unwrap();
+    client.queue().send(JOBS, vec![0; 3000], SendOptions::default()).await.unwrap();
+    let error = client.queue().receive(JOBS, ReceiveOptions::default()).await.err().unwrap();
+    assert_eq!(error.code(), Code::ConnLost, "{error}");
+}

@@ -1,0 +1,99 @@
+import { scheme } from '../gen/defaults.js';
+
+const binaryVariable = 'FITZ_BROKER_BINARY';
+const startTimeoutMs = 60_000;
+const startPollMs = 10;
+
+/** How a BrokerProcess is started. */
+export interface BrokerProcessOptions {
+  /** Path of fitzd. The default is the environment variable FITZ_BROKER_BINARY, else `fitzd` on PATH. */
+  readonly binary?: string;
+  /** Further arguments for fitzd, such as `--limit=queue_attempts_max=3`. */
+  readonly args?: readonly string[];
+}
+
+/**
+ * A real broker for tests: a fitzd process with memory storage on free loopback ports. It serves every domain, on real
+ * time. It needs Node.
+ *
+ *     await using broker = await BrokerProcess.start();
+ *     await using client = await connect(broker.url);
+ */
+export class BrokerProcess implements AsyncDisposable {
+  /** Address of the TCP listener. */
+  readonly url: string;
+  /** Address of the WebSocket listener. */
+  readonly webSocketUrl: string;
+  readonly #stop: () => Promise<void>;
+
+  private constructor(addresses: { tcp: string; http: string }, stop: () => Promise<void>) {
+    this.url = `${scheme}://${addresses.tcp}`;
+    this.webSocketUrl = `ws://${addresses.http}/ws`;
+    this.#stop = stop;
+  }
+
+  /**
+   * Starts fitzd and resolves once it accepts connections. It inherits no `FITZ_*` variable. Rejects if the program is
+   * missing, or with its log if it does not start.
+   */
+  static async start(options: BrokerProcessOptions = {}): Promise<BrokerProcess> {
+    // Static imports would keep the rest of the test kit out of browser bundles.
+    const { spawn } = process.getBuiltinModule('node:child_process');
+    const fs = process.getBuiltinModule('node:fs');
+    const { tmpdir } = process.getBuiltinModule('node:os');
+    const { join } = process.getBuiltinModule('node:path');
+
+    const binary = options.binary ?? (process.env[binaryVariable] || 'fitzd');
+    const folder = fs.mkdtempSync(join(tmpdir(), 'fitzd-'));
+    const [addresses, log] = [join(folder, 'addresses.json'), join(folder, 'log')];
+    const listeners = ['--tcp=127.0.0.1:0', '--http=127.0.0.1:0', '--admin=off'];
+    const args = [...listeners, '--storage=memory', `--addresses-file=${addresses}`, ...(options.args ?? [])];
+    const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('FITZ_')));
+    const output = fs.openSync(log, 'w');
+    const child = spawn(binary, args, { env, stdio: ['ignore', 'ignore', output] });
+    fs.closeSync(output);
+
+    let failure: string | undefined;
+    const notStarted = (): string => `${binary} did not start: ${fs.readFileSync(log, 'utf8').trim()}`;
+    const exited = new Promise<void>((resolve) => {
+      child.once('error', (error) => {
+        failure = `cannot run ${binary}: put fitzd on PATH or set ${binaryVariable} to its path (${error.message})`;
+        resolve();
+      });
+      child.once('exit', () => {
+        failure = notStarted();
+        resolve();
+      });
+    });
+    const kill = (): void => {
+      if (child.pid !== undefined) child.kill('SIGKILL');
+    };
+    process.once('exit', kill);
+    const stop = async (): Promise<void> => {
+      process.off('exit', kill);
+      kill();
+      await exited;
+      fs.rmSync(folder, { recursive: true, force: true });
+    };
+
+    const late = performance.now() + startTimeoutMs;
+    while (!fs.existsSync(addresses)) {
+      if (failure !== undefined || performance.now() > late) {
+        await stop();
+        throw new Error(failure);
+      }
+      await new Promise((resolve) => setTimeout(resolve, startPollMs));
+    }
+    return new BrokerProcess(JSON.parse(fs.readFileSync(addresses, 'utf8')), stop);
+  }
+
+  /** Kills the broker and waits for it to exit. Its data is gone then. Further calls do nothing. */
+  stop(): Promise<void> {
+    return this.#stop();
+  }
+
+  /** The same as `stop`, for `await using`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#stop();
+  }
+}
