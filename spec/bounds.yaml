@@ -355,7 +355,7 @@ bounds:
      beyond: "—",
      because: "a tuning or accounting value; nothing is rejected"}
   sdk_refusals_max:
-    {default: 256, unit: "pairs of route and code between two flushes", scope: "SDK client", chosen_by: peer, reaction: drop,
+    {default: 256, unit: "pairs of route and code between two reports", scope: "SDK client", chosen_by: peer, reaction: drop,
      beyond: "counted in one more entry without a route (N-13)",
      because: "the caller still gets the count"}
   lease_owner_bytes_max:
@@ -383,7 +383,7 @@ bounds:
      beyond: "5007",
      because: "only that request needs to fail"}
   lease_waiter_labels_max:
-    {default: 8, unit: "labelled requests", scope: "waiter", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_BAD_REQUEST],
+    {default: 8, unit: "correlated requests", scope: "waiter", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [LEASE_BAD_REQUEST],
      beyond: "5008",
      because: "only that request needs to fail"}
   leases_per_session_max:
@@ -515,7 +515,7 @@ bounds:
      beyond: "rejected (N-04)",
      because: "only that request needs to fail"}
   notice_turn_slices_max:
-    {default: 128, unit: "slices", scope: "turn of a family", chosen_by: local, operator_may_change: true, reaction: defer,
+    {default: 128, unit: "slices", scope: "critical section of a family", chosen_by: local, operator_may_change: true, reaction: defer,
      beyond: "continue after other commands have run",
      because: "outbound writers need CPU time"}
   notice_publisher_slices_max:
@@ -575,7 +575,7 @@ bounds:
      beyond: "files are reopened; reserved in addition to descriptors_reserved",
      because: "Clients must not use up the file descriptors that writes need."}
   storage_slice_max:
-    {default: 1024, unit: "deadlines, messages, definitions or records", scope: "one turn of a durable domain", chosen_by: peer, reaction: defer,
+    {default: 1024, unit: "deadlines, messages, definitions or records", scope: "critical section of a durable domain", chosen_by: peer, reaction: defer,
      beyond: "continue in the next batch",
      because: "The family's commands wait for at most one batch."}
   storage_fanout_jobs_max:
@@ -739,7 +739,7 @@ bounds:
      beyond: "6003",
      because: "other calls must be able to run"}
   rpc_deadlines_per_turn_max:
-    {default: 256, unit: "calls", scope: "turn of a family", chosen_by: peer, reaction: defer,
+    {default: 256, unit: "calls", scope: "critical section of a family", chosen_by: peer, reaction: defer,
      beyond: "continue in the next batch",
      because: "other commands must be able to run in between"}
   rpc_retry_ms:

@@ -702,7 +702,7 @@ function check(ok, problem) {
 function segmentsOf(g, text, concrete) {
   const start = g.scheme + separator;
   check(textBytes(text) <= g.maxBytes, `too_long: more than ${g.maxBytes} bytes`);
-  check(text.isWellFormed(), "invalid_utf8: half a character");
+  check(text.isWellFormed(), "invalid_utf8: the string contains an unpaired surrogate");
   check(text.includes(separator), `missing_scheme: the text must begin with ${start}`);
   check(text.startsWith(start), `wrong_scheme: the text must begin with ${start}`);
   check(text !== start, "empty_path: nothing follows the scheme");
@@ -1452,7 +1452,7 @@ function textOf(problem) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.1.0";
-var specFingerprint = 0xeea723e07bfb308fn;
+var specFingerprint = 0x6adf250101f3ea22n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

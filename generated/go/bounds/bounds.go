@@ -217,7 +217,7 @@ const (
 	SDKAnswerBytesMax = 16777216
 	// SDKFrameOverhead: bytes, per unread frame of an answer.
 	SDKFrameOverhead = 64
-	// SDKRefusalsMax: pairs of route and code between two flushes, per SDK client. Beyond it: counted in one more entry
+	// SDKRefusalsMax: pairs of route and code between two reports, per SDK client. Beyond it: counted in one more entry
 	// without a route (N-13).
 	SDKRefusalsMax = 256
 	// LeaseOwnerBytesMax: bytes, per owner_id field. Beyond it: 5008.
@@ -232,7 +232,7 @@ const (
 	LeaseWaitersPerSessionMax = 4096
 	// LeaseWaitersPerFamilyMax: waiters, per family. An operator may change it. Beyond it: 5007.
 	LeaseWaitersPerFamilyMax = 100000
-	// LeaseWaiterLabelsMax: labelled requests, per waiter. An operator may change it. Beyond it: 5008.
+	// LeaseWaiterLabelsMax: correlated requests, per waiter. An operator may change it. Beyond it: 5008.
 	LeaseWaiterLabelsMax = 8
 	// LeasesPerSessionMax: leases, per session. An operator may change it. Beyond it: 5007.
 	LeasesPerSessionMax = 65536
@@ -309,8 +309,8 @@ const (
 	// NoticeJobsMax: queued publishes, their bytes count for domain_mailbox_bytes_max, per family. An operator may change
 	// it. Beyond it: rejected (N-04).
 	NoticeJobsMax = 4096
-	// NoticeTurnSlicesMax: slices, per turn of a family. An operator may change it. Beyond it: continue after other
-	// commands have run.
+	// NoticeTurnSlicesMax: slices, per critical section of a family. An operator may change it. Beyond it: continue after
+	// other commands have run.
 	NoticeTurnSlicesMax = 128
 	// NoticePublisherSlicesMax: slices, per one PUBLISH. An operator may change it. Beyond it: the remaining batches run in
 	// the background.
@@ -348,8 +348,8 @@ const (
 	// StorageOpenFilesMax: file descriptors, per broker with a data directory. Beyond it: files are reopened; reserved in
 	// addition to descriptors_reserved.
 	StorageOpenFilesMax = 256
-	// StorageSliceMax: deadlines, messages, definitions or records, per one turn of a durable domain. Beyond it: continue
-	// in the next batch.
+	// StorageSliceMax: deadlines, messages, definitions or records, per critical section of a durable domain. Beyond it:
+	// continue in the next batch.
 	StorageSliceMax = 1024
 	// StorageFanoutJobsMax: unfinished events, per family and domain. Beyond it: commands wait.
 	StorageFanoutJobsMax = 4096
@@ -434,7 +434,7 @@ const (
 	RPCFamilyBytesMax = 268435456
 	// RPCMatchStepsMax: steps in the index, as match_steps_max, per call. An operator may change it. Beyond it: 6003.
 	RPCMatchStepsMax = 65536
-	// RPCDeadlinesPerTurnMax: calls, per turn of a family. Beyond it: continue in the next batch.
+	// RPCDeadlinesPerTurnMax: calls, per critical section of a family. Beyond it: continue in the next batch.
 	RPCDeadlinesPerTurnMax = 256
 	// RPCRetryMs: ms, per worker without room, family without a place. Beyond it: retried (P-06).
 	RPCRetryMs = 10
@@ -649,14 +649,14 @@ var All = []Bound{
 	{Name: "sdk_publish_overhead", Default: SDKPublishOverhead, Unit: "bytes", Scope: "publish, call or frame", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "a tuning or accounting value; nothing is rejected"},
 	{Name: "sdk_answer_bytes_max", Default: SDKAnswerBytesMax, Unit: "unread bytes, each frame with sdk_frame_overhead", Scope: "call", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the call is cancelled, P-42", Because: "the SDK must keep reading for its other calls and its leases"},
 	{Name: "sdk_frame_overhead", Default: SDKFrameOverhead, Unit: "bytes", Scope: "unread frame of an answer", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "a tuning or accounting value; nothing is rejected"},
-	{Name: "sdk_refusals_max", Default: SDKRefusalsMax, Unit: "pairs of route and code between two flushes", Scope: "SDK client", ChosenBy: ChooserPeer, Reaction: ReactionDrop, Beyond: "counted in one more entry without a route (N-13)", Because: "the caller still gets the count"},
+	{Name: "sdk_refusals_max", Default: SDKRefusalsMax, Unit: "pairs of route and code between two reports", Scope: "SDK client", ChosenBy: ChooserPeer, Reaction: ReactionDrop, Beyond: "counted in one more entry without a route (N-13)", Because: "the caller still gets the count"},
 	{Name: "lease_owner_bytes_max", Default: LeaseOwnerBytesMax, Unit: "bytes", Scope: "owner_id field", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "5008", Because: "only that request needs to fail"},
 	{Name: "lease_ttl_secs_max", Default: LeaseTTLSecsMax, Least: 1, Unit: "s", Scope: "400, 401", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5008", Because: "only that request needs to fail"},
 	{Name: "lease_wait_secs_max", Default: LeaseWaitSecsMax, Unit: "s", Scope: "400", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "5008", Because: "only that request needs to fail"},
 	{Name: "lease_waiters_per_key_max", Default: LeaseWaitersPerKeyMax, Least: 1, Unit: "waiters", Scope: "route", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "only that request needs to fail"},
 	{Name: "lease_waiters_per_session_max", Default: LeaseWaitersPerSessionMax, Least: 1, Unit: "waiters", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "only that request needs to fail"},
 	{Name: "lease_waiters_per_family_max", Default: LeaseWaitersPerFamilyMax, Least: 1, Unit: "waiters", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "only that request needs to fail"},
-	{Name: "lease_waiter_labels_max", Default: LeaseWaiterLabelsMax, Least: 1, Unit: "labelled requests", Scope: "waiter", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5008", Because: "only that request needs to fail"},
+	{Name: "lease_waiter_labels_max", Default: LeaseWaiterLabelsMax, Least: 1, Unit: "correlated requests", Scope: "waiter", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5008", Because: "only that request needs to fail"},
 	{Name: "leases_per_session_max", Default: LeasesPerSessionMax, Least: 1, Unit: "leases", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "only that request needs to fail"},
 	{Name: "leases_per_family_max", Default: LeasesPerFamilyMax, Least: 1, Unit: "leases", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007", Because: "only that request needs to fail"},
 	{Name: "lease_session_bytes_max", Default: LeaseSessionBytesMax, Least: 1024, Unit: "bytes of leases, waiters and registrations: allocated capacity + 256 each", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "5007; on 407 5008 with the fixed text `subscription memory limit exceeded`", Because: "only that request needs to fail"},
@@ -689,7 +689,7 @@ var All = []Bound{
 	{Name: "notice_body_max", Default: NoticeBodyMax, Minus: []string{"route"}, Unit: "bytes", Scope: "500", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "rejected (N-04)", Because: "only that request needs to fail"},
 	{Name: "notice_fanout_targets_max", Default: NoticeFanoutTargetsMax, Least: 1, Unit: "targets", Scope: "slice of a publish", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "other commands must be able to run in between"},
 	{Name: "notice_jobs_max", Default: NoticeJobsMax, Least: 1, Unit: "queued publishes, their bytes count for domain_mailbox_bytes_max", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "rejected (N-04)", Because: "only that request needs to fail"},
-	{Name: "notice_turn_slices_max", Default: NoticeTurnSlicesMax, Least: 1, Unit: "slices", Scope: "turn of a family", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "continue after other commands have run", Because: "outbound writers need CPU time"},
+	{Name: "notice_turn_slices_max", Default: NoticeTurnSlicesMax, Least: 1, Unit: "slices", Scope: "critical section of a family", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "continue after other commands have run", Because: "outbound writers need CPU time"},
 	{Name: "notice_publisher_slices_max", Default: NoticePublisherSlicesMax, Least: 1, Unit: "slices", Scope: "one PUBLISH", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "the remaining batches run in the background", Because: "the publisher's next request may be a lease renewal"},
 	{Name: "notice_jobs_per_session_max", Default: NoticeJobsPerSessionMax, Least: 1, Unit: "queued publishes", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "rejected (N-04)", Because: "one publisher must not use all of its family's jobs"},
 	{Name: "notice_lost_retry_ms", Default: NoticeLostRetryMs, Unit: "ms", Scope: "registration with a loss that is not reported", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "a tuning or accounting value; nothing is rejected"},
@@ -704,7 +704,7 @@ var All = []Bound{
 	{Name: "kv_cache_bytes", Default: KVCacheBytes, Least: 1, Unit: "bytes of pairs that were read", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "values are read from the store again", Because: "A storage engine lookup costs almost as much as the rest of a GET."},
 	{Name: "storage_memtable_bytes", Default: StorageMemtableBytes, Least: 65536, Unit: "bytes", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "written to a table file", Because: "Startup replays up to four memtables from the log."},
 	{Name: "storage_open_files_max", Default: StorageOpenFilesMax, Unit: "file descriptors", Scope: "broker with a data directory", ChosenBy: ChooserLocal, Reaction: ReactionEvict, Beyond: "files are reopened; reserved in addition to descriptors_reserved", Because: "Clients must not use up the file descriptors that writes need."},
-	{Name: "storage_slice_max", Default: StorageSliceMax, Unit: "deadlines, messages, definitions or records", Scope: "one turn of a durable domain", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "The family's commands wait for at most one batch."},
+	{Name: "storage_slice_max", Default: StorageSliceMax, Unit: "deadlines, messages, definitions or records", Scope: "critical section of a durable domain", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "The family's commands wait for at most one batch."},
 	{Name: "storage_fanout_jobs_max", Default: StorageFanoutJobsMax, Unit: "unfinished events", Scope: "family and domain", ChosenBy: ChooserPeer, Reaction: ReactionPause, Beyond: "commands wait", Because: "Notifications are not dropped, so the writes that cause them are slowed down."},
 	{Name: "queue_body_max", Default: QueueBodyMax, Minus: []string{"route"}, Unit: "bytes", Scope: "200", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
 	{Name: "queue_delay_secs_max", Default: QueueDelaySecsMax, Least: 1, Unit: "s", Scope: "200", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
@@ -745,7 +745,7 @@ var All = []Bound{
 	{Name: "rpc_running_max", Default: RPCRunningMax, Least: 1, Unit: "calls", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "new calls wait, P-17", Because: "a queued call has its own limits and deadline"},
 	{Name: "rpc_family_bytes_max", Default: RPCFamilyBytesMax, Least: 1, Unit: "bytes of registrations, as notice_family_bytes_max", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "300: 6003", Because: "only that request needs to fail"},
 	{Name: "rpc_match_steps_max", Default: RPCMatchStepsMax, Least: 1, Unit: "steps in the index, as match_steps_max", Scope: "call", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "6003", Because: "other calls must be able to run"},
-	{Name: "rpc_deadlines_per_turn_max", Default: RPCDeadlinesPerTurnMax, Unit: "calls", Scope: "turn of a family", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "other commands must be able to run in between"},
+	{Name: "rpc_deadlines_per_turn_max", Default: RPCDeadlinesPerTurnMax, Unit: "calls", Scope: "critical section of a family", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "other commands must be able to run in between"},
 	{Name: "rpc_retry_ms", Default: RPCRetryMs, Unit: "ms", Scope: "worker without room, family without a place", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "retried (P-06)", Because: "a tuning or accounting value; nothing is rejected"},
 	{Name: "rpc_request_body_max", Default: RPCRequestBodyMax, Minus: []string{"route"}, Unit: "bytes", Scope: "302", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "6010", Because: "only that request needs to fail"},
 	{Name: "rpc_response_body_max", Default: RPCResponseBodyMax, Unit: "bytes", Scope: "303", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "fits no record; SDKs end the call with 6010", Because: "only that request needs to fail"},

@@ -63,7 +63,7 @@ type Limits struct {
 	LeaseWaitersPerKeyMax          int64 // waiters
 	LeaseWaitersPerSessionMax      int64 // waiters
 	LeaseWaitersPerFamilyMax       int64 // waiters
-	LeaseWaiterLabelsMax           int64 // labelled requests
+	LeaseWaiterLabelsMax           int64 // correlated requests
 	LeasesPerSessionMax            int64 // leases
 	LeasesPerFamilyMax             int64 // leases
 	LeaseSessionBytesMax           int64 // bytes of leases, waiters and registrations: allocated capacity + 256 each

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.1.0"
-	SpecFingerprint uint64 = 0xeea723e07bfb308f
+	SpecFingerprint uint64 = 0x6adf250101f3ea22
 	HelloVersion           = 1
 )
 

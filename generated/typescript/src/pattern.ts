@@ -49,7 +49,7 @@ function check(ok: boolean, problem: string): void {
 function segmentsOf(g: Grammar, text: string, concrete: boolean): readonly string[] {
   const start = g.scheme + separator;
   check(textBytes(text) <= g.maxBytes, `too_long: more than ${g.maxBytes} bytes`);
-  check(text.isWellFormed(), 'invalid_utf8: half a character');
+  check(text.isWellFormed(), 'invalid_utf8: the string contains an unpaired surrogate');
   check(text.includes(separator), `missing_scheme: the text must begin with ${start}`);
   check(text.startsWith(start), `wrong_scheme: the text must begin with ${start}`);
   check(text !== start, 'empty_path: nothing follows the scheme');

@@ -67,7 +67,7 @@ internal sealed class Grammar
     {
         string start = Scheme + Separator;
         Check(Texts.Bytes(text) <= MaxBytes, $"too_long: more than {MaxBytes} bytes");
-        Check(Texts.IsWhole(text), "invalid_utf8: half a character");
+        Check(Texts.IsWhole(text), "invalid_utf8: the string contains an unpaired surrogate");
         Check(text.Contains(Separator, StringComparison.Ordinal), $"missing_scheme: the text must begin with {start}");
         Check(text.StartsWith(start, StringComparison.Ordinal), $"wrong_scheme: the text must begin with {start}");
         Check(text != start, "empty_path: nothing follows the scheme");

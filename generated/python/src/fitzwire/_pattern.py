@@ -49,7 +49,7 @@ def _parse(grammar: Grammar, text: str, concrete: bool) -> tuple[str, ...]:
     if size > room:
         raise RouteError(f"too_long: {size} bytes, at most {room}")
     if not text.isascii() and any("\ud800" <= char <= "\udfff" for char in text):
-        raise RouteError("invalid_utf8: half a character")
+        raise RouteError("invalid_utf8: the string contains an unpaired surrogate")
     if not schemeless and not text.startswith(prefix):
         raise RouteError(f"{'wrong' if '://' in text else 'missing'}_scheme: it must begin with {prefix}")
     path = text if schemeless else text[len(prefix) :]

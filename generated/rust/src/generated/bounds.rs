@@ -266,7 +266,7 @@ pub const SDK_ANSWER_BYTES_MAX: u64 = 16777216;
 /// Bytes, per unread frame of an answer.
 pub const SDK_FRAME_OVERHEAD: u64 = 64;
 
-/// Pairs of route and code between two flushes, per SDK client.
+/// Pairs of route and code between two reports, per SDK client.
 pub const SDK_REFUSALS_MAX: u64 = 256;
 
 /// Bytes, per owner_id field.
@@ -287,7 +287,7 @@ pub const LEASE_WAITERS_PER_SESSION_MAX: u64 = 4096;
 /// Waiters, per family.
 pub const LEASE_WAITERS_PER_FAMILY_MAX: u64 = 100000;
 
-/// Labelled requests, per waiter.
+/// Correlated requests, per waiter.
 pub const LEASE_WAITER_LABELS_MAX: u64 = 8;
 
 /// Leases, per session.
@@ -386,7 +386,7 @@ pub const NOTICE_FANOUT_TARGETS_MAX: u64 = 64;
 /// Queued publishes, their bytes count for domain_mailbox_bytes_max, per family.
 pub const NOTICE_JOBS_MAX: u64 = 4096;
 
-/// Slices, per turn of a family.
+/// Slices, per critical section of a family.
 pub const NOTICE_TURN_SLICES_MAX: u64 = 128;
 
 /// Slices, per one PUBLISH.
@@ -431,7 +431,7 @@ pub const STORAGE_MEMTABLE_BYTES: u64 = 33554432;
 /// File descriptors, per broker with a data directory.
 pub const STORAGE_OPEN_FILES_MAX: u64 = 256;
 
-/// Deadlines, messages, definitions or records, per one turn of a durable domain.
+/// Deadlines, messages, definitions or records, per critical section of a durable domain.
 pub const STORAGE_SLICE_MAX: u64 = 1024;
 
 /// Unfinished events, per family and domain.
@@ -554,7 +554,7 @@ pub const RPC_FAMILY_BYTES_MAX: u64 = 268435456;
 /// Steps in the index, as match_steps_max, per call.
 pub const RPC_MATCH_STEPS_MAX: u64 = 65536;
 
-/// Calls, per turn of a family.
+/// Calls, per critical section of a family.
 pub const RPC_DEADLINES_PER_TURN_MAX: u64 = 256;
 
 /// Ms, per worker without room, family without a place.

@@ -267,7 +267,7 @@ export const sdkAnswerBytesMax = 16777216;
 /** Bytes, per unread frame of an answer. */
 export const sdkFrameOverhead = 64;
 
-/** Pairs of route and code between two flushes, per SDK client. */
+/** Pairs of route and code between two reports, per SDK client. */
 export const sdkRefusalsMax = 256;
 
 /** Bytes, per owner_id field. */
@@ -288,7 +288,7 @@ export const leaseWaitersPerSessionMax = 4096;
 /** Waiters, per family. */
 export const leaseWaitersPerFamilyMax = 100000;
 
-/** Labelled requests, per waiter. */
+/** Correlated requests, per waiter. */
 export const leaseWaiterLabelsMax = 8;
 
 /** Leases, per session. */
@@ -387,7 +387,7 @@ export const noticeFanoutTargetsMax = 64;
 /** Queued publishes, their bytes count for domain_mailbox_bytes_max, per family. */
 export const noticeJobsMax = 4096;
 
-/** Slices, per turn of a family. */
+/** Slices, per critical section of a family. */
 export const noticeTurnSlicesMax = 128;
 
 /** Slices, per one PUBLISH. */
@@ -432,7 +432,7 @@ export const storageMemtableBytes = 33554432;
 /** File descriptors, per broker with a data directory. */
 export const storageOpenFilesMax = 256;
 
-/** Deadlines, messages, definitions or records, per one turn of a durable domain. */
+/** Deadlines, messages, definitions or records, per critical section of a durable domain. */
 export const storageSliceMax = 1024;
 
 /** Unfinished events, per family and domain. */
@@ -555,7 +555,7 @@ export const rpcFamilyBytesMax = 268435456;
 /** Steps in the index, as match_steps_max, per call. */
 export const rpcMatchStepsMax = 65536;
 
-/** Calls, per turn of a family. */
+/** Calls, per critical section of a family. */
 export const rpcDeadlinesPerTurnMax = 256;
 
 /** Ms, per worker without room, family without a place. */

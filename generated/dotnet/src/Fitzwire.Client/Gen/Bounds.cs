@@ -272,7 +272,7 @@ internal static class Bounds
     /// <summary>Bytes, per unread frame of an answer.</summary>
     public const int SdkFrameOverhead = 64;
 
-    /// <summary>Pairs of route and code between two flushes, per SDK client.</summary>
+    /// <summary>Pairs of route and code between two reports, per SDK client.</summary>
     public const int SdkRefusalsMax = 256;
 
     /// <summary>Bytes, per owner_id field.</summary>
@@ -293,7 +293,7 @@ internal static class Bounds
     /// <summary>Waiters, per family.</summary>
     public const int LeaseWaitersPerFamilyMax = 100000;
 
-    /// <summary>Labelled requests, per waiter.</summary>
+    /// <summary>Correlated requests, per waiter.</summary>
     public const int LeaseWaiterLabelsMax = 8;
 
     /// <summary>Leases, per session.</summary>
@@ -392,7 +392,7 @@ internal static class Bounds
     /// <summary>Queued publishes, their bytes count for domain_mailbox_bytes_max, per family.</summary>
     public const int NoticeJobsMax = 4096;
 
-    /// <summary>Slices, per turn of a family.</summary>
+    /// <summary>Slices, per critical section of a family.</summary>
     public const int NoticeTurnSlicesMax = 128;
 
     /// <summary>Slices, per one PUBLISH.</summary>
@@ -439,7 +439,7 @@ internal static class Bounds
     /// <summary>File descriptors, per broker with a data directory.</summary>
     public const int StorageOpenFilesMax = 256;
 
-    /// <summary>Deadlines, messages, definitions or records, per one turn of a durable domain.</summary>
+    /// <summary>Deadlines, messages, definitions or records, per critical section of a durable domain.</summary>
     public const int StorageSliceMax = 1024;
 
     /// <summary>Unfinished events, per family and domain.</summary>
@@ -562,7 +562,7 @@ internal static class Bounds
     /// <summary>Steps in the index, as match_steps_max, per call.</summary>
     public const int RpcMatchStepsMax = 65536;
 
-    /// <summary>Calls, per turn of a family.</summary>
+    /// <summary>Calls, per critical section of a family.</summary>
     public const int RpcDeadlinesPerTurnMax = 256;
 
     /// <summary>Ms, per worker without room, family without a place.</summary>

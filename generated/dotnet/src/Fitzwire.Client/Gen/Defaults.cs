@@ -4,7 +4,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.1.0";
-    public const ulong SpecFingerprint = 0xeea723e07bfb308f;
+    public const ulong SpecFingerprint = 0x6adf250101f3ea22;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

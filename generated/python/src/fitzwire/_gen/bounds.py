@@ -272,7 +272,7 @@ SDK_FRAME_OVERHEAD: Final = 64
 """Bytes, per unread frame of an answer."""
 
 SDK_REFUSALS_MAX: Final = 256
-"""Pairs of route and code between two flushes, per SDK client."""
+"""Pairs of route and code between two reports, per SDK client."""
 
 LEASE_OWNER_BYTES_MAX: Final = 512
 """Bytes, per owner_id field."""
@@ -293,7 +293,7 @@ LEASE_WAITERS_PER_FAMILY_MAX: Final = 100000
 """Waiters, per family."""
 
 LEASE_WAITER_LABELS_MAX: Final = 8
-"""Labelled requests, per waiter."""
+"""Correlated requests, per waiter."""
 
 LEASES_PER_SESSION_MAX: Final = 65536
 """Leases, per session."""
@@ -392,7 +392,7 @@ NOTICE_JOBS_MAX: Final = 4096
 """Queued publishes, their bytes count for domain_mailbox_bytes_max, per family."""
 
 NOTICE_TURN_SLICES_MAX: Final = 128
-"""Slices, per turn of a family."""
+"""Slices, per critical section of a family."""
 
 NOTICE_PUBLISHER_SLICES_MAX: Final = 32
 """Slices, per one PUBLISH."""
@@ -437,7 +437,7 @@ STORAGE_OPEN_FILES_MAX: Final = 256
 """File descriptors, per broker with a data directory."""
 
 STORAGE_SLICE_MAX: Final = 1024
-"""Deadlines, messages, definitions or records, per one turn of a durable domain."""
+"""Deadlines, messages, definitions or records, per critical section of a durable domain."""
 
 STORAGE_FANOUT_JOBS_MAX: Final = 4096
 """Unfinished events, per family and domain."""
@@ -560,7 +560,7 @@ RPC_MATCH_STEPS_MAX: Final = 65536
 """Steps in the index, as match_steps_max, per call."""
 
 RPC_DEADLINES_PER_TURN_MAX: Final = 256
-"""Calls, per turn of a family."""
+"""Calls, per critical section of a family."""
 
 RPC_RETRY_MS: Final = 10
 """Ms, per worker without room, family without a place."""
