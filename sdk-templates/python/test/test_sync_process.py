@@ -60,7 +60,8 @@ def test_a_child_gets_its_own_connection_and_leaves_that_of_its_parent_alone(bro
                 print(client.rpc.call("rpc://fork/child", ""))
                 client.notice.publish("notice://fork/a/b", "from the child")
                 sys.exit()  # leaves every block, and runs the finalizers
-            print(os.wait()[1], next(notices).body, lease.state, leases.query(lease.route).held)
+            assert os.wait()[1] == 0
+            print(next(notices).body, lease.state, leases.query(lease.route).held)
             print(leases.query("lease://fork/sync/child").held, client.status.sessions, tx.get("key"))
     """
     assert run(broker, program) == [
@@ -69,7 +70,7 @@ def test_a_child_gets_its_own_connection_and_leaves_that_of_its_parent_alone(bro
         "True",
         "True",
         "b'served'",
-        "0 b'from the child' held True",
+        "b'from the child' held True",
         "False 1 b'parent'",
     ]
 
