@@ -2,6 +2,7 @@
 package codegen
 
 import (
+	"cmp"
 	"io/fs"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
@@ -45,6 +46,9 @@ func Generate(spec *model.Spec, templates fs.FS) ([]output.File, error) {
 		func() ([]output.File, error) { return vectors(spec) },
 	)
 	if err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(checkModules(p, files), checkSharedTypes(p, files)); err != nil {
 		return nil, err
 	}
 	return output.Complete(spec, files)

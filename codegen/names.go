@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
+	"github.com/fitzwire/fitz/codegen/output"
 )
 
 // handWritten tells where each SDK has its hand-written source, and how that declares a type.
@@ -58,6 +59,32 @@ func checkHandWrittenNames(p *descriptor.Protocol, templates fs.FS) error {
 			return descriptor.Errorf(m.Where("method"), "the SDKs have a method %s already (%s)", m.Text(), file)
 		}
 	}
+	return checkTypeNames(p, taken)
+}
+
+// checkSharedTypes reports a public type that has the name of a generated error class or state, such as QueueError.
+// Python would export the new type in its place, so that `except` stops working.
+func checkSharedTypes(p *descriptor.Protocol, files []output.File) error {
+	taken := map[string]string{} // the file that has each folded name
+	for _, file := range files {
+		module := strings.ToLower(strings.TrimSuffix(path.Base(file.Path), path.Ext(file.Path)))
+		if module != "errors" && module != "names" {
+			continue
+		}
+		for _, sdk := range handWritten {
+			if path.Ext(file.Path) != sdk.extension {
+				continue
+			}
+			for _, match := range sdk.declaration.FindAllSubmatch(file.Content, -1) {
+				taken[fold(string(match[1]))] = "generated/" + file.Path
+			}
+		}
+	}
+	return checkTypeNames(p, taken)
+}
+
+// checkTypeNames reports the first public type whose folded name some file has taken.
+func checkTypeNames(p *descriptor.Protocol, taken map[string]string) error {
 	for _, n := range p.PublicNames() {
 		if file := taken[fold(n.Name)]; file != "" {
 			return descriptor.Errorf(n.Pos, "the public type %s needs a name of its own (%s has it)", n.Name, file)

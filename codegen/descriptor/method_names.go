@@ -11,8 +11,9 @@ import (
 // Names that generated methods use for themselves in some language.
 var (
 	takenMethods = strings.Fields("client clone engine")
-	takenFields  = strings.Fields(`ask bytes_of c cancellation_token client cmp copy_of context core ctx cursor e err field in invalid item
-		iter naming o one operation options page paged pages r replace reply request resumed route_grammar sdk self signal time units v wire`)
+	takenFields  = strings.Fields(`ask bytes_of c cancellation_token client cmp copy_of context core ctx cursor e encoder
+		err field in invalid item iter listing_page naming o one operation options page paged pages r replace reply
+		request resumed route_grammar sdk self signal time units v wire`)
 	takenMembers = strings.Fields("clone deconstruct equals field get_hash_code to_string")
 	helperName   = regexp.MustCompile(`^(encode|decode|unless)(_|$)`)
 )

@@ -103,5 +103,5 @@ func (op *Operation) Refusals() string {
 	if len(codes) == 0 {
 		return ""
 	}
-	return "The broker may refuse it with " + strings.Join(codes, ", ") + "."
+	return "The broker may reject it with " + strings.Join(codes, ", ") + "."
 }

@@ -2402,7 +2402,7 @@ var LeaseMethods = class {
   }
   /**
    * Returns who holds a route and how many owners wait for it. The holder can change right after the reply.
-   * The broker may refuse it with lease.queue_full, lease.bad_request, lease.unauthorized.
+   * The broker may reject it with lease.queue_full, lease.bad_request, lease.unauthorized.
    * route: The route asked for.
    */
   async query(route, options = {}) {

@@ -69,7 +69,7 @@ func decodeScheduleEntry(r wire.ScheduleEntry) (v ScheduleEntry) {
 
 // Query returns who holds a route and how many owners wait for it. The holder can change right after the reply.
 //
-// The broker may refuse it with lease.queue_full, lease.bad_request, lease.unauthorized.
+// The broker may reject it with lease.queue_full, lease.bad_request, lease.unauthorized.
 //
 // route: The route asked for.
 func (c *LeaseClient) Query(ctx context.Context, route string) (v LeaseInfo, err error) {
@@ -93,7 +93,7 @@ type SendOptions struct {
 // Send stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or
 // a cancellation, the message may have been stored; sending it again stores a second message with another ID.
 //
-// The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
 //
 // route: The queue.
 //
@@ -117,7 +117,7 @@ func (c *QueueClient) Send(ctx context.Context, route string, body []byte, o *Se
 
 // Create stores a definition, replacing any with the same route. The broker validates the cron expression.
 //
-// The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
 // schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
 //
 // entry: One definition.
@@ -129,7 +129,7 @@ func (c *ScheduleClient) Create(ctx context.Context, entry ScheduleEntry) error 
 
 // Cancel removes a definition. Cancelling one that does not exist succeeds.
 //
-// The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
 // schedule.timeout.
 //
 // route: Identity of the definition.
@@ -142,7 +142,7 @@ func (c *ScheduleClient) Cancel(ctx context.Context, route string) error {
 
 // CreateMany stores one or more definitions with distinct routes, all or none.
 //
-// The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
 // schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
 //
 // entries: The definitions. It holds at most 256 items (schedule_batch_max).
@@ -156,7 +156,7 @@ func (c *ScheduleClient) CreateMany(ctx context.Context, entries []ScheduleEntry
 // List yields every definition, ordered by route. It needs read access to schedule://**. It requests each page when
 // the iteration reaches it, and stops at the first error.
 //
-// The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
+// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
 func (c *ScheduleClient) List(ctx context.Context) iter.Seq2[ScheduleEntry, error] {
 	e := encoder{op: &sdk.ScheduleListV2Operation, route: ""}
 	var request wire.ScheduleListV2Request

@@ -23,7 +23,7 @@ var KVBeginOperation = Operation{
 }
 
 // KVBegin: open a transaction on one route. A read-only one needs read access instead of write access. The broker may
-// refuse it with kv.invalid_route, kv.invalid_mode, kv.isolation_conflict, kv.unauthorized, kv.busy. (K-01, K-02, K-15,
+// reject it with kv.invalid_route, kv.invalid_mode, kv.isolation_conflict, kv.unauthorized, kv.busy. (K-01, K-02, K-15,
 // K-21)
 func KVBegin(ctx context.Context, c Caller, request *wire.KVBeginRequest) (reply wire.KVBeginReply, err error) {
 	err = c.Exchange(ctx, &KVBeginOperation, request.Route, request, &reply)
@@ -38,7 +38,7 @@ var KVCommitOperation = Operation{
 	Type:   wire.TypeKVCommit,
 }
 
-// KVCommit: commit a transaction. The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy,
+// KVCommit: commit a transaction. The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy,
 // kv.invalid_mode, kv.backend_error. (K-01, K-17, K-18, K-22)
 func KVCommit(ctx context.Context, c Caller, request *wire.KVCommitRequest) (reply wire.KVCommitReply, err error) {
 	err = c.Exchange(ctx, &KVCommitOperation, request.Route, request, &reply)
@@ -53,7 +53,7 @@ var KVRollbackOperation = Operation{
 	Type:   wire.TypeKVRollback,
 }
 
-// KVRollback: roll back a transaction. The broker may refuse it with kv.transaction_not_found, kv.invalid_route,
+// KVRollback: roll back a transaction. The broker may reject it with kv.transaction_not_found, kv.invalid_route,
 // kv.busy. (K-05, K-22)
 func KVRollback(ctx context.Context, c Caller, request *wire.KVRollbackRequest) (reply wire.KVRollbackReply, err error) {
 	err = c.Exchange(ctx, &KVRollbackOperation, request.Route, request, &reply)
@@ -69,7 +69,7 @@ var KVGetOperation = Operation{
 	Type:     wire.TypeKVGet,
 }
 
-// KVGet: read the value of a key. The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy.
+// KVGet: read the value of a key. The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy.
 // (K-03, K-04, K-08)
 func KVGet(ctx context.Context, c Caller, request *wire.KVGetRequest) (reply wire.KVGetReply, err error) {
 	err = c.Exchange(ctx, &KVGetOperation, request.Route, request, &reply)
@@ -84,7 +84,7 @@ var KVPutOperation = Operation{
 	Type:   wire.TypeKVPut,
 }
 
-// KVPut: set the value of a key. The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy,
+// KVPut: set the value of a key. The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy,
 // kv.write_in_readonly, kv.transaction_aborted. (K-07, K-16, K-24)
 func KVPut(ctx context.Context, c Caller, request *wire.KVPutRequest) (reply wire.KVPutReply, err error) {
 	err = c.Exchange(ctx, &KVPutOperation, request.Route, request, &reply)
@@ -99,7 +99,7 @@ var KVInsertOperation = Operation{
 	Type:   wire.TypeKVInsert,
 }
 
-// KVInsert: set the value of a key that is absent. The broker may refuse it with kv.transaction_not_found,
+// KVInsert: set the value of a key that is absent. The broker may reject it with kv.transaction_not_found,
 // kv.invalid_route, kv.busy, kv.write_in_readonly, kv.transaction_aborted, kv.key_exists. (K-08, K-23)
 func KVInsert(ctx context.Context, c Caller, request *wire.KVInsertRequest) (reply wire.KVInsertReply, err error) {
 	err = c.Exchange(ctx, &KVInsertOperation, request.Route, request, &reply)
@@ -114,7 +114,7 @@ var KVDeleteOperation = Operation{
 	Type:   wire.TypeKVDelete,
 }
 
-// KVDelete: remove a key. One that is absent counts as removed. The broker may refuse it with kv.transaction_not_found,
+// KVDelete: remove a key. One that is absent counts as removed. The broker may reject it with kv.transaction_not_found,
 // kv.invalid_route, kv.busy, kv.write_in_readonly, kv.transaction_aborted. (K-08)
 func KVDelete(ctx context.Context, c Caller, request *wire.KVDeleteRequest) (reply wire.KVDeleteReply, err error) {
 	err = c.Exchange(ctx, &KVDeleteOperation, request.Route, request, &reply)
@@ -129,7 +129,7 @@ var KVDeleteRangeOperation = Operation{
 	Type:   wire.TypeKVDeleteRange,
 }
 
-// KVDeleteRange: remove the keys of a range. The broker may refuse it with kv.transaction_not_found, kv.invalid_route,
+// KVDeleteRange: remove the keys of a range. The broker may reject it with kv.transaction_not_found, kv.invalid_route,
 // kv.busy, kv.write_in_readonly, kv.transaction_aborted. (K-09)
 func KVDeleteRange(ctx context.Context, c Caller, request *wire.KVDeleteRangeRequest) (reply wire.KVDeleteRangeReply, err error) {
 	err = c.Exchange(ctx, &KVDeleteRangeOperation, request.Route, request, &reply)
@@ -145,7 +145,7 @@ var KVScanOperation = Operation{
 	Type:     wire.TypeKVScan,
 }
 
-// KVScan: read one page of keys. The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy.
+// KVScan: read one page of keys. The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy.
 // (K-10, K-11, K-12, K-13)
 func KVScan(ctx context.Context, c Caller, request *wire.KVScanRequest) (reply wire.KVScanReply, err error) {
 	err = c.Exchange(ctx, &KVScanOperation, request.Route, request, &reply)
@@ -165,7 +165,7 @@ var KVSubscribeOperation = Operation{
 	Type:   wire.TypeKVSubscribe,
 }
 
-// KVSubscribe: subscribe to commit notifications for matching routes. The broker may refuse it with
+// KVSubscribe: subscribe to commit notifications for matching routes. The broker may reject it with
 // kv.invalid_subscription_pattern, kv.subscription_limit, kv.unauthorized, kv.busy. (W-91, W-93)
 func KVSubscribe(ctx context.Context, c Caller, request *wire.KVSubscribeRequest) (reply wire.KVSubscribeReply, err error) {
 	err = c.Exchange(ctx, &KVSubscribeOperation, request.Pattern, request, &reply)
@@ -180,7 +180,7 @@ var KVUnsubscribeOperation = Operation{
 	Type:   wire.TypeKVUnsubscribe,
 }
 
-// KVUnsubscribe: remove a registration of this session. Removing an unknown one succeeds. The broker may refuse it with
+// KVUnsubscribe: remove a registration of this session. Removing an unknown one succeeds. The broker may reject it with
 // kv.invalid_subscription_pattern, kv.unauthorized, kv.busy. (W-95)
 func KVUnsubscribe(ctx context.Context, c Caller, request *wire.KVUnsubscribeRequest) (reply wire.KVUnsubscribeReply, err error) {
 	err = c.Exchange(ctx, &KVUnsubscribeOperation, request.Pattern, request, &reply)

@@ -22,7 +22,7 @@ var LeaseAcquireOperation = Operation{
 	Type:   wire.TypeLeaseAcquire,
 }
 
-// LeaseAcquire: acquire the lease on one concrete route, optionally waiting for it. The broker may refuse it with
+// LeaseAcquire: acquire the lease on one concrete route, optionally waiting for it. The broker may reject it with
 // lease.held, lease.timeout, lease.queue_full, lease.bad_request, lease.unauthorized, request.cancelled. (L-20, L-21,
 // L-22, L-23, L-24, L-25, L-26)
 func LeaseAcquire(ctx context.Context, c Caller, request *wire.LeaseAcquireRequest) (reply wire.LeaseAcquireReply, err error) {
@@ -38,7 +38,7 @@ var LeaseRenewOperation = Operation{
 	Type:   wire.TypeLeaseRenew,
 }
 
-// LeaseRenew: replace the deadline of a held lease. The broker may refuse it with lease.invalid_fence, lease.expired,
+// LeaseRenew: replace the deadline of a held lease. The broker may reject it with lease.invalid_fence, lease.expired,
 // lease.not_found, lease.queue_full, lease.bad_request, lease.unauthorized. (L-40, L-41, L-42, L-43, L-44, L-46)
 func LeaseRenew(ctx context.Context, c Caller, request *wire.LeaseRenewRequest) (reply wire.LeaseRenewReply, err error) {
 	err = c.Exchange(ctx, &LeaseRenewOperation, request.Route, request, &reply)
@@ -53,7 +53,7 @@ var LeaseReleaseOperation = Operation{
 	Type:   wire.TypeLeaseRelease,
 }
 
-// LeaseRelease: release a lease. Releasing a lease that is not held succeeds. The broker may refuse it with
+// LeaseRelease: release a lease. Releasing a lease that is not held succeeds. The broker may reject it with
 // lease.invalid_fence, lease.not_found, lease.queue_full, lease.bad_request, lease.unauthorized. (L-40, L-41, L-42,
 // L-43, L-44)
 func LeaseRelease(ctx context.Context, c Caller, request *wire.LeaseReleaseRequest) (reply wire.LeaseReleaseReply, err error) {
@@ -70,7 +70,7 @@ var LeaseQueryOperation = Operation{
 	Type:     wire.TypeLeaseQuery,
 }
 
-// LeaseQuery: who holds one route, and how many wait for it. The broker may refuse it with lease.queue_full,
+// LeaseQuery: who holds one route, and how many wait for it. The broker may reject it with lease.queue_full,
 // lease.bad_request, lease.unauthorized. (L-35, L-40, L-41, L-48)
 func LeaseQuery(ctx context.Context, c Caller, request *wire.LeaseQueryRequest) (reply wire.LeaseQueryReply, err error) {
 	err = c.Exchange(ctx, &LeaseQueryOperation, request.Route, request, &reply)
@@ -90,7 +90,7 @@ var LeaseSubscribeOperation = Operation{
 	Type:   wire.TypeLeaseSubscribe,
 }
 
-// LeaseSubscribe: subscribe to every grant and release on matching routes. The broker may refuse it with
+// LeaseSubscribe: subscribe to every grant and release on matching routes. The broker may reject it with
 // lease.invalid_subscription_route, lease.queue_full, lease.bad_request, lease.unauthorized. (L-70, W-91, W-93)
 func LeaseSubscribe(ctx context.Context, c Caller, request *wire.LeaseSubscribeRequest) (reply wire.LeaseSubscribeReply, err error) {
 	err = c.Exchange(ctx, &LeaseSubscribeOperation, request.Selector, request, &reply)
@@ -105,7 +105,7 @@ var LeaseUnsubscribeOperation = Operation{
 	Type:   wire.TypeLeaseUnsubscribe,
 }
 
-// LeaseUnsubscribe: remove a registration. Removing an unknown one succeeds. The broker may refuse it with
+// LeaseUnsubscribe: remove a registration. Removing an unknown one succeeds. The broker may reject it with
 // lease.invalid_subscription_route, lease.queue_full, lease.unauthorized. (W-95)
 func LeaseUnsubscribe(ctx context.Context, c Caller, request *wire.LeaseUnsubscribeRequest) (reply wire.LeaseUnsubscribeReply, err error) {
 	err = c.Exchange(ctx, &LeaseUnsubscribeOperation, request.Selector, request, &reply)
@@ -121,7 +121,7 @@ var LeaseListOperation = Operation{
 	Type:     wire.TypeLeaseList,
 }
 
-// LeaseList: one page of the leases that match a selector, from one snapshot. The broker may refuse it with
+// LeaseList: one page of the leases that match a selector, from one snapshot. The broker may reject it with
 // lease.invalid_list_pattern, lease.invalid_list_cursor, lease.timeout, lease.queue_full, lease.bad_request,
 // lease.unauthorized. (L-50, L-51, L-56, L-58, L-59)
 func LeaseList(ctx context.Context, c Caller, request *wire.LeaseListRequest) (reply wire.LeaseListReply, err error) {

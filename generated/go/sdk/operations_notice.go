@@ -22,7 +22,7 @@ var NoticePublishOperation = Operation{
 	Type:   wire.TypeNoticePublish,
 }
 
-// NoticePublish: send a notice to every registration that matches its route now. The broker may refuse it with
+// NoticePublish: send a notice to every registration that matches its route now. The broker may reject it with
 // notice.invalid_route, notice.unauthorized, notice.busy. (N-01, N-04, N-05, N-07, N-11)
 func NoticePublish(ctx context.Context, c Caller, request *wire.NoticePublishRequest) error {
 	return c.Exchange(ctx, &NoticePublishOperation, request.Route, request, nil)
@@ -41,7 +41,7 @@ var NoticeSubscribeOperation = Operation{
 	Type:   wire.TypeNoticeSubscribe,
 }
 
-// NoticeSubscribe: receive the notices whose routes match. The broker may refuse it with notice.invalid_pattern,
+// NoticeSubscribe: receive the notices whose routes match. The broker may reject it with notice.invalid_pattern,
 // notice.subscription_limit, notice.unauthorized, notice.busy. (N-06, W-91)
 func NoticeSubscribe(ctx context.Context, c Caller, request *wire.NoticeSubscribeRequest) (reply wire.NoticeSubscribeReply, err error) {
 	err = c.Exchange(ctx, &NoticeSubscribeOperation, request.Pattern, request, &reply)
@@ -58,7 +58,7 @@ var NoticeUnsubscribeOperation = Operation{
 	Type:   wire.TypeNoticeUnsubscribe,
 }
 
-// NoticeUnsubscribe: remove a registration of this session. Removing an unknown one succeeds. The broker may refuse it
+// NoticeUnsubscribe: remove a registration of this session. Removing an unknown one succeeds. The broker may reject it
 // with notice.invalid_pattern, notice.busy. (N-09, N-10, W-95)
 func NoticeUnsubscribe(ctx context.Context, c Caller, request *wire.NoticeUnsubscribeRequest) (reply wire.NoticeUnsubscribeReply, err error) {
 	err = c.Exchange(ctx, &NoticeUnsubscribeOperation, "", request, &reply)
@@ -75,7 +75,7 @@ var NoticeUnsubscribeAllOperation = Operation{
 	Type:   wire.TypeNoticeUnsubscribeAll,
 }
 
-// NoticeUnsubscribeAll: remove all registrations of this session. The broker may refuse it with notice.invalid_pattern,
+// NoticeUnsubscribeAll: remove all registrations of this session. The broker may reject it with notice.invalid_pattern,
 // notice.busy. (N-10, W-95)
 func NoticeUnsubscribeAll(ctx context.Context, c Caller, request *wire.NoticeUnsubscribeAllRequest) (reply wire.NoticeUnsubscribeAllReply, err error) {
 	err = c.Exchange(ctx, &NoticeUnsubscribeAllOperation, "", request, &reply)

@@ -22,7 +22,7 @@ var QueueEnqueueOperation = Operation{
 	Type:   wire.TypeQueueEnqueue,
 }
 
-// QueueEnqueue: store one message. The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full,
+// QueueEnqueue: store one message. The broker may reject it with queue.bad_request, queue.unauthorized, queue.full,
 // queue.backend_error.
 func QueueEnqueue(ctx context.Context, c Caller, request *wire.QueueEnqueueRequest) (reply wire.QueueEnqueueReply, err error) {
 	err = c.Exchange(ctx, &QueueEnqueueOperation, request.Route, request, &reply)
@@ -42,7 +42,7 @@ var QueueReserveOperation = Operation{
 	Type:   wire.TypeQueueReserve,
 }
 
-// QueueReserve: reserve messages for a time, optionally waiting for them. The broker may refuse it with
+// QueueReserve: reserve messages for a time, optionally waiting for them. The broker may reject it with
 // queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
 func QueueReserve(ctx context.Context, c Caller, request *wire.QueueReserveRequest) (reply wire.QueueReserveReply, err error) {
 	err = c.Exchange(ctx, &QueueReserveOperation, request.Selector, request, &reply)
@@ -57,7 +57,7 @@ var QueueReserveRoutedOperation = Operation{
 	Type:   wire.TypeQueueReserveRouted,
 }
 
-// QueueReserveRouted: the reply to a RESERVE whose selector has a wildcard. The broker may refuse it with
+// QueueReserveRouted: the reply to a RESERVE whose selector has a wildcard. The broker may reject it with
 // queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
 func QueueReserveRouted(ctx context.Context, c Caller, request *wire.QueueReserveRoutedRequest) (reply wire.QueueReserveRoutedReply, err error) {
 	err = c.Exchange(ctx, &QueueReserveRoutedOperation, request.Selector, request, &reply)
@@ -72,7 +72,7 @@ var QueueExtendOperation = Operation{
 	Type:   wire.TypeQueueExtend,
 }
 
-// QueueExtend: replace the expiry of a reservation. The broker may refuse it with queue.bad_request,
+// QueueExtend: replace the expiry of a reservation. The broker may reject it with queue.bad_request,
 // queue.unauthorized, queue.full, queue.invalid_token, queue.inflight_expired, queue.message_not_found,
 // queue.not_found.
 func QueueExtend(ctx context.Context, c Caller, request *wire.QueueExtendRequest) (reply wire.QueueExtendReply, err error) {
@@ -88,7 +88,7 @@ var QueueCompleteOperation = Operation{
 	Type:   wire.TypeQueueComplete,
 }
 
-// QueueComplete: remove a reserved message. The broker may refuse it with queue.bad_request, queue.unauthorized,
+// QueueComplete: remove a reserved message. The broker may reject it with queue.bad_request, queue.unauthorized,
 // queue.full, queue.invalid_token, queue.inflight_expired, queue.message_not_found, queue.not_found,
 // queue.backend_error.
 func QueueComplete(ctx context.Context, c Caller, request *wire.QueueCompleteRequest) (reply wire.QueueCompleteReply, err error) {
@@ -104,7 +104,7 @@ var QueueSubscribeOperation = Operation{
 	Type:   wire.TypeQueueSubscribe,
 }
 
-// QueueSubscribe: subscribe to notifications of ready messages in matching queues. The broker may refuse it with
+// QueueSubscribe: subscribe to notifications of ready messages in matching queues. The broker may reject it with
 // queue.invalid_subscription_pattern, queue.subscription_limit, queue.unauthorized, queue.full. (W-91, W-93)
 func QueueSubscribe(ctx context.Context, c Caller, request *wire.QueueSubscribeRequest) (reply wire.QueueSubscribeReply, err error) {
 	err = c.Exchange(ctx, &QueueSubscribeOperation, request.Pattern, request, &reply)
@@ -119,7 +119,7 @@ var QueueUnsubscribeOperation = Operation{
 	Type:   wire.TypeQueueUnsubscribe,
 }
 
-// QueueUnsubscribe: remove a registration of this session. Removing an unknown one succeeds. The broker may refuse it
+// QueueUnsubscribe: remove a registration of this session. Removing an unknown one succeeds. The broker may reject it
 // with queue.invalid_subscription_pattern, queue.unauthorized, queue.full. (W-95)
 func QueueUnsubscribe(ctx context.Context, c Caller, request *wire.QueueUnsubscribeRequest) (reply wire.QueueUnsubscribeReply, err error) {
 	err = c.Exchange(ctx, &QueueUnsubscribeOperation, request.Pattern, request, &reply)

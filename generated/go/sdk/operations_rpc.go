@@ -22,7 +22,7 @@ var RPCSubscribeWorkerOperation = Operation{
 	Type:   wire.TypeRPCSubscribeWorker,
 }
 
-// RPCSubscribeWorker: receive calls whose routes match. The broker may refuse it with rpc.invalid_subscription_pattern,
+// RPCSubscribeWorker: receive calls whose routes match. The broker may reject it with rpc.invalid_subscription_pattern,
 // rpc.subscription_limit, rpc.unauthorized, rpc.backpressure. (P-04, W-93)
 func RPCSubscribeWorker(ctx context.Context, c Caller, request *wire.RPCSubscribeWorkerRequest) (reply wire.RPCSubscribeWorkerReply, err error) {
 	err = c.Exchange(ctx, &RPCSubscribeWorkerOperation, request.Pattern, request, &reply)
@@ -37,7 +37,7 @@ var RPCUnsubscribeWorkerOperation = Operation{
 	Type:   wire.TypeRPCUnsubscribeWorker,
 }
 
-// RPCUnsubscribeWorker: stop receiving calls for a pattern. Running calls continue. The broker may refuse it with
+// RPCUnsubscribeWorker: stop receiving calls for a pattern. Running calls continue. The broker may reject it with
 // rpc.invalid_subscription_pattern, rpc.unauthorized, rpc.backpressure. (P-13, W-95)
 func RPCUnsubscribeWorker(ctx context.Context, c Caller, request *wire.RPCUnsubscribeWorkerRequest) (reply wire.RPCUnsubscribeWorkerReply, err error) {
 	err = c.Exchange(ctx, &RPCUnsubscribeWorkerOperation, request.Pattern, request, &reply)
@@ -57,7 +57,7 @@ var RPCCallOperation = Operation{
 	Type:   wire.TypeRPCCall,
 }
 
-// RPCCall: call one of the workers of a route. The broker may refuse it with rpc.timeout, rpc.worker_not_found,
+// RPCCall: call one of the workers of a route. The broker may reject it with rpc.timeout, rpc.worker_not_found,
 // rpc.backpressure, rpc.route_not_registered, rpc.invalid_sequence, rpc.duplicate_correlation, rpc.unauthorized,
 // rpc.backend_error, rpc.invalid_route. (P-01, P-02, P-03, P-06, P-16, P-21)
 func RPCCall(ctx context.Context, c Caller, request *wire.RPCCallRequest) error {

@@ -22,7 +22,7 @@ var ScheduleCreateOperation = Operation{
 	Type:   wire.TypeScheduleCreate,
 }
 
-// ScheduleCreate: store a definition, in place of one with the same route. The broker may refuse it with
+// ScheduleCreate: store a definition, in place of one with the same route. The broker may reject it with
 // schedule.parse_error, schedule.unauthorized, schedule.backend_error, schedule.invalid_cron,
 // schedule.invalid_delivery_mode, schedule.limit, schedule.timeout. (H-01, H-06, H-13)
 func ScheduleCreate(ctx context.Context, c Caller, request *wire.ScheduleCreateRequest) (reply wire.ScheduleCreateReply, err error) {
@@ -38,7 +38,7 @@ var ScheduleCancelOperation = Operation{
 	Type:   wire.TypeScheduleCancel,
 }
 
-// ScheduleCancel: remove a definition. One that does not exist counts as removed. The broker may refuse it with
+// ScheduleCancel: remove a definition. One that does not exist counts as removed. The broker may reject it with
 // schedule.parse_error, schedule.unauthorized, schedule.backend_error, schedule.timeout. (H-02)
 func ScheduleCancel(ctx context.Context, c Caller, request *wire.ScheduleCancelRequest) (reply wire.ScheduleCancelReply, err error) {
 	err = c.Exchange(ctx, &ScheduleCancelOperation, request.Route, request, &reply)
@@ -56,7 +56,7 @@ var ScheduleListOperation = Operation{
 	Type:     wire.TypeScheduleList,
 }
 
-// ScheduleList: read one page of definitions by its offset. The broker may refuse it with schedule.parse_error,
+// ScheduleList: read one page of definitions by its offset. The broker may reject it with schedule.parse_error,
 // schedule.unauthorized, schedule.backend_error. (H-04)
 func ScheduleList(ctx context.Context, c Caller, request *wire.ScheduleListRequest) (reply wire.ScheduleListReply, err error) {
 	err = c.Exchange(ctx, &ScheduleListOperation, "", request, &reply)
@@ -76,7 +76,7 @@ var ScheduleSubscribeOperation = Operation{
 	Type:   wire.TypeScheduleSubscribe,
 }
 
-// ScheduleSubscribe: receive the occurrences whose routes match. The broker may refuse it with
+// ScheduleSubscribe: receive the occurrences whose routes match. The broker may reject it with
 // schedule.invalid_subscription_pattern, schedule.subscription_limit, schedule.unauthorized, schedule.backend_error.
 // (W-91, W-93)
 func ScheduleSubscribe(ctx context.Context, c Caller, request *wire.ScheduleSubscribeRequest) (reply wire.ScheduleSubscribeReply, err error) {
@@ -92,7 +92,7 @@ var ScheduleUnsubscribeOperation = Operation{
 	Type:   wire.TypeScheduleUnsubscribe,
 }
 
-// ScheduleUnsubscribe: remove a registration of this session. Removing an unknown one succeeds. The broker may refuse
+// ScheduleUnsubscribe: remove a registration of this session. Removing an unknown one succeeds. The broker may reject
 // it with schedule.invalid_subscription_pattern, schedule.unauthorized, schedule.backend_error. (W-95)
 func ScheduleUnsubscribe(ctx context.Context, c Caller, request *wire.ScheduleUnsubscribeRequest) (reply wire.ScheduleUnsubscribeReply, err error) {
 	err = c.Exchange(ctx, &ScheduleUnsubscribeOperation, request.Selector, request, &reply)
@@ -109,7 +109,7 @@ var ScheduleCreateBatchOperation = Operation{
 	Type:   wire.TypeScheduleCreateBatch,
 }
 
-// ScheduleCreateBatch: store several definitions, all or none. Access is needed to every route. The broker may refuse
+// ScheduleCreateBatch: store several definitions, all or none. Access is needed to every route. The broker may reject
 // it with schedule.parse_error, schedule.unauthorized, schedule.backend_error, schedule.invalid_cron,
 // schedule.invalid_delivery_mode, schedule.limit, schedule.timeout. (H-03)
 func ScheduleCreateBatch(ctx context.Context, c Caller, request *wire.ScheduleCreateBatchRequest) (reply wire.ScheduleCreateBatchReply, err error) {
@@ -128,7 +128,7 @@ var ScheduleListV2Operation = Operation{
 	Type:     wire.TypeScheduleListV2,
 }
 
-// ScheduleListV2: read one page of definitions behind another. The broker may refuse it with schedule.parse_error,
+// ScheduleListV2: read one page of definitions behind another. The broker may reject it with schedule.parse_error,
 // schedule.unauthorized, schedule.backend_error. (H-05)
 func ScheduleListV2(ctx context.Context, c Caller, request *wire.ScheduleListV2Request) (reply wire.ScheduleListV2Reply, err error) {
 	err = c.Exchange(ctx, &ScheduleListV2Operation, "", request, &reply)

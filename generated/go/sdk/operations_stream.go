@@ -22,7 +22,7 @@ var StreamBeginOperation = Operation{
 	Type:   wire.TypeStreamBegin,
 }
 
-// StreamBegin: open an append session on one resource. The broker may refuse it with stream.invalid_selector,
+// StreamBegin: open an append session on one resource. The broker may reject it with stream.invalid_selector,
 // stream.busy, stream.unauthorized, stream.session_already_active. (S-10, S-19, S-35)
 func StreamBegin(ctx context.Context, c Caller, request *wire.StreamBeginRequest) (reply wire.StreamBeginReply, err error) {
 	err = c.Exchange(ctx, &StreamBeginOperation, request.Route, request, &reply)
@@ -39,7 +39,7 @@ var StreamAppendOperation = Operation{
 	Type:   wire.TypeStreamAppend,
 }
 
-// StreamAppend: add a record to an append session. Its route counts for stream_record_bytes_max. The broker may refuse
+// StreamAppend: add a record to an append session. Its route counts for stream_record_bytes_max. The broker may reject
 // it with stream.invalid_selector, stream.busy, stream.session_not_found, stream.concurrency_conflict,
 // stream.record_too_large. (S-11, S-12, S-13, S-36)
 func StreamAppend(ctx context.Context, c Caller, request *wire.StreamAppendRequest) (reply wire.StreamAppendReply, err error) {
@@ -57,7 +57,7 @@ var StreamCommitOperation = Operation{
 	Type:   wire.TypeStreamCommit,
 }
 
-// StreamCommit: commit an append session's records. The broker may refuse it with stream.invalid_selector, stream.busy,
+// StreamCommit: commit an append session's records. The broker may reject it with stream.invalid_selector, stream.busy,
 // stream.session_not_found, stream.backend_error. (S-14, S-17)
 func StreamCommit(ctx context.Context, c Caller, request *wire.StreamCommitRequest) (reply wire.StreamCommitReply, err error) {
 	err = c.Exchange(ctx, &StreamCommitOperation, "", request, &reply)
@@ -74,7 +74,7 @@ var StreamRollbackOperation = Operation{
 	Type:   wire.TypeStreamRollback,
 }
 
-// StreamRollback: discard an append session's records. The broker may refuse it with stream.invalid_selector,
+// StreamRollback: discard an append session's records. The broker may reject it with stream.invalid_selector,
 // stream.busy, stream.session_not_found. (S-15)
 func StreamRollback(ctx context.Context, c Caller, request *wire.StreamRollbackRequest) (reply wire.StreamRollbackReply, err error) {
 	err = c.Exchange(ctx, &StreamRollbackOperation, "", request, &reply)
@@ -95,7 +95,7 @@ var StreamReadOperation = Operation{
 	Type:     wire.TypeStreamRead,
 }
 
-// StreamRead: read one page of the logs that match. The broker may refuse it with stream.invalid_selector, stream.busy,
+// StreamRead: read one page of the logs that match. The broker may reject it with stream.invalid_selector, stream.busy,
 // stream.unauthorized, stream.invalid_read_bound, stream.filter_unsupported_version, stream.filter_invalid_payload.
 // (S-20, S-21, S-32, S-33)
 func StreamRead(ctx context.Context, c Caller, request *wire.StreamReadRequest) (reply wire.StreamReadReply, err error) {
@@ -112,7 +112,7 @@ var StreamReadGlobalOperation = Operation{
 	Type:     wire.TypeStreamReadGlobal,
 }
 
-// StreamReadGlobal: READ with a selector whose realm is a wildcard. The broker may refuse it with
+// StreamReadGlobal: READ with a selector whose realm is a wildcard. The broker may reject it with
 // stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_read_bound,
 // stream.filter_unsupported_version, stream.filter_invalid_payload. (S-20, S-21, S-32, S-33)
 func StreamReadGlobal(ctx context.Context, c Caller, request *wire.StreamReadGlobalRequest) (reply wire.StreamReadGlobalReply, err error) {
@@ -129,7 +129,7 @@ var StreamLastOperation = Operation{
 	Type:     wire.TypeStreamLast,
 }
 
-// StreamLast: read the latest record of a resource. The broker may refuse it with stream.invalid_selector, stream.busy,
+// StreamLast: read the latest record of a resource. The broker may reject it with stream.invalid_selector, stream.busy,
 // stream.unauthorized. (S-40, S-41)
 func StreamLast(ctx context.Context, c Caller, request *wire.StreamLastRequest) (reply wire.StreamLastReply, err error) {
 	err = c.Exchange(ctx, &StreamLastOperation, request.Route, request, &reply)
@@ -145,7 +145,7 @@ var StreamGetMetadataOperation = Operation{
 	Type:     wire.TypeStreamGetMetadata,
 }
 
-// StreamGetMetadata: describe a resource. The broker may refuse it with stream.invalid_selector, stream.busy,
+// StreamGetMetadata: describe a resource. The broker may reject it with stream.invalid_selector, stream.busy,
 // stream.unauthorized. (S-40, S-41, S-42)
 func StreamGetMetadata(ctx context.Context, c Caller, request *wire.StreamGetMetadataRequest) (reply wire.StreamGetMetadataReply, err error) {
 	err = c.Exchange(ctx, &StreamGetMetadataOperation, request.Route, request, &reply)
@@ -160,7 +160,7 @@ var StreamSubscribeOperation = Operation{
 	Type:   wire.TypeStreamSubscribe,
 }
 
-// StreamSubscribe: subscribe to commit notifications for matching routes. The broker may refuse it with
+// StreamSubscribe: subscribe to commit notifications for matching routes. The broker may reject it with
 // stream.invalid_selector, stream.subscription_limit, stream.unauthorized, stream.busy. (W-91, W-93)
 func StreamSubscribe(ctx context.Context, c Caller, request *wire.StreamSubscribeRequest) (reply wire.StreamSubscribeReply, err error) {
 	err = c.Exchange(ctx, &StreamSubscribeOperation, request.Selector, request, &reply)
@@ -175,7 +175,7 @@ var StreamUnsubscribeOperation = Operation{
 	Type:   wire.TypeStreamUnsubscribe,
 }
 
-// StreamUnsubscribe: remove a registration of this session. Removing an unknown one succeeds. The broker may refuse it
+// StreamUnsubscribe: remove a registration of this session. Removing an unknown one succeeds. The broker may reject it
 // with stream.invalid_selector, stream.unauthorized, stream.busy. (W-95)
 func StreamUnsubscribe(ctx context.Context, c Caller, request *wire.StreamUnsubscribeRequest) (reply wire.StreamUnsubscribeReply, err error) {
 	err = c.Exchange(ctx, &StreamUnsubscribeOperation, request.Selector, request, &reply)

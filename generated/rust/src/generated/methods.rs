@@ -65,7 +65,7 @@ impl crate::LeaseClient {
     ///
     /// # Errors
     ///
-    /// config.invalid for an invalid argument, or the error of the request. The broker may refuse it with
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// lease.queue_full, lease.bad_request, lease.unauthorized.
     pub async fn query(&self, route: impl AsRef<str>) -> Result<LeaseInfo, Error> {
         let request = crate::method::checked(names::operation::LEASE_QUERY, route.as_ref(), || {
@@ -103,7 +103,7 @@ impl crate::QueueClient {
     ///
     /// # Errors
     ///
-    /// config.invalid for an invalid argument, or the error of the request. The broker may refuse it with
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
     pub async fn send(&self, route: impl AsRef<str>, body: impl AsRef<[u8]>, options: SendOptions) -> Result<u64, Error> {
         let request = crate::method::checked(names::operation::QUEUE_SEND, route.as_ref(), || {
@@ -125,7 +125,7 @@ impl crate::ScheduleClient {
     ///
     /// # Errors
     ///
-    /// config.invalid for an invalid argument, or the error of the request. The broker may refuse it with
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// schedule.parse_error, schedule.unauthorized, schedule.backend_error, schedule.invalid_cron,
     /// schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
     pub async fn create(&self, entry: ScheduleEntry) -> Result<(), Error> {
@@ -149,7 +149,7 @@ impl crate::ScheduleClient {
     ///
     /// # Errors
     ///
-    /// config.invalid for an invalid argument, or the error of the request. The broker may refuse it with
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// schedule.parse_error, schedule.unauthorized, schedule.backend_error, schedule.timeout.
     pub async fn cancel(&self, route: impl AsRef<str>) -> Result<(), Error> {
         let request = crate::method::checked(names::operation::SCHEDULE_CANCEL, route.as_ref(), || {
@@ -168,7 +168,7 @@ impl crate::ScheduleClient {
     ///
     /// # Errors
     ///
-    /// config.invalid for an invalid argument, or the error of the request. The broker may refuse it with
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// schedule.parse_error, schedule.unauthorized, schedule.backend_error, schedule.invalid_cron,
     /// schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
     pub async fn create_many(&self, entries: impl IntoIterator<Item = ScheduleEntry>) -> Result<(), Error> {
@@ -187,7 +187,7 @@ impl crate::ScheduleClient {
     ///
     /// # Errors
     ///
-    /// config.invalid for an invalid argument, or the error of the request. The broker may refuse it with
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// schedule.parse_error, schedule.unauthorized, schedule.backend_error.
     #[must_use]
     pub fn list(&self) -> crate::Updates<Result<ScheduleEntry, Error>> {

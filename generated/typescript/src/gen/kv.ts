@@ -599,7 +599,7 @@ function readKvNotify(r: Reader): KvNotify {
 
 /**
  * Open a transaction on one route. A read-only one needs read access instead of write access.
- * The broker may refuse it with kv.invalid_route, kv.invalid_mode, kv.isolation_conflict, kv.unauthorized, kv.busy.
+ * The broker may reject it with kv.invalid_route, kv.invalid_mode, kv.isolation_conflict, kv.unauthorized, kv.busy.
  * Rules: K-01, K-02, K-15, K-21.
  */
 export const kvBegin: Operation<KvBeginRequest, KvBeginReply> = {
@@ -615,7 +615,7 @@ export const kvBegin: Operation<KvBeginRequest, KvBeginReply> = {
 
 /**
  * Commit a transaction.
- * The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.invalid_mode, kv.backend_error.
+ * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.invalid_mode, kv.backend_error.
  * Rules: K-01, K-17, K-18, K-22.
  */
 export const kvCommit: Operation<KvCommitRequest, KvCommitReply> = {
@@ -631,7 +631,7 @@ export const kvCommit: Operation<KvCommitRequest, KvCommitReply> = {
 
 /**
  * Roll back a transaction.
- * The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy.
+ * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy.
  * Rules: K-05, K-22.
  */
 export const kvRollback: Operation<KvRollbackRequest, KvRollbackReply> = {
@@ -647,7 +647,7 @@ export const kvRollback: Operation<KvRollbackRequest, KvRollbackReply> = {
 
 /**
  * Read the value of a key.
- * The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy.
+ * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy.
  * Rules: K-03, K-04, K-08.
  */
 export const kvGet: Operation<KvGetRequest, KvGetReply> = {
@@ -663,7 +663,7 @@ export const kvGet: Operation<KvGetRequest, KvGetReply> = {
 
 /**
  * Set the value of a key.
- * The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
+ * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
  * kv.transaction_aborted.
  * Rules: K-07, K-16, K-24.
  */
@@ -680,7 +680,7 @@ export const kvPut: Operation<KvPutRequest, KvPutReply> = {
 
 /**
  * Set the value of a key that is absent.
- * The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
+ * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
  * kv.transaction_aborted, kv.key_exists.
  * Rules: K-08, K-23.
  */
@@ -697,7 +697,7 @@ export const kvInsert: Operation<KvInsertRequest, KvInsertReply> = {
 
 /**
  * Remove a key. One that is absent counts as removed.
- * The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
+ * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
  * kv.transaction_aborted.
  * Rules: K-08.
  */
@@ -714,7 +714,7 @@ export const kvDelete: Operation<KvDeleteRequest, KvDeleteReply> = {
 
 /**
  * Remove the keys of a range.
- * The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
+ * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
  * kv.transaction_aborted.
  * Rules: K-09.
  */
@@ -731,7 +731,7 @@ export const kvDeleteRange: Operation<KvDeleteRangeRequest, KvDeleteRangeReply> 
 
 /**
  * Read one page of keys.
- * The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy.
+ * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy.
  * Rules: K-10, K-11, K-12, K-13.
  */
 export const kvScan: Operation<KvScanRequest, KvScanReply> = {
@@ -747,7 +747,7 @@ export const kvScan: Operation<KvScanRequest, KvScanReply> = {
 
 /**
  * Subscribe to commit notifications for matching routes.
- * The broker may refuse it with kv.invalid_subscription_pattern, kv.subscription_limit, kv.unauthorized, kv.busy.
+ * The broker may reject it with kv.invalid_subscription_pattern, kv.subscription_limit, kv.unauthorized, kv.busy.
  * Rules: W-91, W-93.
  */
 export const kvSubscribe: Operation<KvSubscribeRequest, KvSubscribeReply> = {
@@ -763,7 +763,7 @@ export const kvSubscribe: Operation<KvSubscribeRequest, KvSubscribeReply> = {
 
 /**
  * Remove a registration of this session. Removing an unknown one succeeds.
- * The broker may refuse it with kv.invalid_subscription_pattern, kv.unauthorized, kv.busy.
+ * The broker may reject it with kv.invalid_subscription_pattern, kv.unauthorized, kv.busy.
  * Rules: W-95.
  */
 export const kvUnsubscribe: Operation<KvUnsubscribeRequest, KvUnsubscribeReply> = {

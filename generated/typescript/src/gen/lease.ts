@@ -553,7 +553,7 @@ function readLeaseChanged(r: Reader): LeaseChanged {
 
 /**
  * Acquire the lease on one concrete route, optionally waiting for it.
- * The broker may refuse it with lease.held, lease.timeout, lease.queue_full, lease.bad_request, lease.unauthorized,
+ * The broker may reject it with lease.held, lease.timeout, lease.queue_full, lease.bad_request, lease.unauthorized,
  * request.cancelled.
  * Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
  */
@@ -570,7 +570,7 @@ export const leaseAcquire: Operation<LeaseAcquireRequest, LeaseAcquireReply> = {
 
 /**
  * Replace the deadline of a held lease.
- * The broker may refuse it with lease.invalid_fence, lease.expired, lease.not_found, lease.queue_full,
+ * The broker may reject it with lease.invalid_fence, lease.expired, lease.not_found, lease.queue_full,
  * lease.bad_request, lease.unauthorized.
  * Rules: L-40, L-41, L-42, L-43, L-44, L-46.
  */
@@ -587,7 +587,7 @@ export const leaseRenew: Operation<LeaseRenewRequest, LeaseRenewReply> = {
 
 /**
  * Release a lease. Releasing a lease that is not held succeeds.
- * The broker may refuse it with lease.invalid_fence, lease.not_found, lease.queue_full, lease.bad_request,
+ * The broker may reject it with lease.invalid_fence, lease.not_found, lease.queue_full, lease.bad_request,
  * lease.unauthorized.
  * Rules: L-40, L-41, L-42, L-43, L-44.
  */
@@ -604,7 +604,7 @@ export const leaseRelease: Operation<LeaseReleaseRequest, LeaseReleaseReply> = {
 
 /**
  * Who holds one route, and how many wait for it.
- * The broker may refuse it with lease.queue_full, lease.bad_request, lease.unauthorized.
+ * The broker may reject it with lease.queue_full, lease.bad_request, lease.unauthorized.
  * Rules: L-35, L-40, L-41, L-48.
  */
 export const leaseQuery: Operation<LeaseQueryRequest, LeaseQueryReply> = {
@@ -620,7 +620,7 @@ export const leaseQuery: Operation<LeaseQueryRequest, LeaseQueryReply> = {
 
 /**
  * Subscribe to every grant and release on matching routes.
- * The broker may refuse it with lease.invalid_subscription_route, lease.queue_full, lease.bad_request,
+ * The broker may reject it with lease.invalid_subscription_route, lease.queue_full, lease.bad_request,
  * lease.unauthorized.
  * Rules: L-70, W-91, W-93.
  */
@@ -637,7 +637,7 @@ export const leaseSubscribe: Operation<LeaseSubscribeRequest, LeaseSubscribeRepl
 
 /**
  * Remove a registration. Removing an unknown one succeeds.
- * The broker may refuse it with lease.invalid_subscription_route, lease.queue_full, lease.unauthorized.
+ * The broker may reject it with lease.invalid_subscription_route, lease.queue_full, lease.unauthorized.
  * Rules: W-95.
  */
 export const leaseUnsubscribe: Operation<LeaseUnsubscribeRequest, LeaseUnsubscribeReply> = {
@@ -653,7 +653,7 @@ export const leaseUnsubscribe: Operation<LeaseUnsubscribeRequest, LeaseUnsubscri
 
 /**
  * One page of the leases that match a selector, from one snapshot.
- * The broker may refuse it with lease.invalid_list_pattern, lease.invalid_list_cursor, lease.timeout, lease.queue_full,
+ * The broker may reject it with lease.invalid_list_pattern, lease.invalid_list_cursor, lease.timeout, lease.queue_full,
  * lease.bad_request, lease.unauthorized.
  * Rules: L-50, L-51, L-56, L-58, L-59.
  */

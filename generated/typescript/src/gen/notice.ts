@@ -182,7 +182,7 @@ function readNoticeLost(r: Reader): NoticeLost {
 
 /**
  * Send a notice to every registration that matches its route now.
- * The broker may refuse it with notice.invalid_route, notice.unauthorized, notice.busy.
+ * The broker may reject it with notice.invalid_route, notice.unauthorized, notice.busy.
  * Rules: N-01, N-04, N-05, N-07, N-11.
  */
 export const noticePublish: OneWay<NoticePublishRequest> = {
@@ -197,7 +197,7 @@ export const noticePublish: OneWay<NoticePublishRequest> = {
 
 /**
  * Receive the notices whose routes match.
- * The broker may refuse it with notice.invalid_pattern, notice.subscription_limit, notice.unauthorized, notice.busy.
+ * The broker may reject it with notice.invalid_pattern, notice.subscription_limit, notice.unauthorized, notice.busy.
  * Rules: N-06, W-91.
  */
 export const noticeSubscribe: Operation<NoticeSubscribeRequest, NoticeSubscribeReply> = {
@@ -213,7 +213,7 @@ export const noticeSubscribe: Operation<NoticeSubscribeRequest, NoticeSubscribeR
 
 /**
  * Remove a registration of this session. Removing an unknown one succeeds.
- * The broker may refuse it with notice.invalid_pattern, notice.busy.
+ * The broker may reject it with notice.invalid_pattern, notice.busy.
  * Rules: N-09, N-10, W-95.
  */
 export const noticeUnsubscribe: Operation<NoticeUnsubscribeRequest, NoticeUnsubscribeReply> = {
@@ -229,7 +229,7 @@ export const noticeUnsubscribe: Operation<NoticeUnsubscribeRequest, NoticeUnsubs
 
 /**
  * Remove all registrations of this session.
- * The broker may refuse it with notice.invalid_pattern, notice.busy.
+ * The broker may reject it with notice.invalid_pattern, notice.busy.
  * Rules: N-10, W-95.
  */
 export const noticeUnsubscribeAll: Operation<NoticeUnsubscribeAllRequest, NoticeUnsubscribeAllReply> = {

@@ -427,7 +427,7 @@ function readQueueNotify(r: Reader): QueueNotify {
 
 /**
  * Store one message.
- * The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
  * Rules: Q-01, Q-02, Q-03, Q-16, Q-17.
  */
 export const queueEnqueue: Operation<QueueEnqueueRequest, QueueEnqueueReply> = {
@@ -443,7 +443,7 @@ export const queueEnqueue: Operation<QueueEnqueueRequest, QueueEnqueueReply> = {
 
 /**
  * Reserve messages for a time, optionally waiting for them.
- * The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
  * Rules: Q-04, Q-05, Q-06, Q-13.
  */
 export const queueReserve: Operation<QueueReserveRequest, QueueReserveReply> = {
@@ -459,7 +459,7 @@ export const queueReserve: Operation<QueueReserveRequest, QueueReserveReply> = {
 
 /**
  * The reply to a RESERVE whose selector has a wildcard.
- * The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
  * Rules: Q-04, Q-05, Q-06, Q-13.
  */
 export const queueReserveRouted: Operation<QueueReserveRoutedRequest, QueueReserveRoutedReply> = {
@@ -475,7 +475,7 @@ export const queueReserveRouted: Operation<QueueReserveRoutedRequest, QueueReser
 
 /**
  * Replace the expiry of a reservation.
- * The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, queue.invalid_token,
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.invalid_token,
  * queue.inflight_expired, queue.message_not_found, queue.not_found.
  * Rules: Q-09, Q-21.
  */
@@ -492,7 +492,7 @@ export const queueExtend: Operation<QueueExtendRequest, QueueExtendReply> = {
 
 /**
  * Remove a reserved message.
- * The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, queue.invalid_token,
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.invalid_token,
  * queue.inflight_expired, queue.message_not_found, queue.not_found, queue.backend_error.
  * Rules: Q-08, Q-17, Q-21.
  */
@@ -509,7 +509,7 @@ export const queueComplete: Operation<QueueCompleteRequest, QueueCompleteReply> 
 
 /**
  * Subscribe to notifications of ready messages in matching queues.
- * The broker may refuse it with queue.invalid_subscription_pattern, queue.subscription_limit, queue.unauthorized,
+ * The broker may reject it with queue.invalid_subscription_pattern, queue.subscription_limit, queue.unauthorized,
  * queue.full.
  * Rules: W-91, W-93.
  */
@@ -526,7 +526,7 @@ export const queueSubscribe: Operation<QueueSubscribeRequest, QueueSubscribeRepl
 
 /**
  * Remove a registration of this session. Removing an unknown one succeeds.
- * The broker may refuse it with queue.invalid_subscription_pattern, queue.unauthorized, queue.full.
+ * The broker may reject it with queue.invalid_subscription_pattern, queue.unauthorized, queue.full.
  * Rules: W-95.
  */
 export const queueUnsubscribe: Operation<QueueUnsubscribeRequest, QueueUnsubscribeReply> = {

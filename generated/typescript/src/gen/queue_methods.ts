@@ -26,7 +26,7 @@ export class QueueMethods {
   /**
    * Stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or a
    * cancellation, the message may have been stored; sending it again stores a second message with another ID.
-   * The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
    * route: The queue.
    * body: The message. The limit is 65495 bytes (queue_body_max), less the length of route.
    */

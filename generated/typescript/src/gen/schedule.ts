@@ -383,7 +383,7 @@ function readScheduleNotify(r: Reader): ScheduleNotify {
 
 /**
  * Store a definition, in place of one with the same route.
- * The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+ * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
  * schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
  * Rules: H-01, H-06, H-13.
  */
@@ -400,7 +400,7 @@ export const scheduleCreate: Operation<ScheduleCreateRequest, ScheduleCreateRepl
 
 /**
  * Remove a definition. One that does not exist counts as removed.
- * The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error, schedule.timeout.
+ * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error, schedule.timeout.
  * Rules: H-02.
  */
 export const scheduleCancel: Operation<ScheduleCancelRequest, ScheduleCancelReply> = {
@@ -416,7 +416,7 @@ export const scheduleCancel: Operation<ScheduleCancelRequest, ScheduleCancelRepl
 
 /**
  * Read one page of definitions by its offset.
- * The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
+ * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
  * Rules: H-04.
  */
 export const scheduleList: Operation<ScheduleListRequest, ScheduleListReply> = {
@@ -432,7 +432,7 @@ export const scheduleList: Operation<ScheduleListRequest, ScheduleListReply> = {
 
 /**
  * Receive the occurrences whose routes match.
- * The broker may refuse it with schedule.invalid_subscription_pattern, schedule.subscription_limit,
+ * The broker may reject it with schedule.invalid_subscription_pattern, schedule.subscription_limit,
  * schedule.unauthorized, schedule.backend_error.
  * Rules: W-91, W-93.
  */
@@ -449,7 +449,7 @@ export const scheduleSubscribe: Operation<ScheduleSubscribeRequest, ScheduleSubs
 
 /**
  * Remove a registration of this session. Removing an unknown one succeeds.
- * The broker may refuse it with schedule.invalid_subscription_pattern, schedule.unauthorized, schedule.backend_error.
+ * The broker may reject it with schedule.invalid_subscription_pattern, schedule.unauthorized, schedule.backend_error.
  * Rules: W-95.
  */
 export const scheduleUnsubscribe: Operation<ScheduleUnsubscribeRequest, ScheduleUnsubscribeReply> = {
@@ -465,7 +465,7 @@ export const scheduleUnsubscribe: Operation<ScheduleUnsubscribeRequest, Schedule
 
 /**
  * Store several definitions, all or none. Access is needed to every route.
- * The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+ * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
  * schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
  * Rules: H-03.
  */
@@ -482,7 +482,7 @@ export const scheduleCreateBatch: Operation<ScheduleCreateBatchRequest, Schedule
 
 /**
  * Read one page of definitions behind another.
- * The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
+ * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
  * Rules: H-05.
  */
 export const scheduleListV2: Operation<ScheduleListV2Request, ScheduleListV2Reply> = {

@@ -60,7 +60,7 @@ export class ScheduleMethods {
 
   /**
    * Stores a definition, replacing any with the same route. The broker validates the cron expression.
-   * The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+   * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
    * schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
    * entry: One definition.
    */
@@ -71,7 +71,7 @@ export class ScheduleMethods {
 
   /**
    * Removes a definition. Cancelling one that does not exist succeeds.
-   * The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+   * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
    * schedule.timeout.
    * route: Identity of the definition.
    */
@@ -84,7 +84,7 @@ export class ScheduleMethods {
 
   /**
    * Stores one or more definitions with distinct routes, all or none.
-   * The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+   * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
    * schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
    * entries: The definitions. It holds at most 256 items (schedule_batch_max).
    */
@@ -98,7 +98,7 @@ export class ScheduleMethods {
   /**
    * Yields every definition, ordered by route. It needs read access to schedule://**. It requests each page when the
    * iteration reaches it, and stops at the first error.
-   * The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
+   * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
    */
   list(options: CallOptions = {}): AsyncIterableIterator<Required<ScheduleEntry<Uint8Array>>> {
     const request = (): ScheduleListV2Request => ({

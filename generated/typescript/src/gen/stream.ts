@@ -1129,7 +1129,7 @@ function readStreamNotify(r: Reader): StreamNotify {
 
 /**
  * Open an append session on one resource.
- * The broker may refuse it with stream.invalid_selector, stream.busy, stream.unauthorized,
+ * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
  * stream.session_already_active.
  * Rules: S-10, S-19, S-35.
  */
@@ -1146,7 +1146,7 @@ export const streamBegin: Operation<StreamBeginRequest, StreamBeginReply> = {
 
 /**
  * Add a record to an append session. Its route counts for stream_record_bytes_max.
- * The broker may refuse it with stream.invalid_selector, stream.busy, stream.session_not_found,
+ * The broker may reject it with stream.invalid_selector, stream.busy, stream.session_not_found,
  * stream.concurrency_conflict, stream.record_too_large.
  * Rules: S-11, S-12, S-13, S-36.
  */
@@ -1163,7 +1163,7 @@ export const streamAppend: Operation<StreamAppendRequest, StreamAppendReply> = {
 
 /**
  * Commit an append session's records.
- * The broker may refuse it with stream.invalid_selector, stream.busy, stream.session_not_found, stream.backend_error.
+ * The broker may reject it with stream.invalid_selector, stream.busy, stream.session_not_found, stream.backend_error.
  * Rules: S-14, S-17.
  */
 export const streamCommit: Operation<StreamCommitRequest, StreamCommitReply> = {
@@ -1179,7 +1179,7 @@ export const streamCommit: Operation<StreamCommitRequest, StreamCommitReply> = {
 
 /**
  * Discard an append session's records.
- * The broker may refuse it with stream.invalid_selector, stream.busy, stream.session_not_found.
+ * The broker may reject it with stream.invalid_selector, stream.busy, stream.session_not_found.
  * Rules: S-15.
  */
 export const streamRollback: Operation<StreamRollbackRequest, StreamRollbackReply> = {
@@ -1195,7 +1195,7 @@ export const streamRollback: Operation<StreamRollbackRequest, StreamRollbackRepl
 
 /**
  * Read one page of the logs that match.
- * The broker may refuse it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_read_bound,
+ * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_read_bound,
  * stream.filter_unsupported_version, stream.filter_invalid_payload.
  * Rules: S-20, S-21, S-32, S-33.
  */
@@ -1212,7 +1212,7 @@ export const streamRead: Operation<StreamReadRequest, StreamReadReply> = {
 
 /**
  * READ with a selector whose realm is a wildcard.
- * The broker may refuse it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_read_bound,
+ * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_read_bound,
  * stream.filter_unsupported_version, stream.filter_invalid_payload.
  * Rules: S-20, S-21, S-32, S-33.
  */
@@ -1229,7 +1229,7 @@ export const streamReadGlobal: Operation<StreamReadGlobalRequest, StreamReadGlob
 
 /**
  * Read the latest record of a resource.
- * The broker may refuse it with stream.invalid_selector, stream.busy, stream.unauthorized.
+ * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized.
  * Rules: S-40, S-41.
  */
 export const streamLast: Operation<StreamLastRequest, StreamLastReply> = {
@@ -1245,7 +1245,7 @@ export const streamLast: Operation<StreamLastRequest, StreamLastReply> = {
 
 /**
  * Describe a resource.
- * The broker may refuse it with stream.invalid_selector, stream.busy, stream.unauthorized.
+ * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized.
  * Rules: S-40, S-41, S-42.
  */
 export const streamGetMetadata: Operation<StreamGetMetadataRequest, StreamGetMetadataReply> = {
@@ -1261,7 +1261,7 @@ export const streamGetMetadata: Operation<StreamGetMetadataRequest, StreamGetMet
 
 /**
  * Subscribe to commit notifications for matching routes.
- * The broker may refuse it with stream.invalid_selector, stream.subscription_limit, stream.unauthorized, stream.busy.
+ * The broker may reject it with stream.invalid_selector, stream.subscription_limit, stream.unauthorized, stream.busy.
  * Rules: W-91, W-93.
  */
 export const streamSubscribe: Operation<StreamSubscribeRequest, StreamSubscribeReply> = {
@@ -1277,7 +1277,7 @@ export const streamSubscribe: Operation<StreamSubscribeRequest, StreamSubscribeR
 
 /**
  * Remove a registration of this session. Removing an unknown one succeeds.
- * The broker may refuse it with stream.invalid_selector, stream.unauthorized, stream.busy.
+ * The broker may reject it with stream.invalid_selector, stream.unauthorized, stream.busy.
  * Rules: W-95.
  */
 export const streamUnsubscribe: Operation<StreamUnsubscribeRequest, StreamUnsubscribeReply> = {

@@ -698,7 +698,7 @@ internal static partial class Operations
 {
     /// <summary>
     /// Open a transaction on one route. A read-only one needs read access instead of write access.
-    /// The broker may refuse it with kv.invalid_route, kv.invalid_mode, kv.isolation_conflict, kv.unauthorized,
+    /// The broker may reject it with kv.invalid_route, kv.invalid_mode, kv.isolation_conflict, kv.unauthorized,
     /// kv.busy.
     /// Rules: K-01, K-02, K-15, K-21.
     /// </summary>
@@ -716,7 +716,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Commit a transaction.
-    /// The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.invalid_mode,
+    /// The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.invalid_mode,
     /// kv.backend_error.
     /// Rules: K-01, K-17, K-18, K-22.
     /// </summary>
@@ -734,7 +734,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Roll back a transaction.
-    /// The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy.
+    /// The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy.
     /// Rules: K-05, K-22.
     /// </summary>
     public static readonly Operation<KvRollbackRequest, KvRollbackReply> KvRollback = new()
@@ -751,7 +751,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Read the value of a key.
-    /// The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy.
+    /// The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy.
     /// Rules: K-03, K-04, K-08.
     /// </summary>
     public static readonly Operation<KvGetRequest, KvGetReply> KvGet = new()
@@ -768,7 +768,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Set the value of a key.
-    /// The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
+    /// The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
     /// kv.transaction_aborted.
     /// Rules: K-07, K-16, K-24.
     /// </summary>
@@ -786,7 +786,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Set the value of a key that is absent.
-    /// The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
+    /// The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
     /// kv.transaction_aborted, kv.key_exists.
     /// Rules: K-08, K-23.
     /// </summary>
@@ -804,7 +804,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Remove a key. One that is absent counts as removed.
-    /// The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
+    /// The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
     /// kv.transaction_aborted.
     /// Rules: K-08.
     /// </summary>
@@ -822,7 +822,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Remove the keys of a range.
-    /// The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
+    /// The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
     /// kv.transaction_aborted.
     /// Rules: K-09.
     /// </summary>
@@ -840,7 +840,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Read one page of keys.
-    /// The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy.
+    /// The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy.
     /// Rules: K-10, K-11, K-12, K-13.
     /// </summary>
     public static readonly Operation<KvScanRequest, KvScanReply> KvScan = new()
@@ -857,7 +857,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Subscribe to commit notifications for matching routes.
-    /// The broker may refuse it with kv.invalid_subscription_pattern, kv.subscription_limit, kv.unauthorized, kv.busy.
+    /// The broker may reject it with kv.invalid_subscription_pattern, kv.subscription_limit, kv.unauthorized, kv.busy.
     /// Rules: W-91, W-93.
     /// </summary>
     public static readonly Operation<KvSubscribeRequest, KvSubscribeReply> KvSubscribe = new()
@@ -874,7 +874,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Remove a registration of this session. Removing an unknown one succeeds.
-    /// The broker may refuse it with kv.invalid_subscription_pattern, kv.unauthorized, kv.busy.
+    /// The broker may reject it with kv.invalid_subscription_pattern, kv.unauthorized, kv.busy.
     /// Rules: W-95.
     /// </summary>
     public static readonly Operation<KvUnsubscribeRequest, KvUnsubscribeReply> KvUnsubscribe = new()

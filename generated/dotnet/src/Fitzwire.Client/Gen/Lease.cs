@@ -646,7 +646,7 @@ internal static partial class Operations
 {
     /// <summary>
     /// Acquire the lease on one concrete route, optionally waiting for it.
-    /// The broker may refuse it with lease.held, lease.timeout, lease.queue_full, lease.bad_request,
+    /// The broker may reject it with lease.held, lease.timeout, lease.queue_full, lease.bad_request,
     /// lease.unauthorized, request.cancelled.
     /// Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
     /// </summary>
@@ -664,7 +664,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Replace the deadline of a held lease.
-    /// The broker may refuse it with lease.invalid_fence, lease.expired, lease.not_found, lease.queue_full,
+    /// The broker may reject it with lease.invalid_fence, lease.expired, lease.not_found, lease.queue_full,
     /// lease.bad_request, lease.unauthorized.
     /// Rules: L-40, L-41, L-42, L-43, L-44, L-46.
     /// </summary>
@@ -682,7 +682,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Release a lease. Releasing a lease that is not held succeeds.
-    /// The broker may refuse it with lease.invalid_fence, lease.not_found, lease.queue_full, lease.bad_request,
+    /// The broker may reject it with lease.invalid_fence, lease.not_found, lease.queue_full, lease.bad_request,
     /// lease.unauthorized.
     /// Rules: L-40, L-41, L-42, L-43, L-44.
     /// </summary>
@@ -700,7 +700,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Who holds one route, and how many wait for it.
-    /// The broker may refuse it with lease.queue_full, lease.bad_request, lease.unauthorized.
+    /// The broker may reject it with lease.queue_full, lease.bad_request, lease.unauthorized.
     /// Rules: L-35, L-40, L-41, L-48.
     /// </summary>
     public static readonly Operation<LeaseQueryRequest, LeaseQueryReply> LeaseQuery = new()
@@ -717,7 +717,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Subscribe to every grant and release on matching routes.
-    /// The broker may refuse it with lease.invalid_subscription_route, lease.queue_full, lease.bad_request,
+    /// The broker may reject it with lease.invalid_subscription_route, lease.queue_full, lease.bad_request,
     /// lease.unauthorized.
     /// Rules: L-70, W-91, W-93.
     /// </summary>
@@ -735,7 +735,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Remove a registration. Removing an unknown one succeeds.
-    /// The broker may refuse it with lease.invalid_subscription_route, lease.queue_full, lease.unauthorized.
+    /// The broker may reject it with lease.invalid_subscription_route, lease.queue_full, lease.unauthorized.
     /// Rules: W-95.
     /// </summary>
     public static readonly Operation<LeaseUnsubscribeRequest, LeaseUnsubscribeReply> LeaseUnsubscribe = new()
@@ -752,7 +752,7 @@ internal static partial class Operations
 
     /// <summary>
     /// One page of the leases that match a selector, from one snapshot.
-    /// The broker may refuse it with lease.invalid_list_pattern, lease.invalid_list_cursor, lease.timeout,
+    /// The broker may reject it with lease.invalid_list_pattern, lease.invalid_list_cursor, lease.timeout,
     /// lease.queue_full, lease.bad_request, lease.unauthorized.
     /// Rules: L-50, L-51, L-56, L-58, L-59.
     /// </summary>

@@ -37,7 +37,7 @@ public partial class LeaseClient
 {
     /// <summary>
     /// Returns who holds a route and how many owners wait for it. The holder can change right after the reply.
-    /// The broker may refuse it with lease.queue_full, lease.bad_request, lease.unauthorized.
+    /// The broker may reject it with lease.queue_full, lease.bad_request, lease.unauthorized.
     /// </summary>
     /// <param name="route">The route asked for.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
@@ -69,7 +69,7 @@ public partial class QueueClient
     /// <summary>
     /// Stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or a
     /// cancellation, the message may have been stored; sending it again stores a second message with another ID.
-    /// The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
     /// </summary>
     /// <param name="route">The queue.</param>
     /// <param name="body">The message. The limit is 65495 bytes (queue_body_max), less the length of route.</param>
@@ -108,7 +108,7 @@ public partial class ScheduleClient
 {
     /// <summary>
     /// Stores a definition, replacing any with the same route. The broker validates the cron expression.
-    /// The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+    /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
     /// schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
     /// </summary>
     /// <param name="entry">One definition.</param>
@@ -134,7 +134,7 @@ public partial class ScheduleClient
 {
     /// <summary>
     /// Removes a definition. Cancelling one that does not exist succeeds.
-    /// The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+    /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
     /// schedule.timeout.
     /// </summary>
     /// <param name="route">Identity of the definition.</param>
@@ -156,7 +156,7 @@ public partial class ScheduleClient
 {
     /// <summary>
     /// Stores one or more definitions with distinct routes, all or none.
-    /// The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+    /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
     /// schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
     /// </summary>
     /// <param name="entries">The definitions. It holds at most 256 items (schedule_batch_max).</param>
@@ -179,7 +179,7 @@ public partial class ScheduleClient
     /// <summary>
     /// Yields every definition, ordered by route. It needs read access to schedule://**. It requests each page when the
     /// iteration reaches it, and stops at the first error.
-    /// The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
+    /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
     /// </summary>
     /// <param name="cancellationToken">Cancels the call.</param>
     public virtual IAsyncEnumerable<ScheduleEntry> ListAsync(CancellationToken cancellationToken = default)

@@ -207,7 +207,7 @@ internal static partial class Operations
 {
     /// <summary>
     /// Send a notice to every registration that matches its route now.
-    /// The broker may refuse it with notice.invalid_route, notice.unauthorized, notice.busy.
+    /// The broker may reject it with notice.invalid_route, notice.unauthorized, notice.busy.
     /// Rules: N-01, N-04, N-05, N-07, N-11.
     /// </summary>
     public static readonly Operation<NoticePublishRequest> NoticePublish = new()
@@ -223,7 +223,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Receive the notices whose routes match.
-    /// The broker may refuse it with notice.invalid_pattern, notice.subscription_limit, notice.unauthorized,
+    /// The broker may reject it with notice.invalid_pattern, notice.subscription_limit, notice.unauthorized,
     /// notice.busy.
     /// Rules: N-06, W-91.
     /// </summary>
@@ -241,7 +241,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Remove a registration of this session. Removing an unknown one succeeds.
-    /// The broker may refuse it with notice.invalid_pattern, notice.busy.
+    /// The broker may reject it with notice.invalid_pattern, notice.busy.
     /// Rules: N-09, N-10, W-95.
     /// </summary>
     public static readonly Operation<NoticeUnsubscribeRequest, NoticeUnsubscribeReply> NoticeUnsubscribe = new()
@@ -258,7 +258,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Remove all registrations of this session.
-    /// The broker may refuse it with notice.invalid_pattern, notice.busy.
+    /// The broker may reject it with notice.invalid_pattern, notice.busy.
     /// Rules: N-10, W-95.
     /// </summary>
     public static readonly Operation<NoticeUnsubscribeAllRequest, NoticeUnsubscribeAllReply> NoticeUnsubscribeAll = new()

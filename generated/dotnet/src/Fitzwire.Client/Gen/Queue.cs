@@ -498,7 +498,7 @@ internal static partial class Operations
 {
     /// <summary>
     /// Store one message.
-    /// The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
     /// Rules.
     /// </summary>
     public static readonly Operation<QueueEnqueueRequest, QueueEnqueueReply> QueueEnqueue = new()
@@ -515,7 +515,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Reserve messages for a time, optionally waiting for them.
-    /// The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
     /// Rules.
     /// </summary>
     public static readonly Operation<QueueReserveRequest, QueueReserveReply> QueueReserve = new()
@@ -532,7 +532,7 @@ internal static partial class Operations
 
     /// <summary>
     /// The reply to a RESERVE whose selector has a wildcard.
-    /// The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
     /// Rules.
     /// </summary>
     public static readonly Operation<QueueReserveRoutedRequest, QueueReserveRoutedReply> QueueReserveRouted = new()
@@ -549,7 +549,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Replace the expiry of a reservation.
-    /// The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, queue.invalid_token,
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.invalid_token,
     /// queue.inflight_expired, queue.message_not_found, queue.not_found.
     /// Rules.
     /// </summary>
@@ -567,7 +567,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Remove a reserved message.
-    /// The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, queue.invalid_token,
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.invalid_token,
     /// queue.inflight_expired, queue.message_not_found, queue.not_found, queue.backend_error.
     /// Rules.
     /// </summary>
@@ -585,7 +585,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Subscribe to notifications of ready messages in matching queues.
-    /// The broker may refuse it with queue.invalid_subscription_pattern, queue.subscription_limit, queue.unauthorized,
+    /// The broker may reject it with queue.invalid_subscription_pattern, queue.subscription_limit, queue.unauthorized,
     /// queue.full.
     /// Rules: W-91, W-93.
     /// </summary>
@@ -603,7 +603,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Remove a registration of this session. Removing an unknown one succeeds.
-    /// The broker may refuse it with queue.invalid_subscription_pattern, queue.unauthorized, queue.full.
+    /// The broker may reject it with queue.invalid_subscription_pattern, queue.unauthorized, queue.full.
     /// Rules: W-95.
     /// </summary>
     public static readonly Operation<QueueUnsubscribeRequest, QueueUnsubscribeReply> QueueUnsubscribe = new()

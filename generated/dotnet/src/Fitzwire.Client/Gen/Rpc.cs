@@ -485,7 +485,7 @@ internal static partial class Operations
 {
     /// <summary>
     /// Receive calls whose routes match.
-    /// The broker may refuse it with rpc.invalid_subscription_pattern, rpc.subscription_limit, rpc.unauthorized,
+    /// The broker may reject it with rpc.invalid_subscription_pattern, rpc.subscription_limit, rpc.unauthorized,
     /// rpc.backpressure.
     /// Rules: P-04, W-93.
     /// </summary>
@@ -503,7 +503,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Stop receiving calls for a pattern. Running calls continue.
-    /// The broker may refuse it with rpc.invalid_subscription_pattern, rpc.unauthorized, rpc.backpressure.
+    /// The broker may reject it with rpc.invalid_subscription_pattern, rpc.unauthorized, rpc.backpressure.
     /// Rules: P-13, W-95.
     /// </summary>
     public static readonly Operation<RpcUnsubscribeWorkerRequest, RpcUnsubscribeWorkerReply> RpcUnsubscribeWorker = new()
@@ -520,7 +520,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Call one of the workers of a route.
-    /// The broker may refuse it with rpc.timeout, rpc.worker_not_found, rpc.backpressure, rpc.route_not_registered,
+    /// The broker may reject it with rpc.timeout, rpc.worker_not_found, rpc.backpressure, rpc.route_not_registered,
     /// rpc.invalid_sequence, rpc.duplicate_correlation, rpc.unauthorized, rpc.backend_error, rpc.invalid_route.
     /// Rules: P-01, P-02, P-03, P-06, P-16, P-21.
     /// </summary>

@@ -439,7 +439,7 @@ internal static partial class Operations
 {
     /// <summary>
     /// Store a definition, in place of one with the same route.
-    /// The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+    /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
     /// schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
     /// Rules: H-01, H-06, H-13.
     /// </summary>
@@ -457,7 +457,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Remove a definition. One that does not exist counts as removed.
-    /// The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+    /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
     /// schedule.timeout.
     /// Rules: H-02.
     /// </summary>
@@ -475,7 +475,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Read one page of definitions by its offset.
-    /// The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
+    /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
     /// Rules: H-04.
     /// </summary>
     public static readonly Operation<ScheduleListRequest, ScheduleListReply> ScheduleList = new()
@@ -492,7 +492,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Receive the occurrences whose routes match.
-    /// The broker may refuse it with schedule.invalid_subscription_pattern, schedule.subscription_limit,
+    /// The broker may reject it with schedule.invalid_subscription_pattern, schedule.subscription_limit,
     /// schedule.unauthorized, schedule.backend_error.
     /// Rules: W-91, W-93.
     /// </summary>
@@ -510,7 +510,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Remove a registration of this session. Removing an unknown one succeeds.
-    /// The broker may refuse it with schedule.invalid_subscription_pattern, schedule.unauthorized,
+    /// The broker may reject it with schedule.invalid_subscription_pattern, schedule.unauthorized,
     /// schedule.backend_error.
     /// Rules: W-95.
     /// </summary>
@@ -528,7 +528,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Store several definitions, all or none. Access is needed to every route.
-    /// The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+    /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
     /// schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
     /// Rules: H-03.
     /// </summary>
@@ -546,7 +546,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Read one page of definitions behind another.
-    /// The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
+    /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
     /// Rules: H-05.
     /// </summary>
     public static readonly Operation<ScheduleListV2Request, ScheduleListV2Reply> ScheduleListV2 = new()

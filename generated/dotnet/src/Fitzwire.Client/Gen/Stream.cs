@@ -1348,7 +1348,7 @@ internal static partial class Operations
 {
     /// <summary>
     /// Open an append session on one resource.
-    /// The broker may refuse it with stream.invalid_selector, stream.busy, stream.unauthorized,
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
     /// stream.session_already_active.
     /// Rules: S-10, S-19, S-35.
     /// </summary>
@@ -1366,7 +1366,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Add a record to an append session. Its route counts for stream_record_bytes_max.
-    /// The broker may refuse it with stream.invalid_selector, stream.busy, stream.session_not_found,
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.session_not_found,
     /// stream.concurrency_conflict, stream.record_too_large.
     /// Rules: S-11, S-12, S-13, S-36.
     /// </summary>
@@ -1384,7 +1384,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Commit an append session's records.
-    /// The broker may refuse it with stream.invalid_selector, stream.busy, stream.session_not_found,
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.session_not_found,
     /// stream.backend_error.
     /// Rules: S-14, S-17.
     /// </summary>
@@ -1402,7 +1402,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Discard an append session's records.
-    /// The broker may refuse it with stream.invalid_selector, stream.busy, stream.session_not_found.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.session_not_found.
     /// Rules: S-15.
     /// </summary>
     public static readonly Operation<StreamRollbackRequest, StreamRollbackReply> StreamRollback = new()
@@ -1419,7 +1419,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Read one page of the logs that match.
-    /// The broker may refuse it with stream.invalid_selector, stream.busy, stream.unauthorized,
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
     /// stream.invalid_read_bound, stream.filter_unsupported_version, stream.filter_invalid_payload.
     /// Rules: S-20, S-21, S-32, S-33.
     /// </summary>
@@ -1437,7 +1437,7 @@ internal static partial class Operations
 
     /// <summary>
     /// READ with a selector whose realm is a wildcard.
-    /// The broker may refuse it with stream.invalid_selector, stream.busy, stream.unauthorized,
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
     /// stream.invalid_read_bound, stream.filter_unsupported_version, stream.filter_invalid_payload.
     /// Rules: S-20, S-21, S-32, S-33.
     /// </summary>
@@ -1455,7 +1455,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Read the latest record of a resource.
-    /// The broker may refuse it with stream.invalid_selector, stream.busy, stream.unauthorized.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized.
     /// Rules: S-40, S-41.
     /// </summary>
     public static readonly Operation<StreamLastRequest, StreamLastReply> StreamLast = new()
@@ -1472,7 +1472,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Describe a resource.
-    /// The broker may refuse it with stream.invalid_selector, stream.busy, stream.unauthorized.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized.
     /// Rules: S-40, S-41, S-42.
     /// </summary>
     public static readonly Operation<StreamGetMetadataRequest, StreamGetMetadataReply> StreamGetMetadata = new()
@@ -1489,7 +1489,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Subscribe to commit notifications for matching routes.
-    /// The broker may refuse it with stream.invalid_selector, stream.subscription_limit, stream.unauthorized,
+    /// The broker may reject it with stream.invalid_selector, stream.subscription_limit, stream.unauthorized,
     /// stream.busy.
     /// Rules: W-91, W-93.
     /// </summary>
@@ -1507,7 +1507,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Remove a registration of this session. Removing an unknown one succeeds.
-    /// The broker may refuse it with stream.invalid_selector, stream.unauthorized, stream.busy.
+    /// The broker may reject it with stream.invalid_selector, stream.unauthorized, stream.busy.
     /// Rules: W-95.
     /// </summary>
     public static readonly Operation<StreamUnsubscribeRequest, StreamUnsubscribeReply> StreamUnsubscribe = new()

@@ -640,7 +640,7 @@ KV_BEGIN: Final[Operation[KvBeginRequest, KvBeginReply]] = Operation(
     reply=Codec(write=write_kv_begin_reply, read=read_kv_begin_reply),
 )
 """Open a transaction on one route. A read-only one needs read access instead of write access.
-The broker may refuse it with kv.invalid_route, kv.invalid_mode, kv.isolation_conflict, kv.unauthorized, kv.busy.
+The broker may reject it with kv.invalid_route, kv.invalid_mode, kv.isolation_conflict, kv.unauthorized, kv.busy.
 Rules: K-01, K-02, K-15, K-21.
 """
 
@@ -655,7 +655,7 @@ KV_COMMIT: Final[Operation[KvCommitRequest, KvCommitReply]] = Operation(
     reply=Codec(write=write_kv_commit_reply, read=read_kv_commit_reply),
 )
 """Commit a transaction.
-The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.invalid_mode, kv.backend_error.
+The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.invalid_mode, kv.backend_error.
 Rules: K-01, K-17, K-18, K-22.
 """
 
@@ -670,7 +670,7 @@ KV_ROLLBACK: Final[Operation[KvRollbackRequest, KvRollbackReply]] = Operation(
     reply=Codec(write=write_kv_rollback_reply, read=read_kv_rollback_reply),
 )
 """Roll back a transaction.
-The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy.
+The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy.
 Rules: K-05, K-22.
 """
 
@@ -685,7 +685,7 @@ KV_GET: Final[Operation[KvGetRequest, KvGetReply]] = Operation(
     reply=Codec(write=write_kv_get_reply, read=read_kv_get_reply),
 )
 """Read the value of a key.
-The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy.
+The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy.
 Rules: K-03, K-04, K-08.
 """
 
@@ -700,7 +700,7 @@ KV_PUT: Final[Operation[KvPutRequest, KvPutReply]] = Operation(
     reply=Codec(write=write_kv_put_reply, read=read_kv_put_reply),
 )
 """Set the value of a key.
-The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
+The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
 kv.transaction_aborted.
 Rules: K-07, K-16, K-24.
 """
@@ -716,7 +716,7 @@ KV_INSERT: Final[Operation[KvInsertRequest, KvInsertReply]] = Operation(
     reply=Codec(write=write_kv_insert_reply, read=read_kv_insert_reply),
 )
 """Set the value of a key that is absent.
-The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
+The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
 kv.transaction_aborted, kv.key_exists.
 Rules: K-08, K-23.
 """
@@ -732,7 +732,7 @@ KV_DELETE: Final[Operation[KvDeleteRequest, KvDeleteReply]] = Operation(
     reply=Codec(write=write_kv_delete_reply, read=read_kv_delete_reply),
 )
 """Remove a key. One that is absent counts as removed.
-The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
+The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
 kv.transaction_aborted.
 Rules: K-08.
 """
@@ -748,7 +748,7 @@ KV_DELETE_RANGE: Final[Operation[KvDeleteRangeRequest, KvDeleteRangeReply]] = Op
     reply=Codec(write=write_kv_delete_range_reply, read=read_kv_delete_range_reply),
 )
 """Remove the keys of a range.
-The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
+The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
 kv.transaction_aborted.
 Rules: K-09.
 """
@@ -764,7 +764,7 @@ KV_SCAN: Final[Operation[KvScanRequest, KvScanReply]] = Operation(
     reply=Codec(write=write_kv_scan_reply, read=read_kv_scan_reply),
 )
 """Read one page of keys.
-The broker may refuse it with kv.transaction_not_found, kv.invalid_route, kv.busy.
+The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy.
 Rules: K-10, K-11, K-12, K-13.
 """
 
@@ -779,7 +779,7 @@ KV_SUBSCRIBE: Final[Operation[KvSubscribeRequest, KvSubscribeReply]] = Operation
     reply=Codec(write=write_kv_subscribe_reply, read=read_kv_subscribe_reply),
 )
 """Subscribe to commit notifications for matching routes.
-The broker may refuse it with kv.invalid_subscription_pattern, kv.subscription_limit, kv.unauthorized, kv.busy.
+The broker may reject it with kv.invalid_subscription_pattern, kv.subscription_limit, kv.unauthorized, kv.busy.
 Rules: W-91, W-93.
 """
 
@@ -794,7 +794,7 @@ KV_UNSUBSCRIBE: Final[Operation[KvUnsubscribeRequest, KvUnsubscribeReply]] = Ope
     reply=Codec(write=write_kv_unsubscribe_reply, read=read_kv_unsubscribe_reply),
 )
 """Remove a registration of this session. Removing an unknown one succeeds.
-The broker may refuse it with kv.invalid_subscription_pattern, kv.unauthorized, kv.busy.
+The broker may reject it with kv.invalid_subscription_pattern, kv.unauthorized, kv.busy.
 Rules: W-95.
 """
 

@@ -590,7 +590,7 @@ LEASE_ACQUIRE: Final[Operation[LeaseAcquireRequest, LeaseAcquireReply]] = Operat
     reply=Codec(write=write_lease_acquire_reply, read=read_lease_acquire_reply),
 )
 """Acquire the lease on one concrete route, optionally waiting for it.
-The broker may refuse it with lease.held, lease.timeout, lease.queue_full, lease.bad_request, lease.unauthorized,
+The broker may reject it with lease.held, lease.timeout, lease.queue_full, lease.bad_request, lease.unauthorized,
 request.cancelled.
 Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
 """
@@ -606,7 +606,7 @@ LEASE_RENEW: Final[Operation[LeaseRenewRequest, LeaseRenewReply]] = Operation(
     reply=Codec(write=write_lease_renew_reply, read=read_lease_renew_reply),
 )
 """Replace the deadline of a held lease.
-The broker may refuse it with lease.invalid_fence, lease.expired, lease.not_found, lease.queue_full,
+The broker may reject it with lease.invalid_fence, lease.expired, lease.not_found, lease.queue_full,
 lease.bad_request, lease.unauthorized.
 Rules: L-40, L-41, L-42, L-43, L-44, L-46.
 """
@@ -622,7 +622,7 @@ LEASE_RELEASE: Final[Operation[LeaseReleaseRequest, LeaseReleaseReply]] = Operat
     reply=Codec(write=write_lease_release_reply, read=read_lease_release_reply),
 )
 """Release a lease. Releasing a lease that is not held succeeds.
-The broker may refuse it with lease.invalid_fence, lease.not_found, lease.queue_full, lease.bad_request,
+The broker may reject it with lease.invalid_fence, lease.not_found, lease.queue_full, lease.bad_request,
 lease.unauthorized.
 Rules: L-40, L-41, L-42, L-43, L-44.
 """
@@ -638,7 +638,7 @@ LEASE_QUERY: Final[Operation[LeaseQueryRequest, LeaseQueryReply]] = Operation(
     reply=Codec(write=write_lease_query_reply, read=read_lease_query_reply),
 )
 """Who holds one route, and how many wait for it.
-The broker may refuse it with lease.queue_full, lease.bad_request, lease.unauthorized.
+The broker may reject it with lease.queue_full, lease.bad_request, lease.unauthorized.
 Rules: L-35, L-40, L-41, L-48.
 """
 
@@ -653,7 +653,7 @@ LEASE_SUBSCRIBE: Final[Operation[LeaseSubscribeRequest, LeaseSubscribeReply]] = 
     reply=Codec(write=write_lease_subscribe_reply, read=read_lease_subscribe_reply),
 )
 """Subscribe to every grant and release on matching routes.
-The broker may refuse it with lease.invalid_subscription_route, lease.queue_full, lease.bad_request,
+The broker may reject it with lease.invalid_subscription_route, lease.queue_full, lease.bad_request,
 lease.unauthorized.
 Rules: L-70, W-91, W-93.
 """
@@ -669,7 +669,7 @@ LEASE_UNSUBSCRIBE: Final[Operation[LeaseUnsubscribeRequest, LeaseUnsubscribeRepl
     reply=Codec(write=write_lease_unsubscribe_reply, read=read_lease_unsubscribe_reply),
 )
 """Remove a registration. Removing an unknown one succeeds.
-The broker may refuse it with lease.invalid_subscription_route, lease.queue_full, lease.unauthorized.
+The broker may reject it with lease.invalid_subscription_route, lease.queue_full, lease.unauthorized.
 Rules: W-95.
 """
 
@@ -684,7 +684,7 @@ LEASE_LIST: Final[Operation[LeaseListRequest, LeaseListReply]] = Operation(
     reply=Codec(write=write_lease_list_reply, read=read_lease_list_reply),
 )
 """One page of the leases that match a selector, from one snapshot.
-The broker may refuse it with lease.invalid_list_pattern, lease.invalid_list_cursor, lease.timeout, lease.queue_full,
+The broker may reject it with lease.invalid_list_pattern, lease.invalid_list_cursor, lease.timeout, lease.queue_full,
 lease.bad_request, lease.unauthorized.
 Rules: L-50, L-51, L-56, L-58, L-59.
 """

@@ -12,7 +12,7 @@ class BlockingLeaseMethods(Domain):
 
     def query(self, route: str) -> LeaseInfo:
         """Returns who holds a route and how many owners wait for it. The holder can change right after the reply.
-        The broker may refuse it with lease.queue_full, lease.bad_request, lease.unauthorized.
+        The broker may reject it with lease.queue_full, lease.bad_request, lease.unauthorized.
         route: The route asked for.
         """
         return self._connection.run(lambda _client: _client.lease.query(route=route))

@@ -45,7 +45,7 @@ class LeaseMethods:
 
     async def query(self, route: str) -> LeaseInfo:
         """Returns who holds a route and how many owners wait for it. The holder can change right after the reply.
-        The broker may refuse it with lease.queue_full, lease.bad_request, lease.unauthorized.
+        The broker may reject it with lease.queue_full, lease.bad_request, lease.unauthorized.
         route: The route asked for.
         """
         with naming(LEASE_QUERY, route):

@@ -203,7 +203,7 @@ NOTICE_PUBLISH: Final[OneWay[NoticePublishRequest]] = OneWay(
     request=Codec(write=write_notice_publish_request, read=read_notice_publish_request),
 )
 """Send a notice to every registration that matches its route now.
-The broker may refuse it with notice.invalid_route, notice.unauthorized, notice.busy.
+The broker may reject it with notice.invalid_route, notice.unauthorized, notice.busy.
 Rules: N-01, N-04, N-05, N-07, N-11.
 """
 
@@ -218,7 +218,7 @@ NOTICE_SUBSCRIBE: Final[Operation[NoticeSubscribeRequest, NoticeSubscribeReply]]
     reply=Codec(write=write_notice_subscribe_reply, read=read_notice_subscribe_reply),
 )
 """Receive the notices whose routes match.
-The broker may refuse it with notice.invalid_pattern, notice.subscription_limit, notice.unauthorized, notice.busy.
+The broker may reject it with notice.invalid_pattern, notice.subscription_limit, notice.unauthorized, notice.busy.
 Rules: N-06, W-91.
 """
 
@@ -233,7 +233,7 @@ NOTICE_UNSUBSCRIBE: Final[Operation[NoticeUnsubscribeRequest, NoticeUnsubscribeR
     reply=Codec(write=write_notice_unsubscribe_reply, read=read_notice_unsubscribe_reply),
 )
 """Remove a registration of this session. Removing an unknown one succeeds.
-The broker may refuse it with notice.invalid_pattern, notice.busy.
+The broker may reject it with notice.invalid_pattern, notice.busy.
 Rules: N-09, N-10, W-95.
 """
 
@@ -248,7 +248,7 @@ NOTICE_UNSUBSCRIBE_ALL: Final[Operation[NoticeUnsubscribeAllRequest, NoticeUnsub
     reply=Codec(write=write_notice_unsubscribe_all_reply, read=read_notice_unsubscribe_all_reply),
 )
 """Remove all registrations of this session.
-The broker may refuse it with notice.invalid_pattern, notice.busy.
+The broker may reject it with notice.invalid_pattern, notice.busy.
 Rules: N-10, W-95.
 """
 

@@ -461,7 +461,7 @@ QUEUE_ENQUEUE: Final[Operation[QueueEnqueueRequest, QueueEnqueueReply]] = Operat
     reply=Codec(write=write_queue_enqueue_reply, read=read_queue_enqueue_reply),
 )
 """Store one message.
-The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
 Rules: Q-01, Q-02, Q-03, Q-16, Q-17.
 """
 
@@ -476,7 +476,7 @@ QUEUE_RESERVE: Final[Operation[QueueReserveRequest, QueueReserveReply]] = Operat
     reply=Codec(write=write_queue_reserve_reply, read=read_queue_reserve_reply),
 )
 """Reserve messages for a time, optionally waiting for them.
-The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
 Rules: Q-04, Q-05, Q-06, Q-13.
 """
 
@@ -491,7 +491,7 @@ QUEUE_RESERVE_ROUTED: Final[Operation[QueueReserveRoutedRequest, QueueReserveRou
     reply=Codec(write=write_queue_reserve_routed_reply, read=read_queue_reserve_routed_reply),
 )
 """The reply to a RESERVE whose selector has a wildcard.
-The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
 Rules: Q-04, Q-05, Q-06, Q-13.
 """
 
@@ -506,7 +506,7 @@ QUEUE_EXTEND: Final[Operation[QueueExtendRequest, QueueExtendReply]] = Operation
     reply=Codec(write=write_queue_extend_reply, read=read_queue_extend_reply),
 )
 """Replace the expiry of a reservation.
-The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, queue.invalid_token,
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.invalid_token,
 queue.inflight_expired, queue.message_not_found, queue.not_found.
 Rules: Q-09, Q-21.
 """
@@ -522,7 +522,7 @@ QUEUE_COMPLETE: Final[Operation[QueueCompleteRequest, QueueCompleteReply]] = Ope
     reply=Codec(write=write_queue_complete_reply, read=read_queue_complete_reply),
 )
 """Remove a reserved message.
-The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, queue.invalid_token,
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.invalid_token,
 queue.inflight_expired, queue.message_not_found, queue.not_found, queue.backend_error.
 Rules: Q-08, Q-17, Q-21.
 """
@@ -538,7 +538,7 @@ QUEUE_SUBSCRIBE: Final[Operation[QueueSubscribeRequest, QueueSubscribeReply]] = 
     reply=Codec(write=write_queue_subscribe_reply, read=read_queue_subscribe_reply),
 )
 """Subscribe to notifications of ready messages in matching queues.
-The broker may refuse it with queue.invalid_subscription_pattern, queue.subscription_limit, queue.unauthorized,
+The broker may reject it with queue.invalid_subscription_pattern, queue.subscription_limit, queue.unauthorized,
 queue.full.
 Rules: W-91, W-93.
 """
@@ -554,7 +554,7 @@ QUEUE_UNSUBSCRIBE: Final[Operation[QueueUnsubscribeRequest, QueueUnsubscribeRepl
     reply=Codec(write=write_queue_unsubscribe_reply, read=read_queue_unsubscribe_reply),
 )
 """Remove a registration of this session. Removing an unknown one succeeds.
-The broker may refuse it with queue.invalid_subscription_pattern, queue.unauthorized, queue.full.
+The broker may reject it with queue.invalid_subscription_pattern, queue.unauthorized, queue.full.
 Rules: W-95.
 """
 

@@ -25,7 +25,7 @@ class QueueMethods:
     async def send(self, route: str, body: Data, *, delay: Seconds | timedelta = 0) -> int:
         """Stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or
         a cancellation, the message may have been stored; sending it again stores a second message with another ID.
-        The broker may refuse it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue.
         body: The message. The limit is 65495 bytes (queue_body_max), less the length of route.
         delay: How long the broker holds the message back before a consumer can receive it. It is a whole number of

@@ -450,7 +450,7 @@ RPC_SUBSCRIBE_WORKER: Final[Operation[RpcSubscribeWorkerRequest, RpcSubscribeWor
     reply=Codec(write=write_rpc_subscribe_worker_reply, read=read_rpc_subscribe_worker_reply),
 )
 """Receive calls whose routes match.
-The broker may refuse it with rpc.invalid_subscription_pattern, rpc.subscription_limit, rpc.unauthorized,
+The broker may reject it with rpc.invalid_subscription_pattern, rpc.subscription_limit, rpc.unauthorized,
 rpc.backpressure.
 Rules: P-04, W-93.
 """
@@ -466,7 +466,7 @@ RPC_UNSUBSCRIBE_WORKER: Final[Operation[RpcUnsubscribeWorkerRequest, RpcUnsubscr
     reply=Codec(write=write_rpc_unsubscribe_worker_reply, read=read_rpc_unsubscribe_worker_reply),
 )
 """Stop receiving calls for a pattern. Running calls continue.
-The broker may refuse it with rpc.invalid_subscription_pattern, rpc.unauthorized, rpc.backpressure.
+The broker may reject it with rpc.invalid_subscription_pattern, rpc.unauthorized, rpc.backpressure.
 Rules: P-13, W-95.
 """
 
@@ -480,7 +480,7 @@ RPC_CALL: Final[OneWay[RpcCallRequest]] = OneWay(
     request=Codec(write=write_rpc_call_request, read=read_rpc_call_request),
 )
 """Call one of the workers of a route.
-The broker may refuse it with rpc.timeout, rpc.worker_not_found, rpc.backpressure, rpc.route_not_registered,
+The broker may reject it with rpc.timeout, rpc.worker_not_found, rpc.backpressure, rpc.route_not_registered,
 rpc.invalid_sequence, rpc.duplicate_correlation, rpc.unauthorized, rpc.backend_error, rpc.invalid_route.
 Rules: P-01, P-02, P-03, P-06, P-16, P-21.
 """

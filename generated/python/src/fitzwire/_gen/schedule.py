@@ -410,7 +410,7 @@ SCHEDULE_CREATE: Final[Operation[ScheduleCreateRequest, ScheduleCreateReply]] = 
     reply=Codec(write=write_schedule_create_reply, read=read_schedule_create_reply),
 )
 """Store a definition, in place of one with the same route.
-The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
 schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
 Rules: H-01, H-06, H-13.
 """
@@ -426,7 +426,7 @@ SCHEDULE_CANCEL: Final[Operation[ScheduleCancelRequest, ScheduleCancelReply]] = 
     reply=Codec(write=write_schedule_cancel_reply, read=read_schedule_cancel_reply),
 )
 """Remove a definition. One that does not exist counts as removed.
-The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error, schedule.timeout.
+The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error, schedule.timeout.
 Rules: H-02.
 """
 
@@ -441,7 +441,7 @@ SCHEDULE_LIST: Final[Operation[ScheduleListRequest, ScheduleListReply]] = Operat
     reply=Codec(write=write_schedule_list_reply, read=read_schedule_list_reply),
 )
 """Read one page of definitions by its offset.
-The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
+The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
 Rules: H-04.
 """
 
@@ -456,7 +456,7 @@ SCHEDULE_SUBSCRIBE: Final[Operation[ScheduleSubscribeRequest, ScheduleSubscribeR
     reply=Codec(write=write_schedule_subscribe_reply, read=read_schedule_subscribe_reply),
 )
 """Receive the occurrences whose routes match.
-The broker may refuse it with schedule.invalid_subscription_pattern, schedule.subscription_limit,
+The broker may reject it with schedule.invalid_subscription_pattern, schedule.subscription_limit,
 schedule.unauthorized, schedule.backend_error.
 Rules: W-91, W-93.
 """
@@ -472,7 +472,7 @@ SCHEDULE_UNSUBSCRIBE: Final[Operation[ScheduleUnsubscribeRequest, ScheduleUnsubs
     reply=Codec(write=write_schedule_unsubscribe_reply, read=read_schedule_unsubscribe_reply),
 )
 """Remove a registration of this session. Removing an unknown one succeeds.
-The broker may refuse it with schedule.invalid_subscription_pattern, schedule.unauthorized, schedule.backend_error.
+The broker may reject it with schedule.invalid_subscription_pattern, schedule.unauthorized, schedule.backend_error.
 Rules: W-95.
 """
 
@@ -487,7 +487,7 @@ SCHEDULE_CREATE_BATCH: Final[Operation[ScheduleCreateBatchRequest, ScheduleCreat
     reply=Codec(write=write_schedule_create_batch_reply, read=read_schedule_create_batch_reply),
 )
 """Store several definitions, all or none. Access is needed to every route.
-The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
 schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
 Rules: H-03.
 """
@@ -503,7 +503,7 @@ SCHEDULE_LIST_V2: Final[Operation[ScheduleListV2Request, ScheduleListV2Reply]] =
     reply=Codec(write=write_schedule_list_v2_reply, read=read_schedule_list_v2_reply),
 )
 """Read one page of definitions behind another.
-The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
+The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
 Rules: H-05.
 """
 

@@ -15,7 +15,7 @@ class BlockingScheduleMethods(Domain):
 
     def create(self, entry: ScheduleEntry) -> None:
         """Stores a definition, replacing any with the same route. The broker validates the cron expression.
-        The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+        The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
         schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
         entry: One definition.
         """
@@ -23,7 +23,7 @@ class BlockingScheduleMethods(Domain):
 
     def cancel(self, route: str) -> None:
         """Removes a definition. Cancelling one that does not exist succeeds.
-        The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+        The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
         schedule.timeout.
         route: Identity of the definition.
         """
@@ -31,7 +31,7 @@ class BlockingScheduleMethods(Domain):
 
     def create_many(self, entries: Iterable[ScheduleEntry]) -> None:
         """Stores one or more definitions with distinct routes, all or none.
-        The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+        The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
         schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
         entries: The definitions. It holds at most 256 items (schedule_batch_max).
         """
@@ -41,6 +41,6 @@ class BlockingScheduleMethods(Domain):
     def list(self) -> Items[ScheduleEntry]:
         """Yields every definition, ordered by route. It needs read access to schedule://**. It requests each page when
         the iteration reaches it, and stops at the first error.
-        The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
+        The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
         """
         return self._connection.items(lambda _client: _client.schedule.list())

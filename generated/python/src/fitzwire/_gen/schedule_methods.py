@@ -74,7 +74,7 @@ class ScheduleMethods:
 
     async def create(self, entry: ScheduleEntry) -> None:
         """Stores a definition, replacing any with the same route. The broker validates the cron expression.
-        The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+        The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
         schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
         entry: One definition.
         """
@@ -90,7 +90,7 @@ class ScheduleMethods:
 
     async def cancel(self, route: str) -> None:
         """Removes a definition. Cancelling one that does not exist succeeds.
-        The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+        The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
         schedule.timeout.
         route: Identity of the definition.
         """
@@ -102,7 +102,7 @@ class ScheduleMethods:
 
     async def create_many(self, entries: Iterable[ScheduleEntry]) -> None:
         """Stores one or more definitions with distinct routes, all or none.
-        The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+        The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
         schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
         entries: The definitions. It holds at most 256 items (schedule_batch_max).
         """
@@ -115,7 +115,7 @@ class ScheduleMethods:
     async def list(self) -> AsyncGenerator[ScheduleEntry, None]:
         """Yields every definition, ordered by route. It needs read access to schedule://**. It requests each page when
         the iteration reaches it, and stops at the first error.
-        The broker may refuse it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
+        The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
         """
         with naming(SCHEDULE_LIST_V2, ""):
             request = ScheduleListV2Request(

@@ -1241,7 +1241,7 @@ STREAM_BEGIN: Final[Operation[StreamBeginRequest, StreamBeginReply]] = Operation
     reply=Codec(write=write_stream_begin_reply, read=read_stream_begin_reply),
 )
 """Open an append session on one resource.
-The broker may refuse it with stream.invalid_selector, stream.busy, stream.unauthorized,
+The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
 stream.session_already_active.
 Rules: S-10, S-19, S-35.
 """
@@ -1257,7 +1257,7 @@ STREAM_APPEND: Final[Operation[StreamAppendRequest, StreamAppendReply]] = Operat
     reply=Codec(write=write_stream_append_reply, read=read_stream_append_reply),
 )
 """Add a record to an append session. Its route counts for stream_record_bytes_max.
-The broker may refuse it with stream.invalid_selector, stream.busy, stream.session_not_found,
+The broker may reject it with stream.invalid_selector, stream.busy, stream.session_not_found,
 stream.concurrency_conflict, stream.record_too_large.
 Rules: S-11, S-12, S-13, S-36.
 """
@@ -1273,7 +1273,7 @@ STREAM_COMMIT: Final[Operation[StreamCommitRequest, StreamCommitReply]] = Operat
     reply=Codec(write=write_stream_commit_reply, read=read_stream_commit_reply),
 )
 """Commit an append session's records.
-The broker may refuse it with stream.invalid_selector, stream.busy, stream.session_not_found, stream.backend_error.
+The broker may reject it with stream.invalid_selector, stream.busy, stream.session_not_found, stream.backend_error.
 Rules: S-14, S-17.
 """
 
@@ -1288,7 +1288,7 @@ STREAM_ROLLBACK: Final[Operation[StreamRollbackRequest, StreamRollbackReply]] = 
     reply=Codec(write=write_stream_rollback_reply, read=read_stream_rollback_reply),
 )
 """Discard an append session's records.
-The broker may refuse it with stream.invalid_selector, stream.busy, stream.session_not_found.
+The broker may reject it with stream.invalid_selector, stream.busy, stream.session_not_found.
 Rules: S-15.
 """
 
@@ -1303,7 +1303,7 @@ STREAM_READ: Final[Operation[StreamReadRequest, StreamReadReply]] = Operation(
     reply=Codec(write=write_stream_read_reply, read=read_stream_read_reply),
 )
 """Read one page of the logs that match.
-The broker may refuse it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_read_bound,
+The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_read_bound,
 stream.filter_unsupported_version, stream.filter_invalid_payload.
 Rules: S-20, S-21, S-32, S-33.
 """
@@ -1319,7 +1319,7 @@ STREAM_READ_GLOBAL: Final[Operation[StreamReadGlobalRequest, StreamReadGlobalRep
     reply=Codec(write=write_stream_read_global_reply, read=read_stream_read_global_reply),
 )
 """READ with a selector whose realm is a wildcard.
-The broker may refuse it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_read_bound,
+The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_read_bound,
 stream.filter_unsupported_version, stream.filter_invalid_payload.
 Rules: S-20, S-21, S-32, S-33.
 """
@@ -1335,7 +1335,7 @@ STREAM_LAST: Final[Operation[StreamLastRequest, StreamLastReply]] = Operation(
     reply=Codec(write=write_stream_last_reply, read=read_stream_last_reply),
 )
 """Read the latest record of a resource.
-The broker may refuse it with stream.invalid_selector, stream.busy, stream.unauthorized.
+The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized.
 Rules: S-40, S-41.
 """
 
@@ -1350,7 +1350,7 @@ STREAM_GET_METADATA: Final[Operation[StreamGetMetadataRequest, StreamGetMetadata
     reply=Codec(write=write_stream_get_metadata_reply, read=read_stream_get_metadata_reply),
 )
 """Describe a resource.
-The broker may refuse it with stream.invalid_selector, stream.busy, stream.unauthorized.
+The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized.
 Rules: S-40, S-41, S-42.
 """
 
@@ -1365,7 +1365,7 @@ STREAM_SUBSCRIBE: Final[Operation[StreamSubscribeRequest, StreamSubscribeReply]]
     reply=Codec(write=write_stream_subscribe_reply, read=read_stream_subscribe_reply),
 )
 """Subscribe to commit notifications for matching routes.
-The broker may refuse it with stream.invalid_selector, stream.subscription_limit, stream.unauthorized, stream.busy.
+The broker may reject it with stream.invalid_selector, stream.subscription_limit, stream.unauthorized, stream.busy.
 Rules: W-91, W-93.
 """
 
@@ -1380,7 +1380,7 @@ STREAM_UNSUBSCRIBE: Final[Operation[StreamUnsubscribeRequest, StreamUnsubscribeR
     reply=Codec(write=write_stream_unsubscribe_reply, read=read_stream_unsubscribe_reply),
 )
 """Remove a registration of this session. Removing an unknown one succeeds.
-The broker may refuse it with stream.invalid_selector, stream.unauthorized, stream.busy.
+The broker may reject it with stream.invalid_selector, stream.unauthorized, stream.busy.
 Rules: W-95.
 """
 
