@@ -44,7 +44,7 @@ func TestInstallFromGit(t *testing.T) {
 
 	t.Run("programs", func(t *testing.T) {
 		commands, _ := section(t, installGuide, "With the Go tool")
-		out := shell(t, t.TempDir(), env, "export GOBIN=$PWD\n"+commands+"./fitzd --version\n./fitz --version")
+		out := shell(t, t.TempDir(), env, "export GOBIN=$PWD\n"+commands+"./fitzd --version\n./fitz version")
 		if strings.Count(out, "(commit "+commit+",") != 2 {
 			t.Errorf("want the commit %s twice:\n%s", commit, out)
 		}
