@@ -88,7 +88,7 @@ paths:
           leases:
             - {route: "lease://acme/renderers/1", owner_id: worker-7, holder_incarnation: "00f1e2d3c4b5a697", acquired_at: "2026-01-02T03:04:05.678Z", expires_in_seconds: 29, renewals: 2}
           truncated: false
-      - {status: 400, type: failure, doc: The family or limit is not a positive number., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: The family or limit is not a positive number., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: The inventory is unavailable. It is never reported as empty., example: {error: {code: inventory.unavailable, message: inventory unavailable}}}
   notice_subscriptions:
     path: /v1/notice/subscriptions
@@ -105,7 +105,7 @@ paths:
           subscriptions:
             - {id: 7, pattern: "notice://acme/builds/**", session_incarnation: "00f1e2d3c4b5a697"}
           truncated: false
-      - {status: 400, type: failure, doc: "The family or limit is not a positive number, or the pattern is invalid.", example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: "The family or limit is not a positive number, or the pattern is invalid.", example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
   rpc_workers:
     path: /v1/rpc/workers
     doc: "RPC worker registrations in a family, as JSON. One listing runs at a time; others wait for it."
@@ -121,7 +121,7 @@ paths:
           workers:
             - {pattern: "rpc://acme/builds/**", session_incarnation: "00f1e2d3c4b5a697", credit: 16, running: 3, cancellation: true}
           truncated: false
-      - {status: 400, type: failure, doc: "The family or limit is not a positive number, or the pattern is invalid.", example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: "The family or limit is not a positive number, or the pattern is invalid.", example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
   backup:
     path: /v1/backup
     guarded: true
@@ -141,7 +141,7 @@ paths:
         type: kv_routes
         doc: "The items, ordered by route. Truncated JSON means that the listing is incomplete."
         example: {routes: [{route: "kv://acme/config/web", keys: 12, bytes: 3400}], truncated: false}
-      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queues:
     path: /v1/queues
@@ -155,7 +155,7 @@ paths:
         type: queues
         doc: "The items, ordered by route. Truncated JSON means that the listing is incomplete."
         example: {queues: [{route: "queue://acme/jobs/mail", ready: 40, delayed: 2, reserved: 8, dead: 1, oldest_seconds: 12.5}], truncated: false}
-      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_letters:
     path: /v1/queues/dead
@@ -170,7 +170,7 @@ paths:
         type: dead_letters
         doc: "The items, ordered by route. Truncated JSON means that the listing is incomplete."
         example: {messages: [{route: "queue://acme/jobs/mail", id: "7", attempts: 5, due_at: "2026-01-02T03:04:00.000Z", body: aGk=}], truncated: false}
-      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_retry:
     path: /v1/queues/dead/retry
@@ -183,7 +183,7 @@ paths:
       - {name: ids, type: string, required: true, example: "7,9", doc: "Comma-separated message IDs, or all."}
     answers:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
-      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_drop:
     path: /v1/queues/dead/drop
@@ -196,7 +196,7 @@ paths:
       - {name: ids, type: string, required: true, example: "7,9", doc: "Comma-separated message IDs, or all."}
     answers:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
-      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_purge:
     path: /v1/queues/purge
@@ -208,7 +208,7 @@ paths:
       - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
     answers:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
-      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   streams:
     path: /v1/streams
@@ -222,7 +222,7 @@ paths:
         type: streams
         doc: "The items, ordered by route. Truncated JSON means that the listing is incomplete."
         example: {streams: [{route: "stream://acme/orders/created", first: 0, next: 900, bytes: 48000, oldest_seconds: 3600}], truncated: false}
-      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   stream_drop:
     path: /v1/streams/drop
@@ -236,7 +236,7 @@ paths:
       - {name: dry_run, type: string, example: "true", doc: "If true, nothing is removed, and the response counts what would be."}
     answers:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
-      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   schedules:
     path: /v1/schedules
@@ -250,7 +250,7 @@ paths:
         type: schedules
         doc: "The items, ordered by route. Truncated JSON means that the listing is incomplete."
         example: {schedules: [{route: "schedule://acme/ops/report/run", cron: "* * * * *", mode: broadcast, next_at: "2026-01-02T03:04:00.000Z"}], truncated: false}
-      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: family must be a number from 1 on}}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   page:
     path: /
@@ -290,7 +290,7 @@ paths:
     answers:
       - {status: 101, type: empty, example: "", doc: The connection is upgraded to a session.}
       - {status: 400, type: text, example: "WebSocket protocol violation\n", doc: The request is not a WebSocket handshake.}
-      - {status: 503, type: failure, doc: "The broker is not ready, is at connections_max, or offers no session to the page.", example: {error: {code: session.unavailable, message: the broker takes no new sessions}}}
+      - {status: 503, type: failure, doc: "The broker is not ready, is at connections_max, or offers no session to the page.", example: {error: {code: session.unavailable, message: the broker is not accepting new sessions}}}
 
 refusals:                           # what every path may answer before it is looked at, one with token: true only a path that is not open
   - {status: 401, token: true, type: failure, doc: "The admin token is missing or wrong. It is required if one is configured, and always on some paths.", example: {error: {code: token.invalid, message: the admin token is missing or wrong}}}

@@ -1452,7 +1452,7 @@ function textOf(problem) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.1.0";
-var specFingerprint = 0x6adf250101f3ea22n;
+var specFingerprint = 0x1c5d8c4bc79c08b2n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.1.0";
-pub const SPEC_FINGERPRINT: u64 = 0x6adf250101f3ea22;
+pub const SPEC_FINGERPRINT: u64 = 0x1c5d8c4bc79c08b2;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;

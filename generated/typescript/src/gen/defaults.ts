@@ -3,7 +3,7 @@
 import type { Backoff } from '../operation.js';
 
 export const specVersion = '0.1.0';
-export const specFingerprint = 0x6adf250101f3ea22n;
+export const specFingerprint = 0x1c5d8c4bc79c08b2n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

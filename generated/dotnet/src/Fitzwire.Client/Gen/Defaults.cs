@@ -4,7 +4,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.1.0";
-    public const ulong SpecFingerprint = 0x6adf250101f3ea22;
+    public const ulong SpecFingerprint = 0x1c5d8c4bc79c08b2;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

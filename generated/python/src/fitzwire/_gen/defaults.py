@@ -8,7 +8,7 @@ from typing import Final
 from .._operation import Backoff
 
 SPEC_VERSION: Final = "0.1.0"
-SPEC_FINGERPRINT: Final = 0x6ADF250101F3EA22
+SPEC_FINGERPRINT: Final = 0x1C5D8C4BC79C08B2
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
