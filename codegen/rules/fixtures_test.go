@@ -34,6 +34,9 @@ func TestEditorsFindTheSchema(t *testing.T) {
 	first := regexp.MustCompile(`^# yaml-language-server: \$schema=(\S+)\n`)
 	files := map[string]string{"fitz": "index"}
 	check := func(name string, d os.DirEntry, err error) error {
+		if name == filepath.Join(specDir, "released") {
+			return filepath.SkipDir // frozen copies, which nobody edits
+		}
 		if err != nil || filepath.Ext(name) != ".yaml" {
 			return err
 		}

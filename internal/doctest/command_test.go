@@ -61,6 +61,15 @@ func (p *programs) check(t testing.TB, words []string) string {
 			return err.Error()
 		}
 		return ""
+	case "tshark": // the tests of the dissector run it; here only the script must exist
+		for _, arg := range args {
+			if script, found := strings.CutPrefix(arg, "lua_script:"); found {
+				if _, err := os.Stat(filepath.Join(root, script)); err != nil {
+					return err.Error()
+				}
+			}
+		}
+		return ""
 	case "go":
 		return goCommand(t, args)
 	default:
