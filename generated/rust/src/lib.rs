@@ -14,6 +14,7 @@ mod consumer;
 mod error;
 #[allow(clippy::pedantic, dead_code, reason = "the specification decides what is in it")]
 #[rustfmt::skip]
+mod file;
 mod generated;
 mod handle;
 mod inventory;

@@ -9,6 +9,7 @@ use std::time::Duration;
 use crate::client::Client;
 use crate::clock::{Clock, caught};
 use crate::error::{Error, invalid};
+use crate::file::read_text_file;
 use crate::generated::{bounds, defaults};
 
 /// Adds methods that set an option.
@@ -40,8 +41,8 @@ pub(crate) enum Token {
 }
 
 fn read_token(name: &Path) -> Result<String, Failure> {
-    let text = std::fs::read_to_string(name).map_err(|error| format!("{}: {error}", name.display()))?;
-    match text.trim_start_matches('\u{feff}').trim() {
+    let text = read_text_file(name)?;
+    match text.trim() {
         token if !token.is_empty() && token.len() as u64 <= bounds::TOKEN_BYTES_MAX => Ok(token.to_owned()),
         _ => Err(format!("{}: not a token", name.display()).into()),
     }

@@ -203,8 +203,9 @@ fn connector(
     use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, pem::PemObject};
     use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto::ring};
 
+    let read = |name: &std::path::Path| crate::file::read_text_file(name).map_err(invalid);
     let certificates = |name: &std::path::Path| -> Result<Vec<CertificateDer<'static>>, Error> {
-        let found = CertificateDer::pem_file_iter(name).and_then(Iterator::collect::<Result<Vec<_>, _>>);
+        let found = CertificateDer::pem_slice_iter(read(name)?.as_bytes()).collect::<Result<Vec<_>, _>>();
         match found {
             Ok(found) if !found.is_empty() => Ok(found),
             Ok(_) => Err(invalid(format!("{}: no PEM certificate", name.display()))),
@@ -230,8 +231,8 @@ fn connector(
     let config = match &options.client_certificate {
         None => builder.with_no_client_auth(),
         Some((certificate, key)) => {
-            let secret =
-                PrivateKeyDer::from_pem_file(key).map_err(|error| invalid(format!("{}: {error}", key.display())))?;
+            let secret = PrivateKeyDer::from_pem_slice(read(key)?.as_bytes())
+                .map_err(|error| invalid(format!("{}: {error}", key.display())))?;
             builder.with_client_auth_cert(certificates(certificate)?, secret).map_err(invalid)?
         }
     };

@@ -43,6 +43,12 @@ public sealed class ProcessTests
             var options = new FitzClientOptions { Url = broker.Url };
             FitzException error = await Assert.ThrowsAnyAsync<FitzException>(() => FitzClient.ConnectAsync(options));
             Assert.Contains("missing-token", error.Message, StringComparison.Ordinal);
+            if (!OperatingSystem.IsWindows())
+            {
+                Environment.SetEnvironmentVariable("FITZ_TOKEN_FILE", "/dev/zero");
+                error = await Assert.ThrowsAnyAsync<FitzException>(() => FitzClient.ConnectAsync(options));
+                Assert.Contains("larger than", error.Message, StringComparison.Ordinal);
+            }
             options.Token = "";
             await (await FitzClient.ConnectAsync(options)).DisposeAsync();
             broker.Dispose();

@@ -66,11 +66,21 @@ async def test_an_oversized_body_names_its_size_and_limit() -> None:
 
 
 @pytest.mark.asyncio
-async def test_the_token_file_defaults_to_the_environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    (tmp_path / "token").write_text("from-the-file\n", "utf-8-sig")
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+async def test_the_token_file_defaults_to_the_environment(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, encoding: str
+) -> None:
+    (tmp_path / "token").write_text("from-the-file\n", encoding)
     monkeypatch.setenv("FITZ_TOKEN_FILE", str(tmp_path / "token"))
     for given, want in (None, "from-the-file"), ("given", "given"), ("", ""):
         assert await Options(token=given)._ask_token() == want  # pyright: ignore[reportPrivateUsage]
+
+
+@pytest.mark.asyncio
+async def test_a_token_file_has_a_size_limit(tmp_path: Path) -> None:
+    (tmp_path / "token").write_bytes(bytes(5 << 20))
+    with pytest.raises(ValueError, match="larger than"):
+        await Options(token_file=tmp_path / "token")._ask_token()  # pyright: ignore[reportPrivateUsage]
 
 
 @pytest.mark.asyncio

@@ -1,11 +1,11 @@
 import { setMaxListeners } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { hostname, uptime } from 'node:os';
 import { Client, type Platform } from './client.js';
 import { onListening, platformClock } from './clock.js';
 import { invalid } from './failures.js';
 import { tokenBytesMax } from './gen/bounds.js';
 import { tokenFileEnv, urlEnv } from './gen/defaults.js';
+import { readTextFile } from './node/file.js';
 import { nodeDial, type TlsOptions } from './node/transport.js';
 import type { ConnectOptions } from './options.js';
 
@@ -70,7 +70,7 @@ const clock = platformClock(() => {
 });
 
 function readToken(name: string): string {
-  const token = readFileSync(name, 'utf8').trim();
+  const token = readTextFile(name).trim();
   if (token !== '' && Buffer.byteLength(token) <= tokenBytesMax) return token;
   throw new Error(`${name}: not a token of 1 to ${tokenBytesMax} bytes`);
 }

@@ -61,7 +61,7 @@ test('FITZ_TOKEN_FILE is the default of the token', async (t) => {
     delete process.env.FITZ_TOKEN_FILE;
     rmSync(folder, { recursive: true });
   });
-  writeFileSync(join(folder, 'token'), 'from-the-file\n');
+  writeFileSync(join(folder, 'token'), '\ufefffrom-the-file\r\n', 'utf16le'); // as PowerShell saves it
   const broker = new TestBroker();
   let sent = '';
   const dial: Dial = async (...args) => {
@@ -76,6 +76,8 @@ test('FITZ_TOKEN_FILE is the default of the token', async (t) => {
   assert(sent.includes('from-the-option') && !sent.includes('from-the-file'));
   await (await connect(broker.url, { dial })).close();
   assert(sent.includes('from-the-file'));
+  writeFileSync(join(folder, 'token'), Buffer.alloc(5 << 20));
+  await assert.rejects(connect(broker.url, { dial }), /larger than/);
 });
 
 test('a WebSocket that is cut inside a frame is a lost connection', async (t) => {

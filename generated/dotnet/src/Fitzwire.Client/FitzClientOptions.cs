@@ -116,7 +116,7 @@ public sealed class FitzClientOptions
 
     private static async Task<string> ReadTokenAsync(string file)
     {
-        string token = (await File.ReadAllTextAsync(file).ConfigureAwait(false)).Trim();
+        string token = (await Task.Run(() => TextFile.Read(file)).ConfigureAwait(false)).Trim();
         if (token.Length > 0 && Texts.Bytes(token) <= Bounds.TokenBytesMax) return token;
         throw new InvalidDataException($"{file}: not a token of 1 to {Bounds.TokenBytesMax} bytes");
     }

@@ -76,14 +76,16 @@ internal static class Network
                     RevocationMode = X509RevocationMode.NoCheck,
                 };
                 X509Certificate2Collection trusted = secure.CertificateChainPolicy.CustomTrustStore;
-                trusted.ImportFromPemFile(authorities);
+                trusted.ImportFromPem(TextFile.Read(authorities));
                 if (trusted.Count == 0) throw Failures.Invalid($"TLS: {authorities} has no PEM certificate");
             }
             if (options?.CertFile is { } file)
             {
                 var chain = new X509Certificate2Collection();
-                chain.ImportFromPemFile(file);
-                var certificate = X509Certificate2.CreateFromPemFile(file, options.KeyFile);
+                string pem = TextFile.Read(file);
+                chain.ImportFromPem(pem);
+                string key = options.KeyFile is { } keyFile ? TextFile.Read(keyFile) : pem;
+                var certificate = X509Certificate2.CreateFromPem(pem, key);
                 if (OperatingSystem.IsWindows()) certificate = WithStoredKey(certificate);
                 secure.ClientCertificateContext = SslStreamCertificateContext.Create(certificate, chain, offline: true);
             }

@@ -121,9 +121,17 @@ def check_token(token: object) -> str:
     raise invalid(f"a token must be a string of at most {TOKEN_BYTES_MAX} bytes of UTF-8")
 
 
+TEXT_FILE_MAX: Final = 4 << 20
+"""The largest token file. The limit keeps a path such as /dev/zero from using up memory."""
+
+
 def read_token(name: str | os.PathLike[str]) -> str:
-    with open(name, encoding="utf-8-sig") as file:
-        token = file.read().strip()
+    """Reads a token file in UTF-8, or in UTF-16 with a byte order mark."""
+    with open(name, "rb") as file:
+        content = file.read(TEXT_FILE_MAX + 1)
+    if len(content) > TEXT_FILE_MAX:
+        raise ValueError(f"{os.fspath(name)}: larger than {TEXT_FILE_MAX} bytes")
+    token = content.decode("utf-16" if content.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig").strip()
     if 0 < len(token.encode()) <= TOKEN_BYTES_MAX:
         return token
     raise ValueError(f"{os.fspath(name)}: not a token of 1 to {TOKEN_BYTES_MAX} bytes")

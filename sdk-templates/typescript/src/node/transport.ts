@@ -1,5 +1,4 @@
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import * as net from 'node:net';
 import * as tls from 'node:tls';
 import WebSocket from 'ws';
@@ -8,6 +7,7 @@ import { invalid, violation } from '../failures.js';
 import { httpHeaderBytesMax } from '../gen/bounds.js';
 import type { Dial, DialOptions, Receiver, Transport } from '../transport.js';
 import { openWebSocket, type Socket } from '../websocket.js';
+import { readTextFile } from './file.js';
 
 /** How connections to addresses with TLS are secured. Files are read anew for every connection. */
 export interface TlsOptions {
@@ -48,9 +48,10 @@ function secureOptions(address: Address, security: TlsOptions | undefined): tls.
   if (serverName !== undefined) secure.servername = serverName;
   else if (net.isIP(address.host) === 0) secure.servername ??= address.host; // tls.connect sends no name by itself
   try {
-    if (caFile !== undefined) secure.ca = readFileSync(caFile);
-    if (certFile !== undefined) secure.cert = readFileSync(certFile);
-    if (keyFile !== undefined) secure.key = readFileSync(keyFile);
+    // Buffers, because Node takes an empty string for no option and would then trust the system's authorities.
+    if (caFile !== undefined) secure.ca = Buffer.from(readTextFile(caFile));
+    if (certFile !== undefined) secure.cert = Buffer.from(readTextFile(certFile));
+    if (keyFile !== undefined) secure.key = Buffer.from(readTextFile(keyFile));
     secure.secureContext = tls.createSecureContext(secure);
   } catch (error) {
     throw invalid(error);
