@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
 	"slices"
 	"strconv"
 	"syscall"
@@ -206,9 +207,7 @@ func run(ctx context.Context, s stdio) int {
 	g.Security.note(parsed.Path)
 	a.url, a.json, a.security = g.Security.brokerURL(g.URL), g.JSON, g.Security
 	a.security.ServerName = input.Clean(a.security.ServerName)
-	for _, warning := range envnames.Warnings(s.environ) {
-		a.note("%s", warning)
-	}
+	a.warn(envnames.Warnings(s.environ))
 	if a.json && a.security.given["raw"] {
 		return a.report(usage("--raw and --json cannot be used together"))
 	}
@@ -371,4 +370,18 @@ type versionCmd struct{}
 // Run prints what the program was built from.
 func (*versionCmd) Run(a *app) error {
 	return version.Of("fitz", wire.SpecVersion, wire.SpecFingerprint).Write(a.stdout, a.json)
+}
+
+// warn prints warnings. A standard error that nobody reads must not end the program before its command has run, so
+// SIGPIPE is caught meanwhile.
+func (a *app) warn(warnings []string) {
+	if len(warnings) == 0 {
+		return
+	}
+	unread := make(chan os.Signal, 1)
+	signal.Notify(unread, syscall.SIGPIPE)
+	defer signal.Stop(unread)
+	for _, warning := range warnings {
+		a.note("%s", warning)
+	}
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/wire"
+	"github.com/fitzwire/fitz/internal/envnames"
 	"github.com/fitzwire/fitz/tools/internal/job"
 )
 
@@ -44,6 +45,12 @@ func TestMain(m *testing.M) {
 		_ = os.Unsetenv(mainEnv) // the command that fitz runs is not fitz
 		main()
 		return
+	}
+	// The tests compare what fitz prints, and it warns about unknown variables that the caller's shell may have set.
+	for _, entry := range os.Environ() {
+		if name, _, _ := strings.Cut(entry, "="); len(envnames.Warnings([]string{entry})) > 0 {
+			_ = os.Unsetenv(name)
+		}
 	}
 	goleak.VerifyTestMain(m)
 }

@@ -24,7 +24,7 @@ func TestAcquireWithoutReaderOfErrors(t *testing.T) {
 	}
 	_ = r.Close()
 	cmd := exec.Command(os.Args[0], command(tcpURL(b), "--ttl", "1h", "--kill-after", "5s")...)
-	cmd.Env, cmd.Stderr = fitzEnv("stubborn"), w
+	cmd.Env, cmd.Stderr = append(fitzEnv("stubborn"), "FITZ_MISSPELT=1"), w // nobody reads the warning either
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
