@@ -107,6 +107,8 @@ inside:
   - clauses: [ST-08]
     lacks: [rejecting]
     reason: "a wrong setting ends the start, and the runner names a directory for every broker"
+  - clauses: [ST-09, ST-10, ST-11, ST-12]
+    reason: "needs a data directory or a backup in another format, which no peer can write"
   - clauses: [conn.goaway]
     reason: "the Go SDK keeps requests back during a drain and sends them in the next session, so that none fails with it"
     tests: [sdk-templates/go/package/tests TestClassOf]

@@ -945,6 +945,16 @@
       	continue
       }
 
+- id: auth.nested-claim-first
+  side: broker
+  breaks: [A-25]
+  what: follows a claim name with dots as a path although a claim has that literal name
+  killed_by: [A-25-NESTED]
+  edits:
+  - file: broker/auth/claim.go
+    find: if value, present = claims[name]; present {
+    put: if value, present = claims[name]; present && !(strings.Contains(name, ".") && fault("auth.nested-claim-first")) {
+
 - id: lease.cursor-any-family
   side: broker
   breaks: [LC-04]

@@ -12,9 +12,9 @@ mod clock;
 mod codec;
 mod consumer;
 mod error;
+mod file;
 #[allow(clippy::pedantic, dead_code, reason = "the specification decides what is in it")]
 #[rustfmt::skip]
-mod file;
 mod generated;
 mod handle;
 mod inventory;
