@@ -100,7 +100,7 @@ func fold(language string, l line) string {
 	}
 	// Only the members of a method's options count, because Python has no type for a method without any. The options
 	// of a dialer belong to no method.
-	if l.kind == "type" && strings.HasSuffix(name, "_options") && name != "dial_options" {
+	if !strings.Contains(name, ".") && strings.HasSuffix(name, "_options") && name != "dial_options" {
 		return ""
 	}
 	return name
