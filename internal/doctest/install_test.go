@@ -15,6 +15,16 @@ var install = flag.Bool("install", false, "install from git, which downloads and
 
 const installGuide = "docs/operating/install.md"
 
+// consoleProject is what dotnet new console writes. Some installations of .NET have no templates.
+const consoleProject = `<Project Sdk="Microsoft.NET.Sdk">
+  <PropertyGroup>
+    <OutputType>Exe</OutputType>
+    <TargetFramework>net10.0</TargetFramework>
+    <ImplicitUsings>enable</ImplicitUsings>
+    <Nullable>enable</Nullable>
+  </PropertyGroup>
+</Project>`
+
 // project is how a user creates an empty project, where the quick start goes, and how it is run.
 type project struct{ heading, create, file, run string }
 
@@ -27,7 +37,7 @@ var projects = map[string]project{
 	},
 	"python": {"Python", "python3 -m venv ../venv\n. ../venv/bin/activate", "main.py", "python main.py"},
 	"rust":   {"Rust", "cargo init --vcs none", "src/main.rs", "cargo run"},
-	"dotnet": {".NET", "dotnet new console", "Program.cs", "dotnet run"},
+	"dotnet": {".NET", "echo '" + consoleProject + "' > quick.csproj", "Program.cs", "dotnet run"},
 }
 
 // The install commands of the manual work outside the checkout, with a git URL of the last commit. Each SDK's own
