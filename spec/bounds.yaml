@@ -331,9 +331,13 @@ bounds:
      beyond: "the event is dropped",
      because: "a slow logger must not delay the client"}
   sdk_queue_failures_max:
-    {default: 4096, unit: "messages", scope: "SDK consumer", chosen_by: peer, reaction: evict,
-     beyond: "one message is forgotten, and its backoff restarts",
-     because: "The wire has no count of attempts."}
+    {default: 4096, unit: "messages", scope: "SDK consumer", chosen_by: local, reaction: none,
+     beyond: "—",
+     because: "Deprecated and unused: the broker counts attempts."}
+  sdk_queue_unsettled_max:
+    {default: 1024, unit: "finished messages whose SETTLE is not answered", scope: "SDK consumer", chosen_by: local, reaction: pause,
+     beyond: "the consumer takes no more messages",
+     because: "These jobs run again if the worker crashes."}
   sdk_sub_buffer_max:
     {default: 1024, unit: "notifications", scope: "SDK subscription", chosen_by: peer, operator_may_change: true, reaction: drop,
      beyond: "sub.lost with dropped count; notices: the oldest is dropped and counted (N-14)",
@@ -642,6 +646,42 @@ bounds:
     {default: 0, unit: "reservations without COMPLETE, 0 for no limit", scope: "message", chosen_by: peer, operator_may_change: true, reaction: evict, least: 0,
      beyond: "dead letter (Q-18)",
      because: "Only an operator knows when to stop retrying."}
+  queue_headers_max:
+    {default: 32, unit: "headers", scope: "message", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
+     beyond: "4006",
+     because: "only that request needs to fail"}
+  queue_header_name_bytes_max:
+    {default: 128, unit: "bytes", scope: "header name", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
+     beyond: "4006",
+     because: "only that request needs to fail"}
+  queue_headers_bytes_max:
+    {default: 8192, unit: "bytes, as encoded", scope: "headers of a message", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
+     beyond: "4006",
+     because: "Headers travel with every delivery."}
+  queue_reason_bytes_max:
+    {default: 1024, unit: "bytes", scope: "reason of a retry or a dead letter", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
+     beyond: "4006; the SDKs shorten a longer reason",
+     because: "A reason is stored and logged."}
+  queue_retry_delay_ms_max:
+    {default: 31536000000, unit: "ms", scope: "213", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
+     beyond: "4006",
+     because: "only that request needs to fail"}
+  queue_key_bytes_max:
+    {default: 128, unit: "bytes", scope: "idempotency key", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
+     beyond: "4006",
+     because: "only that request needs to fail"}
+  queue_key_ms:
+    {default: 120000, unit: "ms", scope: "idempotency key, from its last message", chosen_by: local, operator_may_change: true, reaction: evict,
+     beyond: "the key is forgotten",
+     because: "It covers a restart and the retries of a producer."}
+  queue_keys_max:
+    {default: 1000000, unit: "idempotency keys", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
+     beyond: "4005 for a new key",
+     because: "A key that is forgotten early would let a duplicate in."}
+  queue_resume_ms:
+    {default: 30000, least: 1000, unit: "ms", scope: "stored reservation, from its last renewal", chosen_by: peer, operator_may_change: true, reaction: clamp,
+     beyond: "KEEP grants this much",
+     because: "The job of a killed worker waits this long."}
   queue_idle_secs:
     {default: 3600, unit: "s", scope: "empty queue", chosen_by: local, operator_may_change: true, reaction: evict,
      beyond: "forgotten (Q-23)",

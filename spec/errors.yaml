@@ -56,6 +56,8 @@ errors:
   QUEUE_UNAUTHORIZED: {code: 4009, domain: queue, retry: never, outcome: rejected, class: Unauthorized, doc: "permission denied"}
   QUEUE_INVALID_SUBSCRIPTION_PATTERN: {code: 4010, domain: queue, retry: never, outcome: rejected, class: SelectorInvalid, doc: "the subscription pattern is invalid"}
   QUEUE_SUBSCRIPTION_LIMIT: {code: 4011, domain: queue, retry: never, outcome: rejected, class: SubscriptionLimit, doc: "too many subscriptions in this session"}
+  QUEUE_SEQUENCE_GAP: {code: 4012, domain: queue, retry: never, outcome: rejected, class: QueueError, doc: "the sequence is not the key's next one, or the key has expired"}
+  QUEUE_MESSAGE_NOT_WAITING: {code: 4013, domain: queue, retry: never, outcome: rejected, class: QueueError, doc: "the message is reserved or a dead letter"}
   LEASE_HELD: {code: 5001, domain: lease, retry: backoff, outcome: rejected, class: LeaseHeld, doc: "another owner holds the lease, and no wait was requested"}
   LEASE_INVALID_FENCE: {code: 5002, domain: lease, retry: never, outcome: rejected, class: LeaseFenced, doc: "right owner, wrong fencing token"}
   LEASE_EXPIRED: {code: 5003, domain: lease, retry: never, outcome: rejected, class: LeaseExpired, doc: "RENEW after expiry"}

@@ -49,6 +49,8 @@ defaults:
   redelivery_backoff: {first: 1000, cap: 300000, factor: 2, unit: ms, jitter: equal, clause: Q-34}
   queue_reservation: {value: 30, unit: s, clause: Q-33}
   queue_concurrency: {value: 1, unit: calls, clause: Q-32}
+  queue_keep_after: {value: 1000, unit: ms, clause: Q-33}         # how long a handler runs before its reservation is stored
+  queue_timeout_grace: {value: 5000, unit: ms, clause: Q-34}      # how long a handler that has timed out may take to return
   observer_page: {value: 500, unit: items, clause: OB-12}
 
 states:
@@ -83,6 +85,8 @@ telemetry:                          # what traces, metrics and events are called
     queue_receive: {name: queue.receive, doc: Reserve messages.}
     queue_extend: {name: queue.extend, doc: Replace the expiry of a reservation.}
     queue_complete: {name: queue.complete, doc: Remove a reserved message.}
+    queue_keep: {name: queue.keep, doc: Store or renew the reservation of a running handler.}
+    queue_settle: {name: queue.settle, doc: "Complete, retry, reject, snooze or release messages."}
     queue_subscribe: {name: queue.subscribe, doc: Subscribe to queue notifications.}
     stream_append: {name: stream.append, doc: Store records in one commit.}
     stream_read: {name: stream.read, doc: Ask for one page of records.}

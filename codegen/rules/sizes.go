@@ -19,7 +19,7 @@ func sizeReceived(c *checker) {
 	}
 	for _, d := range c.spec.Domains {
 		for _, op := range d.Operations {
-			c.fits(d, op.Named, "request", op.Request, 0, limit)
+			c.fits(d, op.Named, "request", withoutLaterOptions(op.Request), 0, limit)
 		}
 		for _, m := range d.Messages {
 			if m.Direction != "to_client" {
@@ -27,6 +27,14 @@ func sizeReceived(c *checker) {
 			}
 		}
 	}
+}
+
+// withoutLaterOptions drops the trailing options that need a capability. They share the record with fields whose limits
+// a release has fixed, so the sender rejects a request that has no room for both.
+func withoutLaterOptions(fields []*model.Field) []*model.Field {
+	return slices.DeleteFunc(slices.Clone(fields), func(f *model.Field) bool {
+		return f.Needs != "" && f.Presence.Kind == model.TailFlagged
+	})
 }
 
 func sizeSent(c *checker) {

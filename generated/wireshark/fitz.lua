@@ -59,6 +59,8 @@ names.error_code = {
   [4009] = "queue.unauthorized",
   [4010] = "queue.invalid_subscription_pattern",
   [4011] = "queue.subscription_limit",
+  [4012] = "queue.sequence_gap",
+  [4013] = "queue.message_not_waiting",
   [5001] = "lease.held",
   [5002] = "lease.invalid_fence",
   [5003] = "lease.expired",
@@ -124,6 +126,7 @@ names.capabilities = {
   [16] = "lifecycle",
   [17] = "live_inventory",
   [18] = "transfer",
+  [19] = "jobs",
 }
 names["session.cancel_outcome"] = {
   [0] = "cancelled",
@@ -161,6 +164,19 @@ names["kv.tx_mode"] = {
 names["kv.persistence"] = {
   [0] = "buffered",
   [1] = "sync",
+}
+names["queue.outcome"] = {
+  [0] = "complete",
+  [1] = "retry",
+  [2] = "reject",
+  [3] = "snooze",
+  [4] = "release",
+}
+names["queue.message_state"] = {
+  [0] = "ready",
+  [1] = "delayed",
+  [2] = "reserved",
+  [3] = "dead",
 }
 names["stream.skip_reason"] = {
   [0] = "unspecified",
@@ -700,6 +716,76 @@ layouts["queue.routed_message"] = {
   {name = "body", kind = "bytes",
     doc = "What was enqueued."},
 }
+layouts["queue.header"] = {
+  {name = "key", kind = "string",
+    doc = "The name. It is case-sensitive and not empty."},
+  {name = "value", kind = "string",
+    doc = "The value."},
+}
+layouts["queue.entry"] = {
+  {name = "body", kind = "bytes",
+    doc = "The message."},
+  {name = "delay", kind = "number", size = 8, unit = "s", presence = "flag",
+    doc = "How long the broker holds the message back before a consumer can receive it."},
+  {name = "headers", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.header"}, presence = "flag",
+    doc = "Strings that every delivery of the message carries."},
+  {name = "max_attempts", kind = "number", size = 4, presence = "flag",
+    doc = "After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max."},
+  {name = "expires_after", kind = "number", size = 8, unit = "s", presence = "flag",
+    doc = "How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the delay, and does not interrupt a running handler."},
+}
+layouts["queue.delivery"] = {
+  {name = "concrete_route", kind = "route", presence = "flag",
+    doc = "The queue, if the selector has a wildcard."},
+  {name = "message_id", kind = "number", size = 8,
+    doc = "The message."},
+  {name = "token", kind = "number", size = 8,
+    doc = "The reservation."},
+  {name = "attempt", kind = "number", size = 4,
+    doc = "One more than the attempts that the message has used."},
+  {name = "sent_at", kind = "number", size = 8,
+    doc = "When the broker accepted the message."},
+  {name = "headers", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.header"}, presence = "flag",
+    doc = "The headers that it was sent with."},
+  {name = "last_error", kind = "string", presence = "flag",
+    doc = "Why the previous attempt failed."},
+  {name = "body", kind = "bytes", presence = "flag",
+    doc = "The message, unless it fits no reply together with the other fields. READ_BODY then returns it."},
+}
+layouts["queue.settlement"] = {
+  {name = "message_id", kind = "number", size = 8,
+    doc = "The message."},
+  {name = "token", kind = "number", size = 8,
+    doc = "The reservation."},
+  {name = "sent_at", kind = "number", size = 8,
+    doc = "From the delivery. It identifies the message where IDs restart, as with memory storage."},
+  {name = "outcome", kind = "number", size = 1, names = "queue.outcome", closed = true,
+    doc = "What happens to the message."},
+  {name = "delay", kind = "number", size = 8, unit = "ms", presence = "flag",
+    doc = "For retry and snooze. A retry without it uses the backoff."},
+  {name = "reason", kind = "string", presence = "flag",
+    doc = "For retry and reject."},
+}
+layouts["queue.message_info"] = {
+  {name = "id", kind = "number", size = 8,
+    doc = "The ID of the message."},
+  {name = "state", kind = "number", size = 1, names = "queue.message_state", closed = true,
+    doc = "Where the message is."},
+  {name = "attempts", kind = "number", size = 4,
+    doc = "How many attempts it has used."},
+  {name = "sent_at", kind = "number", size = 8,
+    doc = "When the broker accepted it."},
+  {name = "ready_at", kind = "number", size = 8, presence = "flag",
+    doc = "When a delayed message becomes ready."},
+  {name = "headers", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.header"},
+    doc = "The headers that it was sent with."},
+  {name = "last_error", kind = "string",
+    doc = "Why its last attempt failed, or why it is a dead letter. It is empty if nothing has failed."},
+  {name = "size", kind = "number", size = 4,
+    doc = "The length of the body in bytes."},
+  {name = "body", kind = "bytes", presence = "flag",
+    doc = "The message. A body that fits no reply together with the other fields is absent, and must be read separately."},
+}
 layouts["queue.enqueue.request"] = {
   {name = "route", kind = "route",
     doc = "The queue."},
@@ -707,6 +793,16 @@ layouts["queue.enqueue.request"] = {
     doc = "The message."},
   {name = "delay", kind = "number", size = 8, unit = "s", presence = "tail_flag",
     doc = "How long the broker holds the message back before a consumer can receive it."},
+  {name = "headers", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.header"}, presence = "tail_flag",
+    doc = "Strings that every delivery of the message carries."},
+  {name = "max_attempts", kind = "number", size = 4, presence = "tail_flag",
+    doc = "After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max."},
+  {name = "expires_after", kind = "number", size = 8, unit = "s", presence = "tail_flag",
+    doc = "How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the delay, and does not interrupt a running handler."},
+  {name = "key", kind = "string", presence = "tail_flag",
+    doc = "An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns the original ID."},
+  {name = "sequence", kind = "number", size = 8, presence = "tail_flag",
+    doc = "Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is the latest. A skipped number is rejected."},
 }
 layouts["queue.enqueue.reply"] = {
   {name = "message_id", kind = "number", size = 8,
@@ -777,6 +873,98 @@ layouts["queue.unsubscribe.request"] = {
     doc = "The pattern string that was subscribed."},
 }
 layouts["queue.unsubscribe.reply"] = {
+}
+layouts["queue.enqueue_batch.request"] = {
+  {name = "route", kind = "route",
+    doc = "The queue."},
+  {name = "entries", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.entry"},
+    doc = "The messages, at least one."},
+  {name = "key", kind = "string", presence = "flag",
+    doc = "An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns the original ID."},
+  {name = "sequence", kind = "number", size = 8, presence = "flag",
+    doc = "Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is the latest. A skipped number is rejected."},
+}
+layouts["queue.enqueue_batch.reply"] = {
+  {name = "first_id", kind = "number", size = 8,
+    doc = "The ID of the first message."},
+  {name = "duplicate", kind = "bool",
+    doc = "Whether the key and sequence were already used, so that nothing was stored."},
+}
+layouts["queue.take.request"] = {
+  {name = "selector", kind = "route",
+    doc = "The queues."},
+  {name = "reservation", kind = "number", size = 8, unit = "s",
+    doc = "Time from now until the reservation expires."},
+  {name = "batch", kind = "number", size = 4, unit = "items",
+    doc = "Maximum messages."},
+  {name = "wait", kind = "number", size = 8, unit = "s",
+    doc = "How long to wait for the first message."},
+  {name = "settles", kind = "bool",
+    doc = "Whether the client ends every reservation with SETTLE, so that an expiry is a loss. Otherwise the reservations behave like those of RESERVE."},
+}
+layouts["queue.take.reply"] = {
+  {name = "waited", kind = "number", size = 8, unit = "ms",
+    doc = "How long the request was parked, rounded down. The reservations began after that."},
+  {name = "deliveries", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.delivery"},
+    doc = "The messages."},
+}
+layouts["queue.keep.request"] = {
+  {name = "route", kind = "route",
+    doc = "The queue."},
+  {name = "message_id", kind = "number", size = 8,
+    doc = "The message."},
+  {name = "token", kind = "number", size = 8,
+    doc = "The reservation."},
+  {name = "reservation", kind = "number", size = 8, unit = "s",
+    doc = "The time that the client asks for."},
+}
+layouts["queue.keep.reply"] = {
+  {name = "granted", kind = "number", size = 8, unit = "ms",
+    doc = "Time from now until the reservation expires: at most queue_resume_ms, plus the grace period during a shutdown."},
+}
+layouts["queue.settle.request"] = {
+  {name = "route", kind = "route",
+    doc = "The queue."},
+  {name = "settlements", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.settlement"},
+    doc = "The reservations."},
+}
+layouts["queue.settle.reply"] = {
+  {name = "stale", kind = "list", form = "counted", count = 4, item = {kind = "number", size = 8},
+    doc = "IDs of the messages that were left as they are, because the message or the reservation no longer exists."},
+}
+layouts["queue.peek.request"] = {
+  {name = "route", kind = "route",
+    doc = "The queue."},
+  {name = "after", kind = "number", size = 8, presence = "flag",
+    doc = "Start after the message with this ID."},
+  {name = "state", kind = "number", size = 1, names = "queue.message_state", closed = true, presence = "flag",
+    doc = "Only messages in this state."},
+  {name = "page_size", kind = "number", size = 4, unit = "items", presence = "flag",
+    doc = "How many messages one request reads at most."},
+}
+layouts["queue.peek.reply"] = {
+  {name = "next", kind = "number", size = 8, presence = "flag",
+    doc = "Where the next page starts, if there may be one."},
+  {name = "messages", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.message_info"},
+    doc = "The messages. A page that is not the last may be empty."},
+}
+layouts["queue.remove.request"] = {
+  {name = "route", kind = "route",
+    doc = "The queue."},
+  {name = "message_id", kind = "number", size = 8,
+    doc = "The ID that sending returned."},
+}
+layouts["queue.remove.reply"] = {
+}
+layouts["queue.read_body.request"] = {
+  {name = "route", kind = "route",
+    doc = "The queue."},
+  {name = "message_id", kind = "number", size = 8,
+    doc = "The ID of the message."},
+}
+layouts["queue.read_body.reply"] = {
+  {name = "body", kind = "bytes",
+    doc = "The message."},
 }
 layouts["queue.notify"] = {
   {name = "subscription_id", kind = "number", size = 8,
@@ -1288,6 +1476,20 @@ messages.to_broker[207] = {name = "queue.subscribe", form = "request", layouts =
 messages.to_client[207] = {name = "queue.subscribe", form = "reply", status = true, layouts = {"queue.subscribe.reply"}}
 messages.to_broker[208] = {name = "queue.unsubscribe", form = "request", layouts = {"queue.unsubscribe.request"}}
 messages.to_client[208] = {name = "queue.unsubscribe", form = "reply", status = true, layouts = {"queue.unsubscribe.reply"}}
+messages.to_broker[210] = {name = "queue.enqueue_batch", form = "request", layouts = {"queue.enqueue_batch.request"}}
+messages.to_client[210] = {name = "queue.enqueue_batch", form = "reply", status = true, layouts = {"queue.enqueue_batch.reply"}}
+messages.to_broker[211] = {name = "queue.take", form = "request", layouts = {"queue.take.request"}}
+messages.to_client[211] = {name = "queue.take", form = "reply", status = true, layouts = {"queue.take.reply"}}
+messages.to_broker[212] = {name = "queue.keep", form = "request", layouts = {"queue.keep.request"}}
+messages.to_client[212] = {name = "queue.keep", form = "reply", status = true, layouts = {"queue.keep.reply"}}
+messages.to_broker[213] = {name = "queue.settle", form = "request", layouts = {"queue.settle.request"}}
+messages.to_client[213] = {name = "queue.settle", form = "reply", status = true, layouts = {"queue.settle.reply"}}
+messages.to_broker[214] = {name = "queue.peek", form = "request", layouts = {"queue.peek.request"}}
+messages.to_client[214] = {name = "queue.peek", form = "reply", status = true, layouts = {"queue.peek.reply"}}
+messages.to_broker[215] = {name = "queue.remove", form = "request", layouts = {"queue.remove.request"}}
+messages.to_client[215] = {name = "queue.remove", form = "reply", status = true, layouts = {"queue.remove.reply"}}
+messages.to_broker[216] = {name = "queue.read_body", form = "request", layouts = {"queue.read_body.request"}}
+messages.to_client[216] = {name = "queue.read_body", form = "reply", status = true, layouts = {"queue.read_body.reply"}}
 messages.to_client[209] = {name = "queue.notify", form = "push", layouts = {"queue.notify"}}
 messages.to_broker[600] = {name = "stream.begin", form = "request", layouts = {"stream.begin.request"}}
 messages.to_client[600] = {name = "stream.begin", form = "reply", status = true, layouts = {"stream.begin.reply"}}

@@ -604,6 +604,8 @@ var refusals = {
   4009: { code: "queue.unauthorized", type: UnauthorizedError, retry: "never", outcome: "rejected" },
   4010: { code: "queue.invalid_subscription_pattern", type: SelectorInvalidError, retry: "never", outcome: "rejected" },
   4011: { code: "queue.subscription_limit", type: SubscriptionLimitError, retry: "never", outcome: "rejected" },
+  4012: { code: "queue.sequence_gap", type: QueueError, retry: "never", outcome: "rejected" },
+  4013: { code: "queue.message_not_waiting", type: QueueError, retry: "never", outcome: "rejected" },
   5001: { code: "lease.held", type: LeaseHeldError, retry: "backoff", outcome: "rejected" },
   5002: { code: "lease.invalid_fence", type: LeaseFencedError, retry: "never", outcome: "rejected" },
   5003: { code: "lease.expired", type: LeaseExpiredError, retry: "never", outcome: "rejected" },
@@ -1239,7 +1241,9 @@ var Capability = {
   /** Changes of the held set come with their lease and a revision. */
   liveInventory: 131072,
   /** Reserved for streamed payloads. */
-  transfer: 262144
+  transfer: 262144,
+  /** Queue messages with options and history, stored reservations and outcomes. */
+  jobs: 524288
 };
 function decodeRefusal(value) {
   return readRefusal(value, [[1, true], [1, false], [2, true]], errorMessageMax);
@@ -1452,7 +1456,7 @@ function textOf(problem) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.1.0";
-var specFingerprint = 0x1c5d8c4bc79c08b2n;
+var specFingerprint = 0xc9a15e7944572b82n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -3269,6 +3273,13 @@ var classes = {
   207: "request",
   208: "request",
   209: "push",
+  210: "request",
+  211: "request",
+  212: "request",
+  213: "request",
+  214: "request",
+  215: "request",
+  216: "request",
   240: "control",
   241: "control",
   242: "control",

@@ -202,8 +202,11 @@ const (
 	SDKStatusEvents = 64
 	// SDKEventsMax: events for hooks and logger, per SDK client. Beyond it: the event is dropped.
 	SDKEventsMax = 1024
-	// SDKQueueFailuresMax: messages, per SDK consumer. Beyond it: one message is forgotten, and its backoff restarts.
+	// SDKQueueFailuresMax: messages, per SDK consumer.
 	SDKQueueFailuresMax = 4096
+	// SDKQueueUnsettledMax: finished messages whose SETTLE is not answered, per SDK consumer. Beyond it: the consumer takes
+	// no more messages.
+	SDKQueueUnsettledMax = 1024
 	// SDKSubBufferMax: notifications, per SDK subscription. An operator may change it. Beyond it: sub.lost with dropped
 	// count; notices: the oldest is dropped and counted (N-14).
 	SDKSubBufferMax = 1024
@@ -384,6 +387,27 @@ const (
 	// QueueAttemptsMax: reservations without COMPLETE, 0 for no limit, per message. An operator may change it. Beyond it:
 	// dead letter (Q-18).
 	QueueAttemptsMax = 0
+	// QueueHeadersMax: headers, per message. Beyond it: 4006.
+	QueueHeadersMax = 32
+	// QueueHeaderNameBytesMax: bytes, per header name. Beyond it: 4006.
+	QueueHeaderNameBytesMax = 128
+	// QueueHeadersBytesMax: bytes, as encoded, per headers of a message. Beyond it: 4006.
+	QueueHeadersBytesMax = 8192
+	// QueueReasonBytesMax: bytes, per reason of a retry or a dead letter. Beyond it: 4006; the SDKs shorten a longer
+	// reason.
+	QueueReasonBytesMax = 1024
+	// QueueRetryDelayMsMax: ms, per 213. Beyond it: 4006.
+	QueueRetryDelayMsMax = 31536000000
+	// QueueKeyBytesMax: bytes, per idempotency key. Beyond it: 4006.
+	QueueKeyBytesMax = 128
+	// QueueKeyMs: ms, per idempotency key, from its last message. An operator may change it. Beyond it: the key is
+	// forgotten.
+	QueueKeyMs = 120000
+	// QueueKeysMax: idempotency keys, per family. An operator may change it. Beyond it: 4005 for a new key.
+	QueueKeysMax = 1000000
+	// QueueResumeMs: ms, per stored reservation, from its last renewal. An operator may change it. Beyond it: KEEP grants
+	// this much.
+	QueueResumeMs = 30000
 	// QueueIdleSecs: s, per empty queue. An operator may change it. Beyond it: forgotten (Q-23).
 	QueueIdleSecs = 3600
 	// QueueIndexBytesMax: bytes incl. overhead, per family. An operator may change it. Beyond it: 4005.
@@ -643,7 +667,8 @@ var All = []Bound{
 	{Name: "sdk_cancelled_max", Default: SDKCancelledMax, Least: 1, Unit: "abandoned requests whose last reply is outstanding", Scope: "SDK client", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "the SDK reconnects", Because: "only a new session restores a known state"},
 	{Name: "sdk_status_events", Default: SDKStatusEvents, Least: 1, Unit: "events per status reader", Scope: "SDK client", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the oldest is dropped, and the reader gets `missed(n)`", Because: "a lagging reader wants the newest events and a count of those it missed"},
 	{Name: "sdk_events_max", Default: SDKEventsMax, Unit: "events for hooks and logger", Scope: "SDK client", ChosenBy: ChooserLocal, Reaction: ReactionDrop, Beyond: "the event is dropped", Because: "a slow logger must not delay the client"},
-	{Name: "sdk_queue_failures_max", Default: SDKQueueFailuresMax, Unit: "messages", Scope: "SDK consumer", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "one message is forgotten, and its backoff restarts", Because: "The wire has no count of attempts."},
+	{Name: "sdk_queue_failures_max", Default: SDKQueueFailuresMax, Unit: "messages", Scope: "SDK consumer", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "Deprecated and unused: the broker counts attempts."},
+	{Name: "sdk_queue_unsettled_max", Default: SDKQueueUnsettledMax, Unit: "finished messages whose SETTLE is not answered", Scope: "SDK consumer", ChosenBy: ChooserLocal, Reaction: ReactionPause, Beyond: "the consumer takes no more messages", Because: "These jobs run again if the worker crashes."},
 	{Name: "sdk_sub_buffer_max", Default: SDKSubBufferMax, Least: 1, Unit: "notifications", Scope: "SDK subscription", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "sub.lost with dropped count; notices: the oldest is dropped and counted (N-14)", Because: "the caller still gets the count"},
 	{Name: "sdk_publish_window_bytes", Default: SDKPublishWindowBytes, Unit: "bytes of publishes, calls and answers behind the last answered barrier, each counted with sdk_publish_overhead", Scope: "SDK session", ChosenBy: ChooserLocal, Reaction: ReactionDefer, Beyond: "wait in the SDK queue (N-12)", Because: "renewals and heartbeats must not queue behind more data"},
 	{Name: "sdk_publish_overhead", Default: SDKPublishOverhead, Unit: "bytes", Scope: "publish, call or frame", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "a tuning or accounting value; nothing is rejected"},
@@ -721,6 +746,15 @@ var All = []Bound{
 	{Name: "queues_per_family_max", Default: QueuesPerFamilyMax, Least: 1, Unit: "queues", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "only that request needs to fail"},
 	{Name: "queue_loss_window_ms", Default: QueueLossWindowMs, Unit: "ms", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "—", Because: "Producers cannot request an fsync, and queues are durable."},
 	{Name: "queue_attempts_max", Default: QueueAttemptsMax, Unit: "reservations without COMPLETE, 0 for no limit", Scope: "message", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "dead letter (Q-18)", Because: "Only an operator knows when to stop retrying."},
+	{Name: "queue_headers_max", Default: QueueHeadersMax, Unit: "headers", Scope: "message", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
+	{Name: "queue_header_name_bytes_max", Default: QueueHeaderNameBytesMax, Unit: "bytes", Scope: "header name", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
+	{Name: "queue_headers_bytes_max", Default: QueueHeadersBytesMax, Unit: "bytes, as encoded", Scope: "headers of a message", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "Headers travel with every delivery."},
+	{Name: "queue_reason_bytes_max", Default: QueueReasonBytesMax, Unit: "bytes", Scope: "reason of a retry or a dead letter", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006; the SDKs shorten a longer reason", Because: "A reason is stored and logged."},
+	{Name: "queue_retry_delay_ms_max", Default: QueueRetryDelayMsMax, Unit: "ms", Scope: "213", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
+	{Name: "queue_key_bytes_max", Default: QueueKeyBytesMax, Unit: "bytes", Scope: "idempotency key", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
+	{Name: "queue_key_ms", Default: QueueKeyMs, Least: 1, Unit: "ms", Scope: "idempotency key, from its last message", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the key is forgotten", Because: "It covers a restart and the retries of a producer."},
+	{Name: "queue_keys_max", Default: QueueKeysMax, Least: 1, Unit: "idempotency keys", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005 for a new key", Because: "A key that is forgotten early would let a duplicate in."},
+	{Name: "queue_resume_ms", Default: QueueResumeMs, Least: 1000, Unit: "ms", Scope: "stored reservation, from its last renewal", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClamp, Beyond: "KEEP grants this much", Because: "The job of a killed worker waits this long."},
 	{Name: "queue_idle_secs", Default: QueueIdleSecs, Least: 1, Unit: "s", Scope: "empty queue", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "forgotten (Q-23)", Because: "Routes that were used once must not use up queues_per_family_max."},
 	{Name: "queue_index_bytes_max", Default: QueueIndexBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "About four million messages."},
 	{Name: "queue_overhead", Default: QueueOverhead, Unit: "bytes", Scope: "accounting", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "The index cost of an empty queue, plus four times its route length."},

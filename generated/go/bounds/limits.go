@@ -110,6 +110,9 @@ type Limits struct {
 	QueuesPerFamilyMax             int64 // queues
 	QueueLossWindowMs              int64 // ms
 	QueueAttemptsMax               int64 // reservations without COMPLETE, 0 for no limit
+	QueueKeyMs                     int64 // ms
+	QueueKeysMax                   int64 // idempotency keys
+	QueueResumeMs                  int64 // ms
 	QueueIdleSecs                  int64 // s
 	QueueIndexBytesMax             int64 // bytes incl. overhead
 	KVKeyBytesMax                  int64 // bytes
@@ -249,6 +252,9 @@ func Default() Limits {
 		QueuesPerFamilyMax:             QueuesPerFamilyMax,
 		QueueLossWindowMs:              QueueLossWindowMs,
 		QueueAttemptsMax:               QueueAttemptsMax,
+		QueueKeyMs:                     QueueKeyMs,
+		QueueKeysMax:                   QueueKeysMax,
+		QueueResumeMs:                  QueueResumeMs,
 		QueueIdleSecs:                  QueueIdleSecs,
 		QueueIndexBytesMax:             QueueIndexBytesMax,
 		KVKeyBytesMax:                  KVKeyBytesMax,
@@ -522,6 +528,12 @@ func (l *Limits) field(name string) *int64 {
 		return &l.QueueLossWindowMs
 	case "queue_attempts_max":
 		return &l.QueueAttemptsMax
+	case "queue_key_ms":
+		return &l.QueueKeyMs
+	case "queue_keys_max":
+		return &l.QueueKeysMax
+	case "queue_resume_ms":
+		return &l.QueueResumeMs
 	case "queue_idle_secs":
 		return &l.QueueIdleSecs
 	case "queue_index_bytes_max":

@@ -182,6 +182,34 @@ func (t *Table) Dispatch(s peer.Session, call peer.Call, value []byte) Outcome {
 		if t.Queue != nil {
 			return t.queueUnsubscribe(s, call, value)
 		}
+	case wire.TypeQueueEnqueueBatch:
+		if t.Queue != nil {
+			return t.queueEnqueueBatch(s, call, value)
+		}
+	case wire.TypeQueueTake:
+		if t.Queue != nil {
+			return t.queueTake(s, call, value)
+		}
+	case wire.TypeQueueKeep:
+		if t.Queue != nil {
+			return t.queueKeep(s, call, value)
+		}
+	case wire.TypeQueueSettle:
+		if t.Queue != nil {
+			return t.queueSettle(s, call, value)
+		}
+	case wire.TypeQueuePeek:
+		if t.Queue != nil {
+			return t.queuePeek(s, call, value)
+		}
+	case wire.TypeQueueRemove:
+		if t.Queue != nil {
+			return t.queueRemove(s, call, value)
+		}
+	case wire.TypeQueueReadBody:
+		if t.Queue != nil {
+			return t.queueReadBody(s, call, value)
+		}
 	case wire.TypeStreamBegin:
 		if t.Stream != nil {
 			return t.streamBegin(s, call, value)
@@ -257,6 +285,8 @@ func (t *Table) Cancel(s peer.Session, call peer.Call) bool {
 	case wire.TypeLeaseAcquire:
 		return t.Lease.Cancel(s, call)
 	case wire.TypeQueueReserve:
+		return t.Queue.Cancel(s, call)
+	case wire.TypeQueueTake:
 		return t.Queue.Cancel(s, call)
 	}
 	return false

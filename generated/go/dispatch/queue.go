@@ -25,6 +25,20 @@ type QueueHandler interface {
 	Subscribe(s peer.Session, call peer.Call, selector pattern.Selector, req wire.QueueSubscribeRequestView)
 	// Unsubscribe: remove a registration of this session. Removing an unknown one succeeds.
 	Unsubscribe(s peer.Session, call peer.Call, selector pattern.Selector, req wire.QueueUnsubscribeRequestView)
+	// EnqueueBatch: store several messages in one queue, all or none.
+	EnqueueBatch(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueEnqueueBatchRequestView)
+	// Take: reserve messages as RESERVE does, and return each with its history.
+	Take(s peer.Session, call peer.Call, selector pattern.Selector, req wire.QueueTakeRequestView)
+	// Keep: store a reservation so that it outlasts its session and the broker process, or renew a stored one.
+	Keep(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueKeepRequestView)
+	// Settle: end reservations in one queue, each with its outcome. It is safe to resend.
+	Settle(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueSettleRequestView)
+	// Peek: read one page of a queue's messages without reserving them.
+	Peek(s peer.Session, call peer.Call, route pattern.Route, req wire.QueuePeekRequestView)
+	// Remove: remove a message that is ready or delayed.
+	Remove(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueRemoveRequestView)
+	// ReadBody: read the body of one message, in any state.
+	ReadBody(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueReadBodyRequestView)
 	Refuser
 	// Cancel detaches the waiting request call (W-70 to W-76); false when it waits no more: its last reply is enqueued
 	// then.
@@ -190,5 +204,194 @@ func (t *Table) queueUnsubscribe(s peer.Session, call peer.Call, value []byte) O
 		return Done
 	}
 	t.Queue.Unsubscribe(s, call, target, req)
+	return Done
+}
+
+// queueEnqueueBatch serves message 210.
+func (t *Table) queueEnqueueBatch(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.QueueEnqueueBatchRequestView
+	mistake := req.DecodeValueWithin(value, &t.limits)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Queue.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Queue.EnqueueBatch(s, call, target, req)
+	return Done
+}
+
+// queueTake serves message 211.
+func (t *Table) queueTake(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.QueueTakeRequestView
+	mistake := req.DecodeValueWithin(value, &t.limits)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Queue.ParseSelector(codec.Alias(req.Selector))
+	if err != nil {
+		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return Done
+	}
+	if !s.Authorize(wire.AccessWrite, target) {
+		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Queue.Take(s, call, target, req)
+	return Done
+}
+
+// queueKeep serves message 212.
+func (t *Table) queueKeep(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.QueueKeepRequestView
+	mistake := req.DecodeValueWithin(value, &t.limits)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Queue.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Queue.Keep(s, call, target, req)
+	return Done
+}
+
+// queueSettle serves message 213.
+func (t *Table) queueSettle(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.QueueSettleRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Queue.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Queue.Settle(s, call, target, req)
+	return Done
+}
+
+// queuePeek serves message 214.
+func (t *Table) queuePeek(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.QueuePeekRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Queue.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Queue.Peek(s, call, target, req)
+	return Done
+}
+
+// queueRemove serves message 215.
+func (t *Table) queueRemove(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.QueueRemoveRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Queue.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Queue.Remove(s, call, target, req)
+	return Done
+}
+
+// queueReadBody serves message 216.
+func (t *Table) queueReadBody(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.QueueReadBodyRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Queue.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Queue.ReadBody(s, call, target, req)
 	return Done
 }

@@ -38,6 +38,119 @@ func decodeLeaseInfo(r wire.LeaseQueryReply) (v LeaseInfo) {
 	return v
 }
 
+// QueueReceipt is the result of queue.send_many.
+type QueueReceipt struct {
+	// The ID of the first message.
+	FirstID uint64
+	// Whether the key and sequence were already used, so that nothing was stored.
+	Duplicate bool
+}
+
+func decodeQueueReceipt(r wire.QueueEnqueueBatchReply) (v QueueReceipt) {
+	v.FirstID = r.FirstID
+	v.Duplicate = r.Duplicate
+	return v
+}
+
+// QueueEntry is one message to send, with its options.
+type QueueEntry struct {
+	// The message. The limit is 65535 bytes (record_value_max).
+	Body []byte
+	// How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and
+	// is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
+	Delay time.Duration
+	// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default is
+	// empty.
+	Headers map[string]string
+	// After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.
+	// The minimum is 1. The default is unset, and zero selects it.
+	MaxAttempts uint32
+	// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
+	// delay, and does not interrupt a running handler. It is a whole number of seconds and is never rounded. The range
+	// is 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects it.
+	ExpiresAfter time.Duration
+}
+
+func encodeQueueEntry(e *encoder, v QueueEntry) (w wire.QueueEntry) {
+	w.Body = v.Body
+	if v.Delay != 0 {
+		w.Delay, w.HasDelay = encodeDuration[uint64](e, "delay", v.Delay, 1000), true
+	}
+	if len(v.Headers) > 0 {
+		w.Headers, w.HasHeaders = encodePairs(v.Headers, func(key, value string) wire.QueueHeader { return wire.QueueHeader{Key: key, Value: value} }), true
+	}
+	if v.MaxAttempts != 0 {
+		w.MaxAttempts, w.HasMaxAttempts = v.MaxAttempts, true
+	}
+	if v.ExpiresAfter != 0 {
+		w.ExpiresAfter, w.HasExpiresAfter = encodeDuration[uint64](e, "expires_after", v.ExpiresAfter, 1000), true
+	}
+	return w
+}
+
+// QueueMessageState is where a message is.
+type QueueMessageState string
+
+// The values of QueueMessageState.
+const (
+	// It waits for a consumer.
+	QueueMessageStateReady QueueMessageState = "ready"
+	// It waits for its delay, backoff or snooze to end.
+	QueueMessageStateDelayed QueueMessageState = "delayed"
+	// A consumer is working on it.
+	QueueMessageStateReserved QueueMessageState = "reserved"
+	// It is a dead letter.
+	QueueMessageStateDead QueueMessageState = "dead"
+)
+
+var numbersOfQueueMessageState = map[QueueMessageState]wire.QueueMessageState{
+	QueueMessageStateReady:    0,
+	QueueMessageStateDelayed:  1,
+	QueueMessageStateReserved: 2,
+	QueueMessageStateDead:     3,
+}
+
+// QueueMessageInfo is a message as it was at one moment.
+type QueueMessageInfo struct {
+	// The ID of the message.
+	ID uint64
+	// Where the message is.
+	State QueueMessageState
+	// How many attempts it has used.
+	Attempts uint32
+	// When the broker accepted it. It is truncated to milliseconds.
+	SentAt time.Time
+	// The headers that it was sent with. It holds at most 32 items (queue_headers_max).
+	Headers map[string]string
+	// Why its last attempt failed, or why it is a dead letter. It is empty if nothing has failed. The limit is 1024
+	// bytes (queue_reason_bytes_max).
+	LastError string
+	// The length of the body in bytes.
+	Size uint32
+	// When a delayed message becomes ready. It is truncated to milliseconds. The default is unset.
+	ReadyAt time.Time
+	// The message. A body that fits no reply together with the other fields is absent, and must be read separately. The
+	// limit is 65535 bytes (record_value_max). The default is empty.
+	Body []byte
+}
+
+func decodeQueueMessageInfo(r wire.QueueMessageInfo) (v QueueMessageInfo) {
+	v.ID = r.ID
+	v.State = decodeWord(r.State, numbersOfQueueMessageState)
+	v.Attempts = r.Attempts
+	v.SentAt = decodeInstant(r.SentAt)
+	v.Headers = decodePairs(r.Headers, func(one wire.QueueHeader) (string, string) { return one.Key, one.Value })
+	v.LastError = r.LastError
+	v.Size = r.Size
+	if r.HasReadyAt {
+		v.ReadyAt = decodeInstant(r.ReadyAt)
+	}
+	if r.HasBody {
+		v.Body = r.Body
+	}
+	return v
+}
+
 // ScheduleEntry is one definition.
 type ScheduleEntry struct {
 	// The identity of the definition, such as schedule://acme/ops/report/run.
@@ -88,12 +201,33 @@ type SendOptions struct {
 	// How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and
 	// is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
 	Delay time.Duration
+	// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default is
+	// empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+	Headers map[string]string
+	// After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.
+	// The minimum is 1. The default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker
+	// lacks the capability jobs.
+	MaxAttempts uint32
+	// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
+	// delay, and does not interrupt a running handler. It is a whole number of seconds and is never rounded. The range
+	// is 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects it. Setting it fails with
+	// conn.unsupported if the broker lacks the capability jobs.
+	ExpiresAfter time.Duration
+	// An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns
+	// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails with
+	// conn.unsupported if the broker lacks the capability jobs.
+	Key string
+	// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
+	// the latest. A skipped number is rejected. The default is 0. Setting it fails with conn.unsupported if the broker
+	// lacks the capability jobs.
+	Sequence uint64
 }
 
 // Send stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or
-// a cancellation, the message may have been stored; sending it again stores a second message with another ID.
+// a cancellation, the message may have been stored. Sending it again stores a second message, unless it has a key.
 //
-// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+// queue.sequence_gap.
 //
 // route: The queue.
 //
@@ -107,11 +241,152 @@ func (c *QueueClient) Send(ctx context.Context, route string, body []byte, o *Se
 	if o.Delay != 0 {
 		request.Delay, request.HasDelay = encodeDuration[uint64](&e, "delay", o.Delay, 1000), true
 	}
+	if len(o.Headers) > 0 {
+		request.Headers, request.HasHeaders = encodePairs(o.Headers, func(key, value string) wire.QueueHeader { return wire.QueueHeader{Key: key, Value: value} }), true
+	}
+	if o.MaxAttempts != 0 {
+		request.MaxAttempts, request.HasMaxAttempts = o.MaxAttempts, true
+	}
+	if o.ExpiresAfter != 0 {
+		request.ExpiresAfter, request.HasExpiresAfter = encodeDuration[uint64](&e, "expires_after", o.ExpiresAfter, 1000), true
+	}
+	if o.Key != "" {
+		request.Key, request.HasKey = o.Key, true
+	}
+	if o.Sequence != 0 {
+		request.Sequence, request.HasSequence = o.Sequence, true
+	}
 	var r wire.QueueEnqueueReply
 	if err := e.ask(ctx, c.client, &request, &r); err != nil {
 		return v, err
 	}
 	v = r.MessageID
+	return v, nil
+}
+
+// SendManyOptions are the options of SendMany. Nil and the zero value mean the defaults.
+type SendManyOptions struct {
+	// An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns
+	// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
+	Key string
+	// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
+	// the latest. A skipped number is rejected. The default is 0.
+	Sequence uint64
+}
+
+// SendMany stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs.
+// All of them must fit in one request of 64 KiB. It fails with conn.unsupported if the broker lacks the capability
+// jobs.
+//
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+// queue.sequence_gap.
+//
+// route: The queue.
+//
+// entries: The messages, at least one. It holds at most 1024 items (queue_batch_max).
+func (c *QueueClient) SendMany(ctx context.Context, route string, entries []QueueEntry, o *SendManyOptions) (v QueueReceipt, err error) {
+	o = cmp.Or(o, &SendManyOptions{})
+	e := encoder{op: &sdk.QueueEnqueueBatchOperation, route: route}
+	var request wire.QueueEnqueueBatchRequest
+	request.Route = route
+	request.Entries = encodeItems(entries, func(one QueueEntry) wire.QueueEntry { return encodeQueueEntry(&e, one) })
+	if o.Key != "" {
+		request.Key, request.HasKey = o.Key, true
+	}
+	if o.Sequence != 0 {
+		request.Sequence, request.HasSequence = o.Sequence, true
+	}
+	var r wire.QueueEnqueueBatchReply
+	if err := e.ask(ctx, c.client, &request, &r); err != nil {
+		return v, err
+	}
+	return decodeQueueReceipt(r), nil
+}
+
+// PeekOptions are the options of Peek. Nil and the zero value mean the defaults.
+type PeekOptions struct {
+	// Only messages in this state. The default is unset.
+	State QueueMessageState
+	// How many messages one request reads at most. The range is 1 to 1024 (queue_batch_max). The default is unset, and
+	// zero selects it.
+	PageSize uint32
+}
+
+// Peek yields the messages of a queue in the order of sending, without reserving them. Each page is read at another
+// moment. It needs write access, as receiving does. An unknown queue is empty. It requests each page when the
+// iteration reaches it, and stops at the first error. It fails with conn.unsupported if the broker lacks the
+// capability jobs.
+//
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+//
+// route: The queue.
+func (c *QueueClient) Peek(ctx context.Context, route string, o *PeekOptions) iter.Seq2[QueueMessageInfo, error] {
+	o = cmp.Or(o, &PeekOptions{})
+	e := encoder{op: &sdk.QueuePeekOperation, route: route}
+	var request wire.QueuePeekRequest
+	request.Route = route
+	if o.State != "" {
+		request.State, request.HasState = encodeWord(&e, "state", o.State, numbersOfQueueMessageState), true
+	}
+	if o.PageSize != 0 {
+		request.PageSize, request.HasPageSize = o.PageSize, true
+	}
+	return paged(&e, func(cursor uint64, resumed bool) (listingPage[QueueMessageInfo, uint64], error) {
+		request := request // each loop over the result starts from the first page
+		request.After, request.HasAfter = cursor, resumed
+		var r wire.QueuePeekReply
+		err := e.ask(ctx, c.client, &request, &r)
+		return listingPage[QueueMessageInfo, uint64]{
+			items: decodeItems(r.Messages, func(one wire.QueueMessageInfo) QueueMessageInfo { return decodeQueueMessageInfo(one) }),
+			more:  r.HasNext, next: r.Next, hasNext: r.HasNext,
+		}, err
+	})
+}
+
+// QueueCancelOptions are the options of Cancel. Nil and the zero value mean the defaults.
+type QueueCancelOptions struct {
+}
+
+// Cancel removes a message that is ready or delayed, and returns once that is durable. A reserved message or a dead
+// letter is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks the capability
+// jobs.
+//
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+// queue.message_not_waiting, queue.backend_error.
+//
+// route: The queue.
+//
+// messageID: The ID that sending returned.
+func (c *QueueClient) Cancel(ctx context.Context, route string, messageID uint64, o *QueueCancelOptions) error {
+	e := encoder{op: &sdk.QueueRemoveOperation, route: route}
+	var request wire.QueueRemoveRequest
+	request.Route = route
+	request.MessageID = messageID
+	return e.ask(ctx, c.client, &request, &wire.QueueRemoveReply{})
+}
+
+// QueueReadBodyOptions are the options of ReadBody. Nil and the zero value mean the defaults.
+type QueueReadBodyOptions struct {
+}
+
+// ReadBody returns the body of a message without reserving it. Use it for a large body that peeking left out. It
+// fails with conn.unsupported if the broker lacks the capability jobs.
+//
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found.
+//
+// route: The queue.
+//
+// messageID: The ID of the message.
+func (c *QueueClient) ReadBody(ctx context.Context, route string, messageID uint64, o *QueueReadBodyOptions) (v []byte, err error) {
+	e := encoder{op: &sdk.QueueReadBodyOperation, route: route}
+	var request wire.QueueReadBodyRequest
+	request.Route = route
+	request.MessageID = messageID
+	var r wire.QueueReadBodyReply
+	if err := e.ask(ctx, c.client, &request, &r); err != nil {
+		return v, err
+	}
+	v = r.Body
 	return v, nil
 }
 

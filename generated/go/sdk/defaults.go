@@ -36,11 +36,13 @@ const (
 	DefaultLostMarginMax      = 5000 * time.Millisecond // L-95
 	DefaultReconcileMin       = bounds.ObsReconcileMinMs * time.Millisecond
 	DefaultReconcileMax       = bounds.ObsReconcileMaxMs * time.Millisecond
-	DefaultReconcileJitter    = 0.2              // part, OB-41
-	DefaultRPCConcurrency     = 16               // calls, P-44
-	DefaultQueueReservation   = 30 * time.Second
-	DefaultQueueConcurrency   = 1                // calls, Q-32
-	DefaultObserverPage       = 500              // items, OB-12
+	DefaultReconcileJitter    = 0.2                     // part, OB-41
+	DefaultRPCConcurrency     = 16                      // calls, P-44
+	DefaultQueueReservation   = 30 * time.Second
+	DefaultQueueConcurrency   = 1                       // calls, Q-32
+	DefaultQueueKeepAfter     = 1000 * time.Millisecond
+	DefaultQueueTimeoutGrace  = 5000 * time.Millisecond
+	DefaultObserverPage       = 500                     // items, OB-12
 )
 
 // Delays between attempts (sdk.yaml).

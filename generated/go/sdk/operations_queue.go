@@ -19,11 +19,29 @@ var QueueEnqueueOperation = Operation{
 	Check:  checkQueueRoute,
 	Domain: "queue",
 	Name:   "queue.send",
-	Type:   wire.TypeQueueEnqueue,
+	Needs: func(m Message) (needs wire.Capabilities) {
+		if m.(*wire.QueueEnqueueRequest).HasHeaders {
+			needs |= wire.CapJobs
+		}
+		if m.(*wire.QueueEnqueueRequest).HasMaxAttempts {
+			needs |= wire.CapJobs
+		}
+		if m.(*wire.QueueEnqueueRequest).HasExpiresAfter {
+			needs |= wire.CapJobs
+		}
+		if m.(*wire.QueueEnqueueRequest).HasKey {
+			needs |= wire.CapJobs
+		}
+		if m.(*wire.QueueEnqueueRequest).HasSequence {
+			needs |= wire.CapJobs
+		}
+		return needs
+	},
+	Type: wire.TypeQueueEnqueue,
 }
 
 // QueueEnqueue: store one message. The broker may reject it with queue.bad_request, queue.unauthorized, queue.full,
-// queue.backend_error.
+// queue.backend_error, queue.sequence_gap.
 func QueueEnqueue(ctx context.Context, c Caller, request *wire.QueueEnqueueRequest) (reply wire.QueueEnqueueReply, err error) {
 	err = c.Exchange(ctx, &QueueEnqueueOperation, request.Route, request, &reply)
 	return reply, err
@@ -123,6 +141,130 @@ var QueueUnsubscribeOperation = Operation{
 // with queue.invalid_subscription_pattern, queue.unauthorized, queue.full. (W-95)
 func QueueUnsubscribe(ctx context.Context, c Caller, request *wire.QueueUnsubscribeRequest) (reply wire.QueueUnsubscribeReply, err error) {
 	err = c.Exchange(ctx, &QueueUnsubscribeOperation, request.Pattern, request, &reply)
+	return reply, err
+}
+
+// QueueEnqueueBatchOperation is what is known of QueueEnqueueBatch.
+var QueueEnqueueBatchOperation = Operation{
+	Check:  checkQueueRoute,
+	Domain: "queue",
+	Name:   "queue.send_many",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapJobs
+		return needs
+	},
+	Type: wire.TypeQueueEnqueueBatch,
+}
+
+// QueueEnqueueBatch: store several messages in one queue, all or none. The broker may reject it with queue.bad_request,
+// queue.unauthorized, queue.full, queue.backend_error, queue.sequence_gap.
+func QueueEnqueueBatch(ctx context.Context, c Caller, request *wire.QueueEnqueueBatchRequest) (reply wire.QueueEnqueueBatchReply, err error) {
+	err = c.Exchange(ctx, &QueueEnqueueBatchOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// QueueTakeOperation is what is known of QueueTake.
+var QueueTakeOperation = Operation{
+	Check:  checkQueueSelector,
+	Domain: "queue",
+	Name:   "queue.take",
+	Type:   wire.TypeQueueTake,
+}
+
+// QueueTake: reserve messages as RESERVE does, and return each with its history. The broker may reject it with
+// queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+func QueueTake(ctx context.Context, c Caller, request *wire.QueueTakeRequest) (reply wire.QueueTakeReply, err error) {
+	err = c.Exchange(ctx, &QueueTakeOperation, request.Selector, request, &reply)
+	return reply, err
+}
+
+// QueueKeepOperation is what is known of QueueKeep.
+var QueueKeepOperation = Operation{
+	Check:  checkQueueRoute,
+	Domain: "queue",
+	Name:   "queue.keep",
+	Type:   wire.TypeQueueKeep,
+}
+
+// QueueKeep: store a reservation so that it outlasts its session and the broker process, or renew a stored one. The
+// broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.inflight_expired,
+// queue.message_not_found, queue.backend_error.
+func QueueKeep(ctx context.Context, c Caller, request *wire.QueueKeepRequest) (reply wire.QueueKeepReply, err error) {
+	err = c.Exchange(ctx, &QueueKeepOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// QueueSettleOperation is what is known of QueueSettle.
+var QueueSettleOperation = Operation{
+	Check:  checkQueueRoute,
+	Domain: "queue",
+	Name:   "queue.settle",
+	Type:   wire.TypeQueueSettle,
+}
+
+// QueueSettle: end reservations in one queue, each with its outcome. It is safe to resend. The broker may reject it
+// with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+func QueueSettle(ctx context.Context, c Caller, request *wire.QueueSettleRequest) (reply wire.QueueSettleReply, err error) {
+	err = c.Exchange(ctx, &QueueSettleOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// QueuePeekOperation is what is known of QueuePeek.
+var QueuePeekOperation = Operation{
+	Check:  checkQueueRoute,
+	Domain: "queue",
+	Name:   "queue.peek",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapJobs
+		return needs
+	},
+	ReadOnly: true,
+	Type:     wire.TypeQueuePeek,
+}
+
+// QueuePeek: read one page of a queue's messages without reserving them. The broker may reject it with
+// queue.bad_request, queue.unauthorized, queue.full.
+func QueuePeek(ctx context.Context, c Caller, request *wire.QueuePeekRequest) (reply wire.QueuePeekReply, err error) {
+	err = c.Exchange(ctx, &QueuePeekOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// QueueRemoveOperation is what is known of QueueRemove.
+var QueueRemoveOperation = Operation{
+	Check:  checkQueueRoute,
+	Domain: "queue",
+	Name:   "queue.cancel",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapJobs
+		return needs
+	},
+	Type: wire.TypeQueueRemove,
+}
+
+// QueueRemove: remove a message that is ready or delayed. The broker may reject it with queue.bad_request,
+// queue.unauthorized, queue.full, queue.message_not_found, queue.message_not_waiting, queue.backend_error.
+func QueueRemove(ctx context.Context, c Caller, request *wire.QueueRemoveRequest) (reply wire.QueueRemoveReply, err error) {
+	err = c.Exchange(ctx, &QueueRemoveOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// QueueReadBodyOperation is what is known of QueueReadBody.
+var QueueReadBodyOperation = Operation{
+	Check:  checkQueueRoute,
+	Domain: "queue",
+	Name:   "queue.read_body",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapJobs
+		return needs
+	},
+	ReadOnly: true,
+	Type:     wire.TypeQueueReadBody,
+}
+
+// QueueReadBody: read the body of one message, in any state. The broker may reject it with queue.bad_request,
+// queue.unauthorized, queue.full, queue.message_not_found.
+func QueueReadBody(ctx context.Context, c Caller, request *wire.QueueReadBodyRequest) (reply wire.QueueReadBodyReply, err error) {
+	err = c.Exchange(ctx, &QueueReadBodyOperation, request.Route, request, &reply)
 	return reply, err
 }
 

@@ -51,6 +51,8 @@ const (
 	CodeQueueUnauthorized                  = "queue.unauthorized"                    // permission denied
 	CodeQueueInvalidSubscriptionPattern    = "queue.invalid_subscription_pattern"    // the subscription pattern is invalid
 	CodeQueueSubscriptionLimit             = "queue.subscription_limit"              // too many subscriptions in this session
+	CodeQueueSequenceGap                   = "queue.sequence_gap"                    // the sequence is not the key's next one, or the key has expired
+	CodeQueueMessageNotWaiting             = "queue.message_not_waiting"             // the message is reserved or a dead letter
 	CodeLeaseHeld                          = "lease.held"                            // another owner holds the lease, and no wait was requested
 	CodeLeaseInvalidFence                  = "lease.invalid_fence"                   // right owner, wrong fencing token
 	CodeLeaseExpired                       = "lease.expired"                         // RENEW after expiry
@@ -261,6 +263,8 @@ const (
 	OpQueueReceive       = "queue.receive"        // Reserve messages.
 	OpQueueExtend        = "queue.extend"         // Replace the expiry of a reservation.
 	OpQueueComplete      = "queue.complete"       // Remove a reserved message.
+	OpQueueKeep          = "queue.keep"           // Store or renew the reservation of a running handler.
+	OpQueueSettle        = "queue.settle"         // Complete, retry, reject, snooze or release messages.
 	OpQueueSubscribe     = "queue.subscribe"      // Subscribe to queue notifications.
 	OpStreamAppend       = "stream.append"        // Store records in one commit.
 	OpStreamRead         = "stream.read"          // Ask for one page of records.
@@ -270,6 +274,10 @@ const (
 	OpScheduleSubscribe  = "schedule.subscribe"   // Subscribe to schedule occurrences.
 	OpLeaseQuery         = "lease.query"          // Who holds one route, and how many wait for it.
 	OpQueueSend          = "queue.send"           // Store one message.
+	OpQueueSendMany      = "queue.send_many"      // Store several messages in one queue, all or none.
+	OpQueuePeek          = "queue.peek"           // Read one page of a queue's messages without reserving them.
+	OpQueueCancel        = "queue.cancel"         // Remove a message that is ready or delayed.
+	OpQueueReadBody      = "queue.read_body"      // Read the body of one message, in any state.
 	OpScheduleCreate     = "schedule.create"      // Store a definition, in place of one with the same route.
 	OpScheduleCancel     = "schedule.cancel"      // Remove a definition. One that does not exist counts as removed.
 	OpScheduleCreateMany = "schedule.create_many" // Store several definitions, all or none. Access is needed to every route.
@@ -410,6 +418,8 @@ var CodeClasses = map[string]string{
 	CodeQueueUnauthorized:                  ClassUnauthorized,
 	CodeQueueInvalidSubscriptionPattern:    ClassSelectorInvalid,
 	CodeQueueSubscriptionLimit:             ClassSubscriptionLimit,
+	CodeQueueSequenceGap:                   ClassQueueError,
+	CodeQueueMessageNotWaiting:             ClassQueueError,
 	CodeLeaseHeld:                          ClassLeaseHeld,
 	CodeLeaseInvalidFence:                  ClassLeaseFenced,
 	CodeLeaseExpired:                       ClassLeaseExpired,

@@ -26,10 +26,12 @@ const (
 	CapLiveInventory Capabilities = 1 << 17
 	// CapTransfer: reserved for streamed payloads; not announced before payloads larger than one record is built.
 	CapTransfer Capabilities = 1 << 18
+	// CapJobs: queue messages with options and history, stored reservations and outcomes.
+	CapJobs Capabilities = 1 << 19
 )
 
 // AnnouncedCapabilities are the bits that a broker of this specification announces.
-const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory
+const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapJobs
 
 // Has reports whether all bits of other are set.
 func (c Capabilities) Has(other Capabilities) bool {
@@ -61,6 +63,8 @@ func capabilityName(bit Capabilities) string {
 		return "live_inventory"
 	case CapTransfer:
 		return "transfer"
+	case CapJobs:
+		return "jobs"
 	}
 	return "bit " + strconv.Itoa(bits.TrailingZeros32(uint32(bit)))
 }

@@ -57,6 +57,8 @@ const (
 	CodeQueueUnauthorized                  Code = 4009 // permission denied
 	CodeQueueInvalidSubscriptionPattern    Code = 4010 // the subscription pattern is invalid
 	CodeQueueSubscriptionLimit             Code = 4011 // too many subscriptions in this session
+	CodeQueueSequenceGap                   Code = 4012 // the sequence is not the key's next one, or the key has expired
+	CodeQueueMessageNotWaiting             Code = 4013 // the message is reserved or a dead letter
 	CodeLeaseHeld                          Code = 5001 // another owner holds the lease, and no wait was requested
 	CodeLeaseInvalidFence                  Code = 5002 // right owner, wrong fencing token
 	CodeLeaseExpired                       Code = 5003 // RENEW after expiry
@@ -184,6 +186,8 @@ var Codes = []CodeInfo{
 	{Code: CodeQueueUnauthorized, Name: "QUEUE_UNAUTHORIZED", Text: "queue.unauthorized", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "Unauthorized", Doc: "permission denied"},
 	{Code: CodeQueueInvalidSubscriptionPattern, Name: "QUEUE_INVALID_SUBSCRIPTION_PATTERN", Text: "queue.invalid_subscription_pattern", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SelectorInvalid", Doc: "the subscription pattern is invalid"},
 	{Code: CodeQueueSubscriptionLimit, Name: "QUEUE_SUBSCRIPTION_LIMIT", Text: "queue.subscription_limit", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SubscriptionLimit", Doc: "too many subscriptions in this session"},
+	{Code: CodeQueueSequenceGap, Name: "QUEUE_SEQUENCE_GAP", Text: "queue.sequence_gap", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "the sequence is not the key's next one, or the key has expired"},
+	{Code: CodeQueueMessageNotWaiting, Name: "QUEUE_MESSAGE_NOT_WAITING", Text: "queue.message_not_waiting", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "the message is reserved or a dead letter"},
 	{Code: CodeLeaseHeld, Name: "LEASE_HELD", Text: "lease.held", Domain: "lease", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "LeaseHeld", Doc: "another owner holds the lease, and no wait was requested"},
 	{Code: CodeLeaseInvalidFence, Name: "LEASE_INVALID_FENCE", Text: "lease.invalid_fence", Domain: "lease", Retry: RetryNever, Outcome: OutcomeRejected, Class: "LeaseFenced", Doc: "right owner, wrong fencing token"},
 	{Code: CodeLeaseExpired, Name: "LEASE_EXPIRED", Text: "lease.expired", Domain: "lease", Retry: RetryNever, Outcome: OutcomeRejected, Class: "LeaseExpired", Doc: "RENEW after expiry"},

@@ -4,10 +4,86 @@ package wire
 
 import (
 	"iter"
+	"math"
+	"strconv"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/codec"
 )
+
+// QueueOutcome: how a reservation ends. The enumeration is closed: unknown numbers are malformed (D-6).
+type QueueOutcome uint8
+
+// The values of QueueOutcome.
+const (
+	// QueueOutcomeComplete: remove the message, in any state.
+	QueueOutcomeComplete QueueOutcome = 0
+	// QueueOutcomeRetry: use an attempt, and redeliver after the delay or the backoff.
+	QueueOutcomeRetry QueueOutcome = 1
+	// QueueOutcomeReject: make the message a dead letter.
+	QueueOutcomeReject QueueOutcome = 2
+	// QueueOutcomeSnooze: redeliver after the delay without using an attempt.
+	QueueOutcomeSnooze QueueOutcome = 3
+	// QueueOutcomeRelease: make the message ready at its position without using an attempt.
+	QueueOutcomeRelease QueueOutcome = 4
+)
+
+// String returns the name of the value as the specification writes it.
+func (e QueueOutcome) String() string {
+	switch e {
+	case QueueOutcomeComplete:
+		return "complete"
+	case QueueOutcomeRetry:
+		return "retry"
+	case QueueOutcomeReject:
+		return "reject"
+	case QueueOutcomeSnooze:
+		return "snooze"
+	case QueueOutcomeRelease:
+		return "release"
+	}
+	return "unknown " + strconv.FormatUint(uint64(e), 10)
+}
+
+// Known reports whether the number belongs to the enumeration.
+func (e QueueOutcome) Known() bool {
+	return e <= QueueOutcomeRelease
+}
+
+// QueueMessageState: where a message is. The enumeration is closed: unknown numbers are malformed (D-6).
+type QueueMessageState uint8
+
+// The values of QueueMessageState.
+const (
+	// QueueMessageStateReady: it waits for a consumer.
+	QueueMessageStateReady QueueMessageState = 0
+	// QueueMessageStateDelayed: it waits for its delay, backoff or snooze to end.
+	QueueMessageStateDelayed QueueMessageState = 1
+	// QueueMessageStateReserved: a consumer is working on it.
+	QueueMessageStateReserved QueueMessageState = 2
+	// QueueMessageStateDead: it is a dead letter.
+	QueueMessageStateDead QueueMessageState = 3
+)
+
+// String returns the name of the value as the specification writes it.
+func (e QueueMessageState) String() string {
+	switch e {
+	case QueueMessageStateReady:
+		return "ready"
+	case QueueMessageStateDelayed:
+		return "delayed"
+	case QueueMessageStateReserved:
+		return "reserved"
+	case QueueMessageStateDead:
+		return "dead"
+	}
+	return "unknown " + strconv.FormatUint(uint64(e), 10)
+}
+
+// Known reports whether the number belongs to the enumeration.
+func (e QueueMessageState) Known() bool {
+	return e <= QueueMessageStateDead
+}
 
 // QueueReservedMessage is a part of other values. A message and its reservation token.
 type QueueReservedMessage struct {
@@ -155,6 +231,583 @@ func (v *QueueRoutedMessageView) read(r *codec.Reader) {
 	v.Body = r.Bytes(&fieldQueueRoutedMessageBody, bounds.RecordValueMax)
 }
 
+// QueueHeader is a part of other values. One header of a message.
+type QueueHeader struct {
+	// The name. It is case-sensitive and not empty; at most queue_header_name_bytes_max bytes.
+	Key string
+	// The value; at most queue_headers_bytes_max bytes.
+	Value string
+}
+
+// Sizes of a QueueHeader on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueHeaderMinSize = 8
+	QueueHeaderMaxSize = 8328
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueHeader) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueHeader)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueHeader) DecodeValue(value []byte) error {
+	var v QueueHeaderView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueHeader) write(w *codec.Writer) {
+	w.String(&fieldQueueHeaderKey, m.Key, bounds.QueueHeaderNameBytesMax)
+	w.String(&fieldQueueHeaderValue, m.Value, bounds.QueueHeadersBytesMax)
+}
+
+// QueueHeaderView is a QueueHeader whose text, bytes and lists alias the value that it was read from.
+type QueueHeaderView struct {
+	Key   []byte
+	Value []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueHeaderView) DecodeValue(value []byte) error {
+	*v = QueueHeaderView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueHeader)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueHeaderView) Owned() QueueHeader {
+	return QueueHeader{
+		Key:   string(v.Key),
+		Value: string(v.Value),
+	}
+}
+
+func (v *QueueHeaderView) read(r *codec.Reader) {
+	v.Key = r.String(&fieldQueueHeaderKey, bounds.QueueHeaderNameBytesMax)
+	v.Value = r.String(&fieldQueueHeaderValue, bounds.QueueHeadersBytesMax)
+}
+
+// QueueEntry is a part of other values. One message to send, with its options.
+type QueueEntry struct {
+	// The message; at most record_value_max bytes.
+	Body []byte
+	// How long the broker holds the message back before a consumer can receive it; in seconds, at most
+	// queue_delay_secs_max, on the wire only with HasDelay.
+	Delay    uint64
+	HasDelay bool
+	// Strings that every delivery of the message carries; at most queue_headers_max items, at most queue_headers_bytes_max
+	// bytes, on the wire only with HasHeaders.
+	Headers    []QueueHeader
+	HasHeaders bool
+	// After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max; at
+	// least 1, on the wire only with HasMaxAttempts.
+	MaxAttempts    uint32
+	HasMaxAttempts bool
+	// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
+	// delay, and does not interrupt a running handler; in seconds, 1 to queue_delay_secs_max, on the wire only with
+	// HasExpiresAfter.
+	ExpiresAfter    uint64
+	HasExpiresAfter bool
+}
+
+// Sizes of a QueueEntry on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueEntryMinSize = 8
+	QueueEntryMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was. Bounds have their
+// defaults.
+func (m *QueueEntry) AppendValue(dst []byte) ([]byte, error) {
+	return m.AppendValueWithin(dst, &defaultLimits)
+}
+
+// AppendValueWithin is AppendValue with the bounds that an operator chose.
+func (m *QueueEntry) AppendValueWithin(dst []byte, limits *bounds.Limits) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w, limits)
+	return w.Finish(&valueQueueEntry)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was. Bounds
+// have their defaults.
+func (m *QueueEntry) DecodeValue(value []byte) error {
+	return m.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (m *QueueEntry) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	var v QueueEntryView
+	if err := v.DecodeValueWithin(value, limits); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueEntry) write(w *codec.Writer, limits *bounds.Limits) {
+	w.Bytes(&fieldQueueEntryBody, m.Body, bounds.RecordValueMax)
+	w.Bool(m.HasDelay)
+	if m.HasDelay {
+		w.U64(m.Delay)
+		w.Range(&fieldQueueEntryDelay, m.Delay, 0, uint64(limits.QueueDelaySecsMax))
+	}
+	w.Bool(m.HasHeaders)
+	if m.HasHeaders {
+		writeQueueHeaderList(w, &fieldQueueEntryHeaders, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax}, m.Headers)
+	}
+	w.Bool(m.HasMaxAttempts)
+	if m.HasMaxAttempts {
+		w.U32(m.MaxAttempts)
+		w.Range(&fieldQueueEntryMaxAttempts, uint64(m.MaxAttempts), 1, math.MaxUint64)
+	}
+	w.Bool(m.HasExpiresAfter)
+	if m.HasExpiresAfter {
+		w.U64(m.ExpiresAfter)
+		w.Range(&fieldQueueEntryExpiresAfter, m.ExpiresAfter, 1, uint64(limits.QueueDelaySecsMax))
+	}
+}
+
+// QueueEntryView is a QueueEntry whose text, bytes and lists alias the value that it was read from.
+type QueueEntryView struct {
+	Body            []byte
+	Delay           uint64
+	HasDelay        bool
+	Headers         QueueHeaderList
+	HasHeaders      bool
+	MaxAttempts     uint32
+	HasMaxAttempts  bool
+	ExpiresAfter    uint64
+	HasExpiresAfter bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete. Bounds have their defaults.
+func (v *QueueEntryView) DecodeValue(value []byte) error {
+	return v.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (v *QueueEntryView) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	*v = QueueEntryView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r, limits)
+	return r.Finish(&valueQueueEntry)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueEntryView) Owned() QueueEntry {
+	return QueueEntry{
+		Body:            append([]byte(nil), v.Body...),
+		Delay:           v.Delay,
+		HasDelay:        v.HasDelay,
+		Headers:         v.Headers.Owned(),
+		HasHeaders:      v.HasHeaders,
+		MaxAttempts:     v.MaxAttempts,
+		HasMaxAttempts:  v.HasMaxAttempts,
+		ExpiresAfter:    v.ExpiresAfter,
+		HasExpiresAfter: v.HasExpiresAfter,
+	}
+}
+
+func (v *QueueEntryView) read(r *codec.Reader, limits *bounds.Limits) {
+	v.Body = r.Bytes(&fieldQueueEntryBody, bounds.RecordValueMax)
+	if v.HasDelay = r.Bool(&fieldQueueEntryDelay); v.HasDelay {
+		v.Delay = r.U64(&fieldQueueEntryDelay)
+		r.Range(&fieldQueueEntryDelay, v.Delay, 0, uint64(limits.QueueDelaySecsMax))
+	}
+	if v.HasHeaders = r.Bool(&fieldQueueEntryHeaders); v.HasHeaders {
+		v.Headers.read(r, &fieldQueueEntryHeaders, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax})
+	}
+	if v.HasMaxAttempts = r.Bool(&fieldQueueEntryMaxAttempts); v.HasMaxAttempts {
+		v.MaxAttempts = r.U32(&fieldQueueEntryMaxAttempts)
+		r.Range(&fieldQueueEntryMaxAttempts, uint64(v.MaxAttempts), 1, math.MaxUint64)
+	}
+	if v.HasExpiresAfter = r.Bool(&fieldQueueEntryExpiresAfter); v.HasExpiresAfter {
+		v.ExpiresAfter = r.U64(&fieldQueueEntryExpiresAfter)
+		r.Range(&fieldQueueEntryExpiresAfter, v.ExpiresAfter, 1, uint64(limits.QueueDelaySecsMax))
+	}
+}
+
+// QueueDelivery is a part of other values. A reserved message with its history.
+type QueueDelivery struct {
+	// The queue, if the selector has a wildcard; at most route_bytes_max bytes, on the wire only with HasConcreteRoute.
+	ConcreteRoute    string
+	HasConcreteRoute bool
+	// The message.
+	MessageID uint64
+	// The reservation.
+	Token uint64
+	// One more than the attempts that the message has used; at least 1.
+	Attempt uint32
+	// When the broker accepted the message.
+	SentAt uint64
+	// The headers that it was sent with; at most queue_headers_max items, at most queue_headers_bytes_max bytes, on the
+	// wire only with HasHeaders.
+	Headers    []QueueHeader
+	HasHeaders bool
+	// Why the previous attempt failed; at most queue_reason_bytes_max bytes, on the wire only with HasLastError.
+	LastError    string
+	HasLastError bool
+	// The message, unless it fits no reply together with the other fields. READ_BODY then returns it; at most
+	// record_value_max bytes, on the wire only with HasBody.
+	Body    []byte
+	HasBody bool
+}
+
+// Sizes of a QueueDelivery on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueDeliveryMinSize = 32
+	QueueDeliveryMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueDelivery) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueDelivery)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueDelivery) DecodeValue(value []byte) error {
+	var v QueueDeliveryView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueDelivery) write(w *codec.Writer) {
+	w.Bool(m.HasConcreteRoute)
+	if m.HasConcreteRoute {
+		w.Route(&fieldQueueDeliveryConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
+	}
+	w.U64(m.MessageID)
+	w.U64(m.Token)
+	w.U32(m.Attempt)
+	w.Range(&fieldQueueDeliveryAttempt, uint64(m.Attempt), 1, math.MaxUint64)
+	w.U64(m.SentAt)
+	w.Bool(m.HasHeaders)
+	if m.HasHeaders {
+		writeQueueHeaderList(w, &fieldQueueDeliveryHeaders, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax}, m.Headers)
+	}
+	w.Bool(m.HasLastError)
+	if m.HasLastError {
+		w.String(&fieldQueueDeliveryLastError, m.LastError, bounds.QueueReasonBytesMax)
+	}
+	w.Bool(m.HasBody)
+	if m.HasBody {
+		w.Bytes(&fieldQueueDeliveryBody, m.Body, bounds.RecordValueMax)
+	}
+}
+
+// QueueDeliveryView is a QueueDelivery whose text, bytes and lists alias the value that it was read from.
+type QueueDeliveryView struct {
+	ConcreteRoute    []byte
+	HasConcreteRoute bool
+	MessageID        uint64
+	Token            uint64
+	Attempt          uint32
+	SentAt           uint64
+	Headers          QueueHeaderList
+	HasHeaders       bool
+	LastError        []byte
+	HasLastError     bool
+	Body             []byte
+	HasBody          bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueDeliveryView) DecodeValue(value []byte) error {
+	*v = QueueDeliveryView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueDelivery)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueDeliveryView) Owned() QueueDelivery {
+	return QueueDelivery{
+		ConcreteRoute:    string(v.ConcreteRoute),
+		HasConcreteRoute: v.HasConcreteRoute,
+		MessageID:        v.MessageID,
+		Token:            v.Token,
+		Attempt:          v.Attempt,
+		SentAt:           v.SentAt,
+		Headers:          v.Headers.Owned(),
+		HasHeaders:       v.HasHeaders,
+		LastError:        string(v.LastError),
+		HasLastError:     v.HasLastError,
+		Body:             append([]byte(nil), v.Body...),
+		HasBody:          v.HasBody,
+	}
+}
+
+func (v *QueueDeliveryView) read(r *codec.Reader) {
+	if v.HasConcreteRoute = r.Bool(&fieldQueueDeliveryConcreteRoute); v.HasConcreteRoute {
+		v.ConcreteRoute = r.Route(&fieldQueueDeliveryConcreteRoute, bounds.RouteBytesMax)
+	}
+	v.MessageID = r.U64(&fieldQueueDeliveryMessageID)
+	v.Token = r.U64(&fieldQueueDeliveryToken)
+	v.Attempt = r.U32(&fieldQueueDeliveryAttempt)
+	r.Range(&fieldQueueDeliveryAttempt, uint64(v.Attempt), 1, math.MaxUint64)
+	v.SentAt = r.U64(&fieldQueueDeliverySentAt)
+	if v.HasHeaders = r.Bool(&fieldQueueDeliveryHeaders); v.HasHeaders {
+		v.Headers.read(r, &fieldQueueDeliveryHeaders, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax})
+	}
+	if v.HasLastError = r.Bool(&fieldQueueDeliveryLastError); v.HasLastError {
+		v.LastError = r.String(&fieldQueueDeliveryLastError, bounds.QueueReasonBytesMax)
+	}
+	if v.HasBody = r.Bool(&fieldQueueDeliveryBody); v.HasBody {
+		v.Body = r.Bytes(&fieldQueueDeliveryBody, bounds.RecordValueMax)
+	}
+}
+
+// QueueSettlement is a part of other values. The end of one reservation.
+type QueueSettlement struct {
+	// The message.
+	MessageID uint64
+	// The reservation.
+	Token uint64
+	// From the delivery. It identifies the message where IDs restart, as with memory storage.
+	SentAt uint64
+	// What happens to the message.
+	Outcome QueueOutcome
+	// For retry and snooze. A retry without it uses the backoff; in milliseconds, at most queue_retry_delay_ms_max, on the
+	// wire only with HasDelay.
+	Delay    uint64
+	HasDelay bool
+	// For retry and reject; at most queue_reason_bytes_max bytes, on the wire only with HasReason.
+	Reason    string
+	HasReason bool
+}
+
+// Sizes of a QueueSettlement on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueSettlementMinSize = 27
+	QueueSettlementMaxSize = 1063
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueSettlement) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueSettlement)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueSettlement) DecodeValue(value []byte) error {
+	var v QueueSettlementView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueSettlement) write(w *codec.Writer) {
+	w.U64(m.MessageID)
+	w.U64(m.Token)
+	w.U64(m.SentAt)
+	w.U8(uint8(m.Outcome))
+	w.Known(&fieldQueueSettlementOutcome, m.Outcome.Known())
+	w.Bool(m.HasDelay)
+	if m.HasDelay {
+		w.U64(m.Delay)
+		w.Range(&fieldQueueSettlementDelay, m.Delay, 0, bounds.QueueRetryDelayMsMax)
+	}
+	w.Bool(m.HasReason)
+	if m.HasReason {
+		w.String(&fieldQueueSettlementReason, m.Reason, bounds.QueueReasonBytesMax)
+	}
+}
+
+// QueueSettlementView is a QueueSettlement whose text, bytes and lists alias the value that it was read from.
+type QueueSettlementView struct {
+	MessageID uint64
+	Token     uint64
+	SentAt    uint64
+	Outcome   QueueOutcome
+	Delay     uint64
+	HasDelay  bool
+	Reason    []byte
+	HasReason bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueSettlementView) DecodeValue(value []byte) error {
+	*v = QueueSettlementView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueSettlement)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueSettlementView) Owned() QueueSettlement {
+	return QueueSettlement{
+		MessageID: v.MessageID,
+		Token:     v.Token,
+		SentAt:    v.SentAt,
+		Outcome:   v.Outcome,
+		Delay:     v.Delay,
+		HasDelay:  v.HasDelay,
+		Reason:    string(v.Reason),
+		HasReason: v.HasReason,
+	}
+}
+
+func (v *QueueSettlementView) read(r *codec.Reader) {
+	v.MessageID = r.U64(&fieldQueueSettlementMessageID)
+	v.Token = r.U64(&fieldQueueSettlementToken)
+	v.SentAt = r.U64(&fieldQueueSettlementSentAt)
+	v.Outcome = QueueOutcome(r.U8(&fieldQueueSettlementOutcome))
+	r.Known(&fieldQueueSettlementOutcome, v.Outcome.Known())
+	if v.HasDelay = r.Bool(&fieldQueueSettlementDelay); v.HasDelay {
+		v.Delay = r.U64(&fieldQueueSettlementDelay)
+		r.Range(&fieldQueueSettlementDelay, v.Delay, 0, bounds.QueueRetryDelayMsMax)
+	}
+	if v.HasReason = r.Bool(&fieldQueueSettlementReason); v.HasReason {
+		v.Reason = r.String(&fieldQueueSettlementReason, bounds.QueueReasonBytesMax)
+	}
+}
+
+// QueueMessageInfo is a part of other values. A message as it was at one moment.
+type QueueMessageInfo struct {
+	// The ID of the message.
+	ID uint64
+	// Where the message is.
+	State QueueMessageState
+	// How many attempts it has used.
+	Attempts uint32
+	// When the broker accepted it.
+	SentAt uint64
+	// When a delayed message becomes ready; on the wire only with HasReadyAt.
+	ReadyAt    uint64
+	HasReadyAt bool
+	// The headers that it was sent with; at most queue_headers_max items, at most queue_headers_bytes_max bytes.
+	Headers []QueueHeader
+	// Why its last attempt failed, or why it is a dead letter. It is empty if nothing has failed; at most
+	// queue_reason_bytes_max bytes.
+	LastError string
+	// The length of the body in bytes.
+	Size uint32
+	// The message. A body that fits no reply together with the other fields is absent, and must be read separately; at most
+	// record_value_max bytes, on the wire only with HasBody.
+	Body    []byte
+	HasBody bool
+}
+
+// Sizes of a QueueMessageInfo on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueMessageInfoMinSize = 35
+	QueueMessageInfoMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueMessageInfo) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueMessageInfo)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueMessageInfo) DecodeValue(value []byte) error {
+	var v QueueMessageInfoView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueMessageInfo) write(w *codec.Writer) {
+	w.U64(m.ID)
+	w.U8(uint8(m.State))
+	w.Known(&fieldQueueMessageInfoState, m.State.Known())
+	w.U32(m.Attempts)
+	w.U64(m.SentAt)
+	w.Bool(m.HasReadyAt)
+	if m.HasReadyAt {
+		w.U64(m.ReadyAt)
+	}
+	writeQueueHeaderList(w, &fieldQueueMessageInfoHeaders, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax}, m.Headers)
+	w.String(&fieldQueueMessageInfoLastError, m.LastError, bounds.QueueReasonBytesMax)
+	w.U32(m.Size)
+	w.Bool(m.HasBody)
+	if m.HasBody {
+		w.Bytes(&fieldQueueMessageInfoBody, m.Body, bounds.RecordValueMax)
+	}
+}
+
+// QueueMessageInfoView is a QueueMessageInfo whose text, bytes and lists alias the value that it was read from.
+type QueueMessageInfoView struct {
+	ID         uint64
+	State      QueueMessageState
+	Attempts   uint32
+	SentAt     uint64
+	ReadyAt    uint64
+	HasReadyAt bool
+	Headers    QueueHeaderList
+	LastError  []byte
+	Size       uint32
+	Body       []byte
+	HasBody    bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueMessageInfoView) DecodeValue(value []byte) error {
+	*v = QueueMessageInfoView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueMessageInfo)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueMessageInfoView) Owned() QueueMessageInfo {
+	return QueueMessageInfo{
+		ID:         v.ID,
+		State:      v.State,
+		Attempts:   v.Attempts,
+		SentAt:     v.SentAt,
+		ReadyAt:    v.ReadyAt,
+		HasReadyAt: v.HasReadyAt,
+		Headers:    v.Headers.Owned(),
+		LastError:  string(v.LastError),
+		Size:       v.Size,
+		Body:       append([]byte(nil), v.Body...),
+		HasBody:    v.HasBody,
+	}
+}
+
+func (v *QueueMessageInfoView) read(r *codec.Reader) {
+	v.ID = r.U64(&fieldQueueMessageInfoID)
+	v.State = QueueMessageState(r.U8(&fieldQueueMessageInfoState))
+	r.Known(&fieldQueueMessageInfoState, v.State.Known())
+	v.Attempts = r.U32(&fieldQueueMessageInfoAttempts)
+	v.SentAt = r.U64(&fieldQueueMessageInfoSentAt)
+	if v.HasReadyAt = r.Bool(&fieldQueueMessageInfoReadyAt); v.HasReadyAt {
+		v.ReadyAt = r.U64(&fieldQueueMessageInfoReadyAt)
+	}
+	v.Headers.read(r, &fieldQueueMessageInfoHeaders, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax})
+	v.LastError = r.String(&fieldQueueMessageInfoLastError, bounds.QueueReasonBytesMax)
+	v.Size = r.U32(&fieldQueueMessageInfoSize)
+	if v.HasBody = r.Bool(&fieldQueueMessageInfoBody); v.HasBody {
+		v.Body = r.Bytes(&fieldQueueMessageInfoBody, bounds.RecordValueMax)
+	}
+}
+
 // QueueEnqueueRequest asks for queue.enqueue (message 200). Store one message.
 //
 // Rules.
@@ -167,6 +820,27 @@ type QueueEnqueueRequest struct {
 	// queue_delay_secs_max, on the wire only with HasDelay.
 	Delay    uint64
 	HasDelay bool
+	// Strings that every delivery of the message carries; at most queue_headers_max items, at most queue_headers_bytes_max
+	// bytes, on the wire only with HasHeaders.
+	Headers    []QueueHeader
+	HasHeaders bool
+	// After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max; at
+	// least 1, on the wire only with HasMaxAttempts.
+	MaxAttempts    uint32
+	HasMaxAttempts bool
+	// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
+	// delay, and does not interrupt a running handler; in seconds, 1 to queue_delay_secs_max, on the wire only with
+	// HasExpiresAfter.
+	ExpiresAfter    uint64
+	HasExpiresAfter bool
+	// An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns the
+	// original ID; at most queue_key_bytes_max bytes, on the wire only with HasKey.
+	Key    string
+	HasKey bool
+	// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is the
+	// latest. A skipped number is rejected; on the wire only with HasSequence.
+	Sequence    uint64
+	HasSequence bool
 }
 
 // Sizes of a QueueEnqueueRequest on the wire, in bytes. The largest is derived from the bounds.
@@ -207,21 +881,63 @@ func (m *QueueEnqueueRequest) DecodeValueWithin(value []byte, limits *bounds.Lim
 func (m *QueueEnqueueRequest) write(w *codec.Writer, limits *bounds.Limits) {
 	w.Route(&fieldQueueEnqueueRequestRoute, m.Route, bounds.RouteBytesMax)
 	w.Bytes(&fieldQueueEnqueueRequestBody, m.Body, bounds.QueueBodyMax-len(m.Route))
-	if m.HasDelay {
+	if m.HasDelay || m.HasHeaders || m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence {
 		w.Bool(m.HasDelay)
 	}
 	if m.HasDelay {
 		w.U64(m.Delay)
 		w.Range(&fieldQueueEnqueueRequestDelay, m.Delay, 0, uint64(limits.QueueDelaySecsMax))
 	}
+	if m.HasHeaders || m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence {
+		w.Bool(m.HasHeaders)
+	}
+	if m.HasHeaders {
+		writeQueueHeaderList(w, &fieldQueueEnqueueRequestHeaders, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax}, m.Headers)
+	}
+	if m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence {
+		w.Bool(m.HasMaxAttempts)
+	}
+	if m.HasMaxAttempts {
+		w.U32(m.MaxAttempts)
+		w.Range(&fieldQueueEnqueueRequestMaxAttempts, uint64(m.MaxAttempts), 1, math.MaxUint64)
+	}
+	if m.HasExpiresAfter || m.HasKey || m.HasSequence {
+		w.Bool(m.HasExpiresAfter)
+	}
+	if m.HasExpiresAfter {
+		w.U64(m.ExpiresAfter)
+		w.Range(&fieldQueueEnqueueRequestExpiresAfter, m.ExpiresAfter, 1, uint64(limits.QueueDelaySecsMax))
+	}
+	if m.HasKey || m.HasSequence {
+		w.Bool(m.HasKey)
+	}
+	if m.HasKey {
+		w.String(&fieldQueueEnqueueRequestKey, m.Key, bounds.QueueKeyBytesMax)
+	}
+	if m.HasSequence {
+		w.Bool(m.HasSequence)
+	}
+	if m.HasSequence {
+		w.U64(m.Sequence)
+	}
 }
 
 // QueueEnqueueRequestView is a QueueEnqueueRequest whose text, bytes and lists alias the value that it was read from.
 type QueueEnqueueRequestView struct {
-	Route    []byte
-	Body     []byte
-	Delay    uint64
-	HasDelay bool
+	Route           []byte
+	Body            []byte
+	Delay           uint64
+	HasDelay        bool
+	Headers         QueueHeaderList
+	HasHeaders      bool
+	MaxAttempts     uint32
+	HasMaxAttempts  bool
+	ExpiresAfter    uint64
+	HasExpiresAfter bool
+	Key             []byte
+	HasKey          bool
+	Sequence        uint64
+	HasSequence     bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -241,10 +957,20 @@ func (v *QueueEnqueueRequestView) DecodeValueWithin(value []byte, limits *bounds
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueEnqueueRequestView) Owned() QueueEnqueueRequest {
 	return QueueEnqueueRequest{
-		Route:    string(v.Route),
-		Body:     append([]byte(nil), v.Body...),
-		Delay:    v.Delay,
-		HasDelay: v.HasDelay,
+		Route:           string(v.Route),
+		Body:            append([]byte(nil), v.Body...),
+		Delay:           v.Delay,
+		HasDelay:        v.HasDelay,
+		Headers:         v.Headers.Owned(),
+		HasHeaders:      v.HasHeaders,
+		MaxAttempts:     v.MaxAttempts,
+		HasMaxAttempts:  v.HasMaxAttempts,
+		ExpiresAfter:    v.ExpiresAfter,
+		HasExpiresAfter: v.HasExpiresAfter,
+		Key:             string(v.Key),
+		HasKey:          v.HasKey,
+		Sequence:        v.Sequence,
+		HasSequence:     v.HasSequence,
 	}
 }
 
@@ -257,6 +983,38 @@ func (v *QueueEnqueueRequestView) read(r *codec.Reader, limits *bounds.Limits) {
 	if v.HasDelay {
 		v.Delay = r.U64(&fieldQueueEnqueueRequestDelay)
 		r.Range(&fieldQueueEnqueueRequestDelay, v.Delay, 0, uint64(limits.QueueDelaySecsMax))
+	}
+	if r.More() {
+		v.HasHeaders = r.Bool(&fieldQueueEnqueueRequestHeaders)
+	}
+	if v.HasHeaders {
+		v.Headers.read(r, &fieldQueueEnqueueRequestHeaders, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax})
+	}
+	if r.More() {
+		v.HasMaxAttempts = r.Bool(&fieldQueueEnqueueRequestMaxAttempts)
+	}
+	if v.HasMaxAttempts {
+		v.MaxAttempts = r.U32(&fieldQueueEnqueueRequestMaxAttempts)
+		r.Range(&fieldQueueEnqueueRequestMaxAttempts, uint64(v.MaxAttempts), 1, math.MaxUint64)
+	}
+	if r.More() {
+		v.HasExpiresAfter = r.Bool(&fieldQueueEnqueueRequestExpiresAfter)
+	}
+	if v.HasExpiresAfter {
+		v.ExpiresAfter = r.U64(&fieldQueueEnqueueRequestExpiresAfter)
+		r.Range(&fieldQueueEnqueueRequestExpiresAfter, v.ExpiresAfter, 1, uint64(limits.QueueDelaySecsMax))
+	}
+	if r.More() {
+		v.HasKey = r.Bool(&fieldQueueEnqueueRequestKey)
+	}
+	if v.HasKey {
+		v.Key = r.String(&fieldQueueEnqueueRequestKey, bounds.QueueKeyBytesMax)
+	}
+	if r.More() {
+		v.HasSequence = r.Bool(&fieldQueueEnqueueRequestSequence)
+	}
+	if v.HasSequence {
+		v.Sequence = r.U64(&fieldQueueEnqueueRequestSequence)
 	}
 }
 
@@ -1220,6 +1978,1097 @@ func (*QueueUnsubscribeReplyView) read(r *codec.Reader) {
 	r.Const(&statusQueueUnsubscribeReply, uint64(r.U8(&statusQueueUnsubscribeReply)), statusSuccess)
 }
 
+// QueueEnqueueBatchRequest asks for queue.enqueue_batch (message 210). Store several messages in one queue, all or
+// none.
+//
+// Rules.
+type QueueEnqueueBatchRequest struct {
+	// The queue; at most route_bytes_max bytes.
+	Route string
+	// The messages, at least one; at most queue_batch_max items, at most record_value_max bytes.
+	Entries []QueueEntry
+	// An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns the
+	// original ID; at most queue_key_bytes_max bytes, on the wire only with HasKey.
+	Key    string
+	HasKey bool
+	// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is the
+	// latest. A skipped number is rejected; on the wire only with HasSequence.
+	Sequence    uint64
+	HasSequence bool
+}
+
+// Sizes of a QueueEnqueueBatchRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueEnqueueBatchRequestMinSize = 10
+	QueueEnqueueBatchRequestMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was. Bounds have their
+// defaults.
+func (m *QueueEnqueueBatchRequest) AppendValue(dst []byte) ([]byte, error) {
+	return m.AppendValueWithin(dst, &defaultLimits)
+}
+
+// AppendValueWithin is AppendValue with the bounds that an operator chose.
+func (m *QueueEnqueueBatchRequest) AppendValueWithin(dst []byte, limits *bounds.Limits) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeQueueBadRequest))
+	m.write(&w, limits)
+	return w.Finish(&valueQueueEnqueueBatchRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was. Bounds
+// have their defaults.
+func (m *QueueEnqueueBatchRequest) DecodeValue(value []byte) error {
+	return m.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (m *QueueEnqueueBatchRequest) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	var v QueueEnqueueBatchRequestView
+	if err := v.DecodeValueWithin(value, limits); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueEnqueueBatchRequest) write(w *codec.Writer, limits *bounds.Limits) {
+	w.Route(&fieldQueueEnqueueBatchRequestRoute, m.Route, bounds.RouteBytesMax)
+	writeQueueEntryList(w, &fieldQueueEnqueueBatchRequestEntries, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Entries, limits)
+	w.Bool(m.HasKey)
+	if m.HasKey {
+		w.String(&fieldQueueEnqueueBatchRequestKey, m.Key, bounds.QueueKeyBytesMax)
+	}
+	w.Bool(m.HasSequence)
+	if m.HasSequence {
+		w.U64(m.Sequence)
+	}
+}
+
+// QueueEnqueueBatchRequestView is a QueueEnqueueBatchRequest whose text, bytes and lists alias the value that it was
+// read from.
+type QueueEnqueueBatchRequestView struct {
+	Route       []byte
+	Entries     QueueEntryList
+	Key         []byte
+	HasKey      bool
+	Sequence    uint64
+	HasSequence bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete. Bounds have their defaults.
+func (v *QueueEnqueueBatchRequestView) DecodeValue(value []byte) error {
+	return v.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (v *QueueEnqueueBatchRequestView) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	*v = QueueEnqueueBatchRequestView{}
+	r := codec.NewReader(value, uint32(CodeQueueBadRequest))
+	v.read(&r, limits)
+	return r.Finish(&valueQueueEnqueueBatchRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueEnqueueBatchRequestView) Owned() QueueEnqueueBatchRequest {
+	return QueueEnqueueBatchRequest{
+		Route:       string(v.Route),
+		Entries:     v.Entries.Owned(),
+		Key:         string(v.Key),
+		HasKey:      v.HasKey,
+		Sequence:    v.Sequence,
+		HasSequence: v.HasSequence,
+	}
+}
+
+func (v *QueueEnqueueBatchRequestView) read(r *codec.Reader, limits *bounds.Limits) {
+	v.Route = r.Route(&fieldQueueEnqueueBatchRequestRoute, bounds.RouteBytesMax)
+	v.Entries.read(r, &fieldQueueEnqueueBatchRequestEntries, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, limits)
+	if v.HasKey = r.Bool(&fieldQueueEnqueueBatchRequestKey); v.HasKey {
+		v.Key = r.String(&fieldQueueEnqueueBatchRequestKey, bounds.QueueKeyBytesMax)
+	}
+	if v.HasSequence = r.Bool(&fieldQueueEnqueueBatchRequestSequence); v.HasSequence {
+		v.Sequence = r.U64(&fieldQueueEnqueueBatchRequestSequence)
+	}
+}
+
+// QueueEnqueueBatchReply is the success of queue.enqueue_batch (message 210).
+//
+// Rules.
+type QueueEnqueueBatchReply struct {
+	// The ID of the first message.
+	FirstID uint64
+	// Whether the key and sequence were already used, so that nothing was stored.
+	Duplicate bool
+}
+
+// Sizes of a QueueEnqueueBatchReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueEnqueueBatchReplyMinSize = 10
+	QueueEnqueueBatchReplyMaxSize = 10
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueEnqueueBatchReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueEnqueueBatchReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueEnqueueBatchReply) DecodeValue(value []byte) error {
+	var v QueueEnqueueBatchReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueEnqueueBatchReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.U64(m.FirstID)
+	w.Bool(m.Duplicate)
+}
+
+// QueueEnqueueBatchReplyView is a QueueEnqueueBatchReply whose text, bytes and lists alias the value that it was read
+// from.
+type QueueEnqueueBatchReplyView struct {
+	FirstID   uint64
+	Duplicate bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueEnqueueBatchReplyView) DecodeValue(value []byte) error {
+	*v = QueueEnqueueBatchReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueEnqueueBatchReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueEnqueueBatchReplyView) Owned() QueueEnqueueBatchReply {
+	return QueueEnqueueBatchReply{
+		FirstID:   v.FirstID,
+		Duplicate: v.Duplicate,
+	}
+}
+
+func (v *QueueEnqueueBatchReplyView) read(r *codec.Reader) {
+	r.Const(&statusQueueEnqueueBatchReply, uint64(r.U8(&statusQueueEnqueueBatchReply)), statusSuccess)
+	v.FirstID = r.U64(&fieldQueueEnqueueBatchReplyFirstID)
+	v.Duplicate = r.Bool(&fieldQueueEnqueueBatchReplyDuplicate)
+}
+
+// QueueTakeRequest asks for queue.take (message 211). Reserve messages as RESERVE does, and return each with its
+// history.
+//
+// Rules.
+type QueueTakeRequest struct {
+	// The queues; at most route_bytes_max bytes.
+	Selector string
+	// Time from now until the reservation expires; in seconds, 1 to queue_reservation_secs_max.
+	Reservation uint64
+	// Maximum messages; in items, 1 to queue_batch_max.
+	Batch uint32
+	// How long to wait for the first message; in seconds, more than queue_wait_secs_max counts as that.
+	Wait uint64
+	// Whether the client ends every reservation with SETTLE, so that an expiry is a loss. Otherwise the reservations behave
+	// like those of RESERVE.
+	Settles bool
+}
+
+// Sizes of a QueueTakeRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueTakeRequestMinSize = 25
+	QueueTakeRequestMaxSize = 4121
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was. Bounds have their
+// defaults.
+func (m *QueueTakeRequest) AppendValue(dst []byte) ([]byte, error) {
+	return m.AppendValueWithin(dst, &defaultLimits)
+}
+
+// AppendValueWithin is AppendValue with the bounds that an operator chose.
+func (m *QueueTakeRequest) AppendValueWithin(dst []byte, limits *bounds.Limits) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeQueueBadRequest))
+	m.write(&w, limits)
+	return w.Finish(&valueQueueTakeRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was. Bounds
+// have their defaults.
+func (m *QueueTakeRequest) DecodeValue(value []byte) error {
+	return m.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (m *QueueTakeRequest) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	var v QueueTakeRequestView
+	if err := v.DecodeValueWithin(value, limits); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueTakeRequest) write(w *codec.Writer, limits *bounds.Limits) {
+	w.Route(&fieldQueueTakeRequestSelector, m.Selector, bounds.RouteBytesMax)
+	w.U64(m.Reservation)
+	w.Range(&fieldQueueTakeRequestReservation, m.Reservation, 1, uint64(limits.QueueReservationSecsMax))
+	w.U32(m.Batch)
+	w.Range(&fieldQueueTakeRequestBatch, uint64(m.Batch), 1, bounds.QueueBatchMax)
+	w.U64(m.Wait)
+	w.Bool(m.Settles)
+}
+
+// QueueTakeRequestView is a QueueTakeRequest whose text, bytes and lists alias the value that it was read from.
+type QueueTakeRequestView struct {
+	Selector    []byte
+	Reservation uint64
+	Batch       uint32
+	Wait        uint64
+	Settles     bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete. Bounds have their defaults.
+func (v *QueueTakeRequestView) DecodeValue(value []byte) error {
+	return v.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (v *QueueTakeRequestView) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	*v = QueueTakeRequestView{}
+	r := codec.NewReader(value, uint32(CodeQueueBadRequest))
+	v.read(&r, limits)
+	return r.Finish(&valueQueueTakeRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueTakeRequestView) Owned() QueueTakeRequest {
+	return QueueTakeRequest{
+		Selector:    string(v.Selector),
+		Reservation: v.Reservation,
+		Batch:       v.Batch,
+		Wait:        v.Wait,
+		Settles:     v.Settles,
+	}
+}
+
+func (v *QueueTakeRequestView) read(r *codec.Reader, limits *bounds.Limits) {
+	v.Selector = r.Route(&fieldQueueTakeRequestSelector, bounds.RouteBytesMax)
+	v.Reservation = r.U64(&fieldQueueTakeRequestReservation)
+	r.Range(&fieldQueueTakeRequestReservation, v.Reservation, 1, uint64(limits.QueueReservationSecsMax))
+	v.Batch = r.U32(&fieldQueueTakeRequestBatch)
+	r.Range(&fieldQueueTakeRequestBatch, uint64(v.Batch), 1, bounds.QueueBatchMax)
+	v.Wait = r.U64(&fieldQueueTakeRequestWait)
+	v.Settles = r.Bool(&fieldQueueTakeRequestSettles)
+}
+
+// EffectiveWait is the Wait that counts: more than queue_wait_secs_max is queue_wait_secs_max.
+func (m *QueueTakeRequest) EffectiveWait() uint64 {
+	return min(m.Wait, bounds.QueueWaitSecsMax)
+}
+
+// EffectiveWait is the Wait that counts: more than queue_wait_secs_max is queue_wait_secs_max.
+func (m *QueueTakeRequestView) EffectiveWait() uint64 {
+	return min(m.Wait, bounds.QueueWaitSecsMax)
+}
+
+// QueueTakeReply is the success of queue.take (message 211).
+//
+// Rules.
+type QueueTakeReply struct {
+	// How long the request was parked, rounded down. The reservations began after that; in milliseconds.
+	Waited uint64
+	// The messages; at most queue_batch_max items, at most reply_value_max bytes.
+	Deliveries []QueueDelivery
+}
+
+// Sizes of a QueueTakeReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueTakeReplyMinSize = 13
+	QueueTakeReplyMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueTakeReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueTakeReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueTakeReply) DecodeValue(value []byte) error {
+	var v QueueTakeReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueTakeReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.U64(m.Waited)
+	writeQueueDeliveryList(w, &fieldQueueTakeReplyDeliveries, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Deliveries)
+}
+
+// QueueTakeReplyView is a QueueTakeReply whose text, bytes and lists alias the value that it was read from.
+type QueueTakeReplyView struct {
+	Waited     uint64
+	Deliveries QueueDeliveryList
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueTakeReplyView) DecodeValue(value []byte) error {
+	*v = QueueTakeReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueTakeReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueTakeReplyView) Owned() QueueTakeReply {
+	return QueueTakeReply{
+		Waited:     v.Waited,
+		Deliveries: v.Deliveries.Owned(),
+	}
+}
+
+func (v *QueueTakeReplyView) read(r *codec.Reader) {
+	r.Const(&statusQueueTakeReply, uint64(r.U8(&statusQueueTakeReply)), statusSuccess)
+	v.Waited = r.U64(&fieldQueueTakeReplyWaited)
+	v.Deliveries.read(r, &fieldQueueTakeReplyDeliveries, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
+}
+
+// QueueKeepRequest asks for queue.keep (message 212). Store a reservation so that it outlasts its session and the
+// broker process, or renew a stored one.
+//
+// Rules: Q-08.
+type QueueKeepRequest struct {
+	// The queue; at most route_bytes_max bytes.
+	Route string
+	// The message.
+	MessageID uint64
+	// The reservation.
+	Token uint64
+	// The time that the client asks for; in seconds, 1 to queue_reservation_secs_max.
+	Reservation uint64
+}
+
+// Sizes of a QueueKeepRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueKeepRequestMinSize = 28
+	QueueKeepRequestMaxSize = 4124
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was. Bounds have their
+// defaults.
+func (m *QueueKeepRequest) AppendValue(dst []byte) ([]byte, error) {
+	return m.AppendValueWithin(dst, &defaultLimits)
+}
+
+// AppendValueWithin is AppendValue with the bounds that an operator chose.
+func (m *QueueKeepRequest) AppendValueWithin(dst []byte, limits *bounds.Limits) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeQueueBadRequest))
+	m.write(&w, limits)
+	return w.Finish(&valueQueueKeepRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was. Bounds
+// have their defaults.
+func (m *QueueKeepRequest) DecodeValue(value []byte) error {
+	return m.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (m *QueueKeepRequest) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	var v QueueKeepRequestView
+	if err := v.DecodeValueWithin(value, limits); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueKeepRequest) write(w *codec.Writer, limits *bounds.Limits) {
+	w.Route(&fieldQueueKeepRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.U64(m.MessageID)
+	w.U64(m.Token)
+	w.U64(m.Reservation)
+	w.Range(&fieldQueueKeepRequestReservation, m.Reservation, 1, uint64(limits.QueueReservationSecsMax))
+}
+
+// QueueKeepRequestView is a QueueKeepRequest whose text, bytes and lists alias the value that it was read from.
+type QueueKeepRequestView struct {
+	Route       []byte
+	MessageID   uint64
+	Token       uint64
+	Reservation uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete. Bounds have their defaults.
+func (v *QueueKeepRequestView) DecodeValue(value []byte) error {
+	return v.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (v *QueueKeepRequestView) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	*v = QueueKeepRequestView{}
+	r := codec.NewReader(value, uint32(CodeQueueBadRequest))
+	v.read(&r, limits)
+	return r.Finish(&valueQueueKeepRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueKeepRequestView) Owned() QueueKeepRequest {
+	return QueueKeepRequest{
+		Route:       string(v.Route),
+		MessageID:   v.MessageID,
+		Token:       v.Token,
+		Reservation: v.Reservation,
+	}
+}
+
+func (v *QueueKeepRequestView) read(r *codec.Reader, limits *bounds.Limits) {
+	v.Route = r.Route(&fieldQueueKeepRequestRoute, bounds.RouteBytesMax)
+	v.MessageID = r.U64(&fieldQueueKeepRequestMessageID)
+	v.Token = r.U64(&fieldQueueKeepRequestToken)
+	v.Reservation = r.U64(&fieldQueueKeepRequestReservation)
+	r.Range(&fieldQueueKeepRequestReservation, v.Reservation, 1, uint64(limits.QueueReservationSecsMax))
+}
+
+// QueueKeepReply is the success of queue.keep (message 212).
+//
+// Rules: Q-08.
+type QueueKeepReply struct {
+	// Time from now until the reservation expires: at most queue_resume_ms, plus the grace period during a shutdown; in
+	// milliseconds, at least 1.
+	Granted uint64
+}
+
+// Sizes of a QueueKeepReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueKeepReplyMinSize = 9
+	QueueKeepReplyMaxSize = 9
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueKeepReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueKeepReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueKeepReply) DecodeValue(value []byte) error {
+	var v QueueKeepReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueKeepReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.U64(m.Granted)
+	w.Range(&fieldQueueKeepReplyGranted, m.Granted, 1, math.MaxUint64)
+}
+
+// QueueKeepReplyView is a QueueKeepReply whose text, bytes and lists alias the value that it was read from.
+type QueueKeepReplyView struct {
+	Granted uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueKeepReplyView) DecodeValue(value []byte) error {
+	*v = QueueKeepReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueKeepReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueKeepReplyView) Owned() QueueKeepReply {
+	return QueueKeepReply{
+		Granted: v.Granted,
+	}
+}
+
+func (v *QueueKeepReplyView) read(r *codec.Reader) {
+	r.Const(&statusQueueKeepReply, uint64(r.U8(&statusQueueKeepReply)), statusSuccess)
+	v.Granted = r.U64(&fieldQueueKeepReplyGranted)
+	r.Range(&fieldQueueKeepReplyGranted, v.Granted, 1, math.MaxUint64)
+}
+
+// QueueSettleRequest asks for queue.settle (message 213). End reservations in one queue, each with its outcome. It is
+// safe to resend.
+//
+// Rules.
+type QueueSettleRequest struct {
+	// The queue; at most route_bytes_max bytes.
+	Route string
+	// The reservations; at most queue_batch_max items, at most record_value_max bytes.
+	Settlements []QueueSettlement
+}
+
+// Sizes of a QueueSettleRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueSettleRequestMinSize = 8
+	QueueSettleRequestMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueSettleRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeQueueBadRequest))
+	m.write(&w)
+	return w.Finish(&valueQueueSettleRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueSettleRequest) DecodeValue(value []byte) error {
+	var v QueueSettleRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueSettleRequest) write(w *codec.Writer) {
+	w.Route(&fieldQueueSettleRequestRoute, m.Route, bounds.RouteBytesMax)
+	writeQueueSettlementList(w, &fieldQueueSettleRequestSettlements, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Settlements)
+}
+
+// QueueSettleRequestView is a QueueSettleRequest whose text, bytes and lists alias the value that it was read from.
+type QueueSettleRequestView struct {
+	Route       []byte
+	Settlements QueueSettlementList
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueSettleRequestView) DecodeValue(value []byte) error {
+	*v = QueueSettleRequestView{}
+	r := codec.NewReader(value, uint32(CodeQueueBadRequest))
+	v.read(&r)
+	return r.Finish(&valueQueueSettleRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueSettleRequestView) Owned() QueueSettleRequest {
+	return QueueSettleRequest{
+		Route:       string(v.Route),
+		Settlements: v.Settlements.Owned(),
+	}
+}
+
+func (v *QueueSettleRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldQueueSettleRequestRoute, bounds.RouteBytesMax)
+	v.Settlements.read(r, &fieldQueueSettleRequestSettlements, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax})
+}
+
+// QueueSettleReply is the success of queue.settle (message 213).
+//
+// Rules.
+type QueueSettleReply struct {
+	// IDs of the messages that were left as they are, because the message or the reservation no longer exists; at most
+	// queue_batch_max items.
+	Stale []uint64
+}
+
+// Sizes of a QueueSettleReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueSettleReplyMinSize = 5
+	QueueSettleReplyMaxSize = 8197
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueSettleReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueSettleReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueSettleReply) DecodeValue(value []byte) error {
+	var v QueueSettleReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueSettleReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	writeU64List(w, &fieldQueueSettleReplyStale, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue}, m.Stale)
+}
+
+// QueueSettleReplyView is a QueueSettleReply whose text, bytes and lists alias the value that it was read from.
+type QueueSettleReplyView struct {
+	Stale U64List
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueSettleReplyView) DecodeValue(value []byte) error {
+	*v = QueueSettleReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueSettleReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueSettleReplyView) Owned() QueueSettleReply {
+	return QueueSettleReply{
+		Stale: v.Stale.Owned(),
+	}
+}
+
+func (v *QueueSettleReplyView) read(r *codec.Reader) {
+	r.Const(&statusQueueSettleReply, uint64(r.U8(&statusQueueSettleReply)), statusSuccess)
+	v.Stale.read(r, &fieldQueueSettleReplyStale, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue})
+}
+
+// QueuePeekRequest asks for queue.peek (message 214). Read one page of a queue's messages without reserving them.
+//
+// Rules: Q-01.
+type QueuePeekRequest struct {
+	// The queue; at most route_bytes_max bytes.
+	Route string
+	// Start after the message with this ID; on the wire only with HasAfter.
+	After    uint64
+	HasAfter bool
+	// Only messages in this state; on the wire only with HasState.
+	State    QueueMessageState
+	HasState bool
+	// How many messages one request reads at most; in items, 1 to queue_batch_max, on the wire only with HasPageSize.
+	PageSize    uint32
+	HasPageSize bool
+}
+
+// Sizes of a QueuePeekRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueuePeekRequestMinSize = 7
+	QueuePeekRequestMaxSize = 4116
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueuePeekRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeQueueBadRequest))
+	m.write(&w)
+	return w.Finish(&valueQueuePeekRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueuePeekRequest) DecodeValue(value []byte) error {
+	var v QueuePeekRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueuePeekRequest) write(w *codec.Writer) {
+	w.Route(&fieldQueuePeekRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Bool(m.HasAfter)
+	if m.HasAfter {
+		w.U64(m.After)
+	}
+	w.Bool(m.HasState)
+	if m.HasState {
+		w.U8(uint8(m.State))
+		w.Known(&fieldQueuePeekRequestState, m.State.Known())
+	}
+	w.Bool(m.HasPageSize)
+	if m.HasPageSize {
+		w.U32(m.PageSize)
+		w.Range(&fieldQueuePeekRequestPageSize, uint64(m.PageSize), 1, bounds.QueueBatchMax)
+	}
+}
+
+// QueuePeekRequestView is a QueuePeekRequest whose text, bytes and lists alias the value that it was read from.
+type QueuePeekRequestView struct {
+	Route       []byte
+	After       uint64
+	HasAfter    bool
+	State       QueueMessageState
+	HasState    bool
+	PageSize    uint32
+	HasPageSize bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueuePeekRequestView) DecodeValue(value []byte) error {
+	*v = QueuePeekRequestView{}
+	r := codec.NewReader(value, uint32(CodeQueueBadRequest))
+	v.read(&r)
+	return r.Finish(&valueQueuePeekRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueuePeekRequestView) Owned() QueuePeekRequest {
+	return QueuePeekRequest{
+		Route:       string(v.Route),
+		After:       v.After,
+		HasAfter:    v.HasAfter,
+		State:       v.State,
+		HasState:    v.HasState,
+		PageSize:    v.PageSize,
+		HasPageSize: v.HasPageSize,
+	}
+}
+
+func (v *QueuePeekRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldQueuePeekRequestRoute, bounds.RouteBytesMax)
+	if v.HasAfter = r.Bool(&fieldQueuePeekRequestAfter); v.HasAfter {
+		v.After = r.U64(&fieldQueuePeekRequestAfter)
+	}
+	if v.HasState = r.Bool(&fieldQueuePeekRequestState); v.HasState {
+		v.State = QueueMessageState(r.U8(&fieldQueuePeekRequestState))
+		r.Known(&fieldQueuePeekRequestState, v.State.Known())
+	}
+	if v.HasPageSize = r.Bool(&fieldQueuePeekRequestPageSize); v.HasPageSize {
+		v.PageSize = r.U32(&fieldQueuePeekRequestPageSize)
+		r.Range(&fieldQueuePeekRequestPageSize, uint64(v.PageSize), 1, bounds.QueueBatchMax)
+	}
+}
+
+// QueuePeekReply is the success of queue.peek (message 214).
+//
+// Rules: Q-01.
+type QueuePeekReply struct {
+	// Where the next page starts, if there may be one; on the wire only with HasNext.
+	Next    uint64
+	HasNext bool
+	// The messages. A page that is not the last may be empty; at most queue_batch_max items, at most reply_value_max bytes.
+	Messages []QueueMessageInfo
+}
+
+// Sizes of a QueuePeekReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueuePeekReplyMinSize = 6
+	QueuePeekReplyMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueuePeekReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueuePeekReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueuePeekReply) DecodeValue(value []byte) error {
+	var v QueuePeekReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueuePeekReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.Bool(m.HasNext)
+	if m.HasNext {
+		w.U64(m.Next)
+	}
+	writeQueueMessageInfoList(w, &fieldQueuePeekReplyMessages, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Messages)
+}
+
+// QueuePeekReplyView is a QueuePeekReply whose text, bytes and lists alias the value that it was read from.
+type QueuePeekReplyView struct {
+	Next     uint64
+	HasNext  bool
+	Messages QueueMessageInfoList
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueuePeekReplyView) DecodeValue(value []byte) error {
+	*v = QueuePeekReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueuePeekReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueuePeekReplyView) Owned() QueuePeekReply {
+	return QueuePeekReply{
+		Next:     v.Next,
+		HasNext:  v.HasNext,
+		Messages: v.Messages.Owned(),
+	}
+}
+
+func (v *QueuePeekReplyView) read(r *codec.Reader) {
+	r.Const(&statusQueuePeekReply, uint64(r.U8(&statusQueuePeekReply)), statusSuccess)
+	if v.HasNext = r.Bool(&fieldQueuePeekReplyNext); v.HasNext {
+		v.Next = r.U64(&fieldQueuePeekReplyNext)
+	}
+	v.Messages.read(r, &fieldQueuePeekReplyMessages, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
+}
+
+// QueueRemoveRequest asks for queue.remove (message 215). Remove a message that is ready or delayed.
+//
+// Rules: Q-17.
+type QueueRemoveRequest struct {
+	// The queue; at most route_bytes_max bytes.
+	Route string
+	// The ID that sending returned.
+	MessageID uint64
+}
+
+// Sizes of a QueueRemoveRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueRemoveRequestMinSize = 12
+	QueueRemoveRequestMaxSize = 4108
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueRemoveRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeQueueBadRequest))
+	m.write(&w)
+	return w.Finish(&valueQueueRemoveRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueRemoveRequest) DecodeValue(value []byte) error {
+	var v QueueRemoveRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueRemoveRequest) write(w *codec.Writer) {
+	w.Route(&fieldQueueRemoveRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.U64(m.MessageID)
+}
+
+// QueueRemoveRequestView is a QueueRemoveRequest whose text, bytes and lists alias the value that it was read from.
+type QueueRemoveRequestView struct {
+	Route     []byte
+	MessageID uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueRemoveRequestView) DecodeValue(value []byte) error {
+	*v = QueueRemoveRequestView{}
+	r := codec.NewReader(value, uint32(CodeQueueBadRequest))
+	v.read(&r)
+	return r.Finish(&valueQueueRemoveRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueRemoveRequestView) Owned() QueueRemoveRequest {
+	return QueueRemoveRequest{
+		Route:     string(v.Route),
+		MessageID: v.MessageID,
+	}
+}
+
+func (v *QueueRemoveRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldQueueRemoveRequestRoute, bounds.RouteBytesMax)
+	v.MessageID = r.U64(&fieldQueueRemoveRequestMessageID)
+}
+
+// QueueRemoveReply is the success of queue.remove (message 215).
+//
+// Rules: Q-17.
+type QueueRemoveReply struct{}
+
+// Sizes of a QueueRemoveReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueRemoveReplyMinSize = 1
+	QueueRemoveReplyMaxSize = 1
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueRemoveReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueRemoveReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueRemoveReply) DecodeValue(value []byte) error {
+	var v QueueRemoveReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (*QueueRemoveReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+}
+
+// QueueRemoveReplyView is a QueueRemoveReply whose text, bytes and lists alias the value that it was read from.
+type QueueRemoveReplyView struct{}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueRemoveReplyView) DecodeValue(value []byte) error {
+	*v = QueueRemoveReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueRemoveReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueRemoveReplyView) Owned() QueueRemoveReply {
+	return QueueRemoveReply{}
+}
+
+func (*QueueRemoveReplyView) read(r *codec.Reader) {
+	r.Const(&statusQueueRemoveReply, uint64(r.U8(&statusQueueRemoveReply)), statusSuccess)
+}
+
+// QueueReadBodyRequest asks for queue.read_body (message 216). Read the body of one message, in any state.
+//
+// Rules: Q-02.
+type QueueReadBodyRequest struct {
+	// The queue; at most route_bytes_max bytes.
+	Route string
+	// The ID of the message.
+	MessageID uint64
+}
+
+// Sizes of a QueueReadBodyRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueReadBodyRequestMinSize = 12
+	QueueReadBodyRequestMaxSize = 4108
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueReadBodyRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeQueueBadRequest))
+	m.write(&w)
+	return w.Finish(&valueQueueReadBodyRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueReadBodyRequest) DecodeValue(value []byte) error {
+	var v QueueReadBodyRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueReadBodyRequest) write(w *codec.Writer) {
+	w.Route(&fieldQueueReadBodyRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.U64(m.MessageID)
+}
+
+// QueueReadBodyRequestView is a QueueReadBodyRequest whose text, bytes and lists alias the value that it was read from.
+type QueueReadBodyRequestView struct {
+	Route     []byte
+	MessageID uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueReadBodyRequestView) DecodeValue(value []byte) error {
+	*v = QueueReadBodyRequestView{}
+	r := codec.NewReader(value, uint32(CodeQueueBadRequest))
+	v.read(&r)
+	return r.Finish(&valueQueueReadBodyRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueReadBodyRequestView) Owned() QueueReadBodyRequest {
+	return QueueReadBodyRequest{
+		Route:     string(v.Route),
+		MessageID: v.MessageID,
+	}
+}
+
+func (v *QueueReadBodyRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldQueueReadBodyRequestRoute, bounds.RouteBytesMax)
+	v.MessageID = r.U64(&fieldQueueReadBodyRequestMessageID)
+}
+
+// QueueReadBodyReply is the success of queue.read_body (message 216).
+//
+// Rules: Q-02.
+type QueueReadBodyReply struct {
+	// The message; at most reply_value_max bytes.
+	Body []byte
+}
+
+// Sizes of a QueueReadBodyReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueReadBodyReplyMinSize = 5
+	QueueReadBodyReplyMaxSize = 65529
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueReadBodyReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueReadBodyReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueReadBodyReply) DecodeValue(value []byte) error {
+	var v QueueReadBodyReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueReadBodyReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.Bytes(&fieldQueueReadBodyReplyBody, m.Body, bounds.ReplyValueMax)
+}
+
+// QueueReadBodyReplyView is a QueueReadBodyReply whose text, bytes and lists alias the value that it was read from.
+type QueueReadBodyReplyView struct {
+	Body []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueReadBodyReplyView) DecodeValue(value []byte) error {
+	*v = QueueReadBodyReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueReadBodyReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueReadBodyReplyView) Owned() QueueReadBodyReply {
+	return QueueReadBodyReply{
+		Body: append([]byte(nil), v.Body...),
+	}
+}
+
+func (v *QueueReadBodyReplyView) read(r *codec.Reader) {
+	r.Const(&statusQueueReadBodyReply, uint64(r.U8(&statusQueueReadBodyReply)), statusSuccess)
+	v.Body = r.Bytes(&fieldQueueReadBodyReplyBody, bounds.ReplyValueMax)
+}
+
 // QueueNotify is the value of queue.notify (message 209). A message has become ready.
 //
 // Sent by the broker.
@@ -1420,6 +3269,291 @@ func (l *QueueRoutedMessageList) read(r *codec.Reader, f *codec.Field, shape cod
 }
 
 func writeQueueRoutedMessageList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueRoutedMessage) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// QueueHeaderList is a list inside a received value. It was checked when it was read.
+type QueueHeaderList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueHeaderList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueHeaderList) All() iter.Seq[QueueHeaderView] {
+	return func(yield func(QueueHeaderView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueHeaderView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueHeaderList) Owned() []QueueHeader {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueHeader, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueHeaderList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueHeaderMinSize, shape)
+	for walk.Next(r) {
+		var item QueueHeaderView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeQueueHeaderList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueHeader) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// QueueEntryList is a list inside a received value. It was checked when it was read.
+type QueueEntryList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueEntryList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueEntryList) All() iter.Seq[QueueEntryView] {
+	return func(yield func(QueueEntryView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueEntryView
+			item.read(&r, &defaultLimits)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueEntryList) Owned() []QueueEntry {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueEntry, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueEntryList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape, limits *bounds.Limits) {
+	walk := r.List(f, QueueEntryMinSize, shape)
+	for walk.Next(r) {
+		var item QueueEntryView
+		item.read(r, limits)
+	}
+	l.list = walk.End(r)
+}
+
+func writeQueueEntryList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueEntry, limits *bounds.Limits) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w, limits)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// QueueDeliveryList is a list inside a received value. It was checked when it was read.
+type QueueDeliveryList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueDeliveryList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueDeliveryList) All() iter.Seq[QueueDeliveryView] {
+	return func(yield func(QueueDeliveryView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueDeliveryView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueDeliveryList) Owned() []QueueDelivery {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueDelivery, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueDeliveryList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueDeliveryMinSize, shape)
+	for walk.Next(r) {
+		var item QueueDeliveryView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeQueueDeliveryList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueDelivery) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// QueueSettlementList is a list inside a received value. It was checked when it was read.
+type QueueSettlementList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueSettlementList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueSettlementList) All() iter.Seq[QueueSettlementView] {
+	return func(yield func(QueueSettlementView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueSettlementView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueSettlementList) Owned() []QueueSettlement {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueSettlement, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueSettlementList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueSettlementMinSize, shape)
+	for walk.Next(r) {
+		var item QueueSettlementView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeQueueSettlementList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueSettlement) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// QueueMessageInfoList is a list inside a received value. It was checked when it was read.
+type QueueMessageInfoList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueMessageInfoList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueMessageInfoList) All() iter.Seq[QueueMessageInfoView] {
+	return func(yield func(QueueMessageInfoView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueMessageInfoView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueMessageInfoList) Owned() []QueueMessageInfo {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueMessageInfo, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueMessageInfoList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueMessageInfoMinSize, shape)
+	for walk.Next(r) {
+		var item QueueMessageInfoView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeQueueMessageInfoList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueMessageInfo) {
 	start := w.Offset()
 	if !w.ListStart(f, len(items), shape) {
 		return

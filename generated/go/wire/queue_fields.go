@@ -21,14 +21,74 @@ var (
 	fieldQueueRoutedMessageBody          = codec.Field{Name: "queue.routed_message.body", Bound: "record_value_max"}
 )
 
+// Fields of QueueHeader as errors name them.
+var (
+	valueQueueHeader      = codec.Field{Name: "queue.header"}
+	fieldQueueHeaderKey   = codec.Field{Name: "queue.header.key", Bound: "queue_header_name_bytes_max"}
+	fieldQueueHeaderValue = codec.Field{Name: "queue.header.value", Bound: "queue_headers_bytes_max"}
+)
+
+// Fields of QueueEntry as errors name them.
+var (
+	valueQueueEntry             = codec.Field{Name: "queue.entry"}
+	fieldQueueEntryBody         = codec.Field{Name: "queue.entry.body", Bound: "record_value_max"}
+	fieldQueueEntryDelay        = codec.Field{Name: "queue.entry.delay", Bound: "queue_delay_secs_max"}
+	fieldQueueEntryHeaders      = codec.Field{Name: "queue.entry.headers", Bound: "queue_headers_max", BytesBound: "queue_headers_bytes_max"}
+	fieldQueueEntryMaxAttempts  = codec.Field{Name: "queue.entry.max_attempts"}
+	fieldQueueEntryExpiresAfter = codec.Field{Name: "queue.entry.expires_after", Bound: "queue_delay_secs_max"}
+)
+
+// Fields of QueueDelivery as errors name them.
+var (
+	valueQueueDelivery              = codec.Field{Name: "queue.delivery"}
+	fieldQueueDeliveryConcreteRoute = codec.Field{Name: "queue.delivery.concrete_route", Bound: "route_bytes_max"}
+	fieldQueueDeliveryMessageID     = codec.Field{Name: "queue.delivery.message_id"}
+	fieldQueueDeliveryToken         = codec.Field{Name: "queue.delivery.token"}
+	fieldQueueDeliveryAttempt       = codec.Field{Name: "queue.delivery.attempt"}
+	fieldQueueDeliverySentAt        = codec.Field{Name: "queue.delivery.sent_at"}
+	fieldQueueDeliveryHeaders       = codec.Field{Name: "queue.delivery.headers", Bound: "queue_headers_max", BytesBound: "queue_headers_bytes_max"}
+	fieldQueueDeliveryLastError     = codec.Field{Name: "queue.delivery.last_error", Bound: "queue_reason_bytes_max"}
+	fieldQueueDeliveryBody          = codec.Field{Name: "queue.delivery.body", Bound: "record_value_max"}
+)
+
+// Fields of QueueSettlement as errors name them.
+var (
+	valueQueueSettlement          = codec.Field{Name: "queue.settlement"}
+	fieldQueueSettlementMessageID = codec.Field{Name: "queue.settlement.message_id"}
+	fieldQueueSettlementToken     = codec.Field{Name: "queue.settlement.token"}
+	fieldQueueSettlementSentAt    = codec.Field{Name: "queue.settlement.sent_at"}
+	fieldQueueSettlementOutcome   = codec.Field{Name: "queue.settlement.outcome"}
+	fieldQueueSettlementDelay     = codec.Field{Name: "queue.settlement.delay", Bound: "queue_retry_delay_ms_max"}
+	fieldQueueSettlementReason    = codec.Field{Name: "queue.settlement.reason", Bound: "queue_reason_bytes_max"}
+)
+
+// Fields of QueueMessageInfo as errors name them.
+var (
+	valueQueueMessageInfo          = codec.Field{Name: "queue.message_info"}
+	fieldQueueMessageInfoID        = codec.Field{Name: "queue.message_info.id"}
+	fieldQueueMessageInfoState     = codec.Field{Name: "queue.message_info.state"}
+	fieldQueueMessageInfoAttempts  = codec.Field{Name: "queue.message_info.attempts"}
+	fieldQueueMessageInfoSentAt    = codec.Field{Name: "queue.message_info.sent_at"}
+	fieldQueueMessageInfoReadyAt   = codec.Field{Name: "queue.message_info.ready_at"}
+	fieldQueueMessageInfoHeaders   = codec.Field{Name: "queue.message_info.headers", Bound: "queue_headers_max", BytesBound: "queue_headers_bytes_max"}
+	fieldQueueMessageInfoLastError = codec.Field{Name: "queue.message_info.last_error", Bound: "queue_reason_bytes_max"}
+	fieldQueueMessageInfoSize      = codec.Field{Name: "queue.message_info.size"}
+	fieldQueueMessageInfoBody      = codec.Field{Name: "queue.message_info.body", Bound: "record_value_max"}
+)
+
 const rulesQueueEnqueueRequest = "Q-01, Q-02, Q-03, Q-16, Q-17"
 
 // Fields of QueueEnqueueRequest as errors name them.
 var (
-	valueQueueEnqueueRequest      = codec.Field{Name: "queue.enqueue", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequestRoute = codec.Field{Name: "queue.enqueue.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequestBody  = codec.Field{Name: "queue.enqueue.body", Bound: "queue_body_max", Shared: "queue_body_max is 65495, shared with route", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequestDelay = codec.Field{Name: "queue.enqueue.delay", Bound: "queue_delay_secs_max", Clause: rulesQueueEnqueueRequest}
+	valueQueueEnqueueRequest             = codec.Field{Name: "queue.enqueue", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequestRoute        = codec.Field{Name: "queue.enqueue.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequestBody         = codec.Field{Name: "queue.enqueue.body", Bound: "queue_body_max", Shared: "queue_body_max is 65495, shared with route", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequestDelay        = codec.Field{Name: "queue.enqueue.delay", Bound: "queue_delay_secs_max", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequestHeaders      = codec.Field{Name: "queue.enqueue.headers", Bound: "queue_headers_max", BytesBound: "queue_headers_bytes_max", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequestMaxAttempts  = codec.Field{Name: "queue.enqueue.max_attempts", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequestExpiresAfter = codec.Field{Name: "queue.enqueue.expires_after", Bound: "queue_delay_secs_max", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequestKey          = codec.Field{Name: "queue.enqueue.key", Bound: "queue_key_bytes_max", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequestSequence     = codec.Field{Name: "queue.enqueue.sequence", Clause: rulesQueueEnqueueRequest}
 )
 
 const rulesQueueEnqueueReply = "Q-01, Q-02, Q-03, Q-16, Q-17"
@@ -149,6 +209,143 @@ const rulesQueueUnsubscribeReply = "W-95"
 var (
 	valueQueueUnsubscribeReply  = codec.Field{Name: "queue.unsubscribe.reply", Clause: rulesQueueUnsubscribeReply}
 	statusQueueUnsubscribeReply = codec.Field{Name: "queue.unsubscribe.reply.status", Clause: rulesQueueUnsubscribeReply}
+)
+
+const rulesQueueEnqueueBatchRequest = "Q-01, Q-16, Q-17"
+
+// Fields of QueueEnqueueBatchRequest as errors name them.
+var (
+	valueQueueEnqueueBatchRequest         = codec.Field{Name: "queue.enqueue_batch", Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequestRoute    = codec.Field{Name: "queue.enqueue_batch.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequestEntries  = codec.Field{Name: "queue.enqueue_batch.entries", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequestKey      = codec.Field{Name: "queue.enqueue_batch.key", Bound: "queue_key_bytes_max", Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequestSequence = codec.Field{Name: "queue.enqueue_batch.sequence", Clause: rulesQueueEnqueueBatchRequest}
+)
+
+const rulesQueueEnqueueBatchReply = "Q-01, Q-16, Q-17"
+
+// Fields of QueueEnqueueBatchReply as errors name them.
+var (
+	valueQueueEnqueueBatchReply          = codec.Field{Name: "queue.enqueue_batch.reply", Clause: rulesQueueEnqueueBatchReply}
+	statusQueueEnqueueBatchReply         = codec.Field{Name: "queue.enqueue_batch.reply.status", Clause: rulesQueueEnqueueBatchReply}
+	fieldQueueEnqueueBatchReplyFirstID   = codec.Field{Name: "queue.enqueue_batch.reply.first_id", Clause: rulesQueueEnqueueBatchReply}
+	fieldQueueEnqueueBatchReplyDuplicate = codec.Field{Name: "queue.enqueue_batch.reply.duplicate", Clause: rulesQueueEnqueueBatchReply}
+)
+
+const rulesQueueTakeRequest = "Q-04, Q-06, Q-13"
+
+// Fields of QueueTakeRequest as errors name them.
+var (
+	valueQueueTakeRequest            = codec.Field{Name: "queue.take", Clause: rulesQueueTakeRequest}
+	fieldQueueTakeRequestSelector    = codec.Field{Name: "queue.take.selector", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueTakeRequest}
+	fieldQueueTakeRequestReservation = codec.Field{Name: "queue.take.reservation", Bound: "queue_reservation_secs_max", Clause: rulesQueueTakeRequest}
+	fieldQueueTakeRequestBatch       = codec.Field{Name: "queue.take.batch", Bound: "queue_batch_max", Clause: rulesQueueTakeRequest}
+	fieldQueueTakeRequestWait        = codec.Field{Name: "queue.take.wait", Bound: "queue_wait_secs_max", Clause: rulesQueueTakeRequest}
+	fieldQueueTakeRequestSettles     = codec.Field{Name: "queue.take.settles", Clause: rulesQueueTakeRequest}
+)
+
+const rulesQueueTakeReply = "Q-04, Q-06, Q-13"
+
+// Fields of QueueTakeReply as errors name them.
+var (
+	valueQueueTakeReply           = codec.Field{Name: "queue.take.reply", Clause: rulesQueueTakeReply}
+	statusQueueTakeReply          = codec.Field{Name: "queue.take.reply.status", Clause: rulesQueueTakeReply}
+	fieldQueueTakeReplyWaited     = codec.Field{Name: "queue.take.reply.waited", Clause: rulesQueueTakeReply}
+	fieldQueueTakeReplyDeliveries = codec.Field{Name: "queue.take.reply.deliveries", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueTakeReply}
+)
+
+const rulesQueueKeepRequest = "Q-08"
+
+// Fields of QueueKeepRequest as errors name them.
+var (
+	valueQueueKeepRequest            = codec.Field{Name: "queue.keep", Clause: rulesQueueKeepRequest}
+	fieldQueueKeepRequestRoute       = codec.Field{Name: "queue.keep.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueKeepRequest}
+	fieldQueueKeepRequestMessageID   = codec.Field{Name: "queue.keep.message_id", Clause: rulesQueueKeepRequest}
+	fieldQueueKeepRequestToken       = codec.Field{Name: "queue.keep.token", Clause: rulesQueueKeepRequest}
+	fieldQueueKeepRequestReservation = codec.Field{Name: "queue.keep.reservation", Bound: "queue_reservation_secs_max", Clause: rulesQueueKeepRequest}
+)
+
+const rulesQueueKeepReply = "Q-08"
+
+// Fields of QueueKeepReply as errors name them.
+var (
+	valueQueueKeepReply        = codec.Field{Name: "queue.keep.reply", Clause: rulesQueueKeepReply}
+	statusQueueKeepReply       = codec.Field{Name: "queue.keep.reply.status", Clause: rulesQueueKeepReply}
+	fieldQueueKeepReplyGranted = codec.Field{Name: "queue.keep.reply.granted", Clause: rulesQueueKeepReply}
+)
+
+const rulesQueueSettleRequest = "Q-08, Q-17"
+
+// Fields of QueueSettleRequest as errors name them.
+var (
+	valueQueueSettleRequest            = codec.Field{Name: "queue.settle", Clause: rulesQueueSettleRequest}
+	fieldQueueSettleRequestRoute       = codec.Field{Name: "queue.settle.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueSettleRequest}
+	fieldQueueSettleRequestSettlements = codec.Field{Name: "queue.settle.settlements", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueSettleRequest}
+)
+
+const rulesQueueSettleReply = "Q-08, Q-17"
+
+// Fields of QueueSettleReply as errors name them.
+var (
+	valueQueueSettleReply      = codec.Field{Name: "queue.settle.reply", Clause: rulesQueueSettleReply}
+	statusQueueSettleReply     = codec.Field{Name: "queue.settle.reply.status", Clause: rulesQueueSettleReply}
+	fieldQueueSettleReplyStale = codec.Field{Name: "queue.settle.reply.stale", Bound: "queue_batch_max", Clause: rulesQueueSettleReply}
+)
+
+const rulesQueuePeekRequest = "Q-01"
+
+// Fields of QueuePeekRequest as errors name them.
+var (
+	valueQueuePeekRequest         = codec.Field{Name: "queue.peek", Clause: rulesQueuePeekRequest}
+	fieldQueuePeekRequestRoute    = codec.Field{Name: "queue.peek.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueuePeekRequest}
+	fieldQueuePeekRequestAfter    = codec.Field{Name: "queue.peek.after", Clause: rulesQueuePeekRequest}
+	fieldQueuePeekRequestState    = codec.Field{Name: "queue.peek.state", Clause: rulesQueuePeekRequest}
+	fieldQueuePeekRequestPageSize = codec.Field{Name: "queue.peek.page_size", Bound: "queue_batch_max", Clause: rulesQueuePeekRequest}
+)
+
+const rulesQueuePeekReply = "Q-01"
+
+// Fields of QueuePeekReply as errors name them.
+var (
+	valueQueuePeekReply         = codec.Field{Name: "queue.peek.reply", Clause: rulesQueuePeekReply}
+	statusQueuePeekReply        = codec.Field{Name: "queue.peek.reply.status", Clause: rulesQueuePeekReply}
+	fieldQueuePeekReplyNext     = codec.Field{Name: "queue.peek.reply.next", Clause: rulesQueuePeekReply}
+	fieldQueuePeekReplyMessages = codec.Field{Name: "queue.peek.reply.messages", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueuePeekReply}
+)
+
+const rulesQueueRemoveRequest = "Q-17"
+
+// Fields of QueueRemoveRequest as errors name them.
+var (
+	valueQueueRemoveRequest          = codec.Field{Name: "queue.remove", Clause: rulesQueueRemoveRequest}
+	fieldQueueRemoveRequestRoute     = codec.Field{Name: "queue.remove.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueRemoveRequest}
+	fieldQueueRemoveRequestMessageID = codec.Field{Name: "queue.remove.message_id", Clause: rulesQueueRemoveRequest}
+)
+
+const rulesQueueRemoveReply = "Q-17"
+
+// Fields of QueueRemoveReply as errors name them.
+var (
+	valueQueueRemoveReply  = codec.Field{Name: "queue.remove.reply", Clause: rulesQueueRemoveReply}
+	statusQueueRemoveReply = codec.Field{Name: "queue.remove.reply.status", Clause: rulesQueueRemoveReply}
+)
+
+const rulesQueueReadBodyRequest = "Q-02"
+
+// Fields of QueueReadBodyRequest as errors name them.
+var (
+	valueQueueReadBodyRequest          = codec.Field{Name: "queue.read_body", Clause: rulesQueueReadBodyRequest}
+	fieldQueueReadBodyRequestRoute     = codec.Field{Name: "queue.read_body.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueReadBodyRequest}
+	fieldQueueReadBodyRequestMessageID = codec.Field{Name: "queue.read_body.message_id", Clause: rulesQueueReadBodyRequest}
+)
+
+const rulesQueueReadBodyReply = "Q-02"
+
+// Fields of QueueReadBodyReply as errors name them.
+var (
+	valueQueueReadBodyReply     = codec.Field{Name: "queue.read_body.reply", Clause: rulesQueueReadBodyReply}
+	statusQueueReadBodyReply    = codec.Field{Name: "queue.read_body.reply.status", Clause: rulesQueueReadBodyReply}
+	fieldQueueReadBodyReplyBody = codec.Field{Name: "queue.read_body.reply.body", Bound: "reply_value_max", Clause: rulesQueueReadBodyReply}
 )
 
 const rulesQueueNotify = "Q-19"

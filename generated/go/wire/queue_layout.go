@@ -3,6 +3,8 @@
 package wire
 
 import (
+	"math"
+
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/codec"
 )
@@ -68,6 +70,273 @@ var layoutQueueRoutedMessage = codec.Layout{
 	},
 }
 
+var layoutQueueHeader = codec.Layout{
+	Name:  "queue.header",
+	Doc:   "One header of a message.",
+	Value: &valueQueueHeader,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "key",
+			Field:    &fieldQueueHeaderKey,
+			Type:     codec.TypeString,
+			Doc:      "The name. It is case-sensitive and not empty.",
+			MaxBytes: bounds.QueueHeaderNameBytesMax,
+		},
+		{
+			Name:     "value",
+			Field:    &fieldQueueHeaderValue,
+			Type:     codec.TypeString,
+			Doc:      "The value.",
+			MaxBytes: bounds.QueueHeadersBytesMax,
+		},
+	},
+}
+
+var layoutQueueEntry = codec.Layout{
+	Name:  "queue.entry",
+	Doc:   "One message to send, with its options.",
+	Value: &valueQueueEntry,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "body",
+			Field:    &fieldQueueEntryBody,
+			Type:     codec.TypeBytes,
+			Doc:      "The message.",
+			MaxBytes: bounds.RecordValueMax,
+		},
+		{
+			Name:     "delay",
+			Field:    &fieldQueueEntryDelay,
+			Type:     codec.TypeU64,
+			Doc:      "How long the broker holds the message back before a consumer can receive it.",
+			Unit:     "s",
+			Ranged:   true,
+			Most:     bounds.QueueDelaySecsMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "headers",
+			Field:    &fieldQueueEntryHeaders,
+			Type:     codec.TypeList,
+			Doc:      "Strings that every delivery of the message carries.",
+			List:     codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax},
+			Elem:     &codec.LayoutField{Name: "headers", Field: &fieldQueueEntryHeaders, Type: codec.TypePart, Doc: "Strings that every delivery of the message carries.", Part: &layoutQueueHeader},
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "max_attempts",
+			Field:    &fieldQueueEntryMaxAttempts,
+			Type:     codec.TypeU32,
+			Doc:      "After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.",
+			Ranged:   true,
+			Least:    1,
+			Most:     math.MaxUint64,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "expires_after",
+			Field:    &fieldQueueEntryExpiresAfter,
+			Type:     codec.TypeU64,
+			Doc:      "How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the delay, and does not interrupt a running handler.",
+			Unit:     "s",
+			Ranged:   true,
+			Least:    1,
+			Most:     bounds.QueueDelaySecsMax,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutQueueDelivery = codec.Layout{
+	Name:  "queue.delivery",
+	Doc:   "A reserved message with its history.",
+	Value: &valueQueueDelivery,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "concrete_route",
+			Field:    &fieldQueueDeliveryConcreteRoute,
+			Type:     codec.TypeRoute,
+			Doc:      "The queue, if the selector has a wildcard.",
+			MaxBytes: bounds.RouteBytesMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:  "message_id",
+			Field: &fieldQueueDeliveryMessageID,
+			Type:  codec.TypeU64,
+			Doc:   "The message.",
+		},
+		{
+			Name:  "token",
+			Field: &fieldQueueDeliveryToken,
+			Type:  codec.TypeU64,
+			Doc:   "The reservation.",
+		},
+		{
+			Name:   "attempt",
+			Field:  &fieldQueueDeliveryAttempt,
+			Type:   codec.TypeU32,
+			Doc:    "One more than the attempts that the message has used.",
+			Ranged: true,
+			Least:  1,
+			Most:   math.MaxUint64,
+		},
+		{
+			Name:  "sent_at",
+			Field: &fieldQueueDeliverySentAt,
+			Type:  codec.TypeU64,
+			Doc:   "When the broker accepted the message.",
+		},
+		{
+			Name:     "headers",
+			Field:    &fieldQueueDeliveryHeaders,
+			Type:     codec.TypeList,
+			Doc:      "The headers that it was sent with.",
+			List:     codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax},
+			Elem:     &codec.LayoutField{Name: "headers", Field: &fieldQueueDeliveryHeaders, Type: codec.TypePart, Doc: "The headers that it was sent with.", Part: &layoutQueueHeader},
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "last_error",
+			Field:    &fieldQueueDeliveryLastError,
+			Type:     codec.TypeString,
+			Doc:      "Why the previous attempt failed.",
+			MaxBytes: bounds.QueueReasonBytesMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "body",
+			Field:    &fieldQueueDeliveryBody,
+			Type:     codec.TypeBytes,
+			Doc:      "The message, unless it fits no reply together with the other fields. READ_BODY then returns it.",
+			MaxBytes: bounds.RecordValueMax,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutQueueSettlement = codec.Layout{
+	Name:  "queue.settlement",
+	Doc:   "The end of one reservation.",
+	Value: &valueQueueSettlement,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "message_id",
+			Field: &fieldQueueSettlementMessageID,
+			Type:  codec.TypeU64,
+			Doc:   "The message.",
+		},
+		{
+			Name:  "token",
+			Field: &fieldQueueSettlementToken,
+			Type:  codec.TypeU64,
+			Doc:   "The reservation.",
+		},
+		{
+			Name:  "sent_at",
+			Field: &fieldQueueSettlementSentAt,
+			Type:  codec.TypeU64,
+			Doc:   "From the delivery. It identifies the message where IDs restart, as with memory storage.",
+		},
+		{
+			Name:   "outcome",
+			Field:  &fieldQueueSettlementOutcome,
+			Type:   codec.TypeU8,
+			Doc:    "What happens to the message.",
+			Closed: true,
+			Names:  []codec.Name{{Number: uint64(QueueOutcomeComplete), Name: "complete"}, {Number: uint64(QueueOutcomeRetry), Name: "retry"}, {Number: uint64(QueueOutcomeReject), Name: "reject"}, {Number: uint64(QueueOutcomeSnooze), Name: "snooze"}, {Number: uint64(QueueOutcomeRelease), Name: "release"}},
+		},
+		{
+			Name:     "delay",
+			Field:    &fieldQueueSettlementDelay,
+			Type:     codec.TypeU64,
+			Doc:      "For retry and snooze. A retry without it uses the backoff.",
+			Unit:     "ms",
+			Ranged:   true,
+			Most:     bounds.QueueRetryDelayMsMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "reason",
+			Field:    &fieldQueueSettlementReason,
+			Type:     codec.TypeString,
+			Doc:      "For retry and reject.",
+			MaxBytes: bounds.QueueReasonBytesMax,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutQueueMessageInfo = codec.Layout{
+	Name:  "queue.message_info",
+	Doc:   "A message as it was at one moment.",
+	Value: &valueQueueMessageInfo,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "id",
+			Field: &fieldQueueMessageInfoID,
+			Type:  codec.TypeU64,
+			Doc:   "The ID of the message.",
+		},
+		{
+			Name:   "state",
+			Field:  &fieldQueueMessageInfoState,
+			Type:   codec.TypeU8,
+			Doc:    "Where the message is.",
+			Closed: true,
+			Names:  []codec.Name{{Number: uint64(QueueMessageStateReady), Name: "ready"}, {Number: uint64(QueueMessageStateDelayed), Name: "delayed"}, {Number: uint64(QueueMessageStateReserved), Name: "reserved"}, {Number: uint64(QueueMessageStateDead), Name: "dead"}},
+		},
+		{
+			Name:  "attempts",
+			Field: &fieldQueueMessageInfoAttempts,
+			Type:  codec.TypeU32,
+			Doc:   "How many attempts it has used.",
+		},
+		{
+			Name:  "sent_at",
+			Field: &fieldQueueMessageInfoSentAt,
+			Type:  codec.TypeU64,
+			Doc:   "When the broker accepted it.",
+		},
+		{
+			Name:     "ready_at",
+			Field:    &fieldQueueMessageInfoReadyAt,
+			Type:     codec.TypeU64,
+			Doc:      "When a delayed message becomes ready.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:  "headers",
+			Field: &fieldQueueMessageInfoHeaders,
+			Type:  codec.TypeList,
+			Doc:   "The headers that it was sent with.",
+			List:  codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax},
+			Elem:  &codec.LayoutField{Name: "headers", Field: &fieldQueueMessageInfoHeaders, Type: codec.TypePart, Doc: "The headers that it was sent with.", Part: &layoutQueueHeader},
+		},
+		{
+			Name:     "last_error",
+			Field:    &fieldQueueMessageInfoLastError,
+			Type:     codec.TypeString,
+			Doc:      "Why its last attempt failed, or why it is a dead letter. It is empty if nothing has failed.",
+			MaxBytes: bounds.QueueReasonBytesMax,
+		},
+		{
+			Name:  "size",
+			Field: &fieldQueueMessageInfoSize,
+			Type:  codec.TypeU32,
+			Doc:   "The length of the body in bytes.",
+		},
+		{
+			Name:     "body",
+			Field:    &fieldQueueMessageInfoBody,
+			Type:     codec.TypeBytes,
+			Doc:      "The message. A body that fits no reply together with the other fields is absent, and must be read separately.",
+			MaxBytes: bounds.RecordValueMax,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
 var layoutQueueEnqueueRequest = codec.Layout{
 	Name:  "queue.enqueue",
 	Doc:   "Store one message.",
@@ -97,6 +366,51 @@ var layoutQueueEnqueueRequest = codec.Layout{
 			Unit:     "s",
 			Ranged:   true,
 			Most:     bounds.QueueDelaySecsMax,
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "headers",
+			Field:    &fieldQueueEnqueueRequestHeaders,
+			Type:     codec.TypeList,
+			Doc:      "Strings that every delivery of the message carries.",
+			List:     codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax},
+			Elem:     &codec.LayoutField{Name: "headers", Field: &fieldQueueEnqueueRequestHeaders, Type: codec.TypePart, Doc: "Strings that every delivery of the message carries.", Part: &layoutQueueHeader},
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "max_attempts",
+			Field:    &fieldQueueEnqueueRequestMaxAttempts,
+			Type:     codec.TypeU32,
+			Doc:      "After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.",
+			Ranged:   true,
+			Least:    1,
+			Most:     math.MaxUint64,
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "expires_after",
+			Field:    &fieldQueueEnqueueRequestExpiresAfter,
+			Type:     codec.TypeU64,
+			Doc:      "How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the delay, and does not interrupt a running handler.",
+			Unit:     "s",
+			Ranged:   true,
+			Least:    1,
+			Most:     bounds.QueueDelaySecsMax,
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "key",
+			Field:    &fieldQueueEnqueueRequestKey,
+			Type:     codec.TypeString,
+			Doc:      "An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns the original ID.",
+			MaxBytes: bounds.QueueKeyBytesMax,
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "sequence",
+			Field:    &fieldQueueEnqueueRequestSequence,
+			Type:     codec.TypeU64,
+			Doc:      "Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is the latest. A skipped number is rejected.",
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -426,6 +740,415 @@ var layoutQueueUnsubscribeReply = codec.Layout{
 			Type:  codec.TypeU8,
 			Doc:   "Kind of the envelope.",
 			Fixed: true,
+		},
+	},
+}
+
+var layoutQueueEnqueueBatchRequest = codec.Layout{
+	Name:  "queue.enqueue_batch",
+	Doc:   "Store several messages in one queue, all or none.",
+	Code:  uint32(CodeQueueBadRequest),
+	Value: &valueQueueEnqueueBatchRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldQueueEnqueueBatchRequestRoute,
+			Type:     codec.TypeRoute,
+			Doc:      "The queue.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:  "entries",
+			Field: &fieldQueueEnqueueBatchRequestEntries,
+			Type:  codec.TypeList,
+			Doc:   "The messages, at least one.",
+			List:  codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax},
+			Elem:  &codec.LayoutField{Name: "entries", Field: &fieldQueueEnqueueBatchRequestEntries, Type: codec.TypePart, Doc: "The messages, at least one.", Part: &layoutQueueEntry},
+		},
+		{
+			Name:     "key",
+			Field:    &fieldQueueEnqueueBatchRequestKey,
+			Type:     codec.TypeString,
+			Doc:      "An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns the original ID.",
+			MaxBytes: bounds.QueueKeyBytesMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "sequence",
+			Field:    &fieldQueueEnqueueBatchRequestSequence,
+			Type:     codec.TypeU64,
+			Doc:      "Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is the latest. A skipped number is rejected.",
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutQueueEnqueueBatchReply = codec.Layout{
+	Name:  "queue.enqueue_batch.reply",
+	Doc:   "Store several messages in one queue, all or none.",
+	Value: &valueQueueEnqueueBatchReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusQueueEnqueueBatchReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "first_id",
+			Field: &fieldQueueEnqueueBatchReplyFirstID,
+			Type:  codec.TypeU64,
+			Doc:   "The ID of the first message.",
+		},
+		{
+			Name:  "duplicate",
+			Field: &fieldQueueEnqueueBatchReplyDuplicate,
+			Type:  codec.TypeBool,
+			Doc:   "Whether the key and sequence were already used, so that nothing was stored.",
+		},
+	},
+}
+
+var layoutQueueTakeRequest = codec.Layout{
+	Name:  "queue.take",
+	Doc:   "Reserve messages as RESERVE does, and return each with its history.",
+	Code:  uint32(CodeQueueBadRequest),
+	Value: &valueQueueTakeRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "selector",
+			Field:    &fieldQueueTakeRequestSelector,
+			Type:     codec.TypeSelector,
+			Doc:      "The queues.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:   "reservation",
+			Field:  &fieldQueueTakeRequestReservation,
+			Type:   codec.TypeU64,
+			Doc:    "Time from now until the reservation expires.",
+			Unit:   "s",
+			Ranged: true,
+			Least:  1,
+			Most:   bounds.QueueReservationSecsMax,
+		},
+		{
+			Name:   "batch",
+			Field:  &fieldQueueTakeRequestBatch,
+			Type:   codec.TypeU32,
+			Doc:    "Maximum messages.",
+			Unit:   "items",
+			Ranged: true,
+			Least:  1,
+			Most:   bounds.QueueBatchMax,
+		},
+		{
+			Name:  "wait",
+			Field: &fieldQueueTakeRequestWait,
+			Type:  codec.TypeU64,
+			Doc:   "How long to wait for the first message.",
+			Unit:  "s",
+		},
+		{
+			Name:  "settles",
+			Field: &fieldQueueTakeRequestSettles,
+			Type:  codec.TypeBool,
+			Doc:   "Whether the client ends every reservation with SETTLE, so that an expiry is a loss. Otherwise the reservations behave like those of RESERVE.",
+		},
+	},
+}
+
+var layoutQueueTakeReply = codec.Layout{
+	Name:  "queue.take.reply",
+	Doc:   "Reserve messages as RESERVE does, and return each with its history.",
+	Value: &valueQueueTakeReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusQueueTakeReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "waited",
+			Field: &fieldQueueTakeReplyWaited,
+			Type:  codec.TypeU64,
+			Doc:   "How long the request was parked, rounded down. The reservations began after that.",
+			Unit:  "ms",
+		},
+		{
+			Name:  "deliveries",
+			Field: &fieldQueueTakeReplyDeliveries,
+			Type:  codec.TypeList,
+			Doc:   "The messages.",
+			List:  codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax},
+			Elem:  &codec.LayoutField{Name: "deliveries", Field: &fieldQueueTakeReplyDeliveries, Type: codec.TypePart, Doc: "The messages.", Part: &layoutQueueDelivery},
+		},
+	},
+}
+
+var layoutQueueKeepRequest = codec.Layout{
+	Name:  "queue.keep",
+	Doc:   "Store a reservation so that it outlasts its session and the broker process, or renew a stored one.",
+	Code:  uint32(CodeQueueBadRequest),
+	Value: &valueQueueKeepRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldQueueKeepRequestRoute,
+			Type:     codec.TypeRoute,
+			Doc:      "The queue.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:  "message_id",
+			Field: &fieldQueueKeepRequestMessageID,
+			Type:  codec.TypeU64,
+			Doc:   "The message.",
+		},
+		{
+			Name:  "token",
+			Field: &fieldQueueKeepRequestToken,
+			Type:  codec.TypeU64,
+			Doc:   "The reservation.",
+		},
+		{
+			Name:   "reservation",
+			Field:  &fieldQueueKeepRequestReservation,
+			Type:   codec.TypeU64,
+			Doc:    "The time that the client asks for.",
+			Unit:   "s",
+			Ranged: true,
+			Least:  1,
+			Most:   bounds.QueueReservationSecsMax,
+		},
+	},
+}
+
+var layoutQueueKeepReply = codec.Layout{
+	Name:  "queue.keep.reply",
+	Doc:   "Store a reservation so that it outlasts its session and the broker process, or renew a stored one.",
+	Value: &valueQueueKeepReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusQueueKeepReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:   "granted",
+			Field:  &fieldQueueKeepReplyGranted,
+			Type:   codec.TypeU64,
+			Doc:    "Time from now until the reservation expires: at most queue_resume_ms, plus the grace period during a shutdown.",
+			Unit:   "ms",
+			Ranged: true,
+			Least:  1,
+			Most:   math.MaxUint64,
+		},
+	},
+}
+
+var layoutQueueSettleRequest = codec.Layout{
+	Name:  "queue.settle",
+	Doc:   "End reservations in one queue, each with its outcome. It is safe to resend.",
+	Code:  uint32(CodeQueueBadRequest),
+	Value: &valueQueueSettleRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldQueueSettleRequestRoute,
+			Type:     codec.TypeRoute,
+			Doc:      "The queue.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:  "settlements",
+			Field: &fieldQueueSettleRequestSettlements,
+			Type:  codec.TypeList,
+			Doc:   "The reservations.",
+			List:  codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax},
+			Elem:  &codec.LayoutField{Name: "settlements", Field: &fieldQueueSettleRequestSettlements, Type: codec.TypePart, Doc: "The reservations.", Part: &layoutQueueSettlement},
+		},
+	},
+}
+
+var layoutQueueSettleReply = codec.Layout{
+	Name:  "queue.settle.reply",
+	Doc:   "End reservations in one queue, each with its outcome. It is safe to resend.",
+	Value: &valueQueueSettleReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusQueueSettleReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "stale",
+			Field: &fieldQueueSettleReplyStale,
+			Type:  codec.TypeList,
+			Doc:   "IDs of the messages that were left as they are, because the message or the reservation no longer exists.",
+			List:  codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue},
+			Elem:  &codec.LayoutField{Name: "stale", Field: &fieldQueueSettleReplyStale, Type: codec.TypeU64, Doc: "IDs of the messages that were left as they are, because the message or the reservation no longer exists."},
+		},
+	},
+}
+
+var layoutQueuePeekRequest = codec.Layout{
+	Name:  "queue.peek",
+	Doc:   "Read one page of a queue's messages without reserving them.",
+	Code:  uint32(CodeQueueBadRequest),
+	Value: &valueQueuePeekRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldQueuePeekRequestRoute,
+			Type:     codec.TypeRoute,
+			Doc:      "The queue.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "after",
+			Field:    &fieldQueuePeekRequestAfter,
+			Type:     codec.TypeU64,
+			Doc:      "Start after the message with this ID.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "state",
+			Field:    &fieldQueuePeekRequestState,
+			Type:     codec.TypeU8,
+			Doc:      "Only messages in this state.",
+			Closed:   true,
+			Names:    []codec.Name{{Number: uint64(QueueMessageStateReady), Name: "ready"}, {Number: uint64(QueueMessageStateDelayed), Name: "delayed"}, {Number: uint64(QueueMessageStateReserved), Name: "reserved"}, {Number: uint64(QueueMessageStateDead), Name: "dead"}},
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "page_size",
+			Field:    &fieldQueuePeekRequestPageSize,
+			Type:     codec.TypeU32,
+			Doc:      "How many messages one request reads at most.",
+			Unit:     "items",
+			Ranged:   true,
+			Least:    1,
+			Most:     bounds.QueueBatchMax,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutQueuePeekReply = codec.Layout{
+	Name:  "queue.peek.reply",
+	Doc:   "Read one page of a queue's messages without reserving them.",
+	Value: &valueQueuePeekReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusQueuePeekReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:     "next",
+			Field:    &fieldQueuePeekReplyNext,
+			Type:     codec.TypeU64,
+			Doc:      "Where the next page starts, if there may be one.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:  "messages",
+			Field: &fieldQueuePeekReplyMessages,
+			Type:  codec.TypeList,
+			Doc:   "The messages. A page that is not the last may be empty.",
+			List:  codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax},
+			Elem:  &codec.LayoutField{Name: "messages", Field: &fieldQueuePeekReplyMessages, Type: codec.TypePart, Doc: "The messages. A page that is not the last may be empty.", Part: &layoutQueueMessageInfo},
+		},
+	},
+}
+
+var layoutQueueRemoveRequest = codec.Layout{
+	Name:  "queue.remove",
+	Doc:   "Remove a message that is ready or delayed.",
+	Code:  uint32(CodeQueueBadRequest),
+	Value: &valueQueueRemoveRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldQueueRemoveRequestRoute,
+			Type:     codec.TypeRoute,
+			Doc:      "The queue.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:  "message_id",
+			Field: &fieldQueueRemoveRequestMessageID,
+			Type:  codec.TypeU64,
+			Doc:   "The ID that sending returned.",
+		},
+	},
+}
+
+var layoutQueueRemoveReply = codec.Layout{
+	Name:  "queue.remove.reply",
+	Doc:   "Remove a message that is ready or delayed.",
+	Value: &valueQueueRemoveReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusQueueRemoveReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+	},
+}
+
+var layoutQueueReadBodyRequest = codec.Layout{
+	Name:  "queue.read_body",
+	Doc:   "Read the body of one message, in any state.",
+	Code:  uint32(CodeQueueBadRequest),
+	Value: &valueQueueReadBodyRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldQueueReadBodyRequestRoute,
+			Type:     codec.TypeRoute,
+			Doc:      "The queue.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:  "message_id",
+			Field: &fieldQueueReadBodyRequestMessageID,
+			Type:  codec.TypeU64,
+			Doc:   "The ID of the message.",
+		},
+	},
+}
+
+var layoutQueueReadBodyReply = codec.Layout{
+	Name:  "queue.read_body.reply",
+	Doc:   "Read the body of one message, in any state.",
+	Value: &valueQueueReadBodyReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusQueueReadBodyReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:     "body",
+			Field:    &fieldQueueReadBodyReplyBody,
+			Type:     codec.TypeBytes,
+			Doc:      "The message.",
+			MaxBytes: bounds.ReplyValueMax,
 		},
 	},
 }

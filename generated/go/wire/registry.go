@@ -35,6 +35,13 @@ const (
 	TypeQueueSubscribe       MessageType = 207
 	TypeQueueUnsubscribe     MessageType = 208
 	TypeQueueNotify          MessageType = 209
+	TypeQueueEnqueueBatch    MessageType = 210
+	TypeQueueTake            MessageType = 211
+	TypeQueueKeep            MessageType = 212
+	TypeQueueSettle          MessageType = 213
+	TypeQueuePeek            MessageType = 214
+	TypeQueueRemove          MessageType = 215
+	TypeQueueReadBody        MessageType = 216
 	TypeClientHello          MessageType = 240
 	TypePing                 MessageType = 241
 	TypePong                 MessageType = 242
@@ -181,98 +188,112 @@ func LookupMessage(t MessageType) (MessageInfo, bool) {
 		return messageTable[22], true
 	case TypeQueueNotify:
 		return messageTable[23], true
-	case TypeClientHello:
+	case TypeQueueEnqueueBatch:
 		return messageTable[24], true
-	case TypePing:
+	case TypeQueueTake:
 		return messageTable[25], true
-	case TypePong:
+	case TypeQueueKeep:
 		return messageTable[26], true
-	case TypeGoaway:
+	case TypeQueueSettle:
 		return messageTable[27], true
-	case TypeSubEnded:
+	case TypeQueuePeek:
 		return messageTable[28], true
-	case TypeCancel:
+	case TypeQueueRemove:
 		return messageTable[29], true
-	case TypeCancelled:
+	case TypeQueueReadBody:
 		return messageTable[30], true
-	case TypeRPCSubscribeWorker:
+	case TypeClientHello:
 		return messageTable[31], true
-	case TypeRPCUnsubscribeWorker:
+	case TypePing:
 		return messageTable[32], true
-	case TypeRPCCall:
+	case TypePong:
 		return messageTable[33], true
-	case TypeRPCResponse:
+	case TypeGoaway:
 		return messageTable[34], true
-	case TypeRPCCancel:
+	case TypeSubEnded:
 		return messageTable[35], true
-	case TypeRPCLifecycle:
+	case TypeCancel:
 		return messageTable[36], true
-	case TypeLeaseAcquire:
+	case TypeCancelled:
 		return messageTable[37], true
-	case TypeLeaseRenew:
+	case TypeRPCSubscribeWorker:
 		return messageTable[38], true
-	case TypeLeaseRelease:
+	case TypeRPCUnsubscribeWorker:
 		return messageTable[39], true
-	case TypeLeaseQuery:
+	case TypeRPCCall:
 		return messageTable[40], true
-	case TypeLeaseSubscribe:
+	case TypeRPCResponse:
 		return messageTable[41], true
-	case TypeLeaseUnsubscribe:
+	case TypeRPCCancel:
 		return messageTable[42], true
-	case TypeLeaseNotify:
+	case TypeRPCLifecycle:
 		return messageTable[43], true
-	case TypeLeaseList:
+	case TypeLeaseAcquire:
 		return messageTable[44], true
-	case TypeLeaseChanged:
+	case TypeLeaseRenew:
 		return messageTable[45], true
-	case TypeNoticePublish:
+	case TypeLeaseRelease:
 		return messageTable[46], true
-	case TypeNoticeSubscribe:
+	case TypeLeaseQuery:
 		return messageTable[47], true
-	case TypeNoticeUnsubscribe:
+	case TypeLeaseSubscribe:
 		return messageTable[48], true
-	case TypeNoticeUnsubscribeAll:
+	case TypeLeaseUnsubscribe:
 		return messageTable[49], true
-	case TypeNoticeNotify:
+	case TypeLeaseNotify:
 		return messageTable[50], true
-	case TypeNoticeLost:
+	case TypeLeaseList:
 		return messageTable[51], true
-	case TypeStreamBegin:
+	case TypeLeaseChanged:
 		return messageTable[52], true
-	case TypeStreamAppend:
+	case TypeNoticePublish:
 		return messageTable[53], true
-	case TypeStreamCommit:
+	case TypeNoticeSubscribe:
 		return messageTable[54], true
-	case TypeStreamRollback:
+	case TypeNoticeUnsubscribe:
 		return messageTable[55], true
-	case TypeStreamRead:
+	case TypeNoticeUnsubscribeAll:
 		return messageTable[56], true
-	case TypeStreamLast:
+	case TypeNoticeNotify:
 		return messageTable[57], true
-	case TypeStreamGetMetadata:
+	case TypeNoticeLost:
 		return messageTable[58], true
-	case TypeStreamSubscribe:
+	case TypeStreamBegin:
 		return messageTable[59], true
-	case TypeStreamUnsubscribe:
+	case TypeStreamAppend:
 		return messageTable[60], true
-	case TypeStreamNotify:
+	case TypeStreamCommit:
 		return messageTable[61], true
-	case TypeScheduleCreate:
+	case TypeStreamRollback:
 		return messageTable[62], true
-	case TypeScheduleCancel:
+	case TypeStreamRead:
 		return messageTable[63], true
-	case TypeScheduleList:
+	case TypeStreamLast:
 		return messageTable[64], true
-	case TypeScheduleSubscribe:
+	case TypeStreamGetMetadata:
 		return messageTable[65], true
-	case TypeScheduleUnsubscribe:
+	case TypeStreamSubscribe:
 		return messageTable[66], true
-	case TypeScheduleNotify:
+	case TypeStreamUnsubscribe:
 		return messageTable[67], true
-	case TypeScheduleCreateBatch:
+	case TypeStreamNotify:
 		return messageTable[68], true
-	case TypeScheduleListV2:
+	case TypeScheduleCreate:
 		return messageTable[69], true
+	case TypeScheduleCancel:
+		return messageTable[70], true
+	case TypeScheduleList:
+		return messageTable[71], true
+	case TypeScheduleSubscribe:
+		return messageTable[72], true
+	case TypeScheduleUnsubscribe:
+		return messageTable[73], true
+	case TypeScheduleNotify:
+		return messageTable[74], true
+	case TypeScheduleCreateBatch:
+		return messageTable[75], true
+	case TypeScheduleListV2:
+		return messageTable[76], true
 	}
 	for _, r := range reservedRanges {
 		if t >= r.from && t <= r.to {
@@ -320,6 +341,13 @@ var messageTable = [...]MessageInfo{
 	{Type: TypeQueueSubscribe, Name: "queue.subscribe", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Form: "plain"},
 	{Type: TypeQueueUnsubscribe, Name: "queue.unsubscribe", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Form: "plain"},
 	{Type: TypeQueueNotify, Name: "queue.notify", Domain: "queue", Class: Push, ToClient: true},
+	{Type: TypeQueueEnqueueBatch, Name: "queue.enqueue_batch", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobs, Form: "coded"},
+	{Type: TypeQueueTake, Name: "queue.take", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobs, Cancellable: true, Form: "coded"},
+	{Type: TypeQueueKeep, Name: "queue.keep", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobs, Form: "coded"},
+	{Type: TypeQueueSettle, Name: "queue.settle", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobs, Form: "coded"},
+	{Type: TypeQueuePeek, Name: "queue.peek", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobs, Form: "coded"},
+	{Type: TypeQueueRemove, Name: "queue.remove", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobs, Form: "coded"},
+	{Type: TypeQueueReadBody, Name: "queue.read_body", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobs, Form: "coded"},
 	{Type: TypeClientHello, Name: "session.client_hello", Domain: "session", Class: Control, ToBroker: true, Needs: CapLifecycle},
 	{Type: TypePing, Name: "session.ping", Domain: "session", Class: Control, ToBroker: true, ToClient: true, Needs: CapLifecycle},
 	{Type: TypePong, Name: "session.pong", Domain: "session", Class: Control, ToBroker: true, ToClient: true, Needs: CapLifecycle},

@@ -29,7 +29,7 @@ func FuzzCorrelated(f *testing.F) {
 }
 
 func FuzzServerHello(f *testing.F) {
-	fuzzValue(f, &layoutServerHello, newValue[ServerHello], newView[ServerHelloView], "00050003000f0028000102030405060708090a0b0c0d0e0f000000000000000500100000000027100000000000000005")
+	fuzzValue(f, &layoutServerHello, newValue[ServerHello], newView[ServerHelloView], "0005000b000f0028000102030405060708090a0b0c0d0e0f000000000000000500100000000027100000000000000005")
 }
 
 func FuzzSessionMetadata(f *testing.F) {
@@ -37,7 +37,7 @@ func FuzzSessionMetadata(f *testing.F) {
 }
 
 func FuzzClientHello(f *testing.F) {
-	fuzzValue(f, &layoutClientHello, newValue[ClientHello], newView[ClientHelloView], "0003000f0000000873646b2d6e616d6500000005312e302e300000000000000005")
+	fuzzValue(f, &layoutClientHello, newValue[ClientHello], newView[ClientHelloView], "000b000f0000000873646b2d6e616d6500000005312e302e300000000000000005")
 }
 
 func FuzzPing(f *testing.F) {
@@ -352,8 +352,28 @@ func FuzzQueueRoutedMessage(f *testing.F) {
 	fuzzValue(f, &layoutQueueRoutedMessage, newValue[QueueRoutedMessage], newView[QueueRoutedMessageView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f757263650000000000000005000000000000000500000003010203")
 }
 
+func FuzzQueueHeader(f *testing.F) {
+	fuzzValue(f, &layoutQueueHeader, newValue[QueueHeader], newView[QueueHeaderView], "000000036b65790000000576616c7565")
+}
+
+func FuzzQueueEntry(f *testing.F) {
+	fuzzValue(f, &layoutQueueEntry, newValue[QueueEntry], newView[QueueEntryView], "0000000301020301000000000000001e0100000001000000036b65790000000576616c7565010000000501000000000000001e")
+}
+
+func FuzzQueueDelivery(f *testing.F) {
+	fuzzValue(f, &layoutQueueDelivery, newValue[QueueDelivery], newView[QueueDeliveryView], "010000001b71756575653a2f2f7265616c6d2f617265612f7265736f75726365000000000000000500000000000000050000000500000000000000050100000001000000036b65790000000576616c7565010000000a6c6173742d6572726f720100000003010203")
+}
+
+func FuzzQueueSettlement(f *testing.F) {
+	fuzzValue(f, &layoutQueueSettlement, newValue[QueueSettlement], newView[QueueSettlementView], "000000000000000500000000000000050000000000000005000100000000000027100100000006726561736f6e")
+}
+
+func FuzzQueueMessageInfo(f *testing.F) {
+	fuzzValue(f, &layoutQueueMessageInfo, newValue[QueueMessageInfo], newView[QueueMessageInfoView], "00000000000000050000000005000000000000000501000000000000000500000001000000036b65790000000576616c75650000000a6c6173742d6572726f72000000050100000003010203")
+}
+
 func FuzzQueueEnqueueRequest(f *testing.F) {
-	fuzzValue(f, &layoutQueueEnqueueRequest, newValue[QueueEnqueueRequest], newView[QueueEnqueueRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f757263650000000301020301000000000000001e")
+	fuzzValue(f, &layoutQueueEnqueueRequest, newValue[QueueEnqueueRequest], newView[QueueEnqueueRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f757263650000000301020301000000000000001e0100000001000000036b65790000000576616c7565010000000501000000000000001e01000000036b6579010000000000000005")
 }
 
 func FuzzQueueEnqueueReply(f *testing.F) {
@@ -406,6 +426,62 @@ func FuzzQueueUnsubscribeRequest(f *testing.F) {
 
 func FuzzQueueUnsubscribeReply(f *testing.F) {
 	fuzzValue(f, &layoutQueueUnsubscribeReply, newValue[QueueUnsubscribeReply], newView[QueueUnsubscribeReplyView], "00")
+}
+
+func FuzzQueueEnqueueBatchRequest(f *testing.F) {
+	fuzzValue(f, &layoutQueueEnqueueBatchRequest, newValue[QueueEnqueueBatchRequest], newView[QueueEnqueueBatchRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f75726365000000010000000301020301000000000000001e0100000001000000036b65790000000576616c7565010000000501000000000000001e01000000036b6579010000000000000005")
+}
+
+func FuzzQueueEnqueueBatchReply(f *testing.F) {
+	fuzzValue(f, &layoutQueueEnqueueBatchReply, newValue[QueueEnqueueBatchReply], newView[QueueEnqueueBatchReplyView], "00000000000000000501")
+}
+
+func FuzzQueueTakeRequest(f *testing.F) {
+	fuzzValue(f, &layoutQueueTakeRequest, newValue[QueueTakeRequest], newView[QueueTakeRequestView], "0000001471756575653a2f2f7265616c6d2f617265612f2a000000000000001e00000005000000000000001e01")
+}
+
+func FuzzQueueTakeReply(f *testing.F) {
+	fuzzValue(f, &layoutQueueTakeReply, newValue[QueueTakeReply], newView[QueueTakeReplyView], "00000000000000271000000001010000001b71756575653a2f2f7265616c6d2f617265612f7265736f75726365000000000000000500000000000000050000000500000000000000050100000001000000036b65790000000576616c7565010000000a6c6173742d6572726f720100000003010203")
+}
+
+func FuzzQueueKeepRequest(f *testing.F) {
+	fuzzValue(f, &layoutQueueKeepRequest, newValue[QueueKeepRequest], newView[QueueKeepRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f7572636500000000000000050000000000000005000000000000001e")
+}
+
+func FuzzQueueKeepReply(f *testing.F) {
+	fuzzValue(f, &layoutQueueKeepReply, newValue[QueueKeepReply], newView[QueueKeepReplyView], "000000000000002710")
+}
+
+func FuzzQueueSettleRequest(f *testing.F) {
+	fuzzValue(f, &layoutQueueSettleRequest, newValue[QueueSettleRequest], newView[QueueSettleRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f7572636500000001000000000000000500000000000000050000000000000005000100000000000027100100000006726561736f6e")
+}
+
+func FuzzQueueSettleReply(f *testing.F) {
+	fuzzValue(f, &layoutQueueSettleReply, newValue[QueueSettleReply], newView[QueueSettleReplyView], "00000000010000000000000005")
+}
+
+func FuzzQueuePeekRequest(f *testing.F) {
+	fuzzValue(f, &layoutQueuePeekRequest, newValue[QueuePeekRequest], newView[QueuePeekRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f7572636501000000000000000501000100000005")
+}
+
+func FuzzQueuePeekReply(f *testing.F) {
+	fuzzValue(f, &layoutQueuePeekReply, newValue[QueuePeekReply], newView[QueuePeekReplyView], "000100000000000000050000000100000000000000050000000005000000000000000501000000000000000500000001000000036b65790000000576616c75650000000a6c6173742d6572726f72000000050100000003010203")
+}
+
+func FuzzQueueRemoveRequest(f *testing.F) {
+	fuzzValue(f, &layoutQueueRemoveRequest, newValue[QueueRemoveRequest], newView[QueueRemoveRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f757263650000000000000005")
+}
+
+func FuzzQueueRemoveReply(f *testing.F) {
+	fuzzValue(f, &layoutQueueRemoveReply, newValue[QueueRemoveReply], newView[QueueRemoveReplyView], "00")
+}
+
+func FuzzQueueReadBodyRequest(f *testing.F) {
+	fuzzValue(f, &layoutQueueReadBodyRequest, newValue[QueueReadBodyRequest], newView[QueueReadBodyRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f757263650000000000000005")
+}
+
+func FuzzQueueReadBodyReply(f *testing.F) {
+	fuzzValue(f, &layoutQueueReadBodyReply, newValue[QueueReadBodyReply], newView[QueueReadBodyReplyView], "0000000003010203")
 }
 
 func FuzzQueueNotify(f *testing.F) {

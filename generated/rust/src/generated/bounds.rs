@@ -250,6 +250,9 @@ pub const SDK_EVENTS_MAX: u64 = 1024;
 /// Messages, per SDK consumer.
 pub const SDK_QUEUE_FAILURES_MAX: u64 = 4096;
 
+/// Finished messages whose SETTLE is not answered, per SDK consumer.
+pub const SDK_QUEUE_UNSETTLED_MAX: u64 = 1024;
+
 /// Notifications, per SDK subscription.
 pub const SDK_SUB_BUFFER_MAX: u64 = 1024;
 
@@ -481,6 +484,33 @@ pub const QUEUE_LOSS_WINDOW_MS: u64 = 0;
 
 /// Reservations without COMPLETE, 0 for no limit, per message.
 pub const QUEUE_ATTEMPTS_MAX: u64 = 0;
+
+/// Headers, per message.
+pub const QUEUE_HEADERS_MAX: u64 = 32;
+
+/// Bytes, per header name.
+pub const QUEUE_HEADER_NAME_BYTES_MAX: u64 = 128;
+
+/// Bytes, as encoded, per headers of a message.
+pub const QUEUE_HEADERS_BYTES_MAX: u64 = 8192;
+
+/// Bytes, per reason of a retry or a dead letter.
+pub const QUEUE_REASON_BYTES_MAX: u64 = 1024;
+
+/// Ms, per 213.
+pub const QUEUE_RETRY_DELAY_MS_MAX: u64 = 31536000000;
+
+/// Bytes, per idempotency key.
+pub const QUEUE_KEY_BYTES_MAX: u64 = 128;
+
+/// Ms, per idempotency key, from its last message.
+pub const QUEUE_KEY_MS: u64 = 120000;
+
+/// Idempotency keys, per family.
+pub const QUEUE_KEYS_MAX: u64 = 1000000;
+
+/// Ms, per stored reservation, from its last renewal.
+pub const QUEUE_RESUME_MS: u64 = 30000;
 
 /// S, per empty queue.
 pub const QUEUE_IDLE_SECS: u64 = 3600;

@@ -14,8 +14,38 @@ pub async fn call_named(client: &crate::Client, name: &str, v: &NamedValue) -> R
         "queue.send" => {
             let out = crate::SendOptions::default();
             let out = match v.get("delay") { Some(x) => out.delay(std::time::Duration::from_millis(x.parse()?)), None => out };
+            let out = match v.get("headers") { Some(x) => out.headers(x.entries()?), None => out };
+            let out = match v.get("max_attempts") { Some(x) => out.max_attempts(x.parse::<u32>()?), None => out };
+            let out = match v.get("expires_after") { Some(x) => out.expires_after(std::time::Duration::from_millis(x.parse()?)), None => out };
+            let out = match v.get("key") { Some(x) => out.key(x.parse::<String>()?), None => out };
+            let out = match v.get("sequence") { Some(x) => out.sequence(x.parse::<u64>()?), None => out };
             let r = client.queue().send(v.field("route")?.parse::<String>()?, v.field("body")?.parse::<String>()?.into_bytes(), out).await?;
             Ok(NamedValue::text(r))
+        }
+        "queue.send_many" => {
+            let out = crate::SendManyOptions::default();
+            let out = match v.get("key") { Some(x) => out.key(x.parse::<String>()?), None => out };
+            let out = match v.get("sequence") { Some(x) => out.sequence(x.parse::<u64>()?), None => out };
+            client.queue().send_many(v.field("route")?.parse::<String>()?, crate::method::encode_items(v.field("entries")?.items()?, |one| Ok(parse_queue_entry(one)?))?, out).await.map(show_queue_receipt)
+        }
+        "queue.peek" => {
+            let out = crate::PeekOptions::default();
+            let out = match v.get("state") { Some(x) => out.state(parse_queue_message_state(x)?), None => out };
+            let out = match v.get("page_size") { Some(x) => out.page_size(x.parse::<u32>()?), None => out };
+            let (mut items, mut all) = (client.queue().peek(v.field("route")?.parse::<String>()?, out), Vec::new());
+            while let Some(one) = items.next().await.transpose()? {
+                all.push(show_queue_message_info(one));
+            }
+            Ok(NamedValue::List(all))
+        }
+        "queue.cancel" => {
+            let out = crate::QueueCancelOptions::default();
+            client.queue().cancel(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out).await.map(|()| NamedValue::Null)
+        }
+        "queue.read_body" => {
+            let out = crate::QueueReadBodyOptions::default();
+            let r = client.queue().read_body(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out).await?;
+            Ok(NamedValue::text(String::from_utf8_lossy(&r)))
         }
         "schedule.create" => {
             client.schedule().create(parse_schedule_entry(v.field("entry")?)?).await.map(|()| NamedValue::Null)
@@ -43,6 +73,56 @@ fn show_lease_info(r: crate::LeaseInfo) -> NamedValue {
         ("owner_id", r.owner_id.map_or(NamedValue::Null, |one| NamedValue::text(one))),
         ("ttl_remaining", r.ttl_remaining.map_or(NamedValue::Null, |one| NamedValue::text(one.as_millis()))),
         ("pending_waiters", NamedValue::text(r.pending_waiters)),
+    ])
+}
+
+fn show_queue_receipt(r: crate::QueueReceipt) -> NamedValue {
+    NamedValue::record([
+        ("first_id", NamedValue::text(r.first_id)),
+        ("duplicate", NamedValue::text(r.duplicate)),
+    ])
+}
+
+fn parse_queue_entry(v: &NamedValue) -> Result<crate::QueueEntry, Error> {
+    let out = crate::QueueEntry::new(v.field("body")?.parse::<String>()?.into_bytes());
+    let out = match v.get("delay") { Some(x) => out.delay(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let out = match v.get("headers") { Some(x) => out.headers(x.entries()?), None => out };
+    let out = match v.get("max_attempts") { Some(x) => out.max_attempts(x.parse::<u32>()?), None => out };
+    let out = match v.get("expires_after") { Some(x) => out.expires_after(std::time::Duration::from_millis(x.parse()?)), None => out };
+    Ok(out)
+}
+
+fn parse_queue_message_state(v: &NamedValue) -> Result<crate::QueueMessageState, Error> {
+    let out = match v.parse::<String>()?.as_str() {
+        "ready" => crate::QueueMessageState::Ready,
+        "delayed" => crate::QueueMessageState::Delayed,
+        "reserved" => crate::QueueMessageState::Reserved,
+        "dead" => crate::QueueMessageState::Dead,
+        other => return Err(invalid(format!("there is no value {other}"))),
+    };
+    Ok(out)
+}
+
+fn show_queue_message_state(r: crate::QueueMessageState) -> NamedValue {
+    NamedValue::text(match r {
+        crate::QueueMessageState::Ready => "ready",
+        crate::QueueMessageState::Delayed => "delayed",
+        crate::QueueMessageState::Reserved => "reserved",
+        crate::QueueMessageState::Dead => "dead",
+    })
+}
+
+fn show_queue_message_info(r: crate::QueueMessageInfo) -> NamedValue {
+    NamedValue::record([
+        ("id", NamedValue::text(r.id)),
+        ("state", show_queue_message_state(r.state)),
+        ("attempts", NamedValue::text(r.attempts)),
+        ("sent_at", NamedValue::text(r.sent_at.duration_since(std::time::UNIX_EPOCH).unwrap_or_default().as_millis())),
+        ("headers", NamedValue::record(r.headers.into_iter().map(|one| (one.0, NamedValue::Text(one.1))))),
+        ("last_error", NamedValue::text(r.last_error)),
+        ("size", NamedValue::text(r.size)),
+        ("ready_at", r.ready_at.map_or(NamedValue::Null, |one| NamedValue::text(one.duration_since(std::time::UNIX_EPOCH).unwrap_or_default().as_millis()))),
+        ("body", NamedValue::text(String::from_utf8_lossy(&r.body))),
     ])
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.1.0";
-pub const SPEC_FINGERPRINT: u64 = 0x1c5d8c4bc79c08b2;
+pub const SPEC_FINGERPRINT: u64 = 0xc9a15e7944572b82;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;
@@ -50,4 +50,6 @@ pub const CONTENTION_BACKOFF: Backoff = Backoff { first: Duration::from_millis(2
 pub const REDELIVERY_BACKOFF: Backoff = Backoff { first: Duration::from_millis(1000), cap: Duration::from_millis(300000), factor: 2 };
 pub const QUEUE_RESERVATION: Duration = Duration::from_millis(30000);
 pub const QUEUE_CONCURRENCY: u32 = 1;
+pub const QUEUE_KEEP_AFTER: Duration = Duration::from_millis(1000);
+pub const QUEUE_TIMEOUT_GRACE: Duration = Duration::from_millis(5000);
 pub const OBSERVER_PAGE: u32 = 500; // OB-12

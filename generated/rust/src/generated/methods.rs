@@ -27,6 +27,190 @@ fn decode_lease_info(r: super::lease::LeaseQueryReply) -> LeaseInfo {
     }
 }
 
+/// The result of queue.send_many.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueueReceipt {
+    /// The ID of the first message.
+    pub first_id: u64,
+    /// Whether the key and sequence were already used, so that nothing was stored.
+    pub duplicate: bool,
+}
+
+fn decode_queue_receipt(r: super::queue::QueueEnqueueBatchReply) -> QueueReceipt {
+    QueueReceipt {
+        first_id: r.first_id,
+        duplicate: r.duplicate,
+    }
+}
+
+/// One message to send, with its options.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueueEntry {
+    /// The message. The limit is 65535 bytes (record_value_max).
+    pub body: Vec<u8>,
+    /// How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and
+    /// is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
+    pub delay: std::time::Duration,
+    /// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default
+    /// is empty.
+    pub headers: std::collections::BTreeMap<String, String>,
+    /// After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.
+    /// The minimum is 1. The default is unset, and zero selects it.
+    pub max_attempts: u32,
+    /// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
+    /// delay, and does not interrupt a running handler. It is a whole number of seconds and is never rounded. The range
+    /// is 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects it.
+    pub expires_after: std::time::Duration,
+}
+
+impl QueueEntry {
+    /// Returns a value with its required fields. The others have their defaults.
+    #[must_use]
+    pub fn new(body: impl Into<Vec<u8>>) -> Self {
+        Self { body: body.into(), delay: Default::default(), headers: Default::default(), max_attempts: Default::default(), expires_after: Default::default() }
+    }
+
+    /// How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and
+    /// is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
+    #[must_use]
+    pub fn delay(mut self, delay: std::time::Duration) -> Self {
+        self.delay = delay;
+        self
+    }
+
+    /// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default
+    /// is empty.
+    #[must_use]
+    pub fn headers(mut self, headers: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>) -> Self {
+        self.headers = crate::method::map_of(headers);
+        self
+    }
+
+    /// After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.
+    /// The minimum is 1. The default is unset, and zero selects it.
+    #[must_use]
+    pub fn max_attempts(mut self, max_attempts: u32) -> Self {
+        self.max_attempts = max_attempts;
+        self
+    }
+
+    /// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
+    /// delay, and does not interrupt a running handler. It is a whole number of seconds and is never rounded. The range
+    /// is 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects it.
+    #[must_use]
+    pub fn expires_after(mut self, expires_after: std::time::Duration) -> Self {
+        self.expires_after = expires_after;
+        self
+    }
+}
+
+fn encode_queue_entry(v: QueueEntry) -> Result<super::queue::QueueEntry, Error> {
+    Ok(super::queue::QueueEntry {
+        body: v.body,
+        delay: crate::method::unless_zero(crate::method::encode_seconds("delay", v.delay, bounds::QUEUE_DELAY_SECS_MAX)?),
+        headers: crate::method::unless_zero(v.headers.into_iter().map(|one| super::queue::QueueHeader { key: one.0, value: one.1 }).collect::<Vec<_>>()),
+        max_attempts: crate::method::unless_zero(v.max_attempts),
+        expires_after: crate::method::unless_zero(crate::method::encode_seconds("expires_after", v.expires_after, bounds::QUEUE_DELAY_SECS_MAX)?),
+    })
+}
+
+/// Where a message is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum QueueMessageState {
+    /// It waits for a consumer.
+    Ready,
+    /// It waits for its delay, backoff or snooze to end.
+    Delayed,
+    /// A consumer is working on it.
+    Reserved,
+    /// It is a dead letter.
+    Dead,
+}
+
+fn encode_queue_message_state(v: QueueMessageState) -> super::queue::QueueMessageState {
+    match v {
+        QueueMessageState::Ready => super::queue::QueueMessageState::Ready,
+        QueueMessageState::Delayed => super::queue::QueueMessageState::Delayed,
+        QueueMessageState::Reserved => super::queue::QueueMessageState::Reserved,
+        QueueMessageState::Dead => super::queue::QueueMessageState::Dead,
+    }
+}
+
+fn decode_queue_message_state(v: super::queue::QueueMessageState) -> QueueMessageState {
+    match v {
+        super::queue::QueueMessageState::Ready => QueueMessageState::Ready,
+        super::queue::QueueMessageState::Delayed => QueueMessageState::Delayed,
+        super::queue::QueueMessageState::Reserved => QueueMessageState::Reserved,
+        super::queue::QueueMessageState::Dead => QueueMessageState::Dead,
+    }
+}
+
+/// A message as it was at one moment.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueueMessageInfo {
+    /// The ID of the message.
+    pub id: u64,
+    /// Where the message is.
+    pub state: QueueMessageState,
+    /// How many attempts it has used.
+    pub attempts: u32,
+    /// When the broker accepted it. It is truncated to milliseconds.
+    pub sent_at: std::time::SystemTime,
+    /// The headers that it was sent with. It holds at most 32 items (queue_headers_max).
+    pub headers: std::collections::BTreeMap<String, String>,
+    /// Why its last attempt failed, or why it is a dead letter. It is empty if nothing has failed. The limit is 1024
+    /// bytes (queue_reason_bytes_max).
+    pub last_error: String,
+    /// The length of the body in bytes.
+    pub size: u32,
+    /// When a delayed message becomes ready. It is truncated to milliseconds. The default is unset.
+    pub ready_at: Option<std::time::SystemTime>,
+    /// The message. A body that fits no reply together with the other fields is absent, and must be read separately.
+    /// The limit is 65535 bytes (record_value_max). The default is empty.
+    pub body: Vec<u8>,
+}
+
+impl QueueMessageInfo {
+    /// Returns a value with its required fields. The others have their defaults.
+    #[must_use]
+    pub fn new(id: u64, state: QueueMessageState, attempts: u32, sent_at: std::time::SystemTime, headers: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>, last_error: impl Into<String>, size: u32) -> Self {
+        Self { id: id, state: state, attempts: attempts, sent_at: sent_at, headers: crate::method::map_of(headers), last_error: last_error.into(), size: size, ready_at: Default::default(), body: Default::default() }
+    }
+
+    /// When a delayed message becomes ready. It is truncated to milliseconds. The default is unset.
+    #[must_use]
+    pub fn ready_at(mut self, ready_at: std::time::SystemTime) -> Self {
+        self.ready_at = Some(ready_at);
+        self
+    }
+
+    /// The message. A body that fits no reply together with the other fields is absent, and must be read separately.
+    /// The limit is 65535 bytes (record_value_max). The default is empty.
+    #[must_use]
+    pub fn body(mut self, body: impl Into<Vec<u8>>) -> Self {
+        self.body = body.into();
+        self
+    }
+}
+
+fn decode_queue_message_info(r: super::queue::QueueMessageInfo) -> QueueMessageInfo {
+    QueueMessageInfo {
+        id: r.id,
+        state: decode_queue_message_state(r.state),
+        attempts: r.attempts,
+        sent_at: crate::method::decode_instant(r.sent_at),
+        headers: crate::method::map_of(r.headers.into_iter().map(|one| (one.key, one.value))),
+        last_error: r.last_error,
+        size: r.size,
+        ready_at: r.ready_at.map(|one| crate::method::decode_instant(one)),
+        body: r.body.unwrap_or_default(),
+    }
+}
+
 /// One definition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleEntry {
@@ -81,6 +265,11 @@ impl crate::LeaseClient {
 #[derive(Clone, Debug, Default)]
 pub struct SendOptions {
     delay: std::time::Duration,
+    headers: std::collections::BTreeMap<String, String>,
+    max_attempts: u32,
+    expires_after: std::time::Duration,
+    key: String,
+    sequence: u64,
 }
 
 impl SendOptions {
@@ -91,11 +280,56 @@ impl SendOptions {
         self.delay = delay;
         self
     }
+
+    /// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default
+    /// is empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+    #[must_use]
+    pub fn headers(mut self, headers: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>) -> Self {
+        self.headers = crate::method::map_of(headers);
+        self
+    }
+
+    /// After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.
+    /// The minimum is 1. The default is unset, and zero selects it. Setting it fails with conn.unsupported if the
+    /// broker lacks the capability jobs.
+    #[must_use]
+    pub fn max_attempts(mut self, max_attempts: u32) -> Self {
+        self.max_attempts = max_attempts;
+        self
+    }
+
+    /// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
+    /// delay, and does not interrupt a running handler. It is a whole number of seconds and is never rounded. The range
+    /// is 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects it. Setting it fails with
+    /// conn.unsupported if the broker lacks the capability jobs.
+    #[must_use]
+    pub fn expires_after(mut self, expires_after: std::time::Duration) -> Self {
+        self.expires_after = expires_after;
+        self
+    }
+
+    /// An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns
+    /// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails with
+    /// conn.unsupported if the broker lacks the capability jobs.
+    #[must_use]
+    pub fn key(mut self, key: impl Into<String>) -> Self {
+        self.key = key.into();
+        self
+    }
+
+    /// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
+    /// the latest. A skipped number is rejected. The default is 0. Setting it fails with conn.unsupported if the broker
+    /// lacks the capability jobs.
+    #[must_use]
+    pub fn sequence(mut self, sequence: u64) -> Self {
+        self.sequence = sequence;
+        self
+    }
 }
 
 impl crate::QueueClient {
     /// Stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or a
-    /// cancellation, the message may have been stored; sending it again stores a second message with another ID.
+    /// cancellation, the message may have been stored. Sending it again stores a second message, unless it has a key.
     ///
     /// route: The queue.
     ///
@@ -104,17 +338,187 @@ impl crate::QueueClient {
     /// # Errors
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
-    /// queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+    /// queue.bad_request, queue.unauthorized, queue.full, queue.backend_error, queue.sequence_gap.
     pub async fn send(&self, route: impl AsRef<str>, body: impl AsRef<[u8]>, options: SendOptions) -> Result<u64, Error> {
         let request = crate::method::checked(names::operation::QUEUE_SEND, route.as_ref(), || {
             Ok(super::queue::QueueEnqueueRequest {
                 route: route.as_ref().to_owned(),
                 body: body.as_ref().to_vec(),
                 delay: crate::method::unless_zero(crate::method::encode_seconds("delay", options.delay, bounds::QUEUE_DELAY_SECS_MAX)?),
+                headers: crate::method::unless_zero(options.headers.into_iter().map(|one| super::queue::QueueHeader { key: one.0, value: one.1 }).collect::<Vec<_>>()),
+                max_attempts: crate::method::unless_zero(options.max_attempts),
+                expires_after: crate::method::unless_zero(crate::method::encode_seconds("expires_after", options.expires_after, bounds::QUEUE_DELAY_SECS_MAX)?),
+                key: crate::method::unless_zero(options.key),
+                sequence: crate::method::unless_zero(options.sequence),
             })
         });
         let r = self.0.core().ask(&request?).await?;
         Ok(r.message_id)
+    }
+}
+
+/// The options of queue.send_many.
+#[derive(Clone, Debug, Default)]
+pub struct SendManyOptions {
+    key: String,
+    sequence: u64,
+}
+
+impl SendManyOptions {
+    /// An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns
+    /// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
+    #[must_use]
+    pub fn key(mut self, key: impl Into<String>) -> Self {
+        self.key = key.into();
+        self
+    }
+
+    /// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
+    /// the latest. A skipped number is rejected. The default is 0.
+    #[must_use]
+    pub fn sequence(mut self, sequence: u64) -> Self {
+        self.sequence = sequence;
+        self
+    }
+}
+
+impl crate::QueueClient {
+    /// Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. All of
+    /// them must fit in one request of 64 KiB. It fails with conn.unsupported if the broker lacks the capability jobs.
+    ///
+    /// route: The queue.
+    ///
+    /// entries: The messages, at least one. It holds at most 1024 items (queue_batch_max).
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// queue.bad_request, queue.unauthorized, queue.full, queue.backend_error, queue.sequence_gap.
+    pub async fn send_many(&self, route: impl AsRef<str>, entries: impl IntoIterator<Item = QueueEntry>, options: SendManyOptions) -> Result<QueueReceipt, Error> {
+        let request = crate::method::checked(names::operation::QUEUE_SEND_MANY, route.as_ref(), || {
+            Ok(super::queue::QueueEnqueueBatchRequest {
+                route: route.as_ref().to_owned(),
+                entries: crate::method::encode_items(Vec::from_iter(entries), |one| Ok(encode_queue_entry(one)?))?,
+                key: crate::method::unless_zero(options.key),
+                sequence: crate::method::unless_zero(options.sequence),
+            })
+        });
+        self.0.core().ask(&request?).await.map(decode_queue_receipt)
+    }
+}
+
+/// The options of queue.peek.
+#[derive(Clone, Debug, Default)]
+pub struct PeekOptions {
+    state: Option<QueueMessageState>,
+    page_size: u32,
+}
+
+impl PeekOptions {
+    /// Only messages in this state. The default is unset.
+    #[must_use]
+    pub fn state(mut self, state: QueueMessageState) -> Self {
+        self.state = Some(state);
+        self
+    }
+
+    /// How many messages one request reads at most. The range is 1 to 1024 (queue_batch_max). The default is unset, and
+    /// zero selects it.
+    #[must_use]
+    pub fn page_size(mut self, page_size: u32) -> Self {
+        self.page_size = page_size;
+        self
+    }
+}
+
+impl crate::QueueClient {
+    /// Yields the messages of a queue in the order of sending, without reserving them. Each page is read at another
+    /// moment. It needs write access, as receiving does. An unknown queue is empty. It requests each page when the
+    /// iteration reaches it, and stops at the first error. It fails with conn.unsupported if the broker lacks the
+    /// capability jobs.
+    ///
+    /// route: The queue.
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// queue.bad_request, queue.unauthorized, queue.full.
+    #[must_use]
+    pub fn peek(&self, route: impl AsRef<str>, options: PeekOptions) -> crate::Updates<Result<QueueMessageInfo, Error>> {
+        let request = crate::method::checked(names::operation::QUEUE_PEEK, route.as_ref(), || {
+            Ok(super::queue::QueuePeekRequest {
+                route: route.as_ref().to_owned(),
+                state: match options.state { Some(one) => Some(encode_queue_message_state(one)), None => None },
+                page_size: crate::method::unless_zero(options.page_size),
+                after: None,
+            })
+        });
+        crate::method::paged(&self.0, request, |request| &mut request.after, |r| crate::method::Page {
+            more: r.next.is_some(),
+            next: r.next,
+            items: r.messages.into_iter().map(|one| decode_queue_message_info(one)).collect::<Vec<_>>(),
+        })
+    }
+}
+
+/// The options of queue.cancel.
+#[derive(Clone, Debug, Default)]
+pub struct QueueCancelOptions {
+    _private: (),
+}
+
+impl crate::QueueClient {
+    /// Removes a message that is ready or delayed, and returns once that is durable. A reserved message or a dead
+    /// letter is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks the capability
+    /// jobs.
+    ///
+    /// route: The queue.
+    ///
+    /// message_id: The ID that sending returned.
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.message_not_waiting,
+    /// queue.backend_error.
+    pub async fn cancel(&self, route: impl AsRef<str>, message_id: u64, _options: QueueCancelOptions) -> Result<(), Error> {
+        let request = crate::method::checked(names::operation::QUEUE_CANCEL, route.as_ref(), || {
+            Ok(super::queue::QueueRemoveRequest {
+                route: route.as_ref().to_owned(),
+                message_id: message_id,
+            })
+        });
+        self.0.core().ask(&request?).await.map(drop)
+    }
+}
+
+/// The options of queue.read_body.
+#[derive(Clone, Debug, Default)]
+pub struct QueueReadBodyOptions {
+    _private: (),
+}
+
+impl crate::QueueClient {
+    /// Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails with
+    /// conn.unsupported if the broker lacks the capability jobs.
+    ///
+    /// route: The queue.
+    ///
+    /// message_id: The ID of the message.
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found.
+    pub async fn read_body(&self, route: impl AsRef<str>, message_id: u64, _options: QueueReadBodyOptions) -> Result<Vec<u8>, Error> {
+        let request = crate::method::checked(names::operation::QUEUE_READ_BODY, route.as_ref(), || {
+            Ok(super::queue::QueueReadBodyRequest {
+                route: route.as_ref().to_owned(),
+                message_id: message_id,
+            })
+        });
+        let r = self.0.core().ask(&request?).await?;
+        Ok(r.body)
     }
 }
 

@@ -119,6 +119,10 @@ pub mod operation {
     pub const QUEUE_EXTEND: &str = "queue.extend";
     /// Remove a reserved message.
     pub const QUEUE_COMPLETE: &str = "queue.complete";
+    /// Store or renew the reservation of a running handler.
+    pub const QUEUE_KEEP: &str = "queue.keep";
+    /// Complete, retry, reject, snooze or release messages.
+    pub const QUEUE_SETTLE: &str = "queue.settle";
     /// Subscribe to queue notifications.
     pub const QUEUE_SUBSCRIBE: &str = "queue.subscribe";
     /// Store records in one commit.
@@ -137,6 +141,14 @@ pub mod operation {
     pub const LEASE_QUERY: &str = "lease.query";
     /// Store one message.
     pub const QUEUE_SEND: &str = "queue.send";
+    /// Store several messages in one queue, all or none.
+    pub const QUEUE_SEND_MANY: &str = "queue.send_many";
+    /// Read one page of a queue's messages without reserving them.
+    pub const QUEUE_PEEK: &str = "queue.peek";
+    /// Remove a message that is ready or delayed.
+    pub const QUEUE_CANCEL: &str = "queue.cancel";
+    /// Read the body of one message, in any state.
+    pub const QUEUE_READ_BODY: &str = "queue.read_body";
     /// Store a definition, in place of one with the same route.
     pub const SCHEDULE_CREATE: &str = "schedule.create";
     /// Remove a definition. One that does not exist counts as removed.

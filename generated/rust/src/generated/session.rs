@@ -50,7 +50,9 @@ pub mod capability {
     pub const LIVE_INVENTORY: u32 = 1 << 17;
     /// Reserved for streamed payloads.
     pub const TRANSFER: u32 = 1 << 18;
-    pub static NAMES: &[(&str, u32)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER)];
+    /// Queue messages with options and history, stored reservations and outcomes.
+    pub const JOBS: u32 = 1 << 19;
+    pub static NAMES: &[(&str, u32)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER), ("jobs", JOBS)];
 }
 
 /// First byte of a coded envelope.

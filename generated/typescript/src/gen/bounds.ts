@@ -249,6 +249,9 @@ export const sdkEventsMax = 1024;
 /** Messages, per SDK consumer. */
 export const sdkQueueFailuresMax = 4096;
 
+/** Finished messages whose SETTLE is not answered, per SDK consumer. */
+export const sdkQueueUnsettledMax = 1024;
+
 /** Notifications, per SDK subscription. */
 export const sdkSubBufferMax = 1024;
 
@@ -482,6 +485,33 @@ export const queueLossWindowMs = 0;
 
 /** Reservations without COMPLETE, 0 for no limit, per message. */
 export const queueAttemptsMax = 0;
+
+/** Headers, per message. */
+export const queueHeadersMax = 32;
+
+/** Bytes, per header name. */
+export const queueHeaderNameBytesMax = 128;
+
+/** Bytes, as encoded, per headers of a message. */
+export const queueHeadersBytesMax = 8192;
+
+/** Bytes, per reason of a retry or a dead letter. */
+export const queueReasonBytesMax = 1024;
+
+/** Ms, per 213. */
+export const queueRetryDelayMsMax = 31536000000;
+
+/** Bytes, per idempotency key. */
+export const queueKeyBytesMax = 128;
+
+/** Ms, per idempotency key, from its last message. */
+export const queueKeyMs = 120000;
+
+/** Idempotency keys, per family. */
+export const queueKeysMax = 1000000;
+
+/** Ms, per stored reservation, from its last renewal. */
+export const queueResumeMs = 30000;
 
 /** S, per empty queue. */
 export const queueIdleSecs = 3600;

@@ -4,6 +4,7 @@ import type { Client } from '../client.js';
 import { queue } from '../queue.js';
 import { schedule } from '../schedule.js';
 import type { LeaseInfo } from './lease_methods.js';
+import type { QueueEntry, QueueMessageInfo, QueueMessageState, QueueReceipt } from './queue_methods.js';
 import type { ScheduleEntry } from './schedule_methods.js';
 
 type Values = Readonly<Record<string, unknown>>;
@@ -17,8 +18,24 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
     return showLeaseInfo(await client.lease.query(v['route'] as string, { signal }));
   }
   if (name === 'queue.send') {
-    const r = await queue(client).send(v['route'] as string, new TextEncoder().encode(String(v['body'])), { ...('delay' in v ? { delayMs: Number(v['delay']) } : {}), signal });
+    const r = await queue(client).send(v['route'] as string, new TextEncoder().encode(String(v['body'])), { ...('delay' in v ? { delayMs: Number(v['delay']) } : {}), ...('headers' in v ? { headers: v['headers'] as Readonly<Record<string, string>> } : {}), ...('max_attempts' in v ? { maxAttempts: Number(v['max_attempts']) } : {}), ...('expires_after' in v ? { expiresAfterMs: Number(v['expires_after']) } : {}), ...('key' in v ? { key: v['key'] as string } : {}), ...('sequence' in v ? { sequence: BigInt(String(v['sequence'])) } : {}), signal });
     return String(r);
+  }
+  if (name === 'queue.send_many') {
+    return showQueueReceipt(await queue(client).sendMany(v['route'] as string, (v['entries'] as unknown[]).map((one) => parseQueueEntry(one as Values)), { ...('key' in v ? { key: v['key'] as string } : {}), ...('sequence' in v ? { sequence: BigInt(String(v['sequence'])) } : {}), signal }));
+  }
+  if (name === 'queue.peek') {
+    const all: unknown[] = [];
+    for await (const one of queue(client).peek(v['route'] as string, { ...('state' in v ? { state: v['state'] as QueueMessageState } : {}), ...('page_size' in v ? { pageSize: Number(v['page_size']) } : {}), signal })) all.push(showQueueMessageInfo(one));
+    return all;
+  }
+  if (name === 'queue.cancel') {
+    await queue(client).cancel(v['route'] as string, BigInt(String(v['message_id'])), { signal });
+    return null;
+  }
+  if (name === 'queue.read_body') {
+    const r = await queue(client).readBody(v['route'] as string, BigInt(String(v['message_id'])), { signal });
+    return new TextDecoder().decode(r);
   }
   if (name === 'schedule.create') {
     await schedule(client).create(parseScheduleEntry(v['entry'] as Values), { signal });
@@ -46,6 +63,31 @@ function showLeaseInfo(r: LeaseInfo): unknown {
     owner_id: r.ownerId === undefined ? null : String(r.ownerId),
     ttl_remaining: r.ttlRemainingMs === undefined ? null : String(r.ttlRemainingMs),
     pending_waiters: String(r.pendingWaiters),
+  };
+}
+
+function showQueueReceipt(r: QueueReceipt): unknown {
+  return {
+    first_id: String(r.firstId),
+    duplicate: String(r.duplicate),
+  };
+}
+
+function parseQueueEntry(v: Values): QueueEntry {
+  return { body: new TextEncoder().encode(String(v['body'])), ...('delay' in v ? { delayMs: Number(v['delay']) } : {}), ...('headers' in v ? { headers: v['headers'] as Readonly<Record<string, string>> } : {}), ...('max_attempts' in v ? { maxAttempts: Number(v['max_attempts']) } : {}), ...('expires_after' in v ? { expiresAfterMs: Number(v['expires_after']) } : {}), };
+}
+
+function showQueueMessageInfo(r: QueueMessageInfo<Uint8Array>): unknown {
+  return {
+    id: String(r.id),
+    state: String(r.state),
+    attempts: String(r.attempts),
+    sent_at: String(r.sentAt.getTime()),
+    headers: r.headers,
+    last_error: String(r.lastError),
+    size: String(r.size),
+    ready_at: r.readyAt === undefined ? null : String(r.readyAt.getTime()),
+    body: r.body === undefined ? null : new TextDecoder().decode(r.body),
   };
 }
 

@@ -3,7 +3,7 @@
 import type { Backoff } from '../operation.js';
 
 export const specVersion = '0.1.0';
-export const specFingerprint = 0x1c5d8c4bc79c08b2n;
+export const specFingerprint = 0xc9a15e7944572b82n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';
@@ -47,4 +47,6 @@ export const contentionBackoff: Backoff = { firstMs: 2, capMs: 100, factor: 2 };
 export const redeliveryBackoff: Backoff = { firstMs: 1000, capMs: 300000, factor: 2 };
 export const queueReservationMs = 30000;
 export const queueConcurrency = 1;
+export const queueKeepAfterMs = 1000;
+export const queueTimeoutGraceMs = 5000;
 export const observerPage = 500; // OB-12

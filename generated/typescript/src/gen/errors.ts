@@ -48,6 +48,8 @@ export type RefusalCode =
   | 'queue.unauthorized'
   | 'queue.invalid_subscription_pattern'
   | 'queue.subscription_limit'
+  | 'queue.sequence_gap'
+  | 'queue.message_not_waiting'
   | 'lease.held'
   | 'lease.invalid_fence'
   | 'lease.expired'
@@ -378,6 +380,8 @@ export const refusals: Readonly<Record<number, Meaning>> = {
   4009: { code: 'queue.unauthorized', type: UnauthorizedError, retry: 'never', outcome: 'rejected' },
   4010: { code: 'queue.invalid_subscription_pattern', type: SelectorInvalidError, retry: 'never', outcome: 'rejected' },
   4011: { code: 'queue.subscription_limit', type: SubscriptionLimitError, retry: 'never', outcome: 'rejected' },
+  4012: { code: 'queue.sequence_gap', type: QueueError, retry: 'never', outcome: 'rejected' },
+  4013: { code: 'queue.message_not_waiting', type: QueueError, retry: 'never', outcome: 'rejected' },
   5001: { code: 'lease.held', type: LeaseHeldError, retry: 'backoff', outcome: 'rejected' },
   5002: { code: 'lease.invalid_fence', type: LeaseFencedError, retry: 'never', outcome: 'rejected' },
   5003: { code: 'lease.expired', type: LeaseExpiredError, retry: 'never', outcome: 'rejected' },

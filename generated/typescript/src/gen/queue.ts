@@ -7,12 +7,47 @@ import {
   queueBatchMax,
   queueBodyMax,
   queueDelaySecsMax,
+  queueHeaderNameBytesMax,
+  queueHeadersBytesMax,
+  queueHeadersMax,
+  queueKeyBytesMax,
+  queueReasonBytesMax,
   queueReservationSecsMax,
+  queueRetryDelayMsMax,
   recordValueMax,
   replyValueMax,
   routeBytesMax,
 } from './bounds.js';
 import { queueRoutes } from './routes.js';
+import { Capability } from './session.js';
+
+/** How a reservation ends. */
+export const QueueOutcome = {
+  /** Remove the message, in any state. */
+  complete: 0,
+  /** Use an attempt, and redeliver after the delay or the backoff. */
+  retry: 1,
+  /** Make the message a dead letter. */
+  reject: 2,
+  /** Redeliver after the delay without using an attempt. */
+  snooze: 3,
+  /** Make the message ready at its position without using an attempt. */
+  release: 4,
+} as const;
+export type QueueOutcome = (typeof QueueOutcome)[keyof typeof QueueOutcome];
+
+/** Where a message is. */
+export const QueueMessageState = {
+  /** It waits for a consumer. */
+  ready: 0,
+  /** It waits for its delay, backoff or snooze to end. */
+  delayed: 1,
+  /** A consumer is working on it. */
+  reserved: 2,
+  /** It is a dead letter. */
+  dead: 3,
+} as const;
+export type QueueMessageState = (typeof QueueMessageState)[keyof typeof QueueMessageState];
 
 /** A message and its reservation token. */
 export interface QueueReservedMessage {
@@ -64,6 +99,232 @@ export function readQueueRoutedMessage(r: Reader): QueueRoutedMessage {
   return { concreteRoute, messageId, token, body };
 }
 
+/** One header of a message. */
+export interface QueueHeader {
+  /** The name. It is case-sensitive and not empty; at most queue_header_name_bytes_max bytes. */
+  readonly key: string;
+  /** The value; at most queue_headers_bytes_max bytes. */
+  readonly value: string;
+}
+
+export function writeQueueHeader(w: Writer, v: QueueHeader): void {
+  w.field('key', 'queue_header_name_bytes_max').text(v.key, queueHeaderNameBytesMax);
+  w.field('value', 'queue_headers_bytes_max').text(v.value, queueHeadersBytesMax);
+}
+
+export function readQueueHeader(r: Reader): QueueHeader {
+  const key = r.text(queueHeaderNameBytesMax);
+  const value = r.text(queueHeadersBytesMax);
+  return { key, value };
+}
+
+/** One message to send, with its options. */
+export interface QueueEntry {
+  /** The message; at most record_value_max bytes. */
+  readonly body: Uint8Array;
+  /**
+   * How long the broker holds the message back before a consumer can receive it; in seconds, at most
+   * queue_delay_secs_max.
+   */
+  readonly delay?: bigint | undefined;
+  /**
+   * Strings that every delivery of the message carries; at most queue_headers_max items, at most
+   * queue_headers_bytes_max bytes.
+   */
+  readonly headers?: readonly QueueHeader[] | undefined;
+  /**
+   * After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max; at
+   * least 1.
+   */
+  readonly maxAttempts?: number | undefined;
+  /**
+   * How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
+   * delay, and does not interrupt a running handler; in seconds, 1 to queue_delay_secs_max.
+   */
+  readonly expiresAfter?: bigint | undefined;
+}
+
+export function writeQueueEntry(w: Writer, v: QueueEntry): void {
+  w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
+  if (w.flag(v.delay)) {
+    w.field('delay', 'queue_delay_secs_max').u64(w.range(v.delay, 0, queueDelaySecsMax));
+  }
+  if (w.flag(v.headers)) {
+    w.field('headers', 'queue_headers_max', 'queue_headers_bytes_max');
+    w.u32(v.headers.length);
+    w.list(v.headers, queueHeadersMax, queueHeadersBytesMax, writeQueueHeader);
+  }
+  if (w.flag(v.maxAttempts)) {
+    w.field('max_attempts', '').u32(w.range(v.maxAttempts, 1, Infinity));
+  }
+  if (w.flag(v.expiresAfter)) {
+    w.field('expires_after', 'queue_delay_secs_max').u64(w.range(v.expiresAfter, 1, queueDelaySecsMax));
+  }
+}
+
+export function readQueueEntry(r: Reader): QueueEntry {
+  const body = r.bytes(recordValueMax);
+  const delay = r.bool() ? r.range(r.u64(), 0, queueDelaySecsMax) : undefined;
+  const headers = r.bool() ? r.list(r.u32(), 8, queueHeadersMax, queueHeadersBytesMax, readQueueHeader) : undefined;
+  const maxAttempts = r.bool() ? r.range(r.u32(), 1, Infinity) : undefined;
+  const expiresAfter = r.bool() ? r.range(r.u64(), 1, queueDelaySecsMax) : undefined;
+  return { body, delay, headers, maxAttempts, expiresAfter };
+}
+
+/** A reserved message with its history. */
+export interface QueueDelivery {
+  /** The queue, if the selector has a wildcard; at most route_bytes_max bytes. */
+  readonly concreteRoute?: string | undefined;
+  /** The message. */
+  readonly messageId: bigint;
+  /** The reservation. */
+  readonly token: bigint;
+  /** One more than the attempts that the message has used; at least 1. */
+  readonly attempt: number;
+  /** When the broker accepted the message. */
+  readonly sentAt: bigint;
+  /** The headers that it was sent with; at most queue_headers_max items, at most queue_headers_bytes_max bytes. */
+  readonly headers?: readonly QueueHeader[] | undefined;
+  /** Why the previous attempt failed; at most queue_reason_bytes_max bytes. */
+  readonly lastError?: string | undefined;
+  /**
+   * The message, unless it fits no reply together with the other fields. READ_BODY then returns it; at most
+   * record_value_max bytes.
+   */
+  readonly body?: Uint8Array | undefined;
+}
+
+export function writeQueueDelivery(w: Writer, v: QueueDelivery): void {
+  if (w.flag(v.concreteRoute)) {
+    w.field('concrete_route', 'route_bytes_max').text(v.concreteRoute, routeBytesMax);
+  }
+  w.field('message_id', '').u64(v.messageId);
+  w.field('token', '').u64(v.token);
+  w.field('attempt', '').u32(w.range(v.attempt, 1, Infinity));
+  w.field('sent_at', '').u64(v.sentAt);
+  if (w.flag(v.headers)) {
+    w.field('headers', 'queue_headers_max', 'queue_headers_bytes_max');
+    w.u32(v.headers.length);
+    w.list(v.headers, queueHeadersMax, queueHeadersBytesMax, writeQueueHeader);
+  }
+  if (w.flag(v.lastError)) {
+    w.field('last_error', 'queue_reason_bytes_max').text(v.lastError, queueReasonBytesMax);
+  }
+  if (w.flag(v.body)) {
+    w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
+  }
+}
+
+export function readQueueDelivery(r: Reader): QueueDelivery {
+  const concreteRoute = r.bool() ? r.route(routeBytesMax) : undefined;
+  const messageId = r.u64();
+  const token = r.u64();
+  const attempt = r.range(r.u32(), 1, Infinity);
+  const sentAt = r.u64();
+  const headers = r.bool() ? r.list(r.u32(), 8, queueHeadersMax, queueHeadersBytesMax, readQueueHeader) : undefined;
+  const lastError = r.bool() ? r.text(queueReasonBytesMax) : undefined;
+  const body = r.bool() ? r.bytes(recordValueMax) : undefined;
+  return { concreteRoute, messageId, token, attempt, sentAt, headers, lastError, body };
+}
+
+/** The end of one reservation. */
+export interface QueueSettlement {
+  /** The message. */
+  readonly messageId: bigint;
+  /** The reservation. */
+  readonly token: bigint;
+  /** From the delivery. It identifies the message where IDs restart, as with memory storage. */
+  readonly sentAt: bigint;
+  /** What happens to the message. */
+  readonly outcome: QueueOutcome;
+  /** For retry and snooze. A retry without it uses the backoff; in milliseconds, at most queue_retry_delay_ms_max. */
+  readonly delay?: bigint | undefined;
+  /** For retry and reject; at most queue_reason_bytes_max bytes. */
+  readonly reason?: string | undefined;
+}
+
+export function writeQueueSettlement(w: Writer, v: QueueSettlement): void {
+  w.field('message_id', '').u64(v.messageId);
+  w.field('token', '').u64(v.token);
+  w.field('sent_at', '').u64(v.sentAt);
+  w.field('outcome', '').u8(w.known(v.outcome, QueueOutcome));
+  if (w.flag(v.delay)) {
+    w.field('delay', 'queue_retry_delay_ms_max').u64(w.range(v.delay, 0, queueRetryDelayMsMax));
+  }
+  if (w.flag(v.reason)) {
+    w.field('reason', 'queue_reason_bytes_max').text(v.reason, queueReasonBytesMax);
+  }
+}
+
+export function readQueueSettlement(r: Reader): QueueSettlement {
+  const messageId = r.u64();
+  const token = r.u64();
+  const sentAt = r.u64();
+  const outcome = r.known(r.u8(), QueueOutcome);
+  const delay = r.bool() ? r.range(r.u64(), 0, queueRetryDelayMsMax) : undefined;
+  const reason = r.bool() ? r.text(queueReasonBytesMax) : undefined;
+  return { messageId, token, sentAt, outcome, delay, reason };
+}
+
+/** A message as it was at one moment. */
+export interface QueueMessageInfo {
+  /** The ID of the message. */
+  readonly id: bigint;
+  /** Where the message is. */
+  readonly state: QueueMessageState;
+  /** How many attempts it has used. */
+  readonly attempts: number;
+  /** When the broker accepted it. */
+  readonly sentAt: bigint;
+  /** When a delayed message becomes ready. */
+  readonly readyAt?: bigint | undefined;
+  /** The headers that it was sent with; at most queue_headers_max items, at most queue_headers_bytes_max bytes. */
+  readonly headers: readonly QueueHeader[];
+  /**
+   * Why its last attempt failed, or why it is a dead letter. It is empty if nothing has failed; at most
+   * queue_reason_bytes_max bytes.
+   */
+  readonly lastError: string;
+  /** The length of the body in bytes. */
+  readonly size: number;
+  /**
+   * The message. A body that fits no reply together with the other fields is absent, and must be read separately; at
+   * most record_value_max bytes.
+   */
+  readonly body?: Uint8Array | undefined;
+}
+
+export function writeQueueMessageInfo(w: Writer, v: QueueMessageInfo): void {
+  w.field('id', '').u64(v.id);
+  w.field('state', '').u8(w.known(v.state, QueueMessageState));
+  w.field('attempts', '').u32(v.attempts);
+  w.field('sent_at', '').u64(v.sentAt);
+  if (w.flag(v.readyAt)) {
+    w.field('ready_at', '').u64(v.readyAt);
+  }
+  w.field('headers', 'queue_headers_max', 'queue_headers_bytes_max');
+  w.u32(v.headers.length);
+  w.list(v.headers, queueHeadersMax, queueHeadersBytesMax, writeQueueHeader);
+  w.field('last_error', 'queue_reason_bytes_max').text(v.lastError, queueReasonBytesMax);
+  w.field('size', '').u32(v.size);
+  if (w.flag(v.body)) {
+    w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
+  }
+}
+
+export function readQueueMessageInfo(r: Reader): QueueMessageInfo {
+  const id = r.u64();
+  const state = r.known(r.u8(), QueueMessageState);
+  const attempts = r.u32();
+  const sentAt = r.u64();
+  const readyAt = r.bool() ? r.u64() : undefined;
+  const headers = r.list(r.u32(), 8, queueHeadersMax, queueHeadersBytesMax, readQueueHeader);
+  const lastError = r.text(queueReasonBytesMax);
+  const size = r.u32();
+  const body = r.bool() ? r.bytes(recordValueMax) : undefined;
+  return { id, state, attempts, sentAt, readyAt, headers, lastError, size, body };
+}
+
 /**
  * Store one message.
  * Rules: Q-01, Q-02, Q-03, Q-16, Q-17.
@@ -78,14 +339,66 @@ export interface QueueEnqueueRequest {
    * queue_delay_secs_max.
    */
   readonly delay?: bigint | undefined;
+  /**
+   * Strings that every delivery of the message carries; at most queue_headers_max items, at most
+   * queue_headers_bytes_max bytes.
+   */
+  readonly headers?: readonly QueueHeader[] | undefined;
+  /**
+   * After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max; at
+   * least 1.
+   */
+  readonly maxAttempts?: number | undefined;
+  /**
+   * How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
+   * delay, and does not interrupt a running handler; in seconds, 1 to queue_delay_secs_max.
+   */
+  readonly expiresAfter?: bigint | undefined;
+  /**
+   * An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns the
+   * original ID; at most queue_key_bytes_max bytes.
+   */
+  readonly key?: string | undefined;
+  /**
+   * Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is the
+   * latest. A skipped number is rejected.
+   */
+  readonly sequence?: bigint | undefined;
 }
 
 function writeQueueEnqueueRequest(w: Writer, v: QueueEnqueueRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('body', 'queue_body_max is 65495, shared with route').bytes(v.body, queueBodyMax - textBytes(v.route));
-  if (v.delay !== undefined) {
+  if (v.delay !== undefined || v.headers !== undefined || v.maxAttempts !== undefined || v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined) {
     if (w.flag(v.delay)) {
       w.field('delay', 'queue_delay_secs_max').u64(w.range(v.delay, 0, queueDelaySecsMax));
+    }
+  }
+  if (v.headers !== undefined || v.maxAttempts !== undefined || v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined) {
+    if (w.flag(v.headers)) {
+      w.field('headers', 'queue_headers_max', 'queue_headers_bytes_max');
+      w.u32(v.headers.length);
+      w.list(v.headers, queueHeadersMax, queueHeadersBytesMax, writeQueueHeader);
+    }
+  }
+  if (v.maxAttempts !== undefined || v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined) {
+    if (w.flag(v.maxAttempts)) {
+      w.field('max_attempts', '').u32(w.range(v.maxAttempts, 1, Infinity));
+    }
+  }
+  if (v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined) {
+    if (w.flag(v.expiresAfter)) {
+      w.field('expires_after', 'queue_delay_secs_max').u64(w.range(v.expiresAfter, 1, queueDelaySecsMax));
+    }
+  }
+  if (v.key !== undefined || v.sequence !== undefined) {
+    if (w.flag(v.key)) {
+      w.field('key', 'queue_key_bytes_max').text(v.key, queueKeyBytesMax);
+    }
+  }
+  if (v.sequence !== undefined) {
+    if (w.flag(v.sequence)) {
+      w.field('sequence', '').u64(v.sequence);
     }
   }
 }
@@ -94,7 +407,12 @@ function readQueueEnqueueRequest(r: Reader): QueueEnqueueRequest {
   const route = r.route(routeBytesMax);
   const body = r.bytes(queueBodyMax - textBytes(route));
   const delay = r.more && r.bool() ? r.range(r.u64(), 0, queueDelaySecsMax) : undefined;
-  return { route, body, delay };
+  const headers = r.more && r.bool() ? r.list(r.u32(), 8, queueHeadersMax, queueHeadersBytesMax, readQueueHeader) : undefined;
+  const maxAttempts = r.more && r.bool() ? r.range(r.u32(), 1, Infinity) : undefined;
+  const expiresAfter = r.more && r.bool() ? r.range(r.u64(), 1, queueDelaySecsMax) : undefined;
+  const key = r.more && r.bool() ? r.text(queueKeyBytesMax) : undefined;
+  const sequence = r.more && r.bool() ? r.u64() : undefined;
+  return { route, body, delay, headers, maxAttempts, expiresAfter, key, sequence };
 }
 
 /**
@@ -392,6 +710,384 @@ function readQueueUnsubscribeReply(r: Reader): QueueUnsubscribeReply {
 }
 
 /**
+ * Store several messages in one queue, all or none.
+ * Rules: Q-01, Q-16, Q-17.
+ */
+export interface QueueEnqueueBatchRequest {
+  /** The queue; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** The messages, at least one; at most queue_batch_max items, at most record_value_max bytes. */
+  readonly entries: readonly QueueEntry[];
+  /**
+   * An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns the
+   * original ID; at most queue_key_bytes_max bytes.
+   */
+  readonly key?: string | undefined;
+  /**
+   * Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is the
+   * latest. A skipped number is rejected.
+   */
+  readonly sequence?: bigint | undefined;
+}
+
+function writeQueueEnqueueBatchRequest(w: Writer, v: QueueEnqueueBatchRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('entries', 'queue_batch_max', 'record_value_max');
+  w.u32(v.entries.length);
+  w.list(v.entries, queueBatchMax, recordValueMax, writeQueueEntry);
+  if (w.flag(v.key)) {
+    w.field('key', 'queue_key_bytes_max').text(v.key, queueKeyBytesMax);
+  }
+  if (w.flag(v.sequence)) {
+    w.field('sequence', '').u64(v.sequence);
+  }
+}
+
+function readQueueEnqueueBatchRequest(r: Reader): QueueEnqueueBatchRequest {
+  const route = r.route(routeBytesMax);
+  const entries = r.list(r.u32(), 8, queueBatchMax, recordValueMax, readQueueEntry);
+  const key = r.bool() ? r.text(queueKeyBytesMax) : undefined;
+  const sequence = r.bool() ? r.u64() : undefined;
+  return { route, entries, key, sequence };
+}
+
+/**
+ * Store several messages in one queue, all or none.
+ * Rules: Q-01, Q-16, Q-17.
+ */
+export interface QueueEnqueueBatchReply {
+  /** The ID of the first message. */
+  readonly firstId: bigint;
+  /** Whether the key and sequence were already used, so that nothing was stored. */
+  readonly duplicate: boolean;
+}
+
+function writeQueueEnqueueBatchReply(w: Writer, v: QueueEnqueueBatchReply): void {
+  w.u8(0);
+  w.field('first_id', '').u64(v.firstId);
+  w.bool(v.duplicate);
+}
+
+function readQueueEnqueueBatchReply(r: Reader): QueueEnqueueBatchReply {
+  r.constant(r.u8(), 0);
+  const firstId = r.u64();
+  const duplicate = r.bool();
+  return { firstId, duplicate };
+}
+
+/**
+ * Reserve messages as RESERVE does, and return each with its history.
+ * Rules: Q-04, Q-06, Q-13.
+ */
+export interface QueueTakeRequest {
+  /** The queues; at most route_bytes_max bytes. */
+  readonly selector: string;
+  /** Time from now until the reservation expires; in seconds, 1 to queue_reservation_secs_max. */
+  readonly reservation: bigint;
+  /** Maximum messages; in items, 1 to queue_batch_max. */
+  readonly batch: number;
+  /** How long to wait for the first message; in seconds, more than queue_wait_secs_max counts as that. */
+  readonly wait: bigint;
+  /**
+   * Whether the client ends every reservation with SETTLE, so that an expiry is a loss. Otherwise the reservations
+   * behave like those of RESERVE.
+   */
+  readonly settles: boolean;
+}
+
+function writeQueueTakeRequest(w: Writer, v: QueueTakeRequest): void {
+  w.field('selector', 'route_bytes_max').text(v.selector, routeBytesMax);
+  w.field('reservation', 'queue_reservation_secs_max').u64(w.range(v.reservation, 1, queueReservationSecsMax));
+  w.field('batch', 'queue_batch_max').u32(w.range(v.batch, 1, queueBatchMax));
+  w.field('wait', 'queue_wait_secs_max').u64(v.wait);
+  w.bool(v.settles);
+}
+
+function readQueueTakeRequest(r: Reader): QueueTakeRequest {
+  const selector = r.route(routeBytesMax);
+  const reservation = r.range(r.u64(), 1, queueReservationSecsMax);
+  const batch = r.range(r.u32(), 1, queueBatchMax);
+  const wait = r.u64();
+  const settles = r.bool();
+  return { selector, reservation, batch, wait, settles };
+}
+
+/**
+ * Reserve messages as RESERVE does, and return each with its history.
+ * Rules: Q-04, Q-06, Q-13.
+ */
+export interface QueueTakeReply {
+  /** How long the request was parked, rounded down. The reservations began after that; in milliseconds. */
+  readonly waited: bigint;
+  /** The messages; at most queue_batch_max items, at most reply_value_max bytes. */
+  readonly deliveries: readonly QueueDelivery[];
+}
+
+function writeQueueTakeReply(w: Writer, v: QueueTakeReply): void {
+  w.u8(0);
+  w.field('waited', '').u64(v.waited);
+  w.field('deliveries', 'queue_batch_max', 'reply_value_max');
+  w.u32(v.deliveries.length);
+  w.list(v.deliveries, queueBatchMax, replyValueMax, writeQueueDelivery);
+}
+
+function readQueueTakeReply(r: Reader): QueueTakeReply {
+  r.constant(r.u8(), 0);
+  const waited = r.u64();
+  const deliveries = r.list(r.u32(), 32, queueBatchMax, replyValueMax, readQueueDelivery);
+  return { waited, deliveries };
+}
+
+/**
+ * Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
+ * Rules: Q-08.
+ */
+export interface QueueKeepRequest {
+  /** The queue; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** The message. */
+  readonly messageId: bigint;
+  /** The reservation. */
+  readonly token: bigint;
+  /** The time that the client asks for; in seconds, 1 to queue_reservation_secs_max. */
+  readonly reservation: bigint;
+}
+
+function writeQueueKeepRequest(w: Writer, v: QueueKeepRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('message_id', '').u64(v.messageId);
+  w.field('token', '').u64(v.token);
+  w.field('reservation', 'queue_reservation_secs_max').u64(w.range(v.reservation, 1, queueReservationSecsMax));
+}
+
+function readQueueKeepRequest(r: Reader): QueueKeepRequest {
+  const route = r.route(routeBytesMax);
+  const messageId = r.u64();
+  const token = r.u64();
+  const reservation = r.range(r.u64(), 1, queueReservationSecsMax);
+  return { route, messageId, token, reservation };
+}
+
+/**
+ * Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
+ * Rules: Q-08.
+ */
+export interface QueueKeepReply {
+  /**
+   * Time from now until the reservation expires: at most queue_resume_ms, plus the grace period during a shutdown; in
+   * milliseconds, at least 1.
+   */
+  readonly granted: bigint;
+}
+
+function writeQueueKeepReply(w: Writer, v: QueueKeepReply): void {
+  w.u8(0);
+  w.field('granted', '').u64(w.range(v.granted, 1, Infinity));
+}
+
+function readQueueKeepReply(r: Reader): QueueKeepReply {
+  r.constant(r.u8(), 0);
+  const granted = r.range(r.u64(), 1, Infinity);
+  return { granted };
+}
+
+/**
+ * End reservations in one queue, each with its outcome. It is safe to resend.
+ * Rules: Q-08, Q-17.
+ */
+export interface QueueSettleRequest {
+  /** The queue; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** The reservations; at most queue_batch_max items, at most record_value_max bytes. */
+  readonly settlements: readonly QueueSettlement[];
+}
+
+function writeQueueSettleRequest(w: Writer, v: QueueSettleRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('settlements', 'queue_batch_max', 'record_value_max');
+  w.u32(v.settlements.length);
+  w.list(v.settlements, queueBatchMax, recordValueMax, writeQueueSettlement);
+}
+
+function readQueueSettleRequest(r: Reader): QueueSettleRequest {
+  const route = r.route(routeBytesMax);
+  const settlements = r.list(r.u32(), 27, queueBatchMax, recordValueMax, readQueueSettlement);
+  return { route, settlements };
+}
+
+/**
+ * End reservations in one queue, each with its outcome. It is safe to resend.
+ * Rules: Q-08, Q-17.
+ */
+export interface QueueSettleReply {
+  /**
+   * IDs of the messages that were left as they are, because the message or the reservation no longer exists; at most
+   * queue_batch_max items.
+   */
+  readonly stale: readonly bigint[];
+}
+
+function writeQueueSettleReply(w: Writer, v: QueueSettleReply): void {
+  w.u8(0);
+  w.field('stale', 'queue_batch_max');
+  w.u32(v.stale.length);
+  w.list(v.stale, queueBatchMax, recordValueMax, (w, v) => w.field('stale', '').u64(v));
+}
+
+function readQueueSettleReply(r: Reader): QueueSettleReply {
+  r.constant(r.u8(), 0);
+  const stale = r.list(r.u32(), 8, queueBatchMax, recordValueMax, (r) => r.u64());
+  return { stale };
+}
+
+/**
+ * Read one page of a queue's messages without reserving them.
+ * Rules: Q-01.
+ */
+export interface QueuePeekRequest {
+  /** The queue; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** Start after the message with this ID. */
+  readonly after?: bigint | undefined;
+  /** Only messages in this state. */
+  readonly state?: QueueMessageState | undefined;
+  /** How many messages one request reads at most; in items, 1 to queue_batch_max. */
+  readonly pageSize?: number | undefined;
+}
+
+function writeQueuePeekRequest(w: Writer, v: QueuePeekRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  if (w.flag(v.after)) {
+    w.field('after', '').u64(v.after);
+  }
+  if (w.flag(v.state)) {
+    w.field('state', '').u8(w.known(v.state, QueueMessageState));
+  }
+  if (w.flag(v.pageSize)) {
+    w.field('page_size', 'queue_batch_max').u32(w.range(v.pageSize, 1, queueBatchMax));
+  }
+}
+
+function readQueuePeekRequest(r: Reader): QueuePeekRequest {
+  const route = r.route(routeBytesMax);
+  const after = r.bool() ? r.u64() : undefined;
+  const state = r.bool() ? r.known(r.u8(), QueueMessageState) : undefined;
+  const pageSize = r.bool() ? r.range(r.u32(), 1, queueBatchMax) : undefined;
+  return { route, after, state, pageSize };
+}
+
+/**
+ * Read one page of a queue's messages without reserving them.
+ * Rules: Q-01.
+ */
+export interface QueuePeekReply {
+  /** Where the next page starts, if there may be one. */
+  readonly next?: bigint | undefined;
+  /**
+   * The messages. A page that is not the last may be empty; at most queue_batch_max items, at most reply_value_max
+   * bytes.
+   */
+  readonly messages: readonly QueueMessageInfo[];
+}
+
+function writeQueuePeekReply(w: Writer, v: QueuePeekReply): void {
+  w.u8(0);
+  if (w.flag(v.next)) {
+    w.field('next', '').u64(v.next);
+  }
+  w.field('messages', 'queue_batch_max', 'reply_value_max');
+  w.u32(v.messages.length);
+  w.list(v.messages, queueBatchMax, replyValueMax, writeQueueMessageInfo);
+}
+
+function readQueuePeekReply(r: Reader): QueuePeekReply {
+  r.constant(r.u8(), 0);
+  const next = r.bool() ? r.u64() : undefined;
+  const messages = r.list(r.u32(), 35, queueBatchMax, replyValueMax, readQueueMessageInfo);
+  return { next, messages };
+}
+
+/**
+ * Remove a message that is ready or delayed.
+ * Rules: Q-17.
+ */
+export interface QueueRemoveRequest {
+  /** The queue; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** The ID that sending returned. */
+  readonly messageId: bigint;
+}
+
+function writeQueueRemoveRequest(w: Writer, v: QueueRemoveRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('message_id', '').u64(v.messageId);
+}
+
+function readQueueRemoveRequest(r: Reader): QueueRemoveRequest {
+  const route = r.route(routeBytesMax);
+  const messageId = r.u64();
+  return { route, messageId };
+}
+
+/**
+ * Remove a message that is ready or delayed.
+ * Rules: Q-17.
+ */
+export interface QueueRemoveReply {
+}
+
+function writeQueueRemoveReply(w: Writer): void {
+  w.u8(0);
+}
+
+function readQueueRemoveReply(r: Reader): QueueRemoveReply {
+  r.constant(r.u8(), 0);
+  return {};
+}
+
+/**
+ * Read the body of one message, in any state.
+ * Rules: Q-02.
+ */
+export interface QueueReadBodyRequest {
+  /** The queue; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** The ID of the message. */
+  readonly messageId: bigint;
+}
+
+function writeQueueReadBodyRequest(w: Writer, v: QueueReadBodyRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('message_id', '').u64(v.messageId);
+}
+
+function readQueueReadBodyRequest(r: Reader): QueueReadBodyRequest {
+  const route = r.route(routeBytesMax);
+  const messageId = r.u64();
+  return { route, messageId };
+}
+
+/**
+ * Read the body of one message, in any state.
+ * Rules: Q-02.
+ */
+export interface QueueReadBodyReply {
+  /** The message; at most reply_value_max bytes. */
+  readonly body: Uint8Array;
+}
+
+function writeQueueReadBodyReply(w: Writer, v: QueueReadBodyReply): void {
+  w.u8(0);
+  w.field('body', 'reply_value_max').bytes(v.body, replyValueMax);
+}
+
+function readQueueReadBodyReply(r: Reader): QueueReadBodyReply {
+  r.constant(r.u8(), 0);
+  const body = r.bytes(replyValueMax);
+  return { body };
+}
+
+/**
  * A message has become ready.
  * Rules: Q-19.
  */
@@ -427,7 +1123,8 @@ function readQueueNotify(r: Reader): QueueNotify {
 
 /**
  * Store one message.
- * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+ * queue.sequence_gap.
  * Rules: Q-01, Q-02, Q-03, Q-16, Q-17.
  */
 export const queueEnqueue: Operation<QueueEnqueueRequest, QueueEnqueueReply> = {
@@ -437,6 +1134,7 @@ export const queueEnqueue: Operation<QueueEnqueueRequest, QueueEnqueueReply> = {
   readOnly: false,
   subject: (request) => request.route,
   check: (text) => void parseRoute(queueRoutes, text),
+  needs: (request) => (request.headers === undefined ? 0 : Capability.jobs) | (request.maxAttempts === undefined ? 0 : Capability.jobs) | (request.expiresAfter === undefined ? 0 : Capability.jobs) | (request.key === undefined ? 0 : Capability.jobs) | (request.sequence === undefined ? 0 : Capability.jobs),
   request: /* @__PURE__ */ codec(writeQueueEnqueueRequest, readQueueEnqueueRequest),
   reply: /* @__PURE__ */ codec(writeQueueEnqueueReply, readQueueEnqueueReply),
 };
@@ -538,6 +1236,125 @@ export const queueUnsubscribe: Operation<QueueUnsubscribeRequest, QueueUnsubscri
   check: (text) => void parseSelector(queueRoutes, text),
   request: /* @__PURE__ */ codec(writeQueueUnsubscribeRequest, readQueueUnsubscribeRequest),
   reply: /* @__PURE__ */ codec(writeQueueUnsubscribeReply, readQueueUnsubscribeReply),
+};
+
+/**
+ * Store several messages in one queue, all or none.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+ * queue.sequence_gap.
+ * Rules: Q-01, Q-16, Q-17.
+ */
+export const queueEnqueueBatch: Operation<QueueEnqueueBatchRequest, QueueEnqueueBatchReply> = {
+  name: 'queue.send_many',
+  domain: 'queue',
+  type: 210,
+  readOnly: false,
+  subject: (request) => request.route,
+  check: (text) => void parseRoute(queueRoutes, text),
+  needs: () => Capability.jobs,
+  request: /* @__PURE__ */ codec(writeQueueEnqueueBatchRequest, readQueueEnqueueBatchRequest),
+  reply: /* @__PURE__ */ codec(writeQueueEnqueueBatchReply, readQueueEnqueueBatchReply),
+};
+
+/**
+ * Reserve messages as RESERVE does, and return each with its history.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+ * Rules: Q-04, Q-06, Q-13.
+ */
+export const queueTake: Operation<QueueTakeRequest, QueueTakeReply> = {
+  name: 'queue.take',
+  domain: 'queue',
+  type: 211,
+  readOnly: false,
+  subject: (request) => request.selector,
+  check: (text) => void parseSelector(queueRoutes, text),
+  request: /* @__PURE__ */ codec(writeQueueTakeRequest, readQueueTakeRequest),
+  reply: /* @__PURE__ */ codec(writeQueueTakeReply, readQueueTakeReply),
+};
+
+/**
+ * Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.inflight_expired,
+ * queue.message_not_found, queue.backend_error.
+ * Rules: Q-08.
+ */
+export const queueKeep: Operation<QueueKeepRequest, QueueKeepReply> = {
+  name: 'queue.keep',
+  domain: 'queue',
+  type: 212,
+  readOnly: false,
+  subject: (request) => request.route,
+  check: (text) => void parseRoute(queueRoutes, text),
+  request: /* @__PURE__ */ codec(writeQueueKeepRequest, readQueueKeepRequest),
+  reply: /* @__PURE__ */ codec(writeQueueKeepReply, readQueueKeepReply),
+};
+
+/**
+ * End reservations in one queue, each with its outcome. It is safe to resend.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+ * Rules: Q-08, Q-17.
+ */
+export const queueSettle: Operation<QueueSettleRequest, QueueSettleReply> = {
+  name: 'queue.settle',
+  domain: 'queue',
+  type: 213,
+  readOnly: false,
+  subject: (request) => request.route,
+  check: (text) => void parseRoute(queueRoutes, text),
+  request: /* @__PURE__ */ codec(writeQueueSettleRequest, readQueueSettleRequest),
+  reply: /* @__PURE__ */ codec(writeQueueSettleReply, readQueueSettleReply),
+};
+
+/**
+ * Read one page of a queue's messages without reserving them.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+ * Rules: Q-01.
+ */
+export const queuePeek: Operation<QueuePeekRequest, QueuePeekReply> = {
+  name: 'queue.peek',
+  domain: 'queue',
+  type: 214,
+  readOnly: true,
+  subject: (request) => request.route,
+  check: (text) => void parseRoute(queueRoutes, text),
+  needs: () => Capability.jobs,
+  request: /* @__PURE__ */ codec(writeQueuePeekRequest, readQueuePeekRequest),
+  reply: /* @__PURE__ */ codec(writeQueuePeekReply, readQueuePeekReply),
+};
+
+/**
+ * Remove a message that is ready or delayed.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+ * queue.message_not_waiting, queue.backend_error.
+ * Rules: Q-17.
+ */
+export const queueRemove: Operation<QueueRemoveRequest, QueueRemoveReply> = {
+  name: 'queue.cancel',
+  domain: 'queue',
+  type: 215,
+  readOnly: false,
+  subject: (request) => request.route,
+  check: (text) => void parseRoute(queueRoutes, text),
+  needs: () => Capability.jobs,
+  request: /* @__PURE__ */ codec(writeQueueRemoveRequest, readQueueRemoveRequest),
+  reply: /* @__PURE__ */ codec(writeQueueRemoveReply, readQueueRemoveReply),
+};
+
+/**
+ * Read the body of one message, in any state.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found.
+ * Rules: Q-02.
+ */
+export const queueReadBody: Operation<QueueReadBodyRequest, QueueReadBodyReply> = {
+  name: 'queue.read_body',
+  domain: 'queue',
+  type: 216,
+  readOnly: true,
+  subject: (request) => request.route,
+  check: (text) => void parseRoute(queueRoutes, text),
+  needs: () => Capability.jobs,
+  request: /* @__PURE__ */ codec(writeQueueReadBodyRequest, readQueueReadBodyRequest),
+  reply: /* @__PURE__ */ codec(writeQueueReadBodyReply, readQueueReadBodyReply),
 };
 
 /** Makes and ends the registrations of the domain. */

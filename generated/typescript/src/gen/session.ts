@@ -39,6 +39,8 @@ export const Capability = {
   liveInventory: 131072,
   /** Reserved for streamed payloads. */
   transfer: 262144,
+  /** Queue messages with options and history, stored reservations and outcomes. */
+  jobs: 524288,
 };
 
 export type { Refusal } from '../codec.js';

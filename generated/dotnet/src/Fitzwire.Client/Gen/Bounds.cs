@@ -254,6 +254,9 @@ internal static class Bounds
     /// <summary>Messages, per SDK consumer.</summary>
     public const int SdkQueueFailuresMax = 4096;
 
+    /// <summary>Finished messages whose SETTLE is not answered, per SDK consumer.</summary>
+    public const int SdkQueueUnsettledMax = 1024;
+
     /// <summary>Notifications, per SDK subscription.</summary>
     public const int SdkSubBufferMax = 1024;
 
@@ -489,6 +492,33 @@ internal static class Bounds
 
     /// <summary>Reservations without COMPLETE, 0 for no limit, per message.</summary>
     public const int QueueAttemptsMax = 0;
+
+    /// <summary>Headers, per message.</summary>
+    public const int QueueHeadersMax = 32;
+
+    /// <summary>Bytes, per header name.</summary>
+    public const int QueueHeaderNameBytesMax = 128;
+
+    /// <summary>Bytes, as encoded, per headers of a message.</summary>
+    public const int QueueHeadersBytesMax = 8192;
+
+    /// <summary>Bytes, per reason of a retry or a dead letter.</summary>
+    public const int QueueReasonBytesMax = 1024;
+
+    /// <summary>Ms, per 213.</summary>
+    public const long QueueRetryDelayMsMax = 31536000000;
+
+    /// <summary>Bytes, per idempotency key.</summary>
+    public const int QueueKeyBytesMax = 128;
+
+    /// <summary>Ms, per idempotency key, from its last message.</summary>
+    public const int QueueKeyMs = 120000;
+
+    /// <summary>Idempotency keys, per family.</summary>
+    public const int QueueKeysMax = 1000000;
+
+    /// <summary>Ms, per stored reservation, from its last renewal.</summary>
+    public const int QueueResumeMs = 30000;
 
     /// <summary>S, per empty queue.</summary>
     public const int QueueIdleSecs = 3600;

@@ -20,7 +20,27 @@ public static partial class Methods
         }
         if (name == "queue.send")
         {
-            var r = await client.Queue.SendAsync(Parse<string>(v["route"]!), ParseBytes(v["body"]!), new SendOptions { Delay = v["delay"] is { } someDelay ? Units.Time(Parse<ulong>(someDelay), 1) : default(TimeSpan) }, cancellationToken).ConfigureAwait(false);
+            var r = await client.Queue.SendAsync(Parse<string>(v["route"]!), ParseBytes(v["body"]!), new SendOptions { Delay = v["delay"] is { } someDelay ? Units.Time(Parse<ulong>(someDelay), 1) : default(TimeSpan), Headers = v["headers"] is { } someHeaders ? ParseMap(someHeaders) : Conversions.NoEntries, MaxAttempts = v["max_attempts"] is { } someMaxAttempts ? Parse<uint>(someMaxAttempts) : default(uint), ExpiresAfter = v["expires_after"] is { } someExpiresAfter ? Units.Time(Parse<ulong>(someExpiresAfter), 1) : default(TimeSpan), Key = v["key"] is { } someKey ? Parse<string>(someKey) : "", Sequence = v["sequence"] is { } someSequence ? Parse<ulong>(someSequence) : default(ulong) }, cancellationToken).ConfigureAwait(false);
+            return ShowValue(r);
+        }
+        if (name == "queue.send_many")
+        {
+            return Show(await client.Queue.SendManyAsync(Parse<string>(v["route"]!), v["entries"]!.AsArray().Select(item => ParseQueueEntry(item!)).ToArray(), new SendManyOptions { Key = v["key"] is { } someKey ? Parse<string>(someKey) : "", Sequence = v["sequence"] is { } someSequence ? Parse<ulong>(someSequence) : default(ulong) }, cancellationToken).ConfigureAwait(false));
+        }
+        if (name == "queue.peek")
+        {
+            List<JsonNode?> all = [];
+            await foreach (var item in client.Queue.PeekAsync(Parse<string>(v["route"]!), new PeekOptions { State = v["state"] is { } someState ? ParseWord<QueueMessageState>(someState) : default(QueueMessageState?), PageSize = v["page_size"] is { } somePageSize ? Parse<uint>(somePageSize) : default(uint) }, cancellationToken).ConfigureAwait(false)) all.Add(Show(item));
+            return ShowList(all);
+        }
+        if (name == "queue.cancel")
+        {
+            await client.Queue.CancelAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueCancelOptions {  }, cancellationToken).ConfigureAwait(false);
+            return null;
+        }
+        if (name == "queue.read_body")
+        {
+            var r = await client.Queue.ReadBodyAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueReadBodyOptions {  }, cancellationToken).ConfigureAwait(false);
             return ShowValue(r);
         }
         if (name == "schedule.create")
@@ -53,6 +73,28 @@ public static partial class Methods
         ["owner_id"] = r.OwnerId is { } someOwnerId ? ShowValue(someOwnerId) : null,
         ["ttl_remaining"] = r.TtlRemaining is { } someTtlRemaining ? ShowValue(someTtlRemaining) : null,
         ["pending_waiters"] = ShowValue(r.PendingWaiters),
+    };
+
+    private static JsonNode Show(QueueReceipt r) => new JsonObject
+    {
+        ["first_id"] = ShowValue(r.FirstId),
+        ["duplicate"] = ShowValue(r.Duplicate),
+    };
+
+    private static QueueEntry ParseQueueEntry(JsonNode v) =>
+        new QueueEntry(ParseBytes(v["body"]!)) { Delay = v["delay"] is { } someDelay ? Units.Time(Parse<ulong>(someDelay), 1) : default(TimeSpan), Headers = v["headers"] is { } someHeaders ? ParseMap(someHeaders) : Conversions.NoEntries, MaxAttempts = v["max_attempts"] is { } someMaxAttempts ? Parse<uint>(someMaxAttempts) : default(uint), ExpiresAfter = v["expires_after"] is { } someExpiresAfter ? Units.Time(Parse<ulong>(someExpiresAfter), 1) : default(TimeSpan) };
+
+    private static JsonNode Show(QueueMessageInfo r) => new JsonObject
+    {
+        ["id"] = ShowValue(r.Id),
+        ["state"] = ShowValue(r.State),
+        ["attempts"] = ShowValue(r.Attempts),
+        ["sent_at"] = ShowValue(r.SentAt),
+        ["headers"] = ShowValue(r.Headers),
+        ["last_error"] = ShowValue(r.LastError),
+        ["size"] = ShowValue(r.Size),
+        ["ready_at"] = r.ReadyAt is { } someReadyAt ? ShowValue(someReadyAt) : null,
+        ["body"] = ShowValue(r.Body),
     };
 
     private static ScheduleEntry ParseScheduleEntry(JsonNode v) =>

@@ -4,7 +4,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.1.0";
-    public const ulong SpecFingerprint = 0x1c5d8c4bc79c08b2;
+    public const ulong SpecFingerprint = 0xc9a15e7944572b82;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
@@ -57,5 +57,7 @@ internal static class Defaults
         new(TimeSpan.FromMilliseconds(1000), TimeSpan.FromMilliseconds(300000), 2);
     public static readonly TimeSpan QueueReservation = TimeSpan.FromMilliseconds(30000);
     public const int QueueConcurrency = 1;
+    public static readonly TimeSpan QueueKeepAfter = TimeSpan.FromMilliseconds(1000);
+    public static readonly TimeSpan QueueTimeoutGrace = TimeSpan.FromMilliseconds(5000);
     public const int ObserverPage = 500; // OB-12
 }

@@ -136,6 +136,12 @@ public static class ErrorCodes
     /// <summary>Too many subscriptions in this session.</summary>
     public const string QueueSubscriptionLimit = "queue.subscription_limit";
 
+    /// <summary>The sequence is not the key's next one, or the key has expired.</summary>
+    public const string QueueSequenceGap = "queue.sequence_gap";
+
+    /// <summary>The message is reserved or a dead letter.</summary>
+    public const string QueueMessageNotWaiting = "queue.message_not_waiting";
+
     /// <summary>Another owner holds the lease, and no wait was requested.</summary>
     public const string LeaseHeld = "lease.held";
 
@@ -800,6 +806,8 @@ internal static class Errors
         new(4009, "queue.unauthorized", Retry.Never, Outcome.Rejected, info => new UnauthorizedException(info)),
         new(4010, "queue.invalid_subscription_pattern", Retry.Never, Outcome.Rejected, info => new SelectorInvalidException(info)),
         new(4011, "queue.subscription_limit", Retry.Never, Outcome.Rejected, info => new SubscriptionLimitException(info)),
+        new(4012, "queue.sequence_gap", Retry.Never, Outcome.Rejected, info => new QueueException(info)),
+        new(4013, "queue.message_not_waiting", Retry.Never, Outcome.Rejected, info => new QueueException(info)),
         new(5001, "lease.held", Retry.Backoff, Outcome.Rejected, info => new LeaseHeldException(info)),
         new(5002, "lease.invalid_fence", Retry.Never, Outcome.Rejected, info => new LeaseFencedException(info)),
         new(5003, "lease.expired", Retry.Never, Outcome.Rejected, info => new LeaseExpiredException(info)),

@@ -19,6 +19,82 @@ public sealed record LeaseInfo
     public required uint PendingWaiters { get; init; }
 }
 
+/// <summary>The result of queue.send_many.</summary>
+public sealed record QueueReceipt
+{
+    /// <summary>The ID of the first message.</summary>
+    public required ulong FirstId { get; init; }
+
+    /// <summary>Whether the key and sequence were already used, so that nothing was stored.</summary>
+    public required bool Duplicate { get; init; }
+}
+
+/// <summary>One message to send, with its options.</summary>
+/// <param name="Body">The message. The limit is 65535 bytes (record_value_max).</param>
+public sealed record QueueEntry(ReadOnlyMemory<byte> Body)
+{
+    /// <summary>
+    /// How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and
+    /// is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
+    /// </summary>
+    public TimeSpan Delay { get; init; }
+
+    /// <summary>
+    /// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default
+    /// is empty.
+    /// </summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = Conversions.NoEntries;
+
+    /// <summary>
+    /// After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.
+    /// The minimum is 1. The default is unset, and zero selects it.
+    /// </summary>
+    public uint MaxAttempts { get; init; }
+
+    /// <summary>
+    /// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
+    /// delay, and does not interrupt a running handler. It is a whole number of seconds and is never rounded. The range
+    /// is 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects it.
+    /// </summary>
+    public TimeSpan ExpiresAfter { get; init; }
+}
+
+/// <summary>Where a message is.</summary>
+public enum QueueMessageState : byte
+{
+    /// <summary>It waits for a consumer.</summary>
+    Ready = 0,
+
+    /// <summary>It waits for its delay, backoff or snooze to end.</summary>
+    Delayed = 1,
+
+    /// <summary>A consumer is working on it.</summary>
+    Reserved = 2,
+
+    /// <summary>It is a dead letter.</summary>
+    Dead = 3,
+}
+
+/// <summary>A message as it was at one moment.</summary>
+/// <param name="Id">The ID of the message.</param>
+/// <param name="State">Where the message is.</param>
+/// <param name="Attempts">How many attempts it has used.</param>
+/// <param name="SentAt">When the broker accepted it. It is truncated to milliseconds.</param>
+/// <param name="Headers">The headers that it was sent with. It holds at most 32 items (queue_headers_max).</param>
+/// <param name="LastError">Why its last attempt failed, or why it is a dead letter. It is empty if nothing has failed. The limit is 1024 bytes (queue_reason_bytes_max).</param>
+/// <param name="Size">The length of the body in bytes.</param>
+public sealed record QueueMessageInfo(ulong Id, QueueMessageState State, uint Attempts, DateTimeOffset SentAt, IReadOnlyDictionary<string, string> Headers, string LastError, uint Size)
+{
+    /// <summary>When a delayed message becomes ready. It is truncated to milliseconds. The default is unset.</summary>
+    public DateTimeOffset? ReadyAt { get; init; }
+
+    /// <summary>
+    /// The message. A body that fits no reply together with the other fields is absent, and must be read separately.
+    /// The limit is 65535 bytes (record_value_max). The default is empty.
+    /// </summary>
+    public ReadOnlyMemory<byte> Body { get; init; }
+}
+
 /// <summary>One definition.</summary>
 /// <param name="Route">The identity of the definition, such as schedule://acme/ops/report/run.</param>
 /// <param name="Cron">When it is due: minute, hour, day, month and weekday, in UTC. The limit is 256 bytes (schedule_cron_bytes_max).</param>
@@ -62,14 +138,50 @@ public sealed record SendOptions
     /// is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
     /// </summary>
     public TimeSpan Delay { get; init; }
+
+    /// <summary>
+    /// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default
+    /// is empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+    /// </summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = Conversions.NoEntries;
+
+    /// <summary>
+    /// After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.
+    /// The minimum is 1. The default is unset, and zero selects it. Setting it fails with conn.unsupported if the
+    /// broker lacks the capability jobs.
+    /// </summary>
+    public uint MaxAttempts { get; init; }
+
+    /// <summary>
+    /// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
+    /// delay, and does not interrupt a running handler. It is a whole number of seconds and is never rounded. The range
+    /// is 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects it. Setting it fails with
+    /// conn.unsupported if the broker lacks the capability jobs.
+    /// </summary>
+    public TimeSpan ExpiresAfter { get; init; }
+
+    /// <summary>
+    /// An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns
+    /// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails with
+    /// conn.unsupported if the broker lacks the capability jobs.
+    /// </summary>
+    public string Key { get; init; } = "";
+
+    /// <summary>
+    /// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
+    /// the latest. A skipped number is rejected. The default is 0. Setting it fails with conn.unsupported if the broker
+    /// lacks the capability jobs.
+    /// </summary>
+    public ulong Sequence { get; init; }
 }
 
 public partial class QueueClient
 {
     /// <summary>
     /// Stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or a
-    /// cancellation, the message may have been stored; sending it again stores a second message with another ID.
-    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+    /// cancellation, the message may have been stored. Sending it again stores a second message, unless it has a key.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+    /// queue.sequence_gap.
     /// </summary>
     /// <param name="route">The queue.</param>
     /// <param name="body">The message. The limit is 65495 bytes (queue_body_max), less the length of route.</param>
@@ -85,6 +197,11 @@ public partial class QueueClient
                 Route = route,
                 Body = body.ToArray(),
                 Delay = Conversions.UnlessZero(Units.Of<ulong>("Delay", options.Delay, 1000)),
+                Headers = Conversions.UnlessEmpty(Conversions.Pairs(options.Headers, item => new Wire.QueueHeader { Key = item.Key, Value = item.Value })),
+                MaxAttempts = Conversions.UnlessZero(options.MaxAttempts),
+                ExpiresAfter = Conversions.UnlessZero(Units.Of<ulong>("ExpiresAfter", options.ExpiresAfter, 1000)),
+                Key = Conversions.UnlessEmpty(options.Key),
+                Sequence = Conversions.UnlessZero(options.Sequence),
             };
         });
         Wire.QueueEnqueueReply r = await Engine.AskAsync(Wire.Operations.QueueEnqueue, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
@@ -93,7 +210,7 @@ public partial class QueueClient
 
     /// <summary>
     /// Stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or a
-    /// cancellation, the message may have been stored; sending it again stores a second message with another ID.
+    /// cancellation, the message may have been stored. Sending it again stores a second message, unless it has a key.
     /// This overload sends strings as UTF-8.
     /// </summary>
     /// <param name="route">The queue.</param>
@@ -102,6 +219,163 @@ public partial class QueueClient
     /// <param name="cancellationToken">Cancels the call.</param>
     public virtual Task<ulong> SendAsync(string route, string body, SendOptions? options = null, CancellationToken cancellationToken = default) =>
         SendAsync(route, System.Text.Encoding.UTF8.GetBytes(body), options, cancellationToken);
+}
+
+/// <summary>The options of queue.send_many.</summary>
+public sealed record SendManyOptions
+{
+    /// <summary>
+    /// An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns
+    /// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
+    /// </summary>
+    public string Key { get; init; } = "";
+
+    /// <summary>
+    /// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
+    /// the latest. A skipped number is rejected. The default is 0.
+    /// </summary>
+    public ulong Sequence { get; init; }
+}
+
+public partial class QueueClient
+{
+    /// <summary>
+    /// Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. All of
+    /// them must fit in one request of 64 KiB. It fails with conn.unsupported if the broker lacks the capability jobs.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+    /// queue.sequence_gap.
+    /// </summary>
+    /// <param name="route">The queue.</param>
+    /// <param name="entries">The messages, at least one. It holds at most 1024 items (queue_batch_max).</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task<QueueReceipt> SendManyAsync(string route, IReadOnlyList<QueueEntry> entries, SendManyOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        options ??= new();
+        Wire.QueueEnqueueBatchRequest Request() => Failures.Before("queue.send_many", route, () =>
+        {
+            return new Wire.QueueEnqueueBatchRequest
+            {
+                Route = route,
+                Entries = entries.Select(item => Conversions.Encode(item, "queue.send_many")).ToArray(),
+                Key = Conversions.UnlessEmpty(options.Key),
+                Sequence = Conversions.UnlessZero(options.Sequence),
+            };
+        });
+        return Conversions.Decode(await Engine.AskAsync(Wire.Operations.QueueEnqueueBatch, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
+    }
+}
+
+/// <summary>The options of queue.peek.</summary>
+public sealed record PeekOptions
+{
+    /// <summary>Only messages in this state. The default is unset.</summary>
+    public QueueMessageState? State { get; init; }
+
+    /// <summary>
+    /// How many messages one request reads at most. The range is 1 to 1024 (queue_batch_max). The default is unset, and
+    /// zero selects it.
+    /// </summary>
+    public uint PageSize { get; init; }
+}
+
+public partial class QueueClient
+{
+    /// <summary>
+    /// Yields the messages of a queue in the order of sending, without reserving them. Each page is read at another
+    /// moment. It needs write access, as receiving does. An unknown queue is empty. It requests each page when the
+    /// iteration reaches it, and stops at the first error. It fails with conn.unsupported if the broker lacks the
+    /// capability jobs.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+    /// </summary>
+    /// <param name="route">The queue.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual IAsyncEnumerable<QueueMessageInfo> PeekAsync(string route, PeekOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        options ??= new();
+        Wire.QueuePeekRequest Request() => Failures.Before("queue.peek", route, () =>
+        {
+            return new Wire.QueuePeekRequest
+            {
+                Route = route,
+                State = options.State is { } someState ? (Wire.QueueMessageState)Conversions.Defined("State", someState) : null,
+                PageSize = Conversions.UnlessZero(options.PageSize),
+            };
+        });
+        return Pages.Walk(
+            Engine,
+            Wire.Operations.QueuePeek,
+            Request,
+            items: r => r.Messages.Select(item => Conversions.Decode(item)).ToArray(),
+            more: r => r.Next is not null,
+            resume: (request, r) => request with { After = r.Next },
+            cursor: request => request.After,
+            cancellationToken);
+    }
+}
+
+/// <summary>The options of queue.cancel.</summary>
+public sealed record QueueCancelOptions
+{
+}
+
+public partial class QueueClient
+{
+    /// <summary>
+    /// Removes a message that is ready or delayed, and returns once that is durable. A reserved message or a dead
+    /// letter is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks the capability
+    /// jobs.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+    /// queue.message_not_waiting, queue.backend_error.
+    /// </summary>
+    /// <param name="route">The queue.</param>
+    /// <param name="messageId">The ID that sending returned.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task CancelAsync(string route, ulong messageId, QueueCancelOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        Wire.QueueRemoveRequest Request() => Failures.Before("queue.cancel", route, () =>
+        {
+            return new Wire.QueueRemoveRequest
+            {
+                Route = route,
+                MessageId = messageId,
+            };
+        });
+        await Engine.AskAsync(Wire.Operations.QueueRemove, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+    }
+}
+
+/// <summary>The options of queue.read_body.</summary>
+public sealed record QueueReadBodyOptions
+{
+}
+
+public partial class QueueClient
+{
+    /// <summary>
+    /// Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails with
+    /// conn.unsupported if the broker lacks the capability jobs.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found.
+    /// </summary>
+    /// <param name="route">The queue.</param>
+    /// <param name="messageId">The ID of the message.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task<ReadOnlyMemory<byte>> ReadBodyAsync(string route, ulong messageId, QueueReadBodyOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        Wire.QueueReadBodyRequest Request() => Failures.Before("queue.read_body", route, () =>
+        {
+            return new Wire.QueueReadBodyRequest
+            {
+                Route = route,
+                MessageId = messageId,
+            };
+        });
+        Wire.QueueReadBodyReply r = await Engine.AskAsync(Wire.Operations.QueueReadBody, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        return new ReadOnlyMemory<byte>(r.Body);
+    }
 }
 
 public partial class ScheduleClient
@@ -207,6 +481,21 @@ internal static partial class Conversions
 {
     public static LeaseInfo Decode(Wire.LeaseQueryReply r) =>
         new LeaseInfo() { Held = r.Held, OwnerId = r.OwnerId is { } someOwnerId ? someOwnerId : default(string?), TtlRemaining = r.TtlRemaining is { } someTtlRemaining ? Units.Time(someTtlRemaining, 1000) : default(TimeSpan?), PendingWaiters = r.PendingWaiters };
+
+    public static QueueReceipt Decode(Wire.QueueEnqueueBatchReply r) =>
+        new QueueReceipt() { FirstId = r.FirstId, Duplicate = r.Duplicate };
+
+    public static Wire.QueueEntry Encode(QueueEntry v, string operation) => new Wire.QueueEntry
+    {
+        Body = v.Body.ToArray(),
+        Delay = Conversions.UnlessZero(Units.Of<ulong>("Delay", v.Delay, 1000)),
+        Headers = Conversions.UnlessEmpty(Conversions.Pairs(v.Headers, item => new Wire.QueueHeader { Key = item.Key, Value = item.Value })),
+        MaxAttempts = Conversions.UnlessZero(v.MaxAttempts),
+        ExpiresAfter = Conversions.UnlessZero(Units.Of<ulong>("ExpiresAfter", v.ExpiresAfter, 1000)),
+    };
+
+    public static QueueMessageInfo Decode(Wire.QueueMessageInfo r) =>
+        new QueueMessageInfo(r.Id, (QueueMessageState)r.State, r.Attempts, Conversions.Instant(r.SentAt), Conversions.Map(r.Headers.Select(item => (item.Key, item.Value))), r.LastError, r.Size) { ReadyAt = r.ReadyAt is { } someReadyAt ? Conversions.Instant(someReadyAt) : default(DateTimeOffset?), Body = r.Body is { } someBody ? new ReadOnlyMemory<byte>(someBody) : default(ReadOnlyMemory<byte>) };
 
     public static Wire.ScheduleEntry Encode(ScheduleEntry v, string operation) => Failures.Before(operation, v.Route, () => new Wire.ScheduleEntry
     {

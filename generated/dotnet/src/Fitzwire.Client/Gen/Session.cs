@@ -38,6 +38,9 @@ internal enum Capability : uint
 
     /// <summary>Reserved for streamed payloads.</summary>
     Transfer = 0x40000,
+
+    /// <summary>Queue messages with options and history, stored reservations and outcomes.</summary>
+    Jobs = 0x80000,
 }
 
 internal static class Refusals

@@ -76,6 +76,12 @@ public static class FitzTelemetry
     /// <summary>Remove a reserved message.</summary>
     public const string QueueCompleteOperation = "queue.complete";
 
+    /// <summary>Store or renew the reservation of a running handler.</summary>
+    public const string QueueKeepOperation = "queue.keep";
+
+    /// <summary>Complete, retry, reject, snooze or release messages.</summary>
+    public const string QueueSettleOperation = "queue.settle";
+
     /// <summary>Subscribe to queue notifications.</summary>
     public const string QueueSubscribeOperation = "queue.subscribe";
 
@@ -102,6 +108,18 @@ public static class FitzTelemetry
 
     /// <summary>Store one message.</summary>
     public const string QueueSendOperation = "queue.send";
+
+    /// <summary>Store several messages in one queue, all or none.</summary>
+    public const string QueueSendManyOperation = "queue.send_many";
+
+    /// <summary>Read one page of a queue's messages without reserving them.</summary>
+    public const string QueuePeekOperation = "queue.peek";
+
+    /// <summary>Remove a message that is ready or delayed.</summary>
+    public const string QueueCancelOperation = "queue.cancel";
+
+    /// <summary>Read the body of one message, in any state.</summary>
+    public const string QueueReadBodyOperation = "queue.read_body";
 
     /// <summary>Store a definition, in place of one with the same route.</summary>
     public const string ScheduleCreateOperation = "schedule.create";

@@ -254,6 +254,9 @@ SDK_EVENTS_MAX: Final = 1024
 SDK_QUEUE_FAILURES_MAX: Final = 4096
 """Messages, per SDK consumer."""
 
+SDK_QUEUE_UNSETTLED_MAX: Final = 1024
+"""Finished messages whose SETTLE is not answered, per SDK consumer."""
+
 SDK_SUB_BUFFER_MAX: Final = 1024
 """Notifications, per SDK subscription."""
 
@@ -486,6 +489,33 @@ QUEUE_LOSS_WINDOW_MS: Final = 0
 
 QUEUE_ATTEMPTS_MAX: Final = 0
 """Reservations without COMPLETE, 0 for no limit, per message."""
+
+QUEUE_HEADERS_MAX: Final = 32
+"""Headers, per message."""
+
+QUEUE_HEADER_NAME_BYTES_MAX: Final = 128
+"""Bytes, per header name."""
+
+QUEUE_HEADERS_BYTES_MAX: Final = 8192
+"""Bytes, as encoded, per headers of a message."""
+
+QUEUE_REASON_BYTES_MAX: Final = 1024
+"""Bytes, per reason of a retry or a dead letter."""
+
+QUEUE_RETRY_DELAY_MS_MAX: Final = 31536000000
+"""Ms, per 213."""
+
+QUEUE_KEY_BYTES_MAX: Final = 128
+"""Bytes, per idempotency key."""
+
+QUEUE_KEY_MS: Final = 120000
+"""Ms, per idempotency key, from its last message."""
+
+QUEUE_KEYS_MAX: Final = 1000000
+"""Idempotency keys, per family."""
+
+QUEUE_RESUME_MS: Final = 30000
+"""Ms, per stored reservation, from its last renewal."""
 
 QUEUE_IDLE_SECS: Final = 3600
 """S, per empty queue."""

@@ -6,7 +6,9 @@ from __future__ import annotations
 from typing import Any
 
 from .._client import Client
+from .._method import encode_instant
 from .lease_methods import LeaseInfo
+from .queue_methods import QueueEntry, QueueMessageInfo, QueueReceipt
 from .schedule_methods import ScheduleEntry
 
 
@@ -16,6 +18,42 @@ def show_lease_info(r: LeaseInfo) -> Any:
         "owner_id": None if r.owner_id is None else r.owner_id,
         "ttl_remaining": None if r.ttl_remaining is None else str(round(r.ttl_remaining * 1000)),
         "pending_waiters": str(r.pending_waiters),
+    }
+
+
+def show_queue_receipt(r: QueueReceipt) -> Any:
+    return {
+        "first_id": str(r.first_id),
+        "duplicate": str(r.duplicate).lower(),
+    }
+
+
+def parse_queue_entry(v: Any) -> QueueEntry:
+    given: dict[str, Any] = {}
+    if "body" in v:
+        given["body"] = v["body"].encode()
+    if "delay" in v:
+        given["delay"] = int(v["delay"]) / 1000
+    if "headers" in v:
+        given["headers"] = v["headers"]
+    if "max_attempts" in v:
+        given["max_attempts"] = int(v["max_attempts"])
+    if "expires_after" in v:
+        given["expires_after"] = int(v["expires_after"]) / 1000
+    return QueueEntry(**given)
+
+
+def show_queue_message_info(r: QueueMessageInfo) -> Any:
+    return {
+        "id": str(r.id),
+        "state": r.state,
+        "attempts": str(r.attempts),
+        "sent_at": str(encode_instant("sent_at", r.sent_at)),
+        "headers": dict(r.headers),
+        "last_error": r.last_error,
+        "size": str(r.size),
+        "ready_at": None if r.ready_at is None else str(encode_instant("ready_at", r.ready_at)),
+        "body": r.body.decode(),
     }
 
 
@@ -49,6 +87,14 @@ async def call_named(client: Client, name: str, v: dict[str, Any]) -> Any:
         return await call_lease_query(client, v)
     if name == "queue.send":
         return await call_queue_send(client, v)
+    if name == "queue.send_many":
+        return await call_queue_send_many(client, v)
+    if name == "queue.peek":
+        return await call_queue_peek(client, v)
+    if name == "queue.cancel":
+        return await call_queue_cancel(client, v)
+    if name == "queue.read_body":
+        return await call_queue_read_body(client, v)
     if name == "schedule.create":
         return await call_schedule_create(client, v)
     if name == "schedule.cancel":
@@ -75,8 +121,61 @@ async def call_queue_send(client: Client, v: dict[str, Any]) -> Any:
         given["body"] = v["body"].encode()
     if "delay" in v:
         given["delay"] = int(v["delay"]) / 1000
+    if "headers" in v:
+        given["headers"] = v["headers"]
+    if "max_attempts" in v:
+        given["max_attempts"] = int(v["max_attempts"])
+    if "expires_after" in v:
+        given["expires_after"] = int(v["expires_after"]) / 1000
+    if "key" in v:
+        given["key"] = v["key"]
+    if "sequence" in v:
+        given["sequence"] = int(v["sequence"])
     r = await client.queue.send(**given)
     return str(r)
+
+
+async def call_queue_send_many(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "route" in v:
+        given["route"] = v["route"]
+    if "entries" in v:
+        given["entries"] = [parse_queue_entry(one) for one in v["entries"]]
+    if "key" in v:
+        given["key"] = v["key"]
+    if "sequence" in v:
+        given["sequence"] = int(v["sequence"])
+    return show_queue_receipt(await client.queue.send_many(**given))
+
+
+async def call_queue_peek(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "route" in v:
+        given["route"] = v["route"]
+    if "state" in v:
+        given["state"] = v["state"]
+    if "page_size" in v:
+        given["page_size"] = int(v["page_size"])
+    return [show_queue_message_info(one) async for one in client.queue.peek(**given)]
+
+
+async def call_queue_cancel(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "route" in v:
+        given["route"] = v["route"]
+    if "message_id" in v:
+        given["message_id"] = int(v["message_id"])
+    await client.queue.cancel(**given)
+
+
+async def call_queue_read_body(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "route" in v:
+        given["route"] = v["route"]
+    if "message_id" in v:
+        given["message_id"] = int(v["message_id"])
+    r = await client.queue.read_body(**given)
+    return r.decode()
 
 
 async def call_schedule_create(client: Client, v: dict[str, Any]) -> Any:

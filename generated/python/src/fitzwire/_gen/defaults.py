@@ -8,7 +8,7 @@ from typing import Final
 from .._operation import Backoff
 
 SPEC_VERSION: Final = "0.1.0"
-SPEC_FINGERPRINT: Final = 0x1C5D8C4BC79C08B2
+SPEC_FINGERPRINT: Final = 0xC9A15E7944572B82
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
@@ -51,4 +51,6 @@ CONTENTION_BACKOFF: Final = Backoff(first=0.002, cap=0.1, factor=2)  # K-31
 REDELIVERY_BACKOFF: Final = Backoff(first=1.0, cap=300.0, factor=2)  # Q-34
 QUEUE_RESERVATION: Final = 30.0  # Q-33
 QUEUE_CONCURRENCY: Final = 1  # Q-32
+QUEUE_KEEP_AFTER: Final = 1.0  # Q-33
+QUEUE_TIMEOUT_GRACE: Final = 5.0  # Q-34
 OBSERVER_PAGE: Final = 500  # OB-12

@@ -227,6 +227,8 @@ REFUSALS: Final[Mapping[int, Meaning]] = {
     4009: Meaning("queue.unauthorized", Unauthorized, "never", "rejected"),
     4010: Meaning("queue.invalid_subscription_pattern", SelectorInvalid, "never", "rejected"),
     4011: Meaning("queue.subscription_limit", SubscriptionLimit, "never", "rejected"),
+    4012: Meaning("queue.sequence_gap", QueueError, "never", "rejected"),
+    4013: Meaning("queue.message_not_waiting", QueueError, "never", "rejected"),
     5001: Meaning("lease.held", LeaseHeld, "backoff", "rejected"),
     5002: Meaning("lease.invalid_fence", LeaseFenced, "never", "rejected"),
     5003: Meaning("lease.expired", LeaseExpired, "never", "rejected"),

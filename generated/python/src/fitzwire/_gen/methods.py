@@ -4,9 +4,14 @@
 from __future__ import annotations
 
 from .lease_methods import LeaseInfo
+from .queue_methods import QueueEntry, QueueMessageInfo, QueueMessageState, QueueReceipt
 from .schedule_methods import ScheduleEntry
 
 __all__ = [
     "LeaseInfo",
+    "QueueReceipt",
+    "QueueEntry",
+    "QueueMessageState",
+    "QueueMessageInfo",
     "ScheduleEntry",
 ]

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from enum import IntEnum
 from typing import Final
 
 from .._codec import Codec, Reader, Writer
@@ -13,12 +14,47 @@ from .bounds import (
     QUEUE_BATCH_MAX,
     QUEUE_BODY_MAX,
     QUEUE_DELAY_SECS_MAX,
+    QUEUE_HEADERS_BYTES_MAX,
+    QUEUE_HEADERS_MAX,
+    QUEUE_HEADER_NAME_BYTES_MAX,
+    QUEUE_KEY_BYTES_MAX,
+    QUEUE_REASON_BYTES_MAX,
     QUEUE_RESERVATION_SECS_MAX,
+    QUEUE_RETRY_DELAY_MS_MAX,
     RECORD_VALUE_MAX,
     REPLY_VALUE_MAX,
     ROUTE_BYTES_MAX,
 )
 from .routes import QUEUE_ROUTES
+from .session import Capability
+
+
+class QueueOutcome(IntEnum):
+    """How a reservation ends."""
+
+    COMPLETE = 0
+    """Remove the message, in any state."""
+    RETRY = 1
+    """Use an attempt, and redeliver after the delay or the backoff."""
+    REJECT = 2
+    """Make the message a dead letter."""
+    SNOOZE = 3
+    """Redeliver after the delay without using an attempt."""
+    RELEASE = 4
+    """Make the message ready at its position without using an attempt."""
+
+
+class QueueMessageState(IntEnum):
+    """Where a message is."""
+
+    READY = 0
+    """It waits for a consumer."""
+    DELAYED = 1
+    """It waits for its delay, backoff or snooze to end."""
+    RESERVED = 2
+    """A consumer is working on it."""
+    DEAD = 3
+    """It is a dead letter."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -76,6 +112,261 @@ def read_queue_routed_message(r: Reader) -> QueueRoutedMessage:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class QueueHeader:
+    """One header of a message."""
+
+    key: str
+    """The name. It is case-sensitive and not empty; at most queue_header_name_bytes_max bytes."""
+    value: str
+    """The value; at most queue_headers_bytes_max bytes."""
+
+
+def write_queue_header(w: Writer, v: QueueHeader) -> None:
+    w.field("key", "queue_header_name_bytes_max").text(v.key, QUEUE_HEADER_NAME_BYTES_MAX)
+    w.field("value", "queue_headers_bytes_max").text(v.value, QUEUE_HEADERS_BYTES_MAX)
+
+
+def read_queue_header(r: Reader) -> QueueHeader:
+    key = r.text(QUEUE_HEADER_NAME_BYTES_MAX)
+    value = r.text(QUEUE_HEADERS_BYTES_MAX)
+    return QueueHeader(key=key, value=value)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QueueEntry:
+    """One message to send, with its options."""
+
+    body: bytes
+    """The message; at most record_value_max bytes."""
+    delay: int | None = None
+    """How long the broker holds the message back before a consumer can receive it; in seconds, at most
+    queue_delay_secs_max.
+    """
+    headers: tuple[QueueHeader, ...] | None = None
+    """Strings that every delivery of the message carries; at most queue_headers_max items, at most
+    queue_headers_bytes_max bytes.
+    """
+    max_attempts: int | None = None
+    """After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max;
+    at least 1.
+    """
+    expires_after: int | None = None
+    """How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
+    delay, and does not interrupt a running handler; in seconds, 1 to queue_delay_secs_max.
+    """
+
+
+def write_queue_entry(w: Writer, v: QueueEntry) -> None:
+    w.field("body", "record_value_max").blob(v.body, RECORD_VALUE_MAX)
+    w.flag(v.delay is not None)
+    if v.delay is not None:
+        w.field("delay", "queue_delay_secs_max").u64(w.within(v.delay, 0, QUEUE_DELAY_SECS_MAX))
+    w.flag(v.headers is not None)
+    if v.headers is not None:
+        w.field("headers", "queue_headers_max", "queue_headers_bytes_max")
+        w.u32(len(v.headers))
+        w.items(v.headers, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, write_queue_header)
+    w.flag(v.max_attempts is not None)
+    if v.max_attempts is not None:
+        w.field("max_attempts", "").u32(w.within(v.max_attempts, 1, float("inf")))
+    w.flag(v.expires_after is not None)
+    if v.expires_after is not None:
+        w.field("expires_after", "queue_delay_secs_max").u64(w.within(v.expires_after, 1, QUEUE_DELAY_SECS_MAX))
+
+
+def read_queue_entry(r: Reader) -> QueueEntry:
+    body = r.blob(RECORD_VALUE_MAX)
+    delay = r.within(r.u64(), 0, QUEUE_DELAY_SECS_MAX) if r.flag() else None
+    headers = r.items(r.u32(), 8, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, read_queue_header) if r.flag() else None
+    max_attempts = r.within(r.u32(), 1, float("inf")) if r.flag() else None
+    expires_after = r.within(r.u64(), 1, QUEUE_DELAY_SECS_MAX) if r.flag() else None
+    return QueueEntry(body=body, delay=delay, headers=headers, max_attempts=max_attempts, expires_after=expires_after)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QueueDelivery:
+    """A reserved message with its history."""
+
+    concrete_route: str | None = None
+    """The queue, if the selector has a wildcard; at most route_bytes_max bytes."""
+    message_id: int
+    """The message."""
+    token: int
+    """The reservation."""
+    attempt: int
+    """One more than the attempts that the message has used; at least 1."""
+    sent_at: int
+    """When the broker accepted the message."""
+    headers: tuple[QueueHeader, ...] | None = None
+    """The headers that it was sent with; at most queue_headers_max items, at most queue_headers_bytes_max bytes."""
+    last_error: str | None = None
+    """Why the previous attempt failed; at most queue_reason_bytes_max bytes."""
+    body: bytes | None = None
+    """The message, unless it fits no reply together with the other fields. READ_BODY then returns it; at most
+    record_value_max bytes.
+    """
+
+
+def write_queue_delivery(w: Writer, v: QueueDelivery) -> None:
+    w.flag(v.concrete_route is not None)
+    if v.concrete_route is not None:
+        w.field("concrete_route", "route_bytes_max").text(v.concrete_route, ROUTE_BYTES_MAX)
+    w.field("message_id", "").u64(v.message_id)
+    w.field("token", "").u64(v.token)
+    w.field("attempt", "").u32(w.within(v.attempt, 1, float("inf")))
+    w.field("sent_at", "").u64(v.sent_at)
+    w.flag(v.headers is not None)
+    if v.headers is not None:
+        w.field("headers", "queue_headers_max", "queue_headers_bytes_max")
+        w.u32(len(v.headers))
+        w.items(v.headers, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, write_queue_header)
+    w.flag(v.last_error is not None)
+    if v.last_error is not None:
+        w.field("last_error", "queue_reason_bytes_max").text(v.last_error, QUEUE_REASON_BYTES_MAX)
+    w.flag(v.body is not None)
+    if v.body is not None:
+        w.field("body", "record_value_max").blob(v.body, RECORD_VALUE_MAX)
+
+
+def read_queue_delivery(r: Reader) -> QueueDelivery:
+    concrete_route = r.route(ROUTE_BYTES_MAX) if r.flag() else None
+    message_id = r.u64()
+    token = r.u64()
+    attempt = r.within(r.u32(), 1, float("inf"))
+    sent_at = r.u64()
+    headers = r.items(r.u32(), 8, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, read_queue_header) if r.flag() else None
+    last_error = r.text(QUEUE_REASON_BYTES_MAX) if r.flag() else None
+    body = r.blob(RECORD_VALUE_MAX) if r.flag() else None
+    return QueueDelivery(
+        concrete_route=concrete_route,
+        message_id=message_id,
+        token=token,
+        attempt=attempt,
+        sent_at=sent_at,
+        headers=headers,
+        last_error=last_error,
+        body=body,
+    )
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QueueSettlement:
+    """The end of one reservation."""
+
+    message_id: int
+    """The message."""
+    token: int
+    """The reservation."""
+    sent_at: int
+    """From the delivery. It identifies the message where IDs restart, as with memory storage."""
+    outcome: QueueOutcome
+    """What happens to the message."""
+    delay: int | None = None
+    """For retry and snooze. A retry without it uses the backoff; in milliseconds, at most queue_retry_delay_ms_max."""
+    reason: str | None = None
+    """For retry and reject; at most queue_reason_bytes_max bytes."""
+
+
+def write_queue_settlement(w: Writer, v: QueueSettlement) -> None:
+    w.field("message_id", "").u64(v.message_id)
+    w.field("token", "").u64(v.token)
+    w.field("sent_at", "").u64(v.sent_at)
+    w.field("outcome", "").u8(w.known(v.outcome, QueueOutcome))
+    w.flag(v.delay is not None)
+    if v.delay is not None:
+        w.field("delay", "queue_retry_delay_ms_max").u64(w.within(v.delay, 0, QUEUE_RETRY_DELAY_MS_MAX))
+    w.flag(v.reason is not None)
+    if v.reason is not None:
+        w.field("reason", "queue_reason_bytes_max").text(v.reason, QUEUE_REASON_BYTES_MAX)
+
+
+def read_queue_settlement(r: Reader) -> QueueSettlement:
+    message_id = r.u64()
+    token = r.u64()
+    sent_at = r.u64()
+    outcome = r.known(r.u8(), QueueOutcome)
+    delay = r.within(r.u64(), 0, QUEUE_RETRY_DELAY_MS_MAX) if r.flag() else None
+    reason = r.text(QUEUE_REASON_BYTES_MAX) if r.flag() else None
+    return QueueSettlement(
+        message_id=message_id,
+        token=token,
+        sent_at=sent_at,
+        outcome=outcome,
+        delay=delay,
+        reason=reason,
+    )
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QueueMessageInfo:
+    """A message as it was at one moment."""
+
+    id: int
+    """The ID of the message."""
+    state: QueueMessageState
+    """Where the message is."""
+    attempts: int
+    """How many attempts it has used."""
+    sent_at: int
+    """When the broker accepted it."""
+    ready_at: int | None = None
+    """When a delayed message becomes ready."""
+    headers: tuple[QueueHeader, ...]
+    """The headers that it was sent with; at most queue_headers_max items, at most queue_headers_bytes_max bytes."""
+    last_error: str
+    """Why its last attempt failed, or why it is a dead letter. It is empty if nothing has failed; at most
+    queue_reason_bytes_max bytes.
+    """
+    size: int
+    """The length of the body in bytes."""
+    body: bytes | None = None
+    """The message. A body that fits no reply together with the other fields is absent, and must be read separately; at
+    most record_value_max bytes.
+    """
+
+
+def write_queue_message_info(w: Writer, v: QueueMessageInfo) -> None:
+    w.field("id", "").u64(v.id)
+    w.field("state", "").u8(w.known(v.state, QueueMessageState))
+    w.field("attempts", "").u32(v.attempts)
+    w.field("sent_at", "").u64(v.sent_at)
+    w.flag(v.ready_at is not None)
+    if v.ready_at is not None:
+        w.field("ready_at", "").u64(v.ready_at)
+    w.field("headers", "queue_headers_max", "queue_headers_bytes_max")
+    w.u32(len(v.headers))
+    w.items(v.headers, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, write_queue_header)
+    w.field("last_error", "queue_reason_bytes_max").text(v.last_error, QUEUE_REASON_BYTES_MAX)
+    w.field("size", "").u32(v.size)
+    w.flag(v.body is not None)
+    if v.body is not None:
+        w.field("body", "record_value_max").blob(v.body, RECORD_VALUE_MAX)
+
+
+def read_queue_message_info(r: Reader) -> QueueMessageInfo:
+    id = r.u64()
+    state = r.known(r.u8(), QueueMessageState)
+    attempts = r.u32()
+    sent_at = r.u64()
+    ready_at = r.u64() if r.flag() else None
+    headers = r.items(r.u32(), 8, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, read_queue_header)
+    last_error = r.text(QUEUE_REASON_BYTES_MAX)
+    size = r.u32()
+    body = r.blob(RECORD_VALUE_MAX) if r.flag() else None
+    return QueueMessageInfo(
+        id=id,
+        state=state,
+        attempts=attempts,
+        sent_at=sent_at,
+        ready_at=ready_at,
+        headers=headers,
+        last_error=last_error,
+        size=size,
+        body=body,
+    )
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class QueueEnqueueRequest:
     """Store one message.
     Rules: Q-01, Q-02, Q-03, Q-16, Q-17.
@@ -89,6 +380,26 @@ class QueueEnqueueRequest:
     """How long the broker holds the message back before a consumer can receive it; in seconds, at most
     queue_delay_secs_max.
     """
+    headers: tuple[QueueHeader, ...] | None = None
+    """Strings that every delivery of the message carries; at most queue_headers_max items, at most
+    queue_headers_bytes_max bytes.
+    """
+    max_attempts: int | None = None
+    """After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max;
+    at least 1.
+    """
+    expires_after: int | None = None
+    """How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
+    delay, and does not interrupt a running handler; in seconds, 1 to queue_delay_secs_max.
+    """
+    key: str | None = None
+    """An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns
+    the original ID; at most queue_key_bytes_max bytes.
+    """
+    sequence: int | None = None
+    """Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
+    the latest. A skipped number is rejected.
+    """
 
 
 def write_queue_enqueue_request(w: Writer, v: QueueEnqueueRequest) -> None:
@@ -97,13 +408,54 @@ def write_queue_enqueue_request(w: Writer, v: QueueEnqueueRequest) -> None:
     if v.delay is not None:
         w.flag(True)
         w.field("delay", "queue_delay_secs_max").u64(w.within(v.delay, 0, QUEUE_DELAY_SECS_MAX))
+    elif v.headers is not None or v.max_attempts is not None or v.expires_after is not None or v.key is not None or v.sequence is not None:
+        w.flag(False)
+    if v.headers is not None:
+        w.flag(True)
+        w.field("headers", "queue_headers_max", "queue_headers_bytes_max")
+        w.u32(len(v.headers))
+        w.items(v.headers, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, write_queue_header)
+    elif v.max_attempts is not None or v.expires_after is not None or v.key is not None or v.sequence is not None:
+        w.flag(False)
+    if v.max_attempts is not None:
+        w.flag(True)
+        w.field("max_attempts", "").u32(w.within(v.max_attempts, 1, float("inf")))
+    elif v.expires_after is not None or v.key is not None or v.sequence is not None:
+        w.flag(False)
+    if v.expires_after is not None:
+        w.flag(True)
+        w.field("expires_after", "queue_delay_secs_max").u64(w.within(v.expires_after, 1, QUEUE_DELAY_SECS_MAX))
+    elif v.key is not None or v.sequence is not None:
+        w.flag(False)
+    if v.key is not None:
+        w.flag(True)
+        w.field("key", "queue_key_bytes_max").text(v.key, QUEUE_KEY_BYTES_MAX)
+    elif v.sequence is not None:
+        w.flag(False)
+    if v.sequence is not None:
+        w.flag(True)
+        w.field("sequence", "").u64(v.sequence)
 
 
 def read_queue_enqueue_request(r: Reader) -> QueueEnqueueRequest:
     route = r.route(ROUTE_BYTES_MAX)
     body = r.blob(QUEUE_BODY_MAX - len(route.encode()))
     delay = r.within(r.u64(), 0, QUEUE_DELAY_SECS_MAX) if r.more and r.flag() else None
-    return QueueEnqueueRequest(route=route, body=body, delay=delay)
+    headers = r.items(r.u32(), 8, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, read_queue_header) if r.more and r.flag() else None
+    max_attempts = r.within(r.u32(), 1, float("inf")) if r.more and r.flag() else None
+    expires_after = r.within(r.u64(), 1, QUEUE_DELAY_SECS_MAX) if r.more and r.flag() else None
+    key = r.text(QUEUE_KEY_BYTES_MAX) if r.more and r.flag() else None
+    sequence = r.u64() if r.more and r.flag() else None
+    return QueueEnqueueRequest(
+        route=route,
+        body=body,
+        delay=delay,
+        headers=headers,
+        max_attempts=max_attempts,
+        expires_after=expires_after,
+        key=key,
+        sequence=sequence,
+    )
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -411,6 +763,391 @@ def read_queue_unsubscribe_reply(r: Reader) -> QueueUnsubscribeReply:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class QueueEnqueueBatchRequest:
+    """Store several messages in one queue, all or none.
+    Rules: Q-01, Q-16, Q-17.
+    """
+
+    route: str
+    """The queue; at most route_bytes_max bytes."""
+    entries: tuple[QueueEntry, ...]
+    """The messages, at least one; at most queue_batch_max items, at most record_value_max bytes."""
+    key: str | None = None
+    """An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns
+    the original ID; at most queue_key_bytes_max bytes.
+    """
+    sequence: int | None = None
+    """Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
+    the latest. A skipped number is rejected.
+    """
+
+
+def write_queue_enqueue_batch_request(w: Writer, v: QueueEnqueueBatchRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("entries", "queue_batch_max", "record_value_max")
+    w.u32(len(v.entries))
+    w.items(v.entries, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, write_queue_entry)
+    w.flag(v.key is not None)
+    if v.key is not None:
+        w.field("key", "queue_key_bytes_max").text(v.key, QUEUE_KEY_BYTES_MAX)
+    w.flag(v.sequence is not None)
+    if v.sequence is not None:
+        w.field("sequence", "").u64(v.sequence)
+
+
+def read_queue_enqueue_batch_request(r: Reader) -> QueueEnqueueBatchRequest:
+    route = r.route(ROUTE_BYTES_MAX)
+    entries = r.items(r.u32(), 8, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, read_queue_entry)
+    key = r.text(QUEUE_KEY_BYTES_MAX) if r.flag() else None
+    sequence = r.u64() if r.flag() else None
+    return QueueEnqueueBatchRequest(route=route, entries=entries, key=key, sequence=sequence)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QueueEnqueueBatchReply:
+    """Store several messages in one queue, all or none.
+    Rules: Q-01, Q-16, Q-17.
+    """
+
+    first_id: int
+    """The ID of the first message."""
+    duplicate: bool
+    """Whether the key and sequence were already used, so that nothing was stored."""
+
+
+def write_queue_enqueue_batch_reply(w: Writer, v: QueueEnqueueBatchReply) -> None:
+    w.u8(0)
+    w.field("first_id", "").u64(v.first_id)
+    w.flag(v.duplicate)
+
+
+def read_queue_enqueue_batch_reply(r: Reader) -> QueueEnqueueBatchReply:
+    r.constant(r.u8(), 0)
+    first_id = r.u64()
+    duplicate = r.flag()
+    return QueueEnqueueBatchReply(first_id=first_id, duplicate=duplicate)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QueueTakeRequest:
+    """Reserve messages as RESERVE does, and return each with its history.
+    Rules: Q-04, Q-06, Q-13.
+    """
+
+    selector: str
+    """The queues; at most route_bytes_max bytes."""
+    reservation: int
+    """Time from now until the reservation expires; in seconds, 1 to queue_reservation_secs_max."""
+    batch: int
+    """Maximum messages; in items, 1 to queue_batch_max."""
+    wait: int
+    """How long to wait for the first message; in seconds, more than queue_wait_secs_max counts as that."""
+    settles: bool
+    """Whether the client ends every reservation with SETTLE, so that an expiry is a loss. Otherwise the reservations
+    behave like those of RESERVE.
+    """
+
+
+def write_queue_take_request(w: Writer, v: QueueTakeRequest) -> None:
+    w.field("selector", "route_bytes_max").text(v.selector, ROUTE_BYTES_MAX)
+    w.field("reservation", "queue_reservation_secs_max").u64(w.within(v.reservation, 1, QUEUE_RESERVATION_SECS_MAX))
+    w.field("batch", "queue_batch_max").u32(w.within(v.batch, 1, QUEUE_BATCH_MAX))
+    w.field("wait", "queue_wait_secs_max").u64(v.wait)
+    w.flag(v.settles)
+
+
+def read_queue_take_request(r: Reader) -> QueueTakeRequest:
+    selector = r.route(ROUTE_BYTES_MAX)
+    reservation = r.within(r.u64(), 1, QUEUE_RESERVATION_SECS_MAX)
+    batch = r.within(r.u32(), 1, QUEUE_BATCH_MAX)
+    wait = r.u64()
+    settles = r.flag()
+    return QueueTakeRequest(selector=selector, reservation=reservation, batch=batch, wait=wait, settles=settles)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QueueTakeReply:
+    """Reserve messages as RESERVE does, and return each with its history.
+    Rules: Q-04, Q-06, Q-13.
+    """
+
+    waited: int
+    """How long the request was parked, rounded down. The reservations began after that; in milliseconds."""
+    deliveries: tuple[QueueDelivery, ...]
+    """The messages; at most queue_batch_max items, at most reply_value_max bytes."""
+
+
+def write_queue_take_reply(w: Writer, v: QueueTakeReply) -> None:
+    w.u8(0)
+    w.field("waited", "").u64(v.waited)
+    w.field("deliveries", "queue_batch_max", "reply_value_max")
+    w.u32(len(v.deliveries))
+    w.items(v.deliveries, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_delivery)
+
+
+def read_queue_take_reply(r: Reader) -> QueueTakeReply:
+    r.constant(r.u8(), 0)
+    waited = r.u64()
+    deliveries = r.items(r.u32(), 32, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_delivery)
+    return QueueTakeReply(waited=waited, deliveries=deliveries)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QueueKeepRequest:
+    """Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
+    Rules: Q-08.
+    """
+
+    route: str
+    """The queue; at most route_bytes_max bytes."""
+    message_id: int
+    """The message."""
+    token: int
+    """The reservation."""
+    reservation: int
+    """The time that the client asks for; in seconds, 1 to queue_reservation_secs_max."""
+
+
+def write_queue_keep_request(w: Writer, v: QueueKeepRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("message_id", "").u64(v.message_id)
+    w.field("token", "").u64(v.token)
+    w.field("reservation", "queue_reservation_secs_max").u64(w.within(v.reservation, 1, QUEUE_RESERVATION_SECS_MAX))
+
+
+def read_queue_keep_request(r: Reader) -> QueueKeepRequest:
+    route = r.route(ROUTE_BYTES_MAX)
+    message_id = r.u64()
+    token = r.u64()
+    reservation = r.within(r.u64(), 1, QUEUE_RESERVATION_SECS_MAX)
+    return QueueKeepRequest(route=route, message_id=message_id, token=token, reservation=reservation)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QueueKeepReply:
+    """Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
+    Rules: Q-08.
+    """
+
+    granted: int
+    """Time from now until the reservation expires: at most queue_resume_ms, plus the grace period during a shutdown; in
+    milliseconds, at least 1.
+    """
+
+
+def write_queue_keep_reply(w: Writer, v: QueueKeepReply) -> None:
+    w.u8(0)
+    w.field("granted", "").u64(w.within(v.granted, 1, float("inf")))
+
+
+def read_queue_keep_reply(r: Reader) -> QueueKeepReply:
+    r.constant(r.u8(), 0)
+    granted = r.within(r.u64(), 1, float("inf"))
+    return QueueKeepReply(granted=granted)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QueueSettleRequest:
+    """End reservations in one queue, each with its outcome. It is safe to resend.
+    Rules: Q-08, Q-17.
+    """
+
+    route: str
+    """The queue; at most route_bytes_max bytes."""
+    settlements: tuple[QueueSettlement, ...]
+    """The reservations; at most queue_batch_max items, at most record_value_max bytes."""
+
+
+def write_queue_settle_request(w: Writer, v: QueueSettleRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("settlements", "queue_batch_max", "record_value_max")
+    w.u32(len(v.settlements))
+    w.items(v.settlements, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, write_queue_settlement)
+
+
+def read_queue_settle_request(r: Reader) -> QueueSettleRequest:
+    route = r.route(ROUTE_BYTES_MAX)
+    settlements = r.items(r.u32(), 27, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, read_queue_settlement)
+    return QueueSettleRequest(route=route, settlements=settlements)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QueueSettleReply:
+    """End reservations in one queue, each with its outcome. It is safe to resend.
+    Rules: Q-08, Q-17.
+    """
+
+    stale: tuple[int, ...]
+    """IDs of the messages that were left as they are, because the message or the reservation no longer exists; at most
+    queue_batch_max items.
+    """
+
+
+def write_queue_settle_reply(w: Writer, v: QueueSettleReply) -> None:
+    w.u8(0)
+    w.field("stale", "queue_batch_max")
+    w.u32(len(v.stale))
+    w.items(v.stale, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, lambda w, v: w.field("stale", "").u64(v))
+
+
+def read_queue_settle_reply(r: Reader) -> QueueSettleReply:
+    r.constant(r.u8(), 0)
+    stale = r.items(r.u32(), 8, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, lambda r: r.u64())
+    return QueueSettleReply(stale=stale)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QueuePeekRequest:
+    """Read one page of a queue's messages without reserving them.
+    Rules: Q-01.
+    """
+
+    route: str
+    """The queue; at most route_bytes_max bytes."""
+    after: int | None = None
+    """Start after the message with this ID."""
+    state: QueueMessageState | None = None
+    """Only messages in this state."""
+    page_size: int | None = None
+    """How many messages one request reads at most; in items, 1 to queue_batch_max."""
+
+
+def write_queue_peek_request(w: Writer, v: QueuePeekRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.flag(v.after is not None)
+    if v.after is not None:
+        w.field("after", "").u64(v.after)
+    w.flag(v.state is not None)
+    if v.state is not None:
+        w.field("state", "").u8(w.known(v.state, QueueMessageState))
+    w.flag(v.page_size is not None)
+    if v.page_size is not None:
+        w.field("page_size", "queue_batch_max").u32(w.within(v.page_size, 1, QUEUE_BATCH_MAX))
+
+
+def read_queue_peek_request(r: Reader) -> QueuePeekRequest:
+    route = r.route(ROUTE_BYTES_MAX)
+    after = r.u64() if r.flag() else None
+    state = r.known(r.u8(), QueueMessageState) if r.flag() else None
+    page_size = r.within(r.u32(), 1, QUEUE_BATCH_MAX) if r.flag() else None
+    return QueuePeekRequest(route=route, after=after, state=state, page_size=page_size)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QueuePeekReply:
+    """Read one page of a queue's messages without reserving them.
+    Rules: Q-01.
+    """
+
+    next: int | None = None
+    """Where the next page starts, if there may be one."""
+    messages: tuple[QueueMessageInfo, ...]
+    """The messages. A page that is not the last may be empty; at most queue_batch_max items, at most reply_value_max
+    bytes.
+    """
+
+
+def write_queue_peek_reply(w: Writer, v: QueuePeekReply) -> None:
+    w.u8(0)
+    w.flag(v.next is not None)
+    if v.next is not None:
+        w.field("next", "").u64(v.next)
+    w.field("messages", "queue_batch_max", "reply_value_max")
+    w.u32(len(v.messages))
+    w.items(v.messages, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_message_info)
+
+
+def read_queue_peek_reply(r: Reader) -> QueuePeekReply:
+    r.constant(r.u8(), 0)
+    next = r.u64() if r.flag() else None
+    messages = r.items(r.u32(), 35, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_message_info)
+    return QueuePeekReply(next=next, messages=messages)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QueueRemoveRequest:
+    """Remove a message that is ready or delayed.
+    Rules: Q-17.
+    """
+
+    route: str
+    """The queue; at most route_bytes_max bytes."""
+    message_id: int
+    """The ID that sending returned."""
+
+
+def write_queue_remove_request(w: Writer, v: QueueRemoveRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("message_id", "").u64(v.message_id)
+
+
+def read_queue_remove_request(r: Reader) -> QueueRemoveRequest:
+    route = r.route(ROUTE_BYTES_MAX)
+    message_id = r.u64()
+    return QueueRemoveRequest(route=route, message_id=message_id)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QueueRemoveReply:
+    """Remove a message that is ready or delayed.
+    Rules: Q-17.
+    """
+
+
+def write_queue_remove_reply(w: Writer, v: QueueRemoveReply) -> None:
+    w.u8(0)
+
+
+def read_queue_remove_reply(r: Reader) -> QueueRemoveReply:
+    r.constant(r.u8(), 0)
+    return QueueRemoveReply()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QueueReadBodyRequest:
+    """Read the body of one message, in any state.
+    Rules: Q-02.
+    """
+
+    route: str
+    """The queue; at most route_bytes_max bytes."""
+    message_id: int
+    """The ID of the message."""
+
+
+def write_queue_read_body_request(w: Writer, v: QueueReadBodyRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("message_id", "").u64(v.message_id)
+
+
+def read_queue_read_body_request(r: Reader) -> QueueReadBodyRequest:
+    route = r.route(ROUTE_BYTES_MAX)
+    message_id = r.u64()
+    return QueueReadBodyRequest(route=route, message_id=message_id)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QueueReadBodyReply:
+    """Read the body of one message, in any state.
+    Rules: Q-02.
+    """
+
+    body: bytes
+    """The message; at most reply_value_max bytes."""
+
+
+def write_queue_read_body_reply(w: Writer, v: QueueReadBodyReply) -> None:
+    w.u8(0)
+    w.field("body", "reply_value_max").blob(v.body, REPLY_VALUE_MAX)
+
+
+def read_queue_read_body_reply(r: Reader) -> QueueReadBodyReply:
+    r.constant(r.u8(), 0)
+    body = r.blob(REPLY_VALUE_MAX)
+    return QueueReadBodyReply(body=body)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class QueueNotify:
     """A message has become ready.
     Rules: Q-19.
@@ -457,11 +1194,13 @@ QUEUE_ENQUEUE: Final[Operation[QueueEnqueueRequest, QueueEnqueueReply]] = Operat
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
+    needs=lambda request: (0 if request.headers is None else Capability.JOBS) | (0 if request.max_attempts is None else Capability.JOBS) | (0 if request.expires_after is None else Capability.JOBS) | (0 if request.key is None else Capability.JOBS) | (0 if request.sequence is None else Capability.JOBS),
     request=Codec(write=write_queue_enqueue_request, read=read_queue_enqueue_request),
     reply=Codec(write=write_queue_enqueue_reply, read=read_queue_enqueue_reply),
 )
 """Store one message.
-The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+queue.sequence_gap.
 Rules: Q-01, Q-02, Q-03, Q-16, Q-17.
 """
 
@@ -556,6 +1295,118 @@ QUEUE_UNSUBSCRIBE: Final[Operation[QueueUnsubscribeRequest, QueueUnsubscribeRepl
 """Remove a registration of this session. Removing an unknown one succeeds.
 The broker may reject it with queue.invalid_subscription_pattern, queue.unauthorized, queue.full.
 Rules: W-95.
+"""
+
+QUEUE_ENQUEUE_BATCH: Final[Operation[QueueEnqueueBatchRequest, QueueEnqueueBatchReply]] = Operation(
+    name="queue.send_many",
+    domain="queue",
+    type=210,
+    read_only=False,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(QUEUE_ROUTES, text),
+    needs=lambda request: Capability.JOBS,
+    request=Codec(write=write_queue_enqueue_batch_request, read=read_queue_enqueue_batch_request),
+    reply=Codec(write=write_queue_enqueue_batch_reply, read=read_queue_enqueue_batch_reply),
+)
+"""Store several messages in one queue, all or none.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+queue.sequence_gap.
+Rules: Q-01, Q-16, Q-17.
+"""
+
+QUEUE_TAKE: Final[Operation[QueueTakeRequest, QueueTakeReply]] = Operation(
+    name="queue.take",
+    domain="queue",
+    type=211,
+    read_only=False,
+    subject=lambda request: request.selector,
+    check=lambda text: parse_selector(QUEUE_ROUTES, text),
+    request=Codec(write=write_queue_take_request, read=read_queue_take_request),
+    reply=Codec(write=write_queue_take_reply, read=read_queue_take_reply),
+)
+"""Reserve messages as RESERVE does, and return each with its history.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+Rules: Q-04, Q-06, Q-13.
+"""
+
+QUEUE_KEEP: Final[Operation[QueueKeepRequest, QueueKeepReply]] = Operation(
+    name="queue.keep",
+    domain="queue",
+    type=212,
+    read_only=False,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(QUEUE_ROUTES, text),
+    request=Codec(write=write_queue_keep_request, read=read_queue_keep_request),
+    reply=Codec(write=write_queue_keep_reply, read=read_queue_keep_reply),
+)
+"""Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.inflight_expired,
+queue.message_not_found, queue.backend_error.
+Rules: Q-08.
+"""
+
+QUEUE_SETTLE: Final[Operation[QueueSettleRequest, QueueSettleReply]] = Operation(
+    name="queue.settle",
+    domain="queue",
+    type=213,
+    read_only=False,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(QUEUE_ROUTES, text),
+    request=Codec(write=write_queue_settle_request, read=read_queue_settle_request),
+    reply=Codec(write=write_queue_settle_reply, read=read_queue_settle_reply),
+)
+"""End reservations in one queue, each with its outcome. It is safe to resend.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+Rules: Q-08, Q-17.
+"""
+
+QUEUE_PEEK: Final[Operation[QueuePeekRequest, QueuePeekReply]] = Operation(
+    name="queue.peek",
+    domain="queue",
+    type=214,
+    read_only=True,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(QUEUE_ROUTES, text),
+    needs=lambda request: Capability.JOBS,
+    request=Codec(write=write_queue_peek_request, read=read_queue_peek_request),
+    reply=Codec(write=write_queue_peek_reply, read=read_queue_peek_reply),
+)
+"""Read one page of a queue's messages without reserving them.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+Rules: Q-01.
+"""
+
+QUEUE_REMOVE: Final[Operation[QueueRemoveRequest, QueueRemoveReply]] = Operation(
+    name="queue.cancel",
+    domain="queue",
+    type=215,
+    read_only=False,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(QUEUE_ROUTES, text),
+    needs=lambda request: Capability.JOBS,
+    request=Codec(write=write_queue_remove_request, read=read_queue_remove_request),
+    reply=Codec(write=write_queue_remove_reply, read=read_queue_remove_reply),
+)
+"""Remove a message that is ready or delayed.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+queue.message_not_waiting, queue.backend_error.
+Rules: Q-17.
+"""
+
+QUEUE_READ_BODY: Final[Operation[QueueReadBodyRequest, QueueReadBodyReply]] = Operation(
+    name="queue.read_body",
+    domain="queue",
+    type=216,
+    read_only=True,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(QUEUE_ROUTES, text),
+    needs=lambda request: Capability.JOBS,
+    request=Codec(write=write_queue_read_body_request, read=read_queue_read_body_request),
+    reply=Codec(write=write_queue_read_body_reply, read=read_queue_read_body_reply),
+)
+"""Read the body of one message, in any state.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found.
+Rules: Q-02.
 """
 
 QUEUE_FEED: Final[Feed[QueueSubscribeRequest, QueueSubscribeReply, QueueUnsubscribeRequest]] = Feed(

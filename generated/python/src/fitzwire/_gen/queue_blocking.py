@@ -3,23 +3,93 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Mapping
 from datetime import timedelta
 
 from ..sync._connection import Domain
+from ..sync._items import Items
 from .._clock import Seconds
+from .._method import NO_ENTRIES
 from .._window import Data
+from .queue_methods import QueueEntry, QueueMessageInfo, QueueMessageState, QueueReceipt
 
 
 class BlockingQueueMethods(Domain):
     """The generated methods of the blocking queue client."""
 
-    def send(self, route: str, body: Data, *, delay: Seconds | timedelta = 0) -> int:
+    def send(self, route: str, body: Data, *, delay: Seconds | timedelta = 0, headers: Mapping[str, str] = NO_ENTRIES, max_attempts: int = 0, expires_after: Seconds | timedelta = 0, key: str = "", sequence: int = 0) -> int:
         """Stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or
-        a cancellation, the message may have been stored; sending it again stores a second message with another ID.
-        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+        a cancellation, the message may have been stored. Sending it again stores a second message, unless it has a
+        key.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+        queue.sequence_gap.
         route: The queue.
         body: The message. The limit is 65495 bytes (queue_body_max), less the length of route.
         delay: How long the broker holds the message back before a consumer can receive it. It is a whole number of
         seconds and is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
+        headers: Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max).
+        The default is empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+        max_attempts: After this many failed attempts the message becomes a dead letter. It replaces the broker's
+        queue_attempts_max. The minimum is 1. The default is unset, and zero selects it. Setting it fails with
+        conn.unsupported if the broker lacks the capability jobs.
+        expires_after: How long after sending the message becomes a dead letter instead of being delivered. It must
+        be longer than the delay, and does not interrupt a running handler. It is a whole number of seconds and is
+        never rounded. The range is 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects
+        it. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+        key: An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and
+        returns the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails
+        with conn.unsupported if the broker lacks the capability jobs.
+        sequence: Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0
+        unless it is the latest. A skipped number is rejected. The default is 0. Setting it fails with
+        conn.unsupported if the broker lacks the capability jobs.
         """
-        return self._connection.run(lambda _client: _client.queue.send(route=route, body=body, delay=delay))
+        return self._connection.run(lambda _client: _client.queue.send(route=route, body=body, delay=delay, headers=headers, max_attempts=max_attempts, expires_after=expires_after, key=key, sequence=sequence))
+
+    def send_many(self, route: str, entries: Iterable[QueueEntry], *, key: str = "", sequence: int = 0) -> QueueReceipt:
+        """Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. All
+        of them must fit in one request of 64 KiB. It fails with conn.unsupported if the broker lacks the capability
+        jobs.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+        queue.sequence_gap.
+        route: The queue.
+        entries: The messages, at least one. It holds at most 1024 items (queue_batch_max).
+        key: An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and
+        returns the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
+        sequence: Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0
+        unless it is the latest. A skipped number is rejected. The default is 0.
+        """
+        entries = self._evaluated(entries)
+        return self._connection.run(lambda _client: _client.queue.send_many(route=route, entries=entries, key=key, sequence=sequence))
+
+    def peek(self, route: str, *, state: QueueMessageState | None = None, page_size: int = 0) -> Items[QueueMessageInfo]:
+        """Yields the messages of a queue in the order of sending, without reserving them. Each page is read at another
+        moment. It needs write access, as receiving does. An unknown queue is empty. It requests each page when the
+        iteration reaches it, and stops at the first error. It fails with conn.unsupported if the broker lacks the
+        capability jobs.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+        route: The queue.
+        state: Only messages in this state. The default is unset.
+        page_size: How many messages one request reads at most. The range is 1 to 1024 (queue_batch_max). The default
+        is unset, and zero selects it.
+        """
+        return self._connection.items(lambda _client: _client.queue.peek(route=route, state=state, page_size=page_size))
+
+    def cancel(self, route: str, message_id: int) -> None:
+        """Removes a message that is ready or delayed, and returns once that is durable. A reserved message or a dead
+        letter is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks the
+        capability jobs.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+        queue.message_not_waiting, queue.backend_error.
+        route: The queue.
+        message_id: The ID that sending returned.
+        """
+        return self._connection.run(lambda _client: _client.queue.cancel(route=route, message_id=message_id))
+
+    def read_body(self, route: str, message_id: int) -> bytes:
+        """Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails
+        with conn.unsupported if the broker lacks the capability jobs.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found.
+        route: The queue.
+        message_id: The ID of the message.
+        """
+        return self._connection.run(lambda _client: _client.queue.read_body(route=route, message_id=message_id))

@@ -3,17 +3,151 @@
 
 from __future__ import annotations
 
+from collections.abc import AsyncGenerator, Iterable, Mapping
+from dataclasses import dataclass, field
 from datetime import timedelta
-from typing import TYPE_CHECKING
+from typing import Literal, TYPE_CHECKING, TypeAlias
 
 from .._clock import Seconds
 from .._failures import naming
-from .._method import encode_duration
+from .._method import (
+    Instant,
+    NO_ENTRIES,
+    Pages,
+    decode_instant,
+    decode_word,
+    encode_duration,
+    encode_items,
+    encode_pairs,
+    encode_word,
+)
+from .._operation import Named
+from .._options import check_type
 from .._window import Data, bytes_of
-from .queue import QUEUE_ENQUEUE, QueueEnqueueRequest
+from .queue import (
+    QUEUE_ENQUEUE,
+    QUEUE_ENQUEUE_BATCH,
+    QUEUE_PEEK,
+    QUEUE_READ_BODY,
+    QUEUE_REMOVE,
+    QueueEnqueueBatchReply as WireQueueEnqueueBatchReply,
+    QueueEnqueueBatchRequest,
+    QueueEnqueueRequest,
+    QueueEntry as WireQueueEntry,
+    QueueHeader as WireQueueHeader,
+    QueueMessageInfo as WireQueueMessageInfo,
+    QueueMessageState as WireQueueMessageState,
+    QueuePeekRequest,
+    QueueReadBodyRequest,
+    QueueRemoveRequest,
+)
 
 if TYPE_CHECKING:
     from .._engine import Engine
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QueueReceipt:
+    """The result of queue.send_many."""
+
+    first_id: int
+    """The ID of the first message."""
+    duplicate: bool
+    """Whether the key and sequence were already used, so that nothing was stored."""
+
+
+def decode_queue_receipt(r: WireQueueEnqueueBatchReply) -> QueueReceipt:
+    return QueueReceipt(
+        first_id=r.first_id,
+        duplicate=r.duplicate,
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class QueueEntry:
+    """One message to send, with its options."""
+
+    body: bytes
+    """The message. The limit is 65535 bytes (record_value_max)."""
+    delay: Seconds | timedelta = 0
+    """How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and
+    is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
+    """
+    headers: Mapping[str, str] = field(default_factory=dict[str, str])
+    """Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default is
+    empty.
+    """
+    max_attempts: int = 0
+    """After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.
+    The minimum is 1. The default is unset, and zero selects it.
+    """
+    expires_after: Seconds | timedelta = 0
+    """How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
+    delay, and does not interrupt a running handler. It is a whole number of seconds and is never rounded. The range
+    is 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects it.
+    """
+
+
+def encode_queue_entry(operation: Named, v: QueueEntry) -> WireQueueEntry:
+    check_type("entry", v, QueueEntry)
+    return WireQueueEntry(
+        body=bytes_of(v.body, "body"),
+        delay=encode_duration("delay", v.delay, 1000) or None,
+        headers=tuple(WireQueueHeader(key=one[0], value=one[1]) for one in encode_pairs("headers", v.headers)) or None,
+        max_attempts=v.max_attempts or None,
+        expires_after=encode_duration("expires_after", v.expires_after, 1000) or None,
+    )
+
+
+QueueMessageState: TypeAlias = Literal["ready", "delayed", "reserved", "dead"]
+"""Where a message is.
+ready: It waits for a consumer.
+delayed: It waits for its delay, backoff or snooze to end.
+reserved: A consumer is working on it.
+dead: It is a dead letter.
+"""
+
+
+@dataclass(frozen=True, slots=True)
+class QueueMessageInfo:
+    """A message as it was at one moment."""
+
+    id: int
+    """The ID of the message."""
+    state: QueueMessageState
+    """Where the message is."""
+    attempts: int
+    """How many attempts it has used."""
+    sent_at: Instant
+    """When the broker accepted it. It is truncated to milliseconds."""
+    headers: Mapping[str, str]
+    """The headers that it was sent with. It holds at most 32 items (queue_headers_max)."""
+    last_error: str
+    """Why its last attempt failed, or why it is a dead letter. It is empty if nothing has failed. The limit is 1024
+    bytes (queue_reason_bytes_max).
+    """
+    size: int
+    """The length of the body in bytes."""
+    ready_at: Instant | None = None
+    """When a delayed message becomes ready. It is truncated to milliseconds. The default is unset."""
+    body: bytes = b""
+    """The message. A body that fits no reply together with the other fields is absent, and must be read separately. The
+    limit is 65535 bytes (record_value_max). The default is empty.
+    """
+
+
+def decode_queue_message_info(r: WireQueueMessageInfo) -> QueueMessageInfo:
+    return QueueMessageInfo(
+        id=r.id,
+        state=decode_word(r.state),
+        attempts=r.attempts,
+        sent_at=decode_instant(r.sent_at),
+        headers={one.key: one.value for one in r.headers},
+        last_error=r.last_error,
+        size=r.size,
+        ready_at=None if r.ready_at is None else decode_instant(r.ready_at),
+        body=b"" if r.body is None else r.body,
+    )
 
 
 class QueueMethods:
@@ -22,20 +156,123 @@ class QueueMethods:
     def __init__(self, engine: Engine) -> None:
         self._engine = engine
 
-    async def send(self, route: str, body: Data, *, delay: Seconds | timedelta = 0) -> int:
+    async def send(self, route: str, body: Data, *, delay: Seconds | timedelta = 0, headers: Mapping[str, str] = NO_ENTRIES, max_attempts: int = 0, expires_after: Seconds | timedelta = 0, key: str = "", sequence: int = 0) -> int:
         """Stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or
-        a cancellation, the message may have been stored; sending it again stores a second message with another ID.
-        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+        a cancellation, the message may have been stored. Sending it again stores a second message, unless it has a
+        key.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+        queue.sequence_gap.
         route: The queue.
         body: The message. The limit is 65495 bytes (queue_body_max), less the length of route.
         delay: How long the broker holds the message back before a consumer can receive it. It is a whole number of
         seconds and is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
+        headers: Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max).
+        The default is empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+        max_attempts: After this many failed attempts the message becomes a dead letter. It replaces the broker's
+        queue_attempts_max. The minimum is 1. The default is unset, and zero selects it. Setting it fails with
+        conn.unsupported if the broker lacks the capability jobs.
+        expires_after: How long after sending the message becomes a dead letter instead of being delivered. It must
+        be longer than the delay, and does not interrupt a running handler. It is a whole number of seconds and is
+        never rounded. The range is 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects
+        it. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+        key: An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and
+        returns the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails
+        with conn.unsupported if the broker lacks the capability jobs.
+        sequence: Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0
+        unless it is the latest. A skipped number is rejected. The default is 0. Setting it fails with
+        conn.unsupported if the broker lacks the capability jobs.
         """
         with naming(QUEUE_ENQUEUE, route):
             request = QueueEnqueueRequest(
                 route=route,
                 body=bytes_of(body, "body"),
                 delay=encode_duration("delay", delay, 1000) or None,
+                headers=tuple(WireQueueHeader(key=one[0], value=one[1]) for one in encode_pairs("headers", headers)) or None,
+                max_attempts=max_attempts or None,
+                expires_after=encode_duration("expires_after", expires_after, 1000) or None,
+                key=key or None,
+                sequence=sequence or None,
             )
         r = await self._engine.ask(QUEUE_ENQUEUE, request)
         return r.message_id
+
+    async def send_many(self, route: str, entries: Iterable[QueueEntry], *, key: str = "", sequence: int = 0) -> QueueReceipt:
+        """Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. All
+        of them must fit in one request of 64 KiB. It fails with conn.unsupported if the broker lacks the capability
+        jobs.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+        queue.sequence_gap.
+        route: The queue.
+        entries: The messages, at least one. It holds at most 1024 items (queue_batch_max).
+        key: An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and
+        returns the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
+        sequence: Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0
+        unless it is the latest. A skipped number is rejected. The default is 0.
+        """
+        with naming(QUEUE_ENQUEUE_BATCH, route):
+            request = QueueEnqueueBatchRequest(
+                route=route,
+                entries=tuple(encode_queue_entry(QUEUE_ENQUEUE_BATCH, one) for one in encode_items("entries", entries)),
+                key=key or None,
+                sequence=sequence or None,
+            )
+        return decode_queue_receipt(await self._engine.ask(QUEUE_ENQUEUE_BATCH, request))
+
+    async def peek(self, route: str, *, state: QueueMessageState | None = None, page_size: int = 0) -> AsyncGenerator[QueueMessageInfo, None]:
+        """Yields the messages of a queue in the order of sending, without reserving them. Each page is read at another
+        moment. It needs write access, as receiving does. An unknown queue is empty. It requests each page when the
+        iteration reaches it, and stops at the first error. It fails with conn.unsupported if the broker lacks the
+        capability jobs.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+        route: The queue.
+        state: Only messages in this state. The default is unset.
+        page_size: How many messages one request reads at most. The range is 1 to 1024 (queue_batch_max). The default
+        is unset, and zero selects it.
+        """
+        with naming(QUEUE_PEEK, route):
+            request = QueuePeekRequest(
+                route=route,
+                state=None if state is None else encode_word("state", state, WireQueueMessageState),
+                page_size=page_size or None,
+            )
+        async for page in Pages(
+            self._engine,
+            QUEUE_PEEK,
+            request,
+            cursor="after",
+            more=lambda r: r.next is not None,
+            following=lambda r: r.next,
+        ):
+            for one in page.messages:
+                yield decode_queue_message_info(one)
+
+    async def cancel(self, route: str, message_id: int) -> None:
+        """Removes a message that is ready or delayed, and returns once that is durable. A reserved message or a dead
+        letter is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks the
+        capability jobs.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+        queue.message_not_waiting, queue.backend_error.
+        route: The queue.
+        message_id: The ID that sending returned.
+        """
+        with naming(QUEUE_REMOVE, route):
+            request = QueueRemoveRequest(
+                route=route,
+                message_id=message_id,
+            )
+        await self._engine.ask(QUEUE_REMOVE, request)
+
+    async def read_body(self, route: str, message_id: int) -> bytes:
+        """Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails
+        with conn.unsupported if the broker lacks the capability jobs.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found.
+        route: The queue.
+        message_id: The ID of the message.
+        """
+        with naming(QUEUE_READ_BODY, route):
+            request = QueueReadBodyRequest(
+                route=route,
+                message_id=message_id,
+            )
+        r = await self._engine.ask(QUEUE_READ_BODY, request)
+        return r.body

@@ -48,6 +48,8 @@ class Capability(IntFlag):
     """Changes of the held set come with their lease and a revision."""
     TRANSFER = 0x40000
     """Reserved for streamed payloads."""
+    JOBS = 0x80000
+    """Queue messages with options and history, stored reservations and outcomes."""
 
 
 CODED_STATUS: Final = 1

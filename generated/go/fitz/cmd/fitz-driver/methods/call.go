@@ -29,12 +29,75 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		if x, ok := v["delay"]; ok {
 			o.Delay = scan[time.Duration](p, x) * time.Millisecond
 		}
+		if x, ok := v["headers"]; ok {
+			o.Headers = parseMap(p, x)
+		}
+		if x, ok := v["max_attempts"]; ok {
+			o.MaxAttempts = scan[uint32](p, x)
+		}
+		if x, ok := v["expires_after"]; ok {
+			o.ExpiresAfter = scan[time.Duration](p, x) * time.Millisecond
+		}
+		if x, ok := v["key"]; ok {
+			o.Key = parseAs[string](p, x)
+		}
+		if x, ok := v["sequence"]; ok {
+			o.Sequence = scan[uint64](p, x)
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
 		r, err := c.Queue().Send(ctx, argRoute, argBody, o)
 		var out any
 		out = fmt.Sprint(r)
+		return out, err
+	case "queue.send_many":
+		argRoute := parseAs[string](p, v["route"])
+		argEntries := convert(parseAs[[]any](p, v["entries"]), func(one any) fitz.QueueEntry { return parseQueueEntry(p, one) })
+		o := &fitz.SendManyOptions{}
+		if x, ok := v["key"]; ok {
+			o.Key = parseAs[string](p, x)
+		}
+		if x, ok := v["sequence"]; ok {
+			o.Sequence = scan[uint64](p, x)
+		}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := c.Queue().SendMany(ctx, argRoute, argEntries, o)
+		return showQueueReceipt(r), err
+	case "queue.peek":
+		argRoute := parseAs[string](p, v["route"])
+		o := &fitz.PeekOptions{}
+		if x, ok := v["state"]; ok {
+			o.State = fitz.QueueMessageState(parseAs[string](p, x))
+		}
+		if x, ok := v["page_size"]; ok {
+			o.PageSize = scan[uint32](p, x)
+		}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := collect(c.Queue().Peek(ctx, argRoute, o))
+		return convert(r, func(one fitz.QueueMessageInfo) any { return showQueueMessageInfo(one) }), err
+	case "queue.cancel":
+		argRoute := parseAs[string](p, v["route"])
+		argMessageID := scan[uint64](p, v["message_id"])
+		o := &fitz.QueueCancelOptions{}
+		if p.err != nil {
+			return nil, p.err
+		}
+		return nil, c.Queue().Cancel(ctx, argRoute, argMessageID, o)
+	case "queue.read_body":
+		argRoute := parseAs[string](p, v["route"])
+		argMessageID := scan[uint64](p, v["message_id"])
+		o := &fitz.QueueReadBodyOptions{}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := c.Queue().ReadBody(ctx, argRoute, argMessageID, o)
+		var out any
+		out = string(r)
 		return out, err
 	case "schedule.create":
 		argEntry := parseScheduleEntry(p, v["entry"])
@@ -76,6 +139,50 @@ func showLeaseInfo(r fitz.LeaseInfo) any {
 		out["ttl_remaining"] = fmt.Sprint(r.TTLRemaining.Milliseconds())
 	}
 	out["pending_waiters"] = fmt.Sprint(r.PendingWaiters)
+	return out
+}
+
+func showQueueReceipt(r fitz.QueueReceipt) any {
+	out := map[string]any{}
+	out["first_id"] = fmt.Sprint(r.FirstID)
+	out["duplicate"] = fmt.Sprint(r.Duplicate)
+	return out
+}
+
+func parseQueueEntry(p *parser, x any) (out fitz.QueueEntry) {
+	v := parseAs[map[string]any](p, x)
+	if x, ok := v["body"]; ok {
+		out.Body = []byte(parseAs[string](p, x))
+	}
+	if x, ok := v["delay"]; ok {
+		out.Delay = scan[time.Duration](p, x) * time.Millisecond
+	}
+	if x, ok := v["headers"]; ok {
+		out.Headers = parseMap(p, x)
+	}
+	if x, ok := v["max_attempts"]; ok {
+		out.MaxAttempts = scan[uint32](p, x)
+	}
+	if x, ok := v["expires_after"]; ok {
+		out.ExpiresAfter = scan[time.Duration](p, x) * time.Millisecond
+	}
+	return out
+}
+
+func showQueueMessageInfo(r fitz.QueueMessageInfo) any {
+	out := map[string]any{}
+	out["id"] = fmt.Sprint(r.ID)
+	out["state"] = string(r.State)
+	out["attempts"] = fmt.Sprint(r.Attempts)
+	out["sent_at"] = fmt.Sprint(r.SentAt.UnixMilli())
+	out["headers"] = showMap(r.Headers)
+	out["last_error"] = r.LastError
+	out["size"] = fmt.Sprint(r.Size)
+	out["ready_at"] = nil
+	if !r.ReadyAt.IsZero() {
+		out["ready_at"] = fmt.Sprint(r.ReadyAt.UnixMilli())
+	}
+	out["body"] = string(r.Body)
 	return out
 }
 
