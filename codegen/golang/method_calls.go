@@ -98,6 +98,9 @@ func (g *lines) parse(v *descriptor.Value, x string) string {
 		return fmt.Sprintf("convert(parseAs[[]any](p, %s), func(one any) %s { return %s })",
 			x, g.valueType(v.Elem), g.parse(v.Elem, "one"))
 	case descriptor.Map:
+		if isBoxed(v) {
+			return fmt.Sprintf("%s(parseMap(p, %s))", g.valueType(v), x)
+		}
 		return fmt.Sprintf("parseMap(p, %s)", x)
 	}
 	return fmt.Sprintf("parseAs[string](p, %s)", x)

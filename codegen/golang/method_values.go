@@ -12,7 +12,15 @@ func (g *lines) public(t *descriptor.Type) string { return g.use(sdkPath, g.expo
 // of a result needs nothing if a bool beside it tells.
 func isPointer(v *descriptor.Value) bool {
 	told := v.When != nil && v.Owner.Operation.Method.Result != ""
-	return v.Nullable && !told && v.Shape != descriptor.Word && v.Shape != descriptor.Instant
+	return isBoxed(v) || v.Nullable && !told && v.Shape != descriptor.Word && v.Shape != descriptor.Instant
+}
+
+// isBoxed reports whether an option is a pointer only to keep its struct comparable with ==.
+func isBoxed(v *descriptor.Value) bool {
+	if !v.Omittable || v.Owner.Part != descriptor.RequestPart || !v.Owner.Operation.Method.Comparable {
+		return false
+	}
+	return v.Shape == descriptor.Map || v.Shape == descriptor.Sequence || v.Shape == descriptor.Bytes
 }
 
 // fieldType returns the public type of a value that may be absent.
@@ -36,6 +44,9 @@ func (g *lines) valueType(v *descriptor.Value) string {
 	case descriptor.Sequence:
 		return "[]" + g.valueType(v.Elem)
 	case descriptor.Map:
+		if isBoxed(v) {
+			return g.use(sdkPath, g.exported(v.Name))
+		}
 		return "map[string]string"
 	}
 	return g.wireType(v.Field)

@@ -94,6 +94,14 @@ func (g *lines) options(m *descriptor.Method) {
 	g.P("")
 	g.comment(name + " are the options of " + g.exported(m.SDKName) + ". Nil and the zero value mean the defaults.")
 	g.structure(name, m.Options)
+	for _, v := range m.Options {
+		if isBoxed(v) && v.Shape == descriptor.Map {
+			typ := g.valueType(v)
+			g.P("")
+			g.comment(fmt.Sprintf(`%s is the type of %s.%[1]s. Write &%[1]s{"name": "value"}.`, typ, name))
+			g.P("type %s map[string]string", typ)
+		}
+	}
 }
 
 // resultType returns the type that a method returns or yields, or "".

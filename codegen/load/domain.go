@@ -127,6 +127,8 @@ func operation(k, v node, domain model.Mistakes) *model.Operation {
 			Returns: m.get("returns").str(),
 			Takes:   m.get("takes").str(),
 			Options: m.get("options").str(),
+
+			Comparable: m.get("comparable").boolean(),
 		}
 	}
 	if a := v.get("access"); a.exists() {

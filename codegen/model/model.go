@@ -322,6 +322,8 @@ type Method struct {
 	Returns string // the one reply field to return instead, "" for none
 	Takes   string // struct that stands for all request fields as one argument, "" for none
 	Options string // name of the options type: "" for the default name, NoOptions for no such parameter
+
+	Comparable bool // Go programs may compare the options type with ==
 }
 
 // NoOptions marks a method that was released without an options parameter.

@@ -203,7 +203,7 @@ type SendOptions struct {
 	Delay time.Duration
 	// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default is
 	// empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
-	Headers map[string]string
+	Headers *Headers
 	// After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.
 	// The minimum is 1. The default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker
 	// lacks the capability jobs.
@@ -223,6 +223,9 @@ type SendOptions struct {
 	Sequence uint64
 }
 
+// Headers is the type of SendOptions.Headers. Write &Headers{"name": "value"}.
+type Headers map[string]string
+
 // Send stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or
 // a cancellation, the message may have been stored. Sending it again stores a second message, unless it has a key.
 //
@@ -241,8 +244,8 @@ func (c *QueueClient) Send(ctx context.Context, route string, body []byte, o *Se
 	if o.Delay != 0 {
 		request.Delay, request.HasDelay = encodeDuration[uint64](&e, "delay", o.Delay, 1000), true
 	}
-	if len(o.Headers) > 0 {
-		request.Headers, request.HasHeaders = encodePairs(o.Headers, func(key, value string) wire.QueueHeader { return wire.QueueHeader{Key: key, Value: value} }), true
+	if o.Headers != nil {
+		request.Headers, request.HasHeaders = encodePairs(*o.Headers, func(key, value string) wire.QueueHeader { return wire.QueueHeader{Key: key, Value: value} }), true
 	}
 	if o.MaxAttempts != 0 {
 		request.MaxAttempts, request.HasMaxAttempts = o.MaxAttempts, true

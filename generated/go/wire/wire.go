@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.1.0"
-	SpecFingerprint uint64 = 0xc9a15e7944572b82
+	SpecFingerprint uint64 = 0x1136dd8c674c92c1
 	HelloVersion           = 1
 )
 

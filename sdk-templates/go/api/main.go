@@ -86,6 +86,9 @@ func declarations(p *types.Package, line func(kind, name, detail string)) {
 				form = "struct"
 			}
 			line("type", name, form)
+			if form == "struct" && types.Comparable(o.Type()) { // programs use == on it, and use it as a map key
+				line("other", name+".==", "comparable")
+			}
 			for _, m := range members(o.Type()) {
 				if m.Exported() {
 					line("member", name+"."+m.Name(), text(m.Type()))

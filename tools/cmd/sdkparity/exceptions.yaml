@@ -94,6 +94,7 @@
 - why: A name for a type that other languages write out.
   only:
     go rust: [holder_incarnation]
+    go: [headers]
     typescript python: [token_source]
     typescript: [condition_code.*, refusal_code.*, meaning.*]
     python: [seconds]

@@ -3,7 +3,7 @@
 import type { Backoff } from '../operation.js';
 
 export const specVersion = '0.1.0';
-export const specFingerprint = 0xc9a15e7944572b82n;
+export const specFingerprint = 0x1136dd8c674c92c1n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -4,7 +4,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.1.0";
-    public const ulong SpecFingerprint = 0xc9a15e7944572b82;
+    public const ulong SpecFingerprint = 0x1136dd8c674c92c1;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

@@ -30,7 +30,7 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 			o.Delay = scan[time.Duration](p, x) * time.Millisecond
 		}
 		if x, ok := v["headers"]; ok {
-			o.Headers = parseMap(p, x)
+			o.Headers = pointer(fitz.Headers(parseMap(p, x)))
 		}
 		if x, ok := v["max_attempts"]; ok {
 			o.MaxAttempts = scan[uint32](p, x)
