@@ -27,6 +27,7 @@ type flow struct {
 	dir      oracle.Direction
 	parser   *stream.Parser // of the goroutine that reads
 	from, to *net.TCPConn   // set before the goroutines start
+	inlet    inlet          // of from
 	pending  []*item        // in the order of the sender
 	bytes    int            // of pending
 	writing  bool
@@ -92,6 +93,9 @@ func (c *conn) serve(address string) {
 	c.far = far
 	c.up.from, c.up.to = c.near, far
 	c.down.from, c.down.to = far, c.near
+	c.up.inlet.watch(c.near)
+	c.down.inlet.watch(far)
+	p.changed.Broadcast()
 	p.mu.Unlock()
 	finished := make(chan struct{})
 	steps := []func(){c.up.read, c.up.write, c.down.read, c.down.write}
@@ -144,9 +148,15 @@ func (f *flow) other() *flow {
 	return f.conn.up
 }
 
-// quiet reports whether everything was written that can be. The lock is held.
+// quiet reports whether everything was read and written that can be. The lock is held.
 func (f *flow) quiet() bool {
-	return !f.writing && (f.over || f.ready() == 0)
+	return !f.writing && (f.over || f.ready() == 0) && (f.stalled() || !f.inlet.behind())
+}
+
+// stalled reports whether reading is suspended by a fault or a full queue. The lock is held.
+func (f *flow) stalled() bool {
+	p := f.conn.proxy
+	return !f.deaf && (p.frozen(f.dir) || f.bytes > p.queueMax)
 }
 
 // read reads what one side sends until that ends.
@@ -155,9 +165,10 @@ func (f *flow) read() {
 	buf := make([]byte, p.codec.Bound("frame_send_max"))
 	for {
 		p.mu.Lock()
-		for !f.deaf && (p.frozen(f.dir) || f.bytes > p.queueMax) {
+		for f.stalled() {
 			p.changed.Wait()
 		}
+		f.inlet.await(&p.mu)
 		p.mu.Unlock()
 		n, err := f.from.Read(buf)
 		p.mu.Lock()
@@ -167,7 +178,10 @@ func (f *flow) read() {
 		if !f.deaf {
 			f.take(buf[:n])
 		}
+		f.inlet.taking = false
+		p.changed.Broadcast()
 		if err != nil {
+			f.inlet = inlet{}
 			f.end(err)
 			p.mu.Unlock()
 			return

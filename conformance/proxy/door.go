@@ -3,6 +3,7 @@ package proxy
 import (
 	"context"
 	"net"
+	"os"
 	"time"
 )
 
@@ -10,7 +11,9 @@ import (
 type door struct {
 	address  string
 	listener net.Listener
-	guard    guard // keeps the port while the door is closed
+	twin     *os.File // a duplicate of the listening socket, because a listener cannot be waited for without accepting
+	inlet    *inlet   // of twin
+	guard    guard    // keeps the port while the door is closed
 }
 
 func openDoor() (*door, error) {
@@ -31,7 +34,7 @@ func openDoor() (*door, error) {
 // shut closes the listening socket and keeps its port.
 func (d *door) shut() {
 	if d.listener != nil {
-		_ = d.listener.Close()
+		_, _ = d.twin.Close(), d.listener.Close()
 		d.listener = nil
 	}
 }
@@ -46,7 +49,12 @@ func (d *door) open() error {
 	if err != nil {
 		return err
 	}
-	d.listener = l
+	if d.twin, err = l.(*net.TCPListener).File(); err != nil {
+		_ = l.Close()
+		return err
+	}
+	d.listener, d.inlet = l, &inlet{}
+	d.inlet.watch(d.twin)
 	return nil
 }
 

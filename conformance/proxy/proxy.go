@@ -201,12 +201,17 @@ func (p *Proxy) AwaitClosed(ctx context.Context) error {
 	return p.await(ctx, "every connection to be closed", func() bool { return len(p.conns) == 0 })
 }
 
-// Settle waits until everything that was read has been written, held, or lost, and connections that a fault has ended are closed. What comes in
-// meanwhile counts too.
+// Settle waits until new connections are accepted, everything that has arrived has been written, held or lost, and
+// connections that a fault has ended are closed. What comes in meanwhile counts too.
 func (p *Proxy) Settle(ctx context.Context) error {
 	return p.await(ctx, "the queues to be empty", func() bool {
+		for _, d := range p.doors {
+			if d.listener != nil && d.inlet.behind() {
+				return false
+			}
+		}
 		for _, c := range p.conns {
-			if !c.up.quiet() || !c.down.quiet() || c.up.over && c.down.over {
+			if c.far == nil || !c.up.quiet() || !c.down.quiet() || c.up.over && c.down.over {
 				return false
 			}
 		}
@@ -265,11 +270,18 @@ func (p *Proxy) Close() error {
 
 // listen accepts connections while the door is open.
 func (p *Proxy) listen(t stream.Transport, d *door) {
-	listener := d.listener
+	listener, inlet := d.listener, d.inlet
 	p.done.Go(func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
 		for {
+			inlet.await(&p.mu)
+			p.mu.Unlock()
 			near, err := listener.Accept()
+			p.mu.Lock()
+			inlet.taking = false
 			if err != nil {
+				p.changed.Broadcast()
 				return
 			}
 			p.accept(t, near.(*net.TCPConn))
@@ -277,9 +289,8 @@ func (p *Proxy) listen(t stream.Transport, d *door) {
 	})
 }
 
+// accept starts to serve a connection, unless a fault refuses it. The lock is held.
 func (p *Proxy) accept(t stream.Transport, near *net.TCPConn) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
 	p.accepted++
 	p.changed.Broadcast()
 	number := p.accepted

@@ -407,15 +407,33 @@ func (t *text) verdict() {
 		t.printf("%s\n", t.style.paint(green, "PASSED"))
 		return
 	}
+	t.recap()
 	t.printf("%s\n", t.style.paint(red, "FAILED"))
 }
+
+// recapMax is how many failed cases the end of the report names.
+const recapMax = 5
+
+// recap names the first failed cases again, because a CI log often shows only its last lines.
+func (t *text) recap() {
+	named := 0
+	for i := range t.d.Cases {
+		c := &t.d.Cases[i]
+		if named < recapMax && slices.Contains(t.d.Complaints, c.complaint()) {
+			t.printf("%s: %s\n", line(c.complaint()), line(c.Message))
+			named++
+		}
+	}
+}
+
+// complaint is the line that the document has for a case that is not acceptable.
+func (c *Case) complaint() string { return c.Name + ": " + string(c.Verdict) + ": " + c.Reason }
 
 // others is the complaints that are about no case.
 func (d *Document) others() []string {
 	own := map[string]bool{}
 	for i := range d.Cases {
-		c := &d.Cases[i]
-		own[c.Name+": "+string(c.Verdict)+": "+c.Reason] = true
+		own[d.Cases[i].complaint()] = true
 	}
 	return slices.DeleteFunc(slices.Clone(d.Complaints), func(text string) bool { return own[text] })
 }
