@@ -336,12 +336,16 @@ clauses:
   Q-22: {proof: [{test: broker/queue TestIdsAndTokens}, {test: broker/queue TestIdOfALostMessageIsNotUsedAgain}, {test: broker/queue TestModel}, {scenario: queue/QUEUE-RESTART}]}
   Q-23: {proof: [{test: broker/queue TestIdleQueueIsForgotten}, {scenario: queue/QUEUE-BOUNDS}]}
   Q-24: {proof: [{test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestMemoryIsWithinItsCharge}, {scenario: queue/QUEUE-INDEX}]}
-  Q-30: {proof: [{scenario: queue/QUEUE-SDK-PLAIN}, {scenario: queue/QUEUE-SDK-SESSION}]}
-  Q-31: {proof: [{scenario: queue/QUEUE-SDK-DRAIN}, {scenario: queue/QUEUE-SDK-WAIT}]}
-  Q-32: {proof: [{scenario: queue/QUEUE-SDK-CONSUME}, {scenario: queue/QUEUE-SDK-RESTART}]}
-  Q-33: {proof: [{scenario: queue/QUEUE-SDK-KEEP}, {scenario: queue/QUEUE-SDK-RESTART}, {test: sdk-templates/go/package/tests TestConsumersUnderCuts}]}
-  Q-34: {proof: [{scenario: queue/QUEUE-SDK-CONSUME}, {scenario: queue/QUEUE-SDK-FAILURES}, {test: sdk-templates/go/fitz TestFailuresAreBounded}]}
-  Q-35: {proof: [{scenario: queue/QUEUE-SDK-DRAIN}, {scenario: queue/QUEUE-SDK-LEAVING}]}
+  Q-30: {proof: [{scenario: queue/QUEUE-SDK-PLAIN}, {scenario: queue/QUEUE-SDK-SESSION}, {scenario: queue/QUEUE-SDK-SENDING}, {scenario: queue/QUEUE-SDK-OUTCOMES}]}
+  Q-31: {proof: [{scenario: queue/QUEUE-SDK-DRAIN}, {scenario: queue/QUEUE-SDK-WAIT}, {scenario: queue/QUEUE-SDK-SENDING}]}
+  Q-32: {proof: [{scenario: queue/QUEUE-SDK-CONSUME}, {scenario: queue/QUEUE-SDK-RESTART}, {scenario: queue/QUEUE-SDK-PREFETCH}]}
+  Q-33: {proof: [{scenario: queue/QUEUE-SDK-KEEP}, {scenario: queue/QUEUE-SDK-RESUME}, {scenario: queue/QUEUE-SDK-RESTART}, {test: sdk-templates/go/package/tests TestConsumersUnderCuts}]}
+  Q-34: {proof: [{scenario: queue/QUEUE-SDK-CONSUME}, {scenario: queue/QUEUE-SDK-FAILURES}, {scenario: queue/QUEUE-SDK-TIMEOUT}, {scenario: queue/QUEUE-SDK-SETTLE}]}
+  Q-35: {proof: [{scenario: queue/QUEUE-SDK-DRAIN}, {scenario: queue/QUEUE-SDK-LEAVING}, {scenario: queue/QUEUE-SDK-PREFETCH}]}
+  Q-36: {proof: [{scenario: queue/QUEUE-SDK-OUTCOMES}, {scenario: queue/QUEUE-SDK-RESUME}]}
+  Q-37: {proof: [{scenario: queue/QUEUE-SDK-CONSUME}, {scenario: queue/QUEUE-SDK-RESUME}, {scenario: queue/QUEUE-SDK-SETTLE}]}
+  Q-38: {proof: [{scenario: queue/QUEUE-SDK-LEAVING}]}
+  Q-39: {later: sdk}
   # routes.md
   R-01: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}, {test: sdk-templates/go/runtime/pattern TestInvalidRoutes}, {test: sdk-templates/go/runtime/pattern TestErrorOffsets}, {scenario: listing/LIST-REFUSES}]}
   R-02: {proof: [{test: sdk-templates/go/runtime/pattern TestRoutesAreComparedByteByByte}, {scenario: lease/LEASE-GRANT}]}

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 id: WIRE-GOAWAY
-title: a client that is told that the broker goes away finishes, works on meanwhile, and comes back within half of the grace
+title: a client that is told that the broker goes away finishes its open requests, and then leaves at once
 proves: [W-67]
 codes: [GOAWAY_SHUTDOWN, lease.lost]
 subject: client
@@ -32,9 +32,6 @@ steps:
   - act: f1
     actions: [{send: {message: session.goaway, value: {grace_ms: 10000, code: GOAWAY_SHUTDOWN, reason: stop}}}]
   - event: {of: c1, ev: client.state, where: {state: draining}}
-  - do: lease.query
-    on: c1
-    args: {route: $R/a}
   - do: lease.status
     of: l1
     ok: {state: held}

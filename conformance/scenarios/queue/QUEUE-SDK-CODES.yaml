@@ -2,7 +2,7 @@
 id: QUEUE-SDK-CODES
 title: every code of queues has its class, its retry class and its outcome, also those that this broker never sends
 proves: [E-02]
-codes: [QUEUE_INVALID_TOKEN, QUEUE_INFLIGHT_EXPIRED, QUEUE_MESSAGE_NOT_FOUND, QUEUE_NOT_FOUND, QUEUE_FULL, QUEUE_BAD_REQUEST, QUEUE_BACKEND_ERROR, QUEUE_UNAUTHORIZED, QUEUE_INVALID_SUBSCRIPTION_PATTERN, QUEUE_SUBSCRIPTION_LIMIT]
+codes: [QUEUE_INVALID_TOKEN, QUEUE_INFLIGHT_EXPIRED, QUEUE_MESSAGE_NOT_FOUND, QUEUE_NOT_FOUND, QUEUE_FULL, QUEUE_BAD_REQUEST, QUEUE_BACKEND_ERROR, QUEUE_UNAUTHORIZED, QUEUE_INVALID_SUBSCRIPTION_PATTERN, QUEUE_SUBSCRIPTION_LIMIT, QUEUE_SEQUENCE_GAP, QUEUE_MESSAGE_NOT_WAITING]
 subject: client
 time: virtual
 needs: [queue]
@@ -21,6 +21,8 @@ steps:
         - {code: QUEUE_UNAUTHORIZED, class: Unauthorized, retry: never, outcome: rejected}
         - {code: QUEUE_INVALID_SUBSCRIPTION_PATTERN, class: SelectorInvalid, retry: never, outcome: rejected}
         - {code: QUEUE_SUBSCRIPTION_LIMIT, class: SubscriptionLimit, retry: never, outcome: rejected}
+        - {code: QUEUE_SEQUENCE_GAP, class: QueueError, retry: never, outcome: rejected}
+        - {code: QUEUE_MESSAGE_NOT_WAITING, class: QueueError, retry: never, outcome: rejected}
       var: row
       steps:
         - answer: {link: c1, dir: up, message: queue.enqueue, form: refusal, value: {code: $row.code, message: some text}}

@@ -12,12 +12,12 @@ steps:
   - connect: c1
   - {do: queue.subscribe, on: c1, as: s1, args: {selector: "queue://$REALM/*/*"}}
   - {do: queue.receive, on: c1, args: {selector: $R}, ok: {items: []}}
-  - await: {link: c1, dir: up, message: queue.reserve, where: {reservation: 30, batch: 1, wait: 0}}
+  - await: {link: c1, dir: up, message: queue.take, where: {reservation: 30, batch: 1, wait: 0, settles: false}}
   - each: {in: [1, 2], var: i, steps: [{do: queue.send, on: c1, args: {route: $R, bytes: "0c", delay_ms: 60000}}]}
   - {do: queue.send, on: c1, args: {route: $R, bytes: "0a"}, save: {a: message}}
   - {do: queue.send, on: c1, args: {route: "queue://$REALM/a/c", bytes: "0b"}, save: {b: message}}
   - {do: sub.read, of: s1, args: {n: 2}, ok: {items: [{route: $R, backlog: {ready: 1, delayed: 2, reserved: 0}}, {route: "queue://$REALM/a/c"}]}}
-  - {do: queue.receive, on: c1, args: {selector: $R, count: 5, reservation_ms: 2000}, ok: {items: [{message: $a, route: $R, bytes: "0a"}]}}
+  - {do: queue.receive, on: c1, args: {selector: $R, count: 5, reservation_ms: 2000}, ok: {items: [{message: $a, route: $R, bytes: "0a", attempt: 1, headers: {$len: 0}, last_error: ""}]}}
   - {do: queue.receive, on: c1, args: {selector: "queue://$REALM/a/*", reservation_ms: 2000}, ok: {items: [{message: $b, route: "queue://$REALM/a/c", bytes: "0b"}]}}
   - {do: queue.extend, args: {message: $b, reservation_ms: 5000}}
   - advance: {s: 3}
@@ -33,4 +33,4 @@ steps:
   - {do: queue.consume, on: c1, as: k1, args: {selector: $R, concurrency: {$sum: [$bound.queue_batch_max, 1]}}, err: config.invalid}
   - count: {link: c1, dir: up, since: invalid, is: 0}
   - {do: queue.complete, args: {message: $b}}
-  - {do: queue.receive, on: c1, args: {selector: "queue://$REALM/**", count: 5}, ok: {items: [{message: $a}]}}
+  - {do: queue.receive, on: c1, args: {selector: "queue://$REALM/**", count: 5}, ok: {items: [{message: $a, attempt: 2}]}}

@@ -22,27 +22,27 @@ steps:
   - advance: {ms: 250}
   - event: {of: c1, ev: client.state, where: {state: ready, sessions: 2}}
   - settle: all
-  - event: {of: k1, ev: queue.message, where: {message: $a}}
+  - event: {of: k1, ev: queue.message, where: {message: $a, attempt: 1}}
   - settle: all
-  - answer: {link: c1, dir: up, message: queue.reserve, form: refusal, value: {code: QUEUE_UNAUTHORIZED, message: denied}}
+  - answer: {link: c1, dir: up, message: queue.take, form: refusal, value: {code: QUEUE_UNAUTHORIZED, message: denied}}
   - {do: queue.send, on: c1, args: {route: $R, bytes: "0b"}, save: {b: message}}
   - event: {of: k1, ev: queue.message, where: {message: $b}}
   - mark: refusing
   - {do: queue.finish, of: k1, args: {message: $b}}
   - settle: all
-  - answer: {link: c1, dir: up, message: queue.reserve, form: refusal, value: {code: QUEUE_FULL, message: full}}
+  - answer: {link: c1, dir: up, message: queue.take, form: refusal, value: {code: QUEUE_FULL, message: full}}
   - advance: {ms: 124}
-  - count: {link: c1, dir: down, message: queue.reserve, form: refusal, since: refusing, is: 1}
+  - count: {link: c1, dir: down, message: queue.take, form: refusal, since: refusing, is: 1}
   - advance: {ms: 250}
-  - count: {link: c1, dir: down, message: queue.reserve, form: refusal, since: refusing, is: 2}
-  - answer: {link: c1, dir: up, message: queue.reserve, form: refusal, value: {code: QUEUE_BAD_REQUEST, message: too many queues}}
+  - count: {link: c1, dir: down, message: queue.take, form: refusal, since: refusing, is: 2}
+  - answer: {link: c1, dir: up, message: queue.take, form: refusal, value: {code: QUEUE_BAD_REQUEST, message: too many queues}}
   - advance: {ms: 376}
-  - count: {link: c1, dir: down, message: queue.reserve, form: refusal, since: refusing, is: 3}
-  - answer: {link: c1, dir: up, message: queue.reserve, form: refusal, value: {code: QUEUE_NOT_FOUND, message: never sent}}
+  - count: {link: c1, dir: down, message: queue.take, form: refusal, since: refusing, is: 3}
+  - answer: {link: c1, dir: up, message: queue.take, form: refusal, value: {code: QUEUE_NOT_FOUND, message: never sent}}
   - advance: {ms: 1250}
-  - count: {link: c1, dir: down, message: queue.reserve, form: refusal, since: refusing, is: 4}
+  - count: {link: c1, dir: down, message: queue.take, form: refusal, since: refusing, is: 4}
   # The handler that runs is not disturbed.
   - pending: ended
   - {do: queue.finish, of: k1, args: {message: $a}}
   - {join: ended, err: QUEUE_NOT_FOUND}
-  - count: {link: c1, dir: down, message: queue.complete, form: reply, is: 2}
+  - await: {link: c1, dir: up, message: queue.settle, where: {settlements: [{message_id: $a, outcome: complete}]}}

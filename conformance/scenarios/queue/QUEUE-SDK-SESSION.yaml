@@ -31,6 +31,7 @@ steps:
   - settle: all
   - {do: queue.extend, args: {message: $b, reservation_ms: 1000}, err: handle.stale}
   - {do: queue.complete, args: {message: $b}, err: handle.stale}
+  - {do: queue.reject, args: {message: $b, reason: late}, err: handle.stale}
   - {do: queue.receive, on: c1, args: {selector: $R, count: 5}, ok: {items: [{message: $b}, {bytes: "0c"}]}}
-  - answer: {link: c1, dir: up, message: queue.reserve, form: reply, value: {messages: [{message_id: 1, token: 1, body: a}, {message_id: 2, token: 2, body: b}]}}
+  - answer: {link: c1, dir: up, message: queue.take, form: reply, value: {waited: 0, deliveries: {$list: {times: 2, var: i, value: {message_id: $i, token: $i, attempt: 1, sent_at: 1, body: a}}}}}
   - {do: queue.receive, on: c1, args: {selector: $R}, err: protocol.violation}

@@ -15,7 +15,7 @@ steps:
   - {do: queue.send, on: c1, args: {route: "queue://$REALM/other/a"}}
   - {join: other, ok: {items: [{route: "queue://$REALM/other/a"}]}}
   - repeat: {times: 4, steps: [{advance: {s: 10}}]}
-  - await: {link: c1, dir: up, message: queue.reserve, where: {selector: $R, wait: 15}}
+  - await: {link: c1, dir: up, message: queue.take, where: {selector: $R, wait: 15}}
   - pending: long
   - advance: {s: 16}
   - {join: long, ok: {items: []}}
@@ -25,19 +25,18 @@ steps:
   - {join: parked, cancelled: true}
   - settle: all
   - {broker_stats: b1, is: {parked: 0}}
-  # Messages win against the CANCEL, in both layouts.
+  # Messages win against the CANCEL, with and without their routes.
   - each:
       in: [{selector: $R, rule: plain}, {selector: "queue://$REALM/a/*", rule: routed}]
       var: row
       steps:
         - {do: queue.send, on: c1, args: {route: $R}, save: {a: message}}
-        - hold: {link: c1, dir: down, message: queue.reserve, as: $row.rule}
+        - hold: {link: c1, dir: down, message: queue.take, as: $row.rule}
         - {start: queue.receive, on: c1, call: crossed, args: {selector: $row.selector}}
-        - settle: all
+        - await: {link: c1, dir: down, message: queue.take, at: read, where: {deliveries: [{message_id: $a}]}}
         - cancel: crossed
         - {join: crossed, cancelled: true}
         - release: $row.rule
-        - await: {link: c1, dir: up, message: queue.extend, where: {route: $R, message_id: $a, reservation: 1}}
-        - advance: {ms: 1100}
-        - {do: queue.receive, on: c1, args: {selector: $R}, ok: {items: [{message: $a}]}}
+        - await: {link: c1, dir: up, message: queue.settle, where: {route: $R, settlements: [{message_id: $a, outcome: release}]}}
+        - {do: queue.receive, on: c1, args: {selector: $R, wait_ms: 1000}, ok: {items: [{message: $a, attempt: 1}]}}
         - {do: queue.complete, args: {message: $a}}
