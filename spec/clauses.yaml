@@ -336,6 +336,19 @@ clauses:
   Q-22: {proof: [{test: broker/queue TestIdsAndTokens}, {test: broker/queue TestIdOfALostMessageIsNotUsedAgain}, {test: broker/queue TestModel}, {scenario: queue/QUEUE-RESTART}]}
   Q-23: {proof: [{test: broker/queue TestIdleQueueIsForgotten}, {scenario: queue/QUEUE-BOUNDS}]}
   Q-24: {proof: [{test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestMemoryIsWithinItsCharge}, {scenario: queue/QUEUE-INDEX}]}
+  Q-40: {proof: [{scenario: queue/QUEUE-OPTIONS}]}
+  Q-41: {proof: [{scenario: queue/QUEUE-OPTIONS}]}
+  Q-42: {proof: [{scenario: queue/QUEUE-KEYS}]}
+  Q-43: {proof: [{scenario: queue/QUEUE-OPTIONS}]}
+  Q-44: {proof: [{scenario: queue/QUEUE-OPTIONS}]}
+  Q-45: {proof: [{scenario: queue/QUEUE-KEEP}, {scenario: queue/QUEUE-KEEP-DRAIN}]}
+  Q-46: {proof: [{scenario: queue/QUEUE-KEEP}]}
+  Q-47: {proof: [{scenario: queue/QUEUE-SETTLE}]}
+  Q-48: {proof: [{scenario: queue/QUEUE-SETTLE}, {scenario: queue/QUEUE-KEEP}]}
+  Q-49: {proof: [{scenario: queue/QUEUE-LOSSES}]}
+  Q-50: {proof: [{scenario: queue/QUEUE-LOSSES}]}
+  Q-51: {proof: [{scenario: queue/QUEUE-PEEK}]}
+  Q-52: {proof: [{scenario: queue/QUEUE-PEEK}]}
   Q-30: {proof: [{scenario: queue/QUEUE-SDK-PLAIN}, {scenario: queue/QUEUE-SDK-SESSION}, {scenario: queue/QUEUE-SDK-SENDING}, {scenario: queue/QUEUE-SDK-OUTCOMES}]}
   Q-31: {proof: [{scenario: queue/QUEUE-SDK-DRAIN}, {scenario: queue/QUEUE-SDK-WAIT}, {scenario: queue/QUEUE-SDK-SENDING}]}
   Q-32: {proof: [{scenario: queue/QUEUE-SDK-CONSUME}, {scenario: queue/QUEUE-SDK-RESTART}, {scenario: queue/QUEUE-SDK-PREFETCH}]}

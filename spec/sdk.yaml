@@ -46,7 +46,7 @@ defaults:
   gap_backoff: {first: 250, cap: 5000, factor: 2, unit: ms, jitter: equal, reset_after_ms: 60000, clause: OB-43}
   rpc_concurrency: {value: 16, unit: calls, clause: P-44}
   contention_backoff: {first: 2, cap: 100, factor: 2, unit: ms, jitter: equal, clause: K-31}
-  redelivery_backoff: {first: 1000, cap: 300000, factor: 2, unit: ms, jitter: equal, clause: Q-34}
+  redelivery_backoff: {first: 1000, cap: 300000, factor: 2, unit: ms, jitter: equal, clause: Q-47}
   queue_reservation: {value: 30, unit: s, clause: Q-33}
   queue_concurrency: {value: 1, unit: calls, clause: Q-32}
   queue_keep_after: {value: 1000, unit: ms, clause: Q-33}         # how long a handler runs before its reservation is stored

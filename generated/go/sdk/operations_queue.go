@@ -41,7 +41,7 @@ var QueueEnqueueOperation = Operation{
 }
 
 // QueueEnqueue: store one message. The broker may reject it with queue.bad_request, queue.unauthorized, queue.full,
-// queue.backend_error, queue.sequence_gap.
+// queue.backend_error, queue.sequence_gap.
 func QueueEnqueue(ctx context.Context, c Caller, request *wire.QueueEnqueueRequest) (reply wire.QueueEnqueueReply, err error) {
 	err = c.Exchange(ctx, &QueueEnqueueOperation, request.Route, request, &reply)
 	return reply, err
@@ -157,7 +157,7 @@ var QueueEnqueueBatchOperation = Operation{
 }
 
 // QueueEnqueueBatch: store several messages in one queue, all or none. The broker may reject it with queue.bad_request,
-// queue.unauthorized, queue.full, queue.backend_error, queue.sequence_gap.
+// queue.unauthorized, queue.full, queue.backend_error, queue.sequence_gap.
 func QueueEnqueueBatch(ctx context.Context, c Caller, request *wire.QueueEnqueueBatchRequest) (reply wire.QueueEnqueueBatchReply, err error) {
 	err = c.Exchange(ctx, &QueueEnqueueBatchOperation, request.Route, request, &reply)
 	return reply, err
@@ -172,7 +172,7 @@ var QueueTakeOperation = Operation{
 }
 
 // QueueTake: reserve messages as RESERVE does, and return each with its history. The broker may reject it with
-// queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+// queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
 func QueueTake(ctx context.Context, c Caller, request *wire.QueueTakeRequest) (reply wire.QueueTakeReply, err error) {
 	err = c.Exchange(ctx, &QueueTakeOperation, request.Selector, request, &reply)
 	return reply, err
@@ -188,7 +188,7 @@ var QueueKeepOperation = Operation{
 
 // QueueKeep: store a reservation so that it outlasts its session and the broker process, or renew a stored one. The
 // broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.inflight_expired,
-// queue.message_not_found, queue.backend_error.
+// queue.message_not_found, queue.backend_error.
 func QueueKeep(ctx context.Context, c Caller, request *wire.QueueKeepRequest) (reply wire.QueueKeepReply, err error) {
 	err = c.Exchange(ctx, &QueueKeepOperation, request.Route, request, &reply)
 	return reply, err
@@ -203,7 +203,7 @@ var QueueSettleOperation = Operation{
 }
 
 // QueueSettle: end reservations in one queue, each with its outcome. It is safe to resend. The broker may reject it
-// with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+// with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
 func QueueSettle(ctx context.Context, c Caller, request *wire.QueueSettleRequest) (reply wire.QueueSettleReply, err error) {
 	err = c.Exchange(ctx, &QueueSettleOperation, request.Route, request, &reply)
 	return reply, err
@@ -223,7 +223,7 @@ var QueuePeekOperation = Operation{
 }
 
 // QueuePeek: read one page of a queue's messages without reserving them. The broker may reject it with
-// queue.bad_request, queue.unauthorized, queue.full.
+// queue.bad_request, queue.unauthorized, queue.full.
 func QueuePeek(ctx context.Context, c Caller, request *wire.QueuePeekRequest) (reply wire.QueuePeekReply, err error) {
 	err = c.Exchange(ctx, &QueuePeekOperation, request.Route, request, &reply)
 	return reply, err
@@ -242,7 +242,7 @@ var QueueRemoveOperation = Operation{
 }
 
 // QueueRemove: remove a message that is ready or delayed. The broker may reject it with queue.bad_request,
-// queue.unauthorized, queue.full, queue.message_not_found, queue.message_not_waiting, queue.backend_error.
+// queue.unauthorized, queue.full, queue.message_not_found, queue.message_not_waiting, queue.backend_error.
 func QueueRemove(ctx context.Context, c Caller, request *wire.QueueRemoveRequest) (reply wire.QueueRemoveReply, err error) {
 	err = c.Exchange(ctx, &QueueRemoveOperation, request.Route, request, &reply)
 	return reply, err
@@ -262,7 +262,7 @@ var QueueReadBodyOperation = Operation{
 }
 
 // QueueReadBody: read the body of one message, in any state. The broker may reject it with queue.bad_request,
-// queue.unauthorized, queue.full, queue.message_not_found.
+// queue.unauthorized, queue.full, queue.message_not_found.
 func QueueReadBody(ctx context.Context, c Caller, request *wire.QueueReadBodyRequest) (reply wire.QueueReadBodyReply, err error) {
 	err = c.Exchange(ctx, &QueueReadBodyOperation, request.Route, request, &reply)
 	return reply, err

@@ -810,7 +810,7 @@ func (v *QueueMessageInfoView) read(r *codec.Reader) {
 
 // QueueEnqueueRequest asks for queue.enqueue (message 200). Store one message.
 //
-// Rules.
+// Rules.
 type QueueEnqueueRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
@@ -1020,7 +1020,7 @@ func (v *QueueEnqueueRequestView) read(r *codec.Reader, limits *bounds.Limits) {
 
 // QueueEnqueueReply is the success of queue.enqueue (message 200).
 //
-// Rules.
+// Rules.
 type QueueEnqueueReply struct {
 	// The message.
 	MessageID uint64
@@ -1981,7 +1981,7 @@ func (*QueueUnsubscribeReplyView) read(r *codec.Reader) {
 // QueueEnqueueBatchRequest asks for queue.enqueue_batch (message 210). Store several messages in one queue, all or
 // none.
 //
-// Rules.
+// Rules.
 type QueueEnqueueBatchRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
@@ -2095,7 +2095,7 @@ func (v *QueueEnqueueBatchRequestView) read(r *codec.Reader, limits *bounds.Limi
 
 // QueueEnqueueBatchReply is the success of queue.enqueue_batch (message 210).
 //
-// Rules.
+// Rules.
 type QueueEnqueueBatchReply struct {
 	// The ID of the first message.
 	FirstID uint64
@@ -2165,7 +2165,7 @@ func (v *QueueEnqueueBatchReplyView) read(r *codec.Reader) {
 // QueueTakeRequest asks for queue.take (message 211). Reserve messages as RESERVE does, and return each with its
 // history.
 //
-// Rules.
+// Rules.
 type QueueTakeRequest struct {
 	// The queues; at most route_bytes_max bytes.
 	Selector string
@@ -2281,7 +2281,7 @@ func (m *QueueTakeRequestView) EffectiveWait() uint64 {
 
 // QueueTakeReply is the success of queue.take (message 211).
 //
-// Rules.
+// Rules.
 type QueueTakeReply struct {
 	// How long the request was parked, rounded down. The reservations began after that; in milliseconds.
 	Waited uint64
@@ -2350,7 +2350,7 @@ func (v *QueueTakeReplyView) read(r *codec.Reader) {
 // QueueKeepRequest asks for queue.keep (message 212). Store a reservation so that it outlasts its session and the
 // broker process, or renew a stored one.
 //
-// Rules: Q-08.
+// Rules.
 type QueueKeepRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
@@ -2447,7 +2447,7 @@ func (v *QueueKeepRequestView) read(r *codec.Reader, limits *bounds.Limits) {
 
 // QueueKeepReply is the success of queue.keep (message 212).
 //
-// Rules: Q-08.
+// Rules.
 type QueueKeepReply struct {
 	// Time from now until the reservation expires: at most queue_resume_ms, plus the grace period during a shutdown; in
 	// milliseconds, at least 1.
@@ -2513,7 +2513,7 @@ func (v *QueueKeepReplyView) read(r *codec.Reader) {
 // QueueSettleRequest asks for queue.settle (message 213). End reservations in one queue, each with its outcome. It is
 // safe to resend.
 //
-// Rules.
+// Rules.
 type QueueSettleRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
@@ -2579,7 +2579,7 @@ func (v *QueueSettleRequestView) read(r *codec.Reader) {
 
 // QueueSettleReply is the success of queue.settle (message 213).
 //
-// Rules.
+// Rules.
 type QueueSettleReply struct {
 	// IDs of the messages that were left as they are, because the message or the reservation no longer exists; at most
 	// queue_batch_max items.
@@ -2642,7 +2642,7 @@ func (v *QueueSettleReplyView) read(r *codec.Reader) {
 
 // QueuePeekRequest asks for queue.peek (message 214). Read one page of a queue's messages without reserving them.
 //
-// Rules: Q-01.
+// Rules: Q-51.
 type QueuePeekRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
@@ -2748,7 +2748,7 @@ func (v *QueuePeekRequestView) read(r *codec.Reader) {
 
 // QueuePeekReply is the success of queue.peek (message 214).
 //
-// Rules: Q-01.
+// Rules: Q-51.
 type QueuePeekReply struct {
 	// Where the next page starts, if there may be one; on the wire only with HasNext.
 	Next    uint64
@@ -2824,7 +2824,7 @@ func (v *QueuePeekReplyView) read(r *codec.Reader) {
 
 // QueueRemoveRequest asks for queue.remove (message 215). Remove a message that is ready or delayed.
 //
-// Rules: Q-17.
+// Rules.
 type QueueRemoveRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
@@ -2890,7 +2890,7 @@ func (v *QueueRemoveRequestView) read(r *codec.Reader) {
 
 // QueueRemoveReply is the success of queue.remove (message 215).
 //
-// Rules: Q-17.
+// Rules.
 type QueueRemoveReply struct{}
 
 // Sizes of a QueueRemoveReply on the wire, in bytes. The largest is derived from the bounds.
@@ -2943,7 +2943,7 @@ func (*QueueRemoveReplyView) read(r *codec.Reader) {
 
 // QueueReadBodyRequest asks for queue.read_body (message 216). Read the body of one message, in any state.
 //
-// Rules: Q-02.
+// Rules: Q-51.
 type QueueReadBodyRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
@@ -3009,7 +3009,7 @@ func (v *QueueReadBodyRequestView) read(r *codec.Reader) {
 
 // QueueReadBodyReply is the success of queue.read_body (message 216).
 //
-// Rules: Q-02.
+// Rules: Q-51.
 type QueueReadBodyReply struct {
 	// The message; at most reply_value_max bytes.
 	Body []byte

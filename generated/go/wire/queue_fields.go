@@ -76,7 +76,7 @@ var (
 	fieldQueueMessageInfoBody      = codec.Field{Name: "queue.message_info.body", Bound: "record_value_max"}
 )
 
-const rulesQueueEnqueueRequest = "Q-01, Q-02, Q-03, Q-16, Q-17"
+const rulesQueueEnqueueRequest = "Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42"
 
 // Fields of QueueEnqueueRequest as errors name them.
 var (
@@ -91,7 +91,7 @@ var (
 	fieldQueueEnqueueRequestSequence     = codec.Field{Name: "queue.enqueue.sequence", Clause: rulesQueueEnqueueRequest}
 )
 
-const rulesQueueEnqueueReply = "Q-01, Q-02, Q-03, Q-16, Q-17"
+const rulesQueueEnqueueReply = "Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42"
 
 // Fields of QueueEnqueueReply as errors name them.
 var (
@@ -211,7 +211,7 @@ var (
 	statusQueueUnsubscribeReply = codec.Field{Name: "queue.unsubscribe.reply.status", Clause: rulesQueueUnsubscribeReply}
 )
 
-const rulesQueueEnqueueBatchRequest = "Q-01, Q-16, Q-17"
+const rulesQueueEnqueueBatchRequest = "Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43"
 
 // Fields of QueueEnqueueBatchRequest as errors name them.
 var (
@@ -222,7 +222,7 @@ var (
 	fieldQueueEnqueueBatchRequestSequence = codec.Field{Name: "queue.enqueue_batch.sequence", Clause: rulesQueueEnqueueBatchRequest}
 )
 
-const rulesQueueEnqueueBatchReply = "Q-01, Q-16, Q-17"
+const rulesQueueEnqueueBatchReply = "Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43"
 
 // Fields of QueueEnqueueBatchReply as errors name them.
 var (
@@ -232,7 +232,7 @@ var (
 	fieldQueueEnqueueBatchReplyDuplicate = codec.Field{Name: "queue.enqueue_batch.reply.duplicate", Clause: rulesQueueEnqueueBatchReply}
 )
 
-const rulesQueueTakeRequest = "Q-04, Q-06, Q-13"
+const rulesQueueTakeRequest = "Q-04, Q-06, Q-13, Q-44, Q-49, Q-50"
 
 // Fields of QueueTakeRequest as errors name them.
 var (
@@ -244,7 +244,7 @@ var (
 	fieldQueueTakeRequestSettles     = codec.Field{Name: "queue.take.settles", Clause: rulesQueueTakeRequest}
 )
 
-const rulesQueueTakeReply = "Q-04, Q-06, Q-13"
+const rulesQueueTakeReply = "Q-04, Q-06, Q-13, Q-44, Q-49, Q-50"
 
 // Fields of QueueTakeReply as errors name them.
 var (
@@ -254,7 +254,7 @@ var (
 	fieldQueueTakeReplyDeliveries = codec.Field{Name: "queue.take.reply.deliveries", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueTakeReply}
 )
 
-const rulesQueueKeepRequest = "Q-08"
+const rulesQueueKeepRequest = "Q-45, Q-46"
 
 // Fields of QueueKeepRequest as errors name them.
 var (
@@ -265,7 +265,7 @@ var (
 	fieldQueueKeepRequestReservation = codec.Field{Name: "queue.keep.reservation", Bound: "queue_reservation_secs_max", Clause: rulesQueueKeepRequest}
 )
 
-const rulesQueueKeepReply = "Q-08"
+const rulesQueueKeepReply = "Q-45, Q-46"
 
 // Fields of QueueKeepReply as errors name them.
 var (
@@ -274,7 +274,7 @@ var (
 	fieldQueueKeepReplyGranted = codec.Field{Name: "queue.keep.reply.granted", Clause: rulesQueueKeepReply}
 )
 
-const rulesQueueSettleRequest = "Q-08, Q-17"
+const rulesQueueSettleRequest = "Q-17, Q-47, Q-48"
 
 // Fields of QueueSettleRequest as errors name them.
 var (
@@ -283,7 +283,7 @@ var (
 	fieldQueueSettleRequestSettlements = codec.Field{Name: "queue.settle.settlements", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueSettleRequest}
 )
 
-const rulesQueueSettleReply = "Q-08, Q-17"
+const rulesQueueSettleReply = "Q-17, Q-47, Q-48"
 
 // Fields of QueueSettleReply as errors name them.
 var (
@@ -292,7 +292,7 @@ var (
 	fieldQueueSettleReplyStale = codec.Field{Name: "queue.settle.reply.stale", Bound: "queue_batch_max", Clause: rulesQueueSettleReply}
 )
 
-const rulesQueuePeekRequest = "Q-01"
+const rulesQueuePeekRequest = "Q-51"
 
 // Fields of QueuePeekRequest as errors name them.
 var (
@@ -303,7 +303,7 @@ var (
 	fieldQueuePeekRequestPageSize = codec.Field{Name: "queue.peek.page_size", Bound: "queue_batch_max", Clause: rulesQueuePeekRequest}
 )
 
-const rulesQueuePeekReply = "Q-01"
+const rulesQueuePeekReply = "Q-51"
 
 // Fields of QueuePeekReply as errors name them.
 var (
@@ -313,7 +313,7 @@ var (
 	fieldQueuePeekReplyMessages = codec.Field{Name: "queue.peek.reply.messages", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueuePeekReply}
 )
 
-const rulesQueueRemoveRequest = "Q-17"
+const rulesQueueRemoveRequest = "Q-17, Q-52"
 
 // Fields of QueueRemoveRequest as errors name them.
 var (
@@ -322,7 +322,7 @@ var (
 	fieldQueueRemoveRequestMessageID = codec.Field{Name: "queue.remove.message_id", Clause: rulesQueueRemoveRequest}
 )
 
-const rulesQueueRemoveReply = "Q-17"
+const rulesQueueRemoveReply = "Q-17, Q-52"
 
 // Fields of QueueRemoveReply as errors name them.
 var (
@@ -330,7 +330,7 @@ var (
 	statusQueueRemoveReply = codec.Field{Name: "queue.remove.reply.status", Clause: rulesQueueRemoveReply}
 )
 
-const rulesQueueReadBodyRequest = "Q-02"
+const rulesQueueReadBodyRequest = "Q-51"
 
 // Fields of QueueReadBodyRequest as errors name them.
 var (
@@ -339,7 +339,7 @@ var (
 	fieldQueueReadBodyRequestMessageID = codec.Field{Name: "queue.read_body.message_id", Clause: rulesQueueReadBodyRequest}
 )
 
-const rulesQueueReadBodyReply = "Q-02"
+const rulesQueueReadBodyReply = "Q-51"
 
 // Fields of QueueReadBodyReply as errors name them.
 var (

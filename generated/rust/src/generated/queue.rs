@@ -363,7 +363,7 @@ impl Record for QueueMessageInfo {
 }
 
 /// Store one message.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueEnqueueRequest {
     /// The queue; at most route_bytes_max bytes.
@@ -446,7 +446,7 @@ impl Record for QueueEnqueueRequest {
 }
 
 /// Store one message.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueEnqueueReply {
     /// The message.
@@ -753,7 +753,7 @@ impl Record for QueueUnsubscribeReply {
 }
 
 /// Store several messages in one queue, all or none.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueEnqueueBatchRequest {
     /// The queue; at most route_bytes_max bytes.
@@ -792,7 +792,7 @@ impl Record for QueueEnqueueBatchRequest {
 }
 
 /// Store several messages in one queue, all or none.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueEnqueueBatchReply {
     /// The ID of the first message.
@@ -817,7 +817,7 @@ impl Record for QueueEnqueueBatchReply {
 }
 
 /// Reserve messages as RESERVE does, and return each with its history.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueTakeRequest {
     /// The queues; at most route_bytes_max bytes.
@@ -853,7 +853,7 @@ impl Record for QueueTakeRequest {
 }
 
 /// Reserve messages as RESERVE does, and return each with its history.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueTakeReply {
     /// How long the request was parked, rounded down. The reservations began after that; in milliseconds.
@@ -878,7 +878,7 @@ impl Record for QueueTakeReply {
 }
 
 /// Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
-/// Rules: Q-08.
+/// Rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueKeepRequest {
     /// The queue; at most route_bytes_max bytes.
@@ -909,7 +909,7 @@ impl Record for QueueKeepRequest {
 }
 
 /// Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
-/// Rules: Q-08.
+/// Rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueKeepReply {
     /// Time from now until the reservation expires: at most queue_resume_ms, plus the grace period during a shutdown;
@@ -931,7 +931,7 @@ impl Record for QueueKeepReply {
 }
 
 /// End reservations in one queue, each with its outcome. It is safe to resend.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueSettleRequest {
     /// The queue; at most route_bytes_max bytes.
@@ -954,7 +954,7 @@ impl Record for QueueSettleRequest {
 }
 
 /// End reservations in one queue, each with its outcome. It is safe to resend.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueSettleReply {
     /// IDs of the messages that were left as they are, because the message or the reservation no longer exists; at most
@@ -976,7 +976,7 @@ impl Record for QueueSettleReply {
 }
 
 /// Read one page of a queue's messages without reserving them.
-/// Rules: Q-01.
+/// Rules: Q-51.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueuePeekRequest {
     /// The queue; at most route_bytes_max bytes.
@@ -1016,7 +1016,7 @@ impl Record for QueuePeekRequest {
 }
 
 /// Read one page of a queue's messages without reserving them.
-/// Rules: Q-01.
+/// Rules: Q-51.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueuePeekReply {
     /// Where the next page starts, if there may be one.
@@ -1045,7 +1045,7 @@ impl Record for QueuePeekReply {
 }
 
 /// Remove a message that is ready or delayed.
-/// Rules: Q-17.
+/// Rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueRemoveRequest {
     /// The queue; at most route_bytes_max bytes.
@@ -1068,7 +1068,7 @@ impl Record for QueueRemoveRequest {
 }
 
 /// Remove a message that is ready or delayed.
-/// Rules: Q-17.
+/// Rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueRemoveReply {
 }
@@ -1085,7 +1085,7 @@ impl Record for QueueRemoveReply {
 }
 
 /// Read the body of one message, in any state.
-/// Rules: Q-02.
+/// Rules: Q-51.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueReadBodyRequest {
     /// The queue; at most route_bytes_max bytes.
@@ -1108,7 +1108,7 @@ impl Record for QueueReadBodyRequest {
 }
 
 /// Read the body of one message, in any state.
-/// Rules: Q-02.
+/// Rules: Q-51.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueReadBodyReply {
     /// The message; at most reply_value_max bytes.

@@ -327,7 +327,7 @@ export function readQueueMessageInfo(r: Reader): QueueMessageInfo {
 
 /**
  * Store one message.
- * Rules: Q-01, Q-02, Q-03, Q-16, Q-17.
+ * Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42.
  */
 export interface QueueEnqueueRequest {
   /** The queue; at most route_bytes_max bytes. */
@@ -417,7 +417,7 @@ function readQueueEnqueueRequest(r: Reader): QueueEnqueueRequest {
 
 /**
  * Store one message.
- * Rules: Q-01, Q-02, Q-03, Q-16, Q-17.
+ * Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42.
  */
 export interface QueueEnqueueReply {
   /** The message. */
@@ -711,7 +711,7 @@ function readQueueUnsubscribeReply(r: Reader): QueueUnsubscribeReply {
 
 /**
  * Store several messages in one queue, all or none.
- * Rules: Q-01, Q-16, Q-17.
+ * Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43.
  */
 export interface QueueEnqueueBatchRequest {
   /** The queue; at most route_bytes_max bytes. */
@@ -753,7 +753,7 @@ function readQueueEnqueueBatchRequest(r: Reader): QueueEnqueueBatchRequest {
 
 /**
  * Store several messages in one queue, all or none.
- * Rules: Q-01, Q-16, Q-17.
+ * Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43.
  */
 export interface QueueEnqueueBatchReply {
   /** The ID of the first message. */
@@ -777,7 +777,7 @@ function readQueueEnqueueBatchReply(r: Reader): QueueEnqueueBatchReply {
 
 /**
  * Reserve messages as RESERVE does, and return each with its history.
- * Rules: Q-04, Q-06, Q-13.
+ * Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50.
  */
 export interface QueueTakeRequest {
   /** The queues; at most route_bytes_max bytes. */
@@ -814,7 +814,7 @@ function readQueueTakeRequest(r: Reader): QueueTakeRequest {
 
 /**
  * Reserve messages as RESERVE does, and return each with its history.
- * Rules: Q-04, Q-06, Q-13.
+ * Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50.
  */
 export interface QueueTakeReply {
   /** How long the request was parked, rounded down. The reservations began after that; in milliseconds. */
@@ -840,7 +840,7 @@ function readQueueTakeReply(r: Reader): QueueTakeReply {
 
 /**
  * Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
- * Rules: Q-08.
+ * Rules: Q-45, Q-46.
  */
 export interface QueueKeepRequest {
   /** The queue; at most route_bytes_max bytes. */
@@ -870,7 +870,7 @@ function readQueueKeepRequest(r: Reader): QueueKeepRequest {
 
 /**
  * Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
- * Rules: Q-08.
+ * Rules: Q-45, Q-46.
  */
 export interface QueueKeepReply {
   /**
@@ -893,7 +893,7 @@ function readQueueKeepReply(r: Reader): QueueKeepReply {
 
 /**
  * End reservations in one queue, each with its outcome. It is safe to resend.
- * Rules: Q-08, Q-17.
+ * Rules: Q-17, Q-47, Q-48.
  */
 export interface QueueSettleRequest {
   /** The queue; at most route_bytes_max bytes. */
@@ -917,7 +917,7 @@ function readQueueSettleRequest(r: Reader): QueueSettleRequest {
 
 /**
  * End reservations in one queue, each with its outcome. It is safe to resend.
- * Rules: Q-08, Q-17.
+ * Rules: Q-17, Q-47, Q-48.
  */
 export interface QueueSettleReply {
   /**
@@ -942,7 +942,7 @@ function readQueueSettleReply(r: Reader): QueueSettleReply {
 
 /**
  * Read one page of a queue's messages without reserving them.
- * Rules: Q-01.
+ * Rules: Q-51.
  */
 export interface QueuePeekRequest {
   /** The queue; at most route_bytes_max bytes. */
@@ -978,7 +978,7 @@ function readQueuePeekRequest(r: Reader): QueuePeekRequest {
 
 /**
  * Read one page of a queue's messages without reserving them.
- * Rules: Q-01.
+ * Rules: Q-51.
  */
 export interface QueuePeekReply {
   /** Where the next page starts, if there may be one. */
@@ -1009,7 +1009,7 @@ function readQueuePeekReply(r: Reader): QueuePeekReply {
 
 /**
  * Remove a message that is ready or delayed.
- * Rules: Q-17.
+ * Rules: Q-17, Q-52.
  */
 export interface QueueRemoveRequest {
   /** The queue; at most route_bytes_max bytes. */
@@ -1031,7 +1031,7 @@ function readQueueRemoveRequest(r: Reader): QueueRemoveRequest {
 
 /**
  * Remove a message that is ready or delayed.
- * Rules: Q-17.
+ * Rules: Q-17, Q-52.
  */
 export interface QueueRemoveReply {
 }
@@ -1047,7 +1047,7 @@ function readQueueRemoveReply(r: Reader): QueueRemoveReply {
 
 /**
  * Read the body of one message, in any state.
- * Rules: Q-02.
+ * Rules: Q-51.
  */
 export interface QueueReadBodyRequest {
   /** The queue; at most route_bytes_max bytes. */
@@ -1069,7 +1069,7 @@ function readQueueReadBodyRequest(r: Reader): QueueReadBodyRequest {
 
 /**
  * Read the body of one message, in any state.
- * Rules: Q-02.
+ * Rules: Q-51.
  */
 export interface QueueReadBodyReply {
   /** The message; at most reply_value_max bytes. */
@@ -1125,7 +1125,7 @@ function readQueueNotify(r: Reader): QueueNotify {
  * Store one message.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
  * queue.sequence_gap.
- * Rules: Q-01, Q-02, Q-03, Q-16, Q-17.
+ * Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42.
  */
 export const queueEnqueue: Operation<QueueEnqueueRequest, QueueEnqueueReply> = {
   name: 'queue.send',
@@ -1242,7 +1242,7 @@ export const queueUnsubscribe: Operation<QueueUnsubscribeRequest, QueueUnsubscri
  * Store several messages in one queue, all or none.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
  * queue.sequence_gap.
- * Rules: Q-01, Q-16, Q-17.
+ * Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43.
  */
 export const queueEnqueueBatch: Operation<QueueEnqueueBatchRequest, QueueEnqueueBatchReply> = {
   name: 'queue.send_many',
@@ -1259,7 +1259,7 @@ export const queueEnqueueBatch: Operation<QueueEnqueueBatchRequest, QueueEnqueue
 /**
  * Reserve messages as RESERVE does, and return each with its history.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
- * Rules: Q-04, Q-06, Q-13.
+ * Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50.
  */
 export const queueTake: Operation<QueueTakeRequest, QueueTakeReply> = {
   name: 'queue.take',
@@ -1276,7 +1276,7 @@ export const queueTake: Operation<QueueTakeRequest, QueueTakeReply> = {
  * Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.inflight_expired,
  * queue.message_not_found, queue.backend_error.
- * Rules: Q-08.
+ * Rules: Q-45, Q-46.
  */
 export const queueKeep: Operation<QueueKeepRequest, QueueKeepReply> = {
   name: 'queue.keep',
@@ -1292,7 +1292,7 @@ export const queueKeep: Operation<QueueKeepRequest, QueueKeepReply> = {
 /**
  * End reservations in one queue, each with its outcome. It is safe to resend.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
- * Rules: Q-08, Q-17.
+ * Rules: Q-17, Q-47, Q-48.
  */
 export const queueSettle: Operation<QueueSettleRequest, QueueSettleReply> = {
   name: 'queue.settle',
@@ -1308,7 +1308,7 @@ export const queueSettle: Operation<QueueSettleRequest, QueueSettleReply> = {
 /**
  * Read one page of a queue's messages without reserving them.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
- * Rules: Q-01.
+ * Rules: Q-51.
  */
 export const queuePeek: Operation<QueuePeekRequest, QueuePeekReply> = {
   name: 'queue.peek',
@@ -1326,7 +1326,7 @@ export const queuePeek: Operation<QueuePeekRequest, QueuePeekReply> = {
  * Remove a message that is ready or delayed.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
  * queue.message_not_waiting, queue.backend_error.
- * Rules: Q-17.
+ * Rules: Q-17, Q-52.
  */
 export const queueRemove: Operation<QueueRemoveRequest, QueueRemoveReply> = {
   name: 'queue.cancel',
@@ -1343,7 +1343,7 @@ export const queueRemove: Operation<QueueRemoveRequest, QueueRemoveReply> = {
 /**
  * Read the body of one message, in any state.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found.
- * Rules: Q-02.
+ * Rules: Q-51.
  */
 export const queueReadBody: Operation<QueueReadBodyRequest, QueueReadBodyReply> = {
   name: 'queue.read_body',

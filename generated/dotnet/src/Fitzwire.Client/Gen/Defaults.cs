@@ -53,7 +53,7 @@ internal static class Defaults
     public const int RpcConcurrency = 16; // P-44
     public static readonly Backoff ContentionBackoff = // K-31
         new(TimeSpan.FromMilliseconds(2), TimeSpan.FromMilliseconds(100), 2);
-    public static readonly Backoff RedeliveryBackoff =
+    public static readonly Backoff RedeliveryBackoff =
         new(TimeSpan.FromMilliseconds(1000), TimeSpan.FromMilliseconds(300000), 2);
     public static readonly TimeSpan QueueReservation = TimeSpan.FromMilliseconds(30000);
     public const int QueueConcurrency = 1;

@@ -395,7 +395,7 @@ internal sealed record QueueMessageInfo
 
 /// <summary>
 /// Store one message.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueEnqueueRequest
 {
@@ -495,7 +495,7 @@ internal sealed record QueueEnqueueRequest
 
 /// <summary>
 /// Store one message.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueEnqueueReply
 {
@@ -848,7 +848,7 @@ internal sealed record QueueUnsubscribeReply
 
 /// <summary>
 /// Store several messages in one queue, all or none.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueEnqueueBatchRequest
 {
@@ -900,7 +900,7 @@ internal sealed record QueueEnqueueBatchRequest
 
 /// <summary>
 /// Store several messages in one queue, all or none.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueEnqueueBatchReply
 {
@@ -928,7 +928,7 @@ internal sealed record QueueEnqueueBatchReply
 
 /// <summary>
 /// Reserve messages as RESERVE does, and return each with its history.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueTakeRequest
 {
@@ -974,7 +974,7 @@ internal sealed record QueueTakeRequest
 
 /// <summary>
 /// Reserve messages as RESERVE does, and return each with its history.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueTakeReply
 {
@@ -1006,7 +1006,7 @@ internal sealed record QueueTakeReply
 
 /// <summary>
 /// Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
-/// Rules: Q-08.
+/// Rules.
 /// </summary>
 internal sealed record QueueKeepRequest
 {
@@ -1042,7 +1042,7 @@ internal sealed record QueueKeepRequest
 
 /// <summary>
 /// Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
-/// Rules: Q-08.
+/// Rules.
 /// </summary>
 internal sealed record QueueKeepReply
 {
@@ -1068,7 +1068,7 @@ internal sealed record QueueKeepReply
 
 /// <summary>
 /// End reservations in one queue, each with its outcome. It is safe to resend.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueSettleRequest
 {
@@ -1096,7 +1096,7 @@ internal sealed record QueueSettleRequest
 
 /// <summary>
 /// End reservations in one queue, each with its outcome. It is safe to resend.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueSettleReply
 {
@@ -1124,7 +1124,7 @@ internal sealed record QueueSettleReply
 
 /// <summary>
 /// Read one page of a queue's messages without reserving them.
-/// Rules: Q-01.
+/// Rules: Q-51.
 /// </summary>
 internal sealed record QueuePeekRequest
 {
@@ -1172,7 +1172,7 @@ internal sealed record QueuePeekRequest
 
 /// <summary>
 /// Read one page of a queue's messages without reserving them.
-/// Rules: Q-01.
+/// Rules: Q-51.
 /// </summary>
 internal sealed record QueuePeekReply
 {
@@ -1209,7 +1209,7 @@ internal sealed record QueuePeekReply
 
 /// <summary>
 /// Remove a message that is ready or delayed.
-/// Rules: Q-17.
+/// Rules.
 /// </summary>
 internal sealed record QueueRemoveRequest
 {
@@ -1235,7 +1235,7 @@ internal sealed record QueueRemoveRequest
 
 /// <summary>
 /// Remove a message that is ready or delayed.
-/// Rules: Q-17.
+/// Rules.
 /// </summary>
 internal sealed record QueueRemoveReply
 {
@@ -1253,7 +1253,7 @@ internal sealed record QueueRemoveReply
 
 /// <summary>
 /// Read the body of one message, in any state.
-/// Rules: Q-02.
+/// Rules: Q-51.
 /// </summary>
 internal sealed record QueueReadBodyRequest
 {
@@ -1279,7 +1279,7 @@ internal sealed record QueueReadBodyRequest
 
 /// <summary>
 /// Read the body of one message, in any state.
-/// Rules: Q-02.
+/// Rules: Q-51.
 /// </summary>
 internal sealed record QueueReadBodyReply
 {
@@ -1347,7 +1347,7 @@ internal static partial class Operations
     /// Store one message.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
     /// queue.sequence_gap.
-    /// Rules.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueEnqueueRequest, QueueEnqueueReply> QueueEnqueue = new()
     {
@@ -1471,7 +1471,7 @@ internal static partial class Operations
     /// Store several messages in one queue, all or none.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
     /// queue.sequence_gap.
-    /// Rules.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueEnqueueBatchRequest, QueueEnqueueBatchReply> QueueEnqueueBatch = new()
     {
@@ -1489,7 +1489,7 @@ internal static partial class Operations
     /// <summary>
     /// Reserve messages as RESERVE does, and return each with its history.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
-    /// Rules.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueTakeRequest, QueueTakeReply> QueueTake = new()
     {
@@ -1507,7 +1507,7 @@ internal static partial class Operations
     /// Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.inflight_expired,
     /// queue.message_not_found, queue.backend_error.
-    /// Rules: Q-08.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueKeepRequest, QueueKeepReply> QueueKeep = new()
     {
@@ -1524,7 +1524,7 @@ internal static partial class Operations
     /// <summary>
     /// End reservations in one queue, each with its outcome. It is safe to resend.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
-    /// Rules.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueSettleRequest, QueueSettleReply> QueueSettle = new()
     {
@@ -1541,7 +1541,7 @@ internal static partial class Operations
     /// <summary>
     /// Read one page of a queue's messages without reserving them.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
-    /// Rules: Q-01.
+    /// Rules: Q-51.
     /// </summary>
     public static readonly Operation<QueuePeekRequest, QueuePeekReply> QueuePeek = new()
     {
@@ -1560,7 +1560,7 @@ internal static partial class Operations
     /// Remove a message that is ready or delayed.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// queue.message_not_waiting, queue.backend_error.
-    /// Rules: Q-17.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueRemoveRequest, QueueRemoveReply> QueueRemove = new()
     {
@@ -1578,7 +1578,7 @@ internal static partial class Operations
     /// <summary>
     /// Read the body of one message, in any state.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found.
-    /// Rules: Q-02.
+    /// Rules: Q-51.
     /// </summary>
     public static readonly Operation<QueueReadBodyRequest, QueueReadBodyReply> QueueReadBody = new()
     {

@@ -48,7 +48,7 @@ GAP_BACKOFF: Final = Backoff(first=0.25, cap=5.0, factor=2)  # OB-43
 GAP_BACKOFF_RESET: Final = 60.0
 RPC_CONCURRENCY: Final = 16  # P-44
 CONTENTION_BACKOFF: Final = Backoff(first=0.002, cap=0.1, factor=2)  # K-31
-REDELIVERY_BACKOFF: Final = Backoff(first=1.0, cap=300.0, factor=2)
+REDELIVERY_BACKOFF: Final = Backoff(first=1.0, cap=300.0, factor=2)
 QUEUE_RESERVATION: Final = 30.0
 QUEUE_CONCURRENCY: Final = 1
 QUEUE_KEEP_AFTER: Final = 1.0

@@ -369,7 +369,7 @@ def read_queue_message_info(r: Reader) -> QueueMessageInfo:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueEnqueueRequest:
     """Store one message.
-    Rules: Q-01, Q-02, Q-03, Q-16, Q-17.
+    Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42.
     """
 
     route: str
@@ -461,7 +461,7 @@ def read_queue_enqueue_request(r: Reader) -> QueueEnqueueRequest:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueEnqueueReply:
     """Store one message.
-    Rules: Q-01, Q-02, Q-03, Q-16, Q-17.
+    Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42.
     """
 
     message_id: int
@@ -765,7 +765,7 @@ def read_queue_unsubscribe_reply(r: Reader) -> QueueUnsubscribeReply:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueEnqueueBatchRequest:
     """Store several messages in one queue, all or none.
-    Rules: Q-01, Q-16, Q-17.
+    Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43.
     """
 
     route: str
@@ -806,7 +806,7 @@ def read_queue_enqueue_batch_request(r: Reader) -> QueueEnqueueBatchRequest:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueEnqueueBatchReply:
     """Store several messages in one queue, all or none.
-    Rules: Q-01, Q-16, Q-17.
+    Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43.
     """
 
     first_id: int
@@ -831,7 +831,7 @@ def read_queue_enqueue_batch_reply(r: Reader) -> QueueEnqueueBatchReply:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueTakeRequest:
     """Reserve messages as RESERVE does, and return each with its history.
-    Rules: Q-04, Q-06, Q-13.
+    Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50.
     """
 
     selector: str
@@ -868,7 +868,7 @@ def read_queue_take_request(r: Reader) -> QueueTakeRequest:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueTakeReply:
     """Reserve messages as RESERVE does, and return each with its history.
-    Rules: Q-04, Q-06, Q-13.
+    Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50.
     """
 
     waited: int
@@ -895,7 +895,7 @@ def read_queue_take_reply(r: Reader) -> QueueTakeReply:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueKeepRequest:
     """Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
-    Rules: Q-08.
+    Rules: Q-45, Q-46.
     """
 
     route: str
@@ -926,7 +926,7 @@ def read_queue_keep_request(r: Reader) -> QueueKeepRequest:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueKeepReply:
     """Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
-    Rules: Q-08.
+    Rules: Q-45, Q-46.
     """
 
     granted: int
@@ -949,7 +949,7 @@ def read_queue_keep_reply(r: Reader) -> QueueKeepReply:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueSettleRequest:
     """End reservations in one queue, each with its outcome. It is safe to resend.
-    Rules: Q-08, Q-17.
+    Rules: Q-17, Q-47, Q-48.
     """
 
     route: str
@@ -974,7 +974,7 @@ def read_queue_settle_request(r: Reader) -> QueueSettleRequest:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueSettleReply:
     """End reservations in one queue, each with its outcome. It is safe to resend.
-    Rules: Q-08, Q-17.
+    Rules: Q-17, Q-47, Q-48.
     """
 
     stale: tuple[int, ...]
@@ -999,7 +999,7 @@ def read_queue_settle_reply(r: Reader) -> QueueSettleReply:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueuePeekRequest:
     """Read one page of a queue's messages without reserving them.
-    Rules: Q-01.
+    Rules: Q-51.
     """
 
     route: str
@@ -1036,7 +1036,7 @@ def read_queue_peek_request(r: Reader) -> QueuePeekRequest:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueuePeekReply:
     """Read one page of a queue's messages without reserving them.
-    Rules: Q-01.
+    Rules: Q-51.
     """
 
     next: int | None = None
@@ -1067,7 +1067,7 @@ def read_queue_peek_reply(r: Reader) -> QueuePeekReply:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueRemoveRequest:
     """Remove a message that is ready or delayed.
-    Rules: Q-17.
+    Rules: Q-17, Q-52.
     """
 
     route: str
@@ -1090,7 +1090,7 @@ def read_queue_remove_request(r: Reader) -> QueueRemoveRequest:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueRemoveReply:
     """Remove a message that is ready or delayed.
-    Rules: Q-17.
+    Rules: Q-17, Q-52.
     """
 
 
@@ -1106,7 +1106,7 @@ def read_queue_remove_reply(r: Reader) -> QueueRemoveReply:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueReadBodyRequest:
     """Read the body of one message, in any state.
-    Rules: Q-02.
+    Rules: Q-51.
     """
 
     route: str
@@ -1129,7 +1129,7 @@ def read_queue_read_body_request(r: Reader) -> QueueReadBodyRequest:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueueReadBodyReply:
     """Read the body of one message, in any state.
-    Rules: Q-02.
+    Rules: Q-51.
     """
 
     body: bytes
@@ -1201,7 +1201,7 @@ QUEUE_ENQUEUE: Final[Operation[QueueEnqueueRequest, QueueEnqueueReply]] = Operat
 """Store one message.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
 queue.sequence_gap.
-Rules: Q-01, Q-02, Q-03, Q-16, Q-17.
+Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42.
 """
 
 QUEUE_RESERVE: Final[Operation[QueueReserveRequest, QueueReserveReply]] = Operation(
@@ -1311,7 +1311,7 @@ QUEUE_ENQUEUE_BATCH: Final[Operation[QueueEnqueueBatchRequest, QueueEnqueueBatch
 """Store several messages in one queue, all or none.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
 queue.sequence_gap.
-Rules: Q-01, Q-16, Q-17.
+Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43.
 """
 
 QUEUE_TAKE: Final[Operation[QueueTakeRequest, QueueTakeReply]] = Operation(
@@ -1326,7 +1326,7 @@ QUEUE_TAKE: Final[Operation[QueueTakeRequest, QueueTakeReply]] = Operation(
 )
 """Reserve messages as RESERVE does, and return each with its history.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
-Rules: Q-04, Q-06, Q-13.
+Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50.
 """
 
 QUEUE_KEEP: Final[Operation[QueueKeepRequest, QueueKeepReply]] = Operation(
@@ -1342,7 +1342,7 @@ QUEUE_KEEP: Final[Operation[QueueKeepRequest, QueueKeepReply]] = Operation(
 """Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.inflight_expired,
 queue.message_not_found, queue.backend_error.
-Rules: Q-08.
+Rules: Q-45, Q-46.
 """
 
 QUEUE_SETTLE: Final[Operation[QueueSettleRequest, QueueSettleReply]] = Operation(
@@ -1357,7 +1357,7 @@ QUEUE_SETTLE: Final[Operation[QueueSettleRequest, QueueSettleReply]] = Operation
 )
 """End reservations in one queue, each with its outcome. It is safe to resend.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
-Rules: Q-08, Q-17.
+Rules: Q-17, Q-47, Q-48.
 """
 
 QUEUE_PEEK: Final[Operation[QueuePeekRequest, QueuePeekReply]] = Operation(
@@ -1373,7 +1373,7 @@ QUEUE_PEEK: Final[Operation[QueuePeekRequest, QueuePeekReply]] = Operation(
 )
 """Read one page of a queue's messages without reserving them.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
-Rules: Q-01.
+Rules: Q-51.
 """
 
 QUEUE_REMOVE: Final[Operation[QueueRemoveRequest, QueueRemoveReply]] = Operation(
@@ -1390,7 +1390,7 @@ QUEUE_REMOVE: Final[Operation[QueueRemoveRequest, QueueRemoveReply]] = Operation
 """Remove a message that is ready or delayed.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 queue.message_not_waiting, queue.backend_error.
-Rules: Q-17.
+Rules: Q-17, Q-52.
 """
 
 QUEUE_READ_BODY: Final[Operation[QueueReadBodyRequest, QueueReadBodyReply]] = Operation(
@@ -1406,7 +1406,7 @@ QUEUE_READ_BODY: Final[Operation[QueueReadBodyRequest, QueueReadBodyReply]] = Op
 )
 """Read the body of one message, in any state.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found.
-Rules: Q-02.
+Rules: Q-51.
 """
 
 QUEUE_FEED: Final[Feed[QueueSubscribeRequest, QueueSubscribeReply, QueueUnsubscribeRequest]] = Feed(
