@@ -2918,11 +2918,11 @@
   what: lets a handler run on when its reservation may have expired
   killed_by: [QUEUE-SDK-KEEP]
   edits:
-  - file: generated/go/fitz/consumer.go
+  - file: generated/go/fitz/consumer_keep.go
     find: |-
-      c.clock.AfterFunc(max(expiry(m.sent, k.options.Reservation)-c.clock.Now(), 0), cancel)
+      j.lose(errReservationLost)
     put: |-
-      c.clock.AfterFunc(max(expiry(m.sent, k.options.Reservation)-c.clock.Now(), 0), func() { if !fault("sdk.queue-handler-outlives-reservation") { cancel() } })
+      if now < j.deadline || !fault("sdk.queue-handler-outlives-reservation") { j.lose(errReservationLost) }
 
 - id: sdk.kv-scan-one-page
   side: sdk
@@ -2954,7 +2954,7 @@
   what: keeps the messages that come for a RESERVE which was given up
   killed_by: [QUEUE-SDK-WAIT]
   edits:
-  - file: generated/go/fitz/queue.go
+  - file: generated/go/fitz/queue_take.go
     find: |-
       if late && reply.DecodeValue(value) == nil {
     put: |-
@@ -2968,9 +2968,9 @@
   edits:
   - file: generated/go/fitz/consumer.go
     find: |-
-      terms := &ReceiveOptions{Count: k.options.Concurrency, Reservation: k.options.Reservation}
+      first := k.terms(k.options.Concurrency+k.options.Prefetch, 0)
     put: |-
-      terms := &ReceiveOptions{Count: k.options.Concurrency, Reservation: k.options.Reservation}; if fault("sdk.queue-reserves-too-many") { terms.Count++ }
+      first := k.terms(k.options.Concurrency+k.options.Prefetch, 0); if fault("sdk.queue-reserves-too-many") { first.Count++ }
 
 - id: sdk.queue-drain-returns-early
   side: sdk
@@ -3014,12 +3014,12 @@
   what: completes a message whose handler has failed
   killed_by: [QUEUE-SDK-FAILURES]
   edits:
-  - file: generated/go/fitz/consumer.go
+  - file: generated/go/fitz/consumer_handle.go
     find: |-
-      failures := k.count(m.ID, err != nil)
+      cancelled := j.ctx.Err() != nil
     put: |-
       if fault("sdk.queue-failure-completed") { err = nil }
-      failures := k.count(m.ID, err != nil)
+      cancelled := j.ctx.Err() != nil
 
 - id: sdk.stream-follower-waits-after-gap
   side: sdk

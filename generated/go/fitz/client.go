@@ -31,7 +31,7 @@ type Client struct {
 	rpc      RPCClient
 	writers  writers
 	status   *feed[ConnStatus]
-	events   chan Event
+	events   chan notable
 	listings chan struct{} // holds something for every listing of an observer (OB-29)
 
 	life    context.Context // of everything in the background
@@ -52,6 +52,7 @@ type Client struct {
 	closed       error // why no new call begins any more
 	waiting      int   // requests that wait to be sent
 	waitingBytes int64
+	consumers    []*QueueConsumer // that have not ended; replaced, never changed
 
 	observers      sync.Map // *InventoryObserver of those that live
 	unknownRecords atomic.Uint64
@@ -79,7 +80,7 @@ func Connect(ctx context.Context, url string, opts ...Option) (*Client, error) {
 		return nil, in(sdk.OpConnect, "", invalid(err))
 	}
 	c := &Client{
-		options: o, address: at, clock: o.clock, events: make(chan Event, bounds.SDKEventsMax),
+		options: o, address: at, clock: o.clock, events: make(chan notable, bounds.SDKEventsMax),
 		status:   newFeed(o.limits.StatusEvents, ConnStatus{State: sdk.ConnConnecting}),
 		listings: make(chan struct{}, bounds.SDKListParallelMax), ended: make(chan struct{}),
 		asking:  make(chan struct{}, 1),
@@ -135,20 +136,26 @@ func (c *Client) stay(s *session) error {
 	}
 }
 
-// depart uses a session that the broker will close for a random part of the first half of its grace, so that not all
-// clients come back at once, and then finishes what is running in the rest of it (W-67).
+// depart finishes what is running in a session that the broker will close, within its grace period (W-67). Queue
+// handlers are not waited for: their reservations are stored, and resume in the next session.
 func (c *Client) depart(s *session, m wire.Goaway) error {
 	reason := local(sdk.CodeConnGoaway, "the broker is shutting down: "+hide(m.Reason, s.token), nil)
-	c.setStatus(func(now *ConnStatus) { now.State, now.Reason = sdk.ConnDraining, reason })
 	grace := time.Duration(m.GraceMs) * time.Millisecond
-	use := time.Duration(c.options.random() * float64(grace/2))
-	if err := c.until(s, nil, use); err != nil {
-		return err
-	}
-	end := c.clock.Now() + grace - use
-	late, stop := after(c.clock, grace-use)
+	end := c.clock.Now() + grace
+	late, stop := after(c.clock, grace)
 	defer stop()
+	s.stopTaking()
+	var parted []<-chan struct{}
+	for _, k := range c.allConsumers() {
+		parted = append(parted, k.part(s))
+	}
+	c.setStatus(func(now *ConnStatus) { now.State, now.Reason = sdk.ConnDraining, reason })
 	s.finishServing(late) // first, because handlers may need the session
+	for _, done := range parted {
+		if err := c.until(s, done, max(end-c.clock.Now(), 0)); err != nil {
+			return err
+		}
+	}
 	c.use(nil)
 	if err := c.until(s, s.quiet(), max(end-c.clock.Now(), 0)); err != nil {
 		return err
@@ -176,6 +183,7 @@ func (c *Client) until(s *session, happened <-chan struct{}, d time.Duration) er
 // open makes a session the current one.
 func (c *Client) open(s *session) {
 	c.use(s)
+	c.reviewConsumers()
 	c.event(Event{Name: sdk.EventConnected, Count: c.Status().Sessions})
 }
 
@@ -408,15 +416,20 @@ func (c *Client) queue(bytes int) (leave func(), err error) {
 func (c *Client) usable() (s *session, changed <-chan struct{}, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.closed != nil || c.current == nil {
+	if c.closed != nil || c.current == nil || c.current.hasEnded() {
 		return nil, c.changed, c.closed
 	}
-	select {
-	case <-c.current.done:
-		return nil, c.changed, nil
-	default:
-		return c.current, nil, nil
+	return c.current, nil, nil
+}
+
+// live returns the latest session unless it has ended, also while it takes no new calls.
+func (c *Client) live() *session {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.latest.hasEnded() {
+		return nil
 	}
+	return c.latest
 }
 
 // anySession is whatever session a client has.
@@ -432,13 +445,18 @@ func (a anySession) Exchange(
 	if err != nil {
 		return err
 	}
+	traced := c.traced(ctx, message)
 	for attempt := 0; ; {
-		s, err := c.ready(ctx, len(value), 0)
+		s, err := c.ready(ctx, max(len(value), len(traced)), 0)
 		if err == nil && op.Needs != nil {
 			err = s.require(op.Needs(message))
 		}
 		if err == nil {
-			err = s.exchange(ctx, &request{typ: op.Type, value: value}, reply)
+			r := &request{typ: op.Type, value: value}
+			if traced != nil && len(traced) <= s.valueMax() && s.require(wire.CapJobs) == nil {
+				r.value = traced
+			}
+			err = s.exchange(ctx, r, reply)
 		}
 		if isUnsent(err) {
 			continue
@@ -526,7 +544,14 @@ func (c *Client) refuse() *session {
 // conn.closed; what is running is waited for, transactions too, but no acquire in line and no receive that waits; then
 // comes Close. When ctx ends first, its error is returned, and Close gives up what is still running.
 func (c *Client) Drain(ctx context.Context) error {
+	consumers := c.allConsumers()
+	for _, k := range consumers {
+		k.stop(errClosed)
+	}
 	c.rpc.drain(ctx) // first, because handlers may need the client
+	for _, k := range consumers {
+		_ = k.Wait(ctx) // the end of ctx is reported below
+	}
 	s := c.refuse()
 	c.setStatus(func(now *ConnStatus) { now.State = sdk.ConnDraining })
 	select {
@@ -544,8 +569,9 @@ func (c *Client) Drain(ctx context.Context) error {
 	}
 }
 
-// Close releases every lease of the client, ends its subscriptions and its session, and waits for its goroutines, all
-// within the close timeout. It is idempotent; calls that are running fail with conn.closed.
+// Close releases every lease of the client and the messages of its consumers, ends its subscriptions and its session,
+// and waits for its goroutines, all within the close timeout. It is idempotent; calls that are running fail with
+// conn.closed.
 func (c *Client) Close() error {
 	c.closing.Do(func() { go c.shutdown() })
 	late, stop := after(c.clock, c.options.limits.CloseTimeout)
@@ -564,7 +590,18 @@ func (c *Client) shutdown() {
 	s := c.refuse()
 	s.closeWorkers()
 	late, stop := after(c.clock, c.options.limits.CloseTimeout/2)
+	consumers := c.allConsumers()
+	for _, k := range consumers {
+		k.closeWithClient()
+	}
 	s.releaseAll(c.options.limits.CloseTimeout / 2)
+	for _, k := range consumers {
+		select {
+		case <-k.done:
+		case <-s.done:
+		case <-late:
+		}
+	}
 	s.shutWindow(late)
 	stop()
 	c.mu.Lock()

@@ -46,6 +46,7 @@ type options struct {
 	tls     tlsOptions
 	owner   string
 	log     *slog.Logger
+	silent  bool // no logger was given, and log discards
 	hooks   Hooks
 	dial    dialFunc
 	clock   Clock
@@ -129,7 +130,8 @@ func WithOwnerID(id string) Option {
 	}
 }
 
-// WithLogger sets where the client logs to; without it the client is silent.
+// WithLogger sets where the client logs to. Without it the client logs only failed queue handlers, to slog.Default,
+// and not even those if Hooks.Event is set.
 func WithLogger(log *slog.Logger) Option { return func(o *options) { o.log = log } }
 
 // WithHooks sets functions that are called for what the client does.
@@ -185,7 +187,7 @@ func (o *options) require(what, value string) {
 // newOptions applies options to the defaults.
 func newOptions(list []Option) (*options, error) {
 	o := &options{
-		log: slog.New(slog.DiscardHandler), clock: systemClock{}, wall: time.Now, random: rand.Float64,
+		clock: systemClock{}, wall: time.Now, random: rand.Float64,
 		dial: new(net.Dialer).DialContext, owner: defaultOwner(),
 	}
 	if name := os.Getenv(sdk.EnvTokenFile); name != "" {
@@ -193,6 +195,9 @@ func newOptions(list []Option) (*options, error) {
 	}
 	for _, option := range list {
 		option(o)
+	}
+	if o.log == nil {
+		o.log, o.silent = slog.New(slog.DiscardHandler), true
 	}
 	l := &o.limits
 	l.ConnectTimeout = cmp.Or(l.ConnectTimeout, sdk.DefaultConnectTimeout)

@@ -53,7 +53,6 @@ type session struct {
 	calls         map[uuid]*outgoing
 	workers       map[uint64]*enlistment // by label
 	invocations   map[uuid]*RPCRequest
-	deliveries    map[*delivery]struct{}
 	transactions  int // that are open
 }
 
@@ -94,7 +93,7 @@ func (c *Client) openSession(t transport, token string) (*session, error) {
 		pending: map[uint64]*request{}, registrations: map[string]*registration{},
 		watched: map[registrationID]*registration{}, leases: map[*held]struct{}{}, answered: c.clock.Now(),
 		calls: map[uuid]*outgoing{}, workers: map[uint64]*enlistment{}, invocations: map[uuid]*RPCRequest{},
-		window: window{turn: make(chan struct{}, 1)}, deliveries: map[*delivery]struct{}{},
+		window: window{turn: make(chan struct{}, 1)},
 	}
 	s.taking, s.stopTaking = context.WithCancel(context.Background())
 	connect, err := (&wire.Connect{Token: token}).AppendValue(nil)
@@ -189,7 +188,7 @@ func (s *session) call(ctx context.Context, r *request) ([]byte, error) {
 	return s.await(ctx, r, overdue)
 }
 
-// submit sends a request as soon as it may be in flight. A RESERVE that may wait does not count from then on (W-57).
+// submit sends a request as soon as it may be in flight. A TAKE that may wait does not count from then on (W-57).
 func (s *session) submit(ctx context.Context, r *request, overdue <-chan struct{}) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -201,7 +200,7 @@ func (s *session) submit(ctx context.Context, r *request, overdue <-chan struct{
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	err := s.post(r)
-	if err != nil || r.typ == wire.TypeQueueReserve && r.wait > 0 {
+	if err != nil || r.typ == wire.TypeQueueTake && r.wait > 0 {
 		s.vacate(r)
 	}
 	return err
@@ -229,7 +228,8 @@ func (s *session) await(ctx context.Context, r *request, overdue <-chan struct{}
 func (s *session) slot(ctx context.Context, r *request, overdue <-chan struct{}) error {
 	r.slots = s.slots
 	switch r.typ {
-	case wire.TypeLeaseRenew, wire.TypeLeaseRelease, wire.TypeQueueExtend, wire.TypeQueueComplete:
+	case wire.TypeLeaseRenew, wire.TypeLeaseRelease, wire.TypeQueueExtend, wire.TypeQueueComplete,
+		wire.TypeQueueKeep, wire.TypeQueueSettle:
 		r.slots = s.keeping
 	}
 	select {
@@ -280,6 +280,27 @@ func (s *session) accepts(message []byte) error {
 	return nil
 }
 
+// requestOverhead is more than the bytes that post adds to the value of a request.
+const requestOverhead = 32
+
+// valueMax returns a size of a request's value that the broker of the session accepts.
+func (s *session) valueMax() int {
+	if frame := s.hello.Lifecycle.MaxFrameBytes; frame > 0 && frame < bounds.RecordValueMax+requestOverhead {
+		return int(frame) - requestOverhead
+	}
+	return bounds.RecordValueMax
+}
+
+// hasEnded reports whether the session has ended.
+func (s *session) hasEnded() bool {
+	select {
+	case <-s.done:
+		return true
+	default:
+		return false
+	}
+}
+
 // giveUp leaves a request to its last reply. False: that has arrived.
 func (s *session) giveUp(r *request) bool {
 	s.mu.Lock()
@@ -290,7 +311,7 @@ func (s *session) giveUp(r *request) bool {
 	r.late = true
 	s.givenUp++
 	s.vacate(r)
-	if r.queued != nil || r.typ == wire.TypeQueueReserve {
+	if r.queued != nil || r.typ == wire.TypeQueueTake {
 		s.enqueue(appendControl(nil, wire.TypeCancel, &wire.Cancel{CorrelationID: r.label}))
 	}
 	tooMany := s.givenUp > bounds.SDKCancelledMax
@@ -364,7 +385,7 @@ func (s *session) settle() {
 }
 
 // quiet returns a channel that is closed as soon as no transaction is open and no call waits for an answer, renewals,
-// acquires in line and parked RESERVEs left out.
+// acquires in line and parked TAKEs left out.
 func (s *session) quiet() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -654,13 +675,11 @@ func (s *session) over(reason error) bool {
 	pending, registrations, leases, goaway := s.pending, s.registrations, s.leases, s.goaway
 	s.pending, s.givenUp, s.registrations, s.watched, s.leases = nil, 0, nil, nil, nil
 	s.endCalls()
-	for d := range s.deliveries {
-		d.cancel()
-	}
 	s.settle()
 	s.client.notice.sessionEnded(&s.window)
 	close(s.done)
 	s.mu.Unlock()
+	s.client.reviewConsumers()
 	why, ended := LeaseLostReason(sdk.LeaseLostDisconnected), SubscriptionLostReason(sdk.SubscriptionLostDisconnected)
 	switch {
 	case reason == errClosed:

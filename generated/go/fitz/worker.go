@@ -200,18 +200,13 @@ func (e *enlistment) settle() {
 	}
 }
 
-// finishServing lets a session get no more calls and messages, and waits for its handlers, until it is overdue or has
-// ended.
+// finishServing lets a session get no more calls, and waits for their handlers, until it is overdue or has ended.
 func (s *session) finishServing(overdue <-chan struct{}) {
 	s.mu.Lock()
 	var running []chan struct{}
 	for _, e := range s.workers {
 		e.withdraw()
 		running = append(running, e.idle)
-	}
-	s.stopTaking()
-	for d := range s.deliveries {
-		running = append(running, d.done)
 	}
 	s.mu.Unlock()
 	for _, ended := range running {
@@ -316,7 +311,7 @@ func (w *RPCWorker) Close() error {
 // Pattern returns the text that is served.
 func (w *RPCWorker) Pattern() string { return w.pattern }
 
-// drain ends the workers of the client and waits for their handlers and those of its consumers, until ctx ends.
+// drain ends the workers of the client and waits for their handlers, until ctx ends.
 func (r *RPCClient) drain(ctx context.Context) {
 	for _, w := range r.workers.Range {
 		w.(*RPCWorker).leave()
@@ -327,17 +322,13 @@ func (r *RPCClient) drain(ctx context.Context) {
 	s.finishServing(ctx.Done())
 }
 
-// closeWorkers closes the workers of a session, also those that drain, and cancels the handlers of its consumers.
+// closeWorkers closes the workers of a session, also those that drain.
 func (s *session) closeWorkers() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, e := range s.workers {
 		e.withdraw()
 		e.worker.close()
-	}
-	s.stopTaking()
-	for d := range s.deliveries {
-		d.cancel()
 	}
 }
 

@@ -16,7 +16,10 @@ func send(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 // keepMessage keeps the latest delivery of a message under its id.
 func (c *call) keepMessage(m *fitz.QueueMessage) result {
 	c.messages.Store(m.ID, m)
-	return result{"message": m.ID, "route": m.Route, "bytes": hex.EncodeToString(m.Body)}
+	return result{
+		"message": m.ID, "route": m.Route, "bytes": hex.EncodeToString(m.Body), "attempt": m.Attempt,
+		"sent_at_ms": m.SentAt.UnixMilli(), "headers": m.Headers, "last_error": m.LastError,
+	}
 }
 
 func receive(ctx context.Context, c *call, x *fitz.Client) (result, error) {
@@ -49,6 +52,18 @@ func completeMessage(ctx context.Context, m *fitz.QueueMessage, _ *args) error {
 	return m.Complete(ctx)
 }
 
+func retryMessage(ctx context.Context, m *fitz.QueueMessage, a *args) error {
+	return m.Retry(ctx, a.Reason, &fitz.RetryOptions{Delay: a.DelayMs.duration()})
+}
+
+func rejectMessage(ctx context.Context, m *fitz.QueueMessage, a *args) error {
+	return m.Reject(ctx, a.Reason)
+}
+
+func snoozeMessage(ctx context.Context, m *fitz.QueueMessage, a *args) error {
+	return m.Snooze(ctx, a.DelayMs.duration())
+}
+
 // consumer is one whose handlers do what the runner asks for.
 type consumer struct {
 	*fitz.QueueConsumer
@@ -76,7 +91,10 @@ func consume(ctx context.Context, c *call, x *fitz.Client) (_ result, err error)
 				}
 			}
 		}
-	}, &fitz.ConsumeOptions{Concurrency: a.Concurrency, Reservation: a.ReservationMs.duration()})
+	}, &fitz.ConsumeOptions{
+		Concurrency: a.Concurrency, Reservation: a.ReservationMs.duration(), Prefetch: a.Prefetch,
+		Timeout: a.TimeoutMs.duration(),
+	})
 	return nil, err
 }
 

@@ -300,10 +300,10 @@ type args struct {
 	// Of the durable domains.
 	Key, Prefix, Start, End, Metadata                  hexBytes
 	ReadOnly, Buffered, Reverse, Stuck, Follow, Single bool
-	Type, TypePrefix, Cron                             string
+	Type, TypePrefix, Cron, Reason                     string
 	Types, ExceptTypes                                 []string
 	Entries                                            []args
-	Count                                              int
+	Count, Prefetch                                    int
 	Message, Offset, From                              u64
 	DelayMs, ReservationMs                             ms
 }

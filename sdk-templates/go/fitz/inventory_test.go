@@ -85,7 +85,7 @@ func TestItems(t *testing.T) {
 // detached is an observer without a session, and the registration whose changes count.
 func detached(ctx context.Context, o ObserveOptions) (*InventoryObserver, *watcher) {
 	c := &Client{options: &options{wall: time.Now, limits: Limits{StatusEvents: 1}}, clock: systemClock{}, life: ctx,
-		events: make(chan Event, 1)}
+		events: make(chan notable, 1)}
 	x, w := newObserver(c, Selector{}, o), &watcher{}
 	x.source = w
 	return x, w

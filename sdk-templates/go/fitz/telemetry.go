@@ -2,6 +2,7 @@ package fitz
 
 import (
 	"context"
+	"log/slog"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
 )
@@ -30,6 +31,13 @@ type Hooks struct {
 	// Event is called for what happens in the background, one event at a time, in a goroutine of its own: a hook or a
 	// logger that is slow delays nothing. Events that come while sdk_events_max wait are dropped.
 	Event func(Event)
+	// Inject is called by Send and SendMany with the context that Begin returned, and may add headers, such as a W3C
+	// traceparent, to the empty map. The caller's own headers win. A request that would become too large is sent
+	// without the added headers.
+	Inject func(ctx context.Context, headers map[string]string)
+	// Extract is called with the headers of a message before its queue handler. The handler gets the context that it
+	// returns, which must be derived from ctx.
+	Extract func(ctx context.Context, headers map[string]string) context.Context
 }
 
 // begin calls the hook for an operation that begins.
@@ -40,10 +48,16 @@ func (c *Client) begin(ctx context.Context, op *sdk.Operation, route string) (co
 	return c.options.hooks.Begin(ctx, Operation{op.Name, op.Domain, route, c.address.String()})
 }
 
+// notable is an event with what only its log record has.
+type notable struct {
+	Event
+	details []any // keys and values
+}
+
 // event hands an event to the goroutine that logs it and calls the hook. It never waits.
-func (c *Client) event(e Event) {
+func (c *Client) event(e Event, details ...any) {
 	select {
-	case c.events <- e:
+	case c.events <- notable{e, details}:
 	default:
 	}
 }
@@ -51,7 +65,7 @@ func (c *Client) event(e Event) {
 // report logs events and calls the hook until the client has ended.
 func (c *Client) report() {
 	for {
-		var e Event
+		var e notable
 		select {
 		case e = <-c.events:
 		case <-c.ended:
@@ -61,13 +75,25 @@ func (c *Client) report() {
 				return
 			}
 		}
-		if e.Name == sdk.EventLeaseLeaked {
-			c.options.log.Warn("a lease was garbage-collected without being released", "route", e.Route)
-		} else {
-			c.options.log.Debug(e.Name, "route", e.Route, "count", e.Count, "error", e.Err)
-		}
+		c.log(e)
 		if c.options.hooks.Event != nil {
-			c.options.hooks.Event(e)
+			c.options.hooks.Event(e.Event)
 		}
+	}
+}
+
+// log writes the record of an event. Text from users is only in attributes, which handlers quote.
+func (c *Client) log(e notable) {
+	log := c.options.log
+	switch e.Name {
+	case sdk.EventLeaseLeaked:
+		log.Warn("a lease was garbage-collected without being released", "route", e.Route)
+	case sdk.EventQueueHandlerFailed:
+		if c.options.silent && c.options.hooks.Event == nil {
+			log = slog.Default()
+		}
+		log.Error(e.Name, append([]any{"route", e.Route, "error", e.Err}, e.details...)...)
+	default:
+		log.Debug(e.Name, "route", e.Route, "count", e.Count, "error", e.Err)
 	}
 }

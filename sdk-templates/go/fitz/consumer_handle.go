@@ -1,0 +1,219 @@
+package fitz
+
+import (
+	"context"
+	"fmt"
+	"runtime/debug"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// handlers is the part of a consumer that runs the handler and acts on its result.
+//
+// Each worker goroutine takes jobs from the buffer until none can start. Before it calls the handler, it makes sure that
+// a spare worker is starting for the next job. So slow jobs run in parallel, and quick ones share a goroutine.
+type handlers struct {
+	running map[*job]struct{}
+	slow    int  // of them, that have run for queue_keep_after
+	spare   bool // a worker was started, and has not looked at the buffer yet
+}
+
+// job is a delivery in the hands of a consumer. It belongs to the consumer's lock.
+type job struct {
+	*delivery
+	consumer *QueueConsumer
+	since    time.Duration // when it was buffered, and then when its handler started
+	ctx      context.Context
+	cancel   context.CancelCauseFunc
+
+	slow     bool // it counts in handlers.slow
+	closed   bool // the consumer was closed
+	timedOut bool // the time limit was what cancelled the handler
+	decided  bool // it has an outcome
+	imposed  bool // that outcome was sent for a stuck handler, whose success still counts
+	renewal
+	deadline time.Duration // when the handler is cancelled, unless a KEEP succeeds
+}
+
+func (k *QueueConsumer) freeSlots() int { return k.options.Concurrency - len(k.running) }
+
+// dispatch starts a spare worker if a job can start. Otherwise it wakes run, which so finds the outcomes and free slots
+// of a whole batch at once. The lock is held.
+func (k *QueueConsumer) dispatch() {
+	switch {
+	case k.spare: // it will call dispatch
+	case len(k.buffer) > 0 && k.freeSlots() > 0:
+		k.spare = true
+		go k.work()
+	default:
+		notify(k.wake)
+	}
+}
+
+// work runs jobs until none can start.
+func (k *QueueConsumer) work() {
+	now := k.client.clock.Now()
+	k.mu.Lock()
+	k.spare = false
+	j := k.startNext(now)
+	k.mu.Unlock()
+	for j != nil {
+		j = k.handle(j)
+	}
+}
+
+// startNext gives a slot to the oldest buffered job, and returns it. It returns nil if none can start. The lock is held.
+func (k *QueueConsumer) startNext(now time.Duration) *job {
+	defer k.dispatch()
+	for len(k.buffer) > 0 && k.freeSlots() > 0 {
+		j := k.buffer[0]
+		k.buffer[0], k.buffer = nil, k.buffer[1:]
+		if now >= j.deadline {
+			k.settle(j.delivery, j.settlement(wire.QueueOutcomeRelease, ""))
+			continue
+		}
+		j.ctx, j.cancel = context.WithCancelCause(context.Background())
+		j.since = now
+		j.keepAt = min(now+sdk.DefaultQueueKeepAfter, j.reserved+k.options.Reservation/sdk.DefaultRenewFraction)
+		k.running[j] = struct{}{}
+		due := j.keepAt
+		if due <= now {
+			due = min(k.reviewPace(j, now), k.reviewReservation(j, k.client.live(), now))
+		}
+		k.arm(min(due, k.timeoutAt(j)), now)
+		return j
+	}
+	return nil
+}
+
+// handle runs the handler, acts on its result however it ends, and returns the worker's next job.
+func (k *QueueConsumer) handle(j *job) (next *job) {
+	var err error
+	returned := false
+	defer func() {
+		exits := false
+		if !returned {
+			cause := recover()
+			err, exits = &crash{cause, string(debug.Stack())}, cause == nil // nil after runtime.Goexit
+		}
+		reason := ""
+		if err != nil {
+			reason = fmt.Sprint(err) // which survives a nil pointer
+		}
+		now := k.client.clock.Now()
+		k.mu.Lock()
+		defer k.mu.Unlock()
+		k.finish(j, err, reason)
+		if exits {
+			k.dispatch()
+		} else {
+			next = k.startNext(now)
+		}
+	}()
+	ctx := j.ctx
+	if extract := k.client.options.hooks.Extract; extract != nil {
+		ctx = extract(ctx, j.message.Headers)
+	}
+	err = k.handler(ctx, &j.message)
+	returned = true
+	return nil
+}
+
+// finish frees the slot of a handler that has ended, and settles its message. The lock is held.
+func (k *QueueConsumer) finish(j *job, err error, reason string) {
+	delete(k.running, j)
+	if j.slow {
+		k.slow--
+	}
+	_, crashed := err.(*crash)
+	cancelled := j.ctx.Err() != nil
+	if err != nil && (!cancelled || crashed) {
+		k.reportFailure(j, err)
+	}
+	switch {
+	case err == nil && (!j.decided || j.imposed):
+		k.decide(j, j.settlement(wire.QueueOutcomeComplete, ""))
+	case err == nil:
+	case cancelled:
+		k.settleCancelled(j)
+	case !j.decided:
+		k.decide(j, j.settlement(wire.QueueOutcomeRetry, reason))
+	}
+	j.imposed = false
+	j.cancel(nil)
+}
+
+// settleCancelled settles the message of a cancelled handler that has failed or is stuck, unless it has an outcome.
+// Only a timeout is the message's failure. The lock is held.
+func (k *QueueConsumer) settleCancelled(j *job) {
+	if j.timedOut && !j.imposed {
+		k.reportFailure(j, context.Cause(j.ctx))
+	}
+	if j.decided {
+		return
+	}
+	j.imposed = true
+	if j.timedOut {
+		k.decide(j, j.settlement(wire.QueueOutcomeRetry, context.Cause(j.ctx).Error()))
+	} else {
+		k.decide(j, j.settlement(wire.QueueOutcomeRelease, ""))
+	}
+}
+
+// decide gives a job its outcome, which ends its renewals. The lock is held.
+func (k *QueueConsumer) decide(j *job, settlement wire.QueueSettlement) *outcome {
+	j.decided = true
+	return k.settle(j.delivery, settlement)
+}
+
+// timeoutAt returns when a handler reaches its time limit.
+func (k *QueueConsumer) timeoutAt(j *job) time.Duration {
+	if k.options.Timeout == 0 {
+		return never
+	}
+	return j.since + min(k.options.Timeout, never/4)
+}
+
+// reviewTimeout enforces the time limit of a handler, and returns when to look again. The lock is held.
+func (k *QueueConsumer) reviewTimeout(j *job, now time.Duration) time.Duration {
+	due := k.timeoutAt(j)
+	if now < due {
+		return due
+	}
+	if j.ctx.Err() == nil {
+		j.timedOut = true
+		j.cancel(fmt.Errorf("handler timed out after %v", k.options.Timeout))
+	}
+	if !j.timedOut || j.decided {
+		return never
+	}
+	if due += sdk.DefaultQueueTimeoutGrace; now < due {
+		return due
+	}
+	k.settleCancelled(j)
+	return never
+}
+
+// reportFailure makes an event and a log record of a handler's failure.
+func (k *QueueConsumer) reportFailure(j *job, err error) {
+	details := []any{"id", j.id, "attempt", j.attempt}
+	if c, ok := err.(*crash); ok {
+		details = append(details, "stack", c.stack)
+	}
+	k.client.event(Event{Name: sdk.EventQueueHandlerFailed, Route: j.route, Err: err}, details...)
+}
+
+// crash is the error of a handler that panicked or called runtime.Goexit.
+type crash struct {
+	cause any
+	stack string
+}
+
+func (c *crash) Error() string {
+	if c.cause == nil {
+		return errCrashed.Error()
+	}
+	return fmt.Sprintf("%v: %v", errCrashed, c.cause)
+}

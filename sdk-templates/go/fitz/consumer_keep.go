@@ -1,0 +1,171 @@
+package fitz
+
+import (
+	"errors"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// keeper is the part of a consumer that stores and renews the reservations of running handlers, and cancels a handler
+// before its reservation can have expired. All jobs share one timer, so that a short job costs none.
+type keeper struct {
+	timer    Timer
+	reviewAt time.Duration // when the timer fires; never if there is none
+
+	leaving *session      // the last one that got GOAWAY
+	parted  chan struct{} // closed when the consumer needs that session no more; nil: not waited for
+}
+
+// renewal is the state of a job's KEEPs.
+type renewal struct {
+	keepAt   time.Duration // when the next one is due
+	keeping  bool          // one is in flight
+	keptIn   *session      // where the last one was sent
+	partedIn *session      // where one was sent after GOAWAY
+	kept     bool          // one has succeeded, so the reservation outlasts its session
+	lost     bool          // the reservation may have ended
+	failures int           // in a row
+}
+
+var errReservationLost = errors.New("the reservation of the message may have ended")
+
+// renews reports whether the job's reservation is to be renewed.
+func (j *job) renews() bool { return !j.decided && !j.lost && !j.closed }
+
+// lose cancels a handler whose message another consumer may get.
+func (j *job) lose(cause error) {
+	j.lost = true
+	j.cancel(cause)
+}
+
+// arm makes sure that a review happens no later than due. The lock is held.
+func (k *QueueConsumer) arm(due, now time.Duration) {
+	if due >= k.reviewAt || k.ended {
+		return
+	}
+	k.disarm()
+	k.timer, k.reviewAt = k.client.clock.AfterFunc(max(due-now, 0), k.lockAndReview), due
+}
+
+func (k *QueueConsumer) disarm() {
+	if k.timer != nil {
+		k.timer.Stop()
+	}
+	k.timer, k.reviewAt = nil, never
+}
+
+func (k *QueueConsumer) lockAndReview() {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.review()
+}
+
+// review does for every job what the time and the client's session call for, and sets the timer. The lock is held.
+func (k *QueueConsumer) review() {
+	s, now, due := k.client.live(), k.client.clock.Now(), never
+	for j := range k.running {
+		due = min(due, k.reviewPace(j, now), k.reviewTimeout(j, now), k.reviewReservation(j, s, now))
+	}
+	k.disarm()
+	k.arm(due, now)
+	k.reviewBuffer(now)
+	notify(k.wake)
+}
+
+// reviewPace notes that a handler is too slow for prefetching, or returns when it will be.
+func (k *QueueConsumer) reviewPace(j *job, now time.Duration) time.Duration {
+	if due := j.since + sdk.DefaultQueueKeepAfter; now < due {
+		return due
+	}
+	if !j.slow {
+		j.slow = true
+		k.slow++
+	}
+	return never
+}
+
+// reviewReservation cancels the handler or sends a KEEP if that is due, and returns when to look again. s is the
+// client's session, or nil.
+func (k *QueueConsumer) reviewReservation(j *job, s *session, now time.Duration) time.Duration {
+	if j.decided || j.lost {
+		return never
+	}
+	// A KEEP in flight may have been answered just before its session ended. Its result follows at once.
+	if now >= j.deadline || !j.kept && !j.keeping && j.session != s {
+		j.lose(errReservationLost)
+		if j.closed { // closing uses no attempt, but an expiry would
+			k.settleCancelled(j)
+		}
+		return never
+	}
+	if !j.renews() || j.keeping || s == nil {
+		return j.deadline
+	}
+	resumes, parts := j.kept && j.keptIn != s, k.leaving == s && j.partedIn != s
+	if now < j.keepAt && !resumes && !parts {
+		return min(j.keepAt, j.deadline)
+	}
+	j.keeping, j.keptIn = true, s
+	if parts {
+		j.partedIn = s
+	}
+	k.requests.Go(func() { k.keep(j, s, now) })
+	return j.deadline
+}
+
+// keep sends one KEEP, no earlier than sent, and acts on its result.
+func (k *QueueConsumer) keep(j *job, s *session, sent time.Duration) {
+	c := k.client
+	var reply wire.QueueKeepReply
+	err := c.askVia(k.life, s, &sdk.QueueKeepOperation, j.route, &wire.QueueKeepRequest{
+		Route: j.route, MessageID: j.id, Token: j.token, Reservation: uint64(k.options.Reservation / time.Second),
+	}, &reply)
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	defer k.review()
+	j.keeping = false
+	now := c.clock.Now()
+	switch {
+	case j.decided || j.lost || now >= j.deadline: // a late answer changes nothing
+	case err == nil:
+		granted := min(sdk.Time(reply.Granted, 1), never/4)
+		j.kept, j.failures, j.deadline = true, 0, expiry(sent, granted)
+		j.keepAt = sent + min(granted, k.options.Reservation)/sdk.DefaultRenewFraction
+	case s.hasEnded() && !meaningOf(err).fromBroker: // the next session resumes it, if it was kept
+	case passes(err):
+		c.event(Event{Name: sdk.EventQueueRequestFailed, Route: j.route, Err: err})
+		j.keepAt = now + c.delay(sdk.DefaultRetryBackoff, j.failures)
+		j.failures++
+	default:
+		c.event(Event{Name: sdk.EventQueueRequestFailed, Route: j.route, Err: err})
+		j.lose(err)
+	}
+}
+
+// part prepares for leaving a session that takes no more messages: it releases the buffer and sends a KEEP for every
+// running handler. The channel is closed when those, the cancelled TAKE and all outcomes are answered.
+func (k *QueueConsumer) part(s *session) <-chan struct{} {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	parted := make(chan struct{})
+	k.leaving, k.parted = s, parted
+	k.review()
+	k.checkParted()
+	return parted
+}
+
+// checkParted closes the channel of part if nothing is left to wait for. The lock is held.
+func (k *QueueConsumer) checkParted() {
+	if k.parted == nil || k.taking || len(k.unanswered) > 0 {
+		return
+	}
+	for j := range k.running {
+		if j.renews() && (j.keeping || j.partedIn != k.leaving) {
+			return
+		}
+	}
+	close(k.parted)
+	k.parted = nil
+}

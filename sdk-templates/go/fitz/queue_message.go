@@ -1,0 +1,154 @@
+package fitz
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"time"
+	"unicode/utf8"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// QueueMessage is one delivery of a message that this client has reserved. Without an outcome (Complete, Retry, Reject,
+// Snooze, or the result of a handler), the message is redelivered when its reservation ends.
+type QueueMessage struct {
+	ID        uint64 // the same in every delivery, and never that of another message
+	Route     string
+	Body      []byte
+	Attempt   uint32            // counts from 1, across all consumers and broker restarts
+	SentAt    time.Time         // when the broker accepted the message
+	Headers   map[string]string // empty if it was sent without any
+	LastError string            // why the previous attempt failed; empty if none has
+
+	delivery *delivery
+}
+
+// delivery is a reservation. It has its own copy of what identifies the message, because programs may change theirs.
+type delivery struct {
+	message QueueMessage
+
+	session           *session
+	route             string
+	id, token, sentAt uint64
+	attempt           uint32
+	reserved          time.Duration // the reservation began no earlier
+	bodyAbsent        bool
+
+	job                *job        // nil after Receive
+	settled, completed atomic.Bool // after Receive: by SETTLE, by COMPLETE
+}
+
+var (
+	errConsumed error = local(sdk.CodeConfigInvalid, "the consumer extends and completes the message", nil)
+	errSettled  error = local(sdk.CodeHandleStale, "the delivery already has an outcome", nil)
+	errNotHeld  error = local(sdk.CodeHandleStale, "the reservation has ended", nil)
+)
+
+// Extend lets the reservation expire after a time from now on, which may be shorter than before: a message that is
+// extended and forgotten is delivered again after that time. In a later session it fails with handle.stale, and in a
+// handler with config.invalid.
+func (m *QueueMessage) Extend(ctx context.Context, reservation time.Duration) error {
+	d, op := m.delivery, &sdk.QueueExtendOperation
+	if d.job != nil {
+		return in(op.Name, d.route, errConsumed)
+	}
+	secs, err := sdk.Units[uint64]("reservation", reservation, secondMs)
+	if err != nil {
+		return in(op.Name, d.route, invalid(err))
+	}
+	extend := &wire.QueueExtendRequest{Route: d.route, MessageID: d.id, Token: d.token, Reservation: secs}
+	return d.session.client.askVia(ctx, d.session, op, d.route, extend, &wire.QueueExtendReply{})
+}
+
+// Complete removes the message for good. In a later session it fails with handle.stale, and in a handler with
+// config.invalid.
+func (m *QueueMessage) Complete(ctx context.Context) error {
+	d, op := m.delivery, &sdk.QueueCompleteOperation
+	if d.job != nil {
+		return in(op.Name, d.route, errConsumed)
+	}
+	if d.settled.Load() {
+		return in(op.Name, d.route, errSettled)
+	}
+	complete := &wire.QueueCompleteRequest{Route: d.route, MessageID: d.id, Token: d.token}
+	err := d.session.client.askVia(ctx, d.session, op, d.route, complete, &wire.QueueCompleteReply{})
+	if err == nil {
+		d.completed.Store(true)
+	}
+	return err
+}
+
+// RetryOptions are the options of Retry. Nil and the zero value mean the defaults.
+type RetryOptions struct {
+	// Delay is how long the broker holds the message back, rounded up to milliseconds. Zero selects the broker's
+	// backoff, which grows with the message's attempts.
+	Delay time.Duration
+}
+
+// Retry uses up this attempt, and returns once that is durable. The message is redelivered after a delay, with the
+// reason as its LastError, or becomes a dead letter if this was its last attempt. A reason is cut to 1024 bytes
+// (queue_reason_bytes_max).
+//
+// Retry, Reject and Snooze fail with handle.stale if the reservation has ended or the delivery already has an outcome.
+// In a handler they replace the handler's result, and the consumer delivers the outcome even if ctx ends.
+func (m *QueueMessage) Retry(ctx context.Context, reason string, o *RetryOptions) error {
+	return m.delivery.settle(ctx, wire.QueueOutcomeRetry, reason, cmp.Or(o, &RetryOptions{}).Delay)
+}
+
+// Reject makes the message a dead letter with a reason, and returns once that is durable. See Retry for its errors.
+func (m *QueueMessage) Reject(ctx context.Context, reason string) error {
+	return m.delivery.settle(ctx, wire.QueueOutcomeReject, reason, 0)
+}
+
+// Snooze redelivers the message after a delay without using an attempt, and returns once that is durable. The delay is
+// rounded up to milliseconds. See Retry for its errors.
+func (m *QueueMessage) Snooze(ctx context.Context, delay time.Duration) error {
+	return m.delivery.settle(ctx, wire.QueueOutcomeSnooze, "", delay)
+}
+
+// settle sends an outcome that the program chose.
+func (d *delivery) settle(ctx context.Context, outcome wire.QueueOutcome, reason string, delay time.Duration) error {
+	op := &sdk.QueueSettleOperation
+	const longest = bounds.QueueRetryDelayMsMax * time.Millisecond
+	if delay < 0 || delay > longest {
+		return in(op.Name, d.route, invalid(fmt.Errorf("delay must be from 0 to %v, not %v", longest, delay)))
+	}
+	one := d.settlement(outcome, reason)
+	one.Delay = uint64((delay + time.Millisecond - 1).Milliseconds())
+	one.HasDelay = delay > 0 || outcome == wire.QueueOutcomeSnooze
+	if d.job != nil {
+		return in(op.Name, d.route, d.job.consumer.settleFor(ctx, d.job, one))
+	}
+	if d.completed.Load() || d.settled.Swap(true) {
+		return in(op.Name, d.route, errSettled)
+	}
+	var reply wire.QueueSettleReply
+	request := &wire.QueueSettleRequest{Route: d.route, Settlements: []wire.QueueSettlement{one}}
+	if err := d.session.client.askVia(ctx, d.session, op, d.route, request, &reply); err != nil {
+		d.settled.Store(false) // SETTLE is safe to resend
+		return err
+	}
+	if len(reply.Stale) > 0 {
+		return in(op.Name, d.route, errNotHeld)
+	}
+	return nil
+}
+
+// settlement returns the wire form of an outcome, with the reason as valid UTF-8 within its limit.
+func (d *delivery) settlement(outcome wire.QueueOutcome, reason string) wire.QueueSettlement {
+	reason = strings.ToValidUTF8(reason, string(utf8.RuneError))
+	if end := bounds.QueueReasonBytesMax; len(reason) > end {
+		for !utf8.RuneStart(reason[end]) {
+			end--
+		}
+		reason = reason[:end]
+	}
+	return wire.QueueSettlement{
+		MessageID: d.id, Token: d.token, SentAt: d.sentAt, Outcome: outcome, Reason: reason, HasReason: reason != "",
+	}
+}

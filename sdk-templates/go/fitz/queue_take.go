@@ -1,0 +1,146 @@
+package fitz
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// longestWait is how long one TAKE can wait.
+const longestWait = bounds.QueueWaitSecsMax * time.Second
+
+// takeOperation is TAKE under the name that errors and spans have for reserving messages.
+var takeOperation = func() *sdk.Operation {
+	op := sdk.QueueTakeOperation
+	op.Name = sdk.OpQueueReceive
+	return &op
+}()
+
+// take is what a TAKE asks for.
+type take struct {
+	ReceiveOptions
+	selector string
+	settles  bool // every reservation will end with SETTLE, as a consumer's does
+}
+
+// request returns one TAKE, or what is wrong with the options or the selector.
+func (t take) request() (*request, error) {
+	reservation, err := sdk.Units[uint64]("reservation", t.Reservation, secondMs)
+	wait, other := sdk.Units[uint64]("wait", t.Wait, secondMs)
+	if t.Count < 1 || t.Count > bounds.QueueBatchMax {
+		err = errors.New("number of messages: out of range")
+	}
+	if err = cmp.Or(err, other); err != nil {
+		return nil, in(takeOperation.Name, t.selector, invalid(err))
+	}
+	value, err := encode(takeOperation, t.selector, &wire.QueueTakeRequest{
+		Selector: t.selector, Reservation: reservation, Batch: uint32(t.Count),
+		Wait: min(wait, bounds.QueueWaitSecsMax), Settles: t.settles,
+	})
+	return &request{typ: takeOperation.Type, value: value, wait: min(t.Wait, longestWait)}, err
+}
+
+// take sends one TAKE, and reads the bodies that its reply leaves out. It passes reservations that it cannot return to
+// release, which must not wait. If the request was abandoned, late is closed after its reply was handled so.
+func (s *session) take(
+	ctx context.Context, t take, release func([]*delivery),
+) (_ []*delivery, late <-chan struct{}, err error) {
+	ctx, done := s.client.begin(ctx, takeOperation, t.selector)
+	defer func() {
+		err = in(takeOperation.Name, t.selector, err)
+		done(err)
+	}()
+	r, err := t.request()
+	if err = cmp.Or(err, s.require(wire.CapJobs)); err != nil {
+		return nil, nil, err
+	}
+	reply, answered := &takeReply{take: t, session: s, sentAs: r}, make(chan struct{})
+	r.arrived = func(value []byte, late bool) {
+		if late && reply.DecodeValue(value) == nil {
+			release(reply.deliveries)
+		}
+		close(answered)
+	}
+	if err := s.exchange(ctx, r, reply); err != nil {
+		if r.late {
+			late = answered
+		}
+		return nil, late, err
+	}
+	whole, err := s.readBodies(ctx, reply.deliveries)
+	if err != nil {
+		release(reply.deliveries)
+	}
+	return whole, nil, err
+}
+
+// readBodies fills in absent bodies, and returns the deliveries without those whose message is gone.
+func (s *session) readBodies(ctx context.Context, deliveries []*delivery) ([]*delivery, error) {
+	whole := make([]*delivery, 0, len(deliveries))
+	for _, d := range deliveries {
+		if d.bodyAbsent {
+			var reply wire.QueueReadBodyReply
+			read := &wire.QueueReadBodyRequest{Route: d.route, MessageID: d.id}
+			err := s.client.ask(ctx, &sdk.QueueReadBodyOperation, d.route, read, &reply)
+			if CodeOf(err) == sdk.CodeQueueMessageNotFound { // an earlier holder has completed it
+				continue
+			}
+			if err != nil {
+				return nil, err
+			}
+			d.message.Body = reply.Body
+		}
+		whole = append(whole, d)
+	}
+	return whole, nil
+}
+
+// releaseMessages makes reserved messages ready again in the background, without using an attempt.
+func (s *session) releaseMessages(deliveries []*delivery) {
+	var outcomes []*outcome
+	for _, d := range deliveries {
+		outcomes = append(outcomes, &outcome{route: d.route, settlement: d.settlement(wire.QueueOutcomeRelease, "")})
+	}
+	for _, b := range batchOutcomes(outcomes, s.valueMax()) {
+		s.insist(step{typ: wire.TypeQueueSettle, message: b.request()}, 0)
+	}
+}
+
+// takeReply is the reply of a TAKE.
+type takeReply struct {
+	take
+	session    *session
+	sentAs     *request
+	deliveries []*delivery
+}
+
+// DecodeValue implements sdk.Reply.
+func (t *takeReply) DecodeValue(value []byte) error {
+	var reply wire.QueueTakeReply
+	if err := reply.DecodeValue(value); err != nil {
+		return err
+	}
+	if len(reply.Deliveries) > t.Count {
+		return errors.New("more messages than were asked for")
+	}
+	reserved := t.sentAs.sent + min(sdk.Time(reply.Waited, 1), never/4)
+	t.deliveries = make([]*delivery, len(reply.Deliveries))
+	for i, one := range reply.Deliveries {
+		d := &delivery{
+			session: t.session, route: cmp.Or(one.ConcreteRoute, t.selector), id: one.MessageID, token: one.Token,
+			sentAt: one.SentAt, attempt: one.Attempt, reserved: reserved, bodyAbsent: !one.HasBody,
+		}
+		d.message = QueueMessage{
+			ID: d.id, Route: d.route, Body: one.Body, Attempt: one.Attempt, SentAt: decodeInstant(one.SentAt),
+			Headers:   decodePairs(one.Headers, func(h wire.QueueHeader) (string, string) { return h.Key, h.Value }),
+			LastError: one.LastError, delivery: d,
+		}
+		t.deliveries[i] = d
+	}
+	return nil
+}

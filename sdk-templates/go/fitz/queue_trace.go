@@ -1,0 +1,65 @@
+package fitz
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// traced returns the value of an ENQUEUE or ENQUEUE_BATCH with the headers of Hooks.Inject. It returns nil for any
+// other request, if the hook adds nothing, and if the headers do not fit.
+func (c *Client) traced(ctx context.Context, request sdk.Message) []byte {
+	if c.options.hooks.Inject == nil {
+		return nil
+	}
+	var added []wire.QueueHeader
+	switch plain := request.(type) {
+	case *wire.QueueEnqueueRequest:
+		added = c.injected(ctx)
+		one := *plain
+		one.Headers, one.HasHeaders = mergeHeaders(one.Headers, added), true
+		request = &one
+	case *wire.QueueEnqueueBatchRequest:
+		added = c.injected(ctx)
+		many := *plain
+		many.Entries = slices.Clone(many.Entries)
+		for i := range many.Entries {
+			entry := &many.Entries[i]
+			entry.Headers, entry.HasHeaders = mergeHeaders(entry.Headers, added), true
+		}
+		request = &many
+	}
+	if len(added) == 0 {
+		return nil
+	}
+	value, err := request.AppendValue(nil)
+	if err != nil {
+		return nil
+	}
+	return value
+}
+
+// injected returns the headers that the hook adds, sorted by name.
+func (c *Client) injected(ctx context.Context) (added []wire.QueueHeader) {
+	headers := map[string]string{}
+	c.options.hooks.Inject(ctx, headers)
+	delete(headers, "") // the broker would reject the message
+	for _, name := range slices.Sorted(maps.Keys(headers)) {
+		added = append(added, wire.QueueHeader{Key: name, Value: headers[name]})
+	}
+	return added
+}
+
+// mergeHeaders returns the caller's own headers, and the added ones that have other names.
+func mergeHeaders(own, added []wire.QueueHeader) []wire.QueueHeader {
+	all := slices.Clone(own)
+	for _, header := range added {
+		if !slices.ContainsFunc(own, func(h wire.QueueHeader) bool { return h.Key == header.Key }) {
+			all = append(all, header)
+		}
+	}
+	return all
+}
