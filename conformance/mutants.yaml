@@ -2387,6 +2387,18 @@
     put: |-
       if !fault("rpc.idle-from-start") { c.deadline = f.now.Add(milliseconds(f.domain.limits.RPCTimeoutMs)) }
 
+- id: rpc.slow-handler-closes
+  side: broker
+  breaks: [P-32]
+  what: closes a session that has asked for slow handlers after the grace
+  killed_by: [WORKER-SLOW]
+  edits:
+  - file: broker/rpc/calls.go
+    find: |-
+      !c.worker.session.Wants(wire.CapSlowHandlers)
+    put: |-
+      !c.worker.session.Wants(wire.CapSlowHandlers) || fault("rpc.slow-handler-closes")
+
 - id: rpc.no-deadline
   side: broker
   breaks: [P-23, P-24]

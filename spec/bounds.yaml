@@ -794,8 +794,12 @@ bounds:
     {default: 65506, unit: "bytes", scope: "303", chosen_by: peer, reaction: refuse, codes: [RPC_BACKEND_ERROR],
      beyond: "fits no record; SDKs end the call with 6010",
      because: "only that request needs to fail"}
+  rpc_deadline_ms:
+    {default: 86400000, unit: "ms", scope: "call with a timeout of its own", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_TIMEOUT],
+     beyond: "6001",
+     because: "A caller knows how long its call may take. Unless it is set, this limit follows an rpc_timeout_ms that is set."}
   rpc_timeout_ms:
-    {default: 30000, unit: "ms", scope: "call", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_TIMEOUT],
+    {default: 30000, unit: "ms", scope: "pause in a call without a timeout of its own", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_TIMEOUT],
      beyond: "6001",
      because: "only that request needs to fail"}
   rpc_budget_ms_max:
@@ -804,7 +808,7 @@ bounds:
      because: "only that request needs to fail"}
   rpc_cancel_grace_ms:
     {default: 5000, unit: "ms", scope: "cancelled call", chosen_by: peer, operator_may_change: true, reaction: close,
-     beyond: "close the worker session",
+     beyond: "close the worker session, unless it has asked for slow_handlers",
      because: "a handler that ignores cancellation would keep its credit forever"}
   stream_record_bytes_max:
     {default: 65403, unit: "bytes, route + body + metadata", scope: "601", chosen_by: peer, reaction: refuse, codes: [STREAM_RECORD_TOO_LARGE],

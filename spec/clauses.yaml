@@ -408,13 +408,13 @@ clauses:
   P-18: {proof: [{scenario: rpc/RPC-IDLE}, {scenario: rpc/RPC-LEAVING}, {test: broker/rpc TestModel}]}
   P-19: {proof: [{scenario: rpc/RPC-UNREAD}, {test: broker/session TestRPCBudget}, {test: broker TestBurstOfFrames}]}
   P-20: {proof: [{scenario: rpc/RPC-IDLE}]}
-  P-21: {proof: [{scenario: rpc/RPC-BUDGET}, {scenario: rpc/RPC-REFUSED}]}
+  P-21: {proof: [{scenario: rpc/RPC-BUDGET}, {scenario: rpc/RPC-REFUSED}, {scenario: rpc/WORKER-SLOW}, {test: broker/config TestSetRPCTimeoutCapsDeadlines}]}
   P-22: {proof: [{scenario: rpc/RPC-BUDGET}]}
   P-23: {proof: [{scenario: rpc/RPC-IDLE}, {test: broker/rpc TestWaitingCallsAreBounded}]}
   P-24: {proof: [{scenario: rpc/RPC-BUDGET}, {scenario: rpc/RPC-IDLE}, {test: broker/rpc TestModel}]}
   P-30: {proof: [{scenario: rpc/RPC-CANCEL}]}
   P-31: {proof: [{scenario: rpc/RPC-CANCEL}]}
-  P-32: {proof: [{scenario: rpc/RPC-BUDGET}, {scenario: rpc/RPC-CANCEL}, {test: broker/rpc TestModel}]}
+  P-32: {proof: [{scenario: rpc/RPC-BUDGET}, {scenario: rpc/RPC-CANCEL}, {scenario: rpc/WORKER-SLOW}, {test: broker/rpc TestModel}]}
   P-33: {proof: [{scenario: rpc/RPC-CANCEL}]}
   P-34: {proof: [{scenario: rpc/RPC-CANCEL}, {test: broker/rpc TestFinishedCallsAreForgotten}]}
   P-35: {proof: [{scenario: rpc/RPC-CANCEL}]}

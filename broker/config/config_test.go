@@ -431,3 +431,13 @@ func TestAliasOfALimit(t *testing.T) {
 		}
 	}
 }
+
+func TestSetRPCTimeoutCapsDeadlines(t *testing.T) {
+	for limits, want := range map[string]int64{
+		"heartbeat_ms=5000": bounds.RPCBudgetMsMax, "rpc_timeout_ms=30000": 30000, "rpc_timeout_ms=1s,rpc_deadline_ms=1m": 60000,
+	} {
+		if got := load(t, []string{"--limit", limits}, nil).Limits.RPCDeadlineMs; got != want {
+			t.Errorf("%s: rpc_deadline_ms is %d, want %d", limits, got, want)
+		}
+	}
+}

@@ -80,6 +80,10 @@ func (b *builder) limits() {
 	for _, text := range b.flags.values[s.Flag] {
 		b.pairs(cleanedItems(s.Type, input.Clean(text)), "--"+s.Flag, apply)
 	}
+	if _, own := set["rpc_deadline_ms"]; !own && set["rpc_timeout_ms"] != "" {
+		// An operator who sets rpc_timeout_ms limits all calls, also those with a timeout of their own (P-21).
+		apply("rpc_deadline_ms", strconv.FormatInt(b.config.Limits.RPCTimeoutMs, 10), set["rpc_timeout_ms"])
+	}
 	b.checkLimits(set)
 }
 

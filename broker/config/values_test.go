@@ -95,7 +95,11 @@ func TestEveryLimitOfTimeOrBytesTakesUnits(t *testing.T) {
 		if unit = strings.TrimSuffix(unit, ","); !b.OperatorMayChange || !slices.Contains([]string{"ms", "s", "bytes"}, unit) {
 			continue
 		}
-		if c := load(t, []string{"--limit", fmt.Sprintf("%s=%d%s", b.Name, b.Default, unit)}, nil); c.Limits != bounds.Default() {
+		want := bounds.Default()
+		if b.Name == "rpc_timeout_ms" { // setting it caps deadlines too
+			want.RPCDeadlineMs = b.Default
+		}
+		if c := load(t, []string{"--limit", fmt.Sprintf("%s=%d%s", b.Name, b.Default, unit)}, nil); c.Limits != want {
 			t.Errorf("%s in %s changes the limits", b.Name, unit)
 		}
 	}

@@ -145,6 +145,7 @@ func (s *fakeSession) Relay(wire.MessageType, []byte) peer.NotifyResult {
 	panic("leases make no calls")
 }
 func (s *fakeSession) HasRoom(int, int) bool                               { panic("no push of a lease may be lost") }
+func (s *fakeSession) Wants(wire.Capabilities) bool                        { return false }
 func (s *fakeSession) LiveInventory() bool                                 { return s.live }
 func (s *fakeSession) Authorize(wire.AccessLevel, pattern.Selector) bool   { return true }
 func (s *fakeSession) AuthorizeRoute(wire.AccessLevel, pattern.Route) bool { return true }

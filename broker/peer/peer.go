@@ -58,6 +58,8 @@ type Session interface {
 	Negotiated() bool
 	// LiveInventory reports whether that CLIENT_HELLO asked for live inventory too (LI-05).
 	LiveInventory() bool
+	// Wants reports whether that CLIENT_HELLO asked for an announced capability.
+	Wants(c wire.Capabilities) bool
 	// Announced reports whether the hello of the session is enqueued and has that capability.
 	Announced(c wire.Capabilities) bool
 	// Authorize reports whether one single grant of the session with that access contains everything that sel can match.

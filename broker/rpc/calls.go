@@ -138,8 +138,8 @@ func (f *family) begin(s peer.Session, came clock.Instant, r pattern.Route, req 
 	if f.calls[name] != nil {
 		return wire.CodeRPCDuplicateCorrelation, "the session has a live call with this id"
 	}
-	timeout := f.domain.limits.RPCTimeoutMs
-	c := &call{came: came, deadline: f.now.Add(milliseconds(timeout)), budgeted: req.HasExt, caller: f.party(s), id: req.CallID}
+	timeout := f.domain.limits.RPCDeadlineMs
+	c := &call{came: came, deadline: f.now.Add(milliseconds(f.domain.limits.RPCTimeoutMs)), budgeted: req.HasExt, caller: f.party(s), id: req.CallID}
 	if c.budgeted {
 		c.deadline = came.Add(milliseconds(min(timeout, int64(req.Ext.Budget))))
 	}
@@ -181,12 +181,20 @@ func (f *family) expire(c *call) {
 		c.worker.session.Close(wire.CloseCancelGraceExceeded) // which ends the call
 		return
 	}
-	text, limit := textBudget, f.domain.limits.RPCTimeoutMs
-	if c.deadline.Sub(c.came) >= milliseconds(limit) {
-		text = fmt.Sprintf("the call exceeded the broker's rpc_timeout_ms (%d)", limit)
-	}
-	f.domain.fail(c.caller.session, c.id, wire.CodeRPCTimeout, text)
+	f.domain.fail(c.caller.session, c.id, wire.CodeRPCTimeout, f.timeoutText(c))
 	f.abandon(c, wire.RPCStopReasonBrokerDeadline)
+}
+
+// timeoutText names the limit that has ended a call.
+func (f *family) timeoutText(c *call) string {
+	limits := &f.domain.limits
+	switch {
+	case c.budgeted && c.deadline.Sub(c.came) < milliseconds(limits.RPCDeadlineMs):
+		return textBudget
+	case c.budgeted && limits.RPCDeadlineMs != limits.RPCTimeoutMs:
+		return fmt.Sprintf("the call exceeded the broker's rpc_deadline_ms (%d)", limits.RPCDeadlineMs)
+	}
+	return fmt.Sprintf("the call exceeded the broker's rpc_timeout_ms (%d)", limits.RPCTimeoutMs)
 }
 
 // abandon takes the caller from a call. A worker that expects a signal and has no room for it would never stop (P-24).
@@ -229,8 +237,10 @@ func (f *family) cancel(c *call, why wire.RPCStopReason) wire.RPCCancelStatus {
 	}
 	f.detach(c)
 	f.deadlines.Remove(c)
-	c.deadline = f.now.Add(milliseconds(f.domain.limits.RPCCancelGraceMs))
-	f.deadlines.Add(c)
+	if !c.worker.session.Wants(wire.CapSlowHandlers) {
+		c.deadline = f.now.Add(milliseconds(f.domain.limits.RPCCancelGraceMs))
+		f.deadlines.Add(c)
+	}
 	return wire.RPCCancelStatusSignalled
 }
 

@@ -54,7 +54,7 @@ func TestModel(t *testing.T) {
 		m.fail = func(format string, args ...any) { t.Fatalf("seed %d: %s", seed, fmt.Sprintf(format, args...)) }
 		m.harness = newHarness(func(l *bounds.Limits) {
 			l.RPCRunningMax, l.RPCPendingMax, l.RPCPendingPerRouteMax, l.RPCPendingPerSessionMax = 1+m.Int64N(9), 1+m.Int64N(9), 1+m.Int64N(5), 1+m.Int64N(3)
-			l.RPCTimeoutMs, l.RPCCancelGraceMs = 60, 30
+			l.RPCTimeoutMs, l.RPCDeadlineMs, l.RPCCancelGraceMs = 60, 70, 30
 			l.RPCMatchStepsMax = pick(m, 16, l.RPCMatchStepsMax)
 		})
 		for i := range m.sessions {
@@ -154,7 +154,7 @@ func (m *model) call(s *session, id uuid) {
 	c.route, _ = route.RPC.ParseRoute(c.Route)
 	if c.HasExt = pick(m, true, false); c.HasExt {
 		c.Ext.Budget = 10 * m.Uint32N(9)
-		c.deadline = min(c.deadline, m.now+int64(c.Ext.Budget))
+		c.deadline = m.now + min(m.limits.RPCDeadlineMs, int64(c.Ext.Budget))
 	}
 	s.send(wire.TypeRPCCall, &c.RPCCallRequest)
 	full := m.count(waits) == m.limits.RPCPendingMax ||

@@ -304,3 +304,5 @@ func TestWaitingCallsAreSearchedInSlices(t *testing.T) {
 		t.Errorf("%v", h.invoked)
 	}
 }
+
+func (*session) Wants(wire.Capabilities) bool { return false }

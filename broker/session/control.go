@@ -232,7 +232,7 @@ func (s *Session) clientHello(value []byte) bool {
 	if message.Capabilities&announced&wire.CapLifecycle == 0 {
 		return true
 	}
-	s.live.Store(message.Capabilities&announced&wire.CapLiveInventory != 0)
+	s.wanted.Store(uint32(message.Capabilities & announced))
 	s.negotiated.Store(true)
 	s.watchAgain()
 	s.hub.warnIfDraining(s)

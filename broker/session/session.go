@@ -70,16 +70,16 @@ type Session struct {
 	answered  bool // a record was enqueued
 
 	negotiated atomic.Bool
-	live       atomic.Bool  // live inventory was asked for
-	backlog    atomic.Int64 // bytes of queue buffers, and of replies that wait in line
-	lastRead   atomic.Int64 // clock.Instant of the last received bytes
-	begun      atomic.Int64 // clock.Instant of the first byte of a message that is not complete, 0 when there is none
-	paused     atomic.Bool  // the broker does not read
-	closing    atomic.Bool  // mirrors ending for readers without the lock
-	waiting    atomic.Bool  // the reader waits for the socket
-	dropped    atomic.Bool  // the domains keep nothing of it any more
-	finished   atomic.Bool  // everything is done but waiting for the peer to close too
-	parts      atomic.Int32 // what has not ended: the connection, and leases that outlast it
+	wanted     atomic.Uint32 // announced capabilities that the client asked for
+	backlog    atomic.Int64  // bytes of queue buffers, and of replies that wait in line
+	lastRead   atomic.Int64  // clock.Instant of the last received bytes
+	begun      atomic.Int64  // clock.Instant of the first byte of a message that is not complete, 0 when there is none
+	paused     atomic.Bool   // the broker does not read
+	closing    atomic.Bool   // mirrors ending for readers without the lock
+	waiting    atomic.Bool   // the reader waits for the socket
+	dropped    atomic.Bool   // the domains keep nothing of it any more
+	finished   atomic.Bool   // everything is done but waiting for the peer to close too
+	parts      atomic.Int32  // what has not ended: the connection, and leases that outlast it
 	arrivals   atomic.Uint64
 }
 
@@ -120,7 +120,10 @@ func (s *Session) Family() uint32 { return s.access.Load().Family() }
 func (s *Session) Negotiated() bool { return s.negotiated.Load() }
 
 // LiveInventory is part of peer.Session.
-func (s *Session) LiveInventory() bool { return s.live.Load() }
+func (s *Session) LiveInventory() bool { return s.Wants(wire.CapLiveInventory) }
+
+// Wants is part of peer.Session.
+func (s *Session) Wants(c wire.Capabilities) bool { return wire.Capabilities(s.wanted.Load())&c != 0 }
 
 // Authorize is part of peer.Session. Permissions are those of the CONNECT, however long ago that is (A-38, W-39).
 func (s *Session) Authorize(level wire.AccessLevel, sel pattern.Selector) bool {

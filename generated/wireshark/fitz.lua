@@ -127,6 +127,7 @@ names.capabilities = {
   [17] = "live_inventory",
   [18] = "transfer",
   [19] = "jobs",
+  [21] = "slow_handlers",
 }
 names["session.cancel_outcome"] = {
   [0] = "cancelled",

@@ -1243,7 +1243,9 @@ var Capability = {
   /** Reserved for streamed payloads. */
   transfer: 262144,
   /** Queue messages with options and history, stored reservations and outcomes. */
-  jobs: 524288
+  jobs: 524288,
+  /** A cancelled RPC handler that runs on keeps its credit and does not cost its session. */
+  slowHandlers: 2097152
 };
 function decodeRefusal(value) {
   return readRefusal(value, [[1, true], [1, false], [2, true]], errorMessageMax);
@@ -1456,7 +1458,7 @@ function textOf(problem) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.1.0";
-var specFingerprint = 0x1136dd8c674c92c1n;
+var specFingerprint = 0xa3b56f4ab0b2b578n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -3584,7 +3586,7 @@ var Session = class {
     this.#transport = transport;
     const greeted = this.#greeted;
     const stop = onAbort(signal, () => this.end(signal.reason));
-    const capabilities = wanted.reduce((all, one) => all | one);
+    const capabilities = wanted.reduce((all, one) => all | one) | Capability.slowHandlers;
     transport.send([
       concat([
         record(connect, { token: this.#token }),

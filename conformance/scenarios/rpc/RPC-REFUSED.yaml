@@ -21,7 +21,7 @@ steps:
   - {send: p, message: rpc.call, value: {call_id: $A, route: "$R/a", body: $hi, ext: {budget: {$sum: [$bound.rpc_budget_ms_max, 1]}}}}
   - {expect: p, message: rpc.response, where: {call_id: $A, sequence: 0, code: RPC_BACKEND_ERROR}}
   - {send: p, message: rpc.call, value: {call_id: $A, route: "$R/a", body: $hi, ext: {budget: $bound.rpc_budget_ms_max}}}
-  - {expect: w, message: rpc.invoke, save: {x: call_id}, where: {ext: {budget: {$max: $bound.rpc_timeout_ms}}}}
+  - {expect: w, message: rpc.invoke, save: {x: call_id}, where: {ext: {budget: {$min: {$sum: [$bound.rpc_timeout_ms, 1]}, $max: $bound.rpc_budget_ms_max}}}}
   - {send: p, message: rpc.call, value: {call_id: $A, route: "$R/a", body: $hi}}
   - {expect: p, message: rpc.response, where: {call_id: $A, sequence: 0, code: RPC_DUPLICATE_CORRELATION}}
   - set: {largest: {$repeat: {text: x, times: $bound.rpc_response_body_max}}}

@@ -466,11 +466,14 @@ const (
 	RPCRequestBodyMax = 65505
 	// RPCResponseBodyMax: bytes, per 303. Beyond it: fits no record; SDKs end the call with 6010.
 	RPCResponseBodyMax = 65506
-	// RPCTimeoutMs: ms, per call. An operator may change it. Beyond it: 6001.
+	// RPCDeadlineMs: ms, per call with a timeout of its own. An operator may change it. Beyond it: 6001.
+	RPCDeadlineMs = 86400000
+	// RPCTimeoutMs: ms, per pause in a call without a timeout of its own. An operator may change it. Beyond it: 6001.
 	RPCTimeoutMs = 30000
 	// RPCBudgetMsMax: ms, per 302 ext. Beyond it: 6010.
 	RPCBudgetMsMax = 86400000
-	// RPCCancelGraceMs: ms, per cancelled call. An operator may change it. Beyond it: close the worker session.
+	// RPCCancelGraceMs: ms, per cancelled call. An operator may change it. Beyond it: close the worker session, unless it
+	// has asked for slow_handlers.
 	RPCCancelGraceMs = 5000
 	// StreamRecordBytesMax: bytes, route + body + metadata, per 601. Beyond it: 2013.
 	StreamRecordBytesMax = 65403
@@ -783,9 +786,10 @@ var All = []Bound{
 	{Name: "rpc_retry_ms", Default: RPCRetryMs, Unit: "ms", Scope: "worker without room, family without a place", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "retried (P-06)", Because: "a tuning or accounting value; nothing is rejected"},
 	{Name: "rpc_request_body_max", Default: RPCRequestBodyMax, Minus: []string{"route"}, Unit: "bytes", Scope: "302", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "6010", Because: "only that request needs to fail"},
 	{Name: "rpc_response_body_max", Default: RPCResponseBodyMax, Unit: "bytes", Scope: "303", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "fits no record; SDKs end the call with 6010", Because: "only that request needs to fail"},
-	{Name: "rpc_timeout_ms", Default: RPCTimeoutMs, Least: 1, Unit: "ms", Scope: "call", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "6001", Because: "only that request needs to fail"},
+	{Name: "rpc_deadline_ms", Default: RPCDeadlineMs, Least: 1, Unit: "ms", Scope: "call with a timeout of its own", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "6001", Because: "A caller knows how long its call may take. Unless it is set, this limit follows an rpc_timeout_ms that is set."},
+	{Name: "rpc_timeout_ms", Default: RPCTimeoutMs, Least: 1, Unit: "ms", Scope: "pause in a call without a timeout of its own", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "6001", Because: "only that request needs to fail"},
 	{Name: "rpc_budget_ms_max", Default: RPCBudgetMsMax, Unit: "ms", Scope: "302 ext", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "6010", Because: "only that request needs to fail"},
-	{Name: "rpc_cancel_grace_ms", Default: RPCCancelGraceMs, Least: 1, Unit: "ms", Scope: "cancelled call", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close the worker session", Because: "a handler that ignores cancellation would keep its credit forever"},
+	{Name: "rpc_cancel_grace_ms", Default: RPCCancelGraceMs, Least: 1, Unit: "ms", Scope: "cancelled call", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close the worker session, unless it has asked for slow_handlers", Because: "a handler that ignores cancellation would keep its credit forever"},
 	{Name: "stream_record_bytes_max", Default: StreamRecordBytesMax, Unit: "bytes, route + body + metadata", Scope: "601", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2013", Because: "only that request needs to fail"},
 	{Name: "stream_opaque_data_max", Default: StreamOpaqueDataMax, Unit: "bytes", Scope: "data in 600, 602 replies", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "cannot be encoded", Because: "only that request needs to fail"},
 	{Name: "stream_ingest_metadata_max", Default: StreamIngestMetadataMax, Least: 1, Unit: "bytes", Scope: "600", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2010", Because: "only that request needs to fail"},

@@ -129,6 +129,7 @@ type Limits struct {
 	RPCRunningMax                  int64 // calls
 	RPCFamilyBytesMax              int64 // bytes of registrations, as notice_family_bytes_max
 	RPCMatchStepsMax               int64 // steps in the index, as match_steps_max
+	RPCDeadlineMs                  int64 // ms
 	RPCTimeoutMs                   int64 // ms
 	RPCCancelGraceMs               int64 // ms
 	StreamIngestMetadataMax        int64 // bytes
@@ -271,6 +272,7 @@ func Default() Limits {
 		RPCRunningMax:                  RPCRunningMax,
 		RPCFamilyBytesMax:              RPCFamilyBytesMax,
 		RPCMatchStepsMax:               RPCMatchStepsMax,
+		RPCDeadlineMs:                  RPCDeadlineMs,
 		RPCTimeoutMs:                   RPCTimeoutMs,
 		RPCCancelGraceMs:               RPCCancelGraceMs,
 		StreamIngestMetadataMax:        StreamIngestMetadataMax,
@@ -566,6 +568,8 @@ func (l *Limits) field(name string) *int64 {
 		return &l.RPCFamilyBytesMax
 	case "rpc_match_steps_max":
 		return &l.RPCMatchStepsMax
+	case "rpc_deadline_ms":
+		return &l.RPCDeadlineMs
 	case "rpc_timeout_ms":
 		return &l.RPCTimeoutMs
 	case "rpc_cancel_grace_ms":

@@ -32,7 +32,7 @@ func (c *Client) RPC() *RPCClient { return &c.rpc }
 // CallOptions are the options of a call. Nil and the zero value mean the defaults.
 type CallOptions struct {
 	// Timeout limits the whole call, as does the deadline of its context. With neither, Call has the request timeout,
-	// and a Stream lasts while frames keep coming. The broker allows at most its rpc_timeout_ms.
+	// and a Stream lasts while frames keep coming. The broker allows at most its rpc_deadline_ms.
 	Timeout time.Duration
 }
 

@@ -28,10 +28,12 @@ const (
 	CapTransfer Capabilities = 1 << 18
 	// CapJobs: queue messages with options and history, stored reservations and outcomes.
 	CapJobs Capabilities = 1 << 19
+	// CapSlowHandlers: a cancelled RPC handler that runs on keeps its credit and does not cost its session.
+	CapSlowHandlers Capabilities = 1 << 21
 )
 
 // AnnouncedCapabilities are the bits that a broker of this specification announces.
-const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapJobs
+const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapJobs | CapSlowHandlers
 
 // Has reports whether all bits of other are set.
 func (c Capabilities) Has(other Capabilities) bool {
@@ -65,6 +67,8 @@ func capabilityName(bit Capabilities) string {
 		return "transfer"
 	case CapJobs:
 		return "jobs"
+	case CapSlowHandlers:
+		return "slow_handlers"
 	}
 	return "bit " + strconv.Itoa(bits.TrailingZeros32(uint32(bit)))
 }

@@ -264,6 +264,7 @@ var capabilityNames = []codec.Name{
 	{Number: uint64(CapLiveInventory), Name: "live_inventory"},
 	{Number: uint64(CapTransfer), Name: "transfer"},
 	{Number: uint64(CapJobs), Name: "jobs"},
+	{Number: uint64(CapSlowHandlers), Name: "slow_handlers"},
 }
 
 // codeNames are the error codes.

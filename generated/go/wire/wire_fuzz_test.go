@@ -29,7 +29,7 @@ func FuzzCorrelated(f *testing.F) {
 }
 
 func FuzzServerHello(f *testing.F) {
-	fuzzValue(f, &layoutServerHello, newValue[ServerHello], newView[ServerHelloView], "0005000b000f0028000102030405060708090a0b0c0d0e0f000000000000000500100000000027100000000000000005")
+	fuzzValue(f, &layoutServerHello, newValue[ServerHello], newView[ServerHelloView], "0005002b000f0028000102030405060708090a0b0c0d0e0f000000000000000500100000000027100000000000000005")
 }
 
 func FuzzSessionMetadata(f *testing.F) {
@@ -37,7 +37,7 @@ func FuzzSessionMetadata(f *testing.F) {
 }
 
 func FuzzClientHello(f *testing.F) {
-	fuzzValue(f, &layoutClientHello, newValue[ClientHello], newView[ClientHelloView], "000b000f0000000873646b2d6e616d6500000005312e302e300000000000000005")
+	fuzzValue(f, &layoutClientHello, newValue[ClientHello], newView[ClientHelloView], "002b000f0000000873646b2d6e616d6500000005312e302e300000000000000005")
 }
 
 func FuzzPing(f *testing.F) {

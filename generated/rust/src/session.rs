@@ -198,7 +198,7 @@ impl Session {
         let mut first = Vec::new();
         push(&mut first, &Connect { token: token.to_owned() })?;
         let hello = ClientHello {
-            capabilities: WANTED,
+            capabilities: WANTED | capability::SLOW_HANDLERS,
             sdk_name: format!("{SCHEME}/rust"),
             sdk_version: SPEC_VERSION.to_owned(),
             spec_fingerprint: SPEC_FINGERPRINT,

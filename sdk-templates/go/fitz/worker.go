@@ -19,8 +19,8 @@ import (
 // RPCHandler serves one call. What it returns is the last frame of the answer. The text of its error reaches the
 // caller as rpc.backend_error; a panic ends the call in the same way.
 //
-// ctx ends when the call is cancelled or past its deadline, or the session or the worker ends. The handler must then
-// return: after rpc_cancel_grace_ms the broker closes the session, with its other calls and its leases (P-32).
+// ctx ends when the call is cancelled or past its deadline, or the session or the worker ends. The handler should then
+// return. Until it does, it occupies one slot of the worker's concurrency.
 type RPCHandler func(ctx context.Context, request *RPCRequest) ([]byte, error)
 
 // RPCRequest is a call as its handler sees it.

@@ -29,7 +29,7 @@ pub struct CallOptions {
 impl CallOptions {
     /// Limits the whole call, and is the budget that its handler sees. Without it [`call`](RpcClient::call) has the
     /// request timeout, and a [`stream`](RpcClient::stream) lasts while frames keep coming. The broker allows at most
-    /// its `rpc_timeout_ms`.
+    /// its `rpc_deadline_ms`.
     #[must_use]
     pub fn timeout(mut self, timeout: Duration) -> Self {
         self.timeout = Some(timeout);

@@ -24,8 +24,7 @@ use crate::session::rpc::Invocation;
 /// `rpc.backend_error`; a panic ends the call in the same way.
 ///
 /// Its future is dropped when the call is cancelled or past its deadline, or the session or the worker ends. A handler
-/// that blocks its thread cannot be dropped: after `rpc_cancel_grace_ms` the broker closes the session, with its other
-/// calls and its leases (P-32).
+/// that blocks its thread cannot be dropped, and occupies one slot of the worker's concurrency until it yields.
 pub trait RpcHandler<F>: Fn(RpcRequest) -> F + Send + Sync + 'static {}
 
 impl<F, H: Fn(RpcRequest) -> F + Send + Sync + 'static> RpcHandler<F> for H {}

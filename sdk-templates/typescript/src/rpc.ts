@@ -25,7 +25,7 @@ export type { RpcClient, RpcHandler, RpcRequest, RpcWorker };
 export interface CallOptions extends Abortable {
   /**
    * Limits the whole call, and is the budget of its handler. Without it `call` has the request timeout, and a `stream`
-   * lasts while frames keep coming. The broker allows at most its rpc_timeout_ms.
+   * lasts while frames keep coming. The broker allows at most its rpc_deadline_ms.
    */
   readonly timeoutMs?: number | undefined;
 }

@@ -13,7 +13,7 @@ import (
 type callCmd struct {
 	Route   string        `arg:"" help:"rpc://a/b/..., of any depth."`
 	Body    bytesArg      `arg:"" optional:"" help:"The body, or - for standard input. Without it the body is empty."`
-	Timeout time.Duration `placeholder:"DURATION" help:"Timeout for the whole call; the broker allows at most its rpc_timeout_ms. Without it the call lasts while frames keep coming."`
+	Timeout time.Duration `placeholder:"DURATION" help:"Timeout for the whole call; the broker allows at most its rpc_deadline_ms. Without it the call lasts while frames keep coming."`
 
 	Encoding encoding `embed:""`
 }

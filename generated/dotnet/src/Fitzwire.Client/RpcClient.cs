@@ -11,7 +11,7 @@ public sealed record CallOptions
 {
     /// <summary>
     /// Limits the whole call, and is the budget of its worker. Without it a call has the request timeout, and a stream
-    /// lasts while frames keep coming. The broker allows at most its <c>rpc_timeout_ms</c>.
+    /// lasts while frames keep coming. The broker allows at most its <c>rpc_deadline_ms</c>.
     /// </summary>
     public TimeSpan? Timeout { get; init; }
 }

@@ -11,8 +11,7 @@ namespace Fitzwire;
 /// </summary>
 /// <remarks>
 /// The token is cancelled when the call is cancelled or past its deadline, or the session or the worker ends. The
-/// handler must then end: after <c>rpc_cancel_grace_ms</c> the broker closes the session, with its other calls and its
-/// leases (P-32).
+/// handler should then end. Until it does, it occupies one slot of the worker's concurrency.
 /// </remarks>
 public delegate Task<ReadOnlyMemory<byte>> RpcHandler(RpcRequest request, CancellationToken cancellationToken);
 

@@ -47,8 +47,8 @@ RpcHandler: TypeAlias = Callable[[RpcRequest], Awaitable[bytes | bytearray | mem
 """Serves one call, in a task of its own. What it returns is the last frame of the answer, a text as UTF-8. The text of
 what it raises reaches the caller as `rpc.backend_error`.
 
-The task is cancelled when the call is cancelled or past its deadline, or the session or the worker ends. It must then
-end: after rpc_cancel_grace_ms the broker closes the session, with its other calls and its leases (P-32).
+The task is cancelled when the call is cancelled or past its deadline, or the session or the worker ends. It should then
+end. Until it does, it occupies one slot of the worker's concurrency.
 """
 
 

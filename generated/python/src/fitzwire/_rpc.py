@@ -33,7 +33,7 @@ class RpcClient(RpcMethods):
         """Returns the answer of one worker of the route, all its frames joined. A text is sent as UTF-8.
 
         The timeout, by default the request timeout, limits the whole call and is the budget of its handler; the broker
-        allows at most its rpc_timeout_ms. Cancelling the task cancels the call.
+        allows at most its rpc_deadline_ms. Cancelling the task cancels the call.
 
         It fails with `rpc.route_not_registered` when there is no worker, and with `rpc.backend_error` when the handler
         has failed. A call is never repeated: the `outcome` of its error says whether a worker may have run it.

@@ -596,7 +596,10 @@ pub const RPC_REQUEST_BODY_MAX: u64 = 65505;
 /// Bytes, per 303.
 pub const RPC_RESPONSE_BODY_MAX: u64 = 65506;
 
-/// Ms, per call.
+/// Ms, per call with a timeout of its own.
+pub const RPC_DEADLINE_MS: u64 = 86400000;
+
+/// Ms, per pause in a call without a timeout of its own.
 pub const RPC_TIMEOUT_MS: u64 = 30000;
 
 /// Ms, per 302 ext.

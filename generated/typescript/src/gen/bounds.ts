@@ -597,7 +597,10 @@ export const rpcRequestBodyMax = 65505;
 /** Bytes, per 303. */
 export const rpcResponseBodyMax = 65506;
 
-/** Ms, per call. */
+/** Ms, per call with a timeout of its own. */
+export const rpcDeadlineMs = 86400000;
+
+/** Ms, per pause in a call without a timeout of its own. */
 export const rpcTimeoutMs = 30000;
 
 /** Ms, per 302 ext. */

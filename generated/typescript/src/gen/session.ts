@@ -41,6 +41,8 @@ export const Capability = {
   transfer: 262144,
   /** Queue messages with options and history, stored reservations and outcomes. */
   jobs: 524288,
+  /** A cancelled RPC handler that runs on keeps its credit and does not cost its session. */
+  slowHandlers: 2097152,
 };
 
 export type { Refusal } from '../codec.js';

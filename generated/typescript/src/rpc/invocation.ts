@@ -28,7 +28,7 @@ export interface RpcRequest {
  * reaches the caller as `rpc.backend_error`.
  *
  * The signal aborts when the call is cancelled or past its deadline, or the session or the worker ends. The handler
- * must then end: after rpc_cancel_grace_ms the broker closes the session, with its other calls and its leases (P-32).
+ * should then end. Until it does, it occupies one slot of the worker's concurrency.
  */
 export type RpcHandler = (
   request: RpcRequest,

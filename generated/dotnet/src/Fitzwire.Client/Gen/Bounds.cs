@@ -604,7 +604,10 @@ internal static class Bounds
     /// <summary>Bytes, per 303.</summary>
     public const int RpcResponseBodyMax = 65506;
 
-    /// <summary>Ms, per call.</summary>
+    /// <summary>Ms, per call with a timeout of its own.</summary>
+    public const int RpcDeadlineMs = 86400000;
+
+    /// <summary>Ms, per pause in a call without a timeout of its own.</summary>
     public const int RpcTimeoutMs = 30000;
 
     /// <summary>Ms, per 302 ext.</summary>

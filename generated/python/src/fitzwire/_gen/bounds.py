@@ -601,8 +601,11 @@ RPC_REQUEST_BODY_MAX: Final = 65505
 RPC_RESPONSE_BODY_MAX: Final = 65506
 """Bytes, per 303."""
 
+RPC_DEADLINE_MS: Final = 86400000
+"""Ms, per call with a timeout of its own."""
+
 RPC_TIMEOUT_MS: Final = 30000
-"""Ms, per call."""
+"""Ms, per pause in a call without a timeout of its own."""
 
 RPC_BUDGET_MS_MAX: Final = 86400000
 """Ms, per 302 ext."""

@@ -38,8 +38,7 @@ class RpcRequest(Handle[fitzwire.RpcRequest]):
 RpcHandler: TypeAlias = Callable[[RpcRequest], Data | None]
 """Serves one call in a thread, and returns the last frame. An exception reaches the caller as `rpc.backend_error`.
 
-It must return once `request.cancelled` is set: after rpc_cancel_grace_ms the broker closes the session, with its other
-calls and its leases.
+It should return once `request.cancelled` is set. Until it does, it occupies one slot of the worker's concurrency.
 """
 
 
