@@ -178,7 +178,7 @@ func (g printer) capabilities() {
 	g.f.Func().Params(jen.Id("c").Id("Capabilities")).Id("Has").Params(jen.Id("other").Id("Capabilities")).Bool().Block(
 		jen.Return(jen.Id("c").Op("&").Id("other").Op("==").Id("other")))
 	g.f.Line()
-	g.f.Add(doc("Names returns the names of the bits that are set, lowest first; unknown ones are \"bit 19\"."))
+	g.f.Add(doc("Names returns the names of the bits that are set, lowest first; unknown ones are \"bit 31\"."))
 	g.f.Func().Params(jen.Id("c").Id("Capabilities")).Id("Names").Params().Index().String().Block(
 		jen.Var().Id("names").Index().String(),
 		jen.For(jen.Id("bits").Op(":=").Id("c"), jen.Id("bits").Op("!=").Lit(0), jen.Id("bits").Op("&=").Id("bits").Op("-").Lit(1)).Block(

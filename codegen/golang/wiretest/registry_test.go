@@ -122,8 +122,8 @@ func TestGrammars(t *testing.T) {
 // Capabilities: what is announced, names of known and unknown bits.
 // Clauses: D-6.
 func TestCapabilities(t *testing.T) {
-	c := wire.AnnouncedCapabilities | 1<<19
-	if got := strings.Join(c.Names(), " "); got != "correlation session_metadata kv_scan_exclusive rpc_cancellation lifecycle live_inventory bit 19" {
+	c := wire.AnnouncedCapabilities | 1<<31
+	if got := strings.Join(c.Names(), " "); got != "correlation session_metadata kv_scan_exclusive rpc_cancellation lifecycle live_inventory jobs bit 31" {
 		t.Error(got)
 	}
 	if !c.Has(wire.CapLifecycle|wire.CapCorrelation) || c.Has(wire.CapLifecycle|wire.CapTransfer) {

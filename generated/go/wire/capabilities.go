@@ -40,7 +40,7 @@ func (c Capabilities) Has(other Capabilities) bool {
 	return c&other == other
 }
 
-// Names returns the names of the bits that are set, lowest first; unknown ones are "bit 19".
+// Names returns the names of the bits that are set, lowest first; unknown ones are "bit 31".
 func (c Capabilities) Names() []string {
 	var names []string
 	for bits := c; bits != 0; bits &= bits - 1 {

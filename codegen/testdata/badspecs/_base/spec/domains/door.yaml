@@ -96,7 +96,7 @@ operations:
     envelope: carried
   peek:
     message: 219
-    method: {result: door_view}
+    method: {result: door_view, comparable: false}
     doc: Look through.
     access: {as: exact, on: route, level: read}
     request: [{name: route, type: route, doc: Through which., bound: route_max}]
