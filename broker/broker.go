@@ -604,6 +604,7 @@ func (b *Broker) finish() {
 		b.accepting.Wait()
 		b.administering.close()
 		b.store.Close()
+		b.queue.FlushLog()
 		b.adminSlots.End()
 		if b.state.Load() != adminapi.StatusStateStarting { // a start that fails logs only its reason (ST-07)
 			b.log.Info("stopped")

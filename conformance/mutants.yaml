@@ -2649,12 +2649,12 @@
   what: reserves the newest ready message
   killed_by: [QUEUE-ORDER]
   edits:
-  - file: broker/queue/reserve.go
+  - file: broker/queue/ready.go
     find: |-
-      _, m, _ := q.ready.Min()
+      _, first, _ := r.inPlace.Min()
     put: |-
-      _, m, _ := q.ready.Min()
-      if fault("queue.newest-first") { _, m, _ = q.ready.Max() }
+      _, first, _ := r.inPlace.Min()
+      if fault("queue.newest-first") { _, first, _ = r.inPlace.Max() }
 
 - id: queue.delay-lost
   side: broker

@@ -169,14 +169,14 @@ paths:
       - status: 200
         type: dead_letters
         doc: "The items, ordered by route. Truncated JSON means that the listing is incomplete."
-        example: {messages: [{route: "queue://acme/jobs/mail", id: "7", attempts: 5, due_at: "2026-01-02T03:04:00.000Z", body: aGk=}], truncated: false}
+        example: {messages: [{route: "queue://acme/jobs/mail", id: "7", attempts: 5, due_at: "2026-01-02T03:04:00.000Z", body: aGk=, reason: "mailbox is full", sent_at: "2026-01-02T03:04:00.000Z", headers: [{name: tenant, value: acme}]}], truncated: false}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_retry:
     path: /v1/queues/dead/retry
     guarded: true
     changes: true
-    doc: "Requeues dead letters and resets their attempt counts."
+    doc: "Requeues dead letters, resets their attempt counts and removes their expiry."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
@@ -460,9 +460,17 @@ types:
     fields:
       - {name: route, type: string, doc: "Concrete route."}
       - {name: id, type: string, doc: "Its id in decimal digits."}
-      - {name: attempts, type: u32, doc: "Reservations that ended without COMPLETE."}
+      - {name: attempts, type: u32, doc: "The attempts that it has used."}
       - {name: due_at, type: string, doc: "When it was first ready, RFC 3339."}
       - {name: body, type: string, doc: "Its body in base64."}
+      - {name: reason, type: string, doc: "Why it was rejected, why its last attempt failed, or expired. It is a worker's text, and may be empty."}
+      - {name: sent_at, type: string, doc: "When the broker accepted it, RFC 3339."}
+      - {name: headers, type: list<message_header>, doc: "The headers that it was sent with."}
+  message_header:
+    doc: One header of a message.
+    fields:
+      - {name: name, type: string, doc: "The name."}
+      - {name: value, type: string, doc: "The value."}
   stream:
     doc: One resource.
     fields:

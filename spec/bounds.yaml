@@ -607,7 +607,7 @@ bounds:
      beyond: "treated as 30",
      because: "returning less than requested is valid"}
   queue_waiters_per_queue_max:
-    {default: 100, unit: "parked requests", scope: "queue", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
+    {default: 10000, unit: "parked requests", scope: "queue", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005",
      because: "only that request needs to fail"}
   queue_parked_per_session_max:
@@ -623,7 +623,7 @@ bounds:
      beyond: "4005",
      because: "only that request needs to fail"}
   queue_bytes_max:
-    {default: 268435456, unit: "bytes incl. overhead", scope: "queue", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
+    {default: 2147483648, unit: "bytes incl. overhead", scope: "queue", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005",
      because: "only that request needs to fail"}
   queue_message_overhead:
@@ -643,9 +643,29 @@ bounds:
      beyond: "—",
      because: "Producers cannot request an fsync, and queues are durable."}
   queue_attempts_max:
-    {default: 0, unit: "reservations without COMPLETE, 0 for no limit", scope: "message", chosen_by: peer, operator_may_change: true, reaction: evict, least: 0,
+    {default: 0, unit: "failed attempts, 0 for no limit", scope: "message", chosen_by: peer, operator_may_change: true, reaction: evict, least: 0,
      beyond: "dead letter (Q-18)",
      because: "Only an operator knows when to stop retrying."}
+  queue_backoff_first_ms:
+    {default: 1000, unit: "ms", scope: "backoff after a message's first attempt", chosen_by: local, operator_may_change: true, reaction: none,
+     beyond: "—",
+     because: "It doubles with each attempt, and jitter takes off up to half."}
+  queue_backoff_max_ms:
+    {default: 300000, unit: "ms", scope: "backoff of a message", chosen_by: local, operator_may_change: true, reaction: clamp,
+     beyond: "the backoff stops growing",
+     because: "Jobs resume within this time after an outage."}
+  queue_suspect_losses:
+    {default: 2, unit: "lost reservations", scope: "message", chosen_by: local, reaction: none,
+     beyond: "the message is a suspect: it backs off, and a session holds only one",
+     because: "A single loss is usually the network's fault."}
+  queue_suspect_delay_ms:
+    {default: 1000, unit: "ms", scope: "suspect that comes up for a session that holds another", chosen_by: local, reaction: none,
+     beyond: "—",
+     because: "a tuning or accounting value; nothing is rejected"}
+  queue_dead_logged_max:
+    {default: 20, unit: "log lines about dead letters per second", scope: "family", chosen_by: peer, reaction: drop,
+     beyond: "one line counts the rest",
+     because: "A backlog that expires must not flood the log."}
   queue_headers_max:
     {default: 32, unit: "headers", scope: "message", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
      beyond: "4006",

@@ -101,10 +101,16 @@ metrics:
     - {name: fitz_queue_sub_ended_total, type: counter, doc: Registrations that the broker ended.}
     - {name: fitz_queue_queues, type: gauge, doc: "Queues."}
     - {name: fitz_queue_messages, type: gauge, labels: [state], doc: "Messages by state ready, delayed, reserved or dead."}
-    - {name: fitz_queue_parked, type: gauge, doc: "RESERVE requests that wait for a message."}
+    - {name: fitz_queue_parked, type: gauge, doc: "RESERVE and TAKE requests that wait for a message."}
     - {name: fitz_queue_oldest_seconds, type: gauge, doc: "How long the oldest ready message of any queue has been ready."}
     - {name: fitz_queue_returned_total, type: counter, doc: "Reservations that ended without COMPLETE."}
-    - {name: fitz_queue_examined_total, type: counter, doc: "Messages examined for RESERVE."}
+    - {name: fitz_queue_examined_total, type: counter, doc: "Messages examined for RESERVE and TAKE."}
+    - {name: fitz_queue_settled_total, type: counter, labels: [outcome], doc: "Settlements by outcome complete, retry, reject, snooze or release, or stale if nothing changed."}
+    - {name: fitz_queue_lost_total, type: counter, doc: "Reservations lost with their worker: its session ended, or a consumer let them expire."}
+    - {name: fitz_queue_dead_letters_total, type: counter, labels: [cause], doc: "Messages that became dead letters, by cause attempts, rejected or expired."}
+    - {name: fitz_queue_duplicates_total, type: counter, doc: "Requests that stored nothing because their idempotency key and sequence were already used."}
+    - {name: fitz_queue_keys, type: gauge, doc: "Idempotency keys that are remembered."}
+    - {name: fitz_queue_kept, type: gauge, doc: "Stored reservations, which outlast their session and a restart."}
   stream:
     - {name: fitz_stream_requests_total, type: counter, labels: [operation], doc: "Stream requests, including rejected ones."}
     - {name: fitz_stream_failures_total, type: counter, labels: [operation, code], doc: "Rejected requests, by error code."}

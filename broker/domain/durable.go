@@ -3,6 +3,7 @@ package domain
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -29,6 +30,7 @@ type Env struct {
 	Limits *bounds.Limits
 	Clock  clock.Clock
 	Store  *store.Store
+	Log    *slog.Logger
 }
 
 // Traits are what distinguishes those domains in the code that they share.

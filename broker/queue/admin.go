@@ -15,8 +15,8 @@ import (
 
 func (q *queue) describe(now time.Time) adminapi.Queue {
 	item := adminapi.Queue{Route: q.route.Text(), Ready: q.counts[ready], Delayed: q.counts[delayed], Reserved: q.counts.inflight(), Dead: q.counts[dead]}
-	if _, first, ok := q.ready.Min(); ok {
-		item.OldestSeconds = float64(max(now.UnixMilli()-first.dueMs, 0)) / 1000
+	if q.ready.Len() > 0 {
+		item.OldestSeconds = float64(max(now.UnixMilli()-q.ready.First().lastDueMs(), 0)) / 1000
 	}
 	return item
 }
@@ -57,6 +57,23 @@ func (d *Domain) Sample() {
 	for state, n := range map[string]uint64{"ready": s.Ready, "delayed": s.Delayed, "reserved": s.Reserved, "dead": s.Dead} {
 		d.metrics.Messages.WithLabelValues(state).Set(float64(n))
 	}
+	var keys, kept uint64
+	for _, b := range d.All {
+		keys += uint64(len(b.Family.keys))
+		kept += b.Family.kept
+	}
+	d.metrics.Keys.Set(float64(keys))
+	d.metrics.Kept.Set(float64(kept))
+}
+
+// exportLabels creates the labelled counters at 0, so that a rate shows their first event.
+func (d *Domain) exportLabels() {
+	for _, label := range settlementLabels {
+		d.metrics.SettledTotal.WithLabelValues(label)
+	}
+	for _, label := range []string{deadOfAttempts, deadOfRejection, deadOfExpiry} {
+		d.metrics.DeadLettersTotal.WithLabelValues(label)
+	}
 }
 
 func queuesOf(f *family) domain.Ordered[*queue] { return f.queues }
@@ -71,9 +88,9 @@ func (d *Domain) Queues(ctx context.Context, number uint32, sel pattern.Selector
 // DeadLetters lists dead letters for the admin interface.
 func (d *Domain) DeadLetters(ctx context.Context, number uint32, sel pattern.Selector, yield func(adminapi.DeadLetter) bool) error {
 	each := func(q *queue) bool {
-		for m, item := q.deadFrom(0); m != nil; m, item = q.deadFrom(m.id + 1) {
-			body, found := m.body(false)
-			if item.Body = base64.StdEncoding.EncodeToString(body); ctx.Err() != nil || found && !yield(item) {
+		for m, history := q.deadFrom(0); m != nil; m, history = q.deadFrom(m.id + 1) {
+			c, found := m.read(history, false)
+			if ctx.Err() != nil || found && !yield(deadLetter(m, history, c)) {
 				return false
 			}
 		}
@@ -84,18 +101,28 @@ func (d *Domain) DeadLetters(ctx context.Context, number uint32, sel pattern.Sel
 	})
 }
 
-// deadFrom takes a turn and describes the first dead letter from an id on, if there is one.
-func (q *queue) deadFrom(id uint64) (m *message, item adminapi.DeadLetter) {
+// deadFrom takes a turn and returns the first dead letter from an id on, if there is one.
+func (q *queue) deadFrom(id uint64) (m *message, d *details) {
 	q.family.Do(func() {
 		if it := q.dead.Iter(); it.Seek(id) {
 			m = it.Value()
-			item = adminapi.DeadLetter{
-				Route: q.route.Text(), ID: strconv.FormatUint(m.id, 10), Attempts: m.attempts,
-				DueAt: time.UnixMilli(m.dueMs).UTC().Format(domain.MilliTime),
-			}
+			d = m.details
 		}
 	})
-	return m, item
+	return m, d
+}
+
+func deadLetter(m *message, d *details, c content) adminapi.DeadLetter {
+	format := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(domain.MilliTime) }
+	item := adminapi.DeadLetter{
+		Route: m.queue.route.Text(), ID: strconv.FormatUint(m.id, 10), Attempts: d.attempts, Reason: c.reason,
+		DueAt: format(m.dueMs), SentAt: format(d.sentMs(m.dueMs)), Body: base64.StdEncoding.EncodeToString(c.body),
+		Headers: make([]adminapi.MessageHeader, len(c.headers)),
+	}
+	for i, h := range c.headers {
+		item.Headers[i] = adminapi.MessageHeader{Name: h.Key, Value: h.Value}
+	}
+	return item
 }
 
 // operation is what an operator does to messages of a queue.
@@ -156,25 +183,35 @@ func (d *Domain) change(ctx context.Context, number uint32, r pattern.Route, o o
 	return total, err
 }
 
-// force removes messages, or makes them ready without attempts. Until that is flushed they are what they were (ST-04).
+// force removes messages, or makes dead letters ready. Until that is flushed they are what they were (ST-04).
 func (f *family) force(slice []*message, to state) {
 	var batch store.Batch
 	for _, m := range slice {
 		if to == gone {
 			m.erase(&batch)
 		} else {
-			m.attempts = 0
-			m.save(&batch, ready, 0)
+			m.save(&batch, ready, m.revived())
 		}
 	}
 	f.Submit(batch, 0, func() {
 		for _, m := range slice {
-			if to == ready {
-				f.release(m)
-			} else if m.state != completing {
+			switch {
+			case m.state >= completing: // a late success has overtaken the operator
+			case to == ready:
+				f.release(m, m.revived())
+			default:
 				f.move(m, gone)
 			}
 		}
 		f.announce()
+	})
+}
+
+// revived returns the details of a requeued dead letter: at its original position, without attempts,
+// losses and lifetime.
+func (d *details) revived() *details {
+	return share(details{
+		delaySecs: d.delaySecs, maxAttempts: d.maxAttempts, headerBytes: d.headerBytes,
+		reasonBytes: d.reasonBytes, cause: d.cause,
 	})
 }

@@ -51,17 +51,17 @@ func TestDeadLetters(t *testing.T) {
 }
 
 //
-func TestAttemptsAreNotCountedWithoutALimit(t *testing.T) {
+func TestAttemptsAreCountedWithoutALimit(t *testing.T) {
 	w := inMemory(t, nil)
 	s := w.session()
 	s.enqueue(jobs, "a")
-	changes, _ := w.Store.Idle()
 	for range 20 {
 		s.reserve(jobs, 1, 0).gets("a")
 		w.Advance(10 * time.Second)
 	}
-	after, _ := w.Store.Idle()
-	equal(t, after, changes)
+	var reply wire.QueueTakeReply
+	equal(t, s.Call(wire.TypeQueueTake, &wire.QueueTakeRequest{Selector: jobs, Reservation: 1, Batch: 1}, &reply), 0)
+	equal(t, reply.Deliveries[0].Attempt, 21)
 }
 
 //

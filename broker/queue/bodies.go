@@ -6,6 +6,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // A backlog is read ahead, because the search for a body in the table files costs many times the step to the next one: readAhead ids at
@@ -41,11 +42,12 @@ func (c *cache) get(id uint64) (body []byte, found bool) {
 
 // leadsBacklog reports whether it pays to read ahead from the first ready message of a queue.
 func (m *message) leadsBacklog() bool {
-	later, _, found := m.queue.ready.GetAt(readAhead / 4)
-	return found && later < m.id+readAhead && m.size <= bounds.QueueCacheBodyMax
+	later, _, found := m.queue.ready.inPlace.GetAt(readAhead / 4)
+	return found && m.position == 0 && later < m.id+readAhead && m.size <= bounds.QueueCacheBodyMax
 }
 
-// body reads the body without the lock. False: the message was removed meanwhile. Any other body that is missing is damage (ST-05).
+// body reads the body without the lock, followed by the headers. False: the message was removed meanwhile. Any other body that is missing
+// is damage (ST-05).
 func (m *message) body(ahead bool) (body []byte, found bool) {
 	f := m.queue.family
 	if body, found = f.domain.bodies.get(m.id); !found && ahead {
@@ -61,6 +63,40 @@ func (m *message) body(ahead bool) (body []byte, found bool) {
 		}
 	}
 	return body, found
+}
+
+// content is what the store has of a message besides its row.
+type content struct {
+	body    []byte
+	headers []wire.QueueHeader
+	reason  string
+}
+
+// read is body with the headers, and the reason of the given details. If a later failure has
+// replaced those meanwhile, the reason may be that failure's, or empty.
+func (m *message) read(d *details, ahead bool) (c content, found bool) {
+	f := m.queue.family
+	value, found := m.body(ahead)
+	if !found {
+		return c, false
+	}
+	body, headers, ok := splitBody(value, m.size, d.headerBytes)
+	if !ok {
+		f.Store.Fail(store.Damage(m.bodyKey()))
+	}
+	c = content{body, headers, d.cause.String()}
+	if d.reasonBytes == 0 {
+		return c, true
+	}
+	reason, stored := f.Store.Get(m.reasonKey())
+	if replaced := false; !stored {
+		f.Do(func() { replaced = m.erased || m.state == settling || m.details != d })
+		if !replaced {
+			f.Store.Fail(store.Damage(m.reasonKey()))
+		}
+	}
+	c.reason = string(reason)
+	return c, true
 }
 
 // readFrom fills the cache, until a body is too large for it.

@@ -18,6 +18,8 @@ type client struct {
 	behind      []*request // not examined yet, in their order (W-40, W-43)
 	skipped     bool       // it had no room, and its parked requests are not in the index
 	busy, ended bool
+	suspects    int  // among its reservations that end with SETTLE
+	lostOthers  bool // it has lost a reservation since it last held none
 }
 
 func (f *family) client(s peer.Session) *client {
@@ -27,6 +29,36 @@ func (f *family) client(s peer.Session) *client {
 		f.clients[s.Number()] = c
 	}
 	return c
+}
+
+// attach counts a reservation for its session, if it has one.
+func (f *family) attach(m *message) {
+	c := f.clients[m.session]
+	if c == nil {
+		return
+	}
+	c.reserved.Load(m.id, m)
+	if m.settles && m.suspect() {
+		c.suspects++
+	}
+}
+
+// detach undoes attach.
+func (f *family) detach(m *message) {
+	c := f.clients[m.session]
+	if c == nil {
+		return
+	}
+	c.reserved.Delete(m.id)
+	if m.settles && m.suspect() {
+		c.suspects--
+	}
+	if c.reserved.Len() == 0 {
+		c.lostOthers = false
+	}
+	if c.skipped && f.credit(c) == 1 {
+		f.visit(c)
+	}
 }
 
 // visit leaves work for a client to a later step.
@@ -50,9 +82,9 @@ func (f *family) attend(c *client) {
 	}
 }
 
-// credit returns how many more messages a session may reserve.
+// credit returns how many more messages a session may reserve. Resuming kept reservations can take it beyond its limit.
 func (f *family) credit(c *client) int {
-	return int(f.Limits.QueueReservationsPerSessionMax) - c.reserved.Len()
+	return max(int(f.Limits.QueueReservationsPerSessionMax)-c.reserved.Len(), 0)
 }
 
 func (f *family) hasRoom(c *client) bool { return f.credit(c) > 0 && !c.session.Congested() }
@@ -80,9 +112,7 @@ func (f *family) readmit(c *client) {
 		return
 	}
 	if at := slices.IndexFunc(c.parked, func(r *request) bool { return f.nextReady(r.filed.Selector) != nil }); at >= 0 {
-		r := c.parked[at]
-		f.unpark(r)
-		f.grant(r, nil)
+		f.grant(c.parked[at], nil)
 		f.visit(c)
 		return
 	}
@@ -110,7 +140,7 @@ func (f *family) dismiss(c *client) {
 	}
 	for range min(c.reserved.Len(), bounds.StorageSliceMax) {
 		_, m, _ := c.reserved.Min()
-		f.takeBack(m, !f.domain.draining.Load())
+		f.abandon(m)
 	}
 	if f.wheel.Remove(c); c.reserved.Len() > 0 {
 		f.visit(c)

@@ -1,12 +1,10 @@
 // Package queue is the queue domain of the broker: durable work that is delivered at least once (queue.md).
 //
-// Order, state and times of all messages are in memory. Bodies are in the store, and are read by their id on a goroutine of the session
-// that gets them.
+// Order, state and times of all messages are in memory. Bodies, headers and reasons are in the store, and are read by their id on a
+// goroutine of the session that gets them.
 package queue
 
 import (
-	"bytes"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,7 +13,6 @@ import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/store"
-	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/metrics"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/route"
@@ -26,7 +23,7 @@ import (
 type Domain struct {
 	*domain.Durable[*family]
 	metrics *metrics.Queue
-	seed    [32]byte // of tokens
+	seed    [32]byte // of tokens and jitter
 
 	draining atomic.Bool
 	bodies   cache
@@ -35,7 +32,7 @@ type Domain struct {
 	lastID, idLimit uint64
 }
 
-// New returns a domain without queues. Tokens are drawn from the seed.
+// New returns a domain without queues. Tokens and jitter are drawn from the seed.
 func New(env domain.Env, m *metrics.Queue, seed [32]byte) *Domain {
 	d := &Domain{metrics: m, seed: seed}
 	d.Durable = domain.NewDurable(env, domain.Traits{
@@ -45,22 +42,33 @@ func New(env domain.Env, m *metrics.Queue, seed [32]byte) *Domain {
 		RequestsTotal: m.RequestsTotal, FailuresTotal: m.FailuresTotal, Latency: m.LatencySeconds,
 		Subscriptions: m.Subscriptions, Dropped: m.NotifyDroppedTotal, Ended: m.SubEndedTotal,
 	}, d.newFamily)
+	d.exportLabels()
 	return d
 }
 
 // idBlock is how many ids one flush sets aside. A start leaves out the rest of the block.
 const idBlock = 1 << 16
 
-// nextID returns an id that no crash brings back: the change that has it is done after the flush of its block.
-func (d *Domain) nextID() uint64 {
+// nextIDs returns the first of n consecutive ids that no crash brings back: the change that has them is done after the flush of
+// their block.
+func (d *Domain) nextIDs(n int) uint64 {
 	d.ids.Lock()
 	defer d.ids.Unlock()
-	if d.lastID++; d.lastID > d.idLimit {
+	first := d.lastID + 1
+	d.lastID += uint64(n)
+	if d.lastID > d.idLimit {
 		d.idLimit += idBlock
 		var batch store.Batch
 		batch.Set(store.QueueIDs.Key(1, "", nil), store.AppendNumbers(nil, d.idLimit))
 		d.Store.Submit(store.Change{Batch: batch})
 	}
+	return first
+}
+
+// highestID returns an id that no present message exceeds, and every later one does.
+func (d *Domain) highestID() uint64 {
+	d.ids.Lock()
+	defer d.ids.Unlock()
 	return d.lastID
 }
 
@@ -68,24 +76,22 @@ func seconds(n uint64) time.Duration {
 	return time.Duration(min(n, uint64(time.Duration(clock.Never)/time.Second))) * time.Second
 }
 
-// Enqueue is.
-func (d *Domain) Enqueue(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueEnqueueRequestView) {
-	body := bytes.Clone(req.Body)
-	d.Execute(s, call, store.Adding, len(req.Route)+len(body), func(f *family, now clock.Instant) {
-		f.Serve(now)
-		f.enqueue(s, call, r, body, req.Delay)
-	})
-}
-
 // Reserve is.
 func (d *Domain) Reserve(s peer.Session, call peer.Call, sel pattern.Selector, req wire.QueueReserveRequestView) {
-	r := &request{time: seconds(req.Reservation), batch: max(int(req.Batch), 1), wait: seconds(min(req.Wait, bounds.QueueWaitSecsMax))}
+	d.request(s, call, sel, newRequest(req.Reservation, req.Batch, req.Wait))
+}
+
+// Take is Reserve with a reply that has the history of each message.
+func (d *Domain) Take(s peer.Session, call peer.Call, sel pattern.Selector, req wire.QueueTakeRequestView) {
+	r := newRequest(req.Reservation, req.Batch, req.Wait)
+	r.settles = req.Settles
+	d.request(s, call, sel, r)
+}
+
+// request executes a RESERVE or TAKE. It needs a store that takes changes, because the end of each reservation may be one.
+func (d *Domain) request(s peer.Session, call peer.Call, sel pattern.Selector, r *request) {
 	r.filed.Selector, r.filed.Value = sel.Clone(), r
-	need := store.Reading
-	if d.Limits.QueueAttemptsMax > 0 { // the end of each reservation may be a change
-		need = store.Removing
-	}
-	d.Execute(s, call, need, len(req.Selector), func(f *family, now clock.Instant) {
+	d.Execute(s, call, store.Removing, len(sel.Text()), func(f *family, now clock.Instant) {
 		f.Serve(now)
 		r.client, r.call = f.client(s), s.Hold(call)
 		f.reserve(r)
@@ -119,6 +125,22 @@ func (d *Domain) Complete(s peer.Session, call peer.Call, r pattern.Route, req w
 	})
 }
 
+// Remove removes a message that is ready or delayed.
+func (d *Domain) Remove(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueRemoveRequestView) {
+	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, now clock.Instant) {
+		f.Serve(now)
+		switch m := f.present(s, call, r, req.MessageID); {
+		case m == nil:
+		case m.state == ready || m.state == delayed:
+			f.complete(m, f.Hold(s, call))
+		case m.state == dead:
+			f.Decline(s, call, wire.CodeQueueMessageNotWaiting, "the message is a dead letter")
+		default:
+			f.Decline(s, call, wire.CodeQueueMessageNotWaiting, "the message is reserved")
+		}
+	})
+}
+
 // Subscribe is W-91 to W-93.
 func (d *Domain) Subscribe(s peer.Session, call peer.Call, sel pattern.Selector, _ wire.QueueSubscribeRequestView) {
 	d.Register(s, call, sel)
@@ -129,7 +151,8 @@ func (d *Domain) Unsubscribe(s peer.Session, call peer.Call, sel pattern.Selecto
 	d.Unregister(s, call, sel)
 }
 
-// Drain announces the end of the broker. Sessions that end from now on are not held against their messages.
+// Drain announces the end of the broker. Sessions that end from now on are not held against their messages, and KEEP
+// grants the grace period too. It must precede GOAWAY, which clients answer with KEEP.
 func (d *Domain) Drain() { d.draining.Store(true) }
 
 // Load is part of domain.Stored.
@@ -143,18 +166,24 @@ func (d *Domain) Load() error {
 	}
 	d.lastID = d.idLimit
 	now, wall := d.Clock.Now(), d.Clock.Wall()
-	return d.Store.Each(store.QueueMessages, func(k store.Key, value []byte) (right bool) {
-		m, right := decode(k, value, now, wall)
-		if !right || m.id > d.idLimit {
+	err = d.Store.Each(store.QueueMessages, func(k store.Key, value []byte) (right bool) {
+		m, right := decode(k, value)
+		if !right || m.id > d.idLimit || m.position > d.idLimit {
 			return false
 		}
 		b := d.Mailbox(k.Family)
-		b.Do(func() { right = b.Family.load(k.Name, m) })
+		b.Do(func() { right = b.Family.load(k.Name, m, now, wall) })
 		return right
 	})
+	if err != nil {
+		return err
+	}
+	return d.loadKeys(now, wall)
 }
 
-func (f *family) load(path string, m *message) bool {
+// load adds a stored message in the state that it has at a start. A clock that was set back
+// lengthens neither its delay nor its lifetime.
+func (f *family) load(path string, m *message, now clock.Instant, wall time.Time) bool {
 	q, known := f.queues.Get(path)
 	if !known {
 		r, valid := domain.RouteOf(&route.Queue, path)
@@ -163,37 +192,30 @@ func (f *family) load(path string, m *message) bool {
 		}
 		q = f.create(r)
 	}
-	stored := m.state
-	f.add(q, m)
-	f.move(m, stored)
-	return true
-}
-
-// Check is part of domain.Stored: every message has an id of its own and its body, and every body has its message.
-func (d *Domain) Check() (string, error) {
-	messages := map[uint64]*message{}
-	for _, b := range d.All {
-		for _, q := range b.Family.queues.All {
-			for id, m := range q.messages.Scan {
-				if messages[id] != nil {
-					return "", store.Damage(m.key())
-				}
-				messages[id] = m
-			}
+	until := func(end time.Time, longest time.Duration) clock.Instant { return now.Add(min(end.Sub(wall), longest)) }
+	to, d := m.state, *m.details
+	if lifetime := seconds(d.lifetimeSecs); lifetime > 0 {
+		d.expiry = until(time.UnixMilli(d.sentMs(m.dueMs)).Add(lifetime), lifetime)
+	}
+	switch {
+	case to == reserved:
+		m.at, m.settles = now.Add(domain.Ms(d.holdMs)), true
+		f.setKept(m, true)
+	case to == dead:
+	case d.expired(now):
+		to, m.at = delayed, now // out of reach until its timer makes it a dead letter: a start writes nothing
+	case to == delayed && d.position == 0:
+		m.at = until(time.UnixMilli(m.dueMs), seconds(d.delaySecs))
+		if m.at <= now {
+			to = ready
+		}
+	case to == delayed:
+		m.at = until(time.UnixMilli(d.readyMs), domain.Ms(d.holdMs))
+		if m.at <= now {
+			to, d.position = ready, f.domain.highestID()
 		}
 	}
-	summary := fmt.Sprintf("queue: %d messages", len(messages))
-	err := d.Store.Each(store.QueueBodies, func(k store.Key, body []byte) bool {
-		id, _ := k.Number()
-		m := messages[id]
-		delete(messages, id)
-		return m != nil && m.queue.family.Number == k.Family && int(m.size) == len(body)
-	})
-	if err != nil {
-		return "", err
-	}
-	for _, m := range messages {
-		return "", store.Damage(m.bodyKey())
-	}
-	return summary, nil
+	f.add(q, m)
+	f.moveWith(m, to, share(d))
+	return true
 }

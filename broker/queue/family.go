@@ -32,6 +32,10 @@ type family struct {
 	secret     [sha256.Size]byte // from which tokens are drawn
 	sequence   uint64            // orders parked requests, and queues in their groups
 	indexBytes int64
+	keys       map[keyName]*key
+	kept       uint64           // reservations
+	keeping    map[*message]int // KEEP requests whose write is not durable yet
+	deadLog    deadLog
 }
 
 // newFamily is called for one family at a time.
@@ -40,6 +44,7 @@ func (d *Domain) newFamily() *family {
 	return &family{
 		domain: d, queues: domain.NewTable[*queue](), groups: map[pattern.Mask]*group{}, clients: map[uint64]*client{},
 		line: subscription.New[*request](), parkedOn: map[string]int64{}, secret: sha256.Sum256(append(d.seed[:], 0)),
+		keys: map[keyName]*key{}, keeping: map[*message]int{},
 	}
 }
 
@@ -49,7 +54,7 @@ func (f *family) token() uint64 {
 	return binary.BigEndian.Uint64(f.secret[:])
 }
 
-// timed is a message, a queue, a request or a client.
+// timed is a message, a queue, a key, a request, a client or the log of dead letters.
 type timed interface {
 	Due() clock.Instant
 	Links() *domain.WheelLinks[timed]
@@ -71,18 +76,19 @@ type messages = btree.Map[uint64, *message]
 // census counts messages by state.
 type census [states]uint64
 
-func (c *census) inflight() uint64 { return c[reserved] + c[completing] }
+func (c *census) inflight() uint64 { return c[reserved] + c[settling] + c[completing] }
 
 type queue struct {
-	deadline
-	family                *family
-	route                 pattern.Route
-	messages, ready, dead messages
-	counts                census
-	bytes                 int64
-	members               [groupsPerQueue]member
-	joined                uint64 // when, by family.sequence
-	aroused               bool
+	deadline
+	family         *family
+	route          pattern.Route
+	messages, dead messages
+	ready          readyMessages
+	counts         census
+	bytes          int64
+	members        [groupsPerQueue]member
+	joined         uint64 // when, by family.sequence
+	aroused        bool
 }
 
 // queueCharge counts the route of a queue, and each segment again for the groups that have it as a literal.

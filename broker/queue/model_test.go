@@ -475,7 +475,7 @@ func (m *model) stored() map[*job]bool {
 		var due, size, attempts uint64
 		store.ReadNumbers(value, &due, &size, &attempts)
 		there[j], j.id, j.attempts = true, id, int64(attempts)
-		j.dead = j.attempts > 0 && j.attempts >= m.Limits.QueueAttemptsMax
+		j.dead = m.Limits.QueueAttemptsMax > 0 && j.attempts >= m.Limits.QueueAttemptsMax
 		return true
 	}), nil)
 	return there

@@ -3,9 +3,9 @@ package queue
 import (
 	"math"
 	"slices"
-	"sync"
 	"time"
 
+	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/subscription"
@@ -13,7 +13,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// request is a RESERVE that is held in its session.
+// request is a RESERVE or TAKE that is held in its session.
 type request struct {
 	deadline
 	filed      subscription.Registration[*request] // among the parked ones, with its selector
@@ -23,6 +23,11 @@ type request struct {
 	batch      int
 	after      *message // the last ENQUEUE of its session that it must see (ST-04)
 	waited     bool     // it has outlasted its command
+	settles    bool     // of TAKE
+}
+
+func newRequest(reservationSecs uint64, batch uint32, waitSecs uint64) *request {
+	return &request{time: seconds(reservationSecs), batch: max(int(batch), 1), wait: seconds(min(waitSecs, bounds.QueueWaitSecsMax))}
 }
 
 func (r *request) awaitsStore() bool { return r.after != nil && r.after.state == storing }
@@ -30,13 +35,6 @@ func (r *request) awaitsStore() bool { return r.after != nil && r.after.state ==
 func (r *request) routed() bool { return r.filed.Selector.Wildcard() }
 
 func unlabelled(r *request) bool { return r.call.Label == 0 }
-
-// The reply without messages, and the bytes of a message beside its route and body.
-var (
-	nothing      = domain.Encode(&wire.QueueReserveReply{})
-	messageFrame = len(domain.Encode(&wire.QueueReservedMessage{}))
-	routedFrame  = len(domain.Encode(&wire.QueueRoutedMessage{}))
-)
 
 func (f *family) reserve(r *request) {
 	for q, m := range r.client.storing {
@@ -78,10 +76,19 @@ func (f *family) examine(r *request) {
 		f.Decline(s, r.call, wire.CodeQueueBadRequest, "the selector matches more than queue_wildcard_queues_max queues")
 	case f.credit(r.client) == 0:
 		f.Decline(s, r.call, wire.CodeQueueFull, "queue_reservations_per_session_max is reached")
-	case f.nextReady(sel) != nil:
-		f.grant(r, nil)
+	default:
+		if answered := f.grant(r, nil); !answered {
+			f.await(r)
+		}
+	}
+}
+
+// await parks a request for which nothing is ready, if it may wait.
+func (f *family) await(r *request) {
+	s, sel := r.client.session, r.filed.Selector
+	switch {
 	case r.wait == 0:
-		s.Reply(r.call, nothing)
+		s.Reply(r.call, r.emptyReply(0))
 	case int64(len(r.client.parked)) >= f.Limits.QueueParkedPerSessionMax:
 		f.Decline(s, r.call, wire.CodeQueueFull, "queue_parked_per_session_max is reached")
 	case f.parkedOn[sel.Path()] >= f.Limits.QueueWaitersPerQueueMax:
@@ -91,18 +98,31 @@ func (f *family) examine(r *request) {
 	}
 }
 
-// reservation is a message on its way to a session.
-type reservation struct {
-	message *message
-	token   uint64
-	ahead   bool // the bodies behind it are read with its own
+// grant answers a request with messages of one queue, or for nil of all that match. It returns false
+// if there is none for it, and a parked request then stays parked.
+func (f *family) grant(r *request, only *queue) bool {
+	taken, cutShort := f.pick(r, only)
+	if len(taken) == 0 && !cutShort {
+		return false
+	}
+	waited := f.parkedFor(r)
+	if r.call.Parked {
+		f.unpark(r)
+	}
+	deliver := func() { f.deliver(r, taken, waited) }
+	if r.waited { // this may be the goroutine of the store, of the domain or of another session
+		f.Then(func() { r.client.session.Resume(deliver) })
+	} else {
+		f.Then(deliver)
+	}
+	return true
 }
 
-// grant reserves messages of one queue, or for nil of all that match, each once in a round.
-func (f *family) grant(r *request, only *queue) {
-	var taken []reservation
-	room, expiry := bounds.ReplyValueMax-len(nothing), f.Clock.Now().Add(r.time)
-	for range min(r.batch, f.credit(r.client)) {
+// pick reserves the messages of a reply, from each queue once in a round. It sets aside
+// those that the session must not get, and is cut short after a slice of them.
+func (f *family) pick(r *request, only *queue) (taken []reservation, cutShort bool) {
+	now, room, setAside := f.Clock.Now(), r.room(), 0
+	for want := min(r.batch, f.credit(r.client)); len(taken) < want && setAside < bounds.StorageSliceMax; {
 		q := only
 		if q == nil {
 			q = f.nextReady(r.filed.Selector)
@@ -110,78 +130,46 @@ func (f *family) grant(r *request, only *queue) {
 		if q == nil || q.ready.Len() == 0 {
 			break
 		}
-		_, m, _ := q.ready.Min()
+		m := q.ready.First()
 		f.domain.metrics.ExaminedTotal.Inc()
-		if room -= r.size(m); room < 0 {
+		if f.setAside(r, m, now) {
+			setAside++
+			continue
+		}
+		size, _ := r.size(m, m.details)
+		if room -= size; room < 0 {
 			break
 		}
-		m.session, m.token, m.at = r.client.session.Number(), f.token(), expiry
-		taken = append(taken, reservation{m, m.token, m.leadsBacklog()})
+		m.session, m.token, m.at, m.settles = r.client.session.Number(), f.token(), now.Add(r.time), r.settles
+		taken = append(taken, reservation{m, m.details, m.token, m.leadsBacklog()})
 		if f.move(m, reserved); r.routed() && q.ready.Len() > 0 {
 			q.leaveGroups()
 			q.joinGroups()
 		}
 	}
-	deliver := func() { f.deliver(r, taken) }
-	if r.waited { // this may be the goroutine of the store, of the domain or of another session
-		f.Then(func() { r.client.session.Resume(deliver) })
-	} else {
-		f.Then(deliver)
-	}
+	return taken, setAside == bounds.StorageSliceMax
 }
 
-// size returns the bytes of a message in the reply.
-func (r *request) size(m *message) int {
-	if r.routed() {
-		return routedFrame + len(m.queue.route.Text()) + int(m.size)
+// setAside takes a ready message out of a request's way, if it has expired before its timer has
+// fired, or would be the session's second suspect.
+func (f *family) setAside(r *request, m *message, now clock.Instant) bool {
+	switch {
+	case m.expired(now):
+		f.decide(m, expiredFate(*m.details))
+	case r.settles && m.suspect() && r.client.suspects > 0:
+		f.enact(m, f.requeued(*m.details, f.jitter(domain.Ms(bounds.QueueSuspectDelayMs)))) // not worth a write
+	default:
+		return false
 	}
-	return messageFrame + int(m.size)
+	return true
 }
 
-// delivery is the memory of a reply, which is reused.
-type delivery struct {
-	routed wire.QueueReserveRoutedReply
-	plain  wire.QueueReserveReply
-	value  []byte
-}
-
-var deliveries = sync.Pool{New: func() any { return new(delivery) }}
-
-// deliver reads the bodies and answers, without the lock.
-func (f *family) deliver(r *request, taken []reservation) {
-	d := deliveries.Get().(*delivery)
-	for _, x := range taken {
-		m := x.message
-		switch body, found := m.body(x.ahead); {
-		case !found: // purged, or expired and completed by another, while the disk was slow
-		case r.routed():
-			d.routed.Messages = append(d.routed.Messages, wire.QueueRoutedMessage{ConcreteRoute: m.queue.route.Text(), MessageID: m.id, Token: x.token, Body: body})
-		default:
-			d.plain.Messages = append(d.plain.Messages, wire.QueueReservedMessage{MessageID: m.id, Token: x.token, Body: body})
-		}
+// parkedFor returns how long a request has been parked.
+func (f *family) parkedFor(r *request) time.Duration {
+	if !r.call.Parked {
+		return 0
 	}
-	var reply domain.Message = &d.plain
-	if r.routed() {
-		reply = &d.routed
-	}
-	if d.value = domain.Append(d.value[:0], reply); !r.client.session.Reply(r.call, d.value) {
-		f.Do(func() { f.undo(taken) })
-	}
-	d.plain.Messages, d.routed.Messages = emptied(d.plain.Messages), emptied(d.routed.Messages)
-	deliveries.Put(d)
-}
-
-// emptied keeps the memory of a slice, and none of the bodies to which it points.
-func emptied[T any](s []T) []T { return slices.Delete(s, 0, len(s)) }
-
-// undo returns the reservations of a reply that was not taken.
-func (f *family) undo(taken []reservation) {
-	for _, x := range taken {
-		if m := x.message; m.state == reserved && m.token == x.token {
-			f.takeBack(m, false)
-		}
-	}
-	f.announce()
+	return r.wait - r.at.Sub(f.Clock.Now())
 }
 
 func (f *family) park(r *request) {
@@ -224,7 +212,6 @@ func (f *family) serveParked(q *queue) {
 			return
 		}
 		if r := next.Value; f.hasRoom(r.client) {
-			f.unpark(r)
 			f.grant(r, q)
 		} else {
 			f.skip(r.client)
@@ -243,7 +230,7 @@ func (f *family) withdraw(r *request) {
 func (r *request) expire(f *family) {
 	if r.call.Parked {
 		f.unpark(r)
-		r.client.session.Reply(r.call, nothing)
+		r.client.session.Reply(r.call, r.emptyReply(f.parkedFor(r)))
 	} else if r.awaitsStore() {
 		f.withdraw(r)
 		f.Decline(r.client.session, r.call, wire.CodeQueueFull, domain.TextStoreLate)

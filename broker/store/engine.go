@@ -87,8 +87,10 @@ type Table byte
 // The tables. The byte 0 belongs to the engine and to migrations.
 const (
 	KVPairs        Table = 'k' // path, key: value
-	QueueBodies    Table = 'b' // id: body
-	QueueMessages  Table = 'q' // path, id: due, size, attempts, state, delay
+	QueueBodies    Table = 'b' // id: body, headers
+	QueueMessages  Table = 'q' // path, id: due, size, attempts, state, delay, and optional details
+	QueueReasons   Table = 'e' // id: why its last attempt failed
+	QueueKeys      Table = 'y' // path, idempotency key: sequence, first id, time
 	QueueIDs       Table = 'i' // the largest id that may be in use
 	StreamHeads    Table = 'h' // path: next, first, bytes, oldest, newest
 	StreamRecords  Table = 'r' // path, offset: record

@@ -25,6 +25,7 @@ func Formats() History {
 			KVPairs, QueueBodies, QueueMessages, QueueIDs, StreamHeads, StreamRecords, StreamCommits, Schedules,
 			ScheduleClaims,
 		}},
+		{Adds: []Table{QueueReasons, QueueKeys}}, // 2, which also appends fields to QueueMessages and QueueBodies
 	}
 }
 

@@ -137,6 +137,7 @@ func writeEveryLayout(t *testing.T, w *storetest.World) {
 	}
 	call(wire.TypeQueueEnqueue, &wire.QueueEnqueueRequest{Route: "queue://r/a/q", Body: []byte("ready")}, nil)
 	call(wire.TypeQueueEnqueue, &wire.QueueEnqueueRequest{Route: "queue://r/a/q", Body: []byte("delayed"), Delay: 3600, HasDelay: true}, nil)
+	writeJobLayouts(t, w, s)
 
 	call(wire.TypeScheduleCreate, &wire.ScheduleCreateRequest{
 		Route: "schedule://r/a/s/o", Cron: "* * * * *", Mode: wire.ScheduleDeliveryModeSingle, Payload: []byte("payload")}, nil)

@@ -1458,7 +1458,7 @@ function textOf(problem) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.1.0";
-var specFingerprint = 0xa3b56f4ab0b2b578n;
+var specFingerprint = 0xe8cbd67dfd240a5cn;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

@@ -3,6 +3,8 @@
 package storetest
 
 import (
+	"cmp"
+	"log/slog"
 	"math/rand/v2"
 	"runtime"
 	"sync"
@@ -33,9 +35,10 @@ var Start = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 type Options struct {
 	Limits    func(*bounds.Limits)
 	Retention stream.Rules
-	Memory    bool   // the engine of the setting storage memory, which has no power to cut
-	Seed      uint64 // of what a power cut keeps
-	CutStart  int    // as World.CutStart, for the first lifetime
+	Memory    bool         // the engine of the setting storage memory, which has no power to cut
+	Seed      uint64       // of what a power cut keeps
+	CutStart  int          // as World.CutStart, for the first lifetime
+	Log       *slog.Logger // nil discards the lines
 }
 
 // World is one broker lifetime after another. Restart and PowerCut replace its fields.
@@ -88,7 +91,7 @@ func (w *World) open(files *vfs.MemFS, wall time.Time) {
 	}
 	w.Clock, w.registry = clock.NewManual(wall), prometheus.NewRegistry()
 	w.Store = store.New(&w.Limits, w.Clock, metrics.NewStorage(w.registry), fail)
-	env := domain.Env{Limits: &w.Limits, Clock: w.Clock, Store: w.Store}
+	env := domain.Env{Limits: &w.Limits, Clock: w.Clock, Store: w.Store, Log: cmp.Or(w.options.Log, slog.New(slog.DiscardHandler))}
 	w.KV = kv.New(env, metrics.NewKV(w.registry))
 	w.Queue = queue.New(env, metrics.NewQueue(w.registry), [32]byte{byte(w.random.Uint32())})
 	w.Stream = stream.New(env, metrics.NewStream(w.registry), w.options.Retention, "auto")

@@ -301,12 +301,26 @@ type DeadLetter struct {
 	Route string `json:"route"`
 	// Its id in decimal digits.
 	ID string `json:"id"`
-	// Reservations that ended without COMPLETE.
+	// The attempts that it has used.
 	Attempts uint32 `json:"attempts"`
 	// When it was first ready, RFC 3339.
 	DueAt string `json:"due_at"`
 	// Its body in base64.
 	Body string `json:"body"`
+	// Why it was rejected, why its last attempt failed, or expired. It is a worker's text, and may be empty.
+	Reason string `json:"reason"`
+	// When the broker accepted it, RFC 3339.
+	SentAt string `json:"sent_at"`
+	// The headers that it was sent with.
+	Headers []MessageHeader `json:"headers"`
+}
+
+// MessageHeader is an object: one header of a message.
+type MessageHeader struct {
+	// The name.
+	Name string `json:"name"`
+	// The value.
+	Value string `json:"value"`
 }
 
 // Stream is an object: one resource.

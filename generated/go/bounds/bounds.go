@@ -367,7 +367,7 @@ const (
 	// QueueWaitSecsMax: s, per 202. Beyond it: treated as 30.
 	QueueWaitSecsMax = 30
 	// QueueWaitersPerQueueMax: parked requests, per queue. An operator may change it. Beyond it: 4005.
-	QueueWaitersPerQueueMax = 100
+	QueueWaitersPerQueueMax = 10000
 	// QueueParkedPerSessionMax: parked requests, per session. An operator may change it. Beyond it: 4005.
 	QueueParkedPerSessionMax = 64
 	// QueueWildcardQueuesMax: matching queues, per 202. An operator may change it. Beyond it: 4006.
@@ -375,7 +375,7 @@ const (
 	// QueueDepthMax: messages, per queue. An operator may change it. Beyond it: 4005.
 	QueueDepthMax = 1000000
 	// QueueBytesMax: bytes incl. overhead, per queue. An operator may change it. Beyond it: 4005.
-	QueueBytesMax = 268435456
+	QueueBytesMax = 2147483648
 	// QueueMessageOverhead: bytes, per accounting.
 	QueueMessageOverhead = 256
 	// QueueReservationsPerSessionMax: reservations, per session. An operator may change it. Beyond it: 4005.
@@ -384,9 +384,20 @@ const (
 	QueuesPerFamilyMax = 100000
 	// QueueLossWindowMs: ms, per broker. An operator may change it.
 	QueueLossWindowMs = 0
-	// QueueAttemptsMax: reservations without COMPLETE, 0 for no limit, per message. An operator may change it. Beyond it:
-	// dead letter.
+	// QueueAttemptsMax: failed attempts, 0 for no limit, per message. An operator may change it. Beyond it: dead letter
+	//
 	QueueAttemptsMax = 0
+	// QueueBackoffFirstMs: ms, per backoff after a message's first attempt. An operator may change it.
+	QueueBackoffFirstMs = 1000
+	// QueueBackoffMaxMs: ms, per backoff of a message. An operator may change it. Beyond it: the backoff stops growing.
+	QueueBackoffMaxMs = 300000
+	// QueueSuspectLosses: lost reservations, per message. Beyond it: the message is a suspect: it backs off, and a session
+	// holds only one.
+	QueueSuspectLosses = 2
+	// QueueSuspectDelayMs: ms, per suspect that comes up for a session that holds another.
+	QueueSuspectDelayMs = 1000
+	// QueueDeadLoggedMax: log lines about dead letters per second, per family. Beyond it: one line counts the rest.
+	QueueDeadLoggedMax = 20
 	// QueueHeadersMax: headers, per message. Beyond it: 4006.
 	QueueHeadersMax = 32
 	// QueueHeaderNameBytesMax: bytes, per header name. Beyond it: 4006.
@@ -748,7 +759,12 @@ var All = []Bound{
 	{Name: "queue_reservations_per_session_max", Default: QueueReservationsPerSessionMax, Least: 1, Unit: "reservations", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "only that request needs to fail"},
 	{Name: "queues_per_family_max", Default: QueuesPerFamilyMax, Least: 1, Unit: "queues", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "only that request needs to fail"},
 	{Name: "queue_loss_window_ms", Default: QueueLossWindowMs, Unit: "ms", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "—", Because: "Producers cannot request an fsync, and queues are durable."},
-	{Name: "queue_attempts_max", Default: QueueAttemptsMax, Unit: "reservations without COMPLETE, 0 for no limit", Scope: "message", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "dead letter (Q-18)", Because: "Only an operator knows when to stop retrying."},
+	{Name: "queue_attempts_max", Default: QueueAttemptsMax, Unit: "failed attempts, 0 for no limit", Scope: "message", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "dead letter (Q-18)", Because: "Only an operator knows when to stop retrying."},
+	{Name: "queue_backoff_first_ms", Default: QueueBackoffFirstMs, Least: 1, Unit: "ms", Scope: "backoff after a message's first attempt", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "—", Because: "It doubles with each attempt, and jitter takes off up to half."},
+	{Name: "queue_backoff_max_ms", Default: QueueBackoffMaxMs, Least: 1, Unit: "ms", Scope: "backoff of a message", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionClamp, Beyond: "the backoff stops growing", Because: "Jobs resume within this time after an outage."},
+	{Name: "queue_suspect_losses", Default: QueueSuspectLosses, Unit: "lost reservations", Scope: "message", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the message is a suspect: it backs off, and a session holds only one", Because: "A single loss is usually the network's fault."},
+	{Name: "queue_suspect_delay_ms", Default: QueueSuspectDelayMs, Unit: "ms", Scope: "suspect that comes up for a session that holds another", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "a tuning or accounting value; nothing is rejected"},
+	{Name: "queue_dead_logged_max", Default: QueueDeadLoggedMax, Unit: "log lines about dead letters per second", Scope: "family", ChosenBy: ChooserPeer, Reaction: ReactionDrop, Beyond: "one line counts the rest", Because: "A backlog that expires must not flood the log."},
 	{Name: "queue_headers_max", Default: QueueHeadersMax, Unit: "headers", Scope: "message", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
 	{Name: "queue_header_name_bytes_max", Default: QueueHeaderNameBytesMax, Unit: "bytes", Scope: "header name", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
 	{Name: "queue_headers_bytes_max", Default: QueueHeadersBytesMax, Unit: "bytes, as encoded", Scope: "headers of a message", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "Headers travel with every delivery."},

@@ -109,7 +109,9 @@ type Limits struct {
 	QueueReservationsPerSessionMax int64 // reservations
 	QueuesPerFamilyMax             int64 // queues
 	QueueLossWindowMs              int64 // ms
-	QueueAttemptsMax               int64 // reservations without COMPLETE, 0 for no limit
+	QueueAttemptsMax               int64 // failed attempts, 0 for no limit
+	QueueBackoffFirstMs            int64 // ms
+	QueueBackoffMaxMs              int64 // ms
 	QueueKeyMs                     int64 // ms
 	QueueKeysMax                   int64 // idempotency keys
 	QueueResumeMs                  int64 // ms
@@ -253,6 +255,8 @@ func Default() Limits {
 		QueuesPerFamilyMax:             QueuesPerFamilyMax,
 		QueueLossWindowMs:              QueueLossWindowMs,
 		QueueAttemptsMax:               QueueAttemptsMax,
+		QueueBackoffFirstMs:            QueueBackoffFirstMs,
+		QueueBackoffMaxMs:              QueueBackoffMaxMs,
 		QueueKeyMs:                     QueueKeyMs,
 		QueueKeysMax:                   QueueKeysMax,
 		QueueResumeMs:                  QueueResumeMs,
@@ -530,6 +534,10 @@ func (l *Limits) field(name string) *int64 {
 		return &l.QueueLossWindowMs
 	case "queue_attempts_max":
 		return &l.QueueAttemptsMax
+	case "queue_backoff_first_ms":
+		return &l.QueueBackoffFirstMs
+	case "queue_backoff_max_ms":
+		return &l.QueueBackoffMaxMs
 	case "queue_key_ms":
 		return &l.QueueKeyMs
 	case "queue_keys_max":

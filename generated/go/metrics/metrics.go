@@ -374,14 +374,30 @@ type Queue struct {
 	Queues prometheus.Gauge
 	// Messages is fitz_queue_messages: messages by state ready, delayed, reserved or dead; labels: state.
 	Messages *prometheus.GaugeVec
-	// Parked is fitz_queue_parked: RESERVE requests that wait for a message.
+	// Parked is fitz_queue_parked: RESERVE and TAKE requests that wait for a message.
 	Parked prometheus.Gauge
 	// OldestSeconds is fitz_queue_oldest_seconds: how long the oldest ready message of any queue has been ready.
 	OldestSeconds prometheus.Gauge
 	// ReturnedTotal is fitz_queue_returned_total: reservations that ended without COMPLETE.
 	ReturnedTotal prometheus.Counter
-	// ExaminedTotal is fitz_queue_examined_total: messages examined for RESERVE.
+	// ExaminedTotal is fitz_queue_examined_total: messages examined for RESERVE and TAKE.
 	ExaminedTotal prometheus.Counter
+	// SettledTotal is fitz_queue_settled_total: settlements by outcome complete, retry, reject, snooze or release, or stale
+	// if nothing changed; labels: outcome.
+	SettledTotal *prometheus.CounterVec
+	// LostTotal is fitz_queue_lost_total: reservations lost with their worker: its session ended, or a consumer let them
+	// expire.
+	LostTotal prometheus.Counter
+	// DeadLettersTotal is fitz_queue_dead_letters_total: messages that became dead letters, by cause attempts, rejected or
+	// expired; labels: cause.
+	DeadLettersTotal *prometheus.CounterVec
+	// DuplicatesTotal is fitz_queue_duplicates_total: requests that stored nothing because their idempotency key and
+	// sequence were already used.
+	DuplicatesTotal prometheus.Counter
+	// Keys is fitz_queue_keys: idempotency keys that are remembered.
+	Keys prometheus.Gauge
+	// Kept is fitz_queue_kept: stored reservations, which outlast their session and a restart.
+	Kept prometheus.Gauge
 }
 
 // NewQueue makes the collectors and registers them; with a nil Registerer they are not registered. It panics when one
@@ -397,10 +413,16 @@ func NewQueue(reg prometheus.Registerer) *Queue {
 		SubEndedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_sub_ended_total", Help: "Registrations that the broker ended."}),
 		Queues:             factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_queues", Help: "Queues."}),
 		Messages:           factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_messages", Help: "Messages by state ready, delayed, reserved or dead."}, []string{"state"}),
-		Parked:             factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_parked", Help: "RESERVE requests that wait for a message."}),
+		Parked:             factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_parked", Help: "RESERVE and TAKE requests that wait for a message."}),
 		OldestSeconds:      factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_oldest_seconds", Help: "How long the oldest ready message of any queue has been ready."}),
 		ReturnedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_returned_total", Help: "Reservations that ended without COMPLETE."}),
-		ExaminedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_examined_total", Help: "Messages examined for RESERVE."}),
+		ExaminedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_examined_total", Help: "Messages examined for RESERVE and TAKE."}),
+		SettledTotal:       factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_settled_total", Help: "Settlements by outcome complete, retry, reject, snooze or release, or stale if nothing changed."}, []string{"outcome"}),
+		LostTotal:          factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_lost_total", Help: "Reservations lost with their worker: its session ended, or a consumer let them expire."}),
+		DeadLettersTotal:   factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_dead_letters_total", Help: "Messages that became dead letters, by cause attempts, rejected or expired."}, []string{"cause"}),
+		DuplicatesTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_duplicates_total", Help: "Requests that stored nothing because their idempotency key and sequence were already used."}),
+		Keys:               factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_keys", Help: "Idempotency keys that are remembered."}),
+		Kept:               factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_kept", Help: "Stored reservations, which outlast their session and a restart."}),
 	}
 }
 

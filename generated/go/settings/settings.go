@@ -46,7 +46,7 @@ const (
 	AdminPathKVRoutes            = "/v1/kv/routes"            // a family's keyspaces with their sizes. This reads every matching keyspace. One listing runs at a time; others wait for it
 	AdminPathQueues              = "/v1/queues"               // queues of a family with their backlog. One listing runs at a time; others wait for it
 	AdminPathDeadLetters         = "/v1/queues/dead"          // dead letters with their bodies. One listing runs at a time; others wait for it
-	AdminPathDeadRetry           = "/v1/queues/dead/retry"    // requeues dead letters and resets their attempt counts
+	AdminPathDeadRetry           = "/v1/queues/dead/retry"    // requeues dead letters, resets their attempt counts and removes their expiry
 	AdminPathDeadDrop            = "/v1/queues/dead/drop"     // removes dead letters
 	AdminPathQueuePurge          = "/v1/queues/purge"         // removes every message of a queue, reserved ones too
 	AdminPathStreams             = "/v1/streams"              // streams of a family with their offsets. One listing runs at a time; others wait for it

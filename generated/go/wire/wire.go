@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.1.0"
-	SpecFingerprint uint64 = 0xa3b56f4ab0b2b578
+	SpecFingerprint uint64 = 0xe8cbd67dfd240a5c
 	HelloVersion           = 1
 )
 

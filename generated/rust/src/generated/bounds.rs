@@ -456,7 +456,7 @@ pub const QUEUE_BATCH_MAX: u64 = 1024;
 pub const QUEUE_WAIT_SECS_MAX: u64 = 30;
 
 /// Parked requests, per queue.
-pub const QUEUE_WAITERS_PER_QUEUE_MAX: u64 = 100;
+pub const QUEUE_WAITERS_PER_QUEUE_MAX: u64 = 10000;
 
 /// Parked requests, per session.
 pub const QUEUE_PARKED_PER_SESSION_MAX: u64 = 64;
@@ -468,7 +468,7 @@ pub const QUEUE_WILDCARD_QUEUES_MAX: u64 = 10000;
 pub const QUEUE_DEPTH_MAX: u64 = 1000000;
 
 /// Bytes incl. overhead, per queue.
-pub const QUEUE_BYTES_MAX: u64 = 268435456;
+pub const QUEUE_BYTES_MAX: u64 = 2147483648;
 
 /// Bytes, per accounting.
 pub const QUEUE_MESSAGE_OVERHEAD: u64 = 256;
@@ -482,8 +482,23 @@ pub const QUEUES_PER_FAMILY_MAX: u64 = 100000;
 /// Ms, per broker.
 pub const QUEUE_LOSS_WINDOW_MS: u64 = 0;
 
-/// Reservations without COMPLETE, 0 for no limit, per message.
+/// Failed attempts, 0 for no limit, per message.
 pub const QUEUE_ATTEMPTS_MAX: u64 = 0;
+
+/// Ms, per backoff after a message's first attempt.
+pub const QUEUE_BACKOFF_FIRST_MS: u64 = 1000;
+
+/// Ms, per backoff of a message.
+pub const QUEUE_BACKOFF_MAX_MS: u64 = 300000;
+
+/// Lost reservations, per message.
+pub const QUEUE_SUSPECT_LOSSES: u64 = 2;
+
+/// Ms, per suspect that comes up for a session that holds another.
+pub const QUEUE_SUSPECT_DELAY_MS: u64 = 1000;
+
+/// Log lines about dead letters per second, per family.
+pub const QUEUE_DEAD_LOGGED_MAX: u64 = 20;
 
 /// Headers, per message.
 pub const QUEUE_HEADERS_MAX: u64 = 32;

@@ -457,7 +457,7 @@ export const queueBatchMax = 1024;
 export const queueWaitSecsMax = 30;
 
 /** Parked requests, per queue. */
-export const queueWaitersPerQueueMax = 100;
+export const queueWaitersPerQueueMax = 10000;
 
 /** Parked requests, per session. */
 export const queueParkedPerSessionMax = 64;
@@ -469,7 +469,7 @@ export const queueWildcardQueuesMax = 10000;
 export const queueDepthMax = 1000000;
 
 /** Bytes incl. overhead, per queue. */
-export const queueBytesMax = 268435456;
+export const queueBytesMax = 2147483648;
 
 /** Bytes, per accounting. */
 export const queueMessageOverhead = 256;
@@ -483,8 +483,23 @@ export const queuesPerFamilyMax = 100000;
 /** Ms, per broker. */
 export const queueLossWindowMs = 0;
 
-/** Reservations without COMPLETE, 0 for no limit, per message. */
+/** Failed attempts, 0 for no limit, per message. */
 export const queueAttemptsMax = 0;
+
+/** Ms, per backoff after a message's first attempt. */
+export const queueBackoffFirstMs = 1000;
+
+/** Ms, per backoff of a message. */
+export const queueBackoffMaxMs = 300000;
+
+/** Lost reservations, per message. */
+export const queueSuspectLosses = 2;
+
+/** Ms, per suspect that comes up for a session that holds another. */
+export const queueSuspectDelayMs = 1000;
+
+/** Log lines about dead letters per second, per family. */
+export const queueDeadLoggedMax = 20;
 
 /** Headers, per message. */
 export const queueHeadersMax = 32;

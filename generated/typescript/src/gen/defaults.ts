@@ -3,7 +3,7 @@
 import type { Backoff } from '../operation.js';
 
 export const specVersion = '0.1.0';
-export const specFingerprint = 0xa3b56f4ab0b2b578n;
+export const specFingerprint = 0xe8cbd67dfd240a5cn;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -464,7 +464,7 @@ internal static class Bounds
     public const int QueueWaitSecsMax = 30;
 
     /// <summary>Parked requests, per queue.</summary>
-    public const int QueueWaitersPerQueueMax = 100;
+    public const int QueueWaitersPerQueueMax = 10000;
 
     /// <summary>Parked requests, per session.</summary>
     public const int QueueParkedPerSessionMax = 64;
@@ -476,7 +476,7 @@ internal static class Bounds
     public const int QueueDepthMax = 1000000;
 
     /// <summary>Bytes incl. overhead, per queue.</summary>
-    public const int QueueBytesMax = 268435456;
+    public const long QueueBytesMax = 2147483648;
 
     /// <summary>Bytes, per accounting.</summary>
     public const int QueueMessageOverhead = 256;
@@ -490,8 +490,23 @@ internal static class Bounds
     /// <summary>Ms, per broker.</summary>
     public const int QueueLossWindowMs = 0;
 
-    /// <summary>Reservations without COMPLETE, 0 for no limit, per message.</summary>
+    /// <summary>Failed attempts, 0 for no limit, per message.</summary>
     public const int QueueAttemptsMax = 0;
+
+    /// <summary>Ms, per backoff after a message's first attempt.</summary>
+    public const int QueueBackoffFirstMs = 1000;
+
+    /// <summary>Ms, per backoff of a message.</summary>
+    public const int QueueBackoffMaxMs = 300000;
+
+    /// <summary>Lost reservations, per message.</summary>
+    public const int QueueSuspectLosses = 2;
+
+    /// <summary>Ms, per suspect that comes up for a session that holds another.</summary>
+    public const int QueueSuspectDelayMs = 1000;
+
+    /// <summary>Log lines about dead letters per second, per family.</summary>
+    public const int QueueDeadLoggedMax = 20;
 
     /// <summary>Headers, per message.</summary>
     public const int QueueHeadersMax = 32;

@@ -460,7 +460,7 @@ QUEUE_BATCH_MAX: Final = 1024
 QUEUE_WAIT_SECS_MAX: Final = 30
 """S, per 202."""
 
-QUEUE_WAITERS_PER_QUEUE_MAX: Final = 100
+QUEUE_WAITERS_PER_QUEUE_MAX: Final = 10000
 """Parked requests, per queue."""
 
 QUEUE_PARKED_PER_SESSION_MAX: Final = 64
@@ -472,7 +472,7 @@ QUEUE_WILDCARD_QUEUES_MAX: Final = 10000
 QUEUE_DEPTH_MAX: Final = 1000000
 """Messages, per queue."""
 
-QUEUE_BYTES_MAX: Final = 268435456
+QUEUE_BYTES_MAX: Final = 2147483648
 """Bytes incl. overhead, per queue."""
 
 QUEUE_MESSAGE_OVERHEAD: Final = 256
@@ -488,7 +488,22 @@ QUEUE_LOSS_WINDOW_MS: Final = 0
 """Ms, per broker."""
 
 QUEUE_ATTEMPTS_MAX: Final = 0
-"""Reservations without COMPLETE, 0 for no limit, per message."""
+"""Failed attempts, 0 for no limit, per message."""
+
+QUEUE_BACKOFF_FIRST_MS: Final = 1000
+"""Ms, per backoff after a message's first attempt."""
+
+QUEUE_BACKOFF_MAX_MS: Final = 300000
+"""Ms, per backoff of a message."""
+
+QUEUE_SUSPECT_LOSSES: Final = 2
+"""Lost reservations, per message."""
+
+QUEUE_SUSPECT_DELAY_MS: Final = 1000
+"""Ms, per suspect that comes up for a session that holds another."""
+
+QUEUE_DEAD_LOGGED_MAX: Final = 20
+"""Log lines about dead letters per second, per family."""
 
 QUEUE_HEADERS_MAX: Final = 32
 """Headers, per message."""

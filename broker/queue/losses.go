@@ -1,0 +1,93 @@
+package queue
+
+import (
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+)
+
+// A loss is a reservation that ends with its session, or that expires although it was to end with
+// SETTLE. A crash and a network reset look alike, and a job that kills its worker takes the others
+// with it. So the first losses use an attempt only of a message that was held alone. After
+// queue_suspect_losses a message is a suspect: it backs off, no session holds two, and every further
+// loss uses an attempt.
+
+// blame is how far a message is responsible for the end of its reservation.
+type blame uint8
+
+const (
+	blameless blame = iota // the broker ended it
+	shared                 // its session held other messages too
+	alone
+)
+
+func (d *details) suspect() bool { return d.losses >= bounds.QueueSuspectLosses }
+
+// blameFor returns the blame for a reservation that is about to leave its session. The last of
+// several that are lost one after the other was not alone either.
+func (f *family) blameFor(m *message) blame {
+	c := f.clients[m.session]
+	switch {
+	case c == nil:
+		return m.blame
+	case c.reserved.Len() == 1 && !c.lostOthers:
+		return alone
+	}
+	c.lostOthers = true
+	return shared
+}
+
+// abandon handles a reservation whose session has ended. A kept one lasts until it expires.
+func (f *family) abandon(m *message) {
+	b := blameless
+	if !f.domain.draining.Load() {
+		b = f.blameFor(m)
+	}
+	if !m.kept {
+		f.lose(m, sessionEnded, b)
+		return
+	}
+	f.detach(m)
+	m.session, m.blame = 0, b
+}
+
+// lose ends a reservation that its holder has not ended.
+func (f *family) lose(m *message, why cause, b blame) {
+	f.domain.metrics.ReturnedTotal.Inc()
+	if b == blameless || m.erased {
+		var batch store.Batch
+		f.putBack(&batch, m)
+		f.submitBuffered(batch)
+		return
+	}
+	d := *m.details
+	// Clients of RESERVE let a reservation expire as their own backoff, and each end is an attempt.
+	isLoss, isAttempt := m.settles || why == sessionEnded, !m.settles || b == alone || m.suspect()
+	if isLoss {
+		f.domain.metrics.LostTotal.Inc()
+	}
+	if isLoss && !d.suspect() {
+		d.losses++
+	}
+	last := false
+	if isAttempt {
+		last = f.useAttempt(&d, why, "")
+	}
+	switch {
+	case last:
+		f.decide(m, fate{to: dead, details: &d, deadOf: deadOfAttempts})
+	case isLoss && d.suspect():
+		f.decide(m, f.requeued(d, f.backoff(d.attempts)))
+	default:
+		f.decide(m, f.returned(&d))
+	}
+}
+
+// putBack ends a reservation as if it had not been made. That needs a write only if it was kept, or
+// the message has expired meanwhile.
+func (f *family) putBack(batch *store.Batch, m *message) {
+	x := f.returned(m.details)
+	if m.kept || x.to == dead {
+		m.saveFate(batch, x)
+	}
+	f.enact(m, x)
+}

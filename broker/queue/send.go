@@ -1,0 +1,226 @@
+package queue
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// Sending has three steps: check changes nothing, apply cannot fail and fills a batch in the same
+// critical section, and publish makes the messages visible once that batch is durable.
+
+// Enqueue stores a message and replies once it is durable.
+func (d *Domain) Enqueue(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueEnqueueRequestView) {
+	job, jobErr := NewJob(r, wire.QueueEntry{
+		Body: req.Body, Delay: req.Delay, Headers: req.Headers.Owned(), MaxAttempts: req.MaxAttempts, ExpiresAfter: req.ExpiresAfter,
+	})
+	key, err := parseKey(req.Key, req.HasKey, req.Sequence, req.HasSequence)
+	if jobErr != nil {
+		err = jobErr
+	}
+	if err != nil {
+		d.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return
+	}
+	d.send(s, call, r, []Job{job}, key)
+}
+
+// EnqueueBatch is Enqueue for several messages, which are stored all or none.
+func (d *Domain) EnqueueBatch(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueEnqueueBatchRequestView) {
+	var jobs []Job
+	key, err := parseKey(req.Key, req.HasKey, req.Sequence, req.HasSequence)
+	if err == nil {
+		jobs, err = newJobs(r, req.Entries)
+	}
+	if err != nil {
+		d.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return
+	}
+	d.send(s, call, r, jobs, key)
+}
+
+func newJobs(r pattern.Route, entries wire.QueueEntryList) ([]Job, error) {
+	if entries.Len() == 0 {
+		return nil, errors.New("the batch is empty")
+	}
+	jobs := make([]Job, 0, entries.Len())
+	for e := range entries.All() {
+		job, err := NewJob(r, wire.QueueEntry{
+			Body: e.Body, Delay: e.Delay, Headers: e.Headers.Owned(), MaxAttempts: e.MaxAttempts, ExpiresAfter: e.ExpiresAfter,
+		})
+		if err != nil {
+			return nil, fmt.Errorf("entry %d: %w", len(jobs), err)
+		}
+		jobs = append(jobs, job)
+	}
+	return jobs, nil
+}
+
+func valueBytes(jobs []Job) (n int) {
+	for i := range jobs {
+		n += len(jobs[i].value)
+	}
+	return n
+}
+
+// send executes an ENQUEUE or ENQUEUE_BATCH.
+func (d *Domain) send(s peer.Session, call peer.Call, r pattern.Route, jobs []Job, key keyUse) {
+	d.Execute(s, call, store.Adding, len(r.Text())+valueBytes(jobs), func(f *family, now clock.Instant) {
+		f.Serve(now)
+		switch v := f.check(r, jobs, key); {
+		case v.code != 0:
+			f.Decline(s, call, v.code, v.text)
+		case v.duplicate:
+			d.metrics.DuplicatesTotal.Inc()
+			request, firstID := f.Hold(s, call), v.firstID
+			f.Submit(nil, domain.Ms(f.Limits.QueueLossWindowMs), func() { receipt(request, firstID, true) }) // after the original
+		default:
+			batch := make(store.Batch, 0, 2*len(jobs))
+			sent := f.apply(&batch, r, jobs, key)
+			f.submitSent(batch, sent, f.client(s), f.Hold(s, call))
+		}
+	})
+}
+
+func (f *family) submitSent(batch store.Batch, sent sent, c *client, request *domain.Pending) {
+	c.storing[sent.last.queue] = sent.last
+	f.Submit(batch, domain.Ms(f.Limits.QueueLossWindowMs), func() {
+		receipt(request, sent.firstID, false)
+		f.publish(sent)
+		f.announce()
+		if q := sent.last.queue; c.storing[q] == sent.last {
+			delete(c.storing, q)
+		}
+		f.advance(c)
+	})
+}
+
+func receipt(request *domain.Pending, firstID uint64, duplicate bool) {
+	if request.Call.Type == wire.TypeQueueEnqueue {
+		request.Reply(domain.Encode(&wire.QueueEnqueueReply{MessageID: firstID}))
+	} else {
+		request.Reply(domain.Encode(&wire.QueueEnqueueBatchReply{FirstID: firstID, Duplicate: duplicate}))
+	}
+}
+
+// verdict is the result of check. With the zero value the jobs may be applied.
+type verdict struct {
+	code      wire.Code // of a rejection
+	text      string
+	duplicate bool
+	firstID   uint64 // of the original, if it was the key's latest request
+}
+
+// check decides whether jobs can be stored in a queue. A duplicate is recognised even if the queue is full.
+func (f *family) check(r pattern.Route, jobs []Job, key keyUse) verdict {
+	v, keyBytes := f.checkKey(r, key)
+	if v != (verdict{}) {
+		return v
+	}
+	if limit := f.full(r, jobs, keyBytes); limit != "" {
+		return verdict{code: wire.CodeQueueFull, text: limit + " is reached"}
+	}
+	return verdict{}
+}
+
+// full returns the limit that leaves no room for the jobs and their key, or the empty string.
+func (f *family) full(r pattern.Route, jobs []Job, keyBytes int64) (limit string) {
+	depth := int64(len(jobs))
+	bytes := depth*bounds.QueueMessageOverhead + int64(valueBytes(jobs))
+	index := f.indexBytes + depth*bounds.QueueMessageOverhead + keyBytes
+	q, known := f.queues.Get(r.Path())
+	if known {
+		depth += int64(q.messages.Len()) - int64(q.counts[completing])
+		bytes += q.bytes
+	} else {
+		index += queueCharge(r)
+	}
+	switch {
+	case !known && int64(f.queues.Len()) >= f.Limits.QueuesPerFamilyMax:
+		return "queues_per_family_max"
+	case depth > f.Limits.QueueDepthMax:
+		return "queue_depth_max"
+	case bytes > f.Limits.QueueBytesMax:
+		return "queue_bytes_max"
+	case index > f.Limits.QueueIndexBytesMax:
+		return "queue_index_bytes_max"
+	}
+	return ""
+}
+
+// sent are the messages of one apply, which have consecutive ids.
+type sent struct {
+	firstID uint64
+	last    *message
+}
+
+// apply takes room for jobs that have passed check, and adds them and their key to a batch.
+func (f *family) apply(batch *store.Batch, r pattern.Route, jobs []Job, key keyUse) sent {
+	q, known := f.queues.Get(r.Path())
+	if !known {
+		q = f.create(r.Clone())
+	}
+	now, wall := f.Clock.Now(), f.Clock.Wall()
+	s := sent{firstID: f.domain.nextIDs(len(jobs))}
+	for i := range jobs {
+		m := newMessage(&jobs[i], s.firstID+uint64(i), now, wall)
+		f.add(q, m)
+		first := ready
+		if m.delaySecs > 0 {
+			first = delayed
+		}
+		m.save(batch, first, m.details)
+		batch.Set(m.bodyKey(), jobs[i].value)
+		if first == ready && q.counts[ready]+q.counts[storing] <= shortQueue {
+			f.domain.bodies.put(m.id, jobs[i].value)
+		}
+		s.last = m
+	}
+	if key.name != "" {
+		f.applyKey(batch, q, key, s.firstID)
+	}
+	return s
+}
+
+func newMessage(job *Job, id uint64, now clock.Instant, wall time.Time) *message {
+	d := job.options
+	if d.lifetimeSecs > 0 {
+		d.expiry = now.Add(seconds(d.lifetimeSecs))
+	}
+	delay := seconds(d.delaySecs)
+	m := &message{details: share(d), id: id, size: uint16(len(job.value) - int(d.headerBytes)), dueMs: dueMs(wall, delay)}
+	m.at = now.Add(delay)
+	return m
+}
+
+// dueMs returns the Unix time at which a delay ends, rounded so that a restart never shortens it.
+func dueMs(wall time.Time, delay time.Duration) int64 {
+	if delay == 0 {
+		return wall.UnixMilli()
+	}
+	return wall.Add(delay).Add(time.Millisecond - 1).UnixMilli()
+}
+
+// publish makes messages visible whose batch is durable. The step ends with announce.
+func (f *family) publish(s sent) {
+	now := f.Clock.Now()
+	for id := s.firstID; id <= s.last.id; id++ {
+		m := s.last
+		if id < m.id {
+			m, _ = m.queue.messages.Get(id)
+		}
+		if m.at > now {
+			f.move(m, delayed)
+		} else {
+			f.release(m, m.details)
+		}
+	}
+}
