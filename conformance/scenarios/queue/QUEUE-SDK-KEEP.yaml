@@ -64,8 +64,9 @@ steps:
   - events: {of: k1, ev: queue.message, where: {message: $c}, is: 1}
   # The deadline follows the time that was granted, which a draining broker makes longer than the reservation.
   - edit: {link: c1, dir: down, message: queue.keep, form: reply, set: {granted: 6000}}
+  - mark: granting
   - advance: {ms: 1050}
-  - await: {link: c1, dir: down, message: queue.keep, where: {granted: 6000}}
+  - await: {link: c1, dir: down, message: queue.keep, since: granting}
   - drop: {link: c1, dir: up, message: queue.keep, times: 0}
   - advance: {ms: 5300, only: driver}
   - events: {of: k1, ev: queue.cancelled, where: {message: $c}, is: 0}
