@@ -127,6 +127,9 @@ func (g *lines) words(t *descriptor.Type) {
 
 // isSet returns the condition that the public value x is not its zero value.
 func isSet(v *descriptor.Value, x string) string {
+	if isBoxed(v) {
+		return fmt.Sprintf("%s != nil && len(*%[1]s) > 0", x)
+	}
 	if isPointer(v) {
 		return x + " != nil"
 	}

@@ -244,7 +244,7 @@ func (c *QueueClient) Send(ctx context.Context, route string, body []byte, o *Se
 	if o.Delay != 0 {
 		request.Delay, request.HasDelay = encodeDuration[uint64](&e, "delay", o.Delay, 1000), true
 	}
-	if o.Headers != nil {
+	if o.Headers != nil && len(*o.Headers) > 0 {
 		request.Headers, request.HasHeaders = encodePairs(*o.Headers, func(key, value string) wire.QueueHeader { return wire.QueueHeader{Key: key, Value: value} }), true
 	}
 	if o.MaxAttempts != 0 {

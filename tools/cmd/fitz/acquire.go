@@ -14,7 +14,6 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/route"
-	"github.com/fitzwire/fitz/tools/internal/job"
 )
 
 type acquireCmd struct {
@@ -35,20 +34,12 @@ USR1 and USR2 are forwarded to the command's process group.
 If the lease cannot be renewed, the group gets SIGTERM at --kill-after before the local deadline, and SIGKILL at the deadline.
 If the connection drops, the broker may free the lease at once, so SIGTERM follows immediately. In both cases the exit status is 75.
 
-` + survival + `
+If fitz itself is killed, the command and its children get SIGKILL.
 While fitz is stopped (SIGSTOP, a debugger), the command keeps running unless it is stopped too. If fitz continues after
 the deadline, it sends SIGKILL to the group at once, and a command that is still stopped never runs again.` + suspension + `
 
 Without a command the lease is held until the program is interrupted.`
 }
-
-// survival defines what happens to the command when this program is killed.
-var survival = func() string {
-	if job.KilledWithParent {
-		return "If fitz itself is killed, the command gets SIGKILL, but its children do not."
-	}
-	return "On this platform, if fitz itself is killed, the command keeps running without the lease."
-}()
 
 // suspension defines what the deadline does while the machine sleeps, where that matters (L-103): the SDK has a clock that counts it on Linux.
 var suspension = func() string {

@@ -93,18 +93,20 @@ type grammar struct {
 		Import kvImportCmd `cmd:"" help:"Load the output of export."`
 	} `cmd:"" help:"Read and change keys and values."`
 	Queue struct {
-		Send    sendCmd       `cmd:"" help:"Send a message, or one for each line."`
-		Receive receiveCmd    `cmd:"" help:"Print messages and complete them."`
-		Work    workCmd       `cmd:"" help:"Run a command for each message."`
-		Watch   queueWatchCmd `cmd:"" help:"Print the backlog whenever a message becomes ready."`
-		Ls      queueLsCmd    `cmd:"" help:"List queues with their backlog."`
-		Purge   purgeCmd      `cmd:"" help:"Remove every message of a queue."`
+		Send    sendCmd        `cmd:"" help:"Send a message, or one for each line."`
+		Receive receiveCmd     `cmd:"" help:"Print messages and complete them."`
+		Work    workCmd        `cmd:"" help:"Run a command for each message."`
+		Peek    peekCmd        `cmd:"" help:"Print messages without reserving them."`
+		Cancel  queueCancelCmd `cmd:"" help:"Remove a message that is ready or delayed."`
+		Watch   queueWatchCmd  `cmd:"" help:"Print the backlog whenever a message becomes ready."`
+		Ls      queueLsCmd     `cmd:"" help:"List queues with their backlog."`
+		Purge   purgeCmd       `cmd:"" help:"Remove every message of a queue."`
 		Dead    struct {
 			Ls    deadLsCmd    `cmd:"" help:"List dead letters."`
 			Show  deadShowCmd  `cmd:"" help:"Print the bodies of dead letters."`
 			Retry deadRetryCmd `cmd:"" help:"Requeue dead letters."`
 			Drop  deadDropCmd  `cmd:"" help:"Remove dead letters."`
-		} `cmd:"" help:"Manage messages that have failed queue_attempts_max times."`
+		} `cmd:"" help:"Manage dead letters: messages that were rejected, expired or failed too often."`
 	} `cmd:"" help:"Send and consume queue messages."`
 	Stream struct {
 		Append appendCmd     `cmd:"" help:"Append a record, or one for each line."`

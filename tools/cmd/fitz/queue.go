@@ -2,13 +2,11 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strconv"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/adminapi"
-	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/settings"
@@ -20,37 +18,13 @@ func messageObject(route string, id uint64) map[string]any {
 	return map[string]any{"route": route, "id": strconv.FormatUint(id, 10)}
 }
 
-type sendCmd struct {
-	Route  string        `arg:"" help:"queue://realm/area/resource"`
-	Bodies bodies        `embed:""`
-	Delay  time.Duration `placeholder:"DURATION" help:"Time until the message can be received, in whole seconds."`
-}
-
-// Help is the long help text.
-func (*sendCmd) Help() string {
-	return `The exit code is 0 when the messages are on the broker's disk. --json prints their ids.
-
-` + linesHelp + ` Messages keep the order of the lines, so each waits for the previous one's fsync. A line that was
-in flight when the connection dropped is sent again, and may be stored twice.`
-}
-
-// Run sends messages.
-func (c *sendCmd) Run(a *app) error {
-	if err := checkRoute(&route.Queue, c.Route); err != nil {
-		return err
+func deliveryObject(m *fitz.QueueMessage) map[string]any {
+	object := messageObject(m.Route, m.ID)
+	object["attempt"] = m.Attempt
+	if len(m.Headers) > 0 {
+		object["headers"] = m.Headers
 	}
-	if err := checkSeconds("--delay", c.Delay, 0, bounds.QueueDelaySecsMax*time.Second); err != nil {
-		return err
-	}
-	return c.Bodies.store(a, bounds.QueueBodyMax-len(c.Route), func(client *fitz.Client) lineStore {
-		return func(ctx context.Context, bodies [][]byte, _ bool) (int, error) {
-			id, err := client.Queue().Send(ctx, c.Route, bodies[0], &fitz.SendOptions{Delay: c.Delay})
-			if err != nil {
-				return 0, err
-			}
-			return 1, a.done(messageObject(c.Route, id))
-		}
-	})
+	return object
 }
 
 type receiveCmd struct {
@@ -62,7 +36,7 @@ type receiveCmd struct {
 
 // Help is the long help text.
 func (*receiveCmd) Help() string {
-	return `Each body is printed unchanged, followed by a newline; --json adds its route and ID. A message is completed as soon as it is
+	return `Each body is printed unchanged, followed by a newline; --json adds its route, ID, attempt and headers. A message is completed as soon as it is
 printed, even if the output is then lost. Use "fitz queue work" to complete a message only after its work is done.
 The exit code is 1 if no message was ready.`
 }
@@ -94,7 +68,7 @@ func (c *receiveCmd) receive(ctx context.Context, p *printer, client *fitz.Clien
 			return nil
 		}
 		m := messages[0]
-		if err := p.show(messageObject(m.Route, m.ID), "body", "", m.Body); err != nil {
+		if err := p.show(deliveryObject(m), "body", "", m.Body); err != nil {
 			return err
 		}
 		if err := m.Complete(ctx); err != nil {
@@ -103,50 +77,6 @@ func (c *receiveCmd) receive(ctx context.Context, p *printer, client *fitz.Clien
 		wait = 0
 	}
 	return nil
-}
-
-type workCmd struct {
-	Selector    string   `arg:"" help:"queue://realm/area/resource, where * matches one segment and ** any number."`
-	Command     []string `arg:"" completes:"commands" help:"Command to run for each message, after --."`
-	Concurrency int      `placeholder:"N" default:"${queue_concurrency}" help:"Maximum number of concurrent commands (default ${queue_concurrency})."`
-}
-
-// Help is the long help text.
-func (*workCmd) Help() string {
-	return `The command gets the body on standard input, and FITZ_ROUTE and FITZ_MESSAGE_ID in its environment. Exit status 0 completes the
-message; any other causes a redelivery with exponential backoff. The message stays reserved while the command runs. If the connection drops,
-the command and its children are killed and the message is redelivered with the same ID, so the work may be done twice.
-The worker survives broker restarts.
-
-` + workerHelp
-}
-
-// Run handles messages until it is interrupted.
-func (c *workCmd) Run(a *app) error {
-	a.yielded = true
-	if err := checkSelector(&route.Queue, c.Selector); err != nil {
-		return err
-	}
-	if c.Concurrency < 1 || c.Concurrency > bounds.QueueBatchMax {
-		return usage("--concurrency must be from 1 to %d", bounds.QueueBatchMax)
-	}
-	return a.work(c.Command, c.consume)
-}
-
-func (c *workCmd) consume(w *worker) error {
-	consumer, err := w.client.Queue().Consume(w.taking, c.Selector, func(ctx context.Context, m *fitz.QueueMessage) error {
-		err := w.run(ctx, m.Body, w.printLines, "FITZ_ROUTE="+m.Route, fmt.Sprint("FITZ_MESSAGE_ID=", m.ID))
-		w.log.result(fmt.Sprintf("%s: message %d will be redelivered", m.Route, m.ID), "handled", err, messageObject(m.Route, m.ID))
-		return err
-	}, &fitz.ConsumeOptions{Concurrency: c.Concurrency})
-	if err != nil {
-		return err
-	}
-	w.log.serving(c.Selector)
-	if err := consumer.Wait(w.taking); !errors.Is(err, context.Canceled) {
-		return err
-	}
-	return consumer.Drain(w.life)
 }
 
 type queueWatchCmd struct {

@@ -41,14 +41,15 @@ func TestMessages(t *testing.T) {
 	)
 }
 
-// A line whose outcome is unknown is sent again, and one that does not fit waits for room.
+// A line whose outcome is unknown is sent again and stored once, and one that does not fit waits for room.
 func TestLinesAreSentAgain(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, "--limit", "queue_depth_max=2")
-	s.proxy.set(trap{typ: wire.TypeQueueEnqueue})
+	s.proxy.set(trap{typ: wire.TypeQueueEnqueue, delivered: true})
 	sender := s.start("queue send queue://r/a/k --lines")
-	sender.write(numbers(1, 3))
+	sender.write("1\n")
 	sender.messages.line("fitz: line 1: trying again")
+	sender.write(numbers(2, 3))
 	sender.messages.line("fitz: line 3: trying again")
 	s.steps(step{line: "queue send queue://r/a/k x", code: exitUnavailable, message: "queue.full"}, step{line: "queue receive queue://r/a/k", out: "1\n"})
 	sender.write("4\n")
@@ -80,11 +81,11 @@ func TestWork(t *testing.T) {
 		t.Fatal(err)
 	}
 	body := filepath.Join(t.TempDir(), "body") // the first attempt makes it, and fails
-	script := fmt.Sprintf(`printf "$FITZ_ROUTE $FITZ_MESSAGE_ID"; [ -e %[1]s ] || { cat > %[1]s; exit 3; }`, body)
+	script := fmt.Sprintf(`printf "$FITZ_ROUTE $FITZ_MESSAGE_ID $FITZ_ATTEMPT"; [ -e %[1]s ] || { cat > %[1]s; exit 3; }`, body)
 	worker := s.start("queue work queue://r/** --json -- sh -c " + strings.ReplaceAll(script, " ", "~"))
-	worker.next("queue://r/a/k "+sent.ID, "queue://r/a/k "+sent.ID)
-	worker.messages.line(`{"id":"` + sent.ID + `","ok":false,"result":"exit status 3","route":"queue://r/a/k"}`)
-	worker.messages.line(`{"id":"` + sent.ID + `","ok":true`)
+	worker.next("queue://r/a/k "+sent.ID+" 1", "queue://r/a/k "+sent.ID+" 2")
+	worker.messages.line(`{"attempt":1,"id":"` + sent.ID + `","ok":false,"result":"exit status 3","route":"queue://r/a/k"}`)
+	worker.messages.line(`{"attempt":2,"id":"` + sent.ID + `","ok":true`)
 	worker.signal(os.Interrupt)
 	worker.end(exitOK)
 	if got, err := os.ReadFile(body); string(got) != everyByte {

@@ -24,6 +24,8 @@ type worker struct {
 	client  *fitz.Client
 	command []string
 	log     *workerLog
+	// tailBytes is how much of a failed command's standard error is recorded. With 0, commands get the file itself.
+	tailBytes int
 
 	taking context.Context // ends with the first signal: no further command is started
 	life   context.Context // ends with the second: the commands are killed
@@ -93,7 +95,18 @@ func (w *worker) supervise(signals <-chan os.Signal, serve func(*worker) error) 
 
 // run runs the command with an input, until it has ended and pass has read its output to the end.
 func (w *worker) run(ctx context.Context, body []byte, pass func(output io.Reader) error, variables ...string) error {
-	j, input, output, err := w.start(variables)
+	stderr, _ := w.stderr.(*os.File)
+	var tail *stderrTail
+	if w.tailBytes > 0 {
+		var err error
+		if tail, stderr, err = tailStderr(stderr, w.tailBytes); err != nil {
+			return err
+		}
+	}
+	j, input, output, err := w.start(variables, stderr)
+	if tail != nil {
+		_ = stderr.Close() // the command has its own copy
+	}
 	if err != nil {
 		return err
 	}
@@ -110,19 +123,20 @@ func (w *worker) run(ctx context.Context, body []byte, pass func(output io.Reade
 	if err = pass(output); err != nil {
 		kill()
 	}
-	switch code := j.Wait().ExitCode(); {
-	case ctx.Err() != nil:
-		return errors.New("cancelled")
+	code := j.Wait().ExitCode()
+	cancelled, last := ctx.Err() != nil, tail.text()
+	switch {
+	case cancelled:
+		return &commandError{text: "cancelled", cancelled: true, stderr: last}
 	case err == nil && code != exitOK:
-		return fmt.Errorf("exit status %d", code)
+		return &commandError{text: fmt.Sprint("exit status ", code), status: code, stderr: last}
 	}
 	return err
 }
 
 // start starts the command, and returns the other ends of its standard input and output.
-func (w *worker) start(variables []string) (j *job.Job, input, output *os.File, err error) {
-	o := job.Options{Argv: w.command, Env: slices.Concat(w.environ, variables)}
-	o.Stderr, _ = w.stderr.(*os.File)
+func (w *worker) start(variables []string, stderr *os.File) (j *job.Job, input, output *os.File, err error) {
+	o := job.Options{Argv: w.command, Env: slices.Concat(w.environ, variables), Stderr: stderr}
 	if o.Stdin, input, err = os.Pipe(); err == nil {
 		output, o.Stdout, err = os.Pipe()
 	}

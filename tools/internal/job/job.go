@@ -1,5 +1,5 @@
 // Package job runs one command in a process group of its own, passes signals on to the whole group, and hands the terminal over like a
-// shell does. On Linux the command is killed when this process dies, however that happens.
+// shell does. The group is killed when this process dies, however that happens.
 package job
 
 import (

@@ -6,9 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// KilledWithParent reports whether the command is killed when this process dies without ending it.
-const KilledWithParent = true
-
+// killWithParent covers the moment before the guard knows the command.
 func killWithParent(attr *syscall.SysProcAttr) { attr.Pdeathsig = unix.SIGKILL }
 
 // waiter waits for one command. A command that has ended keeps its number until it is reaped, so that no signal to its group can hit

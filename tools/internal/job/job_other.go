@@ -10,9 +10,6 @@ import (
 // Supported reports whether commands can be run on this platform: it has no process groups to end a command with all that it started.
 const Supported = false
 
-// KilledWithParent reports whether the command is killed when this process dies without ending it.
-const KilledWithParent = false
-
 // Forwarded are the signals that a caller passes on to the command.
 var Forwarded = []os.Signal{os.Interrupt}
 

@@ -49,6 +49,9 @@ func Start(o Options) (*Job, error) {
 		options: o, terminal: controllingTerminal(o.Stdin),
 		exited: make(chan struct{}), reap: make(chan struct{}), done: make(chan struct{}),
 	}
+	if err := theGuard.prepare(); err != nil && o.Stderr != nil {
+		fmt.Fprintf(o.Stderr, "fitz: if fitz is killed, this command's children will keep running: %v\n", err)
+	}
 	started := make(chan error)
 	go j.run(started)
 	if err := <-started; err != nil {
@@ -67,6 +70,7 @@ func (j *Job) run(started chan<- error) {
 		return
 	}
 	j.pid = command.Process.Pid
+	theGuard.watch(j.pid)
 	started <- nil
 	defer close(j.done)
 	defer func() { _ = command.Process.Release() }()
@@ -81,6 +85,7 @@ func (j *Job) run(started chan<- error) {
 	j.terminal.takeBack()
 	close(j.exited)
 	<-j.reap
+	theGuard.forget(j.pid)
 	j.finish(w.reap())
 }
 

@@ -8,9 +8,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// KilledWithParent reports whether the command is killed when this process dies without ending it.
-const KilledWithParent = false
-
 func killWithParent(*syscall.SysProcAttr) {}
 
 // waiter waits for one command.

@@ -56,7 +56,8 @@ func play(role string) {
 			forever()
 		}
 	case "parent": // runs a command with this package and waits
-		mustStart("stubborn", os.Stdout)
+		mustStart("family:wait", os.Stdout)
+		fmt.Println("ready")
 		forever()
 	case "read": // reads a line from the terminal
 		fmt.Println("reading")
@@ -234,14 +235,11 @@ func parent(t *testing.T) (*exec.Cmd, *bufio.Scanner) {
 	return p, bufio.NewScanner(r)
 }
 
-// On Linux the command dies with this process, even if that is killed with SIGKILL.
+// The command and its children die with this process, even if that is killed with SIGKILL.
 func TestCommandDiesWithItsParent(t *testing.T) {
-	if !KilledWithParent {
-		t.Log("this platform has no death signal; the command survives, which the help says")
-		return
-	}
 	p, lines := parent(t)
-	expect(t, lines, "ready") // says the command
+	expect(t, lines, "ready") // says the parent or the command's child
+	expect(t, lines, "ready") // says the other
 	if err := p.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}

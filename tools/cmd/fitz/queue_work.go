@@ -1,0 +1,102 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/route"
+)
+
+type workCmd struct {
+	Selector    string        `arg:"" help:"queue://realm/area/resource, where * matches one segment and ** any number."`
+	Command     []string      `arg:"" completes:"commands" help:"Command to run for each message, after --."`
+	Concurrency int           `placeholder:"N" default:"${queue_concurrency}" help:"Maximum number of concurrent commands (default ${queue_concurrency})."`
+	Timeout     time.Duration `placeholder:"DURATION" help:"Kill a command that runs longer, and count that as a failed attempt."`
+	RejectOn    []int         `placeholder:"STATUS" help:"Make the message a dead letter at once if the command exits with one of these statuses."`
+}
+
+// Help is the long help text.
+func (*workCmd) Help() string {
+	return `The command gets the body on standard input, and FITZ_ROUTE, FITZ_MESSAGE_ID and FITZ_ATTEMPT (from 1) in its environment.
+Exit status 0 completes the message. Any other causes a redelivery with exponential backoff, and the broker records the
+status and the end of standard error as the reason.
+
+A command that has run for a second survives lost connections and broker restarts. If the broker stays unreachable until
+the reservation expires, or if fitz is killed, the command and its children are killed. The message is then redelivered
+with the same ID, so the work may be done twice.
+
+` + workerHelp
+}
+
+// Run handles messages until it is interrupted.
+func (c *workCmd) Run(a *app) error {
+	a.yielded = true
+	if err := checkSelector(&route.Queue, c.Selector); err != nil {
+		return err
+	}
+	if c.Concurrency < 1 || c.Concurrency > bounds.QueueBatchMax {
+		return usage("--concurrency must be from 1 to %d", bounds.QueueBatchMax)
+	}
+	if c.Timeout < 0 {
+		return usage("--timeout must not be negative")
+	}
+	for _, status := range c.RejectOn {
+		if status < 1 || status > 255 {
+			return usage("--reject-on must be an exit status from 1 to 255, not %d", status)
+		}
+	}
+	return a.work(c.Command, c.consume)
+}
+
+func (c *workCmd) consume(w *worker) error {
+	w.tailBytes = reasonTailBytes
+	handle := func(ctx context.Context, m *fitz.QueueMessage) error { return c.handle(ctx, w, m) }
+	consumer, err := w.client.Queue().Consume(w.taking, c.Selector, handle, &fitz.ConsumeOptions{Concurrency: c.Concurrency})
+	if err != nil {
+		return err
+	}
+	w.log.serving(c.Selector)
+	if err := consumer.Wait(w.taking); !errors.Is(err, context.Canceled) {
+		return err
+	}
+	return consumer.Drain(w.life)
+}
+
+// reasonTailBytes is how much of standard error goes into a reason. The rest is left for how the command ended.
+const reasonTailBytes = bounds.QueueReasonBytesMax - 64
+
+// handle runs the command for one message. It applies the time limit itself, so that the reason of a timeout has the
+// end of standard error too.
+func (c *workCmd) handle(ctx context.Context, w *worker, m *fitz.QueueMessage) error {
+	limited := ctx
+	if c.Timeout > 0 {
+		var cancel context.CancelFunc
+		limited, cancel = context.WithTimeout(ctx, c.Timeout)
+		defer cancel()
+	}
+	err := w.run(limited, m.Body, w.printLines,
+		"FITZ_ROUTE="+m.Route, fmt.Sprint("FITZ_MESSAGE_ID=", m.ID), fmt.Sprint("FITZ_ATTEMPT=", m.Attempt))
+	object := messageObject(m.Route, m.ID)
+	object["attempt"] = m.Attempt
+	what := fmt.Sprintf("%s: message %d failed at attempt %d", m.Route, m.ID, m.Attempt)
+	var failed *commandError
+	if !errors.As(err, &failed) {
+		w.log.result(what, "handled", err, object)
+		return err
+	}
+	if failed.cancelled && ctx.Err() == nil {
+		failed.text = fmt.Sprint("timed out after ", c.Timeout)
+	}
+	if !failed.cancelled && slices.Contains(c.RejectOn, failed.status) {
+		object["rejected"] = true
+		w.log.result(fmt.Sprintf("%s: message %d is rejected", m.Route, m.ID), "", failed, object)
+		return m.Reject(ctx, failed.reason())
+	}
+	w.log.result(what, "", failed, object)
+	return errors.New(failed.reason())
+}
