@@ -2,6 +2,7 @@ package typescript
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
@@ -100,7 +101,7 @@ func (f *file) method(m *descriptor.Method) {
 	}
 	f.P("  async %s(%s): Promise<%s> {", name, parameters, f.resultType(m))
 	f.request(m)
-	ask := fmt.Sprintf("await %s(this.#client, %s, %s, request, options.signal)", f.use("../method.js", "ask"), operation, subject)
+	ask := fmt.Sprintf("await %s(this.#client, %s, %s, request, options.signal)", f.asker(m), operation, subject)
 	switch {
 	case m.Result != nil:
 		f.P("    return decode%s(%s);", source.Pascal(m.Result.Name), ask)
@@ -111,6 +112,22 @@ func (f *file) method(m *descriptor.Method) {
 		f.P("    %s;", ask)
 	}
 	f.P("  }")
+}
+
+// asker returns the function that carries out a method. One that sends messages with headers adds the trace context.
+func (f *file) asker(m *descriptor.Method) string {
+	if slices.ContainsFunc(m.Inputs(), carriesHeaders) {
+		return f.use("../tracing.js", "askTraced")
+	}
+	return f.use("../method.js", "ask")
+}
+
+// carriesHeaders reports whether a value is the headers of a message, or a list of entries that have headers.
+func carriesHeaders(v *descriptor.Value) bool {
+	if v.Name == "entries" && v.Shape == descriptor.Sequence && v.Elem.Shape == descriptor.Struct {
+		return slices.ContainsFunc(v.Elem.Type.Fields, carriesHeaders)
+	}
+	return v.Name == "headers" && v.Shape == descriptor.Map
 }
 
 // request writes the function that checks the arguments and builds the request.

@@ -183,12 +183,11 @@ func (f *file) encodeField(v *descriptor.Value, x, operation string) string {
 		return f.encode(v, x, operation)
 	case v.Nullable:
 		return fmt.Sprintf("%s === undefined ? undefined : %s", x, f.encode(v, x, operation))
+	case v.Optional():
+		unlessZero := f.use("../method.js", "unlessZero")
+		return fmt.Sprintf("%s === undefined ? undefined : %s(%s)", x, unlessZero, f.encode(v, x, operation))
 	}
-	encoded := f.encode(v, fmt.Sprintf("(%s === undefined ? %s : %[1]s)", x, f.zero(v)), operation)
-	if v.Optional() {
-		return f.use("../method.js", "unlessZero") + "(" + encoded + ")"
-	}
-	return encoded
+	return f.encode(v, fmt.Sprintf("(%s === undefined ? %s : %[1]s)", x, f.zero(v)), operation)
 }
 
 // encode returns the expression that checks the public value x and converts it to its wire form.

@@ -3540,10 +3540,8 @@ var Session = class {
   calls;
   /** How many are open. */
   transactions = 0;
-  /** Aborted when consumers reserve nothing more in the session. */
-  taking = new AbortController();
-  /** They cancel the handlers of its messages. */
-  deliveries = /* @__PURE__ */ new Set();
+  /** Whether consumers may take messages in the session. */
+  taking = true;
   #token;
   #transport;
   #greeted = new Deferred();
@@ -3721,7 +3719,7 @@ var Session = class {
   }
   /**
    * Fulfilled as soon as no transaction is open and no call waits for an answer, renewals, acquires in line and parked
-   * RESERVEs left out.
+   * TAKEs left out.
    */
   quiet() {
     this.#quiet ??= new Deferred();
@@ -3759,7 +3757,8 @@ var Session = class {
     }
   }
   #require(capabilities) {
-    const missing = Object.entries(Capability).find(([, bit]) => (capabilities & ~this.hello.capabilities & bit) !== 0);
+    const lacking = capabilities & ~this.hello.capabilities;
+    const missing = lacking === 0 ? void 0 : Object.entries(Capability).find(([, bit]) => (lacking & bit) !== 0);
     if (missing === void 0) return;
     const name = missing[0].replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
     throw failure("conn.unsupported", `the broker lacks the capability ${name}`);
@@ -3914,7 +3913,7 @@ var Session = class {
     this.#givenUp = 0;
     const unknown = reason instanceof FitzError ? changed(reason, { outcome: "unknown" }) : reason;
     this.calls?.end(unknown);
-    for (const delivery of this.deliveries) delivery.abort();
+    for (const worker of this.client.workers) worker.sessionChanged?.();
     this.settle();
     for (const call of pending) if (!call.late) call.settle(unknown);
     for (const call of line) {
@@ -3991,6 +3990,8 @@ var Client = class {
   /** @internal */
   owner;
   /** @internal */
+  hooks;
+  /** @internal */
   platform;
   /** @internal */
   counts = {
@@ -4042,6 +4043,7 @@ var Client = class {
   constructor(platform2, url, options) {
     this.platform = platform2;
     this.#options = options;
+    this.hooks = options.hooks;
     this.#address = parseAddress(url || platform2.url || defaultUrl);
     this.clock = options.clock ?? platform2.clock;
     this.limits = limitsOf(options);
@@ -4104,19 +4106,14 @@ var Client = class {
     const announced = await Promise.race([session.leaving.promise, session.ended.promise.then(() => void 0)]);
     return session.over ?? this.#depart(session, announced);
   }
-  /**
-   * Uses a session that the broker will close for a random part of the first half of its grace, so that not all clients
-   * come back at once, and then finishes what is running in the rest of it (W-67).
-   */
+  /** Finishes what is running in a session that the broker will close, within its grace period (W-67). */
   async #depart(session, { graceMs, reason: text }) {
     const reason = failure("conn.goaway", `the broker is shutting down: ${hide(text, this.#token)}`);
     this.#setStatus({ state: "draining", reason });
-    const useMs = Math.floor(this.#random() * graceMs / 2);
-    await this.#until(session, useMs);
-    const end = this.clock.now() + graceMs - useMs;
-    session.taking.abort();
+    const end = this.clock.now() + graceMs;
+    session.taking = false;
     if (this.workers.size > 0) {
-      await this.#until(session, graceMs - useMs, Promise.all([...this.workers].map((worker) => worker.retire())));
+      await this.#until(session, graceMs, Promise.all([...this.workers].map((worker) => worker.retire())));
     }
     if (this.#current === session) this.#current = void 0;
     if (session.over === void 0) {
@@ -4139,6 +4136,7 @@ var Client = class {
     const sessions = this.#status.sessions + 1;
     this.#setStatus({ state: "ready", sessions, brokerLifetime: session.lifetime });
     this.event({ name: "fitz.connected", count: sessions });
+    for (const worker of this.workers) worker.sessionChanged?.();
     this.#wake();
   }
   /** Lets calls that wait for a session look again. */
@@ -4261,6 +4259,10 @@ var Client = class {
   get usable() {
     return this.#current?.over === void 0 ? this.#current : void 0;
   }
+  /** The session that has not ended, also while it takes no new calls. @internal */
+  get live() {
+    return this.#latest?.over === void 0 ? this.#latest : void 0;
+  }
   /**
    * Returns the session for new calls, or waits for one, at most for the request timeout behind that wait. @internal
    */
@@ -4329,11 +4331,11 @@ var Client = class {
   /** Calls the hook around an operation, and names the operation in its error. @internal */
   async operation(op, route, run) {
     const name = op.name;
-    const { hooks } = this.#options;
-    const done = callHook(() => hooks?.begin?.({ name, domain: op.domain, route, server: this.server }));
+    const info = { name, domain: op.domain, route, server: this.server };
+    const done = callHook(() => this.hooks?.begin?.(info));
     let error;
     try {
-      return await run();
+      return await run(info);
     } catch (problem) {
       error = named(name, route, problem);
       throw error;
@@ -4343,7 +4345,7 @@ var Client = class {
   }
   /** Calls the hook for something that has happened, when what caused it is done. @internal */
   event(event) {
-    const { hooks } = this.#options;
+    const { hooks } = this;
     if (hooks?.event !== void 0) queueMicrotask(() => hooks.event?.(event));
   }
   /** Waits for so long, unless the signal aborts or the client is closed. @internal */
@@ -4392,11 +4394,11 @@ var Client = class {
       ...this.counts
     };
   }
-  /** Lets nothing new begin. */
+  /** Lets nothing new begin, and closes the observers and workers. */
   #refuse() {
     this.#closed ??= failure("conn.closed", "the client was closed");
     this.#wake();
-    for (const open of [...this.observers, ...this.workers]) void open.close();
+    return Promise.all([...this.observers, ...this.workers].map((open) => open.close()));
   }
   /**
    * Closes the client in order: its workers and consumers are drained; then nothing new begins, which fails with
@@ -4404,36 +4406,37 @@ var Client = class {
    * receive that waits, and then the leases are released. When the signal aborts, what still runs is given up.
    */
   async drain({ signal } = {}) {
-    this.#latest?.taking.abort();
+    if (this.#latest !== void 0) this.#latest.taking = false;
     if (this.workers.size > 0) {
       const drained = Promise.all([...this.workers].map((worker) => worker.drain()));
       await underBoth(this.life, signal, (either) => orAbort(drained, either)).catch(() => {
       });
     }
-    this.#refuse();
+    void this.#refuse();
     this.#setStatus({ state: "draining" });
-    const session = this.#latest;
-    if (session !== void 0 && session.over === void 0) {
+    const session = this.live;
+    if (session !== void 0) {
       await orAbort(Promise.race([session.quiet(), session.ended.promise]), signal).catch(() => {
       });
     }
     await orAbort(this.close(), signal);
   }
   /**
-   * Releases every lease of the client, ends its subscriptions and its session, and waits for that, all within the close
-   * timeout. It can be called again; calls that are running fail with `conn.closed`.
+   * Releases the client's leases and its consumers' messages, ends its subscriptions and its session, and waits for
+   * that, all within the close timeout. It can be called again; calls that are running fail with `conn.closed`.
    */
   close() {
     this.#closing ??= this.#close();
     return this.#closing;
   }
   async #close() {
-    this.#refuse();
+    const released2 = this.#refuse();
     const closed = this.#closed;
     const session = this.#latest;
     const most = this.limits.closeTimeoutMs / 2;
     if (session !== void 0) {
-      await Promise.all([this.#release(session, most), this.#until(session, most, this.#confirm())]);
+      const confirmed = Promise.all([released2, this.#confirm()]);
+      await Promise.all([this.#release(session, most), this.#until(session, most, confirmed)]);
     }
     this.#life.abort(closed);
     await session?.leave(closed);

@@ -20,7 +20,7 @@ import { LeaseClient } from './lease.js';
 import type { Backoff, Named, Operation } from './operation.js';
 import { type ConnectOptions, checkOwner, checkToken, type Limits, limitsOf } from './options.js';
 import { encode, Session } from './session.js';
-import type { FitzEvent } from './telemetry.js';
+import type { FitzEvent, Hooks, OperationInfo } from './telemetry.js';
 import type { Dial } from './transport.js';
 import type { Window } from './window.js';
 
@@ -91,9 +91,12 @@ export interface Sender {
 export interface Serving {
   /** How many results of handlers may wait to be sent. */
   readonly concurrency: number;
-  /** Takes no more work in this session, and waits for the handlers. */
+  /** Called when a session has ended, and when one was opened. */
+  sessionChanged?(): void;
+  /** Takes no more work in this session, and waits for what must be finished in it. */
   retire(): Promise<unknown>;
   drain(): Promise<void>;
+  /** Cancels the handlers. A closing client keeps its session until this has returned. */
   close(): Promise<void>;
 }
 
@@ -141,6 +144,7 @@ export class Client implements AsyncDisposable {
   /** @internal */ readonly clock: Clock;
   /** @internal */ readonly limits: Limits;
   /** @internal */ readonly owner: string;
+  /** @internal */ readonly hooks: Hooks | undefined;
   /** @internal */ readonly platform: Platform;
   /** @internal */ readonly counts: { unknownRecords: number; lateReplies: number } = {
     unknownRecords: 0,
@@ -179,6 +183,7 @@ export class Client implements AsyncDisposable {
   constructor(platform: Platform, url: string | undefined, options: ConnectOptions) {
     this.platform = platform;
     this.#options = options;
+    this.hooks = options.hooks;
     this.#address = parseAddress(url || platform.url || defaultUrl);
     this.clock = options.clock ?? platform.clock;
     this.limits = limitsOf(options);
@@ -245,20 +250,15 @@ export class Client implements AsyncDisposable {
     return session.over ?? this.#depart(session, announced as Goaway);
   }
 
-  /**
-   * Uses a session that the broker will close for a random part of the first half of its grace, so that not all clients
-   * come back at once, and then finishes what is running in the rest of it (W-67).
-   */
+  /** Finishes what is running in a session that the broker will close, within its grace period (W-67). */
   async #depart(session: Session, { graceMs, reason: text }: Goaway): Promise<unknown> {
     const reason = failure('conn.goaway', `the broker is shutting down: ${hide(text, this.#token)}`);
     this.#setStatus({ state: 'draining', reason });
-    const useMs = Math.floor((this.#random() * graceMs) / 2);
-    await this.#until(session, useMs);
-    const end = this.clock.now() + graceMs - useMs;
-    session.taking.abort();
+    const end = this.clock.now() + graceMs;
+    session.taking = false;
     if (this.workers.size > 0) {
       // First, because handlers may need the session.
-      await this.#until(session, graceMs - useMs, Promise.all([...this.workers].map((worker) => worker.retire())));
+      await this.#until(session, graceMs, Promise.all([...this.workers].map((worker) => worker.retire())));
     }
     if (this.#current === session) this.#current = undefined;
     if (session.over === undefined) {
@@ -284,6 +284,7 @@ export class Client implements AsyncDisposable {
     const sessions = this.#status.sessions + 1;
     this.#setStatus({ state: 'ready', sessions, brokerLifetime: session.lifetime });
     this.event({ name: 'fitz.connected', count: sessions });
+    for (const worker of this.workers) worker.sessionChanged?.();
     this.#wake();
   }
 
@@ -421,6 +422,11 @@ export class Client implements AsyncDisposable {
     return this.#current?.over === undefined ? this.#current : undefined;
   }
 
+  /** The session that has not ended, also while it takes no new calls. @internal */
+  get live(): Session | undefined {
+    return this.#latest?.over === undefined ? this.#latest : undefined;
+  }
+
   /**
    * Returns the session for new calls, or waits for one, at most for the request timeout behind that wait. @internal
    */
@@ -491,13 +497,13 @@ export class Client implements AsyncDisposable {
   }
 
   /** Calls the hook around an operation, and names the operation in its error. @internal */
-  async operation<T>(op: Named, route: string, run: () => Promise<T>): Promise<T> {
+  async operation<T>(op: Named, route: string, run: (info: OperationInfo) => Promise<T>): Promise<T> {
     const name = op.name as OperationName;
-    const { hooks } = this.#options;
-    const done = callHook(() => hooks?.begin?.({ name, domain: op.domain, route, server: this.server }));
+    const info = { name, domain: op.domain, route, server: this.server };
+    const done = callHook(() => this.hooks?.begin?.(info));
     let error: unknown;
     try {
-      return await run();
+      return await run(info);
     } catch (problem) {
       error = named(name, route, problem);
       throw error;
@@ -508,7 +514,7 @@ export class Client implements AsyncDisposable {
 
   /** Calls the hook for something that has happened, when what caused it is done. @internal */
   event(event: FitzEvent): void {
-    const { hooks } = this.#options;
+    const { hooks } = this;
     if (hooks?.event !== undefined) queueMicrotask(() => hooks.event?.(event));
   }
 
@@ -564,11 +570,11 @@ export class Client implements AsyncDisposable {
     };
   }
 
-  /** Lets nothing new begin. */
-  #refuse(): void {
+  /** Lets nothing new begin, and closes the observers and workers. */
+  #refuse(): Promise<unknown> {
     this.#closed ??= failure('conn.closed', 'the client was closed');
     this.#wake();
-    for (const open of [...this.observers, ...this.workers]) void open.close();
+    return Promise.all([...this.observers, ...this.workers].map((open) => open.close()));
   }
 
   /**
@@ -577,24 +583,24 @@ export class Client implements AsyncDisposable {
    * receive that waits, and then the leases are released. When the signal aborts, what still runs is given up.
    */
   async drain({ signal }: CallOptions = {}): Promise<void> {
-    this.#latest?.taking.abort();
+    if (this.#latest !== undefined) this.#latest.taking = false;
     if (this.workers.size > 0) {
       // First, because handlers may need the client.
       const drained = Promise.all([...this.workers].map((worker) => worker.drain()));
       await underBoth(this.life, signal, (either) => orAbort(drained, either)).catch(() => {});
     }
-    this.#refuse();
+    void this.#refuse();
     this.#setStatus({ state: 'draining' });
-    const session = this.#latest;
-    if (session !== undefined && session.over === undefined) {
+    const session = this.live;
+    if (session !== undefined) {
       await orAbort(Promise.race([session.quiet(), session.ended.promise]), signal).catch(() => {});
     }
     await orAbort(this.close(), signal);
   }
 
   /**
-   * Releases every lease of the client, ends its subscriptions and its session, and waits for that, all within the close
-   * timeout. It can be called again; calls that are running fail with `conn.closed`.
+   * Releases the client's leases and its consumers' messages, ends its subscriptions and its session, and waits for
+   * that, all within the close timeout. It can be called again; calls that are running fail with `conn.closed`.
    */
   close(): Promise<void> {
     this.#closing ??= this.#close();
@@ -602,13 +608,14 @@ export class Client implements AsyncDisposable {
   }
 
   async #close(): Promise<void> {
-    this.#refuse();
+    const released = this.#refuse();
     const closed = this.#closed as FitzError;
     const session = this.#latest;
     // A broker that does not answer gets half of the close timeout for releases and confirmations.
     const most = this.limits.closeTimeoutMs / 2;
     if (session !== undefined) {
-      await Promise.all([this.#release(session, most), this.#until(session, most, this.#confirm())]);
+      const confirmed = Promise.all([released, this.#confirm()]);
+      await Promise.all([this.#release(session, most), this.#until(session, most, confirmed)]);
     }
     this.#life.abort(closed);
     await session?.leave(closed);
@@ -635,7 +642,7 @@ export class Client implements AsyncDisposable {
 }
 
 /** Calls a hook. What it throws is reported like an exception that nobody catches, and changes no result. */
-function callHook<T>(hook: () => T): T | undefined {
+export function callHook<T>(hook: () => T): T | undefined {
   try {
     return hook();
   } catch (error) {

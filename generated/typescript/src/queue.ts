@@ -9,25 +9,19 @@
 import type { CallOptions, Client } from './client.js';
 import { checkSubject, invalid, isUnsent } from './failures.js';
 import { queueBatchMax } from './gen/bounds.js';
-import { queueFeed, queueNotify, queueReserve } from './gen/queue.js';
+import { queueFeed, queueNotify } from './gen/queue.js';
 import { QueueMethods } from './gen/queue_methods.js';
 import { queueRoutes } from './gen/routes.js';
 import type { SubscribeOptions } from './lease.js';
 import { type NoticeSubscription, notices, type QueueBacklog, subscribe } from './notice/subscription.js';
 import { checkNumber, units } from './options.js';
-import { consumeDefaults, QueueConsumer, type QueueHandler } from './queue/consumer.js';
-import {
-  longestWaitMs,
-  type QueueMessage,
-  receiveDefaults,
-  reservationOf,
-  reserve,
-  secondMs,
-  type Wanted,
-} from './queue/message.js';
+import { consumeDefaults, QueueConsumer } from './queue/consumer.js';
+import type { QueueHandler } from './queue/job.js';
+import { type QueueMessage, type RetryOptions, receiveDefaults, reservationOf, secondMs } from './queue/message.js';
+import { longestWaitMs, queueReceive, take } from './queue/take.js';
 
 export type * from './gen/queue_methods.js';
-export type { QueueBacklog, QueueClient, QueueConsumer, QueueHandler, QueueMessage };
+export type { QueueBacklog, QueueClient, QueueConsumer, QueueHandler, QueueMessage, RetryOptions };
 
 /** Options of `receive`. */
 export interface ReceiveOptions extends CallOptions {
@@ -45,6 +39,16 @@ export interface ConsumeOptions extends CallOptions {
   readonly concurrency?: number | undefined;
   /** For which a message is reserved, again and again while its handler runs. */
   readonly reservationMs?: number | undefined;
+  /**
+   * How many messages are fetched ahead of the free handlers, up to queue_batch_max. The default is 0. It speeds up
+   * short jobs. The messages are released when one of them has waited, or a handler has run, for a second.
+   */
+  readonly prefetch?: number | undefined;
+  /**
+   * The time limit of a handler, in whole milliseconds. At the limit its signal aborts, and the attempt fails unless
+   * the handler still succeeds. The default, which zero also selects, is no limit.
+   */
+  readonly timeoutMs?: number | undefined;
 }
 
 const hints = {
@@ -61,7 +65,7 @@ export function queue(client: Client): QueueClient {
 
 /**
  * Sends and receives messages that wait in the broker, in one queue for each route such as `queue://acme/jobs/mail`. A
- * message is delivered at least once. Times are whole seconds, and are never rounded.
+ * message is delivered at least once. Times of sending, waits and reservations are whole seconds, and never rounded.
  */
 class QueueClient extends QueueMethods {
   readonly #client: Client;
@@ -77,29 +81,26 @@ class QueueClient extends QueueMethods {
    * completes each message, and extends it when the work takes longer; `consume` does both.
    */
   receive(selector: string, options: ReceiveOptions = {}): Promise<QueueMessage[]> {
-    return this.#client.operation(queueReserve, selector, () => {
+    return this.#client.operation(queueReceive, selector, async () => {
       const { count = receiveDefaults.count, waitMs = receiveDefaults.waitMs } = options;
       const { reservationMs = receiveDefaults.reservationMs, signal } = options;
       checkNumber('count', count, 1, queueBatchMax);
       units('waitMs', waitMs, secondMs);
-      return this.#receive(selector, { count, waitMs, reservationMs }, signal);
-    });
-  }
-
-  /** Asks again for a wait that is longer than one request can have (Q-31). */
-  async #receive(selector: string, wanted: Wanted, signal: AbortSignal | undefined): Promise<QueueMessage[]> {
-    checkSubject(queueReserve, selector);
-    reservationOf(wanted.reservationMs);
-    for (let left = wanted.waitMs; ; ) {
-      const session = await this.#client.ready(signal);
-      try {
-        const messages = await reserve(session, selector, { ...wanted, waitMs: Math.min(left, longestWaitMs) }, signal);
-        left -= longestWaitMs;
-        if (messages.length > 0 || left <= 0) return messages;
-      } catch (error) {
-        if (!isUnsent(error)) throw error;
+      checkSubject(queueReceive, selector);
+      reservationOf(reservationMs);
+      // A wait that is longer than one request can have takes several (Q-31).
+      for (let left = waitMs; ; ) {
+        const session = await this.#client.ready(signal);
+        try {
+          const taking = { count, waitMs: Math.min(left, longestWaitMs), reservationMs, settles: false, signal };
+          const { messages } = await take(session, selector, taking);
+          left -= longestWaitMs;
+          if (messages.length > 0 || left <= 0) return messages;
+        } catch (error) {
+          if (!isUnsent(error)) throw error;
+        }
       }
-    }
+    });
   }
 
   /**
@@ -108,13 +109,17 @@ class QueueClient extends QueueMethods {
    */
   consume(selector: string, handler: QueueHandler, options: ConsumeOptions = {}): Promise<QueueConsumer> {
     const client = this.#client;
-    return client.operation(queueReserve, selector, async () => {
+    return client.operation(queueReceive, selector, () => {
       const { concurrency = consumeDefaults.concurrency, reservationMs = consumeDefaults.reservationMs } = options;
+      const { prefetch = consumeDefaults.prefetch, timeoutMs = consumeDefaults.timeoutMs } = options;
       checkNumber('concurrency', concurrency, 1, queueBatchMax);
+      checkNumber('prefetch', prefetch, 0, queueBatchMax);
+      checkNumber('timeoutMs', timeoutMs, 0, Number.MAX_SAFE_INTEGER);
       if (typeof handler !== 'function') throw invalid('handler must be a function');
-      const first = await this.#receive(selector, { count: concurrency, waitMs: 0, reservationMs }, options.signal);
-      if (client.closed !== undefined) throw client.closed;
-      return new QueueConsumer(client, selector, handler, { concurrency, reservationMs }, first);
+      checkSubject(queueReceive, selector);
+      reservationOf(reservationMs);
+      const settings = { concurrency, reservationMs, prefetch, timeoutMs };
+      return new QueueConsumer(client, selector, handler, settings).start(options.signal);
     });
   }
 

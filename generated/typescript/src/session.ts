@@ -50,7 +50,7 @@ const silence = sdkPeerTimeoutMs / heartbeatMs;
 /** What belongs to a request besides its bytes. */
 export interface Follow {
   /** Takes the label. A request with it waits for no other one, so that nothing that is posted later overtakes it. */
-  readonly labelled?: (label: number) => void;
+  readonly labelled?: ((label: number) => void) | undefined;
   /** Called when the request has left the line of those that wait to be sent. */
   readonly sent?: () => void;
   /** Once it is sent it does not count as in flight (W-57). */
@@ -116,10 +116,8 @@ export class Session implements Receiver {
   calls: Calls | undefined;
   /** How many are open. */
   transactions = 0;
-  /** Aborted when consumers reserve nothing more in the session. */
-  readonly taking: AbortController = new AbortController();
-  /** They cancel the handlers of its messages. */
-  readonly deliveries: Set<AbortController> = new Set();
+  /** Whether consumers may take messages in the session. */
+  taking = true;
 
   readonly #token: string;
   #transport: Transport | undefined;
@@ -302,7 +300,7 @@ export class Session implements Receiver {
 
   /**
    * Fulfilled as soon as no transaction is open and no call waits for an answer, renewals, acquires in line and parked
-   * RESERVEs left out.
+   * TAKEs left out.
    */
   quiet(): Promise<void> {
     this.#quiet ??= new Deferred();
@@ -343,7 +341,8 @@ export class Session implements Receiver {
   }
 
   #require(capabilities: number): void {
-    const missing = Object.entries(Capability).find(([, bit]) => (capabilities & ~this.hello.capabilities & bit) !== 0);
+    const lacking = capabilities & ~this.hello.capabilities;
+    const missing = lacking === 0 ? undefined : Object.entries(Capability).find(([, bit]) => (lacking & bit) !== 0);
     if (missing === undefined) return;
     const name = missing[0].replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
     throw failure('conn.unsupported', `the broker lacks the capability ${name}`);
@@ -513,7 +512,7 @@ export class Session implements Receiver {
     this.#givenUp = 0;
     const unknown = reason instanceof FitzError ? changed(reason, { outcome: 'unknown' }) : reason;
     this.calls?.end(unknown);
-    for (const delivery of this.deliveries) delivery.abort();
+    for (const worker of this.client.workers) worker.sessionChanged?.();
     this.settle();
     for (const call of pending) if (!call.late) call.settle(unknown);
     for (const call of line) {

@@ -28,6 +28,20 @@ export interface FitzEvent {
 export interface Hooks {
   /** Called when an operation begins. The function that it returns is called when the operation ends, with its error. */
   begin?(operation: OperationInfo): ((error?: unknown) => void) | undefined;
-  /** Called for what happens in the background, after the client has acted on it. */
+  /**
+   * Called for what happens in the background, after the client has acted on it. Without this hook, a queue handler
+   * that fails is logged with `console.error`.
+   */
   event?(event: FitzEvent): void;
+  /**
+   * Adds headers, such as W3C `traceparent`, to the messages of a queue's `send` or `sendMany`. It is called after
+   * `begin`, with the same `operation` object. A message's own headers win, and a request that would become too large
+   * is sent without the added ones.
+   */
+  inject?(headers: Record<string, string>, operation: OperationInfo): void;
+  /**
+   * Called with the headers of a queue message before its handler. The function that it returns must call the handler
+   * once, for example inside a trace context, and return the handler's result.
+   */
+  extract?(headers: Readonly<Record<string, string>>): ((handler: () => unknown) => unknown) | undefined;
 }

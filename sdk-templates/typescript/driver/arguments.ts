@@ -74,6 +74,8 @@ const known = {
   count: number,
   delayMs: number,
   reservationMs: number,
+  prefetch: number,
+  reason: text,
   types: [] as string[],
   exceptTypes: [] as string[],
   entries: [] as Record<string, unknown>[],

@@ -17,6 +17,10 @@ export const queueCommands: Commands = {
   },
   'queue.extend': (call) => messageOf(call).extend(call.args.reservationMs ?? 0, call),
   'queue.complete': (call) => messageOf(call).complete(call),
+  'queue.retry': (call) =>
+    messageOf(call).retry(call.args.reason ?? '', { delayMs: call.args.delayMs, signal: call.signal }),
+  'queue.reject': (call) => messageOf(call).reject(call.args.reason ?? '', call),
+  'queue.snooze': (call) => messageOf(call).snooze(call.args.delayMs ?? 0, call),
   'queue.subscribe': (call) => subscribeToNotices(call, (...all) => queue(call.handle('client')).subscribe(...all)),
   'queue.consume': consume,
   'queue.finish': (call) => {
@@ -32,7 +36,9 @@ export const queueCommands: Commands = {
 /** Keeps the latest delivery of a message under its id. */
 function keep({ driver }: Call, message: QueueMessage): Result {
   driver.messages.set(String(message.id), message);
-  return { message: message.id, route: message.route, bytes: hex(message.body) };
+  const { id, route, body, attempt, sentAt, headers, lastError } = message;
+  const history = { attempt, sent_at_ms: BigInt(sentAt.getTime()), headers, last_error: lastError };
+  return { message: id, route, bytes: hex(body), ...history };
 }
 
 function messageOf({ driver, args }: Call): QueueMessage {
@@ -43,7 +49,7 @@ function messageOf({ driver, args }: Call): QueueMessage {
 
 /** Starts a consumer whose handlers do what the runner asks for. */
 async function consume(call: Call): Promise<void> {
-  const { selector = '', concurrency, reservationMs, stuck } = call.args;
+  const { selector = '', concurrency, reservationMs, prefetch, timeoutMs, stuck } = call.args;
   const deliveries = new Map<string, (how: Arguments) => void>();
   const handle: QueueHandler = (message, signal) =>
     new Promise<void>((resolve, reject) => {
@@ -63,6 +69,6 @@ async function consume(call: Call): Promise<void> {
       signal.addEventListener('abort', cancelled);
       call.emit('queue.message', keep(call, message));
     });
-  const options = { concurrency, reservationMs, signal: call.signal };
+  const options = { concurrency, reservationMs, prefetch, timeoutMs, signal: call.signal };
   call.keep({ consumer: await queue(call.handle('client')).consume(selector, handle, options), deliveries });
 }

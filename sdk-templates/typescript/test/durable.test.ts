@@ -1,4 +1,4 @@
-// What the scenarios cannot see of KV, queues and streams: every turn of a cancellation, what is left, and two bounds.
+// What the scenarios cannot see of KV, queues and streams: every turn of a cancellation, what is left, and the limits.
 import assert from 'node:assert/strict';
 import { getEventListeners } from 'node:events';
 import { type TestContext, test } from 'node:test';
@@ -10,11 +10,11 @@ import { ManualClock, TestBroker } from '@fitzwire/client/testing';
 import { Deferred } from '../src/clock.js';
 import { concat, encodeRecord, splitRecords } from '../src/codec.js';
 import { coded } from '../src/failures.js';
-import { obsViewItemsMax, recordsPerFrameMax, sdkQueueFailuresMax } from '../src/gen/bounds.js';
+import { obsViewItemsMax, queueReasonBytesMax, recordsPerFrameMax, sdkQueueUnsettledMax } from '../src/gen/bounds.js';
 import { queueReservationMs } from '../src/gen/defaults.js';
 import type { ErrorCode } from '../src/gen/errors.js';
 import { kvBegin, kvCommit, kvGet, kvPut, kvRollback, kvScan, kvSubscribe, kvUnsubscribe } from '../src/gen/kv.js';
-import { queueComplete, queueExtend, queueReserve } from '../src/gen/queue.js';
+import { queueSettle, queueTake } from '../src/gen/queue.js';
 import { Capability, correlate, correlated, serverHello } from '../src/gen/session.js';
 import { streamRead, streamSubscribe, streamUnsubscribe } from '../src/gen/stream.js';
 import type { Operation } from '../src/operation.js';
@@ -63,8 +63,7 @@ async function world(t: TestContext, options: ConnectOptions = {}) {
   on(kvUnsubscribe, () => ({}));
   on(streamSubscribe, () => ({ subscriptionId: 1n }));
   on(streamUnsubscribe, () => ({}));
-  on(queueExtend, () => ({}));
-  on(queueComplete, () => ({}));
+  on(queueSettle, () => ({ stale: [] }));
   const client = await connect(broker.url, { dial, clock, ...options });
   t.after(async () => {
     await client.drain(); // which never ends while a transaction is counted
@@ -77,8 +76,12 @@ async function turns(count: number): Promise<void> {
   for (let i = 0; i < count; i++) await undefined;
 }
 
-function reserved(...ids: number[]) {
-  return { messages: ids.map((id) => ({ messageId: BigInt(id), token: 1n, body: empty })) };
+function reserved(count: number) {
+  const delivery = { token: 1n, attempt: 1, sentAt: 0n, body: empty };
+  return {
+    waited: 0n,
+    deliveries: Array.from({ length: count }, (_, i) => ({ ...delivery, messageId: BigInt(i + 1) })),
+  };
 }
 
 test('an update that is cancelled in any turn rejects with the reason and leaves no transaction', async (t) => {
@@ -169,21 +172,58 @@ test('a watched prefix may have as many keys as its bound, and no more', async (
   assert.equal(client.stats().registrations, 0);
 });
 
-test('a consumer forgets the oldest failure when it remembers as many as its bound', async (t) => {
-  const { client, on } = await world(t, { random: () => 0.999 });
-  const ids = [...Array.from({ length: sdkQueueFailuresMax + 1 }, (_, i) => i + 1), 2, 1];
-  const delays: bigint[] = [];
-  const idle = new Deferred<undefined>();
-  on(queueReserve, () => (ids.length > 0 ? reserved(...ids.splice(0, 1)) : void idle.resolve(undefined)));
-  on(queueExtend, ({ reservation }) => ({ count: delays.push(reservation) }));
-  await queue(client).consume(jobs, () => assert.fail());
-  await idle.promise;
-  assert.deepEqual(delays.slice(-3), [1n, 2n, 1n]);
+test('short jobs that end together share one SETTLE, and make no timers of their own', async (t) => {
+  const { clock, client, on, sent } = await world(t);
+  const concurrency = 64;
+  on(queueTake, () => reserved(concurrency));
+  const timers = t.mock.method(clock, 'setTimer');
+  const consumer = await queue(client).consume(
+    jobs,
+    async ({ id }, _) => {
+      if (id === BigInt(concurrency) && sent.length > 1) void consumer.drain();
+    },
+    { concurrency },
+  );
+  await consumer.wait();
+  assert.deepEqual(sent, ['queue.take', 'queue.settle', 'queue.take', 'queue.settle']);
+  assert.equal(timers.mock.callCount(), sent.length + 1); // the timeout of each request, and the consumer's alarm
+});
+
+test('outcomes that do not fit one record are split', async (t) => {
+  const { client, on } = await world(t, { hooks: { event: () => {} } });
+  const concurrency = 100;
+  const sizes: number[] = [];
+  on(queueTake, () => reserved(concurrency));
+  on(queueSettle, ({ settlements }) => ({ stale: [], count: sizes.push(settlements.length) }));
+  const consumer = await queue(client).consume(
+    jobs,
+    async ({ id }) => {
+      if (id === BigInt(concurrency)) void consumer.drain();
+      throw new Error('x'.repeat(2 * queueReasonBytesMax));
+    },
+    { concurrency },
+  );
+  await consumer.wait();
+  assert.deepEqual(sizes, [61, 39]);
+});
+
+test('a consumer takes nothing while as many outcomes are unanswered as its limit', async (t) => {
+  const { clock, client, on } = await world(t);
+  const concurrency = sdkQueueUnsettledMax / 4;
+  let takes = 0;
+  on(queueTake, () => (++takes > 8 ? 'queue.not_found' : reserved(concurrency)));
+  on(queueSettle, () => undefined);
+  const consumer = await queue(client).consume(jobs, () => {}, { concurrency });
+  await clock.pass(0);
+  await clock.pass(1000);
+  assert.equal(takes, 4);
+  on(queueSettle, () => ({ stale: [] }));
+  await clock.until(assert.rejects(consumer.wait(), { code: 'queue.not_found' }));
 });
 
 test('a receive that is cancelled in any turn returns its message or gives it back', async (t) => {
   const { clock, client, on, sent } = await world(t);
-  on(queueReserve, () => reserved(1));
+  on(queueTake, () => reserved(1));
   const ways = new Set<string>();
   for (let turn = 0, count = 0; count === 0; turn++) {
     const cancel = new AbortController();
@@ -193,12 +233,12 @@ test('a receive that is cancelled in any turn returns its message or gives it ba
     await clock.pass(0);
     ways.add([count, ...sent.splice(0)].join(' '));
   }
-  assert.deepEqual([...ways], ['0 queue.receive queue.extend', '1 queue.receive']);
+  assert.deepEqual([...ways], ['0 queue.take queue.settle', '1 queue.take']);
 });
 
 test('a handler may use its consumer, and sees its deadline before any timer does', async (t) => {
   const { clock, client, on, sent } = await world(t);
-  on(queueReserve, () => reserved(1));
+  on(queueTake, () => reserved(1));
   const consumer = await queue(client).consume(jobs, (_, signal) => {
     void consumer.drain();
     const now = t.mock.method(clock, 'now', () => queueReservationMs);
@@ -206,12 +246,12 @@ test('a handler may use its consumer, and sees its deadline before any timer doe
     now.mock.restore();
   });
   await consumer.wait();
-  assert.deepEqual(sent, ['queue.receive', 'aborted: true', 'queue.complete']);
+  assert.deepEqual(sent, ['queue.take', 'aborted: true', 'queue.settle']);
 });
 
 test('close leaves no timer of a stuck handler, of a BEGIN that is to be repeated, or of a follower', async (t) => {
   const { clock, client, on } = await world(t);
-  on(queueReserve, () => reserved(1));
+  on(queueTake, () => reserved(1));
   on(kvBegin, () => 'kv.busy');
   on(streamRead, () => 'stream.busy');
   const began = new Deferred<AbortSignal>();

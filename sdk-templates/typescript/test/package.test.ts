@@ -110,6 +110,7 @@ test('the package, installed into an empty folder, does what its README and its 
   assert(outputs.includes('notice://acme/builds/42 passed\n'));
   assert(outputs.includes('hello world\nhello \nagain\n'));
   assert(outputs.includes('packing tea\n'));
+  assert(outputs.includes('mailing in en at attempt 1\n'));
   assert(outputs.some((output) => output.includes('the worker handles a job')));
   assert.match(outputs[0] ?? '', /^holding lease:\/\/acme\/renderers\/1 as .+\nlease:\/\/acme\/renderers\/1 /);
   for (const [i, { runs }] of readme.entries()) {

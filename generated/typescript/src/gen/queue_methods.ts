@@ -12,6 +12,7 @@ import {
   unlessZero,
 } from '../method.js';
 import { paged } from '../pages.js';
+import { askTraced } from '../tracing.js';
 import { queueDelaySecsMax } from './bounds.js';
 import {
   type QueueEnqueueBatchReply as WireQueueEnqueueBatchReply,
@@ -74,10 +75,10 @@ export interface QueueEntry<Payload = Uint8Array | string> {
 function encodeQueueEntry(v: QueueEntry): WireQueueEntry {
   return {
     body: copyOf(v.body, 'body'),
-    delay: unlessZero(BigInt(encodeSeconds('delayMs', (v.delayMs === undefined ? 0 : v.delayMs), queueDelaySecsMax))),
-    headers: unlessZero(encodePairs('headers', (v.headers === undefined ? {} : v.headers)).map((one) => ({ key: one[0], value: one[1] }))),
-    maxAttempts: unlessZero((v.maxAttempts === undefined ? 0 : v.maxAttempts)),
-    expiresAfter: unlessZero(BigInt(encodeSeconds('expiresAfterMs', (v.expiresAfterMs === undefined ? 0 : v.expiresAfterMs), queueDelaySecsMax))),
+    delay: v.delayMs === undefined ? undefined : unlessZero(BigInt(encodeSeconds('delayMs', v.delayMs, queueDelaySecsMax))),
+    headers: v.headers === undefined ? undefined : unlessZero(encodePairs('headers', v.headers).map((one) => ({ key: one[0], value: one[1] }))),
+    maxAttempts: v.maxAttempts === undefined ? undefined : unlessZero(v.maxAttempts),
+    expiresAfter: v.expiresAfterMs === undefined ? undefined : unlessZero(BigInt(encodeSeconds('expiresAfterMs', v.expiresAfterMs, queueDelaySecsMax))),
   };
 }
 
@@ -227,14 +228,14 @@ export class QueueMethods {
     const request = (): QueueEnqueueRequest => ({
       route: route,
       body: copyOf(body, 'body'),
-      delay: unlessZero(BigInt(encodeSeconds('delayMs', (options.delayMs === undefined ? 0 : options.delayMs), queueDelaySecsMax))),
-      headers: unlessZero(encodePairs('headers', (options.headers === undefined ? {} : options.headers)).map((one) => ({ key: one[0], value: one[1] }))),
-      maxAttempts: unlessZero((options.maxAttempts === undefined ? 0 : options.maxAttempts)),
-      expiresAfter: unlessZero(BigInt(encodeSeconds('expiresAfterMs', (options.expiresAfterMs === undefined ? 0 : options.expiresAfterMs), queueDelaySecsMax))),
-      key: unlessZero((options.key === undefined ? '' : options.key)),
-      sequence: unlessZero((options.sequence === undefined ? 0n : options.sequence)),
+      delay: options.delayMs === undefined ? undefined : unlessZero(BigInt(encodeSeconds('delayMs', options.delayMs, queueDelaySecsMax))),
+      headers: options.headers === undefined ? undefined : unlessZero(encodePairs('headers', options.headers).map((one) => ({ key: one[0], value: one[1] }))),
+      maxAttempts: options.maxAttempts === undefined ? undefined : unlessZero(options.maxAttempts),
+      expiresAfter: options.expiresAfterMs === undefined ? undefined : unlessZero(BigInt(encodeSeconds('expiresAfterMs', options.expiresAfterMs, queueDelaySecsMax))),
+      key: options.key === undefined ? undefined : unlessZero(options.key),
+      sequence: options.sequence === undefined ? undefined : unlessZero(options.sequence),
     });
-    const r = await ask(this.#client, queueEnqueue, route, request, options.signal);
+    const r = await askTraced(this.#client, queueEnqueue, route, request, options.signal);
     return r.messageId;
   }
 
@@ -250,10 +251,10 @@ export class QueueMethods {
     const request = (): QueueEnqueueBatchRequest => ({
       route: route,
       entries: entries.map((one) => encodeQueueEntry(one)),
-      key: unlessZero((options.key === undefined ? '' : options.key)),
-      sequence: unlessZero((options.sequence === undefined ? 0n : options.sequence)),
+      key: options.key === undefined ? undefined : unlessZero(options.key),
+      sequence: options.sequence === undefined ? undefined : unlessZero(options.sequence),
     });
-    return decodeQueueReceipt(await ask(this.#client, queueEnqueueBatch, route, request, options.signal));
+    return decodeQueueReceipt(await askTraced(this.#client, queueEnqueueBatch, route, request, options.signal));
   }
 
   /**
@@ -268,7 +269,7 @@ export class QueueMethods {
     const request = (): QueuePeekRequest => ({
       route: route,
       state: options.state === undefined ? undefined : encodeWord('state', options.state, numbersOfQueueMessageState),
-      pageSize: unlessZero((options.pageSize === undefined ? 0 : options.pageSize)),
+      pageSize: options.pageSize === undefined ? undefined : unlessZero(options.pageSize),
     });
     return paged(this.#client, queuePeek, route, request, options.signal, {
       items: (r) => r.messages.map((one) => decodeQueueMessageInfo(one)),

@@ -36,7 +36,8 @@ const capabilities =
   Capability.sessionMetadata |
   Capability.lifecycle |
   Capability.liveInventory |
-  Capability.rpcCancellation;
+  Capability.rpcCancellation |
+  Capability.jobs; // not served: it lets `receive` and `consume` get the same error as other queue operations
 
 /**
  * A broker in memory for tests of programs. It serves leases, notices and calls as the real one does, but

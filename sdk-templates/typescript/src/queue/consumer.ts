@@ -1,227 +1,272 @@
 import type { CallOptions, Client, Serving } from '../client.js';
-import { Deferred, lookFirst, nextTurn, orAbort, sleep, underBoth } from '../clock.js';
-import { FitzError } from '../error.js';
-import { failure, isTransient, isUnsent, named } from '../failures.js';
-import { sdkQueueFailuresMax } from '../gen/bounds.js';
-import {
-  gapBackoff,
-  queueConcurrency,
-  queueReservationMs,
-  redeliveryBackoff,
-  renewFraction,
-  retryBackoff,
-} from '../gen/defaults.js';
-import { queueReserve } from '../gen/queue.js';
-import { expiry } from '../handle.js';
-import { longestWaitMs, type QueueMessage, reserve, secondMs } from './message.js';
-
-/**
- * Handles one message. When it returns, the message is completed. When it throws, the message is delivered again, after
- * a delay that grows with its failures.
- *
- * The signal aborts when the session ends, when the consumer is closed, before the reservation can have expired (Q-33),
- * and when the handler has ended. The handler must then end: it counts as running until it does.
- */
-export type QueueHandler = (message: QueueMessage, signal: AbortSignal) => Promise<unknown> | unknown;
+import { Deferred, nextTurn, onAbort, orAbort } from '../clock.js';
+import { codeOf, failure, isTransient, isUnsent, named } from '../failures.js';
+import { sdkQueueUnsettledMax } from '../gen/bounds.js';
+import { gapBackoff, queueConcurrency, queueReservationMs } from '../gen/defaults.js';
+import { cancel } from '../gen/session.js';
+import { record, type Session } from '../session.js';
+import { Alarm } from './alarm.js';
+import { type QueueHandler, seesSignal } from './job.js';
+import { reportRequest } from './report.js';
+import { Settler } from './settler.js';
+import { Slots } from './slots.js';
+import { longestWaitMs, queueReceive, take } from './take.js';
 
 /** The numbers of ConsumeOptions, each with a value. */
 export interface Settings {
   readonly concurrency: number;
   readonly reservationMs: number;
+  readonly prefetch: number;
+  readonly timeoutMs: number;
 }
 
-export const consumeDefaults: Settings = { concurrency: queueConcurrency, reservationMs: queueReservationMs };
+export const consumeDefaults: Settings = {
+  concurrency: queueConcurrency,
+  reservationMs: queueReservationMs,
+  prefetch: 0,
+  timeoutMs: 0,
+};
 
 /** Hands the messages of a selector to a handler, in every session of its client, until it is drained or closed. */
 export class QueueConsumer implements AsyncDisposable {
   readonly #client: Client;
   readonly #selector: string;
-  readonly #handler: QueueHandler;
-  readonly #settings: Settings;
-  readonly #serving: AbortController = new AbortController(); // aborted when it reserves nothing more
-  /** Messages that are not completed or given back yet. */
-  readonly #running: Map<QueueMessage, { readonly life: AbortController; readonly ended: Promise<void> }> = new Map();
-  readonly #failures: Map<bigint, number> = new Map(); // by message, the latest last
-  readonly #ended: Promise<void>;
-  #freed: Deferred<void> | undefined; // while all handlers run
-  #error: unknown; // that has ended it
+  readonly #reservationMs: number;
+  readonly #settler: Settler;
+  readonly #alarm: Alarm;
+  readonly #slots: Slots;
+  readonly #stopped: Deferred<void> = new Deferred();
+  readonly #waiting: Set<() => void> = new Set(); // they look whether their condition holds
+  #ended: Promise<void> = this.#stopped.promise;
+  #state: 'starting' | 'running' | 'stopped' = 'starting';
+  #error: unknown; // that has stopped it
+  #request: { readonly session: Session; label: number } | undefined; // the TAKE in flight; label 0: not to cancel
+  #asking = false; // a microtask will call #ask
+  #failures = 0; // of TAKEs in a row
+  #askAt = 0; // the end of their backoff
 
   /** @internal */
-  constructor(client: Client, selector: string, handler: QueueHandler, settings: Settings, first: QueueMessage[]) {
+  constructor(client: Client, selector: string, handler: QueueHandler, settings: Settings) {
+    const { concurrency, reservationMs, prefetch, timeoutMs } = settings;
+    const advance = (): void => this.#advance();
+    const settler = new Settler(client, () => this.#changed());
+    const alarm = new Alarm(client.clock, () => this.#ring());
+    const shop = { client, handler, signalled: seesSignal(handler), reservationMs, timeoutMs, settler, alarm };
     this.#client = client;
     this.#selector = selector;
-    this.#handler = handler;
-    this.#settings = settings;
-    this.#ended = this.#run(first);
+    this.#reservationMs = reservationMs;
+    this.#settler = settler;
+    this.#alarm = alarm;
+    this.#slots = new Slots(shop, concurrency, prefetch, advance);
   }
 
-  /** Reserves until the consumer is stopped, and then waits for the handlers. */
-  async #run(first: QueueMessage[]): Promise<void> {
+  /** Sends the first TAKE, which does not wait, and fails with its error (Q-32). @internal */
+  async start(signal: AbortSignal | undefined): Promise<this> {
+    this.#enlist();
+    try {
+      await this.#takeFirst(signal);
+    } catch (error) {
+      this.#stop();
+      throw error;
+    }
+    nextTurn(() => {
+      // Only now, because a handler may use what `consume` returns.
+      if (this.#state === 'starting') this.#state = 'running';
+      this.#advance();
+    });
+    return this;
+  }
+
+  /** Makes the consumer one of the client's workers, for as long as it can hold a message. */
+  #enlist(): void {
     const client = this.#client;
     const stop = (): void => this.#stop(failure('conn.closed', 'the client was closed'));
     const serving: Serving = {
       concurrency: 0, // handlers have no results
-      retire: () => this.#handled(({ session }) => session.over === undefined),
+      sessionChanged: () => this.#sessionChanged(),
+      retire: () => this.#retire(),
       drain: () => {
         stop();
         return this.#ended;
       },
       close: () => {
         stop();
-        return this.close();
+        return this.#releaseAll();
       },
     };
     client.workers.add(serving);
-    await new Promise<void>(nextTurn); // a handler may use what `consume` returns
-    for (const message of first) this.#start(message);
-    await this.#take();
+    const stopSignal = onAbort(client.life, () => this.#changed());
     // A handler that is stuck does not outlast the client.
-    await orAbort(this.#handled(), client.life).catch(() => {});
-    client.workers.delete(serving);
+    const finished = (): boolean => client.life.aborted || (this.#slots.running.size === 0 && this.#settled);
+    this.#ended = this.#stopped.promise.then(() => this.#until(finished));
+    void this.#ended.then(async () => {
+      this.#alarm.close();
+      await this.#until(() => client.life.aborted || this.#idle);
+      stopSignal();
+      client.workers.delete(serving);
+    });
   }
 
-  /** Waits for the messages that are being handled, or for some of them. */
-  #handled(chosen: (message: QueueMessage) => boolean = () => true): Promise<unknown> {
-    return Promise.all([...this.#running].map(([message, { ended }]) => chosen(message) && ended));
+  // Taking.
+
+  async #takeFirst(signal: AbortSignal | undefined): Promise<void> {
+    for (let answered = false; !answered && this.#state === 'starting'; ) {
+      const session = await this.#client.ready(signal);
+      if (this.#state !== 'starting') break;
+      try {
+        await orAbort(this.#take(session, 0), signal);
+        answered = true;
+      } catch (error) {
+        if (!isUnsent(error)) throw error;
+      }
+    }
+    if (this.#state === 'stopped') throw this.#error;
+  }
+
+  /** Sends the next TAKE, if there is room for its messages. */
+  #ask(): void {
+    const client = this.#client;
+    const session = client.usable;
+    if (this.#state !== 'running' || this.#request !== undefined || !session?.taking) return;
+    if (this.#settler.unsettled >= sdkQueueUnsettledMax || this.#slots.wanted === 0) return;
+    if (this.#failures > 0 && client.clock.now() < this.#askAt) return this.#alarm.set(this.#askAt);
+    this.#settler.flush();
+    if (this.#settler.behind) return;
+    void client.operation(queueReceive, this.#selector, () => this.#take(session, longestWaitMs)).catch(() => {});
+  }
+
+  /** Sends one TAKE, and buffers its messages. */
+  async #take(session: Session, waitMs: number): Promise<void> {
+    const request = { session, label: 0 };
+    this.#request = request;
+    const labelled = (label: number): void => {
+      if (waitMs > 0) request.label = label;
+    };
+    const count = Math.max(this.#slots.wanted, 1);
+    try {
+      const taking = { count, waitMs, reservationMs: this.#reservationMs, settles: true, labelled };
+      const { messages, reservedAt } = await take(session, this.#selector, taking);
+      const arrivedAt = this.#client.clock.now();
+      for (const message of messages) this.#slots.put({ session, message, reservedAt, arrivedAt });
+      if (session.over !== undefined) this.#slots.dropLost();
+      if (this.#state === 'stopped' || !session.taking) this.#slots.releaseBuffer();
+      this.#failures = 0;
+    } catch (error) {
+      if (this.#state === 'running' && session.taking) this.#takeFailed(session, error);
+      throw error;
+    } finally {
+      this.#request = undefined;
+      this.#advance();
+    }
+  }
+
+  #takeFailed(session: Session, error: unknown): void {
+    if (isUnsent(error)) return;
+    const client = this.#client;
+    const code = codeOf(error);
+    const fixable = code === 'queue.unauthorized' || code === 'queue.bad_request'; // by an operator
+    if (!isTransient(error) && !fixable) return this.#stop(error);
+    reportRequest(client, this.#selector, error);
+    if (session.over !== undefined) return; // reconnecting has its own backoff
+    this.#askAt = client.clock.now() + client.delay(gapBackoff, this.#failures);
+    this.#failures++;
+  }
+
+  /** Cancels the TAKE and releases the buffer. The answer still arrives, and `#take` releases its messages. */
+  #withdraw(): void {
+    const request = this.#request;
+    if (request?.label && request.session.over === undefined) {
+      request.session.tell(record(cancel, { correlationId: BigInt(request.label) }));
+      request.label = 0;
+    }
+    this.#slots.releaseBuffer();
+  }
+
+  // What drives it.
+
+  /** Starts the handlers that can start, and looks what else follows. */
+  #advance(): void {
+    if (this.#state === 'running') this.#slots.fill();
+    this.#changed();
+  }
+
+  #changed(): void {
+    for (const look of this.#waiting) look();
+    if (this.#asking || this.#request !== undefined) return;
+    this.#asking = true;
+    // Later, so that handlers that end together share a SETTLE and a TAKE.
+    void Promise.resolve().then(() => {
+      this.#asking = false;
+      this.#ask();
+    });
+  }
+
+  #ring(): void {
+    const now = this.#client.clock.now();
+    for (const job of this.#slots.running) job.look(now);
+    this.#advance();
+  }
+
+  #sessionChanged(): void {
+    const now = this.#client.clock.now();
+    this.#slots.dropLost();
+    for (const job of this.#slots.running) job.sessionChanged(now);
+    this.#changed();
+  }
+
+  #until(holds: () => boolean): Promise<void> {
+    return new Promise((resolve) => {
+      const look = (): void => {
+        if (!holds()) return;
+        this.#waiting.delete(look);
+        resolve();
+      };
+      this.#waiting.add(look);
+      look();
+    });
+  }
+
+  get #settled(): boolean {
+    return this.#settler.unsettled === 0;
+  }
+
+  /** Whether no TAKE and no SETTLE is unanswered. */
+  get #idle(): boolean {
+    return this.#request === undefined && this.#settled;
+  }
+
+  // Ending.
+
+  /** Prepares for the end of a session that the broker has announced, so that the handlers can run on (Q-38). */
+  async #retire(): Promise<void> {
+    const session = this.#client.live;
+    this.#withdraw();
+    await Promise.all([...this.#slots.running].map((job) => job.keep()));
+    await this.#until(() => this.#idle || session?.over !== undefined);
   }
 
   #stop(error?: unknown): void {
-    if (!this.#serving.signal.aborted) this.#error = error;
-    this.#serving.abort();
+    if (this.#state === 'stopped') return;
+    this.#state = 'stopped';
+    this.#error = error;
+    this.#withdraw();
+    this.#settler.stop();
+    this.#stopped.resolve();
   }
 
-  /** Has one RESERVE at a time (Q-32). */
-  async #take(): Promise<void> {
-    const client = this.#client;
-    const { signal } = this.#serving;
-    for (let failures = 0; !signal.aborted; ) {
-      try {
-        for (const message of await this.#reserve(signal)) this.#start(message);
-        failures = 0;
-      } catch (error) {
-        if (!(error instanceof FitzError) || isUnsent(error)) continue; // the session or the consumer takes no more
-        const mendable = error.code === 'queue.unauthorized' || error.code === 'queue.bad_request'; // by an operator
-        if (!isTransient(error) && !mendable) return this.#stop(error);
-        this.#report(this.#selector, error);
-        await sleep(client.clock, client.delay(gapBackoff, failures++), signal).catch(() => {});
-      }
-    }
-  }
-
-  /** Waits until a handler is free and there is a session, and sends one RESERVE. */
-  async #reserve(signal: AbortSignal): Promise<QueueMessage[]> {
-    const client = this.#client;
-    const { concurrency, reservationMs } = this.#settings;
-    if (this.#running.size === concurrency) {
-      this.#freed = new Deferred();
-      await orAbort(this.#freed.promise, signal);
-    }
-    while (client.usable === undefined || client.usable.taking.signal.aborted) {
-      await client.changed(signal);
-      signal.throwIfAborted();
-    }
-    const session = client.usable;
-    const wanted = { count: concurrency - this.#running.size, waitMs: longestWaitMs, reservationMs };
-    return await client.operation(queueReserve, this.#selector, () =>
-      underBoth(signal, session.taking.signal, (either) => reserve(session, this.#selector, wanted, either)),
-    );
-  }
-
-  /** Hands a message to a handler, unless the session is being left. */
-  #start(message: QueueMessage): void {
-    const { session } = message;
-    const life = new AbortController();
-    if (session.over !== undefined || session.taking.signal.aborted) life.abort();
-    message.consumed = true;
-    session.deliveries.add(life);
-    const ended = this.#handle(message, life).then(() => {
-      session.deliveries.delete(life);
-      this.#running.delete(message);
-      this.#freed?.resolve();
-    });
-    this.#running.set(message, { life, ended });
-  }
-
-  /** Runs the handler while the message is kept, and acts on its result (Q-34). */
-  async #handle(message: QueueMessage, life: AbortController): Promise<void> {
-    const { signal } = life;
-    const unwanted = (): boolean => signal.aborted || this.#serving.signal.aborted;
-    await undefined; // so that `close` knows of the handler when that begins
-    // The RESERVE may have waited, and when it was served is not known.
-    if (!unwanted() && this.#untilDue(message) === 0 && (await this.#renew(message, signal)) !== undefined)
-      life.abort();
-    if (unwanted() || this.#untilExpiry(message) === 0) return message.giveBack();
-    void this.#keep(message, life);
-    let last: () => Promise<void>;
-    try {
-      await this.#handler(message, signal);
-      this.#failures.delete(message.id);
-      last = () => message.remove();
-    } catch (error) {
-      if (signal.aborted) return message.giveBack(); // no failure of the message
-      this.#client.event({ name: 'fitz.queue.handler_failed', route: message.route, error });
-      last = () => message.renew(this.#failed(message.id));
-    }
-    life.abort(); // no EXTEND of the keeper may follow the last request
-    await last().catch((error: unknown) => this.#report(message.route, error));
-  }
-
-  #untilDue({ sent }: QueueMessage): number {
-    return Math.max(sent + this.#settings.reservationMs / renewFraction - this.#client.clock.now(), 0);
-  }
-
-  #untilExpiry({ sent }: QueueMessage): number {
-    return Math.max(expiry(sent, this.#settings.reservationMs) - this.#client.clock.now(), 0);
-  }
-
-  /** Extends a reservation once, and returns the error of that, if any. */
-  async #renew(message: QueueMessage, signal: AbortSignal): Promise<unknown> {
-    try {
-      return await message.renew(this.#settings.reservationMs, signal);
-    } catch (error) {
-      this.#report(message.route, error);
-      return error;
-    }
-  }
-
-  /** Extends a reservation until its handler is cancelled, and does that before it can have expired (Q-33). */
-  async #keep(message: QueueMessage, life: AbortController): Promise<void> {
-    const client = this.#client;
-    const { signal } = life;
-    lookFirst(signal, () => {
-      if (this.#untilExpiry(message) === 0) life.abort();
-    });
-    for (let failures = 0; !signal.aborted; ) {
-      const stop = client.clock.setTimer(this.#untilExpiry(message), () => life.abort());
-      const waitMs = failures === 0 ? this.#untilDue(message) : client.delay(retryBackoff, failures - 1);
-      const error = await sleep(client.clock, waitMs, signal).then(
-        () => this.#renew(message, signal),
-        (reason: unknown) => reason,
-      );
-      stop();
-      failures = error === undefined ? 0 : failures + 1;
-      if (error !== undefined && !isTransient(error)) life.abort();
-    }
-  }
-
-  /** Counts a failure of a message, and returns after what time it is to come again. */
-  #failed(id: bigint): number {
-    const before = this.#failures.get(id) ?? 0;
-    this.#failures.delete(id);
-    const [oldest] = this.#failures.keys();
-    if (this.#failures.size === sdkQueueFailuresMax) this.#failures.delete(oldest as bigint);
-    this.#failures.set(id, before + 1);
-    return Math.ceil(this.#client.delay(redeliveryBackoff, before) / secondMs) * secondMs;
-  }
-
-  /** Makes an event of the failure of a request, unless that was given up. */
-  #report(route: string, error: unknown): void {
-    if (error instanceof FitzError) this.#client.event({ name: 'fitz.queue.request_failed', route, error });
+  /** Cancels the handlers of a client that is closing, and releases every message, also those of stuck handlers. */
+  async #releaseAll(): Promise<void> {
+    await this.close();
+    if (this.#slots.running.size > 0) await new Promise<void>(nextTurn); // for handlers that end with their signal
+    for (const job of this.#slots.running) job.release();
+    this.#settler.flush();
+    await this.#until(() => this.#idle);
   }
 
   /**
-   * Waits until the consumer and its handlers have ended, after `drain` or `close`. It rejects with the refusal that
-   * has ended the consumer, or with `conn.closed` when the end of the client has; a closed client waits for no handler.
+   * Waits until the consumer has ended, after `drain` or `close`: its handlers have returned, and the broker has their
+   * outcomes. It rejects with the error that has ended the consumer, or with `conn.closed` when the end of the client
+   * has; a closed client waits for no handler.
    */
   async wait({ signal }: CallOptions = {}): Promise<void> {
     await orAbort(this.#ended, signal);
@@ -229,18 +274,21 @@ export class QueueConsumer implements AsyncDisposable {
   }
 
   /**
-   * Ends the consumer in order: it reserves nothing more, and its handlers finish (Q-35). It settles like `wait`. When
-   * the signal aborts first, the handlers go on until `close`.
+   * Ends the consumer in order: it takes no more messages, releases the prefetched ones, and lets its handlers finish.
+   * It settles like `wait`. When the signal aborts first, the handlers go on until `close`.
    */
   drain(options: CallOptions = {}): Promise<void> {
     this.#stop();
     return this.wait(options);
   }
 
-  /** Ends the consumer at once: its handlers are cancelled, and their messages given back. It does not wait for them. */
+  /**
+   * Ends the consumer at once: its handlers are cancelled, and their messages are released without using an attempt.
+   * It does not wait for them.
+   */
   async close(): Promise<void> {
     this.#stop();
-    for (const { life } of this.#running.values()) life.abort();
+    for (const job of this.#slots.running) job.close();
   }
 
   /** Drains the consumer. What has ended it before is left to `wait`. */

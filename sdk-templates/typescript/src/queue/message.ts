@@ -1,21 +1,22 @@
 import type { CallOptions } from '../client.js';
-import { insist, whenLate } from '../durable/requests.js';
-import { invalid, named } from '../failures.js';
-import { queueReservationSecsMax, queueWaitSecsMax } from '../gen/bounds.js';
+import { orAbort } from '../clock.js';
+import { codeOf, invalid, named } from '../failures.js';
+import { queueReservationSecsMax, queueRetryDelayMsMax } from '../gen/bounds.js';
 import { queueReservationMs } from '../gen/defaults.js';
 import {
-  type QueueReservedMessage,
-  type QueueReserveReply,
-  type QueueRoutedMessage,
+  type QueueDelivery,
+  QueueOutcome,
+  type QueueSettlement,
   queueComplete,
   queueExtend,
-  queueReserve,
-  queueReserveRouted,
+  queueSettle,
 } from '../gen/queue.js';
+import { decodeInstant } from '../method.js';
 import { checkSeconds } from '../options.js';
 import type { Session } from '../session.js';
+import { reservationEnded, sendSettle, settlementOf } from './settle.js';
 
-/** What one RESERVE asks for. */
+/** What one TAKE asks for. */
 export interface Wanted {
   readonly count: number;
   readonly waitMs: number;
@@ -24,11 +25,8 @@ export interface Wanted {
 
 export const receiveDefaults: Wanted = { count: 1, waitMs: 0, reservationMs: queueReservationMs };
 
-/** The unit of the times of queues. */
+/** The unit of waits and reservations. */
 export const secondMs = 1000;
-
-/** How long one RESERVE can wait. */
-export const longestWaitMs: number = queueWaitSecsMax * secondMs;
 
 /** Returns the time of a reservation as the wire has it. */
 export function reservationOf(ms: number): bigint {
@@ -36,59 +34,70 @@ export function reservationOf(ms: number): bigint {
   return BigInt(ms / secondMs);
 }
 
-/** Sends one RESERVE. Messages that come when it was given up are given back (Q-31). */
-export async function reserve(
-  session: Session,
-  selector: string,
-  { count, waitMs, reservationMs }: Wanted,
-  signal: AbortSignal | undefined,
-): Promise<QueueMessage[]> {
-  const sent = session.client.clock.now();
-  const layout = selector.includes('*') ? queueReserveRouted.reply : queueReserve.reply;
-  const decode = (value: Uint8Array): QueueReserveReply => {
-    const reply = layout.decode(value);
-    if (reply.messages.length > count) throw new Error('more messages than were asked for');
-    return reply;
-  };
-  const op = { ...queueReserve, reply: { ...queueReserve.reply, decode } };
-  const messagesOf = ({ messages }: QueueReserveReply): QueueMessage[] =>
-    messages.map((message) => new QueueMessage(session, { concreteRoute: selector, ...message }, sent));
-  const request = {
-    selector,
-    reservation: reservationOf(reservationMs),
-    batch: count,
-    wait: BigInt(waitMs / secondMs),
-  };
-  const arrived = whenLate(op, (reply) => {
-    for (const message of messagesOf(reply)) message.giveBack();
-  });
-  // There is no second reply, but it is cancelled like a request that has one.
-  const more = { waitMs, parked: waitMs > 0, queued: () => false, arrived };
-  return messagesOf(await session.exchange(op, request, signal, more));
+/** Options of `retry`. */
+export interface RetryOptions extends CallOptions {
+  /**
+   * How long the broker holds the message back, rounded up to milliseconds. The default, which zero also selects, is
+   * the broker's backoff, which grows with the message's attempts.
+   */
+  readonly delayMs?: number | undefined;
 }
 
+/** The consumer's side of a message that has a handler. */
+export interface Handling {
+  /** Delivers an outcome that the handler chose, and returns once it is durable. */
+  settle(settlement: QueueSettlement): Promise<void>;
+}
+
+const noHeaders: Readonly<Record<string, string>> = Object.freeze({});
+
 /**
- * A message that this client has reserved. Unless it is completed, it is delivered again when its reservation expires
- * or the session ends.
+ * One delivery of a message that this client has reserved. Without an outcome, the message is redelivered when its
+ * reservation ends.
+ *
+ * A delivery has one outcome. `retry`, `reject` and `snooze` return once it is durable, and reject with `handle.stale`
+ * if the reservation has ended or already has an outcome. In a handler they replace the handler's own result.
  */
 export class QueueMessage {
   /** The same in every delivery, and never that of another message. */
   readonly id: bigint;
   readonly route: string;
   readonly body: Uint8Array;
-  /** When the request was sent that has set the expiry. @internal */ sent: number;
-  /** A consumer extends and completes it. @internal */ consumed = false;
-  /** @internal */ readonly session: Session;
-  readonly #key: Omit<QueueReservedMessage, 'body'> & { readonly route: string };
+  /** The number of this attempt, starting at 1. */
+  readonly attempt: number;
+  /** When the broker accepted the message. */
+  readonly sentAt: Date;
+  /** The headers that the message was sent with. */
+  readonly headers: Readonly<Record<string, string>>;
+  /** Why the previous attempt failed. It is empty if none has. */
+  readonly lastError: string;
+  readonly #session: Session;
+  readonly #delivery: QueueDelivery;
+  #handling: Handling | undefined;
+  #settled = false;
 
   /** @internal */
-  constructor(session: Session, { concreteRoute: route, messageId, token, body }: QueueRoutedMessage, sent: number) {
-    this.id = messageId;
+  constructor(session: Session, route: string, delivery: QueueDelivery, body: Uint8Array) {
+    const { headers } = delivery;
+    this.id = delivery.messageId;
     this.route = route;
     this.body = body;
-    this.sent = sent;
-    this.session = session;
-    this.#key = { route, messageId, token };
+    this.attempt = delivery.attempt;
+    this.sentAt = decodeInstant(delivery.sentAt);
+    this.headers = headers === undefined ? noHeaders : Object.fromEntries(headers.map((one) => [one.key, one.value]));
+    this.lastError = delivery.lastError ?? '';
+    this.#session = session;
+    this.#delivery = delivery;
+  }
+
+  /** The message as it came, with its reservation token. @internal */
+  get delivery(): QueueDelivery {
+    return this.#delivery;
+  }
+
+  /** Lets a consumer deliver the outcome. @internal */
+  handOver(handling: Handling): void {
+    this.#handling = handling;
   }
 
   /**
@@ -96,38 +105,75 @@ export class QueueMessage {
    * and forgotten is delivered again after that time. In a later session it rejects with `handle.stale`.
    */
   async extend(reservationMs: number, { signal }: CallOptions = {}): Promise<void> {
-    if (this.consumed) throw named('queue.extend', this.route, invalid(consumed));
-    await this.renew(reservationMs, signal);
+    if (this.#handling !== undefined) throw named('queue.extend', this.route, invalid(consumed));
+    await this.#session.client.operation(queueExtend, this.route, () => {
+      const request = { ...this.#key, reservation: reservationOf(reservationMs) };
+      return this.#session.exchange(queueExtend, request, signal, { keeps: true });
+    });
   }
 
   /** Removes the message for good. In a later session it rejects with `handle.stale`. */
   async complete({ signal }: CallOptions = {}): Promise<void> {
-    if (this.consumed) throw named('queue.complete', this.route, invalid(consumed));
-    await this.remove(signal);
-  }
-
-  /** Sends EXTEND. @internal */
-  async renew(ms: number, signal?: AbortSignal): Promise<void> {
-    const { client } = this.session;
-    const sent = client.clock.now();
-    await client.operation(queueExtend, this.route, () =>
-      this.session.exchange(queueExtend, { ...this.#key, reservation: reservationOf(ms) }, signal, { keeps: true }),
+    if (this.#handling !== undefined) throw named('queue.complete', this.route, invalid(consumed));
+    await this.#session.client.operation(queueComplete, this.route, () =>
+      this.#session.exchange(queueComplete, this.#key, signal, { keeps: true }),
     );
-    this.sent = sent;
+    this.#settled = true;
   }
 
-  /** Sends COMPLETE. @internal */
-  async remove(signal?: AbortSignal): Promise<void> {
-    const { client } = this.session;
-    await client.operation(queueComplete, this.route, () =>
-      this.session.exchange(queueComplete, this.#key, signal, { keeps: true }),
+  /**
+   * Fails this attempt. The message is redelivered after the delay with the reason as its `lastError`, or becomes a
+   * dead letter if it has no attempts left. A reason is cut to 1,024 bytes (queue_reason_bytes_max).
+   */
+  retry(reason: string, { delayMs = 0, signal }: RetryOptions = {}): Promise<void> {
+    return this.#settle(signal, () =>
+      settlementOf(this.#delivery, QueueOutcome.retry, reason, delayOf(delayMs) || undefined),
     );
   }
 
-  /** Ends the reservation as soon as the wire allows, and does not wait. @internal */
-  giveBack(): void {
-    insist(this.session, queueExtend, { ...this.#key, reservation: 1n });
+  /** Makes the message a dead letter with this reason, however many attempts it has left. */
+  reject(reason: string, { signal }: CallOptions = {}): Promise<void> {
+    return this.#settle(signal, () => settlementOf(this.#delivery, QueueOutcome.reject, reason));
+  }
+
+  /** Has the message redelivered after a delay, rounded up to milliseconds, without using an attempt. */
+  snooze(delayMs: number, { signal }: CallOptions = {}): Promise<void> {
+    return this.#settle(signal, () => settlementOf(this.#delivery, QueueOutcome.snooze, '', delayOf(delayMs)));
+  }
+
+  get #key(): { route: string; messageId: bigint; token: bigint } {
+    return { route: this.route, messageId: this.id, token: this.#delivery.token };
+  }
+
+  async #settle(signal: AbortSignal | undefined, make: () => QueueSettlement): Promise<void> {
+    try {
+      signal?.throwIfAborted();
+      const settlement = make();
+      if (this.#handling === undefined) await this.#settleReceived(settlement, signal);
+      else await orAbort(this.#handling.settle(settlement), signal);
+    } catch (error) {
+      throw error === signal?.reason ? error : named('queue.settle', this.route, error);
+    }
+  }
+
+  async #settleReceived(settlement: QueueSettlement, signal: AbortSignal | undefined): Promise<void> {
+    if (this.#settled) throw reservationEnded();
+    this.#settled = true;
+    try {
+      await this.#session.client.operation(queueSettle, this.route, async () => {
+        const { stale } = await sendSettle(this.#session, this.route, [settlement], signal);
+        if (stale.length > 0) throw reservationEnded();
+      });
+    } catch (error) {
+      this.#settled = codeOf(error) === 'handle.stale'; // after any other error the caller may try again
+      throw error;
+    }
   }
 }
 
 const consumed = 'the consumer extends and completes the message';
+
+function delayOf(ms: number): bigint {
+  if (typeof ms === 'number' && ms >= 0 && ms <= queueRetryDelayMsMax) return BigInt(Math.ceil(ms));
+  throw invalid(`delayMs must be from 0 to ${queueRetryDelayMsMax} (queue_retry_delay_ms_max), not ${ms}`);
+}

@@ -1,0 +1,90 @@
+// The SETTLE request: its entries, how many fit in one, and sending it once.
+
+import { cutText, textBytes } from '../codec.js';
+import { insist } from '../durable/requests.js';
+import type { FitzError } from '../error.js';
+import { failure } from '../failures.js';
+import { queueBatchMax, queueReasonBytesMax, recordValueMax } from '../gen/bounds.js';
+import {
+  type QueueDelivery,
+  QueueOutcome,
+  type QueueSettlement,
+  type QueueSettleReply,
+  queueSettle,
+} from '../gen/queue.js';
+import type { Session } from '../session.js';
+
+/** The most that a settlement takes besides the text of its reason. */
+const settlementBytes = 39;
+
+/** The most that a transport message with a SETTLE takes besides its route and settlements. */
+const envelopeBytes = 32;
+
+/** Returns the end of a delivery's reservation. The reason is repaired and shortened, so that it is never rejected. */
+export function settlementOf(
+  { messageId, token, sentAt }: QueueDelivery,
+  outcome: QueueOutcome,
+  reason = '',
+  delay: bigint | undefined = undefined,
+): QueueSettlement {
+  const text = reason === '' ? undefined : cutText(String(reason).toWellFormed(), queueReasonBytesMax);
+  return { messageId, token, sentAt, outcome, delay, reason: text };
+}
+
+/** Splits the settlements of one queue into requests that fit a record, and the broker's frame_recv_max. */
+export function batchesOf(
+  session: Session,
+  route: string,
+  settlements: readonly QueueSettlement[],
+): QueueSettlement[][] {
+  const frameBytes = session.hello.lifecycle?.maxFrameBytes || recordValueMax;
+  const room = Math.min(frameBytes, recordValueMax) - envelopeBytes - textBytes(route);
+  const batches: QueueSettlement[][] = [];
+  let batch: QueueSettlement[] = [];
+  let left = 0;
+  for (const settlement of settlements) {
+    const bytes = settlementBytes + (settlement.reason === undefined ? 0 : textBytes(settlement.reason));
+    if (bytes > left || batch.length === queueBatchMax) {
+      batch = [];
+      batches.push(batch);
+      left = room;
+    }
+    batch.push(settlement);
+    left -= bytes;
+  }
+  return batches;
+}
+
+/** Sends one SETTLE, which waits for no ordinary request (W-57). `sent` is called when it is written. */
+export function sendSettle(
+  session: Session,
+  route: string,
+  settlements: readonly QueueSettlement[],
+  signal: AbortSignal | undefined,
+  sent: () => void = () => {},
+): Promise<QueueSettleReply> {
+  return session.exchange(queueSettle, { route, settlements }, signal, { keeps: true, sent });
+}
+
+/** Releases deliveries that nobody has seen, and does not wait (Q-31). */
+export function releaseUnseen(session: Session, selector: string, deliveries: readonly QueueDelivery[]): void {
+  const byRoute = new Map<string, QueueSettlement[]>();
+  for (const delivery of deliveries) {
+    addTo(byRoute, delivery.concreteRoute ?? selector, settlementOf(delivery, QueueOutcome.release));
+  }
+  for (const [route, all] of byRoute) {
+    for (const settlements of batchesOf(session, route, all)) insist(session, queueSettle, { route, settlements });
+  }
+}
+
+/** Appends a settlement to those of its queue. */
+export function addTo(byRoute: Map<string, QueueSettlement[]>, route: string, settlement: QueueSettlement): void {
+  const settlements = byRoute.get(route);
+  if (settlements === undefined) byRoute.set(route, [settlement]);
+  else settlements.push(settlement);
+}
+
+/** Returns the error of an outcome that came too late. */
+export function reservationEnded(): FitzError {
+  return failure('handle.stale', 'the reservation has ended, or already has an outcome');
+}

@@ -1,0 +1,80 @@
+import { queueBatchMax } from '../gen/bounds.js';
+import { queueKeepAfterMs } from '../gen/defaults.js';
+import { QueueOutcome } from '../gen/queue.js';
+import { expiry } from '../handle.js';
+import { Job, type Reserved, type Workshop } from './job.js';
+import { settlementOf } from './settle.js';
+
+/** The running handlers of a consumer, and the buffer of messages that wait for one (Q-32). */
+export class Slots {
+  /** The oldest comes first. */
+  readonly running: Set<Job> = new Set();
+  readonly #shop: Workshop;
+  readonly #concurrency: number;
+  readonly #prefetch: number;
+  readonly #freed: () => void;
+  #buffer: Reserved[] = [];
+
+  /** `freed` is called whenever a handler has returned. */
+  constructor(shop: Workshop, concurrency: number, prefetch: number, freed: () => void) {
+    this.#shop = shop;
+    this.#concurrency = concurrency;
+    this.#prefetch = prefetch;
+    this.#freed = freed;
+  }
+
+  /** How many messages to ask for. It is zero while more than half of the prefetched ones are left. */
+  get wanted(): number {
+    const buffered = this.#buffer.length;
+    if (buffered * 2 > this.#prefetch) return 0;
+    const ahead = this.#prefetch > 0 && this.#shop.client.clock.now() < this.#slowAt ? this.#prefetch : 0;
+    return Math.min(Math.max(this.#concurrency - this.running.size + ahead - buffered, 0), queueBatchMax);
+  }
+
+  /** From when on the oldest handler is too slow for prefetching. */
+  get #slowAt(): number {
+    const [oldest] = this.running;
+    return (oldest?.startedAt ?? Number.POSITIVE_INFINITY) + queueKeepAfterMs;
+  }
+
+  /** Buffers a message until `fill`. */
+  put(reserved: Reserved): void {
+    this.#buffer.push(reserved);
+  }
+
+  /** Starts handlers in the free slots, and releases the buffer if its messages would wait too long. */
+  fill(): void {
+    const { client, reservationMs, alarm } = this.#shop;
+    for (let next = this.#buffer[0]; next !== undefined; next = this.#buffer[0]) {
+      const now = client.clock.now();
+      const full = this.running.size === this.#concurrency;
+      const releaseAt = Math.min(next.arrivedAt + queueKeepAfterMs, full ? this.#slowAt : Number.POSITIVE_INFINITY);
+      if (now >= releaseAt) return this.releaseBuffer();
+      if (full) return alarm.set(releaseAt);
+      this.#buffer.shift();
+      if (now < expiry(next.reservedAt, reservationMs)) this.#start(new Job(this.#shop, next, now));
+      else this.#release(next);
+    }
+  }
+
+  releaseBuffer(): void {
+    for (const reserved of this.#buffer.splice(0)) this.#release(reserved);
+  }
+
+  /** Forgets the buffered messages of a session that has ended. The broker has requeued them. */
+  dropLost(): void {
+    this.#buffer = this.#buffer.filter(({ session }) => session.over === undefined);
+  }
+
+  #start(job: Job): void {
+    this.running.add(job);
+    void job.run().then(() => {
+      this.running.delete(job);
+      this.#freed();
+    });
+  }
+
+  #release({ session, message }: Reserved): void {
+    this.#shop.settler.add(session, message.route, settlementOf(message.delivery, QueueOutcome.release));
+  }
+}

@@ -1,0 +1,84 @@
+// The TAKE request, which `receive` and `consume` share.
+
+import { whenLate } from '../durable/requests.js';
+import { codeOf, violation } from '../failures.js';
+import { queueWaitSecsMax } from '../gen/bounds.js';
+import type { OperationName } from '../gen/names.js';
+import { type QueueDelivery, queueReadBody, queueTake } from '../gen/queue.js';
+import { Capability } from '../gen/session.js';
+import type { Follow, Session } from '../session.js';
+import { QueueMessage, reservationOf, secondMs, type Wanted } from './message.js';
+import { releaseUnseen } from './settle.js';
+
+/** TAKE under the name that errors and spans have for it. */
+export const queueReceive: typeof queueTake = {
+  ...queueTake,
+  name: 'queue.receive' satisfies OperationName,
+  needs: () => Capability.jobs,
+};
+
+/** How long one TAKE can wait. */
+export const longestWaitMs: number = queueWaitSecsMax * secondMs;
+
+/** How one TAKE is sent. */
+export interface Taking extends Wanted, Pick<Follow, 'labelled'> {
+  /** Every reservation will end with SETTLE. */
+  readonly settles: boolean;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The result of one TAKE. */
+export interface Taken {
+  readonly messages: QueueMessage[];
+  /** The earliest instant at which the reservations can have begun. */
+  readonly reservedAt: number;
+}
+
+/** Sends one TAKE and reads the bodies that it left out. Messages that the caller does not get are released (Q-31). */
+export async function take(session: Session, selector: string, taking: Taking): Promise<Taken> {
+  const { count, waitMs, reservationMs, settles, signal, labelled } = taking;
+  const sentAt = session.client.clock.now();
+  const wait = BigInt(waitMs / secondMs);
+  const request = { selector, reservation: reservationOf(reservationMs), batch: count, wait, settles };
+  const arrived = whenLate(queueTake, (reply) => releaseUnseen(session, selector, reply.deliveries));
+  // There is no second reply, but it is cancelled like a request that has one.
+  const more = { waitMs, parked: waitMs > 0, queued: () => false, arrived, labelled };
+  const { waited, deliveries } = await session.exchange(queueReceive, request, signal, more);
+  checkDeliveries(session, selector, count, deliveries);
+  const messages: QueueMessage[] = [];
+  try {
+    for (const delivery of deliveries) {
+      const route = delivery.concreteRoute ?? selector;
+      const body = delivery.body ?? (await readBody(session, route, delivery.messageId, signal));
+      if (body !== undefined) messages.push(new QueueMessage(session, route, delivery, body));
+    }
+  } catch (error) {
+    releaseUnseen(session, selector, deliveries);
+    throw error;
+  }
+  return { messages, reservedAt: sentAt + Number(waited) };
+}
+
+/** Ends the session of a broker whose reply does not fit the request. */
+function checkDeliveries(session: Session, selector: string, count: number, all: readonly QueueDelivery[]): void {
+  const unrouted = selector.includes('*') && all.some(({ concreteRoute }) => concreteRoute === undefined);
+  if (all.length <= count && !unrouted) return;
+  const mistake = violation(unrouted ? 'a delivery without its queue' : 'more messages than were asked for');
+  session.end(mistake);
+  throw mistake;
+}
+
+/** Returns undefined if an earlier holder has completed the message meanwhile. */
+async function readBody(
+  session: Session,
+  route: string,
+  messageId: bigint,
+  signal: AbortSignal | undefined,
+): Promise<Uint8Array | undefined> {
+  try {
+    return (await session.exchange(queueReadBody, { route, messageId }, signal, { keeps: true })).body;
+  } catch (error) {
+    if (codeOf(error) === 'queue.message_not_found') return undefined;
+    throw error;
+  }
+}
