@@ -74,9 +74,12 @@ steps:
             in: $m.unsupported
             var: one
             steps:
-              - do: method.call
+              - start: method.call
                 on: c2
                 args: {method: $m.name, values: $one.values}
+                call: calling
+              - advance: {ms: 500, only: driver} # a read is retried
+              - join: calling
                 err: {code: conn.unsupported, wire: false, operation: $m.name, text: {$re: $one.capability}}
         - count: {link: c2, dir: up, message: $m.message, at: read, is: 0}
         - each:
