@@ -149,8 +149,12 @@ func (f *file) pages(pager *descriptor.Pager, operation string) {
 
 // needs writes which capabilities a request of an operation needs, if it can need any.
 func (f *file) needs(op *descriptor.Operation) {
+	requirements := op.Requirements()
+	if op.API == nil && op.Needs != "" { // a hand-written method sends it
+		requirements = []descriptor.Need{{Capability: op.Needs}}
+	}
 	var terms []string
-	for _, need := range op.Requirements() {
+	for _, need := range requirements {
 		term := f.use(".session", "Capability") + "." + constant(need.Capability)
 		if need.Field != nil {
 			term = fmt.Sprintf("(0 if request.%s is None else %s)", local(need.Field.Name), term)

@@ -71,7 +71,8 @@ func (f *file) enum(e *descriptor.Enum) {
 // record writes the class of a record, and the functions that write and read its fields.
 func (f *file) record(r *descriptor.Record) {
 	f.section()
-	f.P("@%s(frozen=True, slots=True, kw_only=True)", f.use("dataclasses", "dataclass"))
+	// Records are private and not frozen: a frozen dataclass takes several times as long to make.
+	f.P("@%s(slots=True, kw_only=True)", f.use("dataclasses", "dataclass"))
 	f.P("class %s:", typeName(r))
 	f.docstring("    ", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
 	if len(r.Values()) > 0 {
@@ -377,12 +378,14 @@ func (f *file) checked(field *descriptor.Field, rw, number string) string {
 	if field.Above == "clamp" || field.Min == nil && field.Max == nil {
 		return number
 	}
-	least, most := "0", `float("inf")`
+	least, most := "0", ""
 	if field.Min != nil {
 		least = f.limit(field.Min)
 	}
 	if field.Max != nil {
 		most = f.limit(field.Max)
+	} else {
+		most = f.use("math", "inf")
 	}
 	return fmt.Sprintf("%s.within(%s, %s, %s)", rw, number, least, most)
 }

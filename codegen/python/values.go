@@ -114,7 +114,7 @@ func (f *file) declare(t *descriptor.Type) {
 			initial = " = " + f.unset(v)
 		}
 		typ := f.annotation(v, asField)
-		if v.Shape == descriptor.Duration && !t.Received { // only programs fill it
+		if (v.Shape == descriptor.Duration || v.Shape == descriptor.Bytes) && !t.Received { // only programs fill it
 			typ = f.annotation(v, asParameter)
 		}
 		f.P("    %s: %s%s", local(v.Name), typ, initial)

@@ -44,7 +44,7 @@ ARGUMENTS = set(
     status_events page_size buffer change_buffer max_items queue_bytes max_frame reconcile_jitter
     connect_timeout_ms request_timeout_ms close_timeout_ms ttl_ms wait_ms expected_ttl_ms reconcile_min_ms
     reconcile_max_ms wall_shift_ms to_ms method values timeout_ms concurrency request crash
-    read_only buffered key start end prefix reverse delay_ms count reservation_ms message stuck
+    read_only buffered key start end prefix reverse delay_ms count reservation_ms message stuck prefetch reason
     offset entries follow from types except_types type_prefix cron single
     """.split()
 )

@@ -110,7 +110,15 @@ async def queue_send(call: Call) -> Result:
 
 def keep_message(call: Call, message: QueueMessage) -> Result:
     call.driver.messages[message.id] = message
-    return {"message": str(message.id), "route": message.route, "bytes": message.body.hex()}
+    return {
+        "message": str(message.id),
+        "route": message.route,
+        "bytes": message.body.hex(),
+        "attempt": message.attempt,
+        "sent_at_ms": str(round(message.sent_at.timestamp() * 1000)),
+        "headers": dict(message.headers),
+        "last_error": message.last_error,
+    }
 
 
 def message_of(call: Call) -> QueueMessage:
@@ -134,6 +142,21 @@ async def queue_extend(call: Call) -> None:
 @command("queue.complete")
 async def queue_complete(call: Call) -> None:
     await message_of(call).complete()
+
+
+@command("queue.retry")
+async def queue_retry(call: Call) -> None:
+    await message_of(call).retry(call.args.get("reason") or "", **call.given("delay_ms"))
+
+
+@command("queue.reject")
+async def queue_reject(call: Call) -> None:
+    await message_of(call).reject(call.args.get("reason") or "")
+
+
+@command("queue.snooze")
+async def queue_snooze(call: Call) -> None:
+    await message_of(call).snooze(int(call.args.get("delay_ms") or 0) / 1000)
 
 
 @command("queue.subscribe")
@@ -161,7 +184,7 @@ async def queue_consume(call: Call) -> None:
                 del endings[message.id]
         end_as_asked(ending.result())
 
-    options = call.given("selector", "concurrency", "reservation_ms")
+    options = call.given("selector", "concurrency", "reservation_ms", "prefetch", "timeout_ms")
     call.keep(Handle(consumer=await call.client.queue.consume(handler=handle, **options), endings=endings))
 
 

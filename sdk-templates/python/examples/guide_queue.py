@@ -1,4 +1,4 @@
-"""The consumer of docs/guides/queues.md."""
+"""The worker of docs/guides/queues.md."""
 
 from __future__ import annotations
 
@@ -9,35 +9,26 @@ import fitzwire
 ORDERS = "queue://acme/shop/orders"
 
 
-async def book(kv: fitzwire.KvClient, message: fitzwire.QueueMessage) -> bool:
-    """Stores an order under the id of its message, and returns whether that is new."""
-    try:
-        await kv.insert("kv://acme/shop/orders", str(message.id), message.body)
-    except fitzwire.KvError as error:
-        if error.code == "kv.key_exists":
-            return False
-        raise
-    return True
-
-
 async def main() -> None:
-    again = asyncio.Event()
+    stop = asyncio.Event()
 
-    async def handle(message: fitzwire.QueueMessage) -> None:
+    async def serve(message: fitzwire.QueueMessage) -> None:
         order = message.body.decode()
-        if not await book(client.kv, message):
-            print(order, "was booked before")
-            again.set()
-            return
-        print("booked", order)
-        if order == "milk":
-            raise RuntimeError("a failure behind the work, so that the message comes again")
+        if order == "gravel":
+            await message.reject("not on the menu")  # a dead letter
+            print("rejected", order)
+        elif order == "milk" and message.attempt == 1:
+            await message.retry("out of stock")  # raising an exception retries too
+        else:  # returning completes the message
+            after = f", after: {message.last_error}" if message.last_error else ""
+            print(f"served {order} at attempt {message.attempt}{after}")
+            if order == "milk":
+                stop.set()
 
     async with fitzwire.connect() as client:
-        for order in ("tea", "milk"):
-            await client.queue.send(ORDERS, order)
-        async with client.queue.consume(ORDERS, handle):  # drained at the end
-            await again.wait()  # a service would wait for its signal to stop
+        await client.queue.send_many(ORDERS, map(fitzwire.QueueEntry, ("tea", "milk", "gravel")))
+        async with client.queue.consume(ORDERS, serve):  # the end of the block drains the consumer
+            await stop.wait()  # a service would wait for a signal
 
 
 if __name__ == "__main__":

@@ -1,14 +1,16 @@
 """Hooks that connect the SDK to OpenTelemetry: a span for each operation, its duration, and counters of what happens.
 
+The W3C trace context travels in the headers of a queue message, so that its handler continues the sender's trace.
+
 Pass them to `fitzwire.connect(hooks=Tracing())`. The package opentelemetry-api is needed.
 """
 
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 
-from opentelemetry import metrics, trace
+from opentelemetry import context, metrics, propagate, trace
 
 import fitzwire
 from fitzwire import Attribute, Metric
@@ -36,8 +38,12 @@ class Tracing(fitzwire.Hooks):
         span = self._tracer.start_span(f"fitz.{operation.name}", kind=trace.SpanKind.CLIENT, attributes={**about})
         span.set_attribute("fitz.route", operation.route)  # in spans only, there are too many for a metric
         began = time.perf_counter()
+        sending = operation.name in ("queue.send", "queue.send_many")
+        outer = context.attach(trace.set_span_in_context(span)) if sending else None  # for inject
 
         def end(error: BaseException | None) -> None:
+            if outer is not None:
+                context.detach(outer)
             failed = {}
             if error is not None:
                 failed = {Attribute.ERROR_TYPE: getattr(error, "code", type(error).__name__)}
@@ -45,6 +51,23 @@ class Tracing(fitzwire.Hooks):
                 span.set_status(trace.StatusCode.ERROR)
             span.end()
             self._duration.record(time.perf_counter() - began, {**about, **failed})
+
+        return end
+
+    def inject(self, headers: dict[str, str]) -> None:
+        propagate.inject(headers)
+
+    def extract(self, headers: Mapping[str, str]) -> Callable[[BaseException | None], None]:
+        sender = propagate.extract(headers)
+        span = self._tracer.start_span("fitz.queue.process", sender, trace.SpanKind.CONSUMER)
+        outer = context.attach(trace.set_span_in_context(span, sender))
+
+        def end(error: BaseException | None) -> None:
+            context.detach(outer)
+            if error is not None:
+                span.record_exception(error)
+                span.set_status(trace.StatusCode.ERROR)
+            span.end()
 
         return end
 

@@ -193,3 +193,16 @@ async def test_operations_are_traced(broker: dict[str, str], monkeypatch: pytest
     assert (good.name, bad.name) == ("fitz.lease.query", "fitz.lease.query")
     attributes: Any = bad.attributes
     assert attributes["error.type"] == "config.invalid" and "error.type" not in (good.attributes or {})
+
+    handled = asyncio.Queue[trace.SpanContext]()
+
+    async def handle(_: fitzwire.QueueMessage) -> None:
+        handled.put_nowait(trace.get_current_span().get_span_context())
+
+    async with fitzwire.connect(f"tcp://{broker['tcp']}", hooks=Tracing()) as client:
+        await client.queue.send("queue://traced/a/b", "")
+        async with client.queue.consume("queue://traced/a/b", handle):
+            inside = await handled.get()
+    by_name: dict[str, Any] = {span.name: span for span in spans.get_finished_spans()}
+    sending, processing = by_name["fitz.queue.send"], by_name["fitz.queue.process"]
+    assert (processing.parent.span_id, processing.context) == (sending.context.span_id, inside)

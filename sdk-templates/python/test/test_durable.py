@@ -217,23 +217,6 @@ async def test_a_watched_prefix_is_bounded(broker: dict[str, str], monkeypatch: 
         assert client.stats().registrations == 0
 
 
-async def test_a_consumer_remembers_a_bounded_number_of_failures(
-    broker: dict[str, str], monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("fitzwire._consumer.SDK_QUEUE_FAILURES_MAX", 2)
-    jobs, seen = route("queue"), asyncio.Queue[int]()
-
-    async def fail(message: QueueMessage) -> None:
-        seen.put_nowait(message.id)
-        raise RuntimeError("no")
-
-    async with connected(broker) as client:
-        ids = {await client.queue.send(jobs, "") for _ in range(3)}
-        async with client.queue.consume(jobs, fail, concurrency=3) as consumer:
-            assert {await seen.get() for _ in ids} == ids
-        assert len(consumer._consumer._failures) == 2  # pyright: ignore[reportPrivateUsage]
-
-
 async def test_a_cancelled_end_of_a_block_cancels_a_handler_once(broker: dict[str, str]) -> None:
     jobs = route("queue")
     running, cleaning, cleaned = asyncio.Event(), asyncio.Event(), asyncio.Event()

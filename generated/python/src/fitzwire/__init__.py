@@ -2,8 +2,6 @@
 
 """Client of the Fitz broker: leases, notices, calls, KV, queues, streams and schedules."""
 
-import logging
-
 from ._address import Address
 from ._client import Client, ClientStats, connect
 from ._clock import Clock, Seconds
@@ -143,5 +141,3 @@ __all__ = [
 ]
 __all__ += _errors.__all__
 __all__ += _methods.__all__
-
-logging.getLogger(__name__).addHandler(logging.NullHandler())

@@ -6,6 +6,7 @@ import asyncio
 import time
 from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime
+from math import inf
 from typing import Any, Final, TypeAlias, TypeVar
 
 T = TypeVar("T")
@@ -94,17 +95,56 @@ async def foreign(work: Awaitable[T]) -> T:
 class Bell:
     """Something that happens again and again."""
 
-    __slots__ = ("next",)
+    __slots__ = ("_next",)
 
     def __init__(self) -> None:
-        self.next: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self._next: asyncio.Future[None] | None = None  # made on demand, so that ringing for nobody is free
+
+    @property
+    def next(self) -> asyncio.Future[None]:
+        if self._next is None:
+            self._next = asyncio.get_running_loop().create_future()
+        return self._next
 
     async def wait(self) -> None:
         await asyncio.shield(self.next)
 
     def ring(self) -> None:
-        self.next.set_result(None)
-        self.next = asyncio.get_running_loop().create_future()
+        if self._next is not None:
+            self._next.set_result(None)
+            self._next = None
+
+
+class Alarm:
+    """One timer for many deadlines. It calls back at the earliest one, and the callback sets those that remain."""
+
+    __slots__ = ("_at", "_callback", "_clock", "_stop")
+
+    def __init__(self, clock: Clock, callback: Callable[[], None]) -> None:
+        self._clock = clock
+        self._callback = callback
+        self._at: Seconds = inf
+        self._stop: Callable[[], None] | None = None
+
+    def set(self, instant: Seconds) -> None:
+        """Makes the alarm go off no later than an instant."""
+        if instant >= self._at:
+            return
+        self.clear()
+        self._at = instant
+        if self._clock.reached(instant):
+            self._stop = asyncio.get_running_loop().call_soon(self._ring).cancel
+        else:
+            self._stop = self._clock.call_later(instant - self._clock.now(), self._ring)
+
+    def clear(self) -> None:
+        if self._stop is not None:
+            self._stop()
+        self._at, self._stop = inf, None
+
+    def _ring(self) -> None:
+        self._at, self._stop = inf, None
+        self._callback()
 
 
 class Scope:

@@ -7,10 +7,14 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from enum import IntEnum
+from struct import Struct
 from typing import Final, Generic, NoReturn, TypeVar
 
 T = TypeVar("T")
 E = TypeVar("E", bound=IntEnum)
+
+UNPACK_U32: Final = Struct(">I").unpack_from
+UNPACK_U64: Final = Struct(">Q").unpack_from
 
 
 class CodecError(ValueError):
@@ -105,14 +109,28 @@ class Reader(Checks):
     def u16(self) -> int:
         return int.from_bytes(self._take(2), "big")
 
+    # The three most frequent fields are read without `_take`, whose call and slice would double their cost.
+
     def u32(self) -> int:
-        return int.from_bytes(self._take(4), "big")
+        self._at = at = self._next
+        self._next = at + 4
+        if self._next > self._end:
+            self.mistake("truncated")
+        return UNPACK_U32(self._bytes, at)[0]
 
     def u64(self) -> int:
-        return int.from_bytes(self._take(8), "big")
+        self._at = at = self._next
+        self._next = at + 8
+        if self._next > self._end:
+            self.mistake("truncated")
+        return UNPACK_U64(self._bytes, at)[0]
 
     def flag(self) -> bool:
-        value = self.u8()
+        self._at = at = self._next
+        self._next = at + 1
+        if self._next > self._end:
+            self.mistake("truncated")
+        value = self._bytes[at]
         if value > 1:
             self.mistake("bad flag")
         return value == 1

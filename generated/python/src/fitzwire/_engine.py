@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-import logging
 import os
-from collections.abc import Awaitable, Callable, Coroutine, Generator
+from collections.abc import Awaitable, Callable, Coroutine, Generator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
@@ -30,12 +29,14 @@ from ._gen.defaults import (
 from ._gen.names import ConnState, OperationName
 from ._gen.session import Goaway
 from ._keys import Keys
+from ._logging import log, log_event
 from ._operation import Backoff, Named, Operation
 from ._options import Options, default_owner, seconds_of
+from ._propagation import SENDING, injected, with_headers
 from ._publisher import Publisher
 from ._session import Session, encode
 from ._stream import Stream
-from ._telemetry import FitzEvent, OperationInfo
+from ._telemetry import FitzEvent, OperationInfo, overridden
 from ._window import Window
 
 if TYPE_CHECKING:
@@ -45,8 +46,6 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 Q = TypeVar("Q")
 A = TypeVar("A")
-
-log: Final = logging.getLogger("fitzwire")
 
 AHEAD: Final = 5
 """Turns of the event loop in which blocks and their tasks hear that a lease is lost, before a logger does (L-96)."""
@@ -85,6 +84,11 @@ class Engine:
         """Done when the client is closed."""
         self.moved: Bell = Bell()
         """Rings when there may be another session."""
+        self.progress: Bell = Bell()
+        """Rings when a request was answered or a queue handler has returned."""
+        self.inject: Callable[[dict[str, str]], None] | None = overridden(options.hooks, "inject")
+        self.extract: Callable[[Mapping[str, str]], Callable[[BaseException | None], None] | None] | None
+        self.extract = overridden(options.hooks, "extract")
         self.listings: asyncio.Semaphore = asyncio.Semaphore(SDK_LIST_PARALLEL_MAX)
         """Places of the listings of observers (OB-29)."""
         self.keys: Keys = Keys(self)
@@ -93,7 +97,7 @@ class Engine:
         self.workers: set[Worker] = set()
         """Until their last handler has ended."""
         self.consumers: set[Consumer] = set()
-        """Until their last message is completed or given back."""
+        """Until their last handler has returned and its outcome is answered."""
         self.window: Window = Window(self)
         self.publisher: Publisher = Publisher(self)
         self.observers: set[Callable[[], None]] = set()
@@ -155,28 +159,34 @@ class Engine:
         return session.over or await self._depart(session, session.leaving.result())
 
     async def _depart(self, session: Session, goaway: Goaway) -> FitzError:
-        """Uses a session that the broker will close for a random part of the first half of its grace.
+        """Finishes the work in flight of a session that the broker will close, within its grace period (W-67).
 
-        So not all clients come back at once. What is running is finished in the rest of it (W-67).
+        Queue handlers are not waited for: their reservations are stored, and resume in the next session.
         """
         reason = failure("conn.goaway", f"the broker is shutting down: {hide(goaway.reason, self._token)}")
         self._set_status("draining", reason=reason)
-        grace = goaway.grace_ms / 1000
-        use = self.options.random() * grace / 2
-        await first(self.clock, use, session.ended)
-        late = self.clock.now() + grace - use
+        late = self.clock.now() + goaway.grace_ms / 1000
         session.calls.withdraw()
         session.finishing.set_result(None)
+        for consumer in list(self.consumers):
+            consumer.leave()
         for worker in list(self.workers):  # first: handlers may need the session
             await worker.idle(late, session.ended)
-        for delivery in list(session.deliveries):
-            await first(self.clock, max(late - self.clock.now(), 0), delivery.done, session.ended)
+        await self._await_queues(session, late)
         if self._current is session:
             self._current = None
         if session.over is None:
             await first(self.clock, max(late - self.clock.now(), 0), session.ended, session.quiet())
             await self.window.confirm(late)  # the next flush reports a failure
+            await self._await_queues(session, late)  # for handlers that have returned meanwhile
         return session.over or reason
+
+    async def _await_queues(self, session: Session, late: Seconds) -> None:
+        """Waits for the answers to outcomes, renewals and cancelled TAKEs, at most until an instant."""
+        while session.over is None and not self.clock.reached(late):
+            if not session.releasing and not any(consumer.busy for consumer in self.consumers):
+                return
+            await first(self.clock, late - self.clock.now(), self.progress.next, session.ended)
 
     def _use(self, session: Session) -> None:
         """Makes a session the current one."""
@@ -186,6 +196,8 @@ class Engine:
         self.event(FitzEvent(name="fitz.connected", count=sessions))
         self.moved.ring()
         self.window.wake()
+        for consumer in list(self.consumers):
+            consumer.resume()
 
     async def _redial(self, reason: FitzError, failures: int) -> Session:
         """Opens a session after a failure, however many attempts it takes."""
@@ -276,6 +288,11 @@ class Engine:
         return self._current if self._current is not None and self._current.over is None else None
 
     @property
+    def connected(self) -> Session | None:
+        """The session that is open, even if it takes no new calls."""
+        return self.latest if self.latest is not None and self.latest.over is None else None
+
+    @property
     def usable(self) -> Session | None:
         """The session that a new call need not wait for."""
         self.check_process()
@@ -340,7 +357,8 @@ class Engine:
             except FitzError as error:
                 if is_unsent(error):
                     continue
-                if error.retry not in ("backoff", "reconnect") or not op.read_only or attempt >= RETRY_ATTEMPTS:
+                passing = error.retry in ("backoff", "reconnect") and error.code != "conn.unsupported"
+                if not passing or not op.read_only or attempt >= RETRY_ATTEMPTS:
                     raise
             await self.pause(self.delay(RETRY_BACKOFF, attempt - 1))
             attempt += 1
@@ -348,6 +366,13 @@ class Engine:
     async def ask(self, op: Operation[Q, A], request: Q) -> A:
         """Carries out an operation that is one request."""
         with self.operating(op, op.subject(request)):
+            if self.inject is not None and op.type in SENDING and (added := call_hook(injected, self.inject)):
+                try:
+                    return await self.exchange(op, with_headers(request, added))
+                except FitzError as error:
+                    # With these two nothing was sent: the headers do not fit, or the broker does not know headers.
+                    if error.code not in ("config.invalid", "conn.unsupported"):
+                        raise
             return await self.exchange(op, request)
 
     async def persist(self, op: Named, route: str, read: Callable[[], Awaitable[T]]) -> T:
@@ -396,16 +421,16 @@ class Engine:
         if done is not None:
             call_hook(done, None)
 
-    def event(self, event: FitzEvent, turns: int = AHEAD) -> None:
+    def event(self, event: FitzEvent, turns: int = AHEAD, detail: str = "") -> None:
         """Logs what has happened and calls the hook for it, so many turns of the event loop after what caused it.
 
-        An exception of either goes to the exception handler of the loop.
+        The detail is for the log only. An exception of either goes to the exception handler of the loop.
         """
         loop = asyncio.get_running_loop()
         if turns > 0:
-            loop.call_soon(self.event, event, turns - 1)
+            loop.call_soon(self.event, event, turns - 1, detail)
             return
-        loop.call_soon(log_event, event)
+        loop.call_soon(log_event, event, detail, overridden(self.options.hooks, "event") is not None)
         if self.options.hooks is not None:
             loop.call_soon(self.options.hooks.event, event)
 
@@ -485,19 +510,23 @@ class Engine:
     async def _close(self) -> None:
         self.refuse()
         closed = cast(FitzError, self.closed)
-        session = self.latest
+        session, begun = self.latest, self.clock.now()
         if session is not None:
-            # A broker that does not answer gets half of the close timeout for releases and notices, and for the
-            # releases no more than the leases last.
-            late = self.clock.now() + self.close_timeout / 2
+            # A broker that does not answer gets half of the close timeout for releases, outcomes and notices, and for
+            # the releases no more than the leases last.
+            late = begun + self.close_timeout / 2
             leases = list(session.leases)
             left = max((lease.deadline - self.clock.now() for lease in leases), default=0)
             releases = [release for lease in leases if (release := lease.release(closed)) is not None]
             if releases:
                 released = asyncio.gather(*releases, return_exceptions=True)
                 await first(self.clock, max(min(self.close_timeout / 2, left), 0), released, session.ended)
+            await self._end_jobs(begun + self.close_timeout / 4)
+            await self._await_queues(session, late)
             await self.window.confirm(late)  # a program that must know calls flush
         self.life.set_result(None)
+        for consumer in list(self.consumers):
+            consumer.settler.abandon()
         if self._running is not None:
             self._running.cancel()
         if session is not None:
@@ -507,9 +536,16 @@ class Engine:
         if self._tasks:
             await asyncio.wait(list(self._tasks))
         end = self.clock.now() + self.close_timeout / 4
-        for drained in self._finish_serving():  # the handlers are cancelled and clean up
-            await first(self.clock, end - self.clock.now(), drained)
+        for worker in list(self.workers):  # the handlers are cancelled and clean up
+            await first(self.clock, end - self.clock.now(), worker.drain())
         self._set_status("closed", reason=closed)
+
+    async def _end_jobs(self, late: Seconds) -> None:
+        """Lets cancelled queue handlers clean up until an instant, then releases the messages of the others."""
+        while any(consumer.handling for consumer in self.consumers) and not self.clock.reached(late):
+            await first(self.clock, late - self.clock.now(), self.progress.next)
+        for consumer in list(self.consumers):
+            consumer.abandon_jobs()
 
 
 def call_hook(hook: Callable[[A], T], argument: A) -> T | None:
@@ -520,12 +556,6 @@ def call_hook(hook: Callable[[A], T], argument: A) -> T | None:
         loop = asyncio.get_running_loop()
         loop.call_soon(loop.call_exception_handler, {"message": "a hook has failed", "exception": error})
         return None
-
-
-def log_event(event: FitzEvent) -> None:
-    level = logging.WARNING if event.error else logging.DEBUG
-    crash = None if isinstance(event.error, FitzError) else event.error  # of a handler: its text alone may say nothing
-    log.log(level, "%s %r: %s", event.name, event.route, event.error, exc_info=crash, extra={"event": event})
 
 
 def follow(

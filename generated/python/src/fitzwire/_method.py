@@ -37,6 +37,8 @@ LAST_INSTANT_MS: Final = (datetime.max.replace(tzinfo=UTC) - EPOCH) // MILLISECO
 
 def encode_duration(name: str, value: Seconds | timedelta, unit_ms: int) -> int:
     """Returns a duration in the unit of its field, without rounding."""
+    if value == 0:  # the default, for every entry of a batch
+        return 0
     return check_seconds(name, value, 0, None) if unit_ms == SECOND_MS else whole_units(name, value, unit_ms)
 
 
@@ -82,6 +84,8 @@ def encode_items(name: str, items: Iterable[T]) -> Iterable[T]:
 
 
 def encode_pairs(name: str, entries: Mapping[str, str]) -> Iterable[tuple[str, str]]:
+    if entries is NO_ENTRIES or entries == {}:  # the defaults, spared the slow check for a Mapping
+        return ()
     check_type(name, entries, Mapping)
     for key, value in entries.items():
         check_type(f"a key of {name}", key, str)

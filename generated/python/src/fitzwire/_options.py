@@ -186,6 +186,15 @@ def check_seconds(name: str, value: Seconds | timedelta, least: int, most: int |
     raise invalid(f"{name} must be whole seconds {limit}, not {value} s")
 
 
+def check_span(name: str, value: Seconds | timedelta, most: Seconds = inf) -> Seconds:
+    """Returns a time in seconds that need not be whole."""
+    value = seconds_of(value)
+    if isinstance(value, int | float) and 0 <= value <= most:  # pyright: ignore[reportUnnecessaryIsInstance]
+        return value
+    limit = "at least 0 s" if most == inf else f"from 0 s to {most} s"
+    raise invalid(f"{name} must be {limit}, not {value!r} s")
+
+
 def whole_units(name: str, value: object, unit_ms: int) -> int:
     """Returns a time of a generated method in the unit of its field. It is never rounded (L-102)."""
     value = seconds_of(value) if isinstance(value, timedelta) else value

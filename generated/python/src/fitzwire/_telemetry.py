@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
+from typing import Any
 
 from ._gen.names import EventName, OperationName
 
@@ -42,3 +43,21 @@ class Hooks:
 
     def event(self, event: FitzEvent) -> None:
         """Called for what happens in the background, after the client has acted on it."""
+
+    def inject(self, headers: dict[str, str]) -> None:
+        """Called after `begin` of `queue.send` and `queue.send_many`, to add headers such as a W3C `traceparent`.
+
+        The caller's own headers win. A request that would become too large is sent without the added ones.
+        """
+
+    def extract(self, headers: Mapping[str, str]) -> Callable[[BaseException | None], None] | None:
+        """Called with a message's headers in its handler's task, so the handler sees the context variables set here.
+
+        What it returns is called when the handler ends, with its error.
+        """
+
+
+def overridden(hooks: Hooks | None, name: str) -> Any:
+    """Returns a hook if the program has one of that name, else None."""
+    hook = getattr(hooks, name, None)
+    return None if getattr(hook, "__func__", None) is getattr(Hooks, name) else hook

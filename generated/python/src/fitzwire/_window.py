@@ -151,7 +151,9 @@ class Window:
 
 
 def bytes_of(body: Data, name: str = "body") -> bytes:
-    """Returns a copy of a body, a text as UTF-8."""
+    """Returns a body as immutable bytes, a text as UTF-8."""
+    if type(body) is bytes:
+        return body
     try:
         return body.encode() if isinstance(body, str) else memoryview(body).tobytes()
     except (TypeError, ValueError) as error:

@@ -1,7 +1,5 @@
 """Client of the Fitz broker: leases, notices, calls, KV, queues, streams and schedules."""
 
-import logging
-
 from ._address import Address
 from ._client import Client, ClientStats, connect
 from ._clock import Clock, Seconds
@@ -141,5 +139,3 @@ __all__ = [
 ]
 __all__ += _errors.__all__
 __all__ += _methods.__all__
-
-logging.getLogger(__name__).addHandler(logging.NullHandler())

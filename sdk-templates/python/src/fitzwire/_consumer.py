@@ -1,121 +1,253 @@
+"""A queue consumer: it takes messages for its free slots, and starts a job for each (Q-32, Q-35)."""
+
 from __future__ import annotations
 
 import asyncio
+from collections import deque
 from collections.abc import Awaitable, Callable
-from math import ceil
+from contextvars import copy_context
+from dataclasses import dataclass
 from typing import TypeAlias
 
-from ._clock import Bell, Scope, first, sleep
+from ._clock import Alarm, Seconds, first, sleep
 from ._engine import Engine
 from ._error import FitzError
-from ._failures import failure, is_transient, is_unsent, named
-from ._gen.bounds import QUEUE_WAIT_SECS_MAX, SDK_QUEUE_FAILURES_MAX
-from ._gen.defaults import GAP_BACKOFF, REDELIVERY_BACKOFF, RENEW_FRACTION, RETRY_BACKOFF
+from ._failures import is_transient, is_unsent, named
+from ._gen.bounds import QUEUE_BATCH_MAX, QUEUE_WAIT_SECS_MAX, SDK_QUEUE_UNSETTLED_MAX
+from ._gen.defaults import GAP_BACKOFF, QUEUE_KEEP_AFTER, RENEW_FRACTION
+from ._gen.queue import QueueOutcome, QueueTakeRequest
 from ._handle import expiry
-from ._message import QueueMessage, Reserved, reserve
+from ._job import Job
+from ._message import QueueMessage, Reserved
+from ._session import Session
+from ._settler import Outcome, Settler
+from ._taking import take
 from ._telemetry import FitzEvent
 
 QueueHandler: TypeAlias = Callable[[QueueMessage], Awaitable[object]]
-"""Handles one message, in a task of its own. When it returns, the message is completed. When it raises, the message is
-delivered again, after a delay that grows with its failures.
+"""Handles one message, in a task of its own. When it returns, the message is completed. When it raises, the error is
+logged and the message is retried with backoff. It can choose another outcome with `retry`, `reject` or `snooze`.
 
-The task is cancelled when the session ends, when the consumer is closed, and before the reservation can have expired
-(Q-33). It must then end: it counts as running until it does.
+The task is cancelled at the consumer's timeout, when the consumer is closed, before the reservation can have expired,
+and when the connection is lost in its first second. It must then end: it occupies a slot until it does.
 """
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Terms:
+    """The checked options of a consumer."""
+
+    selector: str
+    concurrency: int
+    prefetch: int
+    reservation: int
+    timeout: Seconds
+    """Infinite if there is none."""
+
+    def request(self, count: int, wait: int) -> QueueTakeRequest:
+        batch = min(count, QUEUE_BATCH_MAX)
+        return QueueTakeRequest(
+            selector=self.selector, reservation=self.reservation, batch=batch, wait=wait, settles=True
+        )
+
+
 class Consumer:
-    """Reserves messages for as many handlers as are free, in every session (Q-32)."""
+    """Keeps one TAKE in flight while there is room, in every session. One alarm serves all of its jobs."""
 
-    def __init__(
-        self,
-        engine: Engine,
-        selector: str,
-        handler: QueueHandler,
-        concurrency: int,
-        reservation: int,
-        messages: list[Reserved],
-    ) -> None:
+    def __init__(self, engine: Engine, terms: Terms, handler: QueueHandler, messages: list[Reserved]) -> None:
         self.engine = engine
+        self.terms = terms
         self.handler = handler
-        self.reservation = reservation
-        self.serving: bool = True
-        self._selector = selector
-        self._concurrency = concurrency
+        self.loop = asyncio.get_running_loop()
+        self.renew_after: Seconds = terms.reservation / RENEW_FRACTION
+        self.usable_for: Seconds = expiry(0, terms.reservation)
+        self.alarm = Alarm(engine.clock, self._tick)
+        self.settler = Settler(engine, self._progressed)
+        self._context = copy_context()
+        self._serving = True
         self._reason: FitzError | None = None  # why it serves no more
-        self._drained: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        self._fewer = Bell()
-        self._failures: dict[int, int] = {}  # by message, the latest last
-        self._running = {Delivery(self, message) for message in messages}
-        self._reserving = engine.spawn(self._run())
-        self._reserving.add_done_callback(lambda _: self._settle())
+        self._drained: asyncio.Future[None] = self.loop.create_future()
+        self._running: dict[Job, None] = {}  # oldest first
+        self._buffer: deque[tuple[Seconds, Reserved]] = deque()  # prefetched messages, with their time of arrival
+        self._asked = 0  # by the TAKE in flight
+        self._wake = asyncio.Event()
+        self._takers: set[asyncio.Task[None]] = set()  # the current one, and cancelled ones until they have ended
         engine.consumers.add(self)
+        self._admit(messages)
+        self._restart_taker()
 
-    async def _run(self) -> None:
+    # Taking.
+
+    def _restart_taker(self) -> None:
+        """Cancels the TAKE in flight, and starts over if the consumer still serves."""
+        for taker in self._takers:
+            taker.cancel()
+        self._asked = 0
+        if self._serving:
+            taker = self._context.copy().run(self.engine.spawn, self._take_forever())
+            taker.add_done_callback(self._taker_ended)
+            self._takers.add(taker)
+
+    def _taker_ended(self, taker: asyncio.Task[None]) -> None:
+        self._takers.remove(taker)
+        self._progressed()
+
+    async def _take_forever(self) -> None:
         engine, failures = self.engine, 0
-        while self.serving:
+        while self._serving:
             try:
-                self._running.update(Delivery(self, message) for message in await self._reserve())
+                self._admit(await self._take())
                 failures = 0
             except FitzError as error:
                 if is_transient(error) or error.code in ("queue.unauthorized", "queue.bad_request"):
-                    engine.event(FitzEvent(name="fitz.queue.request_failed", route=self._selector, error=error))
+                    engine.event(FitzEvent(name="fitz.queue.request_failed", route=self.terms.selector, error=error))
                     await sleep(engine.clock, engine.delay(GAP_BACKOFF, failures))
                     failures += 1
                 elif not is_unsent(error):
                     self.drain(error)
 
-    async def _reserve(self) -> list[Reserved]:
-        """Waits until a handler is free and there is a session, and sends one RESERVE."""
-        while len(self._running) == self._concurrency:
-            await self._fewer.wait()
-        while (session := self.engine.current) is None or session.finishing.done():
-            await self.engine.moved.wait()
-        scope = Scope()
+    async def _take(self) -> list[Reserved]:
+        """Waits for room and a session, and sends one TAKE after the outcomes that are ready."""
+        while True:
+            self.settler.flush()
+            session, room = self.engine.current, self._room()
+            if session is not None and not session.finishing.done() and room > 0 and not self.settler.backed_up:
+                break
+            self._wake.clear()
+            await self._wake.wait()
+        self._asked = room
+        messages = await take(session, self.terms.request(room, QUEUE_WAIT_SECS_MAX))
+        self._asked = 0
+        return messages
 
-        def leave(_: object) -> None:
-            scope.end(failure("handle.stale", "the session is closing"))
+    def _room(self) -> int:
+        """Returns how many messages to ask for. The buffer is refilled when half of it is used."""
+        prefetch = self.terms.prefetch if self.terms.prefetch and not self._slow() else 0
+        if len(self.settler.unanswered) >= SDK_QUEUE_UNSETTLED_MAX or len(self._buffer) > prefetch // 2:
+            return 0
+        return self.terms.concurrency - len(self._running) + prefetch - len(self._buffer)
 
-        session.finishing.add_done_callback(leave)
-        try:
-            async with scope:
-                free = self._concurrency - len(self._running)
-                return await reserve(session, self._selector, free, QUEUE_WAIT_SECS_MAX, self.reservation)
-        finally:
-            session.finishing.remove_done_callback(leave)
+    def _admit(self, messages: list[Reserved]) -> None:
+        if not messages or messages[0].session.over is not None:
+            return
+        now = self.engine.clock.now()
+        self._buffer.extend([(now, message) for message in messages])
+        if messages[0].session.finishing.done():
+            self._release_buffer()
+        self._start_jobs()
 
-    def count(self, id: int, failed: bool) -> int:
-        """Notes how a message was handled, and returns how often it has failed before."""
-        before = self._failures.pop(id, 0)
-        if failed:
-            if len(self._failures) == SDK_QUEUE_FAILURES_MAX:
-                del self._failures[next(iter(self._failures))]
-            self._failures[id] = before + 1
-        return before
+    # Running.
 
-    def finished(self, delivery: Delivery) -> None:
-        self._running.remove(delivery)
-        self._fewer.ring()
-        self._settle()
+    def _start_jobs(self) -> None:
+        buffer, running, now = self._buffer, self._running, self.engine.clock.now()
+        while buffer and len(running) < self.terms.concurrency:
+            job = Job(self, buffer.popleft()[1], now, self._context.copy())
+            running[job] = None
+            self.alarm.set(job.due)
+        if self.terms.prefetch:
+            self._limit_prefetch()
 
-    def _settle(self) -> None:
-        """Looks whether the consumer is drained."""
-        if self._reserving.done() and not self._running and not self._drained.done():
+    def _slow(self) -> bool:
+        """Whether a handler has run for too long to keep messages waiting behind it."""
+        oldest = next(iter(self._running), None)
+        return oldest is not None and self.engine.clock.reached(oldest.start + QUEUE_KEEP_AFTER)
+
+    def _limit_prefetch(self) -> None:
+        """Leaves prefetched messages to other workers when this one is slow, and sets the alarm for the next check."""
+        slow, clock = self._slow(), self.engine.clock
+        if slow or (self._buffer and clock.reached(self._buffer[0][0] + QUEUE_KEEP_AFTER)):
+            self._release_buffer()
+        if slow and self._asked > self.terms.concurrency - len(self._running):
+            self._restart_taker()
+        if self._running and not slow:
+            self.alarm.set(next(iter(self._running)).start + QUEUE_KEEP_AFTER)
+        if self._buffer:
+            self.alarm.set(self._buffer[0][0] + QUEUE_KEEP_AFTER)
+
+    def _release_buffer(self) -> None:
+        while self._buffer:
+            _, message = self._buffer.popleft()
+            self.settler.add(Outcome(message, message.settlement(QueueOutcome.RELEASE)))
+            self._wake.set()
+
+    def _tick(self) -> None:
+        for job in list(self._running):
+            if self.engine.clock.reached(job.due):
+                job.tick()
+        if self._running:
+            self.alarm.set(min(job.due for job in self._running))
+        if self.terms.prefetch:
+            self._limit_prefetch()
+
+    def finished(self, job: Job) -> None:
+        del self._running[job]
+        if self.terms.prefetch:
+            self._start_jobs()
+        self._progressed()
+
+    def _progressed(self) -> None:
+        self._wake.set()
+        self.engine.progress.ring()
+        if not (self._serving or self._takers or self._running or self.settler.unanswered or self._drained.done()):
+            self.alarm.clear()
             self.engine.consumers.remove(self)
             self._drained.set_result(None)
 
+    # Sessions.
+
+    def resume(self) -> None:
+        """Continues in a new session."""
+        self.settler.flush()
+        for job in self._running:
+            job.keeper.renew()
+        self._wake.set()
+
+    def leave(self) -> None:
+        """Prepares for the end of the session, which the handlers are to survive (Q-38)."""
+        self._restart_taker()
+        self._release_buffer()
+        for job in self._running:
+            job.keeper.renew()
+
+    def session_ended(self, session: Session) -> None:
+        self._buffer.clear()
+        for job in self._running:
+            job.session_ended(session)
+
+    @property
+    def handling(self) -> bool:
+        return bool(self._running)
+
+    @property
+    def busy(self) -> bool:
+        """Whether it has requests that should be answered before the connection is closed."""
+        cancelling = len(self._takers) > int(self._serving)
+        return cancelling or bool(self.settler.unanswered) or any(job.renewing for job in self._running)
+
+    # The end.
+
     def drain(self, reason: FitzError | None = None) -> asyncio.Future[None]:
-        """Reserves nothing more. Returns what is done when the last message is completed or given back (Q-35)."""
+        """Takes nothing more. Returns what is done when the handlers have returned and their outcomes are answered."""
         self.engine.check_process()
-        if self.serving:
-            self.serving, self._reason = False, reason
-            self._reserving.cancel()
+        if self._serving:
+            self._serving, self._reason = False, reason
+            self._restart_taker()
+            self.settler.hurry()
+            self._release_buffer()
+            self._progressed()
         return self._drained
 
     def close(self, reason: FitzError | None = None) -> None:
         self.drain(reason)
-        for delivery in self._running:
-            delivery.cancel()
+        for job in self._running:
+            job.cancel()
+
+    def abandon_jobs(self) -> None:
+        """Releases the messages of handlers that ignore their cancellation."""
+        for job in list(self._running):
+            job.abandon()
+        self.alarm.clear()
+        self.settler.flush()
 
     async def wait(self) -> None:
         engine = self.engine
@@ -124,110 +256,7 @@ class Consumer:
         if not self._drained.done():  # that bounds the wait for a handler that is stuck
             await asyncio.shield(engine.close())
         if self._reason is not None:
-            raise named("queue.receive", self._selector, self._reason)
-
-
-class Delivery:
-    """A message in the hands of a consumer: its handler runs while its reservation is kept."""
-
-    def __init__(self, consumer: Consumer, message: Reserved) -> None:
-        self.done: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        """Done when the message is completed or given back."""
-        self._consumer = consumer
-        self._engine = consumer.engine
-        self._message = message
-        self._cancelled = False
-        self._keeping: asyncio.Task[None] | None = None
-        self._handling = asyncio.create_task(self._handle())
-        self._handling.add_done_callback(self._ended)
-        message.session.deliveries.add(self)
-
-    def cancel(self) -> None:
-        """Cancels the handler, only once, so that it can clean up."""
-        if not self._cancelled and not self._handling.done():
-            self._cancelled = True
-            self._handling.cancel()
-            if self._keeping is not None:
-                self._keeping.cancel()
-
-    @property
-    def _wanted(self) -> bool:
-        session = self._message.session
-        return self._consumer.serving and session.over is None and not session.finishing.done()
-
-    @property
-    def _due(self) -> float:
-        """When the reservation is to be extended."""
-        return self._message.sent + self._consumer.reservation / RENEW_FRACTION
-
-    @property
-    def _expiry(self) -> float:
-        return expiry(self._message.sent, self._consumer.reservation)
-
-    async def _handle(self) -> None:
-        clock, refusal = self._engine.clock, None
-        # The RESERVE may have waited, and when it was served is not known.
-        if self._wanted and clock.reached(self._due):
-            refusal = await self._tried(self._message.extend(self._consumer.reservation))
-        if refusal is not None or not self._wanted or clock.reached(self._expiry):
-            self._cancelled = True
-            raise asyncio.CancelledError
-        self._keeping = self._engine.spawn(self._keep())
-        await self._consumer.handler(QueueMessage(self._message, consumed=True))
-
-    async def _keep(self) -> None:
-        """Extends the reservation, and cancels the handler before that can have expired (Q-33)."""
-        clock = self._engine.clock
-        while not self._cancelled:
-            stop = clock.call_later(max(self._expiry - clock.now(), 0), self.cancel)
-            try:
-                await sleep(clock, max(self._due - clock.now(), 0))
-                await self._renew()
-            finally:
-                stop()
-
-    async def _renew(self) -> None:
-        engine, failures = self._engine, 0
-        while (error := await self._tried(self._message.extend(self._consumer.reservation))) is not None:
-            if not is_transient(error):
-                return self.cancel()
-            await sleep(engine.clock, engine.delay(RETRY_BACKOFF, failures))
-            failures += 1
-
-    async def _tried(self, request: Awaitable[None]) -> FitzError | None:
-        """Returns the failure of a request, and makes an event of it."""
-        try:
-            return await request
-        except FitzError as error:
-            self._engine.event(FitzEvent(name="fitz.queue.request_failed", route=self._message.route, error=error))
-            return error
-
-    def _ended(self, handling: asyncio.Task[None]) -> None:
-        error = None
-        try:
-            handling.result()
-        except BaseException as raised:
-            error = raised
-        if self._keeping is not None:
-            self._keeping.cancel()  # it ends before the next task begins, so that no EXTEND follows the last one
-        self._engine.spawn(self._finish(error)).add_done_callback(self._finished)
-
-    async def _finish(self, error: BaseException | None) -> None:
-        """Completes the message, or lets it come again (Q-34)."""
-        engine, message = self._engine, self._message
-        if error is not None and self._cancelled:  # no failure of the message
-            return message.give_back()
-        failures = self._consumer.count(message.id, failed=error is not None)
-        if error is None:
-            await self._tried(message.complete())
-        else:
-            engine.event(FitzEvent(name="fitz.queue.handler_failed", route=message.route, error=error))
-            await self._tried(message.extend(ceil(engine.delay(REDELIVERY_BACKOFF, failures))))
-
-    def _finished(self, _: object) -> None:
-        self._message.session.deliveries.remove(self)
-        self.done.set_result(None)
-        self._consumer.finished(self)
+            raise named("queue.receive", self.terms.selector, self._reason)
 
 
 class QueueConsumer:
@@ -249,15 +278,15 @@ class QueueConsumer:
     async def drain(self) -> None:
         """Ends the consumer in order: it reserves nothing more, and its handlers finish. It then ends like `wait`.
 
-        When this is cancelled, the handlers go on until `aclose`.
+        Prefetched messages are released. When this is cancelled, the handlers go on until `aclose`.
         """
         self._consumer.drain()
         await self.wait()
 
     async def aclose(self) -> None:
-        """Ends the consumer at once: its handlers are cancelled, and their messages are given back.
+        """Ends the consumer at once: its handlers are cancelled, and their messages are released.
 
-        It does not wait for the handlers.
+        It uses no attempt, and does not wait for the handlers.
         """
         self._consumer.close()
 

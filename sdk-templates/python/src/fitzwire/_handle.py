@@ -94,12 +94,12 @@ def lost_by(error: object) -> LeaseLostReason | None:
             return None
 
 
-def margin(ttl: int) -> Seconds:
+def margin(ttl: Seconds) -> Seconds:
     """Returns how much earlier than the broker a client takes a lease for expired (L-95)."""
     return min(max(ttl / LOST_MARGIN_FRACTION, LOST_MARGIN_MIN), LOST_MARGIN_MAX)
 
 
-def expiry(sent: Seconds, ttl: int) -> Seconds:
+def expiry(sent: Seconds, ttl: Seconds) -> Seconds:
     """Returns when a lease counts as expired that was granted or renewed by a request of that instant."""
     return sent + ttl - margin(ttl)
 

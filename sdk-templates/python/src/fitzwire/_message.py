@@ -1,101 +1,122 @@
+"""A delivered queue message, and the outcomes that a program can give it."""
+
 from __future__ import annotations
 
-from contextlib import suppress
+import re
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from datetime import timedelta
-from typing import Any
+from datetime import datetime, timedelta
+from math import ceil
+from typing import TYPE_CHECKING, Final
 
 from ._clock import Seconds
-from ._failures import invalid, naming, violation
+from ._codec import cut_text
+from ._error import FitzError
+from ._failures import failure, invalid, naming
 from ._gen import queue as wire
-from ._operation import Operation
-from ._options import check_seconds
+from ._gen.bounds import QUEUE_REASON_BYTES_MAX, QUEUE_RETRY_DELAY_MS_MAX
+from ._gen.queue import QueueOutcome, QueueSettlement
+from ._method import SECOND_MS, decode_instant
+from ._options import check_seconds, check_span, check_type
 from ._session import Session
 
+if TYPE_CHECKING:
+    from ._job import Job
 
-@dataclass(eq=False, slots=True, kw_only=True)
+SURROGATE: Final = re.compile("[\ud800-\udfff]")
+
+
+@dataclass(eq=False, slots=True)
 class Reserved:
     """A message that a session has reserved."""
 
     session: Session
-    id: int
     route: str
-    body: bytes
-    token: int
-    sent: Seconds
-    """When the request was sent that has set the expiry."""
+    delivery: wire.QueueDelivery
+    began: Seconds
+    """The earliest instant at which the reservation can have begun."""
+    outcome: QueueOutcome | None = None
+    """The outcome that the message was given."""
+
+    def settlement(self, outcome: QueueOutcome, reason: str | None = None, delay: int | None = None) -> QueueSettlement:
+        """Records an outcome and returns its wire form. The reason is made to fit, and the delay is in milliseconds."""
+        self.outcome = outcome
+        if reason is not None:
+            reason = cut_text(SURROGATE.sub("\ufffd", reason[:QUEUE_REASON_BYTES_MAX]), QUEUE_REASON_BYTES_MAX)
+        one = self.delivery
+        return QueueSettlement(
+            message_id=one.message_id, token=one.token, sent_at=one.sent_at, outcome=outcome, delay=delay, reason=reason
+        )
+
+    def check_open(self) -> None:
+        if self.outcome is not None:
+            raise failure("handle.stale", "this delivery already has an outcome")
 
     async def extend(self, reservation: int) -> None:
-        engine = self.session.engine
+        engine, one = self.session.engine, self.delivery
         with engine.operating(wire.QUEUE_EXTEND, self.route):
             engine.check_process()
-            sent = engine.clock.now()
-            await self.session.exchange(wire.QUEUE_EXTEND, self._extension(reservation))
-            self.sent = sent
+            request = wire.QueueExtendRequest(
+                route=self.route, message_id=one.message_id, token=one.token, reservation=reservation
+            )
+            await self.session.exchange(wire.QUEUE_EXTEND, request)
 
     async def complete(self) -> None:
-        engine = self.session.engine
+        engine, one = self.session.engine, self.delivery
         with engine.operating(wire.QUEUE_COMPLETE, self.route):
             engine.check_process()
-            request = wire.QueueCompleteRequest(route=self.route, message_id=self.id, token=self.token)
+            if self.outcome is not QueueOutcome.COMPLETE:  # the broker rejects a repeated COMPLETE with its own code
+                self.check_open()
+            request = wire.QueueCompleteRequest(route=self.route, message_id=one.message_id, token=one.token)
             await self.session.exchange(wire.QUEUE_COMPLETE, request)
+            self.outcome = QueueOutcome.COMPLETE
 
-    def give_back(self) -> None:
-        """Ends the reservation as soon as the wire allows, and does not wait."""
-        self.session.insist(wire.QUEUE_EXTEND, self._extension(1))
+    async def settle(self, settlement: QueueSettlement) -> None:
+        """Sends one outcome in the message's own session. After a failed request the program may send another."""
+        with self.session.engine.operating(wire.QUEUE_SETTLE, self.route):
+            request = wire.QueueSettleRequest(route=self.route, settlements=(settlement,))
+            try:
+                reply = await self.session.exchange(wire.QUEUE_SETTLE, request)
+            except FitzError:
+                self.outcome = None
+                raise
+            if settlement.message_id in reply.stale:
+                raise reservation_ended()
 
-    def _extension(self, seconds: int) -> wire.QueueExtendRequest:
-        return wire.QueueExtendRequest(route=self.route, message_id=self.id, token=self.token, reservation=seconds)
+
+def reservation_ended() -> FitzError:
+    return failure("handle.stale", "the reservation has ended")
 
 
-async def reserve(session: Session, selector: str, count: int, wait: int, reservation: int) -> list[Reserved]:
-    """Sends one RESERVE. Messages that come when it was given up are given back (Q-31)."""
-    engine, sent = session.engine, session.engine.clock.now()
-
-    def read(reply: wire.QueueReserveReply | wire.QueueReserveRoutedReply) -> list[Reserved]:
-        return [
-            Reserved(
-                session=session,
-                id=one.message_id,
-                route=one.concrete_route if isinstance(one, wire.QueueRoutedMessage) else selector,
-                body=one.body,
-                token=one.token,
-                sent=sent,
-            )
-            for one in reply.messages
-        ]
-
-    def unwanted(value: bytes) -> None:
-        with suppress(ValueError):  # a refusal
-            for message in read(op.reply.decode(value)):
-                message.give_back()
-
-    # The requests are the same bytes; the layout of the reply follows the selector.
-    op: Operation[Any, Any] = wire.QUEUE_RESERVE_ROUTED if "*" in selector else wire.QUEUE_RESERVE
-    request = wire.QueueReserveRequest(selector=selector, reservation=reservation, batch=count, wait=wait)
-    with engine.operating(op, selector):
-        timeout = wait + engine.request_timeout
-        messages = read(await session.exchange(op, request, timeout, unwanted=unwanted, parks=wait > 0))
-        if len(messages) > count:
-            mistake = violation("more messages than were asked for")
-            session.end(mistake)
-            raise mistake
-        return messages
+def delay_ms(delay: Seconds | timedelta) -> int:
+    """Rounds a delay up to milliseconds."""
+    seconds = check_span("delay", delay, QUEUE_RETRY_DELAY_MS_MAX // SECOND_MS)
+    return max(ceil(round(seconds * SECOND_MS, 6)), int(seconds > 0))  # rounded first: 0.1 + 0.2 is 300 ms
 
 
 class QueueMessage:
     """A message that this client has reserved.
 
-    Unless it is completed, it is delivered again when its reservation expires or the session ends.
+    Unless it is completed or rejected, it is delivered again. Each delivery takes one outcome: a second one fails with
+    `handle.stale`, as does a `retry`, `reject` or `snooze` after the reservation has ended.
     """
 
-    def __init__(self, reserved: Reserved, consumed: bool = False) -> None:
-        self.id: int = reserved.id
+    def __init__(self, reserved: Reserved, consumed: Job | None = None) -> None:
+        delivery = reserved.delivery
+        self.id: int = delivery.message_id
         """The same in every delivery, and never that of another message."""
         self.route: str = reserved.route
-        self.body: bytes = reserved.body
+        self.body: bytes = delivery.body or b""
+        self.attempt: int = delivery.attempt
+        """The number of this attempt, from 1. The broker counts across workers and restarts."""
+        self.sent_at: datetime = decode_instant(delivery.sent_at)
+        """When the broker accepted the message, in UTC."""
+        self.headers: Mapping[str, str] = {one.key: one.value for one in delivery.headers} if delivery.headers else {}
+        """The headers that the message was sent with."""
+        self.last_error: str = delivery.last_error or ""
+        """Why the previous attempt failed. It is empty if none has."""
         self._reserved = reserved
-        self._consumed = consumed
+        self._job = consumed
 
     async def extend(self, reservation: Seconds | timedelta) -> None:
         """Lets the reservation expire after so many whole seconds from now on, which may be sooner than before.
@@ -111,7 +132,39 @@ class QueueMessage:
         with naming(wire.QUEUE_COMPLETE, self.route):
             await self._own().complete()
 
+    async def retry(self, reason: str, *, delay: Seconds | timedelta = 0) -> None:
+        """Ends this attempt as failed, and returns once that is durable.
+
+        The message is redelivered after the delay, which is rounded up to milliseconds. Zero selects the broker's
+        backoff. After its last attempt it becomes a dead letter. The reason is the next delivery's `last_error`, and is
+        cut to 1024 bytes.
+        """
+        with naming(wire.QUEUE_SETTLE, self.route):
+            check_type("reason", reason, str)
+            await self._settle(QueueOutcome.RETRY, reason, delay_ms(delay) or None)
+
+    async def reject(self, reason: str) -> None:
+        """Makes the message a dead letter with a reason, and returns once that is durable."""
+        with naming(wire.QUEUE_SETTLE, self.route):
+            check_type("reason", reason, str)
+            await self._settle(QueueOutcome.REJECT, reason, None)
+
+    async def snooze(self, delay: Seconds | timedelta) -> None:
+        """Has the message redelivered after a delay without using an attempt, and returns once that is durable."""
+        with naming(wire.QUEUE_SETTLE, self.route):
+            await self._settle(QueueOutcome.SNOOZE, None, delay_ms(delay))
+
+    async def _settle(self, outcome: QueueOutcome, reason: str | None, delay: int | None) -> None:
+        reserved = self._reserved
+        reserved.session.engine.check_process()
+        reserved.check_open()
+        await (self._job or reserved).settle(reserved.settlement(outcome, reason, delay))
+
     def _own(self) -> Reserved:
-        if self._consumed:
+        if self._job is not None:
             raise invalid("the consumer extends and completes the message")
         return self._reserved
+
+
+def reservations(messages: Iterable[QueueMessage]) -> list[Reserved]:
+    return [message._reserved for message in messages]  # pyright: ignore[reportPrivateUsage]

@@ -1,10 +1,12 @@
 from __future__ import annotations
 
+from dataclasses import replace
 from datetime import timedelta
+from math import inf
 from typing import Final
 
 from ._clock import Seconds
-from ._consumer import Consumer, QueueConsumer, QueueHandler
+from ._consumer import Consumer, QueueConsumer, QueueHandler, Terms
 from ._error import FitzError, changed
 from ._failures import is_unsent, naming
 from ._gen import queue as wire
@@ -13,11 +15,12 @@ from ._gen.defaults import QUEUE_CONCURRENCY, QUEUE_RESERVATION, SUBSCRIPTION_BU
 from ._gen.queue_methods import QueueMethods
 from ._gen.routes import QUEUE_ROUTES
 from ._handle import Opening
-from ._message import QueueMessage, Reserved, reserve
+from ._message import QueueMessage, Reserved
 from ._notice import Notice, NoticeSubscription, QueueBacklog, decoders, subscribe
-from ._options import check_number, check_seconds
+from ._options import check_number, check_seconds, check_span
 from ._registration import Source
 from ._session import check
+from ._taking import RECEIVE, release, take
 
 
 def hint(push: wire.QueueNotify) -> Notice:
@@ -31,7 +34,7 @@ HINTS: Final = Source(wire.QUEUE_FEED, decoders(wire.QUEUE_NOTIFY, QUEUE_ROUTES,
 class QueueClient(QueueMethods):
     """Sends and receives messages that wait in the broker, in one queue for each route such as `queue://acme/jobs/mail`.
 
-    A message is delivered at least once. Times are whole seconds, and are never rounded.
+    A message is delivered at least once. The times of sending and reserving are whole seconds, and are never rounded.
     """
 
     async def receive(
@@ -45,12 +48,15 @@ class QueueClient(QueueMethods):
         """Reserves at most count of the oldest messages of the queues that match a selector.
 
         It returns none when the wait for the first one is over. The caller completes each message, and extends it when
-        the work takes longer than the reservation; `consume` does both. A cancelled call gives back what comes for it.
+        the work takes longer than the reservation; `consume` does both. A cancelled call releases what arrives for it.
         """
-        with naming(wire.QUEUE_RESERVE, selector):
+        with naming(RECEIVE, selector):
             check_number("count", count, 1, QUEUE_BATCH_MAX)
             seconds = check_seconds("wait", wait, 0, None)
-            reserved = await self._receive(selector, count, seconds, check_reservation(reservation))
+            request = wire.QueueTakeRequest(
+                selector=selector, reservation=check_reservation(reservation), batch=count, wait=seconds, settles=False
+            )
+            reserved = await self._receive(request)
         return [QueueMessage(one) for one in reserved]
 
     def consume(
@@ -60,13 +66,37 @@ class QueueClient(QueueMethods):
         *,
         concurrency: int = QUEUE_CONCURRENCY,
         reservation: Seconds | timedelta = QUEUE_RESERVATION,
+        prefetch: int = 0,
+        timeout: Seconds | timedelta | None = None,
     ) -> Opening[QueueConsumer]:
         """Starts a consumer of the queues that match a selector such as `queue://acme/jobs/*`.
 
-        It returns when the broker has answered its first request. Messages beyond the concurrency wait in the broker.
-        A message is reserved again and again while its handler runs, and can come more than once, with the same id.
+        It returns when the broker has answered its first request. A message can be delivered more than once, with the
+        same id. A handler that has run for a second survives lost connections and broker restarts.
+
+        concurrency: How many handlers run at a time, from 1 to 1024. Further messages wait in the broker.
+        reservation: How long a message is reserved, in whole seconds. It is renewed while its handler runs.
+        prefetch: How many messages are reserved ahead of a free slot, from 0 to 1024. It speeds up short jobs. The
+        messages are released when a handler has run, or a message has waited, for a second.
+        timeout: How long a handler may run before it is cancelled and its attempt fails. None or zero sets no limit.
         """
-        return Opening(self._consume(selector, handler, concurrency, reservation))
+
+        async def start() -> QueueConsumer:
+            with naming(RECEIVE, selector):
+                terms = Terms(
+                    selector=selector,
+                    concurrency=check_number("concurrency", concurrency, 1, QUEUE_BATCH_MAX),
+                    prefetch=check_number("prefetch", prefetch, 0, QUEUE_BATCH_MAX),
+                    reservation=check_reservation(reservation),
+                    timeout=check_span("timeout", timeout or 0) or inf,
+                )
+                messages = await self._receive(terms.request(concurrency + prefetch, wait=0))
+                if self._engine.closed is not None:
+                    release(messages)
+                    raise changed(self._engine.closed)
+            return QueueConsumer(Consumer(self._engine, terms, handler, messages))
+
+        return Opening(start())
 
     def subscribe(self, pattern: str, *, buffer: int = SUBSCRIPTION_BUFFER) -> Opening[NoticeSubscription]:
         """Yields a hint with route and backlog whenever a message becomes ready in a queue that matches a pattern.
@@ -75,12 +105,14 @@ class QueueClient(QueueMethods):
         """
         return Opening(subscribe(self._engine, HINTS, pattern, buffer))
 
-    async def _receive(self, selector: str, count: int, wait: int, reservation: int) -> list[Reserved]:
-        check(wire.QUEUE_RESERVE, selector)
+    async def _receive(self, request: wire.QueueTakeRequest) -> list[Reserved]:
+        """Repeats a request until it brings messages or its wait, which may exceed the broker's limit, is over."""
+        check(RECEIVE, request.selector)
+        wait = request.wait
         while True:
             session, part = await self._engine.ready(), min(wait, QUEUE_WAIT_SECS_MAX)
             try:
-                messages = await reserve(session, selector, count, part, reservation)
+                messages = await take(session, replace(request, wait=part))
             except FitzError as error:
                 if is_unsent(error):
                     continue
@@ -88,17 +120,6 @@ class QueueClient(QueueMethods):
             wait -= part
             if messages or wait == 0:
                 return messages
-
-    async def _consume(
-        self, selector: str, handler: QueueHandler, concurrency: int, reservation: Seconds | timedelta
-    ) -> QueueConsumer:
-        with naming(wire.QUEUE_RESERVE, selector):
-            check_number("concurrency", concurrency, 1, QUEUE_BATCH_MAX)
-            seconds = check_reservation(reservation)
-            messages = await self._receive(selector, concurrency, 0, seconds)
-            if self._engine.closed is not None:  # the end of the session frees the messages
-                raise changed(self._engine.closed)
-        return QueueConsumer(Consumer(self._engine, selector, handler, concurrency, seconds, messages))
 
 
 def check_reservation(reservation: Seconds | timedelta) -> int:

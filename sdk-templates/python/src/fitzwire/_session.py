@@ -3,6 +3,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from math import inf
 from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
 
 from ._clock import Seconds, first
@@ -22,7 +23,7 @@ from ._gen.errors import REFUSALS
 from ._gen.lease import LEASE_RELEASE, LEASE_RENEW
 from ._gen.names import LeaseLostReason, OperationName
 from ._gen.notice import NOTICE_PUBLISH
-from ._gen.queue import QUEUE_COMPLETE, QUEUE_EXTEND, QUEUE_RESERVE
+from ._gen.queue import QUEUE_COMPLETE, QUEUE_EXTEND, QUEUE_KEEP, QUEUE_SETTLE, QUEUE_TAKE
 from ._gen.registry import RECORD_CLASSES
 from ._gen.session import (
     CANCEL,
@@ -53,7 +54,6 @@ from ._transport import Transport
 
 if TYPE_CHECKING:
     from ._calls import Calls
-    from ._consumer import Delivery
     from ._engine import Engine
     from ._handle import Held
 
@@ -67,10 +67,14 @@ WANTED: Final = Capability.CORRELATION | Capability.LIFECYCLE | Capability.LIVE_
 SILENCE: Final = SDK_PEER_TIMEOUT_MS / HEARTBEAT_MS
 """How many heartbeats may pass without an answer."""
 
-KEEPING: Final = (LEASE_RENEW.type, LEASE_RELEASE.type, QUEUE_EXTEND.type, QUEUE_COMPLETE.type)
+KEEPING: Final = frozenset(
+    op.type for op in (LEASE_RENEW, LEASE_RELEASE, QUEUE_EXTEND, QUEUE_COMPLETE, QUEUE_KEEP, QUEUE_SETTLE)
+)
 """The requests that keep and free leases and reservations. They wait for no other ones, and are no more than there are
 of those, so that they need no place in a queue (W-57).
 """
+
+RENEWALS: Final = (LEASE_RENEW.type, QUEUE_KEEP.type)
 
 
 @dataclass(eq=False, slots=True)
@@ -131,7 +135,6 @@ class Session:
         self.engine = engine
         self.registrations: Registrations = Registrations(self)
         self.leases: set[Held] = set()
-        self.deliveries: set[Delivery] = set()
         self.transactions = 0
         """How many are open."""
         self.finishing: asyncio.Future[None] = loop.create_future()
@@ -163,6 +166,11 @@ class Session:
     def lifetime(self) -> str:
         """Identity of the broker process."""
         return self.hello.lifecycle.broker_lifetime_id if self.hello.lifecycle else ""
+
+    @property
+    def frame_max(self) -> float:
+        """The size in bytes of the largest transport message that the broker accepts."""
+        return (self.hello.lifecycle.max_frame_bytes if self.hello.lifecycle else 0) or inf
 
     async def greet(self, transport: Transport) -> None:
         """Sends the first message, which holds CONNECT and directly behind it CLIENT_HELLO, and awaits the answer."""
@@ -252,8 +260,8 @@ class Session:
         """Returns why a transport message cannot be sent."""
         if self.over is not None:
             return failure("handle.stale", "the session has ended")
-        if self.hello.lifecycle and 0 < self.hello.lifecycle.max_frame_bytes < len(message):
-            fit = f"at most {self.hello.lifecycle.max_frame_bytes} bytes fit (the broker's frame_recv_max)"
+        if len(message) > self.frame_max:
+            fit = f"at most {self.frame_max} bytes fit (the broker's frame_recv_max)"
             return failure("config.invalid", f"request: {len(message)} bytes, but {fit}")
         return None
 
@@ -290,7 +298,7 @@ class Session:
         self._given_up += 1
         if error is not None:
             call.fail(error)
-        if call.queued is not None or call.type == QUEUE_RESERVE.type:
+        if call.queued is not None or call.type == QUEUE_TAKE.type:
             self._write(record(CANCEL, Cancel(correlation_id=call.label)))
         self._vacate(call)
         if self._given_up > SDK_CANCELLED_MAX:
@@ -322,6 +330,7 @@ class Session:
             call.waiting = True
             return
         del self._pending[label]
+        self.engine.progress.ring()
         if call.late:
             self._given_up -= 1
             self.engine.late_replies += 1
@@ -338,17 +347,23 @@ class Session:
     def quiet(self) -> asyncio.Future[None]:
         """Returns what is done as soon as no transaction is open and no call waits.
 
-        Renewals, acquires in line and RESERVEs that wait are left out.
+        Renewals, acquires in line and TAKEs that wait are left out.
         """
         quiet = self._quiet = self._quiet or asyncio.get_running_loop().create_future()
         self.settle()
         return quiet
 
+    @property
+    def releasing(self) -> bool:
+        """Whether a SETTLE is unanswered, or a cancelled TAKE, whose reply may bring messages to release."""
+        calls = self._pending.values()
+        return any(call.type == (QUEUE_TAKE.type if call.late else QUEUE_SETTLE.type) for call in calls)
+
     def settle(self) -> None:
         """Looks whether the session has become quiet."""
         if self._quiet is None or self.calls.busy or self.transactions > 0:
             return
-        if any(call.in_flight and call.type != LEASE_RENEW.type for call in self._pending.values()):
+        if any(call.in_flight and call.type not in RENEWALS for call in self._pending.values()):
             return
         self._quiet.set_result(None)
         self._quiet = None
@@ -533,8 +548,9 @@ class Session:
         self._pending.clear()
         self._given_up = 0
         self.calls.end(changed(reason, outcome="unknown"))
-        for delivery in self.deliveries:
-            delivery.cancel()
+        if self is self.engine.latest:
+            for consumer in self.engine.consumers:
+                consumer.session_ended(self)
         self.settle()
         for call in pending:
             call.fail(changed(reason, outcome="unknown"))

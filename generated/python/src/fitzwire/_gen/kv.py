@@ -39,7 +39,7 @@ class KvPersistence(IntEnum):
     """Reply after the fsync."""
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvPair:
     """One key with its value."""
 
@@ -60,7 +60,7 @@ def read_kv_pair(r: Reader) -> KvPair:
     return KvPair(key=key, value=value)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvCommitExt:
     """How a transaction is stored."""
 
@@ -77,7 +77,7 @@ def read_kv_commit_ext(r: Reader) -> KvCommitExt:
     return KvCommitExt(persistence=persistence)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvBeginRequest:
     """Open a transaction on one route. A read-only one needs read access instead of write access.
     Rules: K-01, K-02, K-15, K-21.
@@ -105,7 +105,7 @@ def read_kv_begin_request(r: Reader) -> KvBeginRequest:
     return KvBeginRequest(route=route, mode=mode, persistence=persistence)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvBeginReply:
     """Open a transaction on one route. A read-only one needs read access instead of write access.
     Rules: K-01, K-02, K-15, K-21.
@@ -126,7 +126,7 @@ def read_kv_begin_reply(r: Reader) -> KvBeginReply:
     return KvBeginReply(tx=tx)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvCommitRequest:
     """Commit a transaction.
     Rules: K-01, K-17, K-18, K-22.
@@ -154,7 +154,7 @@ def read_kv_commit_request(r: Reader) -> KvCommitRequest:
     return KvCommitRequest(tx=tx, route=route, ext=ext)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvCommitReply:
     """Commit a transaction.
     Rules: K-01, K-17, K-18, K-22.
@@ -170,7 +170,7 @@ def read_kv_commit_reply(r: Reader) -> KvCommitReply:
     return KvCommitReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvRollbackRequest:
     """Roll back a transaction.
     Rules: K-05, K-22.
@@ -193,7 +193,7 @@ def read_kv_rollback_request(r: Reader) -> KvRollbackRequest:
     return KvRollbackRequest(tx=tx, route=route)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvRollbackReply:
     """Roll back a transaction.
     Rules: K-05, K-22.
@@ -209,7 +209,7 @@ def read_kv_rollback_reply(r: Reader) -> KvRollbackReply:
     return KvRollbackReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvGetRequest:
     """Read the value of a key.
     Rules: K-03, K-04, K-08.
@@ -236,7 +236,7 @@ def read_kv_get_request(r: Reader) -> KvGetRequest:
     return KvGetRequest(tx=tx, route=route, key=key)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvGetReply:
     """Read the value of a key.
     Rules: K-03, K-04, K-08.
@@ -259,7 +259,7 @@ def read_kv_get_reply(r: Reader) -> KvGetReply:
     return KvGetReply(value=value)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvPutRequest:
     """Set the value of a key.
     Rules: K-07, K-16, K-24.
@@ -290,7 +290,7 @@ def read_kv_put_request(r: Reader) -> KvPutRequest:
     return KvPutRequest(tx=tx, route=route, key=key, value=value)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvPutReply:
     """Set the value of a key.
     Rules: K-07, K-16, K-24.
@@ -306,7 +306,7 @@ def read_kv_put_reply(r: Reader) -> KvPutReply:
     return KvPutReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvInsertRequest:
     """Set the value of a key that is absent.
     Rules: K-08, K-23.
@@ -337,7 +337,7 @@ def read_kv_insert_request(r: Reader) -> KvInsertRequest:
     return KvInsertRequest(tx=tx, route=route, key=key, value=value)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvInsertReply:
     """Set the value of a key that is absent.
     Rules: K-08, K-23.
@@ -353,7 +353,7 @@ def read_kv_insert_reply(r: Reader) -> KvInsertReply:
     return KvInsertReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvDeleteRequest:
     """Remove a key. One that is absent counts as removed.
     Rules: K-08.
@@ -380,7 +380,7 @@ def read_kv_delete_request(r: Reader) -> KvDeleteRequest:
     return KvDeleteRequest(tx=tx, route=route, key=key)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvDeleteReply:
     """Remove a key. One that is absent counts as removed.
     Rules: K-08.
@@ -396,7 +396,7 @@ def read_kv_delete_reply(r: Reader) -> KvDeleteReply:
     return KvDeleteReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvDeleteRangeRequest:
     """Remove the keys of a range.
     Rules: K-09.
@@ -427,7 +427,7 @@ def read_kv_delete_range_request(r: Reader) -> KvDeleteRangeRequest:
     return KvDeleteRangeRequest(tx=tx, route=route, start=start, end=end)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvDeleteRangeReply:
     """Remove the keys of a range.
     Rules: K-09.
@@ -443,7 +443,7 @@ def read_kv_delete_range_reply(r: Reader) -> KvDeleteRangeReply:
     return KvDeleteRangeReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvScanRequest:
     """Read one page of keys.
     Rules: K-10, K-11, K-12, K-13.
@@ -501,7 +501,7 @@ def read_kv_scan_request(r: Reader) -> KvScanRequest:
     )
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvScanReply:
     """Read one page of keys.
     Rules: K-10, K-11, K-12, K-13.
@@ -528,7 +528,7 @@ def read_kv_scan_reply(r: Reader) -> KvScanReply:
     return KvScanReply(pairs=pairs, has_more=has_more)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvSubscribeRequest:
     """Subscribe to commit notifications for matching routes.
     Rules: W-91, W-93.
@@ -547,7 +547,7 @@ def read_kv_subscribe_request(r: Reader) -> KvSubscribeRequest:
     return KvSubscribeRequest(pattern=pattern)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvSubscribeReply:
     """Subscribe to commit notifications for matching routes.
     Rules: W-91, W-93.
@@ -568,7 +568,7 @@ def read_kv_subscribe_reply(r: Reader) -> KvSubscribeReply:
     return KvSubscribeReply(subscription_id=subscription_id)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvUnsubscribeRequest:
     """Remove a registration of this session. Removing an unknown one succeeds.
     Rules: W-95.
@@ -587,7 +587,7 @@ def read_kv_unsubscribe_request(r: Reader) -> KvUnsubscribeRequest:
     return KvUnsubscribeRequest(pattern=pattern)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvUnsubscribeReply:
     """Remove a registration of this session. Removing an unknown one succeeds.
     Rules: W-95.
@@ -603,7 +603,7 @@ def read_kv_unsubscribe_reply(r: Reader) -> KvUnsubscribeReply:
     return KvUnsubscribeReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class KvNotify:
     """A transaction has changed a keyspace.
     Rules: K-19.

@@ -36,7 +36,7 @@ class LeaseGrantKind(IntEnum):
     """The request joined a waiter of the same session and owner; a second reply follows."""
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LeaseItem:
     """One held lease, as an observer sees it. It grants no rights.
     Rules: L-12, L-13, L-19, L-53, L-60, L-61.
@@ -82,7 +82,7 @@ def read_lease_item(r: Reader) -> LeaseItem:
     )
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LeaseCursor:
     """Where the next page of a listing starts. Opaque.
     Rules: L-62, L-63.
@@ -105,7 +105,7 @@ def read_lease_cursor(r: Reader) -> LeaseCursor:
     return LeaseCursor(snapshot_id=snapshot_id, offset=offset)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LeaseLivePage:
     """Extra page fields in a session with live inventory.
     Rules: LI-01, LI-03.
@@ -124,7 +124,7 @@ def read_lease_live_page(r: Reader) -> LeaseLivePage:
     return LeaseLivePage(revision=revision)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LeaseChangeReleased:
     """The lease is free."""
 
@@ -141,7 +141,7 @@ def read_lease_change_released(r: Reader) -> LeaseChangeReleased:
     return LeaseChangeReleased(route=route)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LeaseChangeHeld:
     """It was granted."""
 
@@ -182,7 +182,7 @@ def read_lease_change(r: Reader) -> LeaseChange:
     r.mistake("bad enum")
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LeaseAcquireRequest:
     """Acquire the lease on one concrete route, optionally waiting for it.
     Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
@@ -214,7 +214,7 @@ def read_lease_acquire_request(r: Reader) -> LeaseAcquireRequest:
     return LeaseAcquireRequest(route=route, owner_id=owner_id, ttl=ttl, wait=wait)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LeaseAcquireReply:
     """Acquire the lease on one concrete route, optionally waiting for it.
     Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
@@ -239,7 +239,7 @@ def read_lease_acquire_reply(r: Reader) -> LeaseAcquireReply:
     return LeaseAcquireReply(kind=kind, fencing_token=fencing_token)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LeaseRenewRequest:
     """Replace the deadline of a held lease.
     Rules: L-40, L-41, L-42, L-43, L-44, L-46.
@@ -270,7 +270,7 @@ def read_lease_renew_request(r: Reader) -> LeaseRenewRequest:
     return LeaseRenewRequest(route=route, owner_id=owner_id, fencing_token=fencing_token, ttl=ttl)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LeaseRenewReply:
     """Replace the deadline of a held lease.
     Rules: L-40, L-41, L-42, L-43, L-44, L-46.
@@ -291,7 +291,7 @@ def read_lease_renew_reply(r: Reader) -> LeaseRenewReply:
     return LeaseRenewReply(fencing_token=fencing_token)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LeaseReleaseRequest:
     """Release a lease. Releasing a lease that is not held succeeds.
     Rules: L-40, L-41, L-42, L-43, L-44.
@@ -318,7 +318,7 @@ def read_lease_release_request(r: Reader) -> LeaseReleaseRequest:
     return LeaseReleaseRequest(route=route, owner_id=owner_id, fencing_token=fencing_token)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LeaseReleaseReply:
     """Release a lease. Releasing a lease that is not held succeeds.
     Rules: L-40, L-41, L-42, L-43, L-44.
@@ -334,7 +334,7 @@ def read_lease_release_reply(r: Reader) -> LeaseReleaseReply:
     return LeaseReleaseReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LeaseQueryRequest:
     """Who holds one route, and how many wait for it.
     Rules: L-35, L-40, L-41, L-48.
@@ -353,7 +353,7 @@ def read_lease_query_request(r: Reader) -> LeaseQueryRequest:
     return LeaseQueryRequest(route=route)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LeaseQueryReply:
     """Who holds one route, and how many wait for it.
     Rules: L-35, L-40, L-41, L-48.
@@ -390,7 +390,7 @@ def read_lease_query_reply(r: Reader) -> LeaseQueryReply:
     return LeaseQueryReply(held=held, owner_id=owner_id, ttl_remaining=ttl_remaining, pending_waiters=pending_waiters)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LeaseSubscribeRequest:
     """Subscribe to every grant and release on matching routes.
     Rules: L-70, W-91, W-93.
@@ -409,7 +409,7 @@ def read_lease_subscribe_request(r: Reader) -> LeaseSubscribeRequest:
     return LeaseSubscribeRequest(selector=selector)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LeaseSubscribeReply:
     """Subscribe to every grant and release on matching routes.
     Rules: L-70, W-91, W-93.
@@ -430,7 +430,7 @@ def read_lease_subscribe_reply(r: Reader) -> LeaseSubscribeReply:
     return LeaseSubscribeReply(subscription_id=subscription_id)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LeaseUnsubscribeRequest:
     """Remove a registration. Removing an unknown one succeeds.
     Rules: W-95.
@@ -449,7 +449,7 @@ def read_lease_unsubscribe_request(r: Reader) -> LeaseUnsubscribeRequest:
     return LeaseUnsubscribeRequest(selector=selector)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LeaseUnsubscribeReply:
     """Remove a registration. Removing an unknown one succeeds.
     Rules: W-95.
@@ -465,7 +465,7 @@ def read_lease_unsubscribe_reply(r: Reader) -> LeaseUnsubscribeReply:
     return LeaseUnsubscribeReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LeaseListRequest:
     """One page of the leases that match a selector, from one snapshot.
     Rules: L-50, L-51, L-56, L-58, L-59.
@@ -494,7 +494,7 @@ def read_lease_list_request(r: Reader) -> LeaseListRequest:
     return LeaseListRequest(selector=selector, cursor=cursor, limit=limit)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LeaseListReply:
     """One page of the leases that match a selector, from one snapshot.
     Rules: L-50, L-51, L-56, L-58, L-59.
@@ -528,7 +528,7 @@ def read_lease_list_reply(r: Reader) -> LeaseListReply:
     return LeaseListReply(items=items, next=next, live=live)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LeaseNotify:
     """A hint that the lease on this route was granted or released. It carries no data.
     Rules: L-71, L-72, L-74.
@@ -553,7 +553,7 @@ def read_lease_notify(r: Reader) -> LeaseNotify:
     return LeaseNotify(subscription_id=subscription_id, route=route)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LeaseChanged:
     """One grant or release; replaces notify in sessions with live inventory.
     Rules: LI-05, LI-06.

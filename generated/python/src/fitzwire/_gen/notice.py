@@ -13,7 +13,7 @@ from .bounds import NOTICE_BODY_MAX, RECORD_VALUE_MAX, ROUTE_BYTES_MAX
 from .routes import NOTICE_ROUTES
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class NoticePublishRequest:
     """Send a notice to every registration that matches its route now.
     Rules: N-01, N-04, N-05, N-07, N-11.
@@ -36,7 +36,7 @@ def read_notice_publish_request(r: Reader) -> NoticePublishRequest:
     return NoticePublishRequest(route=route, body=body)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class NoticeSubscribeRequest:
     """Receive the notices whose routes match.
     Rules: N-06, W-91.
@@ -55,7 +55,7 @@ def read_notice_subscribe_request(r: Reader) -> NoticeSubscribeRequest:
     return NoticeSubscribeRequest(pattern=pattern)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class NoticeSubscribeReply:
     """Receive the notices whose routes match.
     Rules: N-06, W-91.
@@ -78,7 +78,7 @@ def read_notice_subscribe_reply(r: Reader) -> NoticeSubscribeReply:
     return NoticeSubscribeReply(subscription_id=subscription_id)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class NoticeUnsubscribeRequest:
     """Remove a registration of this session. Removing an unknown one succeeds.
     Rules: N-09, N-10, W-95.
@@ -97,7 +97,7 @@ def read_notice_unsubscribe_request(r: Reader) -> NoticeUnsubscribeRequest:
     return NoticeUnsubscribeRequest(subscription_id=subscription_id)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class NoticeUnsubscribeReply:
     """Remove a registration of this session. Removing an unknown one succeeds.
     Rules: N-09, N-10, W-95.
@@ -113,7 +113,7 @@ def read_notice_unsubscribe_reply(r: Reader) -> NoticeUnsubscribeReply:
     return NoticeUnsubscribeReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class NoticeUnsubscribeAllRequest:
     """Remove all registrations of this session.
     Rules: N-10, W-95.
@@ -128,7 +128,7 @@ def read_notice_unsubscribe_all_request(r: Reader) -> NoticeUnsubscribeAllReques
     return NoticeUnsubscribeAllRequest()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class NoticeUnsubscribeAllReply:
     """Remove all registrations of this session.
     Rules: N-10, W-95.
@@ -144,7 +144,7 @@ def read_notice_unsubscribe_all_reply(r: Reader) -> NoticeUnsubscribeAllReply:
     return NoticeUnsubscribeAllReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class NoticeNotify:
     """One notice.
     Rules: N-02, N-08.
@@ -171,7 +171,7 @@ def read_notice_notify(r: Reader) -> NoticeNotify:
     return NoticeNotify(subscription_id=subscription_id, concrete_route=concrete_route, body=body)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class NoticeLost:
     """Notices of a registration found no room. The registration stays.
     Rules: N-16.

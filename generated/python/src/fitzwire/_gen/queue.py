@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from enum import IntEnum
+from math import inf
 from typing import Final
 
 from .._codec import Codec, Reader, Writer
@@ -57,7 +58,7 @@ class QueueMessageState(IntEnum):
     """It is a dead letter."""
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueReservedMessage:
     """A message and its reservation token."""
 
@@ -82,7 +83,7 @@ def read_queue_reserved_message(r: Reader) -> QueueReservedMessage:
     return QueueReservedMessage(message_id=message_id, token=token, body=body)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueRoutedMessage:
     """A reserved message with its queue."""
 
@@ -111,7 +112,7 @@ def read_queue_routed_message(r: Reader) -> QueueRoutedMessage:
     return QueueRoutedMessage(concrete_route=concrete_route, message_id=message_id, token=token, body=body)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueHeader:
     """One header of a message."""
 
@@ -132,7 +133,7 @@ def read_queue_header(r: Reader) -> QueueHeader:
     return QueueHeader(key=key, value=value)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueEntry:
     """One message to send, with its options."""
 
@@ -168,7 +169,7 @@ def write_queue_entry(w: Writer, v: QueueEntry) -> None:
         w.items(v.headers, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, write_queue_header)
     w.flag(v.max_attempts is not None)
     if v.max_attempts is not None:
-        w.field("max_attempts", "").u32(w.within(v.max_attempts, 1, float("inf")))
+        w.field("max_attempts", "").u32(w.within(v.max_attempts, 1, inf))
     w.flag(v.expires_after is not None)
     if v.expires_after is not None:
         w.field("expires_after", "queue_delay_secs_max").u64(w.within(v.expires_after, 1, QUEUE_DELAY_SECS_MAX))
@@ -178,12 +179,12 @@ def read_queue_entry(r: Reader) -> QueueEntry:
     body = r.blob(RECORD_VALUE_MAX)
     delay = r.within(r.u64(), 0, QUEUE_DELAY_SECS_MAX) if r.flag() else None
     headers = r.items(r.u32(), 8, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, read_queue_header) if r.flag() else None
-    max_attempts = r.within(r.u32(), 1, float("inf")) if r.flag() else None
+    max_attempts = r.within(r.u32(), 1, inf) if r.flag() else None
     expires_after = r.within(r.u64(), 1, QUEUE_DELAY_SECS_MAX) if r.flag() else None
     return QueueEntry(body=body, delay=delay, headers=headers, max_attempts=max_attempts, expires_after=expires_after)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueDelivery:
     """A reserved message with its history."""
 
@@ -213,7 +214,7 @@ def write_queue_delivery(w: Writer, v: QueueDelivery) -> None:
         w.field("concrete_route", "route_bytes_max").text(v.concrete_route, ROUTE_BYTES_MAX)
     w.field("message_id", "").u64(v.message_id)
     w.field("token", "").u64(v.token)
-    w.field("attempt", "").u32(w.within(v.attempt, 1, float("inf")))
+    w.field("attempt", "").u32(w.within(v.attempt, 1, inf))
     w.field("sent_at", "").u64(v.sent_at)
     w.flag(v.headers is not None)
     if v.headers is not None:
@@ -232,7 +233,7 @@ def read_queue_delivery(r: Reader) -> QueueDelivery:
     concrete_route = r.route(ROUTE_BYTES_MAX) if r.flag() else None
     message_id = r.u64()
     token = r.u64()
-    attempt = r.within(r.u32(), 1, float("inf"))
+    attempt = r.within(r.u32(), 1, inf)
     sent_at = r.u64()
     headers = r.items(r.u32(), 8, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, read_queue_header) if r.flag() else None
     last_error = r.text(QUEUE_REASON_BYTES_MAX) if r.flag() else None
@@ -249,7 +250,7 @@ def read_queue_delivery(r: Reader) -> QueueDelivery:
     )
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueSettlement:
     """The end of one reservation."""
 
@@ -297,7 +298,7 @@ def read_queue_settlement(r: Reader) -> QueueSettlement:
     )
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueMessageInfo:
     """A message as it was at one moment."""
 
@@ -366,7 +367,7 @@ def read_queue_message_info(r: Reader) -> QueueMessageInfo:
     )
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueEnqueueRequest:
     """Store one message.
     Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42.
@@ -419,7 +420,7 @@ def write_queue_enqueue_request(w: Writer, v: QueueEnqueueRequest) -> None:
         w.flag(False)
     if v.max_attempts is not None:
         w.flag(True)
-        w.field("max_attempts", "").u32(w.within(v.max_attempts, 1, float("inf")))
+        w.field("max_attempts", "").u32(w.within(v.max_attempts, 1, inf))
     elif v.expires_after is not None or v.key is not None or v.sequence is not None:
         w.flag(False)
     if v.expires_after is not None:
@@ -442,7 +443,7 @@ def read_queue_enqueue_request(r: Reader) -> QueueEnqueueRequest:
     body = r.blob(QUEUE_BODY_MAX - len(route.encode()))
     delay = r.within(r.u64(), 0, QUEUE_DELAY_SECS_MAX) if r.more and r.flag() else None
     headers = r.items(r.u32(), 8, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, read_queue_header) if r.more and r.flag() else None
-    max_attempts = r.within(r.u32(), 1, float("inf")) if r.more and r.flag() else None
+    max_attempts = r.within(r.u32(), 1, inf) if r.more and r.flag() else None
     expires_after = r.within(r.u64(), 1, QUEUE_DELAY_SECS_MAX) if r.more and r.flag() else None
     key = r.text(QUEUE_KEY_BYTES_MAX) if r.more and r.flag() else None
     sequence = r.u64() if r.more and r.flag() else None
@@ -458,7 +459,7 @@ def read_queue_enqueue_request(r: Reader) -> QueueEnqueueRequest:
     )
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueEnqueueReply:
     """Store one message.
     Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42.
@@ -479,7 +480,7 @@ def read_queue_enqueue_reply(r: Reader) -> QueueEnqueueReply:
     return QueueEnqueueReply(message_id=message_id)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueReserveRequest:
     """Reserve messages for a time, optionally waiting for them.
     Rules: Q-04, Q-05, Q-06, Q-13.
@@ -514,7 +515,7 @@ def read_queue_reserve_request(r: Reader) -> QueueReserveRequest:
     return QueueReserveRequest(selector=selector, reservation=reservation, batch=batch, wait=wait)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueReserveReply:
     """Reserve messages for a time, optionally waiting for them.
     Rules: Q-04, Q-05, Q-06, Q-13.
@@ -537,7 +538,7 @@ def read_queue_reserve_reply(r: Reader) -> QueueReserveReply:
     return QueueReserveReply(messages=messages)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueReserveRoutedRequest:
     """The reply to a RESERVE whose selector has a wildcard.
     Rules: Q-04, Q-05, Q-06, Q-13.
@@ -572,7 +573,7 @@ def read_queue_reserve_routed_request(r: Reader) -> QueueReserveRoutedRequest:
     return QueueReserveRoutedRequest(selector=selector, reservation=reservation, batch=batch, wait=wait)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueReserveRoutedReply:
     """The reply to a RESERVE whose selector has a wildcard.
     Rules: Q-04, Q-05, Q-06, Q-13.
@@ -595,7 +596,7 @@ def read_queue_reserve_routed_reply(r: Reader) -> QueueReserveRoutedReply:
     return QueueReserveRoutedReply(messages=messages)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueExtendRequest:
     """Replace the expiry of a reservation.
     Rules: Q-09, Q-21.
@@ -626,7 +627,7 @@ def read_queue_extend_request(r: Reader) -> QueueExtendRequest:
     return QueueExtendRequest(route=route, message_id=message_id, token=token, reservation=reservation)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueExtendReply:
     """Replace the expiry of a reservation.
     Rules: Q-09, Q-21.
@@ -642,7 +643,7 @@ def read_queue_extend_reply(r: Reader) -> QueueExtendReply:
     return QueueExtendReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueCompleteRequest:
     """Remove a reserved message.
     Rules: Q-08, Q-17, Q-21.
@@ -669,7 +670,7 @@ def read_queue_complete_request(r: Reader) -> QueueCompleteRequest:
     return QueueCompleteRequest(route=route, message_id=message_id, token=token)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueCompleteReply:
     """Remove a reserved message.
     Rules: Q-08, Q-17, Q-21.
@@ -685,7 +686,7 @@ def read_queue_complete_reply(r: Reader) -> QueueCompleteReply:
     return QueueCompleteReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueSubscribeRequest:
     """Subscribe to notifications of ready messages in matching queues.
     Rules: W-91, W-93.
@@ -704,7 +705,7 @@ def read_queue_subscribe_request(r: Reader) -> QueueSubscribeRequest:
     return QueueSubscribeRequest(pattern=pattern)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueSubscribeReply:
     """Subscribe to notifications of ready messages in matching queues.
     Rules: W-91, W-93.
@@ -727,7 +728,7 @@ def read_queue_subscribe_reply(r: Reader) -> QueueSubscribeReply:
     return QueueSubscribeReply(subscription_id=subscription_id)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueUnsubscribeRequest:
     """Remove a registration of this session. Removing an unknown one succeeds.
     Rules: W-95.
@@ -746,7 +747,7 @@ def read_queue_unsubscribe_request(r: Reader) -> QueueUnsubscribeRequest:
     return QueueUnsubscribeRequest(pattern=pattern)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueUnsubscribeReply:
     """Remove a registration of this session. Removing an unknown one succeeds.
     Rules: W-95.
@@ -762,7 +763,7 @@ def read_queue_unsubscribe_reply(r: Reader) -> QueueUnsubscribeReply:
     return QueueUnsubscribeReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueEnqueueBatchRequest:
     """Store several messages in one queue, all or none.
     Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43.
@@ -803,7 +804,7 @@ def read_queue_enqueue_batch_request(r: Reader) -> QueueEnqueueBatchRequest:
     return QueueEnqueueBatchRequest(route=route, entries=entries, key=key, sequence=sequence)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueEnqueueBatchReply:
     """Store several messages in one queue, all or none.
     Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43.
@@ -828,7 +829,7 @@ def read_queue_enqueue_batch_reply(r: Reader) -> QueueEnqueueBatchReply:
     return QueueEnqueueBatchReply(first_id=first_id, duplicate=duplicate)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueTakeRequest:
     """Reserve messages as RESERVE does, and return each with its history.
     Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50.
@@ -865,7 +866,7 @@ def read_queue_take_request(r: Reader) -> QueueTakeRequest:
     return QueueTakeRequest(selector=selector, reservation=reservation, batch=batch, wait=wait, settles=settles)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueTakeReply:
     """Reserve messages as RESERVE does, and return each with its history.
     Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50.
@@ -892,7 +893,7 @@ def read_queue_take_reply(r: Reader) -> QueueTakeReply:
     return QueueTakeReply(waited=waited, deliveries=deliveries)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueKeepRequest:
     """Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
     Rules: Q-45, Q-46.
@@ -923,7 +924,7 @@ def read_queue_keep_request(r: Reader) -> QueueKeepRequest:
     return QueueKeepRequest(route=route, message_id=message_id, token=token, reservation=reservation)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueKeepReply:
     """Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
     Rules: Q-45, Q-46.
@@ -937,16 +938,16 @@ class QueueKeepReply:
 
 def write_queue_keep_reply(w: Writer, v: QueueKeepReply) -> None:
     w.u8(0)
-    w.field("granted", "").u64(w.within(v.granted, 1, float("inf")))
+    w.field("granted", "").u64(w.within(v.granted, 1, inf))
 
 
 def read_queue_keep_reply(r: Reader) -> QueueKeepReply:
     r.constant(r.u8(), 0)
-    granted = r.within(r.u64(), 1, float("inf"))
+    granted = r.within(r.u64(), 1, inf)
     return QueueKeepReply(granted=granted)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueSettleRequest:
     """End reservations in one queue, each with its outcome. It is safe to resend.
     Rules: Q-17, Q-47, Q-48.
@@ -971,7 +972,7 @@ def read_queue_settle_request(r: Reader) -> QueueSettleRequest:
     return QueueSettleRequest(route=route, settlements=settlements)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueSettleReply:
     """End reservations in one queue, each with its outcome. It is safe to resend.
     Rules: Q-17, Q-47, Q-48.
@@ -996,7 +997,7 @@ def read_queue_settle_reply(r: Reader) -> QueueSettleReply:
     return QueueSettleReply(stale=stale)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueuePeekRequest:
     """Read one page of a queue's messages without reserving them.
     Rules: Q-51.
@@ -1033,7 +1034,7 @@ def read_queue_peek_request(r: Reader) -> QueuePeekRequest:
     return QueuePeekRequest(route=route, after=after, state=state, page_size=page_size)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueuePeekReply:
     """Read one page of a queue's messages without reserving them.
     Rules: Q-51.
@@ -1064,7 +1065,7 @@ def read_queue_peek_reply(r: Reader) -> QueuePeekReply:
     return QueuePeekReply(next=next, messages=messages)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueRemoveRequest:
     """Remove a message that is ready or delayed.
     Rules: Q-17, Q-52.
@@ -1087,7 +1088,7 @@ def read_queue_remove_request(r: Reader) -> QueueRemoveRequest:
     return QueueRemoveRequest(route=route, message_id=message_id)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueRemoveReply:
     """Remove a message that is ready or delayed.
     Rules: Q-17, Q-52.
@@ -1103,7 +1104,7 @@ def read_queue_remove_reply(r: Reader) -> QueueRemoveReply:
     return QueueRemoveReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueReadBodyRequest:
     """Read the body of one message, in any state.
     Rules: Q-51.
@@ -1126,7 +1127,7 @@ def read_queue_read_body_request(r: Reader) -> QueueReadBodyRequest:
     return QueueReadBodyRequest(route=route, message_id=message_id)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueReadBodyReply:
     """Read the body of one message, in any state.
     Rules: Q-51.
@@ -1147,7 +1148,7 @@ def read_queue_read_body_reply(r: Reader) -> QueueReadBodyReply:
     return QueueReadBodyReply(body=body)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class QueueNotify:
     """A message has become ready.
     Rules: Q-19.
@@ -1321,6 +1322,7 @@ QUEUE_TAKE: Final[Operation[QueueTakeRequest, QueueTakeReply]] = Operation(
     read_only=False,
     subject=lambda request: request.selector,
     check=lambda text: parse_selector(QUEUE_ROUTES, text),
+    needs=lambda request: Capability.JOBS,
     request=Codec(write=write_queue_take_request, read=read_queue_take_request),
     reply=Codec(write=write_queue_take_reply, read=read_queue_take_reply),
 )
@@ -1336,6 +1338,7 @@ QUEUE_KEEP: Final[Operation[QueueKeepRequest, QueueKeepReply]] = Operation(
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
+    needs=lambda request: Capability.JOBS,
     request=Codec(write=write_queue_keep_request, read=read_queue_keep_request),
     reply=Codec(write=write_queue_keep_reply, read=read_queue_keep_reply),
 )
@@ -1352,6 +1355,7 @@ QUEUE_SETTLE: Final[Operation[QueueSettleRequest, QueueSettleReply]] = Operation
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
+    needs=lambda request: Capability.JOBS,
     request=Codec(write=write_queue_settle_request, read=read_queue_settle_request),
     reply=Codec(write=write_queue_settle_reply, read=read_queue_settle_reply),
 )

@@ -67,7 +67,7 @@ def decode_queue_receipt(r: WireQueueEnqueueBatchReply) -> QueueReceipt:
 class QueueEntry:
     """One message to send, with its options."""
 
-    body: bytes
+    body: Data
     """The message. The limit is 65535 bytes (record_value_max)."""
     delay: Seconds | timedelta = 0
     """How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and

@@ -60,7 +60,7 @@ class RpcCancelStatus(IntEnum):
     """The worker's outbound queue is full; the call continues."""
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class RpcWorkerExt:
     """A worker's capabilities."""
 
@@ -79,7 +79,7 @@ def read_rpc_worker_ext(r: Reader) -> RpcWorkerExt:
     return RpcWorkerExt(cancellation=cancellation)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class RpcBudgetExt:
     """How long a call may take."""
 
@@ -100,7 +100,7 @@ def read_rpc_budget_ext(r: Reader) -> RpcBudgetExt:
     return RpcBudgetExt(budget=budget)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class RpcNoteGiveUp:
     """The caller cancels."""
 
@@ -121,7 +121,7 @@ def read_rpc_note_give_up(r: Reader) -> RpcNoteGiveUp:
     return RpcNoteGiveUp(call_id=call_id, reason=reason)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class RpcNoteDone:
     """The worker has cleaned up."""
 
@@ -160,7 +160,7 @@ def read_rpc_note(r: Reader) -> RpcNote:
     r.mistake("bad enum")
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class RpcSignalStop:
     """The worker is asked to stop."""
 
@@ -181,7 +181,7 @@ def read_rpc_signal_stop(r: Reader) -> RpcSignalStop:
     return RpcSignalStop(call_id=call_id, reason=reason)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class RpcSignalOutcome:
     """The answer to a cancellation."""
 
@@ -224,7 +224,7 @@ def read_rpc_signal(r: Reader) -> RpcSignal:
     r.mistake("bad enum")
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class RpcSubscribeWorkerRequest:
     """Receive calls whose routes match.
     Rules: P-04, W-93.
@@ -252,7 +252,7 @@ def read_rpc_subscribe_worker_request(r: Reader) -> RpcSubscribeWorkerRequest:
     return RpcSubscribeWorkerRequest(pattern=pattern, max_concurrent=max_concurrent, ext=ext)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class RpcSubscribeWorkerReply:
     """Receive calls whose routes match.
     Rules: P-04, W-93.
@@ -270,7 +270,7 @@ def read_rpc_subscribe_worker_reply(r: Reader) -> RpcSubscribeWorkerReply:
     return RpcSubscribeWorkerReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class RpcUnsubscribeWorkerRequest:
     """Stop receiving calls for a pattern. Running calls continue.
     Rules: P-13, W-95.
@@ -289,7 +289,7 @@ def read_rpc_unsubscribe_worker_request(r: Reader) -> RpcUnsubscribeWorkerReques
     return RpcUnsubscribeWorkerRequest(pattern=pattern)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class RpcUnsubscribeWorkerReply:
     """Stop receiving calls for a pattern. Running calls continue.
     Rules: P-13, W-95.
@@ -307,7 +307,7 @@ def read_rpc_unsubscribe_worker_reply(r: Reader) -> RpcUnsubscribeWorkerReply:
     return RpcUnsubscribeWorkerReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class RpcCallRequest:
     """Call one of the workers of a route.
     Rules: P-01, P-02, P-03, P-06, P-16, P-21.
@@ -339,7 +339,7 @@ def read_rpc_call_request(r: Reader) -> RpcCallRequest:
     return RpcCallRequest(call_id=call_id, route=route, body=body, ext=ext)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class RpcInvoke:
     """A call for a worker.
     Rules: P-10, P-22.
@@ -371,7 +371,7 @@ def read_rpc_invoke(r: Reader) -> RpcInvoke:
     return RpcInvoke(call_id=call_id, route=route, body=body, ext=ext)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class RpcResponse:
     """One frame of an answer, from the worker to the broker and from there to the caller.
     Rules: P-08, P-09, P-11, P-12.
@@ -402,7 +402,7 @@ def read_rpc_response(r: Reader) -> RpcResponse:
     return RpcResponse(call_id=call_id, sequence=sequence, last=last, body=body)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class RpcCancel:
     """Cancels a call, or reports that a worker has cleaned up.
     Rules: P-30, P-38, P-39.
@@ -421,7 +421,7 @@ def read_rpc_cancel(r: Reader) -> RpcCancel:
     return RpcCancel(note=note)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class RpcLifecycle:
     """Asks a worker to stop, or answers a caller's cancellation.
     Rules: P-14, P-24, P-31.

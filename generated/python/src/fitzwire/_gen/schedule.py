@@ -32,7 +32,7 @@ class ScheduleDeliveryMode(IntEnum):
     """Each occurrence goes to only one of the matching subscribers."""
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class ScheduleEntry:
     """One definition."""
 
@@ -61,7 +61,7 @@ def read_schedule_entry(r: Reader) -> ScheduleEntry:
     return ScheduleEntry(route=route, cron=cron, mode=mode, payload=payload)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class ScheduleCreateRequest:
     """Store a definition, in place of one with the same route.
     Rules: H-01, H-06, H-13.
@@ -92,7 +92,7 @@ def read_schedule_create_request(r: Reader) -> ScheduleCreateRequest:
     return ScheduleCreateRequest(route=route, cron=cron, mode=mode, payload=payload)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class ScheduleCreateReply:
     """Store a definition, in place of one with the same route.
     Rules: H-01, H-06, H-13.
@@ -108,7 +108,7 @@ def read_schedule_create_reply(r: Reader) -> ScheduleCreateReply:
     return ScheduleCreateReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class ScheduleCancelRequest:
     """Remove a definition. One that does not exist counts as removed.
     Rules: H-02.
@@ -127,7 +127,7 @@ def read_schedule_cancel_request(r: Reader) -> ScheduleCancelRequest:
     return ScheduleCancelRequest(route=route)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class ScheduleCancelReply:
     """Remove a definition. One that does not exist counts as removed.
     Rules: H-02.
@@ -143,7 +143,7 @@ def read_schedule_cancel_reply(r: Reader) -> ScheduleCancelReply:
     return ScheduleCancelReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class ScheduleListRequest:
     """Read one page of definitions by its offset.
     Rules: H-04.
@@ -172,7 +172,7 @@ def read_schedule_list_request(r: Reader) -> ScheduleListRequest:
     return ScheduleListRequest(offset=offset, limit=limit)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class ScheduleListReply:
     """Read one page of definitions by its offset.
     Rules: H-04.
@@ -198,7 +198,7 @@ def read_schedule_list_reply(r: Reader) -> ScheduleListReply:
     return ScheduleListReply(total=total, entries=entries)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class ScheduleSubscribeRequest:
     """Receive the occurrences whose routes match.
     Rules: W-91, W-93.
@@ -217,7 +217,7 @@ def read_schedule_subscribe_request(r: Reader) -> ScheduleSubscribeRequest:
     return ScheduleSubscribeRequest(selector=selector)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class ScheduleSubscribeReply:
     """Receive the occurrences whose routes match.
     Rules: W-91, W-93.
@@ -240,7 +240,7 @@ def read_schedule_subscribe_reply(r: Reader) -> ScheduleSubscribeReply:
     return ScheduleSubscribeReply(subscription_id=subscription_id)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class ScheduleUnsubscribeRequest:
     """Remove a registration of this session. Removing an unknown one succeeds.
     Rules: W-95.
@@ -259,7 +259,7 @@ def read_schedule_unsubscribe_request(r: Reader) -> ScheduleUnsubscribeRequest:
     return ScheduleUnsubscribeRequest(selector=selector)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class ScheduleUnsubscribeReply:
     """Remove a registration of this session. Removing an unknown one succeeds.
     Rules: W-95.
@@ -275,7 +275,7 @@ def read_schedule_unsubscribe_reply(r: Reader) -> ScheduleUnsubscribeReply:
     return ScheduleUnsubscribeReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class ScheduleCreateBatchRequest:
     """Store several definitions, all or none. Access is needed to every route.
     Rules: H-03.
@@ -296,7 +296,7 @@ def read_schedule_create_batch_request(r: Reader) -> ScheduleCreateBatchRequest:
     return ScheduleCreateBatchRequest(entries=entries)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class ScheduleCreateBatchReply:
     """Store several definitions, all or none. Access is needed to every route.
     Rules: H-03.
@@ -312,7 +312,7 @@ def read_schedule_create_batch_reply(r: Reader) -> ScheduleCreateBatchReply:
     return ScheduleCreateBatchReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class ScheduleListV2Request:
     """Read one page of definitions behind another.
     Rules: H-05.
@@ -339,7 +339,7 @@ def read_schedule_list_v2_request(r: Reader) -> ScheduleListV2Request:
     return ScheduleListV2Request(continuation=continuation, limit=limit)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class ScheduleListV2Reply:
     """Read one page of definitions behind another.
     Rules: H-05.
@@ -373,7 +373,7 @@ def read_schedule_list_v2_reply(r: Reader) -> ScheduleListV2Reply:
     return ScheduleListV2Reply(has_more=has_more, continuation=continuation, entries=entries)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class ScheduleNotify:
     """One occurrence.
     Rules: H-08, H-09.

@@ -63,7 +63,7 @@ def decode_refusal(value: bytes) -> Refusal | None:
     return read_refusal(value, [(1, True), (1, False), (2, True)], ERROR_MESSAGE_MAX)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class LifecycleHello:
     """The broker's details, sent with the lifecycle capability."""
 
@@ -102,7 +102,7 @@ def read_lifecycle_hello(r: Reader) -> LifecycleHello:
     )
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class Connect:
     """Opens a session. An empty token means anonymous.
     Rules: A-01, A-02, A-03, W-31, W-32.
@@ -121,7 +121,7 @@ def read_connect(r: Reader) -> Connect:
     return Connect(token=token)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class Correlate:
     """Gives a correlation ID to the next record in the same transport message.
     Rules: W-50, W-54, W-55.
@@ -140,7 +140,7 @@ def read_correlate(r: Reader) -> Correlate:
     return Correlate(id=id)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class Correlated:
     """Gives the correlation ID of the next reply in the same transport message.
     Rules: W-51.
@@ -159,7 +159,7 @@ def read_correlated(r: Reader) -> Correlated:
     return Correlated(id=id)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class ServerHello:
     """The broker's capabilities. Sent once, before any other frame of the session.
     Rules: W-33.
@@ -188,7 +188,7 @@ def read_server_hello(r: Reader) -> ServerHello:
     return ServerHello(version=version, capabilities=capabilities, lifecycle=lifecycle)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class SessionMetadata:
     """A name for people to see. Display only, never identity.
     Rules: W-07.
@@ -207,7 +207,7 @@ def read_session_metadata(r: Reader) -> SessionMetadata:
     return SessionMetadata(service_name=service_name)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class ClientHello:
     """The announced capabilities that the client wants.
     Rules: W-60, W-61, W-62, W-63.
@@ -243,7 +243,7 @@ def read_client_hello(r: Reader) -> ClientHello:
     )
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class Ping:
     """Asks the other side for a sign of life.
     Rules: W-65, W-66.
@@ -262,7 +262,7 @@ def read_ping(r: Reader) -> Ping:
     return Ping(nonce=nonce)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class Pong:
     """Answers a PING.
     Rules: W-65.
@@ -281,7 +281,7 @@ def read_pong(r: Reader) -> Pong:
     return Pong(nonce=nonce)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class Goaway:
     """The broker will close this session, which works until then. Before the hello, it means that the JWT was rejected.
     Rules: W-34, W-37, W-67.
@@ -308,7 +308,7 @@ def read_goaway(r: Reader) -> Goaway:
     return Goaway(grace_ms=grace_ms, code=code, reason=reason)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class SubEnded:
     """A registration was removed by the broker.
     Rules: W-68, W-83.
@@ -343,7 +343,7 @@ def read_sub_ended(r: Reader) -> SubEnded:
     return SubEnded(domain=domain, subscription_id=subscription_id, code=code, dropped=dropped, reason=reason)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class Cancel:
     """Cancels a correlated request that is waiting.
     Rules: W-70, W-71, W-73, W-74, W-75, W-76.
@@ -362,7 +362,7 @@ def read_cancel(r: Reader) -> Cancel:
     return Cancel(correlation_id=correlation_id)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class Cancelled:
     """Answers a CANCEL. No frame with that correlation ID follows.
     Rules: W-77, W-78.

@@ -38,7 +38,7 @@ class StreamSkipReason(IntEnum):
     """Never sent."""
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamEntry:
     """One record."""
 
@@ -88,7 +88,7 @@ def read_stream_entry(r: Reader) -> StreamEntry:
     )
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamPageItem:
     """One item of a page."""
 
@@ -109,7 +109,7 @@ def read_stream_page_item(r: Reader) -> StreamPageItem:
     return StreamPageItem(concrete_route=concrete_route, content=content)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamPage:
     """One page."""
 
@@ -154,7 +154,7 @@ def read_stream_page(r: Reader) -> StreamPage:
     )
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamGlobalEntry:
     """One record of the global scope."""
 
@@ -211,7 +211,7 @@ def read_stream_global_entry(r: Reader) -> StreamGlobalEntry:
     )
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamGlobalPageItem:
     """One item of a page of the global scope."""
 
@@ -232,7 +232,7 @@ def read_stream_global_page_item(r: Reader) -> StreamGlobalPageItem:
     return StreamGlobalPageItem(concrete_route=concrete_route, content=content)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamGlobalPage:
     """One page of the global scope."""
 
@@ -298,7 +298,7 @@ def read_stream_global_page(r: Reader) -> StreamGlobalPage:
     )
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamMetadata:
     """A resource's metadata."""
 
@@ -358,7 +358,7 @@ def read_stream_metadata(r: Reader) -> StreamMetadata:
     )
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamConditions:
     """A READ filter."""
 
@@ -381,7 +381,7 @@ def read_stream_conditions(r: Reader) -> StreamConditions:
     return StreamConditions(clauses=clauses)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamChoice:
     """One discriminator."""
 
@@ -398,7 +398,7 @@ def read_stream_choice(r: Reader) -> StreamChoice:
     return StreamChoice(text=text)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamItemContentStored:
     """A record."""
 
@@ -415,7 +415,7 @@ def read_stream_item_content_stored(r: Reader) -> StreamItemContentStored:
     return StreamItemContentStored(entry=entry)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamItemContentSkipped:
     """One offset that is left out."""
 
@@ -436,7 +436,7 @@ def read_stream_item_content_skipped(r: Reader) -> StreamItemContentSkipped:
     return StreamItemContentSkipped(offset=offset, reason=reason)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamItemContentSkippedRange:
     """Consecutive offsets that are left out."""
 
@@ -488,7 +488,7 @@ def read_stream_item_content(r: Reader) -> StreamItemContent:
     r.mistake("bad enum")
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamGlobalItemContentStored:
     """A record."""
 
@@ -505,7 +505,7 @@ def read_stream_global_item_content_stored(r: Reader) -> StreamGlobalItemContent
     return StreamGlobalItemContentStored(entry=entry)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamGlobalItemContentSkipped:
     """One offset that is left out."""
 
@@ -526,7 +526,7 @@ def read_stream_global_item_content_skipped(r: Reader) -> StreamGlobalItemConten
     return StreamGlobalItemContentSkipped(offset=offset, reason=reason)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamGlobalItemContentSkippedRange:
     """Consecutive offsets that are left out."""
 
@@ -578,7 +578,7 @@ def read_stream_global_item_content(r: Reader) -> StreamGlobalItemContent:
     r.mistake("bad enum")
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamConditionSame:
     """The discriminator equals the string."""
 
@@ -595,7 +595,7 @@ def read_stream_condition_same(r: Reader) -> StreamConditionSame:
     return StreamConditionSame(text=text)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamConditionDifferent:
     """The discriminator does not equal the string."""
 
@@ -612,7 +612,7 @@ def read_stream_condition_different(r: Reader) -> StreamConditionDifferent:
     return StreamConditionDifferent(text=text)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamConditionStartsWith:
     """The discriminator starts with the string."""
 
@@ -629,7 +629,7 @@ def read_stream_condition_starts_with(r: Reader) -> StreamConditionStartsWith:
     return StreamConditionStartsWith(text=text)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamConditionAnyOf:
     """The discriminator equals one of the strings."""
 
@@ -680,7 +680,7 @@ def read_stream_condition(r: Reader) -> StreamCondition:
     r.mistake("bad enum")
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamBeginRequest:
     """Open an append session on one resource.
     Rules: S-10, S-19, S-35.
@@ -705,7 +705,7 @@ def read_stream_begin_request(r: Reader) -> StreamBeginRequest:
     return StreamBeginRequest(route=route, ingest_metadata=ingest_metadata)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamBeginReply:
     """Open an append session on one resource.
     Rules: S-10, S-19, S-35.
@@ -730,7 +730,7 @@ def read_stream_begin_reply(r: Reader) -> StreamBeginReply:
     return StreamBeginReply(append_session=append_session, data=data)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamAppendRequest:
     """Add a record to an append session. Its route counts for stream_record_bytes_max.
     Rules: S-11, S-12, S-13, S-36.
@@ -775,7 +775,7 @@ def read_stream_append_request(r: Reader) -> StreamAppendRequest:
     )
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamAppendReply:
     """Add a record to an append session. Its route counts for stream_record_bytes_max.
     Rules: S-11, S-12, S-13, S-36.
@@ -798,7 +798,7 @@ def read_stream_append_reply(r: Reader) -> StreamAppendReply:
     return StreamAppendReply(assigned_offset=assigned_offset)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamCommitRequest:
     """Commit an append session's records.
     Rules: S-14, S-17.
@@ -821,7 +821,7 @@ def read_stream_commit_request(r: Reader) -> StreamCommitRequest:
     return StreamCommitRequest(append_session=append_session, sync=sync)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamCommitReply:
     """Commit an append session's records.
     Rules: S-14, S-17.
@@ -842,7 +842,7 @@ def read_stream_commit_reply(r: Reader) -> StreamCommitReply:
     return StreamCommitReply(data=data)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamRollbackRequest:
     """Discard an append session's records.
     Rules: S-15.
@@ -861,7 +861,7 @@ def read_stream_rollback_request(r: Reader) -> StreamRollbackRequest:
     return StreamRollbackRequest(append_session=append_session)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamRollbackReply:
     """Discard an append session's records.
     Rules: S-15.
@@ -877,7 +877,7 @@ def read_stream_rollback_reply(r: Reader) -> StreamRollbackReply:
     return StreamRollbackReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamReadRequest:
     """Read one page of the logs that match.
     Rules: S-20, S-21, S-32, S-33.
@@ -938,7 +938,7 @@ def read_stream_read_request(r: Reader) -> StreamReadRequest:
     )
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamReadReply:
     """Read one page of the logs that match.
     Rules: S-20, S-21, S-32, S-33.
@@ -961,7 +961,7 @@ def read_stream_read_reply(r: Reader) -> StreamReadReply:
     return StreamReadReply(page=page)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamReadGlobalRequest:
     """READ with a selector whose realm is a wildcard.
     Rules: S-20, S-21, S-32, S-33.
@@ -1022,7 +1022,7 @@ def read_stream_read_global_request(r: Reader) -> StreamReadGlobalRequest:
     )
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamReadGlobalReply:
     """READ with a selector whose realm is a wildcard.
     Rules: S-20, S-21, S-32, S-33.
@@ -1045,7 +1045,7 @@ def read_stream_read_global_reply(r: Reader) -> StreamReadGlobalReply:
     return StreamReadGlobalReply(page=page)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamLastRequest:
     """Read the latest record of a resource.
     Rules: S-40, S-41.
@@ -1064,7 +1064,7 @@ def read_stream_last_request(r: Reader) -> StreamLastRequest:
     return StreamLastRequest(route=route)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamLastReply:
     """Read the latest record of a resource.
     Rules: S-40, S-41.
@@ -1086,7 +1086,7 @@ def read_stream_last_reply(r: Reader) -> StreamLastReply:
     return StreamLastReply(entry=entry)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamGetMetadataRequest:
     """Describe a resource.
     Rules: S-40, S-41, S-42.
@@ -1105,7 +1105,7 @@ def read_stream_get_metadata_request(r: Reader) -> StreamGetMetadataRequest:
     return StreamGetMetadataRequest(route=route)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamGetMetadataReply:
     """Describe a resource.
     Rules: S-40, S-41, S-42.
@@ -1127,7 +1127,7 @@ def read_stream_get_metadata_reply(r: Reader) -> StreamGetMetadataReply:
     return StreamGetMetadataReply(metadata=metadata)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamSubscribeRequest:
     """Subscribe to commit notifications for matching routes.
     Rules: W-91, W-93.
@@ -1146,7 +1146,7 @@ def read_stream_subscribe_request(r: Reader) -> StreamSubscribeRequest:
     return StreamSubscribeRequest(selector=selector)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamSubscribeReply:
     """Subscribe to commit notifications for matching routes.
     Rules: W-91, W-93.
@@ -1169,7 +1169,7 @@ def read_stream_subscribe_reply(r: Reader) -> StreamSubscribeReply:
     return StreamSubscribeReply(subscription_id=subscription_id)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamUnsubscribeRequest:
     """Remove a registration of this session. Removing an unknown one succeeds.
     Rules: W-95.
@@ -1188,7 +1188,7 @@ def read_stream_unsubscribe_request(r: Reader) -> StreamUnsubscribeRequest:
     return StreamUnsubscribeRequest(selector=selector)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamUnsubscribeReply:
     """Remove a registration of this session. Removing an unknown one succeeds.
     Rules: W-95.
@@ -1204,7 +1204,7 @@ def read_stream_unsubscribe_reply(r: Reader) -> StreamUnsubscribeReply:
     return StreamUnsubscribeReply()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class StreamNotify:
     """Records have become readable.
     Rules: S-50, S-51.

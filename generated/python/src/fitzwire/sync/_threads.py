@@ -83,16 +83,38 @@ def check_handler(handler: object) -> None:
         raise invalid(f"the handler of a blocking client must be a plain function, not {handler!r}")
 
 
+class Cancellation(threading.Event):
+    """An event that remembers whether anybody has seen it set."""
+
+    seen = False
+
+    def is_set(self) -> bool:
+        return self._note(super().is_set())
+
+    def wait(self, timeout: float | None = None) -> bool:
+        return self._note(super().wait(timeout))
+
+    def _note(self, is_set: bool) -> bool:
+        if is_set:
+            self.seen = True
+        return is_set
+
+
 async def handle(handler: Callable[[], T], cancelled: threading.Event) -> T:
-    """Runs a handler in a thread. A cancellation sets the event and waits for the thread, which keeps its slot."""
+    """Runs a handler in a thread. A cancellation sets the event and waits for the thread, which keeps its slot.
+
+    The result of a cancelled handler is discarded, because it may have stopped halfway, unless the event is a
+    Cancellation that the handler has not seen.
+    """
     running = in_thread(handler)
     try:
         result = await asyncio.shield(running)
     except asyncio.CancelledError:
         cancelled.set()
-        with suppress(Exception):
-            await running
-        raise  # also if the handler returned: it may have stopped halfway
+        await asyncio.wait([running])
+        if running.exception() is not None or not isinstance(cancelled, Cancellation) or cancelled.seen:
+            raise
+        result = running.result()
     if inspect.iscoroutine(result):
         result.close()
         raise invalid("the handler of a blocking client returned a coroutine, which nothing awaits")

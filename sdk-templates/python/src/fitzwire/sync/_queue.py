@@ -1,8 +1,8 @@
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable
-from datetime import timedelta
+from collections.abc import Callable, Mapping
+from datetime import datetime, timedelta
 from typing import Self, TypeAlias
 
 import fitzwire
@@ -10,13 +10,15 @@ import fitzwire
 from .._clock import Seconds
 from .._gen.defaults import QUEUE_CONCURRENCY, QUEUE_RESERVATION, SUBSCRIPTION_BUFFER
 from .._gen.queue_blocking import BlockingQueueMethods
+from .._message import reservations
+from .._taking import release
 from ._connection import Handle
 from ._notice import NoticeSubscription
-from ._threads import check_handler, handle
+from ._threads import Cancellation, check_handler, handle
 
 
 class QueueMessage(Handle[fitzwire.QueueMessage]):
-    """A reserved message. Unless completed, it is redelivered when its reservation expires or the session ends."""
+    """A reserved message. Unless it is completed or rejected, it is redelivered."""
 
     def __init__(self, inner: fitzwire.QueueMessage) -> None:
         super().__init__(inner)
@@ -24,9 +26,17 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
         """The same in every delivery, and never that of another message."""
         self.route: str = inner.route
         self.body: bytes = inner.body
-        self.cancelled: threading.Event = threading.Event()
-        """Set when a consumer's handler should stop: the session or the consumer has ended, or the reservation could
-        not be extended. The message is then redelivered, even if the handler returns normally.
+        self.attempt: int = inner.attempt
+        """The number of this attempt, from 1."""
+        self.sent_at: datetime = inner.sent_at
+        """When the broker accepted the message, in UTC."""
+        self.headers: Mapping[str, str] = inner.headers
+        """The headers that the message was sent with."""
+        self.last_error: str = inner.last_error
+        """Why the previous attempt failed. It is empty if none has."""
+        self.cancelled: threading.Event = Cancellation()
+        """Set when a consumer's handler should stop: it has timed out, the consumer was closed, or the reservation is
+        lost. If the handler has seen the event set, the message is redelivered even if the handler returns normally.
         """
 
     def extend(self, reservation: Seconds | timedelta) -> None:
@@ -37,10 +47,23 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
         """Removes the message for good. In a later session it fails with `handle.stale`."""
         self._loop.run(self._inner.complete)
 
+    def retry(self, reason: str, *, delay: Seconds | timedelta = 0) -> None:
+        """Ends this attempt as failed. The message is redelivered after the delay; zero selects the backoff."""
+        self._loop.run(lambda: self._inner.retry(reason, delay=delay))
+
+    def reject(self, reason: str) -> None:
+        """Makes the message a dead letter with a reason."""
+        self._loop.run(lambda: self._inner.reject(reason))
+
+    def snooze(self, delay: Seconds | timedelta) -> None:
+        """Has the message redelivered after a delay without using an attempt."""
+        self._loop.run(lambda: self._inner.snooze(delay))
+
 
 QueueHandler: TypeAlias = Callable[[QueueMessage], object]
-"""Handles one message in a thread. If it returns, the message is completed. If it raises, the message is redelivered
-after a delay. It occupies one `concurrency` slot until it ends, so a long one should check `message.cancelled`.
+"""Handles one message in a thread. If it returns, the message is completed. If it raises, the error is logged and
+the message is retried with backoff. It occupies one `concurrency` slot until it ends, so a long one should check
+`message.cancelled`.
 """
 
 
@@ -97,10 +120,13 @@ class QueueClient(BlockingQueueMethods):
         *,
         concurrency: int = QUEUE_CONCURRENCY,
         reservation: Seconds | timedelta = QUEUE_RESERVATION,
+        prefetch: int = 0,
+        timeout: Seconds | timedelta | None = None,
     ) -> QueueConsumer:
         """Starts a consumer whose handler runs in up to concurrency threads, and returns at once.
 
         The reservation of a message is extended while its handler runs. A message can be delivered more than once.
+        At the timeout, `message.cancelled` is set. `fitzwire.QueueClient.consume` describes the options.
         """
         check_handler(handler)
 
@@ -109,7 +135,9 @@ class QueueClient(BlockingQueueMethods):
             await handle(lambda: handler(message), message.cancelled)
 
         consumer = self._connection.run(
-            lambda client: client.queue.consume(selector, deliver, concurrency=concurrency, reservation=reservation),
+            lambda client: client.queue.consume(
+                selector, deliver, concurrency=concurrency, reservation=reservation, prefetch=prefetch, timeout=timeout
+            ),
             undo=fitzwire.QueueConsumer.aclose,
         )
         return QueueConsumer(consumer)
@@ -120,5 +148,4 @@ class QueueClient(BlockingQueueMethods):
 
 
 async def requeue(messages: list[fitzwire.QueueMessage]) -> None:
-    for message in messages:
-        await message.extend(1)  # the shortest reservation
+    release(reservations(messages))

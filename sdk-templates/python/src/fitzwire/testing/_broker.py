@@ -260,7 +260,9 @@ class Link:
             heartbeat_ms=HEARTBEAT_MS,
             spec_fingerprint=SPEC_FINGERPRINT,
         )
-        self.send(record(SERVER_HELLO, ServerHello(version=1, capabilities=CAPABILITIES, lifecycle=lifecycle)))
+        # JOBS is not served. It lets `receive` and `consume` get the same error as other queue operations.
+        hello = ServerHello(version=1, capabilities=CAPABILITIES | Capability.JOBS, lifecycle=lifecycle)
+        self.send(record(SERVER_HELLO, hello))
 
 
 class End:

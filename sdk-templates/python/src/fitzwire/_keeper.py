@@ -1,0 +1,106 @@
+"""Stores and renews the reservation of a long-running handler (Q-33)."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from math import inf
+
+from ._clock import Alarm, Seconds
+from ._error import FitzError
+from ._failures import is_transient
+from ._gen.defaults import RENEW_FRACTION, RETRY_BACKOFF
+from ._gen.queue import QUEUE_KEEP, QueueKeepRequest
+from ._handle import expiry
+from ._message import Reserved
+from ._method import SECOND_MS
+from ._session import Session
+from ._telemetry import FitzEvent
+
+
+class Keeper:
+    """Sends KEEP in whatever session there is. It has no timer of its own: the consumer's alarm calls `tick`."""
+
+    def __init__(
+        self, message: Reserved, reservation: int, first_at: Seconds, alarm: Alarm, lost: Callable[[], None]
+    ) -> None:
+        """lost is called when the reservation can have expired, or when the broker has rejected it for good."""
+        self.kept = False
+        """Whether a KEEP has succeeded, so that the reservation outlasts its session."""
+        self.in_flight = 0
+        self._engine = message.session.engine
+        self._message = message
+        self._reservation = reservation
+        self._alarm = alarm
+        self._lost = lost
+        self._renew_at = first_at
+        self._deadline = expiry(message.began, reservation)
+        self._sent = 0  # requests so far
+        self._confirmed = 0  # the number of the latest successful one
+        self._failures = 0  # in a row
+
+    @property
+    def active(self) -> bool:
+        return self._deadline != inf
+
+    @property
+    def due(self) -> Seconds:
+        return min(self._renew_at, self._deadline)
+
+    def tick(self) -> None:
+        if self._engine.clock.reached(self.due):
+            self.renew()
+
+    def renew(self) -> None:
+        """Sends KEEP at once. Without a session it does nothing: the consumer calls it again in the next one."""
+        self._renew_at = inf
+        if self._engine.clock.reached(self._deadline):
+            self._lose()
+        elif self.active and (session := self._engine.connected) is not None:
+            self._sent += 1
+            self.in_flight += 1
+            self._engine.spawn(self._keep(session, self._sent))
+
+    def stop(self) -> None:
+        self._renew_at = self._deadline = inf
+
+    def _lose(self) -> None:
+        self.stop()
+        self._lost()
+
+    async def _keep(self, session: Session, number: int) -> None:
+        engine, route, one = self._engine, self._message.route, self._message.delivery
+        request = QueueKeepRequest(
+            route=route, message_id=one.message_id, token=one.token, reservation=self._reservation
+        )
+        sent = engine.clock.now()
+        try:
+            if self.active:
+                with engine.operating(QUEUE_KEEP, route):
+                    reply = await session.exchange(QUEUE_KEEP, request)
+                self._succeeded(number, sent, reply.granted / SECOND_MS)
+        except FitzError as error:
+            if self.active and session.over is None:
+                self._failed(number, error)
+        finally:
+            self.in_flight -= 1
+            engine.progress.ring()
+        self._alarm.set(self.due)
+
+    def _succeeded(self, number: int, sent: Seconds, granted: Seconds) -> None:
+        if not self.active or number < self._confirmed:
+            return
+        self.kept = True
+        self._confirmed = number
+        self._failures = 0
+        self._deadline = expiry(sent, granted)
+        if number == self._sent:
+            self._renew_at = sent + min(granted, self._reservation) / RENEW_FRACTION
+
+    def _failed(self, number: int, error: FitzError) -> None:
+        engine = self._engine
+        engine.event(FitzEvent(name="fitz.queue.request_failed", route=self._message.route, error=error))
+        if not is_transient(error):
+            self._lose()
+        elif number == self._sent:
+            self._renew_at = engine.clock.now() + engine.delay(RETRY_BACKOFF, self._failures)
+            self._failures += 1
