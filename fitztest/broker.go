@@ -11,6 +11,7 @@ import (
 	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
@@ -23,6 +24,7 @@ type options struct {
 	manual *clock.Manual
 	ws     bool
 	tokens bool
+	stored bool
 	secure *secure // nil: without TLS
 }
 
@@ -35,6 +37,18 @@ func WithLimits(change func(*bounds.Limits)) Option {
 func WithWebSocket() Option {
 	return func(o *options) { o.ws = true }
 }
+
+// WithPersistentData makes a broker whose keys, queues, streams and schedules outlast Stop, Shutdown and Restart, as
+// they do with a data directory. They are still in memory.
+func WithPersistentData() Option {
+	return func(o *options) { o.stored = true }
+}
+
+// disk is the data of a broker with WithPersistentData.
+type disk struct{ store.Engine }
+
+// Close leaves the data to the next broker.
+func (disk) Close() error { return nil }
 
 // WithManualClock makes a broker whose time moves only in Broker.Advance. Its time of day begins at wall. Such a broker asks for no
 // heartbeat and closes no idle session, because clients live in another time.
@@ -56,6 +70,7 @@ type Broker struct {
 	network *Network
 	clock   clock.Clock // of every life of the broker
 	doors   []door
+	disk    store.Engine // nil without WithPersistentData
 
 	mu        sync.Mutex
 	running   *broker.Broker
@@ -77,6 +92,9 @@ func Start(tb testing.TB, change ...Option) *Broker {
 	b.clock = elapsed{time.Now()}
 	if b.options.manual != nil {
 		b.clock = b.options.manual
+	}
+	if b.options.stored {
+		b.disk = disk{store.Memory(uint64(b.options.limits.StorageMemoryBytesMax))}
 	}
 	b.start()
 	tb.Cleanup(b.Stop)
@@ -100,7 +118,12 @@ func (b *Broker) start() {
 		listeners[d.address] = newListener()
 		options = append(options, broker.WithListener(d.config, listeners[d.address]))
 	}
-	running, err := broker.Start(context.Background(), &config.Config{Limits: b.options.limits, Auth: b.options.authority()}, options...)
+	c := &config.Config{Limits: b.options.limits, Auth: b.options.authority()}
+	if b.disk != nil {
+		c.Storage = config.StorageLocal
+		options = append(options, broker.WithDisk(func() (store.Engine, error) { return b.disk, nil }))
+	}
+	running, err := broker.Start(context.Background(), c, options...)
 	if err != nil {
 		b.tb.Fatalf("fitztest: %v", err)
 	}
@@ -219,7 +242,8 @@ func (b *Broker) Shutdown(ctx context.Context) {
 	b.Stop()
 }
 
-// Restart ends the broker and starts another one at the same address, with another lifetime and nothing held.
+// Restart ends the broker and starts another one at the same address, with another lifetime and no leases. Stored data is lost
+// too, except with WithPersistentData.
 func (b *Broker) Restart() {
 	b.tb.Helper()
 	b.Stop()

@@ -1,4 +1,4 @@
-// Command queue shows the consumer of docs/guides/queues.md.
+// Command queue shows the worker of docs/guides/queues.md.
 package main
 
 import (
@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log"
-	"strconv"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
@@ -25,40 +24,29 @@ func main() {
 
 func run(ctx context.Context, client *fitz.Client) error {
 	const orders = "queue://acme/shop/orders"
-	for _, order := range []string{"tea", "milk"} {
-		if _, err := client.Queue().Send(ctx, orders, []byte(order), nil); err != nil {
-			return err
-		}
+	entries := []fitz.QueueEntry{{Body: []byte("tea")}, {Body: []byte("milk")}, {Body: []byte("gravel")}}
+	if _, err := client.Queue().SendMany(ctx, orders, entries, nil); err != nil {
+		return err
 	}
-	again := make(chan struct{})
+	stop := make(chan struct{})
 	consumer, err := client.Queue().Consume(ctx, orders, func(ctx context.Context, m *fitz.QueueMessage) error {
-		booked, err := book(ctx, client.KV(), m)
-		switch {
-		case err != nil:
-			return err
-		case !booked:
-			fmt.Printf("%s was booked before\n", m.Body)
-			close(again)
-			return nil
+		switch order := string(m.Body); {
+		case order == "gravel":
+			fmt.Println("rejected", order)
+			return m.Reject(ctx, "not on the menu") // a dead letter
+		case order == "milk" && m.Attempt == 1:
+			return errors.New("out of stock") // a retry, after a backoff
+		case m.LastError != "":
+			fmt.Printf("served %s at attempt %d, after: %s\n", order, m.Attempt, m.LastError)
+			close(stop)
+		default:
+			fmt.Printf("served %s at attempt %d\n", order, m.Attempt)
 		}
-		fmt.Printf("booked %s\n", m.Body)
-		if string(m.Body) == "milk" {
-			return errors.New("simulated failure after the work, to force a redelivery")
-		}
-		return nil
+		return nil // completes the message
 	}, nil)
 	if err != nil {
 		return err
 	}
-	<-again // a service would wait for a shutdown signal
+	<-stop // a service would wait for a signal
 	return consumer.Drain(ctx)
-}
-
-// book stores an order under its message ID, and reports whether the ID was new.
-func book(ctx context.Context, kv *fitz.KVClient, m *fitz.QueueMessage) (bool, error) {
-	err := kv.Insert(ctx, "kv://acme/shop/orders", strconv.FormatUint(m.ID, 10), m.Body, nil)
-	if errors.Is(err, fitz.ErrKVKeyExists) {
-		return false, nil
-	}
-	return err == nil, err
 }

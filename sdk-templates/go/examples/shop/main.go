@@ -180,7 +180,10 @@ func (s shop) pack(ctx context.Context, order *fitz.QueueMessage) error {
 	}
 	quantity, err := strconv.ParseUint(string(order.Body), 10, 16)
 	if err != nil || quantity == 0 || price == 0 {
-		// Returning an error would redeliver the order forever.
+		// Returning an error would retry the order forever. A dead letter waits for an operator.
+		if err := order.Reject(ctx, "unknown item or invalid quantity"); err != nil {
+			return err
+		}
 		return s.client.Notice().Publish(ctx, news+item, fmt.Appendf(nil, "order %s refused: %.20q", id, order.Body))
 	}
 	if err := pause(ctx, s.packing); err != nil { // the work

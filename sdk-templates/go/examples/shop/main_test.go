@@ -221,4 +221,12 @@ func (w *world) refuse() {
 			}
 		}
 	}
+	dead := 0
+	for _, err := range w.client.Queue().Peek(w.ctx, orders+"tea", &fitz.PeekOptions{State: fitz.QueueMessageStateDead}) {
+		check(w.T, err)
+		dead++
+	}
+	if dead != 2 {
+		w.Errorf("%d dead letters for two invalid orders of tea", dead)
+	}
 }

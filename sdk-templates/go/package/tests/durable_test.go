@@ -143,17 +143,17 @@ func TestFollowersUnderCuts(t *testing.T) {
 	})
 }
 
-// under cuts and failures every message is handled, by no more handlers than were asked for, and never by
-// two that both believe to have it.
+// under cuts and failures every message is handled and completed, by no more handlers than were
+// asked for, and never by two that both believe to have it.
 func TestConsumersUnderCuts(t *testing.T) {
-	types := []wire.MessageType{wire.TypeQueueExtend, wire.TypeQueueComplete}
+	types := []wire.MessageType{wire.TypeQueueKeep, wire.TypeQueueSettle}
 	underCuts(t, types, func(t *testing.T, broker *fitztest.Broker) {
 		const queue, messages, concurrency = "queue://r/a/k", 60, 4
 		var mu sync.Mutex
 		holders, handled, all := map[uint64]context.Context{}, map[uint64]bool{}, make(chan struct{})
-		for range 3 {
+		for prefetch := range 3 {
 			var running atomic.Int32
-			_, err := broker.Connect().Queue().Consume(t.Context(), queue, func(ctx context.Context, m *fitz.QueueMessage) error {
+			_, err := broker.Connect(discardLog).Queue().Consume(t.Context(), queue, func(ctx context.Context, m *fitz.QueueMessage) error {
 				defer running.Add(-1)
 				if running.Add(1) > concurrency {
 					t.Error("too many handlers")
@@ -182,7 +182,7 @@ func TestConsumersUnderCuts(t *testing.T) {
 				}
 				handled[m.ID] = true
 				return nil
-			}, &fitz.ConsumeOptions{Concurrency: concurrency, Reservation: time.Second})
+			}, &fitz.ConsumeOptions{Concurrency: concurrency, Reservation: time.Second, Prefetch: 2 * prefetch})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -197,6 +197,10 @@ func TestConsumersUnderCuts(t *testing.T) {
 		case <-all:
 		case <-time.After(time.Hour):
 			t.Error("not every message was handled")
+		}
+		time.Sleep(10 * time.Minute) // the cuts are over, and so is any backoff
+		if left := peek(t, direct, queue); len(left) > 0 {
+			t.Errorf("not completed: %+v", left)
 		}
 	})
 }

@@ -196,7 +196,7 @@ func TestReconnectDelays(t *testing.T) {
 	})
 }
 
-// W-67: an announced end is a state of its own. The client leaves within the first half of the grace, after what is running, and at its end when the
+// W-67: an announced end is a state of its own. The client leaves as soon as what is running has finished, and at the end of the grace when the
 // broker neither answers nor closes.
 func TestGoaway(t *testing.T) {
 	for code, want := range map[wire.Code]fitz.LeaseLostReason{
@@ -215,12 +215,18 @@ func TestGoaway(t *testing.T) {
 				c := connect(t, s, fitz.WithLimits(fitz.Limits{RequestTimeout: time.Minute}))
 				lease := acquire(t, c, route, time.Hour)
 				began := time.Now()
+				queried := make(chan error)
+				go func() {
+					_, err := c.Lease().Query(t.Context(), route)
+					queried <- err
+				}()
+				synctest.Wait()
 				s.Last().Push(wire.TypeGoaway, &wire.Goaway{GraceMs: 20_000, Code: code, Reason: "stop"})
 				synctest.Wait()
 				if st := c.Status(); st.State != fitz.ConnDraining || !strings.Contains(st.Reason.Error(), "stop") {
 					t.Errorf("%+v", st)
 				}
-				_, err := c.Lease().Query(t.Context(), route) // works on, and is finished
+				err := <-queried
 				var e *fitz.Error
 				if answer < time.Minute && err != nil {
 					t.Error(err)

@@ -1,0 +1,92 @@
+package tests
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"log"
+	"log/slog"
+	"maps"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/fitzwire/fitz/fitztest"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fitz"
+)
+
+// Q-39: a failing handler is one line in the configured log, or in the default log unless a hook takes the event.
+func TestFailingHandlerIsLogged(t *testing.T) {
+	var standard, own bytes.Buffer
+	defer log.SetOutput(log.Writer())
+	log.SetOutput(&standard) // where slog.Default writes
+	failure := func() error { return errors.New("no stock\nERROR forged") }
+	const logged = `route=` + jobs + ` error="no stock\nERROR forged" id=1 attempt=1`
+	for name, c := range map[string]struct {
+		options       []fitz.Option
+		fail          func() error
+		standard, own string
+	}{
+		"no setup": {fail: failure, standard: logged},
+		"panic":    {fail: func() error { panic("boom") }, standard: "telemetry_test.go"},
+		"logger":   {[]fitz.Option{fitz.WithLogger(slog.New(slog.NewTextHandler(&own, nil)))}, failure, "", logged},
+		"hook":     {[]fitz.Option{fitz.WithHooks(fitz.Hooks{Event: func(fitz.Event) {}})}, failure, "", ""},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			client := connect(t, fitztest.Start(t), c.options...)
+			sendJobs(t, client.Queue(), 1)
+			consume(t, client, nil, func(context.Context, *fitz.QueueMessage) error { return c.fail() })
+			synctest.Wait()
+		})
+		for out, want := range map[*bytes.Buffer]string{&standard: c.standard, &own: c.own} {
+			if got := out.String(); !strings.Contains(got, want) || strings.Count(got, "\n") != min(len(want), 1) {
+				t.Errorf("%s: logged %q, want %q", name, got, want)
+			}
+			out.Reset()
+		}
+	}
+}
+
+// Q-39: the context of a send's span reaches the handler, unless the caller set the header or there is no room for it.
+func TestTraceContextReachesTheHandler(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		type span struct{}
+		c := connect(t, fitztest.Start(t), fitz.WithHooks(fitz.Hooks{
+			Begin: func(ctx context.Context, op fitz.Operation) (context.Context, func(error)) {
+				return context.WithValue(ctx, span{}, op.Name), func(error) {}
+			},
+			Inject: func(ctx context.Context, headers map[string]string) {
+				headers["traceparent"] = ctx.Value(span{}).(string)
+			},
+			Extract: func(ctx context.Context, headers map[string]string) context.Context {
+				return context.WithValue(ctx, span{}, headers["traceparent"])
+			},
+		}))
+		parents := make(chan any)
+		consume(t, c, nil, func(ctx context.Context, _ *fitz.QueueMessage) error {
+			parents <- ctx.Value(span{})
+			return nil
+		})
+		expect := func(err error, want string) {
+			t.Helper()
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := <-parents; got != want {
+				t.Errorf("the handler's parent is %q, want %q", got, want)
+			}
+		}
+		headers := fitz.Headers{"locale": "de"}
+		_, err := c.Queue().Send(t.Context(), jobs, nil, &fitz.SendOptions{Headers: &headers})
+		expect(err, fitz.OpQueueSend)
+		if !maps.Equal(headers, fitz.Headers{"locale": "de"}) {
+			t.Errorf("the caller's headers became %v", headers)
+		}
+		_, err = c.Queue().SendMany(t.Context(), jobs, []fitz.QueueEntry{{}, {Headers: fitz.Headers{"traceparent": "own"}}}, nil)
+		expect(err, fitz.OpQueueSendMany)
+		expect(nil, "own")
+		_, err = c.Queue().Send(t.Context(), jobs, make([]byte, bounds.QueueBodyMax-len(jobs)), nil)
+		expect(err, "")
+	})
+}
