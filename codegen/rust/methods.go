@@ -98,7 +98,10 @@ func (f *file) method(m *descriptor.Method) {
 	}
 	f.P("    pub async fn %s(%s) -> Result<%s, Error> {", local(m.SDKName), parameters, resultType(m))
 	f.request(m)
-	const ask = "self.0.core().ask(&request?).await"
+	ask := "self.0.core().ask(&request?).await"
+	if sendsMessages(m) {
+		ask = "self.0.core().ask_traced(&request?).await"
+	}
 	switch {
 	case m.Result != nil:
 		f.P("        %s.map(decode_%s)", ask, m.Result.Name)
@@ -109,6 +112,12 @@ func (f *file) method(m *descriptor.Method) {
 		f.P("        %s.map(drop)", ask)
 	}
 	f.P("    }")
+}
+
+// sendsMessages reports whether a method sends queue messages, whose headers carry the trace context. Its request must
+// implement the hand-written trait Carrier.
+func sendsMessages(m *descriptor.Method) bool {
+	return m.Text() == "queue.send" || m.Text() == "queue.send_many"
 }
 
 // request writes the statement that checks the arguments and builds the request, as a Result.

@@ -113,6 +113,10 @@ pub(crate) struct Core {
     pub report: Mutex<Report>,
     /// The task of every subscription of notices, call, worker and consumer has a receiver, for which close waits.
     pub tasks: watch::Sender<()>,
+    /// Every consumer has a receiver, for which drain and close wait.
+    pub consumers: watch::Sender<()>,
+    /// Happens when the client begins to drain, so that its consumers stop.
+    pub draining: Once<()>,
     /// Each until its last handler has ended.
     pub workers: Mutex<Vec<Arc<Worker>>>,
     pub unknown_records: AtomicU64,
@@ -195,13 +199,22 @@ impl Core {
         let latest = lock(&self.latest).clone();
         if let Some(session) = &latest {
             let confirmed = self.clock().at_most(self.options.close_timeout / 2, session.shut_window());
-            tokio::join!(self.release(session, &closed), confirmed);
+            let settled = self.clock().at_most(self.options.close_timeout / 2, self.settled(session));
+            tokio::join!(self.release(session, &closed), confirmed, settled);
         }
         self.ended.set(closed.clone());
         if let Some(session) = &latest {
             session.leave(&closed).await;
         }
         self.clock().at_most(self.options.close_timeout / 4, self.tasks.closed()).await; // a handler may block
+    }
+
+    /// Waits until the consumers of a closing client have released their messages, or the session has ended.
+    async fn settled(&self, session: &Session) {
+        tokio::select! {
+            () = self.consumers.closed() => session.settled().await,
+            _ = session.ended.wait() => {}
+        }
     }
 
     /// Ends what is left when the task of the client has ended, in order or with its runtime.
@@ -244,24 +257,20 @@ impl Core {
         }
     }
 
-    /// Uses a session that the broker will close for a random part of the first half of its grace, so that not all
-    /// clients come back at once, and then finishes what is running in the rest of it (W-67).
+    /// Finishes what is running in a session that the broker will close, within its grace period (W-67). Queue handlers
+    /// are not waited for: their reservations are stored, and resume in the next session.
     async fn depart(&self, session: &Arc<Session>, Goaway { grace_ms, reason, .. }: Goaway) -> Error {
         let text = format!("the broker is shutting down: {}", hide(reason, &lock(&self.tokens).last));
         let reason = failure(Code::ConnGoaway, text);
         self.set_status(ConnState::Draining, Some(reason.clone()));
-        let grace = Duration::from_millis(grace_ms.into());
-        let used = (grace / 2).mul_f64((self.options.random)());
-        if let Some(reason) = self.clock().at_most(used, session.ended.wait()).await {
-            return reason;
-        }
         let finished = async {
             session.finish_serving().await; // first, because handlers may need the session
             self.current.send_replace(None);
             session.quiet().await;
+            session.settled().await;
             session.shut_window().await;
         };
-        self.clock().at_most(grace.saturating_sub(used), finished).await;
+        self.clock().at_most(Duration::from_millis(grace_ms.into()), finished).await;
         self.current.send_replace(None);
         if session.is_over() { session.ended.wait().await } else { reason }
     }
@@ -671,6 +680,8 @@ impl Client {
             publishing: tokio::sync::Mutex::default(),
             report: Mutex::default(),
             tasks: watch::Sender::new(()),
+            consumers: watch::Sender::new(()),
+            draining: Once::new(),
             workers: Mutex::default(),
             unknown_records: AtomicU64::new(0),
             late_replies: AtomicU64::new(0),
@@ -796,7 +807,8 @@ impl Client {
     pub async fn drain(&self) {
         let core = self.core();
         let _close = Finally(|| _ = core.closing.set(()));
-        let workers = lock(&core.workers).clone(); // first, because handlers may need the client
+        core.draining.set(()); // consumers and workers first, because handlers may need the client
+        let workers = lock(&core.workers).clone();
         for worker in &workers {
             worker.stop();
         }
@@ -807,6 +819,7 @@ impl Client {
         for worker in workers {
             worker.done.wait().await;
         }
+        core.consumers.closed().await;
         core.refuse();
         core.set_status(ConnState::Draining, None);
         let session = lock(&core.latest).clone();

@@ -61,7 +61,7 @@ pub use notice::{Notice, NoticeEvent, NoticeGap, NoticeSubscription};
 pub use observer::{InventoryChange, InventoryObserver, ObserveOptions, ObserverStatus};
 pub use options::ConnectOptions;
 pub use publish::{NoticeClient, NoticeRefusal};
-pub use queue::{QueueBacklog, QueueClient, QueueMessage, ReceiveOptions};
+pub use queue::{QueueBacklog, QueueClient, QueueMessage, ReceiveOptions, RetryOptions};
 pub use reader::{ReadOptions, StreamReader, StreamRecord};
 pub use schedule::ScheduleClient;
 pub use selector::Selector;

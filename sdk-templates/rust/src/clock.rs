@@ -1,7 +1,8 @@
-use std::future::{Future, poll_fn};
+use std::any::Any;
+use std::future::{Future, pending, poll_fn};
 use std::hash::{BuildHasher, RandomState};
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::pin::pin;
+use std::pin::{Pin, pin};
 use std::task::Poll;
 use std::time::{Duration, SystemTime};
 
@@ -88,12 +89,44 @@ pub(crate) fn random() -> u64 {
 
 /// Runs a future of the program. None: it has panicked.
 pub(crate) async fn caught<T>(future: impl Future<Output = T>) -> Option<T> {
+    caught_panic(future).await.ok()
+}
+
+/// Runs a future of the program, and returns the payload if it panics.
+pub(crate) async fn caught_panic<T>(future: impl Future<Output = T>) -> Result<T, Box<dyn Any + Send>> {
     let mut future = pin!(future);
-    poll_fn(|context| {
-        let polled = catch_unwind(AssertUnwindSafe(|| future.as_mut().poll(context)));
-        polled.map_or(Poll::Ready(None), |polled| polled.map(Some))
+    poll_fn(|context| match catch_unwind(AssertUnwindSafe(|| future.as_mut().poll(context))) {
+        Ok(polled) => polled.map(Ok),
+        Err(payload) => Poll::Ready(Err(payload)),
     })
     .await
+}
+
+/// One timer for many instants. It is only ever moved earlier, so it may ring when nothing is due any more.
+pub(crate) struct Alarm {
+    clock: Clock,
+    at: Duration,
+    timer: Pin<Box<dyn Future<Output = ()> + Send>>,
+}
+
+impl Alarm {
+    pub fn new(clock: &Clock) -> Self {
+        Self { clock: clock.clone(), at: Duration::MAX, timer: Box::pin(pending()) }
+    }
+
+    /// Makes it ring at an instant or earlier.
+    pub fn ring_by(&mut self, instant: Option<Duration>) {
+        if let Some(instant) = instant.filter(|&instant| instant < self.at) {
+            let clock = self.clock.clone();
+            self.at = instant;
+            self.timer = Box::pin(async move { clock.sleep_until(instant).await });
+        }
+    }
+
+    pub async fn rung(&mut self) {
+        self.timer.as_mut().await;
+        *self = Self::new(&self.clock);
+    }
 }
 
 /// Calls a function when it is dropped. A task that owns one cleans up also when it panics or its runtime shuts down.
@@ -139,7 +172,7 @@ impl<T: Clone> Once<T> {
             let value = changes.wait_for(Option::is_some).await.ok().and_then(|value| value.clone());
             match value {
                 Some(value) => value,
-                None => std::future::pending().await,
+                None => pending().await,
             }
         }
     }

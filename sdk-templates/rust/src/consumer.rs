@@ -1,31 +1,39 @@
-use std::collections::BTreeMap;
+mod job;
+mod keep;
+mod report;
+mod settle;
+mod take;
+
 use std::pin::Pin;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::Semaphore;
+use tokio::sync::mpsc;
 
-use crate::client::{Core, closed, event, lock};
-use crate::clock::{Once, caught};
+use crate::client::closed;
+use crate::clock::Once;
 use crate::error::Error;
-use crate::generated::bounds::SDK_QUEUE_FAILURES_MAX;
-use crate::generated::defaults::{
-    GAP_BACKOFF, QUEUE_CONCURRENCY, QUEUE_RESERVATION, REDELIVERY_BACKOFF, RENEW_FRACTION, RETRY_BACKOFF,
-};
-use crate::generated::errors::Code;
-use crate::generated::names::{event as name, operation};
-use crate::handle::expiry;
-use crate::options::{Failure, options};
-use crate::queue::{LONGEST_WAIT, QueueClient, QueueMessage, ReceiveOptions, Reservation};
+use crate::generated::bounds::QUEUE_BATCH_MAX;
+use crate::generated::defaults::{QUEUE_CONCURRENCY, QUEUE_RESERVATION};
+use crate::generated::names::operation;
+use crate::generated::queue::QueueTakeRequest;
+use crate::options::{Failure, check_range, options};
+use crate::queue::{QueueClient, QueueMessage, check_terms, take};
 use crate::session::Work;
+
+pub(crate) use job::Job;
+use settle::Outcome;
+use take::Taker;
 
 /// Handles one message, in a task of its own: any function like `|message| async move { Ok(()) }`.
 ///
-/// When it succeeds the message is completed. After an error or a panic the message is delivered again, after a delay
-/// that grows with its failures.
+/// Success completes the message. An error or a panic is logged and uses an attempt: the broker redelivers the message
+/// after a backoff, with the error's message as its `last_error`. To choose another outcome, call
+/// [`retry`](QueueMessage::retry), [`reject`](QueueMessage::reject) or [`snooze`](QueueMessage::snooze).
 ///
-/// Its future is dropped when the session ends, when the consumer is closed, and before the reservation can have
-/// expired. It must not block its thread: meanwhile it cannot be dropped, and its reservation is not extended.
+/// A handler that has run for a second survives lost connections and broker restarts. Its future is dropped when its
+/// reservation may end, when the connection is lost earlier than that, at the consumer's timeout, and when the consumer
+/// is closed. It must not block its thread, because it cannot be dropped meanwhile.
 pub trait QueueHandler<F>: Fn(QueueMessage) -> F + Send + Sync + 'static {}
 
 impl<F, H: Fn(QueueMessage) -> F + Send + Sync + 'static> QueueHandler<F> for H {}
@@ -35,11 +43,13 @@ impl<F, H: Fn(QueueMessage) -> F + Send + Sync + 'static> QueueHandler<F> for H 
 pub struct ConsumeOptions {
     concurrency: u32,
     reservation: Duration,
+    prefetch: u32,
+    timeout: Duration,
 }
 
 impl Default for ConsumeOptions {
     fn default() -> Self {
-        Self { concurrency: QUEUE_CONCURRENCY, reservation: QUEUE_RESERVATION }
+        Self { concurrency: QUEUE_CONCURRENCY, reservation: QUEUE_RESERVATION, prefetch: 0, timeout: Duration::ZERO }
     }
 }
 
@@ -48,6 +58,12 @@ options!(ConsumeOptions {
     concurrency: u32,
     /// Time for which a message is reserved, again and again while its handler runs.
     reservation: Duration,
+    /// How many messages may wait in the consumer for a free slot, up to `queue_batch_max`. It speeds up short jobs.
+    /// The messages are released when one has waited, or a handler has run, for a second. The default is 0.
+    prefetch: u32,
+    /// The time limit of a handler. At the limit its future is dropped, and the attempt counts as failed. The default,
+    /// zero, sets no limit.
+    timeout: Duration,
 });
 
 /// Hands the messages of a selector to a handler, in every session of its client, until it is drained or closed.
@@ -66,8 +82,8 @@ impl QueueConsumer {
         self.0.stopped.wait().await.map_err(|error| error.named(operation::QUEUE_RECEIVE, &self.0.selector))
     }
 
-    /// Ends the consumer in order: it reserves nothing more, and its handlers finish. When this is given up they
-    /// go on until the consumer is closed.
+    /// Stops taking messages, releases prefetched ones, and returns when the handlers have returned and the broker has
+    /// their outcomes. If this call is dropped, the handlers continue until the consumer is closed.
     ///
     /// # Errors
     ///
@@ -77,8 +93,8 @@ impl QueueConsumer {
         self.wait().await
     }
 
-    /// Ends the consumer at once: its handlers are dropped, and their messages are given back. It can be called again,
-    /// and does not wait for the handlers.
+    /// Ends the consumer at once: its handlers are dropped, and their messages are released without using an
+    /// attempt. It can be called again, and does not wait for the handlers.
     pub fn close(&self) {
         self.0.stopped.set(Ok(()));
         self.0.closed.set(());
@@ -107,23 +123,34 @@ impl QueueClient {
     where
         F: Future<Output = Result<(), Box<dyn std::error::Error + Send + Sync>>> + Send + 'static,
     {
-        let (selector, core) = (selector.as_ref().to_owned(), self.0.core());
-        let terms = ReceiveOptions::default().count(options.concurrency).reservation(options.reservation);
-        let first = self.receive(&selector, terms).await?;
+        let (core, (sender, events)) = (self.0.core(), mpsc::unbounded_channel());
         let consumer = Arc::new(Consumer {
-            queues: self.clone(),
-            selector,
-            handler: Box::new(move |message| Box::pin(handler(message))),
-            places: Arc::new(Semaphore::new(options.concurrency as usize)),
+            selector: selector.as_ref().to_owned(),
             options,
-            failures: Mutex::default(),
+            events: sender,
             stopped: Once::new(),
             closed: Once::new(),
             done: Once::new(),
         });
-        consumer.start(first);
+        let first = async {
+            let ConsumeOptions { concurrency, reservation, prefetch, .. } = consumer.options;
+            check_terms(&consumer.selector, concurrency, reservation)?;
+            check_range("prefetch", prefetch.into(), 0, QUEUE_BATCH_MAX)?;
+            let request = consumer.request((concurrency + prefetch) as usize, 0);
+            loop {
+                let session = core.ready(0, Duration::ZERO).await?;
+                let busy = session.busy(Work::Delivery);
+                match take(&session, &request).await {
+                    Err(error) if error.is_unsent() => {}
+                    taken => return Ok::<_, Error>((busy, taken?)),
+                }
+            }
+        };
+        let (busy, first) = first.await.map_err(|error| error.named(operation::QUEUE_RECEIVE, &consumer.selector))?;
+        let handler: Arc<Handler> = Arc::new(move |message| Box::pin(handler(message)));
+        let taker = Taker::new((Arc::clone(&consumer), events), self, handler, busy, first);
         let ending = Arc::clone(&consumer);
-        core.spawn(Arc::clone(&consumer).run(), move || {
+        core.spawn(taker.run(), move || {
             ending.stopped.set(Err(closed()));
             ending.done.set(());
         });
@@ -131,205 +158,37 @@ impl QueueClient {
     }
 }
 
-type Handling = Pin<Box<dyn Future<Output = Result<(), Failure>> + Send>>;
+type Handler = dyn Fn(QueueMessage) -> Pin<Box<dyn Future<Output = Result<(), Failure>> + Send>> + Send + Sync;
 
-/// What the tasks of a consumer share.
+/// What a job tells the task of its consumer. A job sends at most three, so the channel needs no limit.
+enum Event {
+    Outcome(Outcome),
+    /// The handler of the job with this number has returned, so its slot is free.
+    Returned(u64),
+}
+
+/// What the handle, the task and the jobs of a consumer share.
 struct Consumer {
-    queues: QueueClient,
     selector: String,
-    handler: Box<dyn Fn(QueueMessage) -> Handling + Send + Sync>,
     options: ConsumeOptions,
-    /// A message has one until it is completed or given back.
-    places: Arc<Semaphore>,
-    failures: Mutex<Failures>,
-    /// Happens when it reserves nothing more, with the reason.
+    events: mpsc::UnboundedSender<Event>,
+    /// Happens when it takes nothing more, with the reason.
     stopped: Once<Result<(), Error>>,
     /// Happens when its handlers are cancelled.
     closed: Once<()>,
-    /// Happens when it has stopped and its last handler has ended.
+    /// Happens when it has stopped, its last handler has ended, and no outcome is unanswered.
     done: Once<()>,
 }
 
 impl Consumer {
-    fn core(&self) -> &Core {
-        self.queues.0.core()
-    }
-
-    /// Reserves until the consumer is stopped, and then waits for the handlers.
-    async fn run(self: Arc<Self>) {
-        let _running = self.core().tasks.subscribe();
-        let reason = tokio::select! {
-            biased;
-            reason = self.stopped.wait() => reason,
-            reason = self.core().closed.wait() => Err(reason),
-            refusal = self.reserve() => Err(refusal),
-        };
-        self.stopped.set(reason);
-        let _ = self.places.acquire_many(self.options.concurrency).await;
-    }
-
-    /// Asks for as many messages as there are free places, until that is refused for good.
-    async fn reserve(self: &Arc<Self>) -> Error {
-        let (core, mut failures) = (self.core(), 0_u32);
-        loop {
-            drop(self.places.acquire().await);
-            let session = core.next_session().await;
-            let free = u32::try_from(self.places.available_permits()).unwrap_or(u32::MAX);
-            let terms = ReceiveOptions::default().count(free).wait(LONGEST_WAIT).reservation(self.options.reservation);
-            let reserved = tokio::select! {
-                biased;
-                () = session.finishing.wait() => {
-                    session.ended.wait().await;
-                    continue;
-                }
-                reserved = self.queues.reserve(&session, &self.selector, &terms) => reserved,
-            };
-            match reserved {
-                Ok(messages) => {
-                    failures = 0;
-                    self.start(messages);
-                }
-                Err(error) if error.is_unsent() => {}
-                Err(error)
-                    if error.passes() || matches!(error.code(), Code::QueueUnauthorized | Code::QueueBadRequest) =>
-                {
-                    report(&self.selector, &error);
-                    core.clock().sleep(core.delay(GAP_BACKOFF, failures)).await;
-                    failures = failures.saturating_add(1);
-                }
-                Err(refusal) => return refusal,
-            }
+    /// Returns a TAKE for as many of the wanted messages as one can ask for.
+    fn request(&self, wanted: usize, wait: u64) -> QueueTakeRequest {
+        QueueTakeRequest {
+            selector: self.selector.clone(),
+            reservation: self.options.reservation.as_secs(),
+            batch: u32::try_from(QUEUE_BATCH_MAX.min(wanted as u64)).unwrap_or(u32::MAX),
+            wait,
+            settles: true,
         }
-    }
-
-    /// Hands each message to a task of its own.
-    fn start(self: &Arc<Self>, messages: Vec<QueueMessage>) {
-        for mut message in messages {
-            message.consumed = true;
-            let place = Arc::clone(&self.places).try_acquire_owned().expect("no more were asked for than are free");
-            let (consumer, busy) = (Arc::clone(self), message.reservation.session.busy(Work::Delivery));
-            self.core().runtime.spawn(async move {
-                let _held = (place, busy);
-                consumer.deliver(message).await;
-            });
-        }
-    }
-
-    /// Runs the handler, and then completes the message or lets it come again.
-    async fn deliver(&self, message: QueueMessage) {
-        let (core, held) = (self.core(), message.reservation.clone());
-        let handled = tokio::select! {
-            biased;
-            () = self.closed.wait() => None,
-            _ = core.closed.wait() => None,
-            _ = held.session.ended.wait() => None,
-            handled = self.handle(&held, message) => handled,
-        };
-        let Some(handled) = handled else { return held.give_back() };
-        let failures = lock(&self.failures).count(held.id, handled.is_err());
-        let answer = match handled {
-            Ok(()) => held.complete().await,
-            Err(error) => {
-                event(name::QUEUE_HANDLER_FAILED, &held.route, 0, Some(&error));
-                let delay = core.delay(REDELIVERY_BACKOFF, failures);
-                held.extend(Duration::from_secs(delay.as_secs() + u64::from(delay.subsec_nanos() > 0))).await
-            }
-        };
-        answer.unwrap_or_else(|error| report(&held.route, &error));
-    }
-
-    /// Runs the handler while the reservation is kept. None: it has not started, or was dropped.
-    async fn handle(&self, held: &Reservation, message: QueueMessage) -> Option<Result<(), Failure>> {
-        let wanted = || !self.stopped.happened() && !held.session.finishing.happened();
-        let mut sent = held.sent;
-        // The RESERVE may have waited, and when it was served is not known.
-        if wanted() && self.core().clock().now() >= self.due(sent) {
-            sent = self.renew(held).await.ok()?;
-        }
-        if !wanted() {
-            return None;
-        }
-        tokio::select! {
-            biased;
-            () = self.keep(held, sent) => None, // first, so that the handler never resumes without the reservation
-            handled = caught(async { (self.handler)(message).await }) => {
-                Some(handled.unwrap_or_else(|| Err("the handler crashed".into())))
-            }
-        }
-    }
-
-    /// When a reservation is to be extended whose last request was sent at that instant.
-    fn due(&self, sent: Duration) -> Duration {
-        sent + self.options.reservation / RENEW_FRACTION
-    }
-
-    /// Extends a reservation once, and returns when that was sent.
-    async fn renew(&self, held: &Reservation) -> Result<Duration, Error> {
-        let sent = self.core().clock().now();
-        held.extend(self.options.reservation).await.inspect_err(|error| report(&held.route, error))?;
-        Ok(sent)
-    }
-
-    /// Extends a reservation again and again, and returns before it can have expired.
-    async fn keep(&self, held: &Reservation, mut sent: Duration) {
-        let core = self.core();
-        loop {
-            let renewal = async {
-                core.clock().sleep_until(self.due(sent)).await;
-                for failures in 0.. {
-                    match self.renew(held).await {
-                        Err(error) if error.passes() => core.clock().sleep(core.delay(RETRY_BACKOFF, failures)).await,
-                        result => return result.ok(),
-                    }
-                }
-                None
-            };
-            let renewed = tokio::select! {
-                biased;
-                () = core.clock().sleep_until(expiry(sent, self.options.reservation)) => None,
-                renewed = renewal => renewed,
-            };
-            let Some(renewed) = renewed else { return };
-            sent = renewed;
-        }
-    }
-}
-
-fn report(route: &str, error: &Error) {
-    event(name::QUEUE_REQUEST_FAILED, route, 0, Some(error));
-}
-
-/// How often messages have failed, by their ids.
-#[derive(Default)]
-struct Failures(BTreeMap<u64, u32>);
-
-impl Failures {
-    /// Notes how a message was handled, and returns how often it has failed before.
-    fn count(&mut self, id: u64, failed: bool) -> u32 {
-        let before = self.0.remove(&id).unwrap_or_default();
-        if failed {
-            if self.0.len() as u64 == SDK_QUEUE_FAILURES_MAX {
-                self.0.pop_first();
-            }
-            self.0.insert(id, before.saturating_add(1));
-        }
-        before
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{Failures, SDK_QUEUE_FAILURES_MAX as MAX};
-
-    ///
-    #[test]
-    fn the_failures_of_a_bounded_number_of_messages_are_remembered_until_they_succeed() {
-        let mut failures = Failures::default();
-        for id in 0..=MAX {
-            assert_eq!([failures.count(id, true), failures.count(id, true)], [0, 1]);
-        }
-        assert_eq!(failures.0.len() as u64, MAX);
-        failures.count(MAX, false);
-        assert_eq!(failures.count(MAX, true), 0);
     }
 }

@@ -1,3 +1,4 @@
+use std::collections::BTreeMap;
 use std::future::Future;
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
@@ -9,6 +10,7 @@ use crate::clock::{Clock, caught};
 use crate::error::{Error, invalid};
 use crate::file::read_text_file;
 use crate::generated::{bounds, defaults};
+use crate::queue::{Extract, Inject};
 
 /// Adds methods that set an option.
 macro_rules! options {
@@ -81,6 +83,8 @@ pub struct ConnectOptions {
     pub(crate) ca_file: Option<PathBuf>,
     pub(crate) server_name: Option<String>,
     pub(crate) client_certificate: Option<(PathBuf, PathBuf)>,
+    pub(crate) inject: Option<Inject>,
+    pub(crate) extract: Option<Extract>,
     #[cfg(feature = "test-util")]
     pub(crate) broker: Option<(crate::testing::TestBroker, bool)>,
     pub(crate) clock: Clock,
@@ -114,6 +118,8 @@ impl Default for ConnectOptions {
             ca_file: None,
             server_name: None,
             client_certificate: None,
+            inject: None,
+            extract: None,
             #[cfg(feature = "test-util")]
             broker: None,
             clock: Clock::default(),
@@ -206,6 +212,29 @@ impl ConnectOptions {
     #[must_use]
     pub fn client_certificate(mut self, certificate: impl AsRef<Path>, key: impl AsRef<Path>) -> Self {
         self.client_certificate = Some((certificate.as_ref().to_owned(), key.as_ref().to_owned()));
+        self
+    }
+
+    /// Sets a function that returns headers to add to queue messages, such as the W3C `traceparent`. It is called
+    /// inside the span of `send` and `send_many`. The caller's own headers win. If the request would be too large, or
+    /// the function panics, the messages are sent without the added headers.
+    #[must_use]
+    pub fn inject<H>(mut self, hook: impl Fn() -> H + Send + Sync + 'static) -> Self
+    where
+        H: IntoIterator<Item = (String, String)>,
+    {
+        self.inject = Some(Arc::new(move || hook().into_iter().collect()));
+        self
+    }
+
+    /// Sets a function that turns the headers of a queue message into the span in which its handler runs. It is called
+    /// before each handler. If it panics, the handler runs without a span.
+    #[must_use]
+    pub fn extract(
+        mut self,
+        hook: impl Fn(&BTreeMap<String, String>) -> tracing::Span + Send + Sync + 'static,
+    ) -> Self {
+        self.extract = Some(Arc::new(hook));
         self
     }
 

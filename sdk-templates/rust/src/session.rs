@@ -16,8 +16,8 @@ use crate::clock::Once;
 use crate::codec::{CodecError, Record, Refusal, push_record, split_records};
 use crate::error::{Error, failure, hide, invalid, refused, rejected, violation};
 use crate::generated::bounds::{
-    HEARTBEAT_MS, RECORDS_PER_FRAME_MAX, SDK_CANCELLED_MAX, SDK_PEER_TIMEOUT_MS, SDK_PUBLISH_OVERHEAD,
-    SDK_PUBLISH_WINDOW_BYTES,
+    HEARTBEAT_MS, RECORD_VALUE_MAX, RECORDS_PER_FRAME_MAX, SDK_CANCELLED_MAX, SDK_PEER_TIMEOUT_MS,
+    SDK_PUBLISH_OVERHEAD, SDK_PUBLISH_WINDOW_BYTES,
 };
 use crate::generated::defaults::{RETRY_BACKOFF, SCHEME, SPEC_FINGERPRINT, SPEC_VERSION};
 use crate::generated::errors::{Code, MEANINGS, Outcome};
@@ -27,7 +27,9 @@ use crate::generated::lease::{
 };
 use crate::generated::names::{LeaseLostReason, SubscriptionLostReason, event};
 use crate::generated::notice::{NoticeLost, NoticeNotify, NoticePublishRequest, NoticeUnsubscribeRequest};
-use crate::generated::queue::{QueueCompleteRequest, QueueExtendRequest, QueueNotify, QueueReserveRequest};
+use crate::generated::queue::{
+    QueueCompleteRequest, QueueExtendRequest, QueueKeepRequest, QueueNotify, QueueSettleRequest, QueueTakeRequest,
+};
 use crate::generated::registry::{RECORDS, domain};
 use crate::generated::rpc::{RpcInvoke, RpcLifecycle, RpcResponse};
 use crate::generated::schedule::ScheduleNotify;
@@ -46,6 +48,9 @@ use crate::transport::{Incoming, Outgoing, dial};
 /// The capabilities that the SDK needs.
 const WANTED: u32 = capability::CORRELATION | capability::LIFECYCLE | capability::LIVE_INVENTORY;
 
+/// The most that a request adds to its value: a correlation ID, and the type and length of two records.
+const REQUEST_OVERHEAD: usize = size_of::<u64>() + 2 * 5;
+
 /// What happens with the replies of a request, besides their way to the caller.
 pub(crate) enum Follow {
     Plain,
@@ -58,6 +63,8 @@ pub(crate) enum Follow {
     Barrier(u64),
     /// Nothing holds the 300 of a worker back, so that its 301 cannot overtake it.
     Enlist,
+    /// Nothing holds the SETTLE of a consumer back, so that its next TAKE cannot overtake it. The consumer limits them.
+    Settle,
     /// Any reply ends the registration of a worker with this label. Nothing holds the request back.
     Withdraw(u64),
     /// A reply that nobody reads is undone. A request that the broker may park is not in flight (W-57).
@@ -76,12 +83,18 @@ type Undo = Arc<dyn Fn(&Session, &[u8]) + Send + Sync>;
 #[derive(Clone, Copy)]
 pub(crate) enum Work {
     Transaction,
-    /// A message in the hands of a consumer.
+    /// A consumer or one of its jobs that is not ready to leave the session.
     Delivery,
 }
 
 /// Counts as work of a session until it is dropped.
 pub(crate) struct Busy(Arc<Session>, Work);
+
+impl Busy {
+    pub fn session(&self) -> &Arc<Session> {
+        &self.0
+    }
+}
 
 impl Drop for Busy {
     fn drop(&mut self) {
@@ -115,7 +128,8 @@ struct Lane {
 /// Returns the lane of a request. What keeps and frees leases and reservations waits for no other request (W-57).
 fn lane(kind: u16) -> usize {
     let leases = [LeaseRenewRequest::TYPE, LeaseReleaseRequest::TYPE];
-    let reservations = [QueueExtendRequest::TYPE, QueueCompleteRequest::TYPE];
+    let reservations =
+        [QueueExtendRequest::TYPE, QueueCompleteRequest::TYPE, QueueKeepRequest::TYPE, QueueSettleRequest::TYPE];
     usize::from(leases.contains(&kind) || reservations.contains(&kind))
 }
 
@@ -183,8 +197,6 @@ pub(crate) struct Session {
     pub ended: Once<Error>,
     /// Happens when the broker has announced the end of the session.
     pub leaving: Once<Goaway>,
-    /// Happens when consumers reserve nothing more in it.
-    pub finishing: Once<()>,
     cut: Once<()>,
     disconnected: Once<()>,
 }
@@ -222,7 +234,6 @@ impl Session {
             turn_needed: AtomicBool::new(false),
             ended: Once::new(),
             leaving: Once::new(),
-            finishing: Once::new(),
             cut: Once::new(),
             disconnected: Once::new(),
         });
@@ -247,6 +258,10 @@ impl Session {
 
     /// Fails with `conn.unsupported` unless the broker has all the capabilities.
     pub fn require(&self, capabilities: u32) -> Result<(), Error> {
+        #[cfg(feature = "test-util")]
+        if self.core.options.broker.is_some() {
+            return Ok(()); // the in-memory broker rejects what it lacks, with an error that names the alternative
+        }
         match capability::NAMES.iter().find(|(_, bit)| capabilities & !self.capabilities & bit != 0) {
             Some((name, _)) => Err(failure(Code::ConnUnsupported, format!("the broker lacks the capability {name}"))),
             None => Ok(()),
@@ -293,7 +308,12 @@ impl Session {
         self.check_length(&message)?;
         let at_once = matches!(
             follow,
-            Follow::Unwatch(..) | Follow::Barrier(_) | Follow::Enlist | Follow::Withdraw(_) | Follow::Insist(..)
+            Follow::Unwatch(..)
+                | Follow::Barrier(_)
+                | Follow::Enlist
+                | Follow::Settle
+                | Follow::Withdraw(_)
+                | Follow::Insist(..)
         );
         let lane = lane(kind);
         let waits = !at_once && state.lanes[lane].in_flight >= self.core.options.in_flight;
@@ -310,6 +330,12 @@ impl Session {
             self.send(state, label);
         }
         Ok((label, answer))
+    }
+
+    /// The largest value of a request that the broker accepts.
+    pub fn value_max(&self) -> usize {
+        let most = usize::try_from(RECORD_VALUE_MAX).unwrap_or(usize::MAX);
+        if self.max_frame == 0 { most } else { most.min(self.max_frame.saturating_sub(REQUEST_OVERHEAD)) }
     }
 
     fn check_length(&self, message: &[u8]) -> Result<(), Error> {
@@ -348,9 +374,10 @@ impl Session {
             state.lanes[lane].line.remove(&label);
             return false;
         }
-        let cancellable = matches!(call.follow, Follow::Acquire(..)) || call.kind == QueueReserveRequest::TYPE;
+        let cancellable = matches!(call.follow, Follow::Acquire(..)) || call.kind == QueueTakeRequest::TYPE;
         state.given_up += 1;
         self.vacate(&mut state, label);
+        self.fewer.notify_waiters();
         if cancellable {
             let mut message = Vec::new();
             let _ = push(&mut message, &Cancel { correlation_id: label });
@@ -406,6 +433,9 @@ impl Session {
             state.given_up -= 1;
             self.core.late_replies.fetch_add(1, Ordering::Relaxed);
         }
+        if kind == QueueSettleRequest::TYPE {
+            self.fewer.notify_waiters();
+        }
         let mut then = None;
         match call.follow {
             Follow::Watch(feed, selector, number) => {
@@ -434,8 +464,10 @@ impl Session {
                 if call.reply.is_some_and(|reply| reply.send(Ok(value.to_vec())).is_ok()) {
                     return Ok(Vec::new());
                 }
-                let (session, value) = (Arc::clone(self), value.to_vec());
-                return Ok(vec![Box::new(move || undo(&session, &value))]);
+                // The session is not left between this reply and the request that undoes it.
+                state.busy[Work::Delivery as usize] += 1;
+                let (busy, value) = (Busy(Arc::clone(self), Work::Delivery), value.to_vec());
+                return Ok(vec![Box::new(move || undo(busy.session(), &value))]);
             }
             Follow::Barrier(sent) => {
                 (state.window.confirmed, state.window.asking) = (sent, false);
@@ -450,7 +482,7 @@ impl Session {
                 self.fewer.notify_waiters();
                 return Ok(vec![Box::new(move || drop(worker))]); // what its handler owns may need the lock
             }
-            Follow::Plain | Follow::Enlist => {}
+            Follow::Plain | Follow::Enlist | Follow::Settle => {}
         }
         if let Some(reply) = call.reply {
             let _ = reply.send(Ok(value.to_vec()));
@@ -560,6 +592,16 @@ impl Session {
         let waits = |call: &Call| call.in_flight && call.kind != LeaseRenewRequest::TYPE;
         let idle = |state: &State| state.busy[Work::Transaction as usize] == 0 && state.rpc.calls.is_empty();
         self.until(|state| idle(state) && !state.calls.values().any(waits)).await;
+    }
+
+    /// Returns when the consumers are ready to leave the session, and every cancelled TAKE and SETTLE is answered.
+    pub async fn settled(&self) {
+        let waits = |call: &Call| match call.kind {
+            QueueTakeRequest::TYPE => call.reply.is_none(),
+            QueueSettleRequest::TYPE => call.reply.is_some(),
+            _ => false,
+        };
+        self.until(|state| state.busy[Work::Delivery as usize] == 0 && !state.calls.values().any(waits)).await;
     }
 
     /// Waits for something that `fewer` announces, or for the end of the session.

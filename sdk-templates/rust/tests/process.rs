@@ -46,6 +46,8 @@ async fn errors_name_a_lacking_operation_and_an_exceeded_limit() {
     let error = client.queue().send(JOBS, "tea", SendOptions::default()).await.unwrap_err();
     assert!(error.to_string().contains("TestBroker does not implement this operation"), "{error}");
     assert_eq!(error.retry(), Retry::Never);
+    let error = client.queue().receive(JOBS, ReceiveOptions::default()).await.unwrap_err();
+    assert!(error.to_string().contains("TestBroker does not implement this operation"), "{error}");
     assert!(client.lease().query(lease.route()).await.unwrap().held, "the session has ended");
 
     let error = client.queue().send(JOBS, vec![0; 70000], SendOptions::default()).await.unwrap_err();

@@ -352,7 +352,7 @@ impl crate::QueueClient {
                 sequence: crate::method::unless_zero(options.sequence),
             })
         });
-        let r = self.0.core().ask(&request?).await?;
+        let r = self.0.core().ask_traced(&request?).await?;
         Ok(r.message_id)
     }
 }
@@ -403,7 +403,7 @@ impl crate::QueueClient {
                 sequence: crate::method::unless_zero(options.sequence),
             })
         });
-        self.0.core().ask(&request?).await.map(decode_queue_receipt)
+        self.0.core().ask_traced(&request?).await.map(decode_queue_receipt)
     }
 }
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
-use super::{Follow, Pending, Session, State, Work, decode, push};
+use super::{Follow, Pending, Session, State, decode, push};
 use crate::call::{late, read_failure};
 use crate::clock::Once;
 use crate::codec::{Record, push_record};
@@ -252,14 +252,13 @@ impl Session {
         }
     }
 
-    /// Lets a session that is being left get no more calls and messages, and waits for its handlers.
+    /// Lets a session that is being left get no more calls, and waits for its RPC handlers.
     pub async fn finish_serving(&self) {
-        self.finishing.set(());
         let labels: Vec<u64> = self.lock().rpc.workers.keys().copied().collect();
         for label in labels {
             self.withdraw(label);
         }
-        self.until(|state| !state.rpc.is_serving() && state.busy[Work::Delivery as usize] == 0).await;
+        self.until(|state| !state.rpc.is_serving()).await;
     }
 
     /// Waits until no call can come for a registration.

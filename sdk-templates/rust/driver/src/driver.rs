@@ -98,7 +98,8 @@ const KNOWN: &str = " url mode route selector cursor_of dir bytes fail token_fil
     queue status_events page_size buffer change_buffer max_items queue_bytes max_frame reconcile_jitter connect_timeout_ms \
     request_timeout_ms close_timeout_ms ttl_ms wait_ms expected_ttl_ms reconcile_min_ms reconcile_max_ms wall_shift_ms \
     to_ms method values timeout_ms concurrency request crash key prefix start end reverse buffered read_only message \
-    delay_ms count reservation_ms stuck entries offset follow from types except_types type_prefix cron single ";
+    delay_ms count reservation_ms stuck entries offset follow from types except_types type_prefix cron single \
+    prefetch reason ";
 
 impl Call {
     /// Returns a text, None when it is missing.

@@ -1,13 +1,13 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 
-use fitzwire::{ConsumeOptions, QueueMessage, ReceiveOptions, SendOptions};
+use fitzwire::{ConsumeOptions, QueueMessage, ReceiveOptions, RetryOptions, SendOptions};
 use serde_json::{Value, json};
 use tokio::sync::oneshot;
 
 use crate::commands::{client, keep_subscription, mistake, set, subscribe_options, unsupported};
 use crate::driver::{Call, Failure, Handle, Outcome, lock};
-use crate::values::{hex, notice_event};
+use crate::values::{hex, notice_event, since_epoch};
 
 type Handled = Result<(), Box<dyn std::error::Error + Send + Sync>>;
 
@@ -37,7 +37,15 @@ async fn handle(deliveries: Arc<Deliveries>, events: Call, message: QueueMessage
 
 /// Keeps the latest delivery of a message under its id.
 fn keep(call: &Call, message: QueueMessage) -> Value {
-    let written = json!({ "message": message.id.to_string(), "route": message.route, "bytes": hex(&message.body) });
+    let written = json!({
+        "message": message.id.to_string(),
+        "route": message.route,
+        "bytes": hex(&message.body),
+        "attempt": message.attempt,
+        "sent_at_ms": since_epoch(message.sent_at).to_string(),
+        "headers": message.headers,
+        "last_error": message.last_error,
+    });
     lock(&call.driver.messages).insert(message.id, message);
     written
 }
@@ -64,6 +72,12 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
         }
         "extend" => message()?.extend(call.ms("reservation_ms")?.unwrap_or_default()).await?,
         "complete" => message()?.complete().await?,
+        "retry" => {
+            let options = RetryOptions::default().delay(call.ms("delay_ms")?.unwrap_or_default());
+            message()?.retry(call.word("reason"), options).await?;
+        }
+        "reject" => message()?.reject(call.word("reason")).await?,
+        "snooze" => message()?.snooze(call.ms("delay_ms")?.unwrap_or_default()).await?,
         "subscribe" => {
             let hints = client(call)?.queue().subscribe(selector, subscribe_options(call)?).await?;
             keep_subscription(call, hints, notice_event);
@@ -71,6 +85,7 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
         "consume" => {
             let mut options = ConsumeOptions::default();
             set!(call, options, number "concurrency" => concurrency, ms "reservation_ms" => reservation,);
+            set!(call, options, number "prefetch" => prefetch, ms "timeout_ms" => timeout,);
             let deliveries = Arc::<Deliveries>::default();
             let (shared, events) = (Arc::clone(&deliveries), call.clone());
             let handler = move |message| handle(Arc::clone(&shared), events.clone(), message);

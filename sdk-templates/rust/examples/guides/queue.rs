@@ -1,8 +1,8 @@
-//! The consumer of docs/guides/queues.md.
+//! The worker of docs/guides/queues.md.
 
 use std::sync::Arc;
 
-use fitzwire::{Client, Code, ConsumeOptions, KvClient, QueueMessage, SendOptions, WriteOptions};
+use fitzwire::{Client, ConsumeOptions, QueueMessage, SendOptions};
 use tokio::sync::Notify;
 
 use crate::{Result, text};
@@ -10,36 +10,29 @@ use crate::{Result, text};
 const ORDERS: &str = "queue://acme/shop/orders";
 
 pub async fn run(client: &Client) -> Result {
-    for order in ["tea", "milk"] {
+    for order in ["tea", "milk", "gravel"] {
         client.queue().send(ORDERS, order, SendOptions::default()).await?;
     }
-    let again = Arc::new(Notify::new());
-    let (kv, seen) = (client.kv().clone(), Arc::clone(&again));
-    let handler = move |message| handle(kv.clone(), Arc::clone(&seen), message);
+    let done = Arc::new(Notify::new());
+    let served = Arc::clone(&done);
+    let handler = move |message| serve(message, Arc::clone(&served));
     let consumer = client.queue().consume(ORDERS, handler, ConsumeOptions::default()).await?;
-    again.notified().await; // a service would wait for its signal to stop
+    done.notified().await; // a service would wait for a signal
     Ok(consumer.drain().await?)
 }
 
-async fn handle(kv: KvClient, again: Arc<Notify>, message: QueueMessage) -> Result {
-    let order = text(&message.body);
-    if !book(&kv, &message).await? {
-        println!("{order} was booked before");
-        again.notify_one();
-        return Ok(());
-    }
-    println!("booked {order}");
-    if order == "milk" {
-        return Err("a failure behind the work, so that the message comes again".into());
+async fn serve(message: QueueMessage, done: Arc<Notify>) -> Result {
+    match (text(&message.body).as_str(), message.attempt) {
+        ("milk", 1) => return Err("out of stock".into()), // retried after a backoff
+        ("gravel", _) => {
+            message.reject("not on the menu").await?; // a dead letter
+            println!("rejected gravel");
+        }
+        (order, 1) => println!("served {order} at attempt 1"),
+        (order, attempt) => {
+            println!("served {order} at attempt {attempt}, after: {}", message.last_error);
+            done.notify_one();
+        }
     }
     Ok(())
-}
-
-/// Stores an order under the id of its message, and reports whether that is new.
-async fn book(kv: &KvClient, message: &QueueMessage) -> Result<bool> {
-    match kv.insert("kv://acme/shop/orders", message.id.to_string(), &message.body, WriteOptions::default()).await {
-        Ok(()) => Ok(true),
-        Err(error) if error.code() == Code::KvKeyExists => Ok(false),
-        Err(error) => Err(error.into()),
-    }
 }

@@ -1,0 +1,166 @@
+//! Renews the reservations of running handlers, and enforces their time limit.
+//!
+//! A job gets a keeper, which is a task, only when its first KEEP or its timeout is due. Until then it is an entry in a
+//! sorted set, served by the consumer's one timer.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::job::Job;
+use super::report::request_failed;
+use crate::generated::defaults::{QUEUE_TIMEOUT_GRACE, RENEW_FRACTION, RETRY_BACKOFF};
+use crate::generated::names::operation;
+use crate::generated::queue::QueueKeepRequest;
+use crate::handle::expiry;
+use crate::operation::Request;
+use crate::session::{Busy, Session, Work};
+
+/// The jobs whose handlers have not returned.
+#[derive(Default)]
+pub(super) struct Running {
+    jobs: BTreeMap<u64, Arc<Job>>,
+    /// When each job without a keeper needs one, and its number.
+    young: BTreeSet<(Duration, u64)>,
+}
+
+fn young(job: &Job) -> (Duration, u64) {
+    (job.first_keep.min(job.times_out), job.number)
+}
+
+impl Running {
+    pub fn add(&mut self, job: Arc<Job>) {
+        self.young.insert(young(&job));
+        self.jobs.insert(job.number, job);
+    }
+
+    pub fn remove(&mut self, number: u64) {
+        if let Some(job) = self.jobs.remove(&number) {
+            self.young.remove(&young(&job));
+        }
+    }
+
+    /// Returns the jobs, oldest first.
+    pub fn jobs(&self) -> impl ExactSizeIterator<Item = &Arc<Job>> {
+        self.jobs.values()
+    }
+
+    /// When the next job needs a keeper.
+    pub fn next_due(&self) -> Option<Duration> {
+        self.young.first().map(|&(due, _)| due)
+    }
+
+    /// Starts the keepers that are due by an instant.
+    pub fn start_keepers(&mut self, by: Duration) {
+        while self.next_due().is_some_and(|due| due <= by)
+            && let Some((_, number)) = self.young.pop_first()
+        {
+            let job = Arc::clone(&self.jobs[&number]);
+            let keeper = Keeper::new(&job);
+            job.core().runtime.clone().spawn(supervise(job, keeper));
+        }
+    }
+}
+
+async fn supervise(job: Arc<Job>, keeper: Keeper) {
+    let renewals = async {
+        tokio::select! {
+            biased;
+            () = job.concluded() => {}
+            () = keeper.run(&job) => job.lose(),
+        }
+    };
+    tokio::select! {
+        biased;
+        () = job.returned() => {}
+        _ = async { tokio::join!(renewals, limit(&job)) } => {}
+    }
+}
+
+/// Cancels a handler at its timeout, and stops waiting for one that blocks its thread.
+async fn limit(job: &Job) {
+    if job.times_out == Duration::MAX {
+        return;
+    }
+    let clock = job.core().clock();
+    clock.sleep_until(job.times_out).await;
+    job.wake();
+    clock.sleep_until(job.times_out.saturating_add(QUEUE_TIMEOUT_GRACE)).await;
+    job.abandon_timed_out();
+}
+
+struct Keeper {
+    session: Arc<Session>,
+    /// Holds the session open after a GOAWAY, until a KEEP sent after it has succeeded.
+    busy: Option<Busy>,
+    due: Duration,
+}
+
+impl Keeper {
+    fn new(job: &Job) -> Self {
+        let session = Arc::clone(&job.reservation.session);
+        Self { busy: Some(session.busy(Work::Delivery)), session, due: job.first_keep }
+    }
+
+    /// Renews the reservation, and returns when it may have ended.
+    async fn run(mut self, job: &Job) {
+        loop {
+            let renewed = tokio::select! {
+                biased;
+                () = job.core().clock().sleep_until(job.deadline()) => false,
+                renewed = self.renew(job) => renewed,
+            };
+            if !renewed {
+                return;
+            }
+        }
+    }
+
+    /// Sends KEEP when it is due, until one succeeds. False: the reservation is lost.
+    async fn renew(&mut self, job: &Job) -> bool {
+        let (core, held, reservation) = (job.core(), &job.reservation, job.consumer.options.reservation);
+        let (route, message_id, token) = (held.route.clone(), held.id, held.token);
+        let request = QueueKeepRequest { route, message_id, token, reservation: reservation.as_secs() };
+        let (mut failures, mut leaving) = (0_u32, self.busy.is_none());
+        loop {
+            tokio::select! {
+                biased;
+                _ = self.session.ended.wait() => {
+                    if !job.is_kept() {
+                        return false;
+                    }
+                    self.session = core.next_session().await;
+                    self.busy = Some(self.session.busy(Work::Delivery));
+                }
+                _ = self.session.leaving.wait(), if !leaving => {}
+                () = core.clock().sleep_until(self.due) => {}
+            }
+            leaving = self.session.leaving.happened();
+            let sent = core.clock().now();
+            let keep = async {
+                self.session.require(request.needs())?;
+                self.session.exchange(&request).await
+            };
+            match core.operation(operation::QUEUE_KEEP, &held.route, keep).await {
+                Ok(reply) => {
+                    let granted = Duration::from_millis(reply.granted);
+                    job.kept_until(expiry(sent, granted));
+                    self.due = sent + granted.min(reservation) / RENEW_FRACTION;
+                    if leaving {
+                        self.busy = None;
+                    }
+                    return true;
+                }
+                Err(_) if self.session.is_over() => {}
+                Err(error) => {
+                    request_failed(&held.route, &error);
+                    if !error.passes() {
+                        return false;
+                    }
+                    self.due = core.clock().now() + core.delay(RETRY_BACKOFF, failures);
+                    failures = failures.saturating_add(1);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,270 @@
+//! What the scenarios cannot show of jobs: logs, trace context, and handlers that block their thread.
+#![cfg(feature = "test-util")]
+
+#[allow(dead_code, reason = "these tests start the broker with the test kit")]
+#[path = "support/fitzd.rs"]
+mod fitzd;
+
+use std::collections::{BTreeMap, HashMap};
+use std::fmt::Debug;
+use std::path::PathBuf;
+use std::process::Command;
+use std::sync::{LazyLock, Mutex};
+use std::time::Duration;
+
+use fitzwire::testing::{BrokerProcess, ManualClock};
+use fitzwire::{
+    Client, ConnectOptions, ConsumeOptions, PeekOptions, QueueConsumer, QueueEntry, QueueMessage, QueueMessageInfo,
+    QueueMessageState, ReceiveOptions, SendManyOptions, SendOptions,
+};
+use futures_util::{FutureExt, TryStreamExt};
+use opentelemetry::propagation::TextMapPropagator;
+use opentelemetry::trace::{TraceContextExt, TraceId, TracerProvider};
+use opentelemetry_sdk::propagation::TraceContextPropagator;
+use opentelemetry_sdk::trace::SdkTracerProvider;
+use tokio::sync::mpsc;
+use tracing::{Instrument, Level, Span};
+use tracing_opentelemetry::OpenTelemetrySpanExt;
+use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
+
+const JOBS: &str = "queue://a/b/c";
+const HOUR: Duration = Duration::from_secs(3600);
+
+/// The fields of every warning of this process.
+static WARNINGS: Mutex<Vec<BTreeMap<&str, String>>> = Mutex::new(Vec::new());
+
+struct Warnings;
+
+impl<S: tracing::Subscriber> Layer<S> for Warnings {
+    fn on_event(&self, event: &tracing::Event<'_>, _: Context<'_, S>) {
+        if *event.metadata().level() == Level::WARN {
+            let mut fields = BTreeMap::new();
+            event.record(&mut |field: &tracing::field::Field, value: &dyn Debug| {
+                fields.insert(field.name(), format!("{value:?}"));
+            });
+            WARNINGS.lock().unwrap().push(fields);
+        }
+    }
+}
+
+fn warnings(route: &str) -> Vec<BTreeMap<&'static str, String>> {
+    let route = format!("{route:?}");
+    WARNINGS.lock().unwrap().iter().filter(|fields| fields.get("route") == Some(&route)).cloned().collect()
+}
+
+/// Starts a broker. The first call also installs the subscriber of the whole process, before any client exists.
+fn broker(args: &[&str]) -> BrokerProcess {
+    static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| {
+        let spans = tracing_opentelemetry::layer().with_tracer(SdkTracerProvider::builder().build().tracer("test"));
+        tracing::subscriber::set_global_default(tracing_subscriber::registry().with(spans).with(Warnings)).unwrap();
+        fitzd::build(&PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("process"))
+    });
+    BrokerProcess::start_binary(&*PROGRAM, args).unwrap()
+}
+
+async fn peek(client: &Client, route: &str) -> Vec<QueueMessageInfo> {
+    client.queue().peek(route, PeekOptions::default()).try_collect().await.unwrap()
+}
+
+/// Sends messages with one attempt each, fails them all with an error, and returns the first id.
+async fn fail_all(client: &Client, route: &str, count: u32, error: &str) -> u64 {
+    let entries = (0..count).map(|_| QueueEntry::new("").max_attempts(1));
+    let receipt = client.queue().send_many(route, entries, SendManyOptions::default()).await.unwrap();
+    let ((began, mut handled), error) = (mpsc::unbounded_channel(), error.to_owned());
+    let handler = move |_| {
+        began.send(()).unwrap();
+        std::future::ready(Err(error.clone().into()))
+    };
+    let consumer = client.queue().consume(route, handler, ConsumeOptions::default().concurrency(count)).await.unwrap();
+    for _ in 0..count {
+        handled.recv().await;
+    }
+    consumer.drain().await.unwrap();
+    receipt.first_id
+}
+
+/// Q-39. The test runs itself as a child process, which has no subscriber.
+#[tokio::test]
+async fn a_failing_handler_is_logged_in_one_line_with_or_without_a_subscriber() {
+    const NAME: &str = "a_failing_handler_is_logged_in_one_line_with_or_without_a_subscriber";
+    const ROUTE: &str = "queue://a/b/logged";
+    const ERROR: &str = "out of stock\nforged \x1b[2J";
+    const ESCAPED: &str = r"out of stock\nforged \u{1b}[2J";
+    if let Ok(url) = std::env::var("JOBS_TEST_BROKER") {
+        fail_all(&fitzwire::connect(url).await.unwrap(), ROUTE, 1, ERROR).await;
+        return;
+    }
+    let broker = broker(&[]);
+    let mut child = Command::new(std::env::current_exe().unwrap());
+    let output = child.args(["--exact", NAME]).env("JOBS_TEST_BROKER", broker.url()).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    let client = fitzwire::connect(broker.url()).await.unwrap();
+    let dead = peek(&client, ROUTE).await.remove(0);
+    assert_eq!((dead.state, dead.last_error.as_str()), (QueueMessageState::Dead, ERROR));
+    assert_eq!(
+        String::from_utf8(output.stderr).unwrap(),
+        format!("fitz.queue.handler_failed route={ROUTE:?} id={} attempt=1 error={ESCAPED}\n", dead.id)
+    );
+
+    let id = fail_all(&client, ROUTE, 1, ERROR).await.to_string();
+    let logged = warnings(ROUTE);
+    let fields: Vec<_> = logged.iter().map(|one| ["event", "id", "attempt", "error"].map(|name| &one[name])).collect();
+    assert_eq!(fields, [["\"fitz.queue.handler_failed\"", &id, "1", ESCAPED]]);
+}
+
+/// Q-36, Q-37.
+#[tokio::test]
+async fn long_reasons_are_cut_and_split_into_requests_that_the_broker_accepts() {
+    for args in [&[][..], &["--limit=frame_recv_max=5000"]] {
+        let broker = broker(args);
+        let client = fitzwire::connect(broker.url()).await.unwrap();
+        fail_all(&client, JOBS, 100, &"€".repeat(400)).await;
+        let ends: Vec<_> = peek(&client, JOBS).await.into_iter().map(|one| (one.state, one.last_error)).collect();
+        assert_eq!(ends, vec![(QueueMessageState::Dead, "€".repeat(341)); 100]);
+    }
+}
+
+fn trace_id(span: &Span) -> TraceId {
+    span.context().span().span_context().trace_id()
+}
+
+/// Q-39.
+#[tokio::test]
+async fn a_handler_continues_the_trace_of_the_sender() {
+    let broker = broker(&[]);
+    let options = ConnectOptions::new()
+        .inject(|| {
+            let mut headers = HashMap::new();
+            TraceContextPropagator::new().inject_context(&Span::current().context(), &mut headers);
+            headers
+        })
+        .extract(|headers| {
+            let span = tracing::info_span!("job");
+            let headers: HashMap<_, _> = headers.clone().into_iter().collect();
+            span.set_parent(TraceContextPropagator::new().extract(&headers)).unwrap();
+            span
+        });
+    let client = options.connect(broker.url()).await.unwrap();
+    let (queue, checkout) = (client.queue(), tracing::info_span!("checkout"));
+    let send = async {
+        queue.send(JOBS, "", SendOptions::default()).await.unwrap();
+        queue.send_many(JOBS, ["a", "b"].map(QueueEntry::new), SendManyOptions::default()).await.unwrap();
+    };
+    send.instrument(checkout.clone()).await;
+    let (report, mut handled) = mpsc::unbounded_channel();
+    let handler = move |message: QueueMessage| {
+        let report = report.clone();
+        async move { Ok(report.send((trace_id(&Span::current()), message.headers))?) }
+    };
+    let _consumer = queue.consume(JOBS, handler, ConsumeOptions::default()).await.unwrap();
+    assert_ne!(trace_id(&checkout), TraceId::INVALID);
+    let caller = checkout.context().span().span_context().span_id().to_string();
+    for _ in 0..3 {
+        let (trace, headers) = handled.recv().await.unwrap();
+        assert_eq!(trace, trace_id(&checkout));
+        assert!(!headers["traceparent"].contains(&caller), "the parent is not the span of the send");
+    }
+}
+
+/// Q-39.
+#[tokio::test]
+async fn injected_headers_never_replace_those_of_the_caller_or_fail_a_send() {
+    let broker = broker(&[]);
+    let hook = || ["own", "added", ""].map(|name| (name.to_owned(), "hook".to_owned()));
+    let client = ConnectOptions::new().inject(hook).connect(broker.url()).await.unwrap();
+    let crashing = ConnectOptions::new().inject(|| -> [(String, String); 0] { panic!("the hook panics") });
+    let crashing = crashing.connect(broker.url()).await.unwrap();
+    let many: BTreeMap<_, _> = (0..32).map(|i| (i.to_string(), String::new())).collect(); // queue_headers_max
+    let largest = vec![7; 65_495 - JOBS.len()]; // queue_body_max
+    let both = [("added", "hook"), ("own", "caller")].map(|(name, value)| (name.to_owned(), value.to_owned()));
+    for (sender, body, options, headers) in [
+        (&client, &[][..], SendOptions::default().headers([("own", "caller")]), both.into()),
+        (&client, &[], SendOptions::default().headers(many.clone()), many),
+        (&client, &largest, SendOptions::default(), BTreeMap::new()),
+        (&crashing, &[], SendOptions::default(), BTreeMap::new()),
+    ] {
+        sender.queue().send(JOBS, body, options).await.unwrap();
+        let message = client.queue().receive(JOBS, ReceiveOptions::default()).await.unwrap().remove(0);
+        assert_eq!((&message.headers, &message.body[..]), (&headers, body));
+        message.complete().await.unwrap();
+    }
+}
+
+/// Repeats a check until it has a result.
+async fn eventually<T>(check: impl AsyncFn() -> Option<T>) -> T {
+    let repeat = async {
+        loop {
+            match check().await {
+                Some(result) => return result,
+                None => tokio::task::yield_now().await,
+            }
+        }
+    };
+    tokio::time::timeout(HOUR / 60, repeat).await.expect("the test hangs")
+}
+
+/// A consumer on a manual clock, whose handler blocks its thread until `unblock` is dropped, and then succeeds.
+struct Blocked {
+    clock: ManualClock,
+    client: Client,
+    consumer: QueueConsumer,
+    unblock: Option<std::sync::mpsc::Sender<()>>,
+    /// A client on real time, which watches the queue.
+    watcher: Client,
+    route: &'static str,
+}
+
+impl Blocked {
+    async fn start(broker: &BrokerProcess, route: &'static str, options: ConsumeOptions) -> Self {
+        let (clock, (unblock, blocking)) = (ManualClock::default(), std::sync::mpsc::channel());
+        let patient = ConnectOptions::new().clock(&clock).request_timeout(HOUR).close_timeout(Duration::from_secs(2));
+        let client = patient.connect(broker.url()).await.unwrap();
+        client.queue().send(route, "", SendOptions::default().max_attempts(1)).await.unwrap();
+        let ((began, mut running), blocking) = (mpsc::unbounded_channel(), Mutex::new(blocking));
+        let handler = move |_| {
+            began.send(()).unwrap();
+            tokio::task::block_in_place(|| blocking.lock().unwrap().recv().unwrap_err());
+            async { Ok(()) }
+        };
+        let consumer = client.queue().consume(route, handler, options.reservation(HOUR)).await.unwrap();
+        running.recv().await;
+        let watcher = fitzwire::connect(broker.url()).await.unwrap();
+        Self { clock, client, consumer, unblock: Some(unblock), watcher, route }
+    }
+
+    /// Waits until the broker holds the message in another state than reserved.
+    async fn unreserved(&self) -> QueueMessageInfo {
+        eventually(async || {
+            let message = peek(&self.watcher, self.route).await.remove(0);
+            (message.state != QueueMessageState::Reserved).then_some(message)
+        })
+        .await
+    }
+}
+
+/// Q-34.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_handler_that_blocks_beyond_its_timeout_fails_and_can_still_complete() {
+    let broker = broker(&[]);
+    let options = ConsumeOptions::default().timeout(Duration::from_millis(100));
+    let mut blocked = Blocked::start(&broker, "queue://a/b/timeout", options).await;
+    blocked.clock.advance(Duration::from_millis(5100)); // the timeout and its grace
+    let dead = blocked.unreserved().await;
+    blocked.unblock = None;
+    assert_eq!((dead.state, dead.last_error.as_str()), (QueueMessageState::Dead, "handler timed out after 100ms"));
+    blocked.consumer.drain().await.unwrap();
+    assert_eq!(peek(&blocked.client, blocked.route).await, []);
+}
+
+/// Q-35.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_closing_client_releases_the_message_of_a_handler_that_blocks() {
+    let broker = broker(&[]);
+    let blocked = Blocked::start(&broker, "queue://a/b/close", ConsumeOptions::default()).await;
+    assert!(blocked.client.close().now_or_never().is_none());
+    let patience = Duration::from_millis(500); // a quarter of the close timeout
+    eventually(async || blocked.clock.next().filter(|&next| next == patience)).await;
+    blocked.clock.advance(patience);
+    let released = blocked.unreserved().await;
+    assert_eq!((released.state, released.attempts), (QueueMessageState::Ready, 0));
+}
