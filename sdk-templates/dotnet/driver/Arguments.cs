@@ -36,6 +36,7 @@ internal sealed record Arguments
     public string Metadata { get; init; } = "";
     public string Type { get; init; } = "";
     public string TypePrefix { get; init; } = "";
+    public string Reason { get; init; } = "";
     public string Cron { get; init; } = "";
     public string[] Types { get; init; } = [];
     public string[] ExceptTypes { get; init; } = [];
@@ -62,6 +63,7 @@ internal sealed record Arguments
     public long Id { get; init; }
     public long Request { get; init; }
     public int? Concurrency { get; init; }
+    public int? Prefetch { get; init; }
     public int? Count { get; init; }
     public int? N { get; init; }
     public int? InFlight { get; init; }

@@ -178,6 +178,11 @@ internal static partial class Commands
         ["queue.extend"] = Done(call =>
             Message(call).ExtendAsync(Arguments.Time(call.Args.ReservationMs), call.CancellationToken)),
         ["queue.complete"] = Done(call => Message(call).CompleteAsync(call.CancellationToken)),
+        ["queue.retry"] = Done(call => Message(call).RetryAsync(
+            call.Args.Reason, new() { Delay = Arguments.Time(call.Args.DelayMs) }, call.CancellationToken)),
+        ["queue.reject"] = Done(call => Message(call).RejectAsync(call.Args.Reason, call.CancellationToken)),
+        ["queue.snooze"] = Done(call =>
+            Message(call).SnoozeAsync(Arguments.Time(call.Args.DelayMs), call.CancellationToken)),
         ["queue.subscribe"] = Done(call => SubscribeAsync(call, call.Client.Queue.SubscribeAsync)),
         ["queue.consume"] = Done(Consuming.ConsumeAsync),
         ["queue.finish"] = Done(call => call.Handle<Consuming>().Finish(call.Args)),

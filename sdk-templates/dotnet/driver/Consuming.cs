@@ -18,6 +18,8 @@ internal sealed class Consuming
         {
             Concurrency = call.Args.Concurrency ?? defaults.Concurrency,
             Reservation = Arguments.Time(call.Args.ReservationMs, defaults.Reservation),
+            Prefetch = call.Args.Prefetch ?? defaults.Prefetch,
+            Timeout = Arguments.Time(call.Args.TimeoutMs, defaults.Timeout),
         };
         consuming.Consumer = await call.Client.Queue.ConsumeAsync(
             call.Args.Selector,

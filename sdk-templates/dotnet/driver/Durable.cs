@@ -113,7 +113,17 @@ internal static partial class Commands
     public static JsonObject Keep(Call call, QueueMessage message)
     {
         call.Driver.Messages[message.Id] = message;
-        return new() { ["message"] = Text(message.Id), ["route"] = message.Route, ["bytes"] = Hex(message.Body) };
+        return new()
+        {
+            ["message"] = Text(message.Id),
+            ["route"] = message.Route,
+            ["bytes"] = Hex(message.Body),
+            ["attempt"] = message.Attempt,
+            ["sent_at_ms"] = Text((ulong)message.SentAt.ToUnixTimeMilliseconds()),
+            ["headers"] = new JsonObject(
+                message.Headers.Select(header => KeyValuePair.Create(header.Key, (JsonNode?)header.Value))),
+            ["last_error"] = message.LastError,
+        };
     }
 
     private static QueueMessage Message(Call call) => call.Driver.Messages.GetValueOrDefault(call.Args.Message)

@@ -28,9 +28,9 @@ public sealed class DurableTests : IAsyncLifetime
         _peer.On(KvSubscribe, _ => new() { SubscriptionId = 1 });
         _peer.On(KvUnsubscribe, _ => new());
         _peer.On(QueueEnqueue, _ => new() { MessageId = 1 });
-        _peer.On(QueueReserve, _ => new() { Messages = [new() { MessageId = 1, Token = 1, Body = [] }] });
-        _peer.On(QueueExtend, _ => new());
-        _peer.On(QueueComplete, _ => new());
+        QueueDelivery delivery = new() { MessageId = 1, Token = 1, Attempt = 1, SentAt = 0, Body = [] };
+        _peer.On(QueueTake, _ => new() { Waited = 0, Deliveries = [delivery] });
+        _peer.On(QueueSettle, _ => new() { Stale = [] });
         _peer.On(StreamBegin, _ => new() { AppendSession = 1, Data = new byte[sizeof(ulong)] });
         _peer.On(StreamAppend, request => new() { AssignedOffset = request.ExpectedOffset });
         _peer.On(StreamCommit, _ => new() { Data = [] });
@@ -61,7 +61,7 @@ public sealed class DurableTests : IAsyncLifetime
         ("scan", 1, [KvBegin.Type, KvScan.Type, KvRollback.Type]),
         ("watch", 0, [KvSubscribe.Type, KvUnsubscribe.Type]),
         ("watch", 2, [KvSubscribe.Type, KvBegin.Type, KvScan.Type, KvRollback.Type, KvUnsubscribe.Type]),
-        ("consume", 0, [QueueReserve.Type, Messages.Cancel.Type, QueueExtend.Type]),
+        ("consume", 0, [QueueTake.Type, Messages.Cancel.Type, QueueSettle.Type]),
         ("append", 0, [StreamBegin.Type, StreamRollback.Type]),
         ("append", 1, [StreamBegin.Type, StreamAppend.Type, StreamRollback.Type]),
         ("append", 2, [StreamBegin.Type, StreamAppend.Type, StreamCommit.Type, StreamRollback.Type]),
@@ -104,7 +104,9 @@ public sealed class DurableTests : IAsyncLifetime
         _peer.Hold = sent[held];
         Task running = Start(name, default);
         await _peer.Holding.Task;
-        await _client.DisposeAsync();
+        Task closed = _client.DisposeAsync().AsTask();
+        if (name == "consume") _time.Advance(new FitzClientOptions().CloseTimeout / 2); // it awaits the cancelled TAKE
+        await closed;
         await Assert.ThrowsAsync<ConnectionClosedException>(() => running);
     });
 
@@ -225,18 +227,6 @@ public sealed class DurableTests : IAsyncLifetime
 
         static Wire.KvPair Pair(int number) => new() { Key = BitConverter.GetBytes(number), Value = [] };
     });
-
-    [Fact]
-    public void AConsumerRemembersTheFailuresOfABoundedNumberOfMessages()
-    {
-        const ulong Last = Bounds.SdkQueueFailuresMax;
-        var consumer = new Consumer(null!, Jobs, null!, new());
-        for (ulong id = 0; id <= Last; id++) Assert.Equal(0, consumer.Count(id, failed: true));
-        for (ulong id = 1; id <= Last; id++) Assert.Equal(1, consumer.Count(id, failed: true));
-        Assert.Equal(0, consumer.Count(0, failed: true));
-        Assert.Equal(2, consumer.Count(Last, failed: false));
-        Assert.Equal(0, consumer.Count(Last, failed: true));
-    }
 
     [Fact]
     public void AKeyIsItsBytes()

@@ -16,14 +16,13 @@ public sealed class ProcessTests
 {
     private const string Jobs = "queue://a/b/c";
 
-    private static readonly Lazy<string> Binary = new(() => RealBroker.Build(AppContext.BaseDirectory));
-
     [Fact]
     public void AMissingBrokerIsOneLineAndAFailingOneShowsItsLog()
     {
-        var error = Assert.Throws<InvalidOperationException>(() => BrokerProcess.Start($"{Binary.Value}-missing"));
+        var error = Assert.Throws<InvalidOperationException>(() => BrokerProcess.Start($"{RealBroker.Binary}-missing"));
         Assert.Matches("^cannot run .*: put fitzd on PATH or set FITZ_BROKER_BINARY .*$", error.Message);
-        error = Assert.Throws<InvalidOperationException>(() => BrokerProcess.Start(Binary.Value, ["--no-such-flag"]));
+        error = Assert.Throws<InvalidOperationException>(
+            () => BrokerProcess.Start(RealBroker.Binary, ["--no-such-flag"]));
         Assert.Contains("unknown flag --no-such-flag", error.Message, StringComparison.Ordinal);
     }
 
@@ -32,7 +31,7 @@ public sealed class ProcessTests
     {
         var variables = new Dictionary<string, string>
         {
-            ["FITZ_BROKER_BINARY"] = Binary.Value,
+            ["FITZ_BROKER_BINARY"] = RealBroker.Binary,
             ["FITZ_TOKEN_FILE"] = "missing-token",
             ["FITZ_CONFIG"] = "missing.yaml", // must not reach the broker
         };
@@ -78,7 +77,7 @@ public sealed class ProcessTests
     [Fact]
     public async Task AWebSocketCutInsideAFrameIsALostConnection()
     {
-        using var broker = BrokerProcess.Start(Binary.Value);
+        using var broker = BrokerProcess.Start(RealBroker.Binary);
         using var relay = new TcpListener(IPAddress.Loopback, 0);
         relay.Start();
         Task relayed = Task.Run(async () =>

@@ -6,6 +6,8 @@ namespace Fitzwire.Tests;
 /// <summary>A running broker with its addresses by name, for example <c>tcp</c>.</summary>
 internal sealed class RealBroker : IDisposable
 {
+    private static readonly Lazy<string> Built = new(() => Build(AppContext.BaseDirectory));
+
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("fitzd-");
     private readonly Process _process;
 
@@ -29,6 +31,9 @@ internal sealed class RealBroker : IDisposable
         }
         throw new InvalidOperationException($"{name} has ended");
     }
+
+    /// <summary>The path of fitzd, which is built once for all tests that start it themselves.</summary>
+    public static string Binary => Built.Value;
 
     public JsonNode Addresses { get; }
 

@@ -66,8 +66,8 @@ internal sealed class Scripted(ManualTime time) : Transport
 
     private void Greet()
     {
-        const Capability All =
-            Capability.Correlation | Capability.Lifecycle | Capability.LiveInventory | Capability.KvScanExclusive;
+        const Capability All = Capability.Correlation | Capability.Lifecycle | Capability.LiveInventory
+            | Capability.KvScanExclusive | Capability.Jobs;
         var lifecycle = new LifecycleHello
         {
             BrokerLifetimeId = new string('0', 32),

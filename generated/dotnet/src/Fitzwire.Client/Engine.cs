@@ -11,7 +11,6 @@ internal sealed class Engine
 {
     private readonly Address _address;
     private readonly Dial _dial;
-    private readonly Telemetry _telemetry;
     private readonly Bell _listed; // rings when there may be room for another listing
     private Session? _current; // for new calls
     private Session? _latest; // also while it takes no new calls
@@ -31,7 +30,7 @@ internal sealed class Engine
         string? url = Options.Url ?? Environment.GetEnvironmentVariable(Defaults.UrlEnvironment);
         _address = Address.Parse(string.IsNullOrEmpty(url) ? Defaults.Url : url);
         _dial = Options.Dial ?? Network.Dial(Options.Tls);
-        _telemetry = new(_address, Options.Logger);
+        Telemetry = new(_address, Options.Logger);
         Loop = Options.Loop!;
         Clock = new(Loop, Options.TimeProvider == TimeProvider.System ? new MachineTime() : Options.TimeProvider);
         Keys = new(this);
@@ -48,6 +47,8 @@ internal sealed class Engine
 
     public Clock Clock { get; }
 
+    public Telemetry Telemetry { get; }
+
     public Keys Keys { get; }
 
     public Outbox Outbox { get; }
@@ -60,6 +61,12 @@ internal sealed class Engine
 
     /// <summary>Until their last handler has ended.</summary>
     public HashSet<Worker> Workers { get; } = [];
+
+    /// <summary>Until their last handler has returned and its outcome is answered.</summary>
+    public HashSet<Consumer> Consumers { get; } = [];
+
+    /// <summary>Whether the client has begun to drain or close, so that consumers take nothing more.</summary>
+    public bool IsDraining { get; private set; }
 
     /// <summary>The end of the line of those who wait for a route that has another writer (K-31).</summary>
     public Dictionary<string, Task> Writers { get; } = [];
@@ -79,7 +86,7 @@ internal sealed class Engine
 
     /// <summary>Opens the first session.</summary>
     public Task OpenAsync(CancellationToken cancellationToken) =>
-        _telemetry.OperationAsync(FitzTelemetry.ConnectOperation, _address.Server, () => Loop.Do(async () =>
+        Telemetry.OperationAsync(FitzTelemetry.ConnectOperation, _address.Server, () => Loop.Do(async () =>
         {
             using IDisposable cancelled = cancellationToken.OnCancelled(
                 Loop, () => Life.End(new OperationCanceledException(cancellationToken)));
@@ -92,7 +99,7 @@ internal sealed class Engine
             catch (Exception error)
             {
                 Life.End(error);
-                _telemetry.Close();
+                Telemetry.Close();
                 throw;
             }
         }));
@@ -163,24 +170,26 @@ internal sealed class Engine
     }
 
     /// <summary>
-    /// Uses a session that the broker will close for a random part of the first half of its grace, so that not all
-    /// clients come back at once, and then finishes what is running in the rest of it (W-67).
+    /// Finishes the work of a session that the broker will close, within its grace period. Queue handlers are not
+    /// awaited: their reservations are stored, and they resume in the next session (W-67, Q-38).
     /// </summary>
     private async Task<Exception> DepartAsync(Session session, Goaway announced)
     {
         string text = Failures.Hide(announced.Reason, _token);
         FitzException reason = Failures.Of(ErrorCodes.ConnGoaway, $"the broker is shutting down: {text}");
         SetStatus(ConnState.Draining, reason);
-        var use = TimeSpan.FromMilliseconds(Math.Floor(Options.Random() * announced.GraceMs / 2));
-        await Clock.AtMost(use, session.Ended.Task);
-        TimeSpan end = Clock.Now + TimeSpan.FromMilliseconds(announced.GraceMs) - use;
+        TimeSpan end = Clock.Now + TimeSpan.FromMilliseconds(announced.GraceMs);
         session.Rpc.Withdraw();
-        Task delivered = session.FinishDeliveriesAsync();
+        Task kept = Clock.All(Consumers.Select(consumer => consumer.LeaveAsync()));
         foreach (Worker worker in Workers.ToArray()) // first, because handlers may need the session
         {
             await Clock.AtMost(Rest(), Clock.First(session.Ended.Task, worker.IdleAsync()));
         }
-        if (!delivered.IsCompleted) await Clock.AtMost(Rest(), delivered);
+        if (Consumers.Count > 0)
+        {
+            await Clock.AtMost(Rest(), kept);
+            await Clock.AtMost(Rest(), Clock.All(Consumers.Select(consumer => consumer.QuietAsync(session))));
+        }
         if (_current == session) _current = null;
         if (session.Over is null)
         {
@@ -202,6 +211,7 @@ internal sealed class Engine
         Event(new(FitzTelemetry.ConnectedEvent, Count: sessions));
         Changed.Ring();
         Outbox.Resume();
+        foreach (Consumer consumer in Consumers) consumer.Resume();
     }
 
     /// <summary>Opens a session after a failure, however many attempts it takes.</summary>
@@ -321,6 +331,9 @@ internal sealed class Engine
     /// <summary>The session for new calls.</summary>
     public Session? Current => _current?.Over is null ? _current : null;
 
+    /// <summary>The session for renewals and outcomes, which go on while new calls wait for the next one.</summary>
+    public Session? Open => _latest?.Over is null ? _latest : null;
+
     /// <summary>Rings when there may be another session for new calls.</summary>
     public Bell Changed { get; }
 
@@ -341,6 +354,21 @@ internal sealed class Engine
             var waiter = new Deferred();
             using IDisposable timer = Clock.After(late - Clock.Now, () => waiter.TrySetResult());
             await Changed.WaitAsync(waiter, cancellationToken);
+        }
+    }
+
+    /// <summary>Makes a request in the current session, or in the next if that ends before it is sent.</summary>
+    public async Task<T> InSessionAsync<T>(Func<Session, Task<T>> request, CancellationToken cancellationToken)
+    {
+        for (; ; )
+        {
+            try
+            {
+                return await request(await ReadyAsync(cancellationToken));
+            }
+            catch (FitzException error) when (Failures.IsUnsent(error))
+            {
+            }
         }
     }
 
@@ -406,8 +434,24 @@ internal sealed class Engine
     /// <summary>Carries out and reports an operation that is one request.</summary>
     public Task<TReply> AskAsync<TRequest, TReply>(
         Operation<TRequest, TReply> operation, TRequest request, CancellationToken cancellationToken) =>
-        OperationAsync(
-            operation, operation.Subject(request), () => ExchangeAsync(operation, request, cancellationToken));
+        Telemetry.OperationAsync(operation.Name, operation.Subject(request), () =>
+            Telemetry.Traced(request) is TRequest traced
+                ? Loop.Do(() => ExchangeTracedAsync(operation, traced, request, cancellationToken))
+                : Loop.Do(() => ExchangeAsync(operation, request, cancellationToken)));
+
+    /// <summary>Sends a request with trace headers, or without them if they do not fit or are not supported.</summary>
+    private async Task<TReply> ExchangeTracedAsync<TRequest, TReply>(
+        Operation<TRequest, TReply> operation, TRequest traced, TRequest plain, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await ExchangeAsync(operation, traced, cancellationToken);
+        }
+        catch (FitzException error) when (error.Code is ErrorCodes.ConfigInvalid or ErrorCodes.ConnUnsupported)
+        {
+            return await ExchangeAsync(operation, plain, cancellationToken); // nothing was sent
+        }
+    }
 
     /// <summary>
     /// Repeats a read, off the loop, for as long as it fails for a reason that passes (K-34, S-62). A mistake of the
@@ -443,7 +487,7 @@ internal sealed class Engine
 
     /// <summary>The same for one that is no request.</summary>
     public Task<T> OperationAsync<T>(string name, string route, Func<Task<T>> run) =>
-        _telemetry.OperationAsync(name, route, () => Loop.Do(run));
+        Telemetry.OperationAsync(name, route, () => Loop.Do(run));
 
     /// <summary>The same for one without a result.</summary>
     public Task OperationAsync(Operation operation, string route, Func<Task> run) =>
@@ -455,12 +499,12 @@ internal sealed class Engine
 
     /// <summary>The same for one that runs code of the program, and so not on the loop.</summary>
     public Task<T> ScopeAsync<T>(string name, string route, Func<Task<T>> run) =>
-        _telemetry.OperationAsync(name, route, run);
+        Telemetry.OperationAsync(name, route, run);
 
-    public void Event(FitzEvent happened) => _telemetry.Event(happened);
+    public void Event(FitzEvent happened) => Telemetry.Event(happened);
 
     /// <inheritdoc cref="Telemetry.Pass"/>
-    public void Pass() => _telemetry.Pass();
+    public void Pass() => Telemetry.Pass();
 
     /// <summary>Calls an action after a delay, unless the client has been closed.</summary>
     public void Later(TimeSpan time, Action action)
@@ -494,7 +538,7 @@ internal sealed class Engine
     /// <summary>What the client is at work on.</summary>
     public ClientStats Stats()
     {
-        Session? session = _latest?.Over is null ? _latest : null;
+        Session? session = Open;
         return new()
         {
             Pending = session?.Pending ?? 0,
@@ -518,7 +562,8 @@ internal sealed class Engine
         Outbox.Resume();
         foreach (Observer observer in Observers.ToArray()) observer.Close();
         foreach (Worker worker in Workers.ToArray()) worker.Close();
-        _latest?.CancelDeliveries();
+        IsDraining = true;
+        foreach (Consumer consumer in Consumers) consumer.Cancel();
         return _closed;
     }
 
@@ -529,7 +574,9 @@ internal sealed class Engine
         var stop = new Life();
         using IDisposable cancelled = cancellationToken.OnCancelled(Loop, () => stop.End());
         using IDisposable closed = Life.Token.OnCancelled(Loop, () => stop.End());
-        Task delivered = _latest?.FinishDeliveriesAsync() ?? Task.CompletedTask;
+        IsDraining = true;
+        foreach (Consumer consumer in Consumers) consumer.Drain();
+        Task delivered = Clock.All(Consumers.Select(consumer => consumer.IdleAsync()));
         while (Workers.Count > 0 && !stop.IsOver)
         {
             Task[] drained = [.. Workers.ToArray().Select(worker => worker.DrainAsync(stop.Token))];
@@ -559,15 +606,27 @@ internal sealed class Engine
             if (_latest is { } session)
             {
                 Task confirmed = session.Window.ConfirmAsync(Options.CloseTimeout / 2);
+                Task released = ReleaseMessagesAsync(session, Options.CloseTimeout / 2);
                 await ReleaseAsync(session, Options.CloseTimeout / 2);
+                await released;
                 await confirmed;
             }
             Life.End(closed);
             if (_latest is not null) await _latest.LeaveAsync(closed);
             await _running;
             SetStatus(ConnState.Closed, closed);
-            _telemetry.Close();
+            Telemetry.Close();
         }
+    }
+
+    /// <summary>
+    /// Releases the messages of all consumers, so that closing uses no attempt. It waits at most for that time,
+    /// and half of it for cancelled handlers, which may still succeed.
+    /// </summary>
+    private async Task ReleaseMessagesAsync(Session session, TimeSpan most)
+    {
+        Task released = Clock.All(Consumers.Select(consumer => consumer.ReleaseAsync(session, most / 2)));
+        if (!released.IsCompleted) await Clock.AtMost(most, released);
     }
 
     /// <summary>
@@ -579,11 +638,6 @@ internal sealed class Engine
         if (leases.Length == 0) return;
         TimeSpan left = leases.Max(lease => lease.Deadline) - Clock.Now;
         Task[] released = [.. leases.Select(lease => lease.Release(_closed)?.Quietly() ?? Task.CompletedTask)];
-        await Clock.AtMost(left < most ? left : most, Clock.First(session.Ended.Task, AllAsync()));
-
-        async Task AllAsync()
-        {
-            foreach (Task one in released) await one;
-        }
+        await Clock.AtMost(Units.Min(left, most), Clock.First(session.Ended.Task, Clock.All(released)));
     }
 }

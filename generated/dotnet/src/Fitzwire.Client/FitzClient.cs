@@ -171,7 +171,8 @@ public class FitzClient : IAsyncDisposable, IDisposable
 
     /// <summary>
     /// Releases every lease of the client, ends its subscriptions and its session, and waits for that, all within the
-    /// close timeout. Calls that are running fail with <see cref="ConnectionClosedException"/>; handlers are cancelled.
+    /// close timeout. Calls that are running fail with <see cref="ConnectionClosedException"/>; handlers are cancelled,
+    /// and the messages of consumers are released without using an attempt.
     /// </summary>
     public virtual async ValueTask DisposeAsync()
     {

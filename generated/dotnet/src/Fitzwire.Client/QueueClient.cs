@@ -25,6 +25,19 @@ public sealed record ConsumeOptions
 
     /// <summary>For which a message is reserved, again and again while its handler runs.</summary>
     public TimeSpan Reservation { get; init; } = Defaults.QueueReservation;
+
+    /// <summary>
+    /// How many messages to reserve ahead of a free handler, up to <c>queue_batch_max</c>. It speeds up short jobs:
+    /// prefetched messages are released once a handler has run, or one of them has waited, for a second. The default
+    /// is 0.
+    /// </summary>
+    public int Prefetch { get; init; }
+
+    /// <summary>
+    /// How long a handler may run before its token is cancelled. If it then fails, or has not returned 5 seconds later,
+    /// the message is retried and uses an attempt. The default, zero, sets no limit.
+    /// </summary>
+    public TimeSpan Timeout { get; init; }
 }
 
 /// <summary>The messages of a queue at one moment.</summary>
@@ -35,7 +48,8 @@ public sealed record QueueBacklog(ulong Ready, ulong Delayed, ulong Reserved);
 
 /// <summary>
 /// Sends and receives messages that wait in the broker, in one queue for each route such as
-/// <c>queue://acme/jobs/mail</c>. A message is delivered at least once. Times are whole seconds, and are never rounded.
+/// <c>queue://acme/jobs/mail</c>. A message is delivered at least once. Waits, reservations and the times of
+/// sending are whole seconds, and are never rounded.
 /// </summary>
 public partial class QueueClient
 {
@@ -58,26 +72,30 @@ public partial class QueueClient
         string selector, ReceiveOptions? options = null, CancellationToken cancellationToken = default) =>
         Engine.OperationAsync<IReadOnlyList<QueueMessage>>(Operations.QueueReserve, selector, async () =>
         {
-            Reservation[] taken = await TakeAsync(selector, options ?? new(), cancellationToken);
-            return [.. taken.Select(reservation => reservation.ToMessage(consumed: false))];
+            for (options ??= new(); ; options = options with { Wait = options.Wait - Take.LongestWait })
+            {
+                QueueTakeRequest request = Take.Request(selector, options, settles: false);
+                Reservation[] taken = await Engine.InSessionAsync(
+                    session => TakeAsync(session, request, cancellationToken), cancellationToken);
+                if (taken.Length > 0 || options.Wait <= Take.LongestWait)
+                {
+                    return [.. taken.Select(reservation => reservation.ToMessage())];
+                }
+            }
         });
 
-    private async Task<Reservation[]> TakeAsync(
-        string selector, ReceiveOptions options, CancellationToken cancellationToken)
+    private static async Task<Reservation[]> TakeAsync(
+        Session session, QueueTakeRequest request, CancellationToken cancellationToken)
     {
-        Reservation.Request(selector, options); // a mistake shows also without a session
-        for (; ; )
+        Reservation[] taken = await new Take(session, request, cancellationToken).AnswerAsync(cancellationToken);
+        try
         {
-            Session session = await Engine.ReadyAsync(cancellationToken);
-            try
-            {
-                Reservation[] taken = await Reservation.TakeAsync(session, selector, options, cancellationToken);
-                if (taken.Length > 0 || options.Wait <= Reservation.LongestWait) return taken;
-                options = options with { Wait = options.Wait - Reservation.LongestWait };
-            }
-            catch (FitzException error) when (Failures.IsUnsent(error))
-            {
-            }
+            return await Take.WithBodiesAsync(taken, cancellationToken);
+        }
+        catch
+        {
+            Reservation.Release(taken);
+            throw;
         }
     }
 
@@ -93,11 +111,8 @@ public partial class QueueClient
         CancellationToken cancellationToken = default) =>
         Engine.OperationAsync(Operations.QueueReserve, selector, async () =>
         {
-            options ??= new();
-            var consumer = new Consumer(Engine, selector, handler ?? throw Failures.Invalid("no handler"), options);
-            int count = Check.Number("Concurrency", options.Concurrency, 1, Bounds.QueueBatchMax);
-            var first = new ReceiveOptions { Count = count, Reservation = options.Reservation };
-            consumer.Start(await TakeAsync(selector, first, cancellationToken));
+            var consumer = new Consumer(Engine, selector, handler, options ?? new());
+            await consumer.StartAsync(cancellationToken);
             return new QueueConsumer(consumer);
         });
 

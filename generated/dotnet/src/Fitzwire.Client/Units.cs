@@ -20,6 +20,8 @@ internal static class Units
         throw Failures.Invalid($"{name} must be a multiple of {unitMs} ms that fits its field, not {time}");
     }
 
+    public static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+
     /// <summary>Returns the time of a field, or the longest that there is.</summary>
     public static TimeSpan Time(ulong units, int unitMs) =>
         new(long.CreateSaturating((Int128)units * unitMs * TimeSpan.TicksPerMillisecond));

@@ -3,41 +3,35 @@ using Fitzwire;
 
 namespace Guides;
 
-/// <summary>The consumer of docs/guides/queues.md.</summary>
+/// <summary>The worker of docs/guides/queues.md.</summary>
 internal static class Queues
 {
     public static async Task RunAsync(FitzClient client)
     {
         const string Orders = "queue://acme/shop/orders";
-        await client.Queue.SendAsync(Orders, "tea");
-        await client.Queue.SendAsync(Orders, "milk");
-        var again = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using QueueConsumer consumer = await client.Queue.ConsumeAsync(Orders, async (message, cancelled) =>
+        foreach (string order in new[] { "tea", "milk", "gravel" }) await client.Queue.SendAsync(Orders, order);
+
+        var milkServed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        QueueConsumer worker = await client.Queue.ConsumeAsync(Orders, async (message, cancelled) =>
         {
             string order = Encoding.UTF8.GetString(message.Body.Span);
-            if (!await BookAsync(client.Kv, message, cancelled))
+            if (order == "gravel")
             {
-                Console.WriteLine($"{order} was booked before");
-                again.SetResult();
-                return;
+                await message.RejectAsync("not on the menu", cancelled); // it becomes a dead letter
+                Console.WriteLine($"rejected {order}");
             }
-            Console.WriteLine($"booked {order}");
-            if (order == "milk") throw new IOException("a failure behind the work, so that the message comes again");
+            else if (order == "milk" && message.Attempt == 1)
+            {
+                await message.RetryAsync("out of stock", cancellationToken: cancelled); // throwing retries too
+            }
+            else // returning completes the message
+            {
+                string after = message.LastError == "" ? "" : $", after: {message.LastError}";
+                Console.WriteLine($"served {order} at attempt {message.Attempt}{after}");
+                if (order == "milk") milkServed.TrySetResult();
+            }
         });
-        await again.Task; // a service would wait for its signal to stop; the consumer is drained behind it
-    }
-
-    /// <summary>Stores an order under the id of its message, and returns whether that is new.</summary>
-    private static async Task<bool> BookAsync(KvClient kv, QueueMessage message, CancellationToken cancelled)
-    {
-        try
-        {
-            await kv.InsertAsync("kv://acme/shop/orders", $"{message.Id}", message.Body, cancellationToken: cancelled);
-            return true;
-        }
-        catch (KvException error) when (error.Code == ErrorCodes.KvKeyExists)
-        {
-            return false;
-        }
+        await milkServed.Task; // a service would wait for a signal
+        await worker.DrainAsync(); // running handlers finish, and their outcomes are stored
     }
 }

@@ -108,6 +108,12 @@ internal sealed class Clock(Loop loop, TimeProvider provider)
         return await task;
     }
 
+    /// <summary>Starts all tasks, and waits for them without leaving the loop.</summary>
+    public static async Task All(IEnumerable<Task> tasks)
+    {
+        foreach (Task task in tasks.ToArray()) await task;
+    }
+
     /// <summary>Ends as the first of some tasks does.</summary>
     public static Task First(params Task[] tasks)
     {

@@ -1,117 +1,184 @@
+using System.Diagnostics;
+using System.Globalization;
 using Fitzwire.Wire;
 
 namespace Fitzwire;
 
-/// <summary>A message in the hands of a consumer: it is kept while its handler runs .</summary>
-internal sealed class Delivery(Consumer consumer, Reservation reservation)
+/// <summary>
+/// One run of a handler, and the outcome that follows from it. It has no timer until the consumer calls
+/// <see cref="Watch"/>, which a short job does not live to see.
+/// </summary>
+internal sealed class Delivery(Consumer consumer, Reservation reservation, TimeSpan started) : IThreadPoolWorkItem
 {
-    private readonly Life _keeping = new();
     private readonly CancellationTokenSource _working = new(); // its callbacks are code of the program
-    private TimeSpan _sent = reservation.Sent; // the request that has set the expiry
+    private Keeper? _keeper;
+    private IDisposable? _limit; // the timer of the timeout, and then of its grace period
+    private bool _watched;
+    private bool _held = true; // the reservation is to be renewed
+    private bool _timedOut; // the timeout has cancelled the handler, and is not reported yet
+    private bool _settled; // an outcome was sent
+    private bool _decided; // the handler has chosen that outcome
 
-    /// <summary>Completed when the message is completed or given back.</summary>
-    public Task Done { get; private set; } = Task.CompletedTask;
+    public TimeSpan Started => started;
+
+    /// <summary>When <see cref="Watch"/> must be called. Null: it has been.</summary>
+    public TimeSpan? Due => _watched ? null : HasTimeout ? Units.Min(FirstKeep, started + Timeout) : FirstKeep;
 
     private Engine Engine => consumer.Engine;
 
-    private TimeSpan Time => consumer.Options.Reservation;
+    private TimeSpan Timeout => consumer.Options.Timeout;
 
-    private TimeSpan UntilRenewal => _sent + (Time / Defaults.RenewFraction) - Engine.Clock.Now;
+    private bool HasTimeout => Timeout > TimeSpan.Zero;
 
-    private TimeSpan UntilExpiry => Held.Expiry(_sent, Time) - Engine.Clock.Now;
+    private TimeSpan FirstKeep => Units.Min(
+        started + Defaults.QueueKeepAfter,
+        reservation.Began + (consumer.Options.Reservation / Defaults.RenewFraction));
 
-    private bool IsWanted => !_keeping.IsOver && consumer.IsServing;
-
-    public Task RunAsync() => Done = DeliverAsync();
-
-    private async Task DeliverAsync()
-    {
-        // The RESERVE may have waited, and when it was served is not known.
-        if (IsWanted && UntilRenewal <= TimeSpan.Zero && await RenewAsync() is not null) Cancel();
-        if (!IsWanted || UntilExpiry <= TimeSpan.Zero)
-        {
-            reservation.GiveBack();
-            return;
-        }
-        Task keeper = KeepAsync();
-        var handled = new Deferred<Exception?>();
-        // Unsafe: a handler is no part of the activity or request in which the consumer was made.
-        ThreadPool.UnsafeQueueUserWorkItem(result => _ = HandleAsync(result), handled, preferLocal: false);
-        Exception? failure = await handled.Task;
-        bool cancelled = _keeping.IsOver;
-        Cancel();
-        await keeper.Quietly(); // none of its EXTENDs may follow the last one
-        if (failure is not null && cancelled) reservation.GiveBack(); // no failure of the message
-        else await FailureOfAsync(FinishAsync(failure));
-    }
+    void IThreadPoolWorkItem.Execute() => _ = HandleAsync();
 
     /// <summary>Runs the handler, off the loop.</summary>
-    private async Task HandleAsync(Deferred<Exception?> handled)
+    private async Task HandleAsync()
     {
+        QueueMessage message = reservation.ToMessage(this);
+        Activity? activity = Engine.Telemetry.BeginHandler(message.Headers);
+        Action finish = Succeeded;
+        Exception? failure = null;
         try
         {
-            await consumer.Handler(reservation.ToMessage(consumed: true), _working.Token);
-            handled.SetResult(null);
+            await consumer.Handler(message, _working.Token);
         }
         catch (Exception error)
         {
-            handled.SetResult(error);
+            failure = error;
+            string reason = ReasonOf(error);
+            finish = _working.IsCancellationRequested ? () => Interrupted(error) : () => Failed(error, reason);
         }
-    }
-
-    /// <summary>Extends the reservation until it is cancelled, at the latest before it can have expired.</summary>
-    private async Task KeepAsync()
-    {
-        for (; ; )
+        Telemetry.EndHandler(activity, failure);
+        Engine.Loop.Post(() =>
         {
-            using IDisposable deadline = Engine.Clock.Deadline(UntilExpiry, Cancel);
-            await Engine.Clock.Delay(UntilRenewal, _keeping.Token);
-            for (int failures = 0; await RenewAsync() is { } error; failures++)
-            {
-                if (!Failures.Passes(error)) Cancel();
-                await Engine.Clock.Delay(Engine.Delay(Defaults.RetryBackoff, failures), _keeping.Token);
-            }
-        }
+            finish();
+            _limit?.Dispose();
+            _ = _working.CancelAsync(); // ends whatever the handler has left running
+            consumer.Finished(this);
+        });
     }
 
-    /// <summary>Extends the reservation once, and returns why that has failed.</summary>
-    private async Task<Exception?> RenewAsync()
-    {
-        TimeSpan sent = Engine.Clock.Now;
-        Exception? error = await FailureOfAsync(reservation.ExtendAsync(Time, _keeping.Token));
-        if (error is null) _sent = sent;
-        return error;
-    }
-
-    /// <summary>Completes the message, or lets it come again.</summary>
-    private Task FinishAsync(Exception? failure)
-    {
-        int failures = consumer.Count(reservation.Id, failure is not null);
-        if (failure is null) return reservation.CompleteAsync(default);
-        Engine.Event(new(FitzTelemetry.QueueHandlerFailedEvent, reservation.Route, Error: failure));
-        TimeSpan delay = Engine.Delay(Defaults.RedeliveryBackoff, failures);
-        return reservation.ExtendAsync(TimeSpan.FromSeconds(Math.Ceiling(delay.TotalSeconds)), default);
-    }
-
-    /// <summary>Returns the failure of a request, and makes an event of it.</summary>
-    private async Task<Exception?> FailureOfAsync(Task request)
+    private static string ReasonOf(Exception error)
     {
         try
         {
-            await request;
-            return null;
+            return $"{error.GetType().Name}: {error.Message}";
         }
-        catch (Exception error)
+        catch (Exception) // the message is code of the program
         {
-            if (error is OperationCanceledException) return error;
-            Engine.Event(new(FitzTelemetry.QueueRequestFailedEvent, reservation.Route, Error: error));
-            return error;
+            return error.GetType().Name;
         }
     }
 
+    /// <summary>Completes the message, even after a cancellation or an outcome that the SDK has chosen.</summary>
+    private void Succeeded()
+    {
+        if (!_decided) Settle(Verdict.Complete);
+    }
+
+    private void Failed(Exception error, string reason)
+    {
+        Engine.Telemetry.HandlerFailed(reservation.Route, reservation.Id, reservation.Attempt, error);
+        if (!_settled) Settle(Verdict.Retry(reason));
+    }
+
+    /// <summary>Handles a failure after a cancellation, which uses an attempt only after the timeout.</summary>
+    private void Interrupted(Exception error)
+    {
+        if (_timedOut) FailedByTimeout(error);
+        else if (!_settled) Settle(Verdict.Release);
+    }
+
+    private void FailedByTimeout(Exception? cause)
+    {
+        _timedOut = false;
+        string reason = string.Create(CultureInfo.InvariantCulture, $"handler timed out after {Timeout.TotalSeconds}s");
+        Failed(new TimeoutException(reason, cause), reason);
+    }
+
+    /// <summary>Sends an outcome that the handler has chosen, and waits until it is durable.</summary>
+    public Task DecideAsync(Verdict verdict, CancellationToken cancellationToken) => Engine.Loop.CallAsync(() =>
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        if (_settled) throw Reservation.Stale();
+        _decided = true;
+        var answered = new Deferred();
+        Settle(verdict, answered);
+        return Engine.Clock.OrCancelled(answered.Task, cancellationToken);
+    });
+
+    private void Settle(Verdict verdict, Deferred? answered = null)
+    {
+        _settled = true;
+        StopRenewals();
+        consumer.Settler.Add(reservation, verdict, answered);
+    }
+
+    private void StopRenewals()
+    {
+        _held = false;
+        _keeper?.Stop();
+    }
+
+    /// <summary>Starts the renewals and the timer of the timeout.</summary>
+    public void Watch()
+    {
+        StartTimers();
+        _keeper?.RenewAt(FirstKeep);
+    }
+
+    private void StartTimers()
+    {
+        _watched = true;
+        if (HasTimeout && !_working.IsCancellationRequested)
+        {
+            TimeSpan left = started + Timeout - Engine.Clock.Now;
+            if (left > TimeSpan.Zero) _limit = Engine.Clock.Deadline(left, TimeOut);
+            else TimeOut();
+        }
+        if (!_held) return;
+        _keeper = new(reservation, consumer.Options.Reservation, Cancel);
+        _keeper.Start();
+    }
+
+    /// <summary>Cancels the handler. Renewals continue during the grace period.</summary>
+    private void TimeOut()
+    {
+        _timedOut = true;
+        _ = _working.CancelAsync();
+        _limit = Engine.Clock.After(Defaults.QueueTimeoutGrace, () => FailedByTimeout(null));
+    }
+
+    /// <summary>Stores or renews the reservation now, and waits for the reply.</summary>
+    public Task KeepAsync()
+    {
+        if (!_watched) StartTimers();
+        return _keeper?.RenewAsync() ?? Task.CompletedTask;
+    }
+
+    /// <summary>Cancels the handler if its reservation has ended with a session.</summary>
+    public void SessionEnded(Session session)
+    {
+        if (_held && session == reservation.Session && _keeper is not { IsKept: true }) Cancel();
+    }
+
+    /// <summary>Cancels the handler, and renews no more.</summary>
     public void Cancel()
     {
+        StopRenewals();
+        if (!_timedOut) _limit?.Dispose();
         _ = _working.CancelAsync();
-        _keeping.End();
+    }
+
+    /// <summary>Releases the message although its cancelled handler has not returned.</summary>
+    public void Release()
+    {
+        _limit?.Dispose();
+        if (!_settled) Settle(Verdict.Release);
     }
 }

@@ -43,7 +43,9 @@ public sealed class FitzClientOptions
     /// <summary>How connections to addresses with TLS are secured.</summary>
     public FitzTlsOptions? Tls { get; set; }
 
-    /// <summary>Takes note of what happens in the background.</summary>
+    /// <summary>
+    /// Takes note of what happens in the background. Without one, failures of queue handlers go to standard error.
+    /// </summary>
     public ILogger? Logger { get; set; }
 
     /// <summary>For one attempt to connect.</summary>

@@ -1,14 +1,14 @@
-using Fitzwire.Wire;
-
 namespace Fitzwire;
 
 /// <summary>
-/// Handles one message, on the thread pool. When it returns, the message is completed. When it throws, the message is
-/// delivered again, after a delay that grows with its failures.
+/// Handles one message, on the thread pool. When it returns, the message is completed. When it throws, the failure is
+/// logged and the message is redelivered after a delay that grows with its attempts. It can choose another outcome
+/// with the methods of the message.
 /// </summary>
 /// <remarks>
-/// The token is cancelled when the session ends, when the consumer is closed, and before the reservation can have
-/// expired. The handler must then end: it counts as running until it does.
+/// The token is cancelled when the consumer is closed, at <see cref="ConsumeOptions.Timeout"/>, and before the
+/// reservation can have expired. A lost connection cancels it only until the broker has stored the reservation, about
+/// a second after the start. A cancelled handler occupies its slot until it returns.
 /// </remarks>
 public delegate Task QueueHandler(QueueMessage message, CancellationToken cancellationToken);
 
@@ -34,9 +34,9 @@ public class QueueConsumer : IAsyncDisposable
         _consumer?.Engine.Loop.CallAsync(() => _consumer.WaitAsync(cancellationToken)) ?? Task.CompletedTask;
 
     /// <summary>
-    /// Ends the consumer in order: it reserves nothing more, and its handlers finish. It then ends like
-    /// <see cref="WaitAsync"/>. When the caller cancels, the handlers go on until <see cref="Close"/>. A handler that
-    /// awaits it waits for itself.
+    /// Ends the consumer in order: it reserves nothing more, and releases prefetched messages, and waits until its
+    /// handlers have returned and their outcomes are stored. It then ends like <see cref="WaitAsync"/>. When the caller
+    /// cancels, the handlers go on until <see cref="Close"/>. A handler that awaits it waits for itself.
     /// </summary>
     public virtual Task DrainAsync(CancellationToken cancellationToken = default)
     {
@@ -45,8 +45,8 @@ public class QueueConsumer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Ends the consumer at once: its handlers are cancelled, and their messages are given back. It does not wait for
-    /// the handlers.
+    /// Ends the consumer at once: its handlers are cancelled, and their messages are released without using an
+    /// attempt. It does not wait for the handlers.
     /// </summary>
     public virtual void Close() => _consumer?.Engine.Loop.Do(_consumer.Close);
 
@@ -55,114 +55,5 @@ public class QueueConsumer : IAsyncDisposable
     {
         GC.SuppressFinalize(this);
         return new(DrainAsync().Quietly());
-    }
-}
-
-/// <summary>Reserves as many messages as it has handlers free, and counts their failures.</summary>
-internal sealed class Consumer(Engine engine, string selector, QueueHandler handler, ConsumeOptions options)
-{
-    private readonly Life _serving = new(); // ends when it reserves nothing more
-    private readonly HashSet<Delivery> _running = [];
-    private readonly Dictionary<ulong, int> _failures = []; // by message
-    private Task _ended = Task.CompletedTask;
-    private Deferred? _wake; // of the wait for a free handler
-
-    public Engine Engine => engine;
-
-    public QueueHandler Handler => handler;
-
-    public ConsumeOptions Options => options;
-
-    public bool IsServing => !_serving.IsOver;
-
-    public void Start(Reservation[] first) => _ended = RunAsync(first);
-
-    private async Task RunAsync(Reservation[] taken)
-    {
-        using IDisposable closed = engine.Life.Token.OnCancelled(engine.Loop, () => _serving.End(engine.Life.Reason));
-        for (int failures = 0; ;)
-        {
-            foreach (Reservation reservation in taken) _ = DeliverAsync(new(this, reservation), reservation.Session);
-            if (!IsServing) break;
-            taken = [];
-            try
-            {
-                taken = await TakeAsync();
-                failures = 0;
-            }
-            catch (Exception error) when (error is OperationCanceledException || Failures.IsUnsent(error))
-            {
-            }
-            catch (FitzException error) when (
-                Failures.Passes(error) || error is UnauthorizedException or { Code: ErrorCodes.QueueBadRequest })
-            {
-                engine.Event(new(FitzTelemetry.QueueRequestFailedEvent, selector, Error: error));
-                await engine.Clock.Delay(engine.Delay(Defaults.GapBackoff, failures++), _serving.Token).Quietly();
-            }
-            catch (FitzException error)
-            {
-                _serving.End(error);
-            }
-        }
-        foreach (Delivery delivery in _running.ToArray())
-        {
-            await engine.Clock.OrCancelled(delivery.Done, engine.Life.Token).Quietly(); // a handler may be stuck
-        }
-    }
-
-    /// <summary>Waits until a handler is free and there is a session, and sends one RESERVE.</summary>
-    private async Task<Reservation[]> TakeAsync()
-    {
-        while (_running.Count == options.Concurrency || engine.Current is not { Taking.IsOver: false })
-        {
-            await engine.Changed.WaitAsync(_wake = new(), _serving.Token);
-        }
-        engine.ThrowIfClosed();
-        Session session = engine.Current;
-        var terms = new ReceiveOptions
-        {
-            Count = options.Concurrency - _running.Count,
-            Wait = Reservation.LongestWait,
-            Reservation = options.Reservation,
-        };
-        using var wanted = CancellationTokenSource.CreateLinkedTokenSource(_serving.Token, session.Taking.Token);
-        return await engine.OperationAsync(
-            Operations.QueueReserve, selector, () => Reservation.TakeAsync(session, selector, terms, wanted.Token));
-    }
-
-    private async Task DeliverAsync(Delivery delivery, Session session)
-    {
-        _running.Add(delivery);
-        session.Deliveries.Add(delivery);
-        if (session.Taking.IsOver) delivery.Cancel();
-        await delivery.RunAsync();
-        session.Deliveries.Remove(delivery);
-        _running.Remove(delivery);
-        _wake?.TrySetResult();
-    }
-
-    /// <summary>Notes how a message was handled, and returns how often it has failed before .</summary>
-    public int Count(ulong id, bool failed)
-    {
-        _failures.Remove(id, out int before);
-        if (!failed) return before;
-        // The oldest message has most likely been completed by another consumer.
-        if (_failures.Count == Bounds.SdkQueueFailuresMax) _failures.Remove(_failures.Keys.Min());
-        _failures[id] = before + 1;
-        return before;
-    }
-
-    public async Task WaitAsync(CancellationToken cancellationToken)
-    {
-        await engine.Clock.OrCancelled(_ended, cancellationToken);
-        if (_serving.Reason is { } reason) throw Failures.Named(FitzTelemetry.QueueReceiveOperation, selector, reason);
-    }
-
-    public void Stop() => _serving.End();
-
-    public void Close()
-    {
-        Stop();
-        foreach (Delivery delivery in _running.ToArray()) delivery.Cancel();
     }
 }

@@ -2,10 +2,25 @@ using Fitzwire.Wire;
 
 namespace Fitzwire;
 
+/// <summary>How to retry a message.</summary>
+public sealed record RetryOptions
+{
+    /// <summary>
+    /// How long the broker holds the message back, rounded up to milliseconds. The default, zero, selects the broker's
+    /// backoff, which grows with the message's attempts.
+    /// </summary>
+    public TimeSpan Delay { get; init; }
+}
+
 /// <summary>
-/// A message that this client has reserved. Unless it is completed, it is delivered again when its reservation expires
-/// or the session ends. Tests of programs make one to call a handler.
+/// A message that this client has reserved. Unless it gets an outcome, it is delivered again when its reservation ends.
+/// Tests of programs make one to call a handler, and override the methods that the handler calls.
 /// </summary>
+/// <remarks>
+/// Retrying, rejecting and snoozing work in a handler and after a receive, and return once the outcome is durable. They
+/// fail with <c>handle.stale</c> if the reservation has ended or the delivery already has an outcome. After one of
+/// them, the handler's own result no longer affects the message.
+/// </remarks>
 public class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> body)
 {
     /// <summary>The same in every delivery, and never that of another message.</summary>
@@ -17,8 +32,23 @@ public class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> body)
     /// <summary>The content, which may be kept.</summary>
     public ReadOnlyMemory<byte> Body => body;
 
-    /// <summary>Null: it is not the program's to extend and complete.</summary>
+    /// <summary>The number of this attempt, from 1. The broker counts the attempts of all consumers.</summary>
+    public uint Attempt { get; init; } = 1;
+
+    /// <summary>When the broker accepted the message, by the broker's clock.</summary>
+    public DateTimeOffset SentAt { get; init; }
+
+    /// <summary>The headers that the message was sent with.</summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = Conversions.NoEntries;
+
+    /// <summary>Why the previous attempt failed. It is empty if none has.</summary>
+    public string LastError { get; init; } = "";
+
+    /// <summary>Set after a receive: the program extends and completes the message.</summary>
     internal Reservation? Reservation { get; init; }
+
+    /// <summary>Set in a handler.</summary>
+    internal Delivery? Delivery { get; init; }
 
     /// <summary>
     /// Lets the reservation expire after a time from now on, which may be shorter than before: a message that is
@@ -31,83 +61,45 @@ public class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> body)
     public virtual Task CompleteAsync(CancellationToken cancellationToken = default) =>
         Reservation?.CompleteAsync(cancellationToken) ?? Consumed(Operations.QueueComplete);
 
+    /// <summary>
+    /// Ends this attempt as a failure. The message is redelivered after a delay, or becomes a dead letter if this was
+    /// its last attempt.
+    /// </summary>
+    /// <param name="reason">The next delivery's <see cref="LastError"/>. It is cut to 1,024 bytes of UTF-8.</param>
+    /// <param name="options">The options, or null for the broker's backoff.</param>
+    /// <param name="cancellationToken">Cancels the wait. The outcome may still take effect.</param>
+    public virtual Task RetryAsync(
+        string reason, RetryOptions? options = null, CancellationToken cancellationToken = default) =>
+        SettleAsync(() => Verdict.Retry(reason, options?.Delay ?? default), cancellationToken);
+
+    /// <summary>Makes the message a dead letter, however many attempts it has left.</summary>
+    /// <param name="reason">Stored with the dead letter. It is cut to 1,024 bytes of UTF-8.</param>
+    /// <param name="cancellationToken">Cancels the wait. The outcome may still take effect.</param>
+    public virtual Task RejectAsync(string reason, CancellationToken cancellationToken = default) =>
+        SettleAsync(() => Verdict.Reject(reason), cancellationToken);
+
+    /// <summary>Has the message redelivered after a delay, without using an attempt.</summary>
+    /// <param name="delay">It is rounded up to milliseconds, and must not be negative.</param>
+    /// <param name="cancellationToken">Cancels the wait. The outcome may still take effect.</param>
+    public virtual Task SnoozeAsync(TimeSpan delay, CancellationToken cancellationToken = default) =>
+        SettleAsync(() => Verdict.Snooze(delay), cancellationToken);
+
+    private async Task SettleAsync(Func<Verdict> decide, CancellationToken cancellationToken)
+    {
+        try
+        {
+            Verdict verdict = decide();
+            Task settled = Delivery?.DecideAsync(verdict, cancellationToken)
+                ?? Reservation?.SettleAsync(verdict, cancellationToken)
+                ?? throw Failures.Invalid("the message did not come from a broker");
+            await settled.ConfigureAwait(Loop.IsCurrent);
+        }
+        catch (FitzException error) when (error.Operation is null)
+        {
+            throw Failures.Named(Operations.QueueSettle.Name, route, error);
+        }
+    }
+
     private Task Consumed(Operation operation) => Task.FromException(
         Failures.Named(operation.Name, route, Failures.Invalid("the consumer extends and completes the message")));
-}
-
-/// <summary>A message as its session has reserved it, by a request that was sent at an instant.</summary>
-internal sealed class Reservation(Session session, QueueRoutedMessage message, TimeSpan sent)
-{
-    /// <summary>How long one RESERVE can wait.</summary>
-    public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(Bounds.QueueWaitSecsMax);
-
-    public Session Session => session;
-
-    public ulong Id => message.MessageId;
-
-    public string Route => message.ConcreteRoute;
-
-    public TimeSpan Sent => sent;
-
-    /// <summary>Returns one RESERVE, or throws what is wrong with the options or the selector.</summary>
-    public static Request Request(string selector, ReceiveOptions options)
-    {
-        ulong wait = Math.Min(Units.Of<ulong>("Wait", options.Wait, Units.SecondMs), Bounds.QueueWaitSecsMax);
-        byte[] value = Session.Encode(Operations.QueueReserve, new()
-        {
-            Selector = selector,
-            Reservation = Units.Of<ulong>("Reservation", options.Reservation, Units.SecondMs),
-            Batch = (uint)Check.Number("Count", options.Count, 1, Bounds.QueueBatchMax),
-            Wait = wait,
-        });
-        return new(Operations.QueueReserve.Type, value) { Wait = TimeSpan.FromSeconds(wait) };
-    }
-
-    /// <summary>Sends one RESERVE. Messages that come when it was given up are given back .</summary>
-    public static async Task<Reservation[]> TakeAsync(
-        Session session, string selector, ReceiveOptions options, CancellationToken cancellationToken)
-    {
-        TimeSpan sent = session.Engine.Clock.Now;
-        return Read(await session.CallAsync(Request(selector, options) with { Arrived = Arrived }, cancellationToken));
-
-        void Arrived(ReadOnlyMemory<byte> reply, bool late)
-        {
-            if (!late || Refusals.Read(reply) is not null) return;
-            foreach (Reservation reservation in Read(reply)) reservation.GiveBack();
-        }
-
-        // The layout of the reply follows the selector.
-        Reservation[] Read(ReadOnlyMemory<byte> reply)
-        {
-            IEnumerable<QueueRoutedMessage> messages = selector.Contains('*')
-                ? session.Read(Operations.QueueReserveRouted, reply).Messages
-                : session.Read(Operations.QueueReserve, reply).Messages.Select(Routed);
-            Reservation[] taken = [.. messages.Select(message => new Reservation(session, message, sent))];
-            return taken.Length <= options.Count ? taken : throw session.Violated("more messages than were asked for");
-        }
-
-        QueueRoutedMessage Routed(QueueReservedMessage plain) =>
-            new() { ConcreteRoute = selector, MessageId = plain.MessageId, Token = plain.Token, Body = plain.Body };
-    }
-
-    public QueueMessage ToMessage(bool consumed) =>
-        new(Id, Route, message.Body) { Reservation = consumed ? null : this };
-
-    public Task ExtendAsync(TimeSpan time, CancellationToken cancellationToken) =>
-        session.Engine.OperationAsync(Operations.QueueExtend, Route, () => session.ExchangeAsync(
-            Operations.QueueExtend,
-            Extension(Units.Of<ulong>("reservation", time, Units.SecondMs)),
-            cancellationToken));
-
-    public Task CompleteAsync(CancellationToken cancellationToken) =>
-        session.Engine.OperationAsync(Operations.QueueComplete, Route, () => session.ExchangeAsync(
-            Operations.QueueComplete,
-            new() { Route = Route, MessageId = Id, Token = message.Token },
-            cancellationToken));
-
-    /// <summary>Ends the reservation as soon as the wire allows, and does not wait.</summary>
-    public void GiveBack() => session.Insist(Operations.QueueExtend, Extension(1));
-
-    private QueueExtendRequest Extension(ulong seconds) =>
-        new() { Route = Route, MessageId = Id, Token = message.Token, Reservation = seconds };
 }

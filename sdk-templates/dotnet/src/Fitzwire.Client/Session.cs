@@ -45,6 +45,9 @@ internal sealed class Call(Request request, Deferred<ReadOnlyMemory<byte>>? answ
     public bool Waiting { get; set; }
 
     public bool Late { get; set; }
+
+    /// <summary>A CANCEL was sent for it.</summary>
+    public bool Cancelled { get; set; }
 }
 
 /// <summary>Requests that are sent and not answered, and those that wait for that.</summary>
@@ -126,12 +129,6 @@ internal sealed class Session
 
     public HashSet<Held> Leases { get; } = [];
 
-    /// <summary>Messages that consumers have neither completed nor given back.</summary>
-    public HashSet<Delivery> Deliveries { get; } = [];
-
-    /// <summary>Ends when consumers reserve nothing more in the session.</summary>
-    public Life Taking { get; } = new();
-
     /// <summary>How many are open, from before their BEGIN is sent.</summary>
     public int Transactions { get; set; }
 
@@ -154,6 +151,9 @@ internal sealed class Session
     public LifecycleHello? Hello { get; private set; }
 
     public Capability Capabilities { get; private set; }
+
+    /// <summary>The most bytes that the broker accepts in one transport message.</summary>
+    public int FrameMax => Hello is { MaxFrameBytes: > 0 and var max } ? int.CreateSaturating(max) : int.MaxValue;
 
     public bool IsBackedUp => _out.Count >= BacklogMax;
 
@@ -227,13 +227,14 @@ internal sealed class Session
         await reached;
     }
 
-    private static bool Reserves(Call call) => call.Request.Type == Operations.QueueReserve.Type;
+    private static bool Reserves(Call call) => call.Request.Type == Operations.QueueTake.Type;
 
     private Lane LaneOf(Call call)
     {
         int type = call.Request.Type;
         bool ofLease = type == Operations.LeaseRenew.Type || type == Operations.LeaseRelease.Type;
-        bool ofReservation = type == Operations.QueueExtend.Type || type == Operations.QueueComplete.Type;
+        bool ofReservation = type == Operations.QueueExtend.Type || type == Operations.QueueComplete.Type
+            || type == Operations.QueueKeep.Type || type == Operations.QueueSettle.Type;
         return ofLease || ofReservation ? _keeping : _others;
     }
 
@@ -291,7 +292,7 @@ internal sealed class Session
         call.Left?.SetResult();
     }
 
-    public FitzException? TooLong(byte[] message) => Hello is { MaxFrameBytes: > 0 and var max } && message.Length > max
+    public FitzException? TooLong(byte[] message) => FrameMax is var max && message.Length > max
         ? Failures.Invalid($"request: {message.Length} bytes, but at most {max} bytes fit (the broker's frame_recv_max)")
         : null;
 
@@ -311,14 +312,18 @@ internal sealed class Session
         call.Late = true;
         GivenUp++;
         Vacate(call);
-        if (call.Request.Queued is not null || Reserves(call))
-        {
-            Write(Messages.Cancel.Record(new() { CorrelationId = call.Label }));
-        }
+        if (call.Request.Queued is not null || Reserves(call)) Cancel(call);
         if (GivenUp > Bounds.SdkCancelledMax)
         {
             End(Failures.Of(ErrorCodes.ConnLost, "too many cancelled requests await a reply"));
         }
+    }
+
+    /// <summary>Asks the broker, once, to answer a request that waits there.</summary>
+    public void Cancel(Call call)
+    {
+        if (!call.Cancelled) Write(Messages.Cancel.Record(new() { CorrelationId = call.Label }));
+        call.Cancelled = true;
     }
 
     /// <summary>Lets another request in flight.</summary>
@@ -358,22 +363,8 @@ internal sealed class Session
         call.Answer?.TrySetResult(value);
     }
 
-    /// <summary>Lets consumers reserve nothing more, and waits for the messages that they have .</summary>
-    public async Task FinishDeliveriesAsync()
-    {
-        Taking.End();
-        foreach (Delivery delivery in Deliveries.ToArray()) await Clock.First(delivery.Done, Ended.Task);
-    }
-
-    /// <summary>Lets consumers reserve nothing more, and cancels their handlers.</summary>
-    public void CancelDeliveries()
-    {
-        foreach (Delivery delivery in Deliveries.ToArray()) delivery.Cancel();
-        Taking.End();
-    }
-
     /// <summary>
-    /// Completed when no transaction is open and no call waits; renewals, acquires in line and parked RESERVEs are left
+    /// Completed when no transaction is open and no call waits; renewals, acquires in line and parked TAKEs are left
     /// out.
     /// </summary>
     public Task QuietAsync()
@@ -401,14 +392,20 @@ internal sealed class Session
         string subject = operation.Subject(request);
         try
         {
-            if (operation.Needs is { } needs) Require(needs(request));
-            var sent = new Request(operation.Type, Encode(operation, request));
+            Request sent = Prepare(operation, request);
             return Read(operation, await CallAsync(more?.Invoke(sent) ?? sent, cancellationToken));
         }
         catch (FitzException error)
         {
             throw Failures.Named(operation.Name, subject, error);
         }
+    }
+
+    /// <summary>Encodes a request, or throws if the broker lacks a capability that it needs.</summary>
+    public Request Prepare<TRequest>(Operation<TRequest> operation, TRequest request)
+    {
+        if (operation.Needs is { } needs) Require(needs(request));
+        return new(operation.Type, Encode(operation, request));
     }
 
     private void Require(Capability capabilities)
@@ -737,7 +734,7 @@ internal sealed class Session
             call.Place?.Dispose();
             call.Answer?.TrySetException(Unsent());
         }
-        CancelDeliveries();
+        foreach (Consumer consumer in Engine.Consumers) consumer.SessionEnded(this);
         Ended.SetResult();
         return true;
     }

@@ -15,6 +15,9 @@ internal sealed record FitzEvent(string Name, string? Route = null, long Count =
 /// </summary>
 internal sealed partial class Telemetry
 {
+    /// <summary>Names the activity in which a queue handler runs.</summary>
+    private const string HandlerOperation = "queue.process";
+
     private static readonly ActivitySource Source = new(FitzTelemetry.SourceName, Defaults.SpecVersion);
     private static readonly Meter Meter = new(FitzTelemetry.SourceName, Defaults.SpecVersion);
     private static readonly Histogram<double> Duration =
@@ -50,6 +53,73 @@ internal sealed partial class Telemetry
         if (_logger is not null) Log(_logger, level, happened.Error, happened.Name, happened.Route, happened.Count);
     });
 
+    /// <summary>Logs the failure of a queue handler, to standard error if there is no logger. It never waits.</summary>
+    public void HandlerFailed(string route, ulong id, uint attempt, Exception error) => _reports.Writer.TryWrite(() =>
+    {
+        const string Name = FitzTelemetry.QueueHandlerFailedEvent;
+        if (_logger is not null)
+        {
+            LogFailure(_logger, error, Name, Printable(route), id, attempt);
+            return;
+        }
+        // Every line of the exception is marked, so that its message cannot pass for another record.
+        IEnumerable<string> lines = $"{error}".Split(Environment.NewLine).Select(line => $"  | {Printable(line)}");
+        string title = $"{Name} {Printable(route)} message {id} attempt {attempt}";
+        Console.Error.WriteLine(string.Join(Environment.NewLine, lines.Prepend(title)));
+    });
+
+    /// <summary>Escapes the characters that would end a line or control a terminal.</summary>
+    private static string Printable(string text) => string.Concat(
+        text.Select(c => char.IsControl(c) || c is '\u2028' or '\u2029' ? $"\\u{(int)c:x4}" : c.ToString()));
+
+    /// <summary>Returns a request with the trace context in its headers. Null: there is nothing to add.</summary>
+    public static object? Traced(object? request)
+    {
+        if (!Source.HasListeners() || Activity.Current is not { } current) return null;
+        object? traced = null;
+        Guard(() => traced = TraceHeaders.Inject(request, current));
+        return traced;
+    }
+
+    /// <summary>Starts the activity of a queue handler, as a child of the one that sent its message.</summary>
+    public Activity? BeginHandler(IReadOnlyDictionary<string, string> headers)
+    {
+        return Source.HasListeners() ? Begin() : null;
+
+        Activity? Begin()
+        {
+            Activity? activity = null;
+            Guard(() =>
+            {
+                const string Name = $"{FitzTelemetry.SystemName}.{HandlerOperation}";
+                ActivityContext sender = TraceHeaders.Extract(headers);
+                activity = Source.StartActivity(Name, ActivityKind.Consumer, sender, Tags(HandlerOperation));
+                foreach ((string key, string? value) in TraceHeaders.Baggage(headers)) activity?.AddBaggage(key, value);
+            });
+            return activity;
+        }
+    }
+
+    public static void EndHandler(Activity? activity, Exception? failure)
+    {
+        if (activity is null) return;
+        if (failure is not null)
+        {
+            activity.SetTag(FitzTelemetry.ErrorTypeAttribute, TypeOf(failure)).SetStatus(ActivityStatusCode.Error);
+        }
+        Guard(activity.Dispose);
+    }
+
+    private static string TypeOf(Exception error) => (error as FitzException)?.Code ?? error.GetType().Name;
+
+    private TagList Tags(string operation) => new()
+    {
+        { FitzTelemetry.SystemAttribute, FitzTelemetry.SystemName },
+        { FitzTelemetry.OperationAttribute, operation },
+        { FitzTelemetry.ServerAddressAttribute, _server.Host },
+        { FitzTelemetry.ServerPortAttribute, _server.Port },
+    };
+
     /// <summary>Counts a complete listing of an observer, and never waits.</summary>
     public void Pass() => _reports.Writer.TryWrite(() => Passes.Add(1));
 
@@ -82,19 +152,17 @@ internal sealed partial class Telemetry
     private static partial void Log(
         ILogger logger, LogLevel level, Exception? error, string name, string? route, long count);
 
+    [LoggerMessage(Level = LogLevel.Error, Message = "{Name} {Route} message {MessageId} attempt {Attempt}")]
+    private static partial void LogFailure(
+        ILogger logger, Exception error, string name, string route, ulong messageId, uint attempt);
+
     /// <summary>
     /// Runs an operation within an activity, and names the operation in its exception. One that begins on the loop, as
     /// those of observers do, is reported when it has ended, like an event.
     /// </summary>
     public async Task<T> OperationAsync<T>(string name, string route, Func<Task<T>> run)
     {
-        var tags = new TagList
-        {
-            { FitzTelemetry.SystemAttribute, FitzTelemetry.SystemName },
-            { FitzTelemetry.OperationAttribute, name },
-            { FitzTelemetry.ServerAddressAttribute, _server.Host },
-            { FitzTelemetry.ServerPortAttribute, _server.Port },
-        };
+        TagList tags = Tags(name);
         Activity? activity = null;
         string? failure = null;
         DateTime start = DateTime.UtcNow;
@@ -109,15 +177,15 @@ internal sealed partial class Telemetry
         catch (Exception problem)
         {
             Exception error = Failures.Named(name, route, problem);
-            failure = (error as FitzException)?.Code ?? error.GetType().Name;
+            failure = TypeOf(error);
             if (error == problem) throw;
             throw error;
         }
         finally
         {
             took = Stopwatch.GetElapsedTime(began);
-            if (onLoop) _reports.Writer.TryWrite(End);
-            else Guard(End);
+            if (!onLoop) Guard(End);
+            else if (Source.HasListeners() || Duration.Enabled) _reports.Writer.TryWrite(End);
         }
 
         void Begin() => Guard(() => activity = Source.StartActivity(

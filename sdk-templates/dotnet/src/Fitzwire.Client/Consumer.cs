@@ -1,0 +1,333 @@
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>
+/// Takes as many messages as it has free slots and room in its prefetch buffer, and starts their handlers. One
+/// timer serves the buffer and all handlers that are too young to have their own.
+/// </summary>
+internal sealed class Consumer
+{
+    private readonly QueueTakeRequest _request; // with the batch and the wait of the first one
+    private readonly Life _serving = new(); // ends when it takes nothing more
+    private readonly HashSet<Delivery> _running = [];
+    private readonly Queue<(Reservation Reservation, TimeSpan Arrived)> _buffer = [];
+    private readonly Bell _changed;
+    private Task _ended = Task.CompletedTask;
+    private Take? _take; // until its messages are started, buffered or released
+    private IDisposable? _alarm;
+    private TimeSpan _alarmAt = TimeSpan.MaxValue;
+
+    public Consumer(Engine engine, string selector, QueueHandler handler, ConsumeOptions options)
+    {
+        Engine = engine;
+        Handler = handler ?? throw Failures.Invalid("no handler");
+        Options = options;
+        Check.Number("Concurrency", options.Concurrency, 1, Bounds.QueueBatchMax);
+        Check.Number("Prefetch", options.Prefetch, 0, Bounds.QueueBatchMax);
+        if (options.Timeout != TimeSpan.Zero && options.Timeout != Timeout.InfiniteTimeSpan)
+        {
+            Check.Time("Timeout", options.Timeout);
+        }
+        var first = new ReceiveOptions { Count = Wanted(), Reservation = options.Reservation };
+        _request = Take.Request(selector, first, settles: true);
+        _changed = new(engine.Loop);
+        Settler = new(engine, _changed.Ring);
+    }
+
+    public Engine Engine { get; }
+
+    public QueueHandler Handler { get; }
+
+    public ConsumeOptions Options { get; }
+
+    public Settler Settler { get; }
+
+    private string Selector => _request.Selector;
+
+    private TimeSpan Now => Engine.Clock.Now;
+
+    /// <summary>Whether no TAKE and no outcome awaits its answer.</summary>
+    private bool IsQuiet => _take is null && Settler.Count == 0;
+
+    // Taking.
+
+    /// <summary>Sends the first TAKE, which does not wait, and throws its error.</summary>
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        Engine.Consumers.Add(this);
+        try
+        {
+            await Engine.InSessionAsync(session => TakeAsync(session, _request, cancellationToken), cancellationToken);
+            Engine.ThrowIfClosed();
+        }
+        catch
+        {
+            Stop();
+            throw;
+        }
+        finally
+        {
+            _ended = RunAsync();
+        }
+    }
+
+    private async Task RunAsync()
+    {
+        using IDisposable closed = Engine.Life.Token.OnCancelled(Engine.Loop, ClientClosed);
+        for (int failures = 0; await NextAsync() is var (session, count);)
+        {
+            try
+            {
+                QueueTakeRequest request = _request with { Batch = (uint)count, Wait = Bounds.QueueWaitSecsMax };
+                await Engine.OperationAsync(
+                    FitzTelemetry.QueueReceiveOperation, Selector, () => TakeAsync(session, request, default));
+                failures = 0;
+            }
+            catch (FitzException error) when (Failures.IsUnsent(error))
+            {
+            }
+            catch (FitzException error) when (
+                Failures.Passes(error) || error is UnauthorizedException or { Code: ErrorCodes.QueueBadRequest })
+            {
+                Engine.Event(new(FitzTelemetry.QueueRequestFailedEvent, Selector, Error: error));
+                await Engine.Clock.Delay(Engine.Delay(Defaults.GapBackoff, failures++), _serving.Token).Quietly();
+            }
+            catch (FitzException error)
+            {
+                _serving.End(error);
+                Stop();
+            }
+        }
+        await IdleAsync();
+        _alarm?.Dispose();
+        Engine.Consumers.Remove(this);
+    }
+
+    /// <summary>Waits until a TAKE may be written, and returns its session and size. Null: there is no more.</summary>
+    private async ValueTask<(Session, int)?> NextAsync()
+    {
+        while (!_serving.IsOver)
+        {
+            if (Engine.Current is { } session && TakesIn(session) && Settler.Count < Bounds.SdkQueueUnsettledMax)
+            {
+                int count = Wanted();
+                if (count > 0) Settler.Flush();
+                if (count > 0 && !Settler.IsQueued) return (session, count);
+            }
+            await _changed.WaitAsync(default);
+        }
+        return null;
+    }
+
+    private bool TakesIn(Session session) =>
+        !_serving.IsOver && !Engine.IsDraining && session.Over is null && !session.Leaving.Task.IsCompleted;
+
+    /// <summary>Returns how many messages to ask for.</summary>
+    private int Wanted()
+    {
+        if (_buffer.Count > Options.Prefetch / 2) return 0;
+        int ahead = Options.Prefetch > 0 && !HasSlowHandler() ? Options.Prefetch - _buffer.Count : 0;
+        return Math.Min(Options.Concurrency - _running.Count + ahead, Bounds.QueueBatchMax);
+    }
+
+    private bool HasSlowHandler() => _running.Count > 0 && Now >= SlowAt();
+
+    /// <summary>Returns when the oldest running handler stops being a short job.</summary>
+    private TimeSpan SlowAt() => _running.Min(delivery => delivery.Started) + Defaults.QueueKeepAfter;
+
+    /// <summary>Sends one TAKE, and starts, buffers or releases its messages. Returns how many there were.</summary>
+    private async Task<int> TakeAsync(Session session, QueueTakeRequest request, CancellationToken cancellationToken)
+    {
+        Reservation[] taken = [];
+        try
+        {
+            _take = new(session, request, cancellationToken);
+            taken = await _take.AnswerAsync(cancellationToken);
+            if (TakesIn(session)) taken = await Take.WithBodiesAsync(taken, cancellationToken);
+        }
+        catch
+        {
+            foreach (Reservation reservation in taken) Release(reservation);
+            throw;
+        }
+        finally
+        {
+            _take = null;
+            _changed.Ring();
+        }
+        TimeSpan now = Now;
+        foreach (Reservation reservation in taken) _buffer.Enqueue((reservation, now));
+        if (TakesIn(session)) StartHandlers();
+        else ReleaseBuffer();
+        WatchBuffer();
+        return taken.Length;
+    }
+
+    // Slots and the buffer.
+
+    private void StartHandlers()
+    {
+        while (_running.Count < Options.Concurrency && _buffer.TryDequeue(out var next))
+        {
+            TimeSpan now = Now;
+            if (now >= Held.Expiry(next.Reservation.Began, Options.Reservation))
+            {
+                Release(next.Reservation);
+                continue;
+            }
+            var delivery = new Delivery(this, next.Reservation, now);
+            _running.Add(delivery);
+            Watch(delivery, now);
+            // Unsafe: a handler is no part of the activity or request in which the consumer was made.
+            ThreadPool.UnsafeQueueUserWorkItem(delivery, preferLocal: false);
+        }
+    }
+
+    /// <summary>Frees the slot of a handler that has returned.</summary>
+    public void Finished(Delivery delivery)
+    {
+        _running.Remove(delivery);
+        StartHandlers();
+        _changed.Ring();
+    }
+
+    private void ReleaseBuffer()
+    {
+        while (_buffer.TryDequeue(out var next)) Release(next.Reservation);
+        _changed.Ring();
+    }
+
+    private void Release(Reservation reservation)
+    {
+        if (reservation.Session.Over is null) Settler.Add(reservation, Verdict.Release);
+    }
+
+    // The timer.
+
+    private void Watch(Delivery delivery, TimeSpan now)
+    {
+        if (delivery.Due is not { } due) return;
+        if (due <= now) delivery.Watch();
+        else WakeAt(due);
+    }
+
+    /// <summary>Releases the buffer once a handler is slow or a message has waited long.</summary>
+    private void WatchBuffer()
+    {
+        if (!_buffer.TryPeek(out var oldest)) return;
+        TimeSpan due = Units.Min(oldest.Arrived + Defaults.QueueKeepAfter, SlowAt()); // all slots are busy
+        if (due <= Now) ReleaseBuffer();
+        else WakeAt(due);
+    }
+
+    /// <summary>Moves the timer only to an earlier instant, so that short jobs set it about once a second.</summary>
+    private void WakeAt(TimeSpan instant)
+    {
+        if (instant >= _alarmAt) return;
+        _alarm?.Dispose();
+        _alarmAt = instant;
+        _alarm = Engine.Clock.Deadline(instant - Now, () =>
+        {
+            _alarmAt = TimeSpan.MaxValue;
+            TimeSpan now = Now;
+            foreach (Delivery delivery in _running.OrderBy(delivery => delivery.Due)) Watch(delivery, now);
+            WatchBuffer();
+        });
+    }
+
+    // Sessions.
+
+    /// <summary>Resends outcomes and renews reservations in a new session.</summary>
+    public void Resume()
+    {
+        Settler.Flush();
+        foreach (Delivery delivery in _running) _ = delivery.KeepAsync();
+        _changed.Ring();
+    }
+
+    /// <summary>Stops taking in a session that the broker will close, and stores every running job .</summary>
+    public Task LeaveAsync()
+    {
+        StopTaking();
+        return Clock.All(_running.Select(delivery => delivery.KeepAsync()));
+    }
+
+    /// <summary>Waits until a session can end without losing a message or an outcome.</summary>
+    public Task QuietAsync(Session session) => UntilAsync(() => IsQuiet || session.Over is not null);
+
+    public void SessionEnded(Session session)
+    {
+        if (_buffer.TryPeek(out var oldest) && oldest.Reservation.Session == session) _buffer.Clear();
+        foreach (Delivery delivery in _running) delivery.SessionEnded(session);
+        _changed.Ring();
+    }
+
+    // The end.
+
+    private void StopTaking()
+    {
+        _take?.Withdraw();
+        ReleaseBuffer();
+    }
+
+    /// <summary>Takes nothing more, because the consumer has stopped or its client drains.</summary>
+    public void Drain()
+    {
+        Settler.Limit();
+        StopTaking();
+    }
+
+    /// <summary>Is <see cref="Drain"/>, and also cancels the handlers.</summary>
+    public void Cancel()
+    {
+        Drain();
+        foreach (Delivery delivery in _running) delivery.Cancel();
+    }
+
+    public void Stop()
+    {
+        _serving.End();
+        Drain();
+    }
+
+    public void Close()
+    {
+        _serving.End();
+        Cancel();
+    }
+
+    /// <summary>Waits until the handlers have returned and their outcomes are answered.</summary>
+    public Task IdleAsync() => UntilAsync(() => _running.Count == 0 && IsQuiet);
+
+    /// <summary>Gives cancelled handlers some time to return, and then releases their messages.</summary>
+    public async Task ReleaseAsync(Session session, TimeSpan patience)
+    {
+        if (_running.Count > 0)
+        {
+            await Engine.Clock.AtMost(patience, UntilAsync(() => _running.Count == 0 || session.Over is not null));
+        }
+        foreach (Delivery delivery in _running) delivery.Release();
+        await QuietAsync(session);
+    }
+
+    private void ClientClosed()
+    {
+        _serving.End(Engine.Life.Reason);
+        Settler.Close(Engine.Life.Reason!);
+        foreach (Delivery delivery in _running) delivery.Release();
+        _changed.Ring();
+    }
+
+    /// <summary>Waits for a condition, but not beyond the end of the client: a handler may be stuck.</summary>
+    private async Task UntilAsync(Func<bool> condition)
+    {
+        while (!condition() && !Engine.Life.IsOver) await _changed.WaitAsync(default);
+    }
+
+    public async Task WaitAsync(CancellationToken cancellationToken)
+    {
+        await Engine.Clock.OrCancelled(_ended, cancellationToken);
+        if (_serving.Reason is { } reason) throw Failures.Named(FitzTelemetry.QueueReceiveOperation, Selector, reason);
+    }
+}

@@ -1,0 +1,122 @@
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>A message as a session has reserved it, and the requests that only this session can make for it.</summary>
+internal sealed class Reservation(Session session, string route, QueueDelivery delivery, TimeSpan began)
+{
+    private byte[]? _body = delivery.Body;
+    private bool _settled; // a SETTLE is in flight or answered
+    private bool _completed;
+
+    public Session Session => session;
+
+    public ulong Id => delivery.MessageId;
+
+    public ulong Token => delivery.Token;
+
+    public uint Attempt => delivery.Attempt;
+
+    public string Route => route;
+
+    /// <summary>The earliest instant at which the broker can have started the reservation.</summary>
+    public TimeSpan Began => began;
+
+    public bool HasBody => _body is not null;
+
+    /// <summary>The error of an outcome that comes too late.</summary>
+    public static FitzException Stale() =>
+        Failures.Of(ErrorCodes.HandleStale, "the reservation has ended, or this delivery already has an outcome");
+
+    /// <summary>Releases messages of one session that no program has seen, and does not wait.</summary>
+    public static void Release(Reservation[] reservations)
+    {
+        foreach (IGrouping<string, Reservation> queue in reservations.GroupBy(reservation => reservation.Route))
+        {
+            QueueSettlement[] settlements = [.. queue.Select(reservation => reservation.Settlement(Verdict.Release))];
+            Session session = queue.First().Session;
+            session.Insist(Operations.QueueSettle, new() { Route = queue.Key, Settlements = settlements });
+        }
+    }
+
+    /// <summary>Reads a body that did not fit its delivery. It stays absent if the message is gone.</summary>
+    public async Task FetchBodyAsync(CancellationToken cancellationToken)
+    {
+        if (HasBody) return;
+        try
+        {
+            var request = new QueueReadBodyRequest { Route = route, MessageId = Id };
+            _body = (await session.Engine.ExchangeAsync(Operations.QueueReadBody, request, cancellationToken)).Body;
+        }
+        catch (FitzException error) when (error.Code == ErrorCodes.QueueMessageNotFound)
+        {
+            // an earlier holder has completed it
+        }
+    }
+
+    /// <summary>Returns the message for a handler, or without one for the caller of a receive.</summary>
+    public QueueMessage ToMessage(Delivery? handled = null) => new(Id, route, _body)
+    {
+        Attempt = Attempt,
+        SentAt = Conversions.Instant(delivery.SentAt),
+        Headers = delivery.Headers is { Count: > 0 } headers
+            ? Conversions.Map(headers.Select(header => (header.Key, header.Value)))
+            : Conversions.NoEntries,
+        LastError = delivery.LastError ?? "",
+        Reservation = handled is null ? this : null,
+        Delivery = handled,
+    };
+
+    public QueueSettlement Settlement(Verdict verdict) => new()
+    {
+        MessageId = Id,
+        Token = Token,
+        SentAt = delivery.SentAt,
+        Outcome = verdict.Outcome,
+        Delay = verdict.DelayMs,
+        Reason = verdict.Reason,
+    };
+
+    public Task ExtendAsync(TimeSpan time, CancellationToken cancellationToken) =>
+        session.Engine.OperationAsync(Operations.QueueExtend, route, () => session.ExchangeAsync(
+            Operations.QueueExtend,
+            new()
+            {
+                Route = route,
+                MessageId = Id,
+                Token = Token,
+                Reservation = Units.Of<ulong>("reservation", time, Units.SecondMs),
+            },
+            cancellationToken));
+
+    public Task CompleteAsync(CancellationToken cancellationToken) =>
+        session.Engine.OperationAsync(Operations.QueueComplete, route, async () =>
+        {
+            if (_settled) throw Stale();
+            await session.ExchangeAsync(
+                Operations.QueueComplete, new() { Route = route, MessageId = Id, Token = Token }, cancellationToken);
+            _completed = true;
+        });
+
+    /// <summary>Sends the outcome of a received message once. After a failure the caller may try again.</summary>
+    public Task SettleAsync(Verdict verdict, CancellationToken cancellationToken) =>
+        session.Engine.OperationAsync(Operations.QueueSettle, route, async () =>
+        {
+            if (_settled || _completed) throw Stale();
+            _settled = true;
+            QueueSettleReply reply;
+            try
+            {
+                reply = await session.ExchangeAsync(
+                    Operations.QueueSettle,
+                    new() { Route = route, Settlements = [Settlement(verdict)] },
+                    cancellationToken);
+            }
+            catch
+            {
+                _settled = false;
+                throw;
+            }
+            if (reply.Stale.Contains(Id)) throw Stale();
+        });
+}

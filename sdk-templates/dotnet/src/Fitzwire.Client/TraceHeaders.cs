@@ -1,0 +1,46 @@
+using System.Diagnostics;
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>Carries the trace context in the headers of queue messages, through the platform's propagator.</summary>
+internal static class TraceHeaders
+{
+    private const string TraceParent = "traceparent";
+
+    /// <summary>Returns a copy of a request whose messages carry an activity. Null: it sends no messages.</summary>
+    public static object? Inject(object? request, Activity activity)
+    {
+        if (request is not (QueueEnqueueRequest or QueueEnqueueBatchRequest)) return null;
+        List<QueueHeader> added = [];
+        DistributedContextPropagator.Current.Inject(
+            activity, null, (_, name, value) => added.Add(new() { Key = name, Value = value }));
+        if (added.Count == 0) return null;
+        if (request is QueueEnqueueRequest one) return one with { Headers = Merged(one.Headers, added) };
+        var many = (QueueEnqueueBatchRequest)request;
+        return many with { Entries = [.. many.Entries.Select(e => e with { Headers = Merged(e.Headers, added) })] };
+    }
+
+    /// <summary>The caller's headers win, and its own trace is not mixed with the state of another.</summary>
+    private static IReadOnlyList<QueueHeader> Merged(IReadOnlyList<QueueHeader>? own, List<QueueHeader> added)
+    {
+        if (own is null) return added;
+        return own.Any(header => header.Key == TraceParent) ? own : [.. own.UnionBy(added, header => header.Key)];
+    }
+
+    /// <summary>Returns the sender's context, or the default if the headers have no valid one.</summary>
+    public static ActivityContext Extract(IReadOnlyDictionary<string, string> headers)
+    {
+        DistributedContextPropagator.Current.ExtractTraceIdAndState(headers, Get, out string? id, out string? state);
+        return ActivityContext.TryParse(id, state, isRemote: true, out ActivityContext context) ? context : default;
+    }
+
+    public static IEnumerable<KeyValuePair<string, string?>> Baggage(IReadOnlyDictionary<string, string> headers) =>
+        DistributedContextPropagator.Current.ExtractBaggage(headers, Get) ?? [];
+
+    private static void Get(object? headers, string name, out string? value, out IEnumerable<string>? values)
+    {
+        value = ((IReadOnlyDictionary<string, string>)headers!).GetValueOrDefault(name);
+        values = null;
+    }
+}

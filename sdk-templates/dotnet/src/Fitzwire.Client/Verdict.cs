@@ -1,0 +1,35 @@
+using System.Text;
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>How a reservation ends, with a delay and a reason that the broker accepts.</summary>
+internal readonly record struct Verdict(QueueOutcome Outcome, ulong? DelayMs = null, string? Reason = null)
+{
+    public static Verdict Complete => new(QueueOutcome.Complete);
+
+    public static Verdict Release => new(QueueOutcome.Release);
+
+    /// <summary>A zero delay selects the broker's backoff.</summary>
+    public static Verdict Retry(string? reason, TimeSpan delay = default) =>
+        new(QueueOutcome.Retry, Conversions.UnlessZero(Milliseconds(delay)), Fitted(reason));
+
+    public static Verdict Reject(string? reason) => new(QueueOutcome.Reject, Reason: Fitted(reason));
+
+    public static Verdict Snooze(TimeSpan delay) => new(QueueOutcome.Snooze, Milliseconds(delay));
+
+    /// <summary>Rounds a delay up. It is checked here, because it would fail a whole batch of outcomes.</summary>
+    private static ulong Milliseconds(TimeSpan delay)
+    {
+        var longest = TimeSpan.FromTicks(Bounds.QueueRetryDelayMsMax * TimeSpan.TicksPerMillisecond);
+        if (delay < TimeSpan.Zero || delay > longest)
+        {
+            throw Failures.Invalid($"the delay must be from 0 to {longest} (queue_retry_delay_ms_max), not {delay}");
+        }
+        return (ulong)((delay.Ticks + TimeSpan.TicksPerMillisecond - 1) / TimeSpan.TicksPerMillisecond);
+    }
+
+    /// <summary>Cuts a reason to its limit, and replaces unpaired surrogates.</summary>
+    private static string Fitted(string? reason) =>
+        Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(Texts.Cut(reason ?? "", Bounds.QueueReasonBytesMax)));
+}

@@ -1,0 +1,156 @@
+using System.Diagnostics;
+using System.Text;
+using System.Threading.Channels;
+using Fitzwire.Testing;
+using Fitzwire.Wire;
+using Microsoft.Extensions.Logging;
+
+namespace Fitzwire.Tests;
+
+/// <summary>The logs, traces and strings of queue jobs, which scenarios cannot see, with a real broker.</summary>
+public sealed class JobTests : IDisposable
+{
+    private const string Jobs = "queue://a/b/c";
+    private const string Forged = "out of stock\nfitz.queue.handler_failed forged\r\u001b[2J";
+
+    private readonly BrokerProcess _broker = BrokerProcess.Start(RealBroker.Binary);
+
+    public void Dispose() => _broker.Dispose();
+
+    private Task<FitzClient> ConnectAsync(ILogger? logger = null) =>
+        FitzClient.ConnectAsync(new FitzClientOptions { Url = _broker.Url, Logger = logger });
+
+    private static async Task<QueueMessage> ReceiveAsync(FitzClient client) =>
+        Assert.Single(await client.Queue.ReceiveAsync(Jobs, new() { Wait = TimeSpan.FromSeconds(30) }));
+
+    /// <summary>Sends a job whose handler fails, and returns its ID once the failure is recorded.</summary>
+    private static async Task<ulong> FailAsync(FitzClient client, Task recorded)
+    {
+        ulong id = await client.Queue.SendAsync(Jobs, "milk", new() { MaxAttempts = 1 });
+        await using QueueConsumer consumer = await client.Queue.ConsumeAsync(
+            Jobs, (_, _) => throw new IOException(Forged));
+        await recorded.WaitAsync(Schedules.Patience);
+        return id;
+    }
+
+    [Fact]
+    public async Task WithoutALoggerAFailureGoesToStandardErrorAndForgesNoLine()
+    {
+        TextWriter original = Console.Error;
+        using var log = new Log();
+        Console.SetError(log);
+        try
+        {
+            await using FitzClient client = await ConnectAsync();
+            ulong id = await FailAsync(client, log.First.Task);
+            string[] lines = (await log.First.Task).Text.Split(Environment.NewLine);
+            Assert.Equal($"fitz.queue.handler_failed {Jobs} message {id} attempt 1", lines[0]);
+            Assert.StartsWith("  | System.IO.IOException: out of stock", lines[1], StringComparison.Ordinal);
+            Assert.All(lines[1..], line => Assert.Matches(@"^  \| \P{Cc}*$", line));
+            Assert.Contains(lines, line => line.Contains(nameof(FailAsync), StringComparison.Ordinal));
+            Assert.Equal($"IOException: {Forged}", (await client.Queue.PeekAsync(Jobs).SingleAsync()).LastError);
+        }
+        finally
+        {
+            Console.SetError(original);
+        }
+    }
+
+    [Fact]
+    public async Task ALoggerGetsAFailureAsAnError()
+    {
+        using var log = new Log();
+        await using FitzClient client = await ConnectAsync(log);
+        ulong id = await FailAsync(client, log.First.Task);
+        (string text, Exception? error) = await log.First.Task;
+        Assert.Equal($"fitz.queue.handler_failed {Jobs} message {id} attempt 1", text);
+        Assert.IsType<IOException>(error);
+    }
+
+    private static ActivityListener Listen()
+    {
+        var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name == FitzTelemetry.SourceName,
+            Sample = (ref _) => ActivitySamplingResult.AllDataAndRecorded,
+        };
+        ActivitySource.AddActivityListener(listener);
+        return listener;
+    }
+
+    [Fact]
+    public async Task AHandlerContinuesTheTraceOfItsSender()
+    {
+        await using FitzClient client = await ConnectAsync();
+        using ActivityListener listener = Listen();
+        var handled = Channel.CreateUnbounded<(QueueMessage, Activity?)>();
+        await using QueueConsumer consumer = await client.Queue.ConsumeAsync(
+            Jobs, (message, cancelled) => handled.Writer.WriteAsync((message, Activity.Current), cancelled).AsTask());
+        using Activity order = new Activity("order") { TraceStateString = "shop=1" }.AddBaggage("user", "ada").Start();
+        await client.Queue.SendAsync(Jobs, "tea", new() { Headers = new Dictionary<string, string> { ["k"] = "v" } });
+        await client.Queue.SendManyAsync(Jobs, [new(default), new(default)]);
+        using var patience = new CancellationTokenSource(Schedules.Patience);
+        for (int i = 0; i < 3; i++)
+        {
+            (QueueMessage message, Activity? own) = await handled.Reader.ReadAsync(patience.Token);
+            Assert.Equal((order.TraceId, ActivityKind.Consumer), (own!.TraceId, own.Kind));
+            Assert.Equal(("shop=1", "ada"), (own.TraceStateString, own.GetBaggageItem("user")));
+            Assert.Equal($"00-{order.TraceId}-{own.ParentSpanId}-01", message.Headers["traceparent"]);
+            Assert.NotEqual(order.SpanId, own.ParentSpanId); // it is the span of the send
+            Assert.Equal(i == 0, message.Headers.ContainsKey("k"));
+        }
+    }
+
+    [Fact]
+    public async Task TraceHeadersNeedAListenerAndYieldToTheCallerAndToTheBody()
+    {
+        await using FitzClient client = await ConnectAsync();
+        using Activity order = new Activity("order") { TraceStateString = "shop=1" }.Start();
+        await client.Queue.SendAsync(Jobs, "tea");
+        Assert.Empty((await ReceiveAsync(client)).Headers);
+
+        using ActivityListener listener = Listen();
+        var own = new Dictionary<string, string> { ["traceparent"] = "mine" };
+        await client.Queue.SendAsync(Jobs, "tea", new() { Headers = own });
+        Assert.Equal(own, (await ReceiveAsync(client)).Headers);
+
+        byte[] largest = new byte[Bounds.QueueBodyMax - Jobs.Length];
+        largest[^1] = 1;
+        await client.Queue.SendAsync(Jobs, largest);
+        QueueMessage message = await ReceiveAsync(client);
+        Assert.Empty(message.Headers);
+        Assert.Equal(largest, message.Body.ToArray());
+    }
+
+    [Fact]
+    public async Task AReasonIsMadeToFitButADelayIsChecked()
+    {
+        await using FitzClient client = await ConnectAsync();
+        await client.Queue.SendAsync(Jobs, "tea");
+        QueueMessage message = await ReceiveAsync(client);
+        await Assert.ThrowsAsync<ConfigException>(() => message.SnoozeAsync(TimeSpan.FromTicks(-1)));
+        await Assert.ThrowsAsync<ConfigException>(() => message.RetryAsync("", new() { Delay = TimeSpan.MaxValue }));
+        await message.RejectAsync("\ud800" + new string('ä', Bounds.QueueReasonBytesMax));
+        string fitted = "\ufffd" + new string('ä', (Bounds.QueueReasonBytesMax - 3) / 2);
+        Assert.Equal(fitted, (await client.Queue.PeekAsync(Jobs).SingleAsync()).LastError);
+    }
+
+    /// <summary>Keeps the first record that it gets as standard error, or as a logger of errors.</summary>
+    private sealed class Log : TextWriter, ILogger
+    {
+        public Deferred<(string Text, Exception? Error)> First { get; } = new();
+
+        public override Encoding Encoding => Encoding.UTF8;
+
+        public override void WriteLine(string? value) => First.TrySetResult((value!, null));
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Error;
+
+        void ILogger.Log<TState>(
+            LogLevel level, EventId id, TState state, Exception? error, Func<TState, Exception?, string> format) =>
+            First.TrySetResult((format(state, error), error));
+    }
+}
