@@ -203,7 +203,7 @@ func (f *family) load(path string, m *message, now clock.Instant, wall time.Time
 		f.setKept(m, true)
 	case to == dead:
 	case d.expired(now):
-		to, m.at = delayed, now // out of reach until its timer makes it a dead letter: a start writes nothing
+		to, m.at = delayed, 0 // out of reach until its timer makes it a dead letter: a start writes nothing
 	case to == delayed && d.position == 0:
 		m.at = until(time.UnixMilli(m.dueMs), seconds(d.delaySecs))
 		if m.at <= now {

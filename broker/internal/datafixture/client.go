@@ -35,6 +35,9 @@ func brokerArgs(dir string, attempts int) []string {
 	for _, name := range []string{"command_deadline_kv_ms", "command_deadline_stream_ms", "connect_wait_ms"} {
 		args = append(args, "--limit", name+"=60000") // for a busy machine
 	}
+	for _, name := range []string{"queue_key_ms", "queue_resume_ms"} {
+		args = append(args, "--limit", name+"=3600000") // longer than the writing takes
+	}
 	return args
 }
 
@@ -146,7 +149,7 @@ func (c *client) abandon() {
 	c.close()
 	await("the end of the reservations", func() bool {
 		for _, q := range c.queues() {
-			if q.Reserved > 0 {
+			if q.Reserved > 0 && !isJobQueue(q.Route) {
 				return false
 			}
 		}

@@ -131,6 +131,7 @@ func expectContents(t *testing.T, formats store.History, dir, fixture string) {
 					c.readSchedules(&found[i])
 					messages[i] = c.readDeadLetters()
 				}
+				c.readJobs(&found[i], probe)
 				messages[i] = append(messages[i], c.readReadyMessages(probe)...)
 			}
 			if probe == probes[len(probes)-1] {

@@ -22,6 +22,8 @@ type family struct {
 	inFlight  *client // stays open until the kill
 	pairs     map[[2]string][]byte
 	messages  []*message
+	jobs      []*job
+	keyedID   uint64 // of the latest message with jobKey
 	highestID uint64
 	records   []record
 	next      map[string]uint64 // offsets by scope; the empty scope is the family
@@ -82,6 +84,7 @@ func (w *workload) contents(writer string) string {
 		}
 		slices.SortStableFunc(f.messages, func(a, b *message) int { return int(a.readyBy.Hours() - b.readyBy.Hours()) })
 		out.addMessages(f.messages)
+		f.describeJobs(&out)
 		f.describeStreams(&out)
 		for _, entry := range f.schedules {
 			out.addSchedule(entry)

@@ -113,6 +113,9 @@ func (c *client) readScope(selector string, axis int) (offsets []uint64) {
 
 func (c *client) readDeadLetters() (messages []*message) {
 	for _, letter := range c.deadLetters() {
+		if isJobQueue(letter.Route) {
+			continue
+		}
 		messages = append(messages, &message{
 			route: letter.Route, id: must(strconv.ParseUint(letter.ID, 10, 64)), attempts: letter.Attempts,
 			body: must(base64.StdEncoding.DecodeString(letter.Body)), deadDue: letter.DueAt,
@@ -125,6 +128,9 @@ func (c *client) readDeadLetters() (messages []*message) {
 // become dead letters, which shows their attempts and keeps them from the next probe.
 func (c *client) readReadyMessages(probe time.Duration) (messages []*message) {
 	for _, q := range c.queues() {
+		if isJobQueue(q.Route) {
+			continue
+		}
 		for batch := c.reserve(q.Route); len(batch) > 0; batch = c.reserve(q.Route) {
 			messages = append(messages, &message{route: q.Route, id: batch[0].MessageID, body: batch[0].Body, readyBy: probe})
 		}

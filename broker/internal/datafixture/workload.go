@@ -82,6 +82,7 @@ func (f *family) writeSecond() {
 	f.complete("queue://acme/app/completed")
 	f.send("queue://acme/app/main", f.text("after the restart"), 0)
 	f.fail(f.send("queue://acme/app/failing", f.text("failed once"), 0), 1)
+	f.writeJobs()
 	f.send("queue://acme/app/held", f.text("reserved at the kill"), 0)
 	f.send("queue://acme/app/completed", f.text("has the highest id"), 0)
 	f.complete("queue://acme/app/completed")
