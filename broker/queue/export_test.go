@@ -1,5 +1,7 @@
 package queue
 
+import "unsafe"
+
 // LooksAtParked returns how many entries of the index of parked requests were looked at.
 func (d *Domain) LooksAtParked() (n uint64) {
 	for _, b := range d.All {
@@ -25,3 +27,6 @@ func (d *Domain) Evict() {
 		d.bodies[i].Store(nil)
 	}
 }
+
+// MessageBytes is the size of a message without details.
+const MessageBytes = unsafe.Sizeof(message{})

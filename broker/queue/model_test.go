@@ -49,6 +49,7 @@ type job struct {
 	attempts               int64
 	visible, reserved      bool
 	completing, dead, gone bool
+	lost                   bool // a session has ended while it held the message
 }
 
 type consumer struct {
@@ -135,10 +136,8 @@ func (m *model) inLine(c *consumer) bool {
 
 func (m *model) takeBack(j *job) {
 	j.reserved = false
-	if m.Limits.QueueAttemptsMax > 0 {
-		j.attempts++
-		j.dead = j.attempts >= m.Limits.QueueAttemptsMax
-	}
+	j.attempts++
+	j.dead = m.Limits.QueueAttemptsMax > 0 && j.attempts >= m.Limits.QueueAttemptsMax
 }
 
 func (m *model) step() {
@@ -257,14 +256,19 @@ func (m *model) cancel(w *wish) {
 	m.wishes = filter(m.wishes, func(o *wish) bool { return o != w })
 }
 
-// leave ends a session whose writes are answered, since only their replies show the ids.
+// leave ends a session whose writes are answered, since only their replies show the ids. A second loss would back off
+// for a random time, and is left to TestJobsModel.
 func (m *model) leave(c *consumer) {
 	if slices.ContainsFunc(m.writes, func(x *write) bool { return x.by == c && x.answeredAt.IsZero() }) {
+		return
+	}
+	if slices.ContainsFunc(m.jobs, func(j *job) bool { return j.reserved && j.holder == c && j.lost }) {
 		return
 	}
 	c.End()
 	for _, j := range m.jobs {
 		if j.reserved && j.holder == c {
+			j.lost = true
 			m.takeBack(j)
 		}
 	}
@@ -454,7 +458,7 @@ func (m *model) restart(cut bool) {
 	m.jobs = filter(m.jobs, func(j *job) bool { return there[j] })
 	for i, j := range m.jobs {
 		equal(m.t, i == 0 || j.id > m.jobs[i-1].id, true)
-		*j = job{route: j.route, body: j.body, id: j.id, due: j.due, attempts: j.attempts, dead: j.dead, visible: true}
+		*j = job{route: j.route, body: j.body, id: j.id, due: j.due, attempts: j.attempts, dead: j.dead, lost: j.lost, visible: true}
 		m.lastID = max(m.lastID, j.id)
 	}
 	m.writes, m.wishes, m.stalledAt = nil, nil, time.Time{}

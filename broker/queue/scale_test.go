@@ -3,6 +3,7 @@ package queue_test
 import (
 	"fmt"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -278,6 +279,23 @@ func TestMemoryIsWithinItsCharge(t *testing.T) {
 		w.many(n, func(int) *request { return s.offer(jobs, "", 0) })
 		w.many(n/1000, func(int) *request { return s.ask(jobs, 10, 1000, 0).Request })
 	})
+	within("requeued message with headers and a reason", n, bounds.QueueMessageOverhead, func(w world, s session) {
+		text := strings.Repeat("x", 500)
+		for range n / 100 {
+			s.send(slices.Repeat([]entry{withHeaders("", "k", text)}, 100)...)
+		}
+		for range n / 100 {
+			var reply wire.QueueTakeReply
+			equal(t, s.Call(wire.TypeQueueTake, taking(100, 0), &reply), 0)
+			for _, d := range reply.Deliveries {
+				s.Send(wire.TypeQueueSettle, &wire.QueueSettleRequest{Route: jobs, Settlements: []settlement{after(0, outcome(d, again, text))}})
+			}
+		}
+		w.Queue.Evict()
+	})
+	within("message with a key", n, 2*bounds.QueueMessageOverhead, func(w world, s session) {
+		w.many(n, func(i int) *request { return s.Send(wire.TypeQueueEnqueueBatch, batchOf(strconv.Itoa(i), 0, entry{})) })
+	})
 
 	n = size(500, 10_000)
 	for _, length := range []int{6, bounds.RouteBytesMax/3 - 4} {
@@ -298,4 +316,15 @@ func TestMemoryIsWithinItsCharge(t *testing.T) {
 			w.Advance(2 * time.Second)
 		}
 	})
+}
+
+//
+func TestDefaultsTakeAThousandWorkersAndAMillionJobs(t *testing.T) {
+	w := inMemory(t, nil)
+	for range 1000 {
+		equal(t, w.session().Send(wire.TypeQueueTake, taking(1, 30)).Answered(), false)
+	}
+	const n, each = 1_000_000, 1024 + bounds.QueueMessageOverhead
+	l := bounds.Default()
+	equal(t, l.QueueDepthMax >= n && l.QueueBytesMax >= n*each && l.QueueIndexBytesMax >= 2*n*bounds.QueueMessageOverhead, true)
 }

@@ -27,6 +27,7 @@ func modelLimits(l *bounds.Limits) {
 	l.KVKeyBytesMax, l.KVTxPerSessionMax, l.KVTxPerFamilyMax = 2, 2, 3
 	l.KVTxMutationsMax, l.KVTxBytesMax, l.KVTxTotalBytesMax = 6, 14_000, 15_000
 	l.KVTxIdleMs, l.KVTxAgeMs = 400, 600
+	l.QueueKeyMs, l.QueueResumeMs = 1000*longSecs, 1000*longSecs
 }
 
 // place is a route in a family. The schedules of a family are one place.
@@ -100,7 +101,8 @@ type model struct {
 	*rand.Rand
 	world  *storetest.World
 	values int
-	lazy   bool // no request asks for a flush, so that only the timer of the store makes changes durable
+	tokens map[string][]uint64 // of the KEEP requests of all lifetimes, by body
+	lazy   bool                // no request asks for a flush, so that only the timer of the store makes changes durable
 
 	// Of one lifetime.
 	atStart, latest data
@@ -108,7 +110,7 @@ type model struct {
 	durable         int // so many of them must survive
 	stalled         bool
 	others          map[uint32]*storetest.Session // by family, for all but KV
-	reserved        map[uint32][]wire.QueueReservedMessage
+	reserved        map[uint32][]wire.QueueDelivery
 	kv              kvModel
 }
 
@@ -118,7 +120,7 @@ type powerFailed struct{}
 // begin starts a lifetime with that data.
 func (m *model) begin(d data) {
 	m.atStart, m.latest, m.changes, m.durable, m.stalled = d, maps.Clone(d), nil, 0, false
-	m.others, m.reserved = map[uint32]*storetest.Session{}, map[uint32][]wire.QueueReservedMessage{}
+	m.others, m.reserved = map[uint32]*storetest.Session{}, map[uint32][]wire.QueueDelivery{}
 	for family := range uint32(families) {
 		m.others[family+1] = m.session(family + 1)
 	}
@@ -211,12 +213,14 @@ func (m *model) step() {
 	case m.stalled && n < 12:
 		m.stalled = false
 		m.world.Resume()
-	case n < 76:
+	case n < 68:
 		m.kv.step()
-	case n < 81:
+	case n < 72:
 		m.enqueue(place{family, queueRoute})
+	case n < 75:
+		m.enqueueKeyed(place{family, queueRoute})
 	case n < 84:
-		m.complete(place{family, queueRoute})
+		m.work(place{family, queueRoute})
 	case n < 88:
 		m.schedule(place{family, schedules})
 	case n < 92:
@@ -234,32 +238,6 @@ func (m *model) step() {
 // busy reports whether a change of a place waits for the disk.
 func (m *model) busy(p place) bool {
 	return slices.ContainsFunc(m.changes, func(c *change) bool { return c.place == p && c.answered == clock.Never })
-}
-
-func (m *model) enqueue(p place) {
-	body := m.value()
-	r := m.others[p.family].Send(wire.TypeQueueEnqueue, &wire.QueueEnqueueRequest{Route: p.route, Body: []byte(body)})
-	m.note(&change{place: p, content: m.latest[p].with(body, ""), request: r, sync: m.world.Limits.QueueLossWindowMs == 0})
-}
-
-func reserveAll(route string) *wire.QueueReserveRequest {
-	return &wire.QueueReserveRequest{Selector: route, Reservation: 3600, Batch: bounds.QueueBatchMax, HasBatch: true}
-}
-
-func (m *model) complete(p place) {
-	s, held := m.others[p.family], m.reserved[p.family]
-	if !m.stalled {
-		var reply wire.QueueReserveReply
-		m.call(s, wire.TypeQueueReserve, reserveAll(p.route), &reply)
-		held = append(held, reply.Messages...)
-	}
-	if len(held) == 0 {
-		return
-	}
-	m.reserved[p.family] = held[1:]
-	r := s.Send(wire.TypeQueueComplete, &wire.QueueCompleteRequest{Route: p.route, MessageID: held[0].MessageID, Token: held[0].Token})
-	content := m.latest[p].without(func(body string) bool { return body == string(held[0].Body) })
-	m.note(&change{place: p, content: content, request: r, sync: m.world.Limits.QueueLossWindowMs == 0})
 }
 
 func (m *model) schedule(p place) {
@@ -314,15 +292,8 @@ func (m *model) read() data {
 func (m *model) readPage(s *storetest.Session, route string, content pairs) (more bool) {
 	switch route {
 	case queueRoute:
-		var reply wire.QueueReserveReply
-		m.call(s, wire.TypeQueueReserve, reserveAll(route), &reply)
-		for _, message := range reply.Messages {
-			if _, twice := content[string(message.Body)]; twice {
-				m.Fatalf("message %d is there twice", message.MessageID)
-			}
-			content[string(message.Body)] = ""
-		}
-		return len(reply.Messages) > 0
+		m.readQueue(s, content)
+		return false
 	case streamRoute:
 		var reply wire.StreamReadReply
 		m.call(s, wire.TypeStreamRead, &wire.StreamReadRequest{Selector: route, FromOffset: uint64(len(content)), Limit: 100}, &reply)

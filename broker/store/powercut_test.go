@@ -157,7 +157,7 @@ func TestModelInMemory(t *testing.T) {
 		m.stalled = false
 		m.world.Resume()
 		m.settle()
-		m.world.Advance(2 * time.Hour) // ends transactions and reservations
+		m.world.Advance(2 * time.Hour) // ends transactions
 		if found := m.read(); !found.equal(m.latest) {
 			tb.Fatalf("found %v, want %v", found, m.latest)
 		}

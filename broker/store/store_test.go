@@ -165,7 +165,7 @@ func TestReserve(t *testing.T) {
 	c.expect(0, wire.TypeKVDeleteRange, &wire.KVDeleteRangeRequest{Tx: tx, Route: kvRoute, End: []byte("z")}, nil)
 	c.expect(0, wire.TypeKVCommit, commit(tx), nil)
 	var work wire.QueueReserveReply
-	c.expect(0, wire.TypeQueueReserve, reserveAll(queueRoute), &work)
+	c.expect(0, wire.TypeQueueReserve, &wire.QueueReserveRequest{Selector: queueRoute, Reservation: 3600}, &work)
 	c.expect(0, wire.TypeQueueComplete, &wire.QueueCompleteRequest{Route: queueRoute, MessageID: work.Messages[0].MessageID, Token: work.Messages[0].Token}, nil)
 	c.expect(0, wire.TypeStreamRead, &wire.StreamReadRequest{Selector: streamRoute, Limit: 1}, nil)
 	c.expect(0, wire.TypeScheduleCancel, &wire.ScheduleCancelRequest{Route: definition.Route}, nil)

@@ -330,7 +330,10 @@ func TestKilled(t *testing.T) {
 	dir, all, producers := filepath.Join(t.TempDir(), "data"), registers(), make([]producer, workers)
 	l := &ledger{sends: map[string]int{}, bodies: map[uint64]string{}, deliveries: map[uint64][]*delivery{}}
 	args, startTook := []string{"--data-dir", dir, "--limit", "storage_memtable_bytes=262144"}, 20*time.Millisecond
+	book := newJobBook()
+	args = append(args, "--limit", "queue_resume_ms=3600000", "--limit", "queue_key_ms=3600000")
 	consume := func(g *clients, life int) {
+		book.work(g, life == *kills)
 		for range workers {
 			g.run(func(c *caller) {
 				for l.consume(c, life) {
@@ -349,6 +352,7 @@ func TestKilled(t *testing.T) {
 		startTook = time.Since(began)
 		consume(g, life)
 		g.count(all)
+		book.produce(g, false)
 		for i := range producers {
 			producers[i].name = i
 			g.run(func(c *caller) {
@@ -370,9 +374,12 @@ func TestKilled(t *testing.T) {
 	for _, r := range all {
 		g.run(func(c *caller) { r.verify(c) })
 	}
+	book.produce(g, true)
 	g.Wait()
 	consume(g, *kills)
-	g.until("empty", func(s adminapi.Status) bool { return s.Queue.Ready+s.Queue.Reserved == 0 })
+	g.until("empty", func(s adminapi.Status) bool { return s.Queue.Ready+s.Queue.Delayed+s.Queue.Reserved == 0 })
+	left := peekAll(g)
 	g.end()
+	fmt.Println(book.audit(t, left))
 	fmt.Printf("%d kills under load and %d in the start; %s\n%s", *kills, (*kills+2)/3, l.audit(t), checkData(t, dir))
 }
