@@ -318,37 +318,37 @@ clauses:
   Q-04: {proof: [{test: broker/queue TestBoundsOfAReserve}, {scenario: queue/QUEUE-VALUES}]}
   Q-05: {proof: [{test: broker/queue TestBoundsOfAReserve}, {scenario: queue/QUEUE-ORDER}, {scenario: queue/QUEUE-VALUES}]}
   Q-06: {proof: [{test: broker/queue TestWaitEndsAtItsDeadline}, {scenario: queue/QUEUE-PARKED}]}
-  Q-07: {proof: [{test: broker/queue TestOrderAndEndsOfReservations}, {test: broker/queue TestModel}, {scenario: queue/QUEUE-ORDER}]}
+  Q-07: {proof: [{test: broker/queue TestRetriesGoBehindReadyWork}, {test: broker/queue TestJobsModel}, {test: broker/queue TestOrderAndEndsOfReservations}, {test: broker/queue TestModel}, {scenario: queue/QUEUE-ORDER}]}
   Q-08: {proof: [{test: broker/queue TestOrderAndEndsOfReservations}, {test: broker/queue TestModel}, {scenario: queue/QUEUE-EXPIRY}, {scenario: queue/QUEUE-ORDER}]}
   Q-09: {proof: [{test: broker/queue TestExtendReplacesTheExpiry}, {scenario: queue/QUEUE-EXPIRY}]}
   Q-10: {proof: [{test: broker/queue TestExpiryComesBeforeEveryOperation}, {test: broker/queue TestConsumerThatHoldsEverything}, {scenario: queue/QUEUE-EXPIRY}]}
   Q-11: {proof: [{test: broker/queue TestWhatDoesNotFitStaysReady}, {scenario: queue/QUEUE-VALUES}]}
   Q-12: {proof: [{test: broker/queue TestWildcardTakesFromEachQueueInTurn}, {test: broker/queue TestWildcardQueuesMax}, {test: broker/queue TestWildcardIsFairOverManyQueues}, {scenario: queue/QUEUE-WILDCARD}]}
-  Q-13: {proof: [{test: broker/queue TestModel}, {test: broker/queue TestParkedAreServedInOrder}, {test: broker/queue TestBoundsOfParked}, {test: broker/queue TestSkippedRequestIsServedWhenItsSessionHasRoom}, {test: broker/queue TestManyParkedSessions}, {test: broker TestParkedRequestOfAStoppedReader}, {scenario: queue/QUEUE-PARKED}]}
+  Q-13: {proof: [{test: broker/queue TestDefaultsTakeAThousandWorkersAndAMillionJobs}, {test: broker/queue TestModel}, {test: broker/queue TestParkedAreServedInOrder}, {test: broker/queue TestBoundsOfParked}, {test: broker/queue TestSkippedRequestIsServedWhenItsSessionHasRoom}, {test: broker/queue TestManyParkedSessions}, {test: broker TestParkedRequestOfAStoppedReader}, {scenario: queue/QUEUE-PARKED}]}
   Q-14: {proof: [{test: broker/queue TestWaitEndsAtItsDeadline}, {test: broker/queue TestCancelAndCloseEndAWait}, {scenario: queue/QUEUE-PARKED}]}
   Q-15: {proof: [{test: broker/queue TestReplyThatIsNotTakenReturnsItsMessages}]}
-  Q-16: {proof: [{test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestReservationsOfASessionAreBounded}, {test: broker/queue TestRefusedEnqueueCreatesNoQueue}, {scenario: queue/QUEUE-BOUNDS}]}
-  Q-17: {proof: [{test: broker/queue TestModel}, {test: broker/queue TestSuccessFollowsTheFlush}, {test: broker/queue TestLossWindow}, {scenario: queue/QUEUE-RESTART}]}
-  Q-18: {proof: [{test: broker/queue TestDeadLetters}, {test: broker/queue TestEndOfTheBrokerIsNoAttempt}, {test: broker TestOperatorChangesAQueue}, {scenario: queue/QUEUE-DEAD}]}
+  Q-16: {proof: [{test: broker/queue TestHeadersAndKeysAreCharged}, {test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestReservationsOfASessionAreBounded}, {test: broker/queue TestRefusedEnqueueCreatesNoQueue}, {scenario: queue/QUEUE-BOUNDS}]}
+  Q-17: {proof: [{test: broker/queue TestOutcomeIsSeenAfterItsFsync}, {test: broker/queue TestModel}, {test: broker/queue TestSuccessFollowsTheFlush}, {test: broker/queue TestLossWindow}, {scenario: queue/QUEUE-RESTART}]}
+  Q-18: {proof: [{test: broker/queue TestAttemptsAreCountedWithoutALimit}, {test: broker/queue TestDeadLettersAreLoggedAndCounted}, {test: broker/queue TestDeadLetters}, {test: broker/queue TestEndOfTheBrokerIsNoAttempt}, {test: broker TestOperatorChangesAQueue}, {scenario: queue/QUEUE-DEAD}]}
   Q-19: {proof: [{test: broker/queue TestNotify}, {test: broker TestBurstOfEnqueueAndReserve}, {scenario: queue/QUEUE-NOTIFY}]}
   Q-20: {proof: [{test: broker/queue TestUnavailableStore}, {test: broker/queue TestMissingBodyEndsTheProcess}]}
   Q-21: {proof: [{test: broker/queue TestCodesOfExtendAndComplete}, {scenario: queue/QUEUE-EXPIRY}]}
   Q-22: {proof: [{test: broker/queue TestIdsAndTokens}, {test: broker/queue TestIdOfALostMessageIsNotUsedAgain}, {test: broker/queue TestModel}, {scenario: queue/QUEUE-RESTART}]}
   Q-23: {proof: [{test: broker/queue TestIdleQueueIsForgotten}, {scenario: queue/QUEUE-BOUNDS}]}
-  Q-24: {proof: [{test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestMemoryIsWithinItsCharge}, {scenario: queue/QUEUE-INDEX}]}
-  Q-40: {proof: [{scenario: queue/QUEUE-OPTIONS}]}
-  Q-41: {proof: [{scenario: queue/QUEUE-OPTIONS}]}
-  Q-42: {proof: [{scenario: queue/QUEUE-KEYS}]}
-  Q-43: {proof: [{scenario: queue/QUEUE-OPTIONS}]}
-  Q-44: {proof: [{scenario: queue/QUEUE-OPTIONS}]}
-  Q-45: {proof: [{scenario: queue/QUEUE-KEEP}, {scenario: queue/QUEUE-KEEP-DRAIN}]}
-  Q-46: {proof: [{scenario: queue/QUEUE-KEEP}]}
-  Q-47: {proof: [{scenario: queue/QUEUE-SETTLE}]}
-  Q-48: {proof: [{scenario: queue/QUEUE-SETTLE}, {scenario: queue/QUEUE-KEEP}]}
-  Q-49: {proof: [{scenario: queue/QUEUE-LOSSES}]}
-  Q-50: {proof: [{scenario: queue/QUEUE-LOSSES}]}
-  Q-51: {proof: [{scenario: queue/QUEUE-PEEK}]}
-  Q-52: {proof: [{scenario: queue/QUEUE-PEEK}]}
+  Q-24: {proof: [{test: broker/queue TestHeadersAndKeysAreCharged}, {test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestMemoryIsWithinItsCharge}, {scenario: queue/QUEUE-INDEX}]}
+  Q-40: {proof: [{test: broker/queue TestOptionsOutlastARestart}, {test: broker/queue TestInvalidOptionsStoreNothing}, {scenario: queue/QUEUE-OPTIONS}]}
+  Q-41: {proof: [{test: broker/queue TestExpiry}, {test: broker/queue TestExpiredBacklogIsNeverDelivered}, {scenario: queue/QUEUE-OPTIONS}]}
+  Q-42: {proof: [{test: broker/queue TestKeys}, {test: broker/queue TestDuplicateIsAnsweredAfterTheOriginal}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}, {scenario: queue/QUEUE-KEYS}]}
+  Q-43: {proof: [{test: broker/queue TestBatchIsStoredWholeOrNotAtAll}, {test: broker/store TestPowerCut}, {scenario: queue/QUEUE-OPTIONS}]}
+  Q-44: {proof: [{test: broker/queue TestBodyIsOmittedOnlyIfItDoesNotFit}, {test: broker/queue TestTakeReportsItsWait}, {scenario: queue/QUEUE-OPTIONS}]}
+  Q-45: {proof: [{test: broker/queue TestKeepIsAnsweredAfterItsFsync}, {test: broker/queue TestJobsModel}, {scenario: queue/QUEUE-KEEP}, {scenario: queue/QUEUE-KEEP-DRAIN}]}
+  Q-46: {proof: [{test: broker/queue TestKeptReservationOutlastsSessionAndProcess}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}, {scenario: queue/QUEUE-KEEP}]}
+  Q-47: {proof: [{test: broker/queue TestBackoffGrowsAcrossWorkersAndRestarts}, {test: broker/queue TestJobsModel}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}, {scenario: queue/QUEUE-SETTLE}]}
+  Q-48: {proof: [{test: broker/queue TestFirstSuccessWins}, {test: broker/queue TestJobsModel}, {scenario: queue/QUEUE-SETTLE}, {scenario: queue/QUEUE-KEEP}]}
+  Q-49: {proof: [{test: broker/queue TestOldClientsGainTheBackoff}, {test: broker/queue TestJobsModel}, {scenario: queue/QUEUE-LOSSES}]}
+  Q-50: {proof: [{test: broker/queue TestPoisonUsesOnlyItsOwnAttempts}, {test: broker/queue TestJobsModel}, {scenario: queue/QUEUE-LOSSES}]}
+  Q-51: {proof: [{test: broker/queue TestPeekPages}, {test: broker/queue TestBodyIsOmittedOnlyIfItDoesNotFit}, {scenario: queue/QUEUE-PEEK}]}
+  Q-52: {proof: [{test: broker/queue TestRemove}, {scenario: queue/QUEUE-PEEK}]}
   Q-30: {proof: [{scenario: queue/QUEUE-SDK-PLAIN}, {scenario: queue/QUEUE-SDK-SESSION}, {scenario: queue/QUEUE-SDK-SENDING}, {scenario: queue/QUEUE-SDK-OUTCOMES}]}
   Q-31: {proof: [{scenario: queue/QUEUE-SDK-DRAIN}, {scenario: queue/QUEUE-SDK-WAIT}, {scenario: queue/QUEUE-SDK-SENDING}]}
   Q-32: {proof: [{scenario: queue/QUEUE-SDK-CONSUME}, {scenario: queue/QUEUE-SDK-RESTART}, {scenario: queue/QUEUE-SDK-PREFETCH}]}

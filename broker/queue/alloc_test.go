@@ -7,7 +7,7 @@ import "testing"
 // Invariant 12: sending, reserving and completing a message without options allocates no more than it
 // did with format 1. The count includes the test's session and the memory engine.
 func TestPlainMessageAllocations(t *testing.T) {
-	const before = 0
+	const before = 71
 	w := inMemory(t, nil)
 	s := w.session()
 	got := testing.AllocsPerRun(500, func() {

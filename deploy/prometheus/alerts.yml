@@ -292,7 +292,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has dead letters"
           description: >-
-            Messages have failed queue_attempts_max times. They stay, and count for the bounds of their queue, until an operator returns or drops them with fitz queue dead.
+            Messages were rejected, have expired or have used their last attempt; fitz queue dead ls shows why.
+            They stay, and count for the bounds of their queue, until an operator returns or drops them with fitz queue dead.
 
       - alert: FitzSchedulesLate
         expr: histogram_quantile(0.99, sum by (le, job, instance) (rate(fitz_schedule_lag_seconds_bucket[10m]))) > 1

@@ -94,7 +94,14 @@ func (d *deadArgs) change(ctx context.Context, k *asker, path string) (count uin
 }
 
 func deadObject(m adminapi.DeadLetter) map[string]any {
-	return map[string]any{"route": m.Route, "id": m.ID, "attempts": m.Attempts, "due_at": m.DueAt}
+	headers := map[string]string{}
+	for _, h := range m.Headers {
+		headers[h.Name] = h.Value
+	}
+	return map[string]any{
+		"route": m.Route, "id": m.ID, "attempts": m.Attempts, "due_at": m.DueAt,
+		"reason": m.Reason, "sent_at": m.SentAt, "headers": headers,
+	}
 }
 
 type deadLsCmd struct {
@@ -110,11 +117,11 @@ func (c *deadLsCmd) Run(a *app) error {
 		return err
 	}
 	return c.Args.In.Admin.run(a, func(ctx context.Context, k *asker) error {
-		t := a.table("ROUTE", "ID", "ATTEMPTS", "FIRST READY", "SIZE")
+		t := a.table("ROUTE", "ID", "ATTEMPTS", "FIRST READY", "SIZE", "REASON")
 		found, err := c.Args.each(ctx, k, func(m adminapi.DeadLetter, body []byte) error {
 			object := deadObject(m)
 			object["bytes"] = len(body)
-			return t.add(object, m.Route, m.ID, m.Attempts, m.DueAt, display.Size(uint64(len(body))))
+			return t.add(object, m.Route, m.ID, m.Attempts, m.DueAt, display.Size(uint64(len(body))), m.Reason)
 		})
 		return cmp.Or(t.end(err), c.Args.missing(found))
 	})

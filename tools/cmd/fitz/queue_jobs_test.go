@@ -116,6 +116,9 @@ func TestReasonsOfFailedCommands(t *testing.T) {
 			t.Errorf("%+v", m)
 		}
 	}
+	if out := s.ok("queue dead ls queue://r/a/k @", ""); strings.Count(out, `2000\u000athe end`+"\n") != 2 {
+		t.Errorf("the reasons are missing or not escaped: %q", out)
+	}
 	worker.signal(os.Interrupt)
 	worker.end(exitOK)
 
