@@ -144,6 +144,7 @@ tasks:
       - go -C tools/peers test ./...
       - task: bench:peers
         vars: {CLI_ARGS: --round 20ms --rounds 2 --largest 10000 --gigabytes 0.01 --out .task/peers}
+      - .task/python/bin/python -m pyright --project tools/peers/jobs # after the run, which installs nats-py
 
   test:unit:
     desc: Run the unit tests and short property tests
@@ -282,7 +283,7 @@ tasks:
         vars: {CLI_ARGS: -benchtime 1x}
 
   bench:peers:
-    desc: Benchmark the broker against Redis, NATS and etcd (about ten minutes); arguments after -- go to tools/peers
+    desc: Benchmark the broker against Redis, NATS and etcd (about 15 minutes); arguments after -- go to tools/peers
     env: {CGO_ENABLED: 0} # as a release, in which the engine of the store has its cache on the heap of Go
     preconditions:
       - {sh: 'test {{OS}} = linux', msg: "bench:peers pins processes to cores, for which it needs Linux"}

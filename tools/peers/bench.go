@@ -48,6 +48,9 @@ type step func() (int, error)
 // A load is one side of a row.
 type load struct {
 	server *server       // nil for a library
+	client *server       // a program that the steps drive, or nil
+	refill func() error  // if not nil, stores the work of the next round
+	once   bool          // a round runs each step once, however long that takes
 	steps  []step        // each is repeated in a goroutine of its own
 	lead   time.Duration // of load before each round, to reach a steady state
 	least  time.Duration // of a round
@@ -62,13 +65,33 @@ func (d delays) note(kind string, took time.Duration) { d[kind] = append(d[kind]
 
 func serial(s *server, one step) *load { return &load{server: s, steps: []step{one}} }
 
+// span returns for how long the steps are repeated, when a round is to take d.
+func (l *load) span(d time.Duration) time.Duration {
+	if l.once {
+		return 0
+	}
+	return max(d, l.least)
+}
+
+// clocks counts the CPU time of a client program as the client's.
+func (l *load) clocks() (clocks, error) {
+	c, err := readClocks(l.server)
+	if err != nil || l.client == nil {
+		return c, err
+	}
+	program, err := cpuTime(l.client.pid)
+	c.client += program
+	return c, err
+}
+
 // A bench owns the servers and connections of one row.
 type bench struct {
 	*options
 	ctx      context.Context
 	dir      string
 	cleanups []func()
-	remark   string // what a setup has found
+	remark   string            // what a setup has found
+	versions map[string]string // of the run; a setup adds those of the programs that it starts
 }
 
 func withBench(ctx context.Context, o *options, f func(*bench) error) error {
@@ -151,7 +174,14 @@ func (b *bench) turn(l *load, c claim) (round, error) {
 	return r, l.server.awaitIdle()
 }
 
+// leadIn prepares a round, outside its clock.
 func (b *bench) leadIn(l *load) (err error) {
+	if l.refill != nil {
+		if err := l.refill(); err != nil {
+			return err
+		}
+		return l.server.awaitIdle()
+	}
 	if l.lead > 0 {
 		_, err = drive(b.ctx, l.steps, l.lead, false)
 	}
@@ -159,17 +189,17 @@ func (b *bench) leadIn(l *load) (err error) {
 }
 
 func (b *bench) measure(l *load, c claim) (round, error) {
-	before, err := readClocks(l.server)
+	before, err := l.clocks()
 	if err != nil {
 		return round{}, err
 	}
 	clear(l.delays)
 	timed := c.Timed && l.delays == nil
-	t, err := drive(b.ctx, l.steps, max(b.round, l.least), timed)
+	t, err := drive(b.ctx, l.steps, l.span(b.round), timed)
 	if err != nil {
 		return round{}, err
 	}
-	after, err := readClocks(l.server)
+	after, err := l.clocks()
 	r := round{Operations: t.operations, Wall: after.wall.Sub(before.wall), Server: after.server - before.server, Client: after.client - before.client}
 	r.Figure = float64(r.Operations) / r.Wall.Seconds()
 	if timed {
@@ -190,6 +220,7 @@ type tally struct {
 // drive repeats every step for the time d, and at least once.
 func drive(ctx context.Context, steps []step, d time.Duration, timed bool) (sum tally, err error) {
 	var over atomic.Bool
+	over.Store(d == 0)
 	defer over.Store(true)
 	defer time.AfterFunc(d, func() { over.Store(true) }).Stop()
 	tallies, ended := make([]tally, len(steps)), make(chan error, len(steps))

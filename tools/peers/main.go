@@ -14,13 +14,15 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/fitzwire/fitz/internal/languages"
 )
 
 // curvesName selects the cost curves as if they were a row.
 const curvesName = "curves"
 
 func allRows() []row {
-	return slices.Concat(leaseRows(), noticeRows(), rpcRows(), kvRows(), storeRows(), queueRows(), streamRows(), besideRows(), sdkRows(), libraryRows())
+	return slices.Concat(leaseRows(), noticeRows(), rpcRows(), kvRows(), storeRows(), queueRows(), jobsRows(), streamRows(), besideRows(), sdkRows(), libraryRows())
 }
 
 type options struct {
@@ -33,6 +35,7 @@ type options struct {
 	profiles  string
 	out       string
 	render    bool
+	merge     bool
 }
 
 const (
@@ -71,6 +74,7 @@ func parseFlags() *options {
 	flag.StringVar(&o.profiles, "profiles", "", "write a CPU profile of our side of every row into this `folder`")
 	flag.StringVar(&o.out, "out", "bin/peers", "write performance.md and performance/ into this `folder`")
 	flag.BoolVar(&o.render, "render", false, "measure nothing; write the page again from the run in --out")
+	flag.BoolVar(&o.merge, "merge", false, "add the measured rows to the run in --out, or replace them there, and keep its other results")
 	flag.Parse()
 	return o
 }
@@ -130,6 +134,9 @@ func run(o *options) error {
 	if o.render {
 		return render(o.out)
 	}
+	if o.merge && (chosen[restartName] || chosen[curvesName]) {
+		return fmt.Errorf("--merge takes rows only: leave %s and %s out of --rows", restartName, curvesName)
+	}
 	if o.cores, err = pin(o.cores); err != nil {
 		return err
 	}
@@ -151,6 +158,11 @@ func run(o *options) error {
 		return err
 	}
 	rep.Stolen = (after.stolen - before.stolen) / max(after.all-before.all, 1)
+	if o.merge {
+		if rep, err = rep.mergeInto(o.out); err != nil {
+			return err
+		}
+	}
 	if err := rep.save(o.out); err != nil {
 		return err
 	}
@@ -164,9 +176,12 @@ func (rep *report) measure(ctx context.Context, o *options, chosen map[string]bo
 			continue
 		}
 		res := result{claim: r.claim}
-		err := withBench(ctx, o, func(b *bench) error { return b.compare(r, &res) })
-		if errors.Is(err, errNoRedis) && os.Getenv("CI") != "true" {
-			res.Skipped = errNoRedis.Error()
+		err := withBench(ctx, o, func(b *bench) error {
+			b.versions = rep.Versions
+			return b.compare(r, &res)
+		})
+		if errors.Is(err, errMissing) && !languages.InCI() {
+			res.Skipped = err.Error()
 		} else if err != nil {
 			return fmt.Errorf("%s: %w", r.Name, err)
 		}

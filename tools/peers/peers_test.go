@@ -114,6 +114,30 @@ func TestFailedReceiverEndsTheRound(t *testing.T) {
 	}
 }
 
+func TestMergeReplacesRowsAndRecordsTheirRun(t *testing.T) {
+	run := func(date string, names ...string) *report {
+		rep := &report{Date: date}
+		for _, name := range names {
+			rep.Rows = append(rep.Rows, result{claim: claim{Name: name}, Remark: date})
+		}
+		return rep
+	}
+	rep := run("first", "pair", "queue-send", "list")
+	if err := errors.Join(rep.merge(run("second", "jobs-ts-1")), rep.merge(run("third", "pair", "jobs-ts-1"))); err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, r := range rep.Rows {
+		got = append(got, r.Name+" "+r.Remark)
+	}
+	if want := []string{"pair third", "queue-send first", "jobs-ts-1 third", "list first"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if len(rep.Reruns) != 1 || rep.Reruns[0].Date != "third" {
+		t.Errorf("the page would name the runs %v", rep.Reruns)
+	}
+}
+
 func TestEveryRowHasANote(t *testing.T) {
 	for _, r := range allRows() {
 		if notes()[r.Name] == "" {

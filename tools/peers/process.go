@@ -55,7 +55,7 @@ func outerCores() (string, error) {
 	return fmt.Sprintf("%d,%d", allowed[len(allowed)-1], allowed[0]), nil
 }
 
-// A server is a process on the servers' core.
+// A server is a process on the servers' core. A client program has the same form.
 type server struct {
 	addresses
 	pid      int
@@ -66,6 +66,10 @@ type server struct {
 
 func (b *bench) spawn(dir string, args ...string) (*server, error) {
 	core, _, _ := strings.Cut(b.cores, ",")
+	return b.spawnOn(core, dir, args...)
+}
+
+func (b *bench) spawnOn(core, dir string, args ...string) (*server, error) {
 	cmd := exec.CommandContext(b.ctx, "taskset", append([]string{"-c", core}, args...)...)
 	cmd.Dir, cmd.Stderr = dir, os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
@@ -124,7 +128,7 @@ func on(kind string, f func(*bench, *server) (*load, error)) setup {
 	}
 }
 
-var errNoRedis = errors.New("redis-server is not on PATH (Debian: apt-get install redis-server)")
+var errNoRedis = fmt.Errorf("%w: redis-server (Debian: apt-get install redis-server)", errMissing)
 
 func (b *bench) startRedis(dir string, flushes bool) (*server, error) {
 	if _, err := exec.LookPath(redisServer); err != nil {
@@ -153,8 +157,8 @@ func (b *bench) startRedis(dir string, flushes bool) (*server, error) {
 	})
 }
 
-// ask sends a command to an embedded server and returns its answer.
-func (s *server) ask(c command) (answer float64, err error) {
+// ask sends a command to an embedded server, or a task to a program, and returns its answer.
+func (s *server) ask(c any) (answer float64, err error) {
 	if err = s.commands.Encode(c); err == nil {
 		err = s.answers.Decode(&answer)
 	}

@@ -41,7 +41,7 @@ type share struct {
 func (b *bench) profile(r row, l *load) (map[string][]share, error) {
 	subjects := map[string]func(command) (float64, error){}
 	if l.server != nil {
-		subjects["server"] = l.server.ask
+		subjects["server"] = func(c command) (float64, error) { return l.server.ask(c) }
 	}
 	if l.server == nil || r.sdk {
 		subjects["client"] = new(process).ask
@@ -56,7 +56,7 @@ func (b *bench) profile(r row, l *load) (map[string][]share, error) {
 			return nil, err
 		}
 	}
-	if _, err := drive(b.ctx, l.steps, b.round*time.Duration(b.rounds), false); err != nil {
+	if _, err := drive(b.ctx, l.steps, l.span(b.round*time.Duration(b.rounds)), false); err != nil {
 		return nil, err
 	}
 	tops := map[string][]share{}

@@ -35,6 +35,7 @@ type report struct {
 	Curves   []*curve
 	Listing  *listing
 	Restart  *restart
+	Reruns   []rerun `json:",omitempty"`
 }
 
 type result struct {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/redis/go-redis/v9"
 	etcd "go.etcd.io/etcd/client/v3"
@@ -145,12 +144,7 @@ func (b *bench) listSDK(s *server, held int, selector string, want int) (*load, 
 }
 
 func (b *bench) fillKV(s *server) (jetstream.KeyValue, error) {
-	c, err := nats.Connect(s.Address)
-	if err != nil {
-		return nil, err
-	}
-	b.cleanup(c.Close)
-	js, err := jetstream.New(c)
+	js, err := b.connectJetStream(s)
 	if err != nil {
 		return nil, err
 	}

@@ -11,9 +11,10 @@ from pathlib import Path
 import pytest
 
 HERE = Path(__file__).resolve().parents[1]
+SOURCES = ". ../../tools/peers/jobs"  # with the client of the comparative benchmarks
 
 
-@pytest.mark.parametrize("tool", ["ruff check", "ruff format --check", "pyright"])
+@pytest.mark.parametrize("tool", [f"ruff check {SOURCES}", f"ruff format --check {SOURCES}", "pyright"])
 def test_tools_find_nothing(tool: str) -> None:
     done = subprocess.run([sys.executable, "-m", *tool.split()], cwd=HERE, capture_output=True, text=True)
     assert done.returncode == 0, done.stdout

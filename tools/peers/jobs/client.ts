@@ -1,0 +1,110 @@
+// The Node.js client of the jobs-ts rows: node client.js fitz|bullmq HOST:PORT QUEUE
+// It prints its versions, and then answers each task on its standard input with a number. Both are lines of JSON.
+
+import { randomBytes } from 'node:crypto';
+import { createRequire } from 'node:module';
+import { createInterface } from 'node:readline';
+import { Queue, Worker } from 'bullmq';
+import { connect } from '../../../sdk-templates/typescript/dist/esm/node.js';
+import { queue } from '../../../sdk-templates/typescript/dist/esm/queue.js';
+
+/** A `task` of rows_jobs.go. */
+interface Task {
+  readonly do: 'send' | 'consume' | 'count';
+  readonly jobs: number;
+  readonly concurrency: number;
+  readonly prefetch: number;
+}
+
+interface Side {
+  /** Stores jobs with one call. */
+  send(bodies: readonly string[]): Promise<unknown>;
+  /** Returns how many jobs were handled, once they are all completed. */
+  consume(task: Task): Promise<number>;
+  /** Returns how many jobs the queue holds. */
+  count(): Promise<number>;
+}
+
+/** So many jobs of 256 bytes fit in one request of Fitz. */
+const batch = 200;
+/** Calls of `send` in flight. */
+const senders = 4;
+const bodies = Array.from({ length: batch }, () => randomBytes(192).toString('base64'));
+
+async function fitz(address: string, route: string): Promise<Side> {
+  const jobs = queue(await connect(`fitz://${address}`));
+  return {
+    send: (all) =>
+      jobs.sendMany(
+        route,
+        all.map((body) => ({ body })),
+      ),
+    async consume({ jobs: wanted, concurrency, prefetch }) {
+      let handled = 0;
+      const handle = async (): Promise<void> => {
+        handled++;
+        if (handled === wanted) void consumer.drain();
+      };
+      const consumer = await jobs.consume(route, handle, { concurrency, prefetch });
+      await consumer.wait();
+      return handled;
+    },
+    async count() {
+      let count = 0;
+      for await (const _ of jobs.peek(route)) count++;
+      return count;
+    },
+  };
+}
+
+async function bullmq(address: string, name: string): Promise<Side> {
+  const { hostname: host, port } = new URL(`redis://${address}`);
+  const connection = { host, port: Number(port) };
+  const jobs = new Queue<string>(name, { connection, defaultJobOptions: { removeOnComplete: true } });
+  await jobs.waitUntilReady();
+  return {
+    send: (all) => jobs.addBulk(all.map((data) => ({ name: 'job', data }))),
+    async consume({ jobs: wanted, concurrency }) {
+      let completed = 0;
+      const worker = new Worker<string>(name, async () => {}, { connection, concurrency });
+      await new Promise<void>((resolve, reject) => {
+        worker.on('error', reject);
+        worker.on('completed', () => {
+          completed++;
+          if (completed === wanted) resolve();
+        });
+      });
+      await worker.close();
+      return completed;
+    },
+    count: () => jobs.getJobCountByTypes('waiting', 'active', 'delayed', 'failed'),
+  };
+}
+
+async function sendAll(side: Side, jobs: number): Promise<number> {
+  let left = jobs;
+  const sender = async (): Promise<void> => {
+    while (left > 0) {
+      const next = bodies.slice(0, left);
+      left -= next.length;
+      await side.send(next);
+    }
+  };
+  await Promise.all(Array.from({ length: senders }, sender));
+  return jobs;
+}
+
+function versionOf(name: string): string {
+  return createRequire(import.meta.url)(`./node_modules/${name}/package.json`).version;
+}
+
+const [kind, address = '', name = ''] = process.argv.slice(2);
+const side = await (kind === 'fitz' ? fitz : bullmq)(address, name);
+const versions = { 'Node.js': process.versions.node, BullMQ: versionOf('bullmq'), ioredis: versionOf('ioredis') };
+console.log(JSON.stringify(versions));
+for await (const line of createInterface({ input: process.stdin })) {
+  const task: Task = JSON.parse(line);
+  const answer = task.do === 'send' ? sendAll(side, task.jobs) : side[task.do](task);
+  console.log(JSON.stringify(await answer));
+}
+process.exit();

@@ -1,0 +1,100 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"github.com/fitzwire/fitz/internal/languages"
+)
+
+// errMissing marks a row that this machine lacks a program for.
+var errMissing = errors.New("a program is missing")
+
+// The benchmark runs in the root of the source tree, to which these paths are relative.
+const (
+	programFolder  = "tools/peers/jobs"
+	sdkPython      = ".task/python/bin/python"
+	pythonPackages = ".task/peers-python"
+)
+
+// A program is a client in another language. It uses that language's SDK, or a peer's library.
+type program struct {
+	language string
+	install  [][]string // in the root, once the SDK is built
+	command  []string
+	prepared bool
+}
+
+var (
+	nodeProgram = &program{
+		language: "typescript",
+		install: [][]string{
+			{"npm", "ci", "--silent", "--ignore-scripts", "--prefix", programFolder},
+			{"sdk-templates/typescript/node_modules/.bin/tsc", "-p", programFolder},
+		},
+		command: []string{"node", programFolder + "/client.js"},
+	}
+	pythonProgram = &program{
+		language: "python",
+		install: [][]string{{
+			sdkPython, "-m", "pip", "install", "--quiet", "--upgrade", "--target", pythonPackages,
+			"--requirement", programFolder + "/requirements.txt",
+		}},
+		command: []string{"env", "PYTHONPATH=" + pythonPackages, sdkPython, programFolder + "/client.py"},
+	}
+)
+
+// prepare builds the SDK and installs the peer's library, once in a run.
+func (p *program) prepare(ctx context.Context) error {
+	if p.prepared {
+		return nil
+	}
+	language, err := languages.Named(p.language)
+	if err != nil {
+		return err
+	}
+	if err := language.Check(ctx); err != nil {
+		return fmt.Errorf("%w: %w", errMissing, err)
+	}
+	root, err := os.Getwd()
+	if err != nil {
+		return err
+	}
+	if _, err := os.Stat(filepath.Join(root, programFolder)); err != nil {
+		return fmt.Errorf("run the benchmark in the root of the source tree: %w", err)
+	}
+	if err := language.Prepare(ctx, root, os.Stderr); err != nil {
+		return err
+	}
+	for _, args := range p.install {
+		if out, err := exec.CommandContext(ctx, args[0], args[1:]...).CombinedOutput(); err != nil {
+			return fmt.Errorf("%s: %w\n%s", strings.Join(args, " "), err, out)
+		}
+	}
+	p.prepared = true
+	return nil
+}
+
+// startProgram runs a program on the client's core, connected to a queue of s, and notes the versions that it prints.
+func (b *bench) startProgram(p *program, library string, s *server, queue string) (*server, error) {
+	if err := p.prepare(b.ctx); err != nil {
+		return nil, err
+	}
+	_, core, _ := strings.Cut(b.cores, ",")
+	client, err := b.spawnOn(core, "", append(p.command, library, s.Address, queue)...)
+	if err != nil {
+		return nil, err
+	}
+	var versions map[string]string
+	if err := client.answers.Decode(&versions); err != nil {
+		return nil, fmt.Errorf("the %s client did not start: %w", p.language, err)
+	}
+	maps.Copy(b.versions, versions)
+	return client, nil
+}
