@@ -45,6 +45,8 @@ var Checks = class {
     return value;
   }
 };
+var wideBytes = new Uint8Array(8);
+var wide = new DataView(wideBytes.buffer);
 var encoder = new TextEncoder();
 var utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 function validBytes(bytes) {
@@ -188,8 +190,9 @@ var Reader = class extends Checks {
     return items;
   }
 };
+var smallBytes = 64;
 var Writer = class _Writer extends Checks {
-  #buffer = new Uint8Array(256);
+  #buffer = new Uint8Array(smallBytes);
   #size = 0;
   #field = "value";
   #limit = "";
@@ -219,7 +222,7 @@ var Writer = class _Writer extends Checks {
   }
   /** Returns what was written. */
   finish() {
-    return this.#buffer.subarray(0, this.#size);
+    return this.#buffer[this.#size > smallBytes ? "subarray" : "slice"](0, this.#size);
   }
   /** Makes room for so many bytes and returns where they begin. */
   #room(size2) {
@@ -252,8 +255,8 @@ var Writer = class _Writer extends Checks {
   }
   u64(value) {
     if (BigInt.asUintN(64, value) !== value) this.outOfRange(0, BigInt.asUintN(64, -1n));
-    const at = this.#room(8);
-    new DataView(this.#buffer.buffer).setBigUint64(at, value);
+    wide.setBigUint64(0, value);
+    this.#append(wideBytes);
   }
   bool(value) {
     this.#number(value ? 1 : 0, 1);
@@ -332,10 +335,10 @@ function splitRecords(message2, max) {
   const records2 = [];
   let at = 0;
   do {
-    const wide = byte(at) === escaped;
-    const type = wide ? u16(at + 1) : byte(at);
-    if (wide && type < escaped) throw new CodecError("bad record", at);
-    const start = at + (wide ? 5 : 3);
+    const wide2 = byte(at) === escaped;
+    const type = wide2 ? u16(at + 1) : byte(at);
+    if (wide2 && type < escaped) throw new CodecError("bad record", at);
+    const start = at + (wide2 ? 5 : 3);
     const end = start + u16(start - 2);
     if (!(end <= message2.length) || records2.length === max) throw new CodecError("bad frame", at);
     records2.push({ type, value: message2.subarray(start, end) });

@@ -63,6 +63,8 @@ abstract class Checks {
   }
 }
 
+const wideBytes = new Uint8Array(8); // every u64 is written through it
+const wide = new DataView(wideBytes.buffer);
 const encoder = new TextEncoder();
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
@@ -233,9 +235,12 @@ export class Reader extends Checks {
   }
 }
 
+/** V8 keeps an array of up to so many bytes on its own heap, where it is far cheaper, until a view of it is made. */
+const smallBytes = 64;
+
 /** Writes the fields of a value in wire order. The first mistake is thrown. */
 export class Writer extends Checks {
-  #buffer: Uint8Array = new Uint8Array(256);
+  #buffer: Uint8Array = new Uint8Array(smallBytes);
   #size = 0;
   #field = 'value';
   #limit = '';
@@ -271,7 +276,7 @@ export class Writer extends Checks {
 
   /** Returns what was written. */
   finish(): Uint8Array {
-    return this.#buffer.subarray(0, this.#size);
+    return this.#buffer[this.#size > smallBytes ? 'subarray' : 'slice'](0, this.#size);
   }
 
   /** Makes room for so many bytes and returns where they begin. */
@@ -311,8 +316,8 @@ export class Writer extends Checks {
 
   u64(value: bigint): void {
     if (BigInt.asUintN(64, value) !== value) this.outOfRange(0, BigInt.asUintN(64, -1n));
-    const at = this.#room(8);
-    new DataView(this.#buffer.buffer).setBigUint64(at, value);
+    wide.setBigUint64(0, value);
+    this.#append(wideBytes);
   }
 
   bool(value: boolean): void {
