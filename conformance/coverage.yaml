@@ -109,11 +109,10 @@ inside:
     reason: "a wrong setting ends the start, and the runner names a directory for every broker"
   - clauses: [ST-09, ST-10, ST-11, ST-12]
     reason: "needs a data directory or a backup in another format, which no peer can write"
+  - clauses: [Q-39]
+    reason: "logs and telemetry hooks are not visible through a driver"
   - clauses: [conn.goaway]
     reason: "the Go SDK keeps requests back during a drain and sends them in the next session, so that none fails with it"
-    tests: [sdk-templates/go/package/tests TestClassOf]
-  - clauses: [handle.stale]
-    reason: "leases and observers report their end with conditions of their own; nothing that is built raises it"
     tests: [sdk-templates/go/package/tests TestClassOf]
 
 # Rules that scenarios prove, that have a rejecting case, and for which no fault is seeded.

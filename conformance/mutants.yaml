@@ -2693,6 +2693,162 @@
     put: |-
       unlabelled(r) && blocked && !fault("queue.overtakes")
 
+- id: queue.header-without-name
+  side: broker
+  breaks: [Q-40]
+  what: stores a header with an empty name
+  killed_by: [QUEUE-OPTIONS]
+  edits:
+  - file: broker/queue/job.go
+    find: |-
+      h.Key == ""
+    put: |-
+      h.Key == "" && !fault("queue.header-without-name")
+
+- id: queue.expires-late
+  side: broker
+  breaks: [Q-41]
+  what: delivers a message after its expiry
+  killed_by: [QUEUE-OPTIONS]
+  edits:
+  - file: broker/queue/send.go
+    find: |-
+      d.expiry = now.Add(seconds(d.lifetimeSecs))
+    put: |-
+      d.expiry = now.Add(seconds(d.lifetimeSecs)); if fault("queue.expires-late") { d.expiry = d.expiry.Add(time.Hour) }
+
+- id: queue.key-skips-sequences
+  side: broker
+  breaks: [Q-42]
+  what: accepts a sequence after a gap
+  killed_by: [QUEUE-KEYS]
+  edits:
+  - file: broker/queue/keys.go
+    find: |-
+      use.sequence > next
+    put: |-
+      use.sequence > next && !fault("queue.key-skips-sequences")
+
+- id: queue.batch-counts-as-one
+  side: broker
+  breaks: [Q-43]
+  what: stores a batch for which the queue has no room
+  killed_by: [QUEUE-OPTIONS]
+  edits:
+  - file: broker/queue/send.go
+    find: |-
+      depth := int64(len(jobs))
+    put: |-
+      depth := int64(len(jobs)); if fault("queue.batch-counts-as-one") { depth = 1 }
+
+- id: queue.wait-untold
+  side: broker
+  breaks: [Q-44]
+  what: reports no parked time in the reply to TAKE
+  killed_by: [QUEUE-OPTIONS]
+  edits:
+  - file: broker/queue/deliver.go
+    find: |-
+      reply, d.detailed.Waited = &d.detailed, uint64(waited.Milliseconds())
+    put: |-
+      reply, d.detailed.Waited = &d.detailed, uint64(waited.Milliseconds()); if fault("queue.wait-untold") { d.detailed.Waited = 0 }
+
+- id: queue.keeps-for-any-session
+  side: broker
+  breaks: [Q-45]
+  what: lets a session keep another session's reservation
+  killed_by: [QUEUE-KEEP]
+  edits:
+  - file: broker/queue/keep.go
+    find: |-
+      (m.kept || m.session == s.Number())
+    put: |-
+      (m.kept || m.session == s.Number() || fault("queue.keeps-for-any-session"))
+
+- id: queue.kept-ends-with-session
+  side: broker
+  breaks: [Q-46]
+  what: ends a kept reservation with its session
+  killed_by: [QUEUE-KEEP]
+  edits:
+  - file: broker/queue/losses.go
+    find: |-
+      if !m.kept {
+    put: |-
+      if !m.kept || fault("queue.kept-ends-with-session") {
+
+- id: queue.retry-without-backoff
+  side: broker
+  breaks: [Q-47]
+  what: redelivers at once after a retry without a delay
+  killed_by: [QUEUE-SETTLE]
+  edits:
+  - file: broker/queue/settle.go
+    find: |-
+      case x.HasDelay:
+    put: |-
+      case x.HasDelay || fault("queue.retry-without-backoff"):
+
+- id: queue.completes-another-message
+  side: broker
+  breaks: [Q-48]
+  what: completes a message that was sent at another time
+  killed_by: [QUEUE-SETTLE]
+  edits:
+  - file: broker/queue/settle.go
+    find: |-
+      x.SentAt == uint64(m.sentMs(m.dueMs))
+    put: |-
+      (x.SentAt == uint64(m.sentMs(m.dueMs)) || fault("queue.completes-another-message"))
+
+- id: queue.loss-blames-all
+  side: broker
+  breaks: [Q-49]
+  what: uses an attempt of every message that a lost session held
+  killed_by: [QUEUE-LOSSES]
+  edits:
+  - file: broker/queue/losses.go
+    find: |-
+      b == alone
+    put: |-
+      b == alone || fault("queue.loss-blames-all")
+
+- id: queue.suspects-together
+  side: broker
+  breaks: [Q-50]
+  what: gives one session several suspects
+  killed_by: [QUEUE-LOSSES]
+  edits:
+  - file: broker/queue/reserve.go
+    find: |-
+      r.client.suspects > 0
+    put: |-
+      r.client.suspects > 0 && !fault("queue.suspects-together")
+
+- id: queue.peek-ends-early
+  side: broker
+  breaks: [Q-51]
+  what: ends a listing after its first page
+  killed_by: [QUEUE-PEEK]
+  edits:
+  - file: broker/queue/peek.go
+    find: |-
+      reply.HasNext = reply.Next != 0
+    put: |-
+      reply.HasNext = reply.Next != 0 && !fault("queue.peek-ends-early")
+
+- id: queue.removes-dead-letter
+  side: broker
+  breaks: [Q-52]
+  what: removes a dead letter like a waiting message
+  killed_by: [QUEUE-PEEK]
+  edits:
+  - file: broker/queue/domain.go
+    find: |-
+      m.state == ready || m.state == delayed
+    put: |-
+      m.state == ready || m.state == delayed || m.state == dead && fault("queue.removes-dead-letter")
+
 - id: stream.two-writers
   side: broker
   breaks: [S-10]
@@ -3032,6 +3188,66 @@
     put: |-
       if fault("sdk.queue-failure-completed") { err = nil }
       cancelled := j.ctx.Err() != nil
+
+- id: sdk.queue-kept-handler-cancelled
+  side: sdk
+  breaks: [Q-33]
+  what: cancels a kept handler when its session ends
+  killed_by: [QUEUE-SDK-RESUME]
+  edits:
+  - file: generated/go/fitz/consumer_keep.go
+    find: |-
+      !j.kept && !j.keeping
+    put: |-
+      (!j.kept || fault("sdk.queue-kept-handler-cancelled")) && !j.keeping
+
+- id: sdk.queue-timeout-uses-no-attempt
+  side: sdk
+  breaks: [Q-34]
+  what: releases the message of a handler that has timed out
+  killed_by: [QUEUE-SDK-TIMEOUT]
+  edits:
+  - file: generated/go/fitz/consumer_handle.go
+    find: |-
+      if j.timedOut {
+    put: |-
+      if j.timedOut && !fault("sdk.queue-timeout-uses-no-attempt") {
+
+- id: sdk.queue-result-settles-again
+  side: sdk
+  breaks: [Q-36]
+  what: completes a message that its handler has snoozed
+  killed_by: [QUEUE-SDK-OUTCOMES]
+  edits:
+  - file: generated/go/fitz/consumer_handle.go
+    find: |-
+      (!j.decided || j.imposed)
+    put: |-
+      (!j.decided || j.imposed || fault("sdk.queue-result-settles-again"))
+
+- id: sdk.queue-outcome-not-resent
+  side: sdk
+  breaks: [Q-37]
+  what: forgets an outcome after a transient error
+  killed_by: [QUEUE-SDK-SETTLE]
+  edits:
+  - file: generated/go/fitz/consumer_settle.go
+    find: |-
+      k.ready = append(k.ready, b...)
+    put: |-
+      if !fault("sdk.queue-outcome-not-resent") { k.ready = append(k.ready, b...) }
+
+- id: sdk.queue-leaves-without-keeping
+  side: sdk
+  breaks: [Q-38]
+  what: sends no KEEP for its running handlers after GOAWAY
+  killed_by: [QUEUE-SDK-LEAVING]
+  edits:
+  - file: generated/go/fitz/consumer_keep.go
+    find: |-
+      k.leaving == s && j.partedIn != s
+    put: |-
+      k.leaving == s && j.partedIn != s && !fault("sdk.queue-leaves-without-keeping")
 
 - id: sdk.stream-follower-waits-after-gap
   side: sdk

@@ -358,7 +358,7 @@ clauses:
   Q-36: {proof: [{scenario: queue/QUEUE-SDK-OUTCOMES}, {scenario: queue/QUEUE-SDK-RESUME}]}
   Q-37: {proof: [{scenario: queue/QUEUE-SDK-CONSUME}, {scenario: queue/QUEUE-SDK-RESUME}, {scenario: queue/QUEUE-SDK-SETTLE}]}
   Q-38: {proof: [{scenario: queue/QUEUE-SDK-LEAVING}]}
-  Q-39: {later: sdk}
+  Q-39: {proof: [{test: sdk-templates/go/package/tests TestFailingHandlerIsLogged}, {test: sdk-templates/go/package/tests TestTraceContextReachesTheHandler}]}
   # routes.md
   R-01: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}, {test: sdk-templates/go/runtime/pattern TestInvalidRoutes}, {test: sdk-templates/go/runtime/pattern TestErrorOffsets}, {scenario: listing/LIST-REFUSES}]}
   R-02: {proof: [{test: sdk-templates/go/runtime/pattern TestRoutesAreComparedByteByByte}, {scenario: lease/LEASE-GRANT}]}

@@ -4,9 +4,11 @@ title: a reservation is kept while its handler runs, and the handler is cancelle
 proves: [Q-33]
 refuses: [Q-33]
 codes: [QUEUE_FULL, QUEUE_MESSAGE_NOT_FOUND]
+transports: [tcp]
 subject: client
 time: virtual
 needs: [queue]
+budget_ms: 30000 # it settles at every timer that fires
 vars: {R: "queue://$REALM/a/b"}
 steps:
   - connect: c1

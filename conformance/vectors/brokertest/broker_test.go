@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -180,7 +181,7 @@ func check(w *wire, v vectors.Vector) {
 		message = bytes.Clone(message) // an unknown transaction would be reported before a bad route (K-23)
 		copy(message[kvHeader:], binary.BigEndian.AppendUint64(nil, tx))
 	}
-	if v.Message == "queue.reserve" && v.Verdict == oracle.Accept { // it may be parked
+	if (v.Message == "queue.reserve" || v.Message == "queue.take") && v.Verdict == oracle.Accept { // it may be parked
 		message = append(w.s.Label(oracle.Up, 1, message), w.record("session.cancel", oracle.Value{"correlation_id": 1})...)
 	}
 	w.send(message)
@@ -270,11 +271,19 @@ func refused(records []oracle.Record, v vectors.Vector) bool {
 	return false
 }
 
+// unusableOptions matches the causes for which a queue rejects a well-formed send with 4006: rules that relate several
+// fields or forbid an empty one, which a layout cannot express (Q-40, Q-42, Q-43).
+var unusableOptions = regexp.MustCompile(`^(entry \d+: )?(a header name is empty|the header name .* occurs twice|` +
+	`expires_after must be longer than the delay|the key is empty|a sequence needs a key|the batch is empty)$`)
+
 // malformed is the refusal that calls an accepted vector malformed, "" when there is none. Refusals for other reasons, such as a lease that is
 // not held, belong to the domain. So does 7004, which is also the code of H-01 and H-03.
 func malformed(records []oracle.Record, v vectors.Vector) string {
 	for _, rec := range records {
 		code, _ := rec.Value["code"].(uint64)
+		if text, _ := rec.Value["message"].(string); unusableOptions.MatchString(text) {
+			continue
+		}
 		if rec.Form == oracle.Refusal && slices.Contains([]uint64{1002, 1007, 1012, 2010, 3001, 3002, 4006, 4010, 5008, 5010, 5012, 6010, 6011, 6012, 7006, 7008}, code) {
 			return said(records)
 		}
