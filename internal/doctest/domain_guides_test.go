@@ -38,6 +38,20 @@ func TestGuidesShowTheirExamples(t *testing.T) {
 	}
 }
 
+// The queue guide shows the worker of each other language as its program has it, apart from indentation.
+func TestQueueGuideShowsEveryWorker(t *testing.T) {
+	words := func(text string) string { return strings.Join(strings.Fields(text), " ") }
+	for language, program := range map[string]string{
+		"ts": "typescript/examples/queue.ts", "python": "python/examples/guide_queue.py",
+		"rust": "rust/examples/guides/queue.rs", "csharp": "dotnet/examples/Guides/Queues.cs",
+	} {
+		shown := guideBlocks(t, domainGuides["queue"], language)
+		if len(shown) != 1 || !strings.Contains(words(read(t, "sdk-templates/"+program)), words(shown[0].Text)) {
+			t.Errorf("%s does not show the worker of %s", domainGuides["queue"], program)
+		}
+	}
+}
+
 // Every excerpt is a part of the shop, and the guide shows the rule of retention with which that runs.
 func TestExcerpts(t *testing.T) {
 	const guide = "docs/guides/example-shop.md"
