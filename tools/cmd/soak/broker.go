@@ -48,7 +48,9 @@ func startBroker(ctx context.Context, folder string) (_ *broker, err error) {
 	b.cmd, err = program("fitzd-slow", "--tcp", anyPort, "--http", anyPort, "--admin", anyPort, "--addresses-file", file, "--log-level", "error",
 		"--data-dir", b.data, "--stream-retention", fmt.Sprint("stream://soak/**=bytes=", 2*kept*bodyBytes),
 		// With the defaults the store would still be filling its buffers when the run ends, and would hardly compact.
-		"--limit", "storage_memtable_bytes=1048576", "--limit", "storage_cache_bytes=2097152")
+		"--limit", "storage_memtable_bytes=1048576", "--limit", "storage_cache_bytes=2097152",
+		// The faults lose some messages again and again, and the audit waits for all of them.
+		"--limit", "queue_backoff_max_ms=1000")
 	if err != nil {
 		return nil, err
 	}
