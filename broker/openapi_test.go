@@ -458,7 +458,7 @@ func storeOneOfEach(t *testing.T, b *broker.Broker) {
 		{wire.TypeStreamAppend, &wire.StreamAppendRequest{AppendSession: first}},
 		{wire.TypeStreamCommit, &wire.StreamCommitRequest{AppendSession: first, Sync: true}},
 		{wire.TypeScheduleCreate, &wire.ScheduleCreateRequest{Route: "schedule://acme/a/b/c", Cron: "0 0 29 2 *"}},
-		{wire.TypeQueueEnqueue, &wire.QueueEnqueueRequest{Route: "queue://acme/a/b"}},
+		{wire.TypeQueueEnqueue, &wire.QueueEnqueueRequest{Route: "queue://acme/a/b", Headers: []wire.QueueHeader{{Key: "k"}}, HasHeaders: true}},
 		{wire.TypeQueueReserve, &wire.QueueReserveRequest{Selector: "queue://acme/a/b", Reservation: 60}},
 	} {
 		client.Request(1, r.typ, r.value)
