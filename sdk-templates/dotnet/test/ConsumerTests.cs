@@ -37,6 +37,7 @@ public sealed class ConsumerTests : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         _finish.TrySetResult();
+        _ = _peer.ReleaseAsync(); // closing awaits the replies, also after a failed assertion
         await _client.DisposeAsync();
         await _time.Loop.Idle();
         Assert.Equal(0, _time.Pending);
