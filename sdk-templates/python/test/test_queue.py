@@ -17,7 +17,7 @@ from typing import Any
 import pytest
 from test_durable import connected, route
 
-from fitzwire import FitzError, FitzEvent, Hooks, QueueEntry, QueueMessage, connect, sync
+from fitzwire import FitzError, FitzEvent, Hooks, OperationInfo, QueueEntry, QueueMessage, connect, sync
 from fitzwire._gen.bounds import QUEUE_BODY_MAX, QUEUE_HEADERS_MAX, QUEUE_REASON_BYTES_MAX
 from fitzwire._gen.session import Capability
 from fitzwire._message import delay_ms
@@ -138,6 +138,25 @@ async def test_running_handlers_share_one_timer_and_have_one_task_each(broker: d
             finish.set()
         assert added == (1, count + 1)
         assert [message async for message in client.queue.peek(queue)] == []
+
+
+@pytest.mark.asyncio
+async def test_prefetched_jobs_that_await_nothing_share_a_settle(broker: dict[str, str]) -> None:
+    queue, count, operations, handled = route("queue"), 20, list[str](), asyncio.Queue[int]()
+
+    class Counting(Hooks):
+        def begin(self, operation: OperationInfo) -> None:
+            operations.append(operation.name)
+
+    async def handle(message: QueueMessage) -> None:
+        handled.put_nowait(message.id)
+
+    async with connected(broker, hooks=Counting()) as client:
+        receipt = await client.queue.send_many(queue, [QueueEntry("")] * count)
+        async with client.queue.consume(queue, handle, prefetch=2 * count):
+            assert [await handled.get() - receipt.first_id for _ in range(count)] == list(range(count))
+        assert [message async for message in client.queue.peek(queue)] == []
+    assert 1 <= operations.count("queue.settle") <= 3  # the first TAKE after the start flushes, as does the drain
 
 
 @pytest.mark.asyncio

@@ -57,6 +57,8 @@ class Checks:
 
     def known(self, value: int, names: type[E]) -> E:
         """Checks a number of a closed enumeration."""
+        if isinstance(value, names):
+            return value
         try:
             return names(value)
         except ValueError:
@@ -266,11 +268,19 @@ class Writer(Checks):
     def u16(self, value: int) -> None:
         self._number(value, 2)
 
+    # The two most frequent fields are written without a call of `_number`.
+
     def u32(self, value: int) -> None:
-        self._number(value, 4)
+        try:
+            self._out += value.to_bytes(4, "big")
+        except OverflowError:
+            self.out_of_range(0, 256**4 - 1)
 
     def u64(self, value: int) -> None:
-        self._number(value, 8)
+        try:
+            self._out += value.to_bytes(8, "big")
+        except OverflowError:
+            self.out_of_range(0, 256**8 - 1)
 
     def flag(self, value: bool) -> None:
         self._out.append(value)

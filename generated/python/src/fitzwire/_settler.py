@@ -28,6 +28,9 @@ SETTLEMENT_BYTES: Final = 39
 REQUEST_BYTES: Final = 32
 """Room for what a SETTLE adds to its route and settlements: lengths, record headers and the correlation ID."""
 
+GATHER: Final = 0.002
+"""For how long, in seconds, the outcomes of prefetched jobs that follow each other without a pause are collected."""
+
 
 @dataclass(eq=False, slots=True)
 class Outcome:
@@ -67,12 +70,13 @@ def batches(session: Session, outcomes: Iterable[Outcome]) -> Iterator[tuple[Que
 class Settler:
     """Sends the outcomes of one turn of the event loop together, without waiting for earlier replies."""
 
-    def __init__(self, engine: Engine, progressed: Callable[[], None]) -> None:
-        """progressed is called when outcomes were answered or abandoned."""
+    def __init__(self, engine: Engine, progressed: Callable[[], None], gather: bool) -> None:
+        """progressed is called when outcomes were answered or abandoned. gather is for a consumer with prefetch."""
         self.unanswered: dict[Outcome, None] = {}
         """Oldest first."""
         self._engine = engine
         self._progressed = progressed
+        self._gather_for = GATHER if gather else 0
         self._ready: list[Outcome] = []
         self._latest: Call | None = None
         self._patience: Seconds = inf
@@ -85,8 +89,16 @@ class Settler:
         if self._patience != inf:
             self._limit(outcome)
         if not self._ready:
-            asyncio.get_running_loop().call_soon(self.flush)
+            asyncio.get_running_loop().call_soon(self._gather, 0, self._engine.clock.now() + self._gather_for)
         self._ready.append(outcome)
+
+    def _gather(self, seen: int, until: Seconds) -> None:
+        """Flushes, unless outcomes keep coming. A job that awaits nothing takes two turns of the event loop."""
+        if len(self._ready) > seen and not self._engine.clock.reached(until):
+            loop = asyncio.get_running_loop()
+            loop.call_soon(loop.call_soon, self._gather, len(self._ready), until)
+        else:
+            self.flush()
 
     def flush(self) -> None:
         """Writes the outcomes that are ready. They wait while there is no session, or its broker lacks SETTLE."""

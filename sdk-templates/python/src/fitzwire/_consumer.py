@@ -62,7 +62,7 @@ class Consumer:
         self.renew_after: Seconds = terms.reservation / RENEW_FRACTION
         self.usable_for: Seconds = expiry(0, terms.reservation)
         self.alarm = Alarm(engine.clock, self._tick)
-        self.settler = Settler(engine, self._progressed)
+        self.settler = Settler(engine, self._progressed, gather=terms.prefetch > 0)
         self._context = copy_context()
         self._serving = True
         self._reason: FitzError | None = None  # why it serves no more
@@ -120,10 +120,15 @@ class Consumer:
         self._asked = 0
         return messages
 
+    @property
+    def _stocked(self) -> bool:
+        """Whether more than half of the buffer is left, so that it is not worth a TAKE."""
+        return len(self._buffer) > self.terms.prefetch // 2
+
     def _room(self) -> int:
-        """Returns how many messages to ask for. The buffer is refilled when half of it is used."""
+        """Returns how many messages to ask for."""
         prefetch = self.terms.prefetch if self.terms.prefetch and not self._slow() else 0
-        if len(self.settler.unanswered) >= SDK_QUEUE_UNSETTLED_MAX or len(self._buffer) > prefetch // 2:
+        if len(self.settler.unanswered) >= SDK_QUEUE_UNSETTLED_MAX or self._stocked:
             return 0
         return self.terms.concurrency - len(self._running) + prefetch - len(self._buffer)
 
@@ -186,7 +191,8 @@ class Consumer:
         self._progressed()
 
     def _progressed(self) -> None:
-        self._wake.set()
+        if not self._stocked:
+            self._wake.set()
         self.engine.progress.ring()
         if not (self._serving or self._takers or self._running or self.settler.unanswered or self._drained.done()):
             self.alarm.clear()
