@@ -60,11 +60,11 @@ class Consumer:
         self.engine = engine
         self.terms = terms
         self.handler = handler
-        self.loop = asyncio.get_running_loop()
+        self.loop: asyncio.AbstractEventLoop = asyncio.get_running_loop()
         self.renew_after: Seconds = terms.reservation / RENEW_FRACTION
         self.usable_for: Seconds = expiry(0, terms.reservation)
-        self.alarm = Alarm(engine.clock, self._tick)
-        self.settler = Settler(engine, self._progressed, gather=terms.prefetch > 0)
+        self.alarm: Alarm = Alarm(engine.clock, self._tick)
+        self.settler: Settler = Settler(engine, self._progressed, gather=terms.prefetch > 0)
         self._context = copy_context()
         self._serving = True
         self._reason: FitzError | None = None  # why it serves no more

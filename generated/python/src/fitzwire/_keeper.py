@@ -26,9 +26,9 @@ class Keeper:
         self, message: Reserved, reservation: int, first_at: Seconds, alarm: Alarm, lost: Callable[[], None]
     ) -> None:
         """lost is called when the reservation can have expired, or when the broker has rejected it for good."""
-        self.kept = False
+        self.kept: bool = False
         """Whether a KEEP has succeeded, so that the reservation outlasts its session."""
-        self.in_flight = 0
+        self.in_flight: int = 0
         self._engine = message.session.engine
         self._message = message
         self._reservation = reservation

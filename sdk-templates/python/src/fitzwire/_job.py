@@ -26,7 +26,7 @@ class Job:
     """A handler's task and the message that it works on. A short job costs nothing else: no timer and no keeper."""
 
     def __init__(self, consumer: Consumer, message: Reserved, now: Seconds, context: Context) -> None:
-        self.start = now
+        self.start: Seconds = now
         self._consumer = consumer
         self._message = message
         self._first_keep = min(now + QUEUE_KEEP_AFTER, message.began + consumer.renew_after)

@@ -86,7 +86,7 @@ def check_handler(handler: object) -> None:
 class Cancellation(threading.Event):
     """An event that remembers whether anybody has seen it set."""
 
-    seen = False
+    seen: bool = False
 
     def is_set(self) -> bool:
         return self._note(super().is_set())
