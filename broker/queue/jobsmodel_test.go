@@ -232,7 +232,11 @@ func (m *jobsModel) keep(w *worker, j *task, d delivery, holds bool) {
 	granted, previous := w.keep(d, secs), j.holder
 	equal(m.t, granted, time.Duration(min(secs, 2))*time.Second)
 	m.buffered = m.buffered && granted <= j.kept
-	j.kept, j.until, j.holder = max(j.kept, granted), m.now().Add(granted), w
+	until := m.now().Add(granted)
+	if j.kept > 0 && j.until.After(until) {
+		until = j.until
+	}
+	j.kept, j.until, j.holder = max(j.kept, granted), until, w
 	if previous != w {
 		m.seen["resumed"]++
 		m.noteEmpty(previous)

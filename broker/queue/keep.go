@@ -69,12 +69,16 @@ func (f *family) keep(s peer.Session, call peer.Call, m *message, granted time.D
 	})
 }
 
-// renew sets the expiry of a reservation, and moves it to the session that asks.
+// renew sets the expiry of a reservation, and moves it to the session that asks. A kept one never gets
+// shorter: if the reply is lost, the handler runs until the deadline of an earlier grant.
 func (f *family) renew(s peer.Session, m *message, until clock.Instant) {
 	if m.session != s.Number() {
 		f.detach(m)
 		m.session = f.client(s).session.Number()
 		f.attach(m)
+	}
+	if m.kept {
+		until = max(until, m.at)
 	}
 	m.at = until
 	f.wheel.Moved(m)

@@ -213,9 +213,11 @@ func TestKeptReservationOutlastsSessionAndProcess(t *testing.T) {
 	w.Advance(1)
 	s = w.session()
 	equal(t, s.beginKeep(taken[1], 10).Result(nil), wire.CodeQueueInflightExpired)
-	s.keep(taken[0], 5)
+	s.keep(taken[0], 5) // which does not shorten the 10 s that are left
 	s.end()
-	w.Advance(5 * time.Second)
+	w.Advance(10*time.Second - 1)
+	w.holds("resumed reserved 0", "abandoned ready 0", "released ready 0")
+	w.Advance(1)
 	w.Restart(0)
 	w.holds("resumed ready 1 the reservation expired", "abandoned ready 0", "released ready 0")
 }
