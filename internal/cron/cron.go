@@ -1,171 +1,149 @@
-// Package cron reads the five fields of schedule.md H-06, in UTC.
+// Package cron parses the cron expressions of schedule.md and computes when they are due (H-06, H-14).
 //
-// The common parsers accept names and take "*/2" for an unrestricted day, which the reference does not.
+// The common libraries take "*/2" for an unrestricted day, which stored schedules do not, and they drop or repeat a
+// time of day when daylight saving starts or ends.
 package cron
 
 import (
-	"errors"
-	"fmt"
 	"math/bits"
-	"strconv"
-	"strings"
 	"time"
 )
 
+// Schedule is a parsed expression. Equal schedules are due at the same times.
+type Schedule struct {
+	values    [len(fields)]uint64 // of each field, as bits
+	zone      *time.Location      // nil for UTC
+	fixedTime bool                // it names times of day, each of which is due once when the local time jumps
+}
+
+// Times are computed in minutes: Unix minutes, and local minutes, which have the zone's offset added.
 const (
-	minute = iota
-	hour
-	day
-	month
-	weekday
+	hourMinutes = 60
+	dayMinutes  = 24 * hourMinutes
+	// searchMinutes ends the search for an expression that only matches times that its zone always skips.
+	searchMinutes = 400 * 366 * dayMinutes
 )
 
-type field struct {
-	name      string
-	low, high int
+func minutesOf(t time.Time) int64 { return t.Truncate(time.Minute).Unix() / 60 }
+
+func timeOf(minutes int64) time.Time { return time.Unix(minutes*60, 0).UTC() }
+
+// Zone returns the time zone in which the fields are read.
+func (s Schedule) Zone() *time.Location {
+	if s.zone == nil {
+		return time.UTC
+	}
+	return s.zone
 }
 
-var fields = [...]field{minute: {"minute", 0, 59}, hour: {"hour", 0, 23}, day: {"day", 1, 31}, month: {"month", 1, 12}, weekday: {"weekday", 0, 6}}
-
-// Schedule has the values of each field as bits.
-type Schedule [len(fields)]uint64
-
-// Parse returns a schedule that matches some minute. The error names the field.
-func Parse(text string) (s Schedule, err error) {
-	words := strings.Fields(text)
-	if len(words) != len(fields) {
-		return s, fmt.Errorf("%d fields instead of five: minute, hour, day, month and weekday", len(words))
-	}
-	for i, f := range fields {
-		for item := range strings.SplitSeq(words[i], ",") {
-			values, err := f.parse(item)
-			if err != nil {
-				return s, fmt.Errorf("%s: %w", f.name, err)
-			}
-			s[i] |= values
-		}
-	}
-	if !s.possible() {
-		return s, errors.New("none of these days exists in these months")
-	}
-	return s, nil
-}
-
-// possible is the rule of 400 years, after which the calendar repeats: a leap year has every date, and each of its months every weekday.
-func (s Schedule) possible() bool {
-	for m := fields[month].low; m <= fields[month].high; m++ {
-		lastDay := time.Date(2000, time.Month(m+1), 0, 0, 0, 0, 0, time.UTC).Day()
-		if s.has(month, m) && (s.restricted(weekday) || bits.TrailingZeros64(s[day]) <= lastDay) {
-			return true
-		}
-	}
-	return false
-}
-
-func (f field) parse(item string) (values uint64, err error) {
-	span, stride, stepped := strings.Cut(item, "/")
-	first, last, ranged := strings.Cut(span, "-")
-	low, high, step := f.low, f.high, 1
-	if span != "*" {
-		if low, err = number(first, f.low, f.high); err != nil {
-			return 0, err
-		}
-		if high = low; ranged {
-			high, err = number(last, low, f.high)
-		} else if stepped {
-			err = fmt.Errorf("a step must follow * or a range, not %q", span)
-		}
-	}
-	if stepped && err == nil {
-		step, err = number(stride, 1, 1<<16-1)
-	}
-	for n := low; n <= high && err == nil; n += step {
-		values |= 1 << n
-	}
-	return values, err
-}
-
-func number(text string, low, high int) (int, error) {
-	n, err := strconv.ParseUint(text, 10, 16)
-	if err != nil || int(n) < low || int(n) > high {
-		return 0, fmt.Errorf("%q is not a number from %d to %d", text, low, high)
-	}
-	return int(n), nil
-}
-
-func (s Schedule) has(i, value int) bool { return s[i]&(1<<value) != 0 }
+func (s Schedule) has(i, value int) bool { return s.values[i]&(1<<value) != 0 }
 
 func (s Schedule) restricted(i int) bool {
-	return bits.OnesCount64(s[i]) <= fields[i].high-fields[i].low
+	return bits.OnesCount64(s.values[i]) <= fields[i].high-fields[i].low
 }
 
-func (s Schedule) matchesDate(t time.Time) bool {
-	_, m, d := t.Date()
-	onDay, onWeekday := s.has(day, d), s.has(weekday, int(t.Weekday()))
+func (s Schedule) matchesDay(t time.Time) bool {
+	onDay, onWeekday := s.has(day, t.Day()), s.has(weekday, int(t.Weekday()))
 	if s.restricted(day) && s.restricted(weekday) {
-		return s.has(month, int(m)) && (onDay || onWeekday)
+		return onDay || onWeekday
 	}
-	return s.has(month, int(m)) && onDay && onWeekday
+	return onDay && onWeekday
+}
+
+// mismatch returns the month, day, hour or minute around a local minute that the fields exclude, as
+// from <= local < to. The range is empty if they match the minute.
+func (s Schedule) mismatch(local int64) (from, to int64) {
+	t, size := timeOf(local), int64(0)
+	switch {
+	case !s.has(month, int(t.Month())):
+		first := time.Date(t.Year(), t.Month(), 1, 0, 0, 0, 0, time.UTC)
+		return minutesOf(first), minutesOf(first.AddDate(0, 1, 0))
+	case !s.matchesDay(t):
+		from, size = local-int64(t.Hour()*hourMinutes+t.Minute()), dayMinutes
+	case !s.has(hour, t.Hour()):
+		from, size = local-int64(t.Minute()), hourMinutes
+	case !s.has(minute, t.Minute()):
+		from, size = local, 1
+	}
+	return from, from + size
+}
+
+// idle returns a range around a Unix minute of a period, from <= t < to, in which the schedule is not due. The range
+// is empty if the schedule is due in that minute.
+func (s Schedule) idle(t int64, p period) (from, to int64) {
+	if s.fixedTime && p.jump < 0 && t < p.settled() { // these local times were due before the jump
+		return p.start, p.settled()
+	}
+	if s.fixedTime && t == p.start {
+		for skipped := t + p.offset - p.jump; skipped < t+p.offset; skipped++ {
+			if from, to := s.mismatch(skipped); from == to {
+				return t, t
+			}
+		}
+	}
+	if from, to = s.mismatch(t + p.offset); from == to {
+		return t, t
+	}
+	return min(t, max(from-p.offset, p.start+1)), min(to-p.offset, p.end) // p.start may stand for a skipped time
 }
 
 // Matches reports whether the schedule is due in the minute of t.
 func (s Schedule) Matches(t time.Time) bool {
-	t = t.UTC()
-	return s.has(minute, t.Minute()) && s.has(hour, t.Hour()) && s.matchesDate(t)
+	at := minutesOf(t)
+	from, to := s.idle(at, s.periodOf(at))
+	return from == to
 }
 
-// Next returns the first minute behind t in which a schedule of Parse is due.
+// Next returns the first minute after t in which a schedule of Parse is due, in UTC.
 func (s Schedule) Next(t time.Time) time.Time {
-	for t = t.UTC().Truncate(time.Minute).Add(time.Minute); ; {
-		step := time.Minute
-		switch {
-		case !s.has(month, int(t.Month())):
-			t = time.Date(t.Year(), t.Month()+1, 1, 0, 0, 0, 0, time.UTC)
-			continue
-		case !s.matchesDate(t):
-			step = 24 * time.Hour
-		case !s.has(hour, t.Hour()):
-			step = time.Hour
-		case s.has(minute, t.Minute()):
-			return t
+	at := minutesOf(t) + 1
+	for end := at + searchMinutes; at < end; {
+		from, to := s.idle(at, s.periodOf(at))
+		if from == to {
+			break
 		}
-		t = t.Truncate(step).Add(step)
+		at = to
 	}
+	return timeOf(at)
 }
 
-// Explain returns a line for each field, such as "weekday: Monday to Friday".
-func (s Schedule) Explain() []string {
-	lines := make([]string, len(fields))
-	for i, f := range fields {
-		lines[i] = f.name + ": " + s.explain(i)
+// Latest returns the last minute up to that of t in which a schedule of Parse is due, in UTC.
+func (s Schedule) Latest(t time.Time) time.Time {
+	at := minutesOf(t)
+	for end := at - searchMinutes; at > end; {
+		from, to := s.idle(at, s.periodOf(at))
+		if from == to {
+			break
+		}
+		at = from - 1
 	}
-	if s.restricted(day) && s.restricted(weekday) {
-		lines[weekday] += ", or one of the days above"
-	}
-	return lines
+	return timeOf(at)
 }
 
-func (s Schedule) explain(i int) string {
-	if !s.restricted(i) {
-		return "every " + fields[i].name
-	}
-	name := strconv.Itoa
-	switch i {
-	case month:
-		name = func(n int) string { return time.Month(n).String() }
-	case weekday:
-		name = func(n int) string { return time.Weekday(n).String() }
-	}
-	var runs []string
-	for left := s[i]; left != 0; {
-		first := bits.TrailingZeros64(left)
-		run, length := name(first), bits.TrailingZeros64(^(left >> first))
-		if length < 3 {
-			length = 1
-		} else {
-			run += " to " + name(first+length-1)
+// Count returns how often the schedule is due after the minute of one time, up to and including that of another. It
+// takes about one step a day.
+func (s Schedule) Count(after, upTo time.Time) (n int64) {
+	perHour := int64(bits.OnesCount64(s.values[minute]))
+	perDay := perHour * int64(bits.OnesCount64(s.values[hour]))
+	for at, end := minutesOf(after)+1, minutesOf(upTo)+1; at < end; {
+		p := s.periodOf(at)
+		whole := func(size int64) bool { // an hour or a day without a jump starts here
+			return (at+p.offset)%size == 0 && at >= p.settled() && at+size <= min(end, p.end)
 		}
-		runs, left = append(runs, run), left>>(first+length)<<(first+length)
+		switch from, to := s.idle(at, p); {
+		case to-from >= dayMinutes:
+			at = to
+		case whole(dayMinutes):
+			n, at = n+perDay, at+dayMinutes
+		case to-from >= hourMinutes:
+			at = to
+		case whole(hourMinutes):
+			n, at = n+perHour, at+hourMinutes
+		case from == to:
+			n, at = n+1, at+1
+		default:
+			at = to
+		}
 	}
-	return strings.Join(runs, ", ")
+	return n
 }

@@ -14,7 +14,7 @@ import (
 
 var full = flag.Bool("full", false, "compare many texts with the oracle over every minute of eight years")
 
-// oracle is H-06 as it is written, without bits and without a short cut. Its fields have an entry for each number from 0 on.
+// oracle is the numeric part of H-06 as it is written, without bits and without a short cut. Its fields have an entry for each number from 0 on.
 type oracle [5][]bool
 
 var item = regexp.MustCompile(`^(?:\*(?:/(\d+))?|(\d+)|(\d+)-(\d+)(?:/(\d+))?)$`)
@@ -80,34 +80,47 @@ var (
 		"00 007 1 1 *", " 1\t2  3 4 5 ", "*/60 */100 1-1/3 12 */1",
 	}
 	bad = map[string]string{
-		"":                   "0 fields",
-		"* * * *":            "4 fields",
-		"0 * * * * *":        "6 fields",
-		"@daily":             "1 fields",
-		"60 * * * *":         "minute",
-		"*/0 * * * *":        "minute",
-		"5/2 * * * *":        "minute",
-		"-1 * * * *":         "minute",
-		"+1 * * * *":         "minute",
-		"1,,2 * * * *":       "minute",
-		"*-5 * * * *":        "minute",
-		"*/2/2 * * * *":      "minute",
-		"* 24 * * *":         "hour",
-		"* 5-4 * * *":        "hour",
-		"* 1-2-3 * * *":      "hour",
-		"* 1- * * *":         "hour",
-		"* * 0 * *":          "day",
-		"* * 32 * *":         "day",
-		"* * ? * *":          "day",
-		"* * L * *":          "day",
-		"* * * 0 *":          "month",
-		"* * * 13 *":         "month",
-		"* * * JAN *":        "month",
-		"* * * * 7":          "weekday",
-		"* * * * 5-7":        "weekday",
-		"* * * * mon":        "weekday",
-		"0 0 30 2 *":         "none of these days",
-		"0 0 31 2,4,6,9 0-6": "none of these days",
+		"":                                "0 fields",
+		"* * * *":                         "4 fields",
+		"0 * * * * *":                     "6 fields are not supported",
+		"0 0 12 * * ? 2030":               "7 fields are not supported",
+		"0 9 * * * Asia/Tokyo":            "a time zone after the fields is not supported; start with CRON_TZ=Asia/Tokyo",
+		"@every 5m":                       "@every is not supported",
+		"@reboot":                         "@reboot is not supported",
+		"@often":                          `"@often" is not @hourly`,
+		"@daily 5":                        "@daily stands for all five fields",
+		"60 * * * *":                      "minute",
+		"*/0 * * * *":                     "minute",
+		"-1 * * * *":                      "minute",
+		"+1 * * * *":                      "minute",
+		"1,,2 * * * *":                    "minute",
+		"*-5 * * * *":                     "minute",
+		"*/2/2 * * * *":                   "minute",
+		"MON * * * *":                     "minute",
+		"* 24 * * *":                      "hour",
+		"* 5-4 * * *":                     `hour: the range "5-4" runs backwards`,
+		"* 1-2-3 * * *":                   "hour",
+		"* 1- * * *":                      "hour",
+		"* * 0 * *":                       "day",
+		"* * 32 * *":                      "day",
+		"* * L * *":                       `day: "L": L, W and # are not supported`,
+		"* * 15W * *":                     `day: "15W": L, W and # are not supported`,
+		"* * * * 5L":                      `weekday: "5L": L, W and # are not supported`,
+		"* * * * fri#3":                   `weekday: "fri#3": L, W and # are not supported`,
+		"* * * 0 *":                       "month",
+		"* * * 13 *":                      "month",
+		"* * * MON *":                     `month: "MON" is not a number from 1 to 12 or a name such as JAN`,
+		"* * * * 8":                       "weekday",
+		"* * * * SAT-MON":                 "weekday",
+		"CRON_TZ=UTC":                     "0 fields",
+		"CRON_TZ= * * * * *":              "unknown time zone",
+		"CRON_TZ=Mars/Olympus * * * * *":  "unknown time zone",
+		"CRON_TZ=Local * * * * *":         "unknown time zone",
+		"CRON_TZ=localtime * * * * *":     "unknown time zone",
+		"CRON_TZ=posix/Asia/Tokyo @daily": "unknown time zone",
+		"CRON_TZ=Europe @daily":           "unknown time zone",
+		"0 0 30 2 *":                      "none of these days",
+		"0 0 31 2,4,6,9 0-6":              "none of these days",
 	}
 )
 
@@ -115,6 +128,63 @@ func TestMistakesNameTheirField(t *testing.T) {
 	for text, want := range bad {
 		if _, err := Parse(text); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", text, err, want)
+		}
+	}
+}
+
+// spellings maps the forms of crontab(5) and other crons to their numeric form.
+var spellings = map[string]string{
+	"0 9 * * MON-FRI":      "0 9 * * 1-5",
+	"0 9 * * mon,Wed":      "0 9 * * 1,3",
+	"0 9 * * FRI-SUN":      "0 9 * * 0,5,6",
+	"0 9 * * sun-sun":      "0 9 * * 0",
+	"0 9 * * Saturday":     "0 9 * * 6",
+	"0 0 1 jan-DEC/3 *":    "0 0 1 1,4,7,10 *",
+	"0 0 1 JUL *":          "0 0 1 7 *",
+	"0 0 * * 7":            "0 0 * * 0",
+	"0 0 13 * 1-7":         "0 0 13 * *",
+	"0 0 * * 6-7":          "0 0 * * 0,6",
+	"0 0 * * 1-7/2":        "0 0 * * 0,1,3,5",
+	"0 0 * * 1/2":          "0 0 * * 1,3,5",
+	"5/15 * * * *":         "5,20,35,50 * * * *",
+	"0 0 ? * 1":            "0 0 * * 1",
+	"0 0 1 * ?":            "0 0 1 * *",
+	"@hourly":              "0 * * * *",
+	" @DAILY ":             "0 0 * * *",
+	"@midnight":            "0 0 * * *",
+	"@weekly":              "0 0 * * 0",
+	"@monthly":             "0 0 1 * *",
+	"@yearly":              "0 0 1 1 *",
+	"@annually":            "0 0 1 1 *",
+	"TZ=Asia/Tokyo @daily": "CRON_TZ=Asia/Tokyo 0 0 * * *",
+}
+
+func mustParse(t *testing.T, text string) Schedule {
+	t.Helper()
+	s, err := Parse(text)
+	if err != nil {
+		t.Fatalf("%q: %v", text, err)
+	}
+	return s
+}
+
+func TestSpellings(t *testing.T) {
+	for text, numeric := range spellings {
+		if mustParse(t, text) != mustParse(t, numeric) {
+			t.Errorf("%q is not %q", text, numeric)
+		}
+	}
+}
+
+func TestStepLargerThanItsRangeGetsAWarning(t *testing.T) {
+	for text, want := range map[string]string{
+		"*/90 * * * *":    "minute: the step 90 is larger than its range 0-59, so it selects only 0",
+		"0 9-17/12 * * *": "hour: the step 12 is larger than its range 9-17, so it selects only 9",
+		"*/60 */24 * * *": "",
+		"5/15 * * * *":    "",
+	} {
+		if got := Warning(text); got != want {
+			t.Errorf("%q: %q", text, got)
 		}
 	}
 }
@@ -193,9 +263,10 @@ func TestFourHundredYears(t *testing.T) {
 
 func TestExplain(t *testing.T) {
 	for text, want := range map[string]string{
-		"* * * * *":               "minute: every minute; hour: every hour; day: every day; month: every month; weekday: every weekday",
-		"*/20 9-17 1,2 1-3,5 1-5": "minute: 0, 20, 40; hour: 9 to 17; day: 1, 2; month: January to March, May; weekday: Monday to Friday, or one of the days above",
-		"57-59 0 1-31 12 0,6":     "minute: 57 to 59; hour: 0; day: every day; month: December; weekday: Sunday, Saturday",
+		"* * * * *":                    "minute: every minute; hour: every hour; day: every day; month: every month; weekday: every day of the week",
+		"*/20 9-17 1,2 1-3,5 1-5":      "minute: 0, 20, 40; hour: 9 to 17; day: 1, 2; month: January to March, May; weekday: Monday to Friday, or one of the days above",
+		"CRON_TZ=Asia/Tokyo 0 9 * * *": "minute: 0; hour: 9; day: every day; month: every month; weekday: every day of the week; time zone: Asia/Tokyo",
+		"57-59 0 1-31 12 0,6":          "minute: 57 to 59; hour: 0; day: every day; month: December; weekday: Sunday, Saturday",
 	} {
 		s, err := Parse(text)
 		if got := strings.Join(s.Explain(), "; "); err != nil || got != want {
@@ -208,22 +279,29 @@ func FuzzParse(f *testing.F) {
 	for i, text := range good {
 		f.Add(text, uint32(i)<<28)
 	}
+	for text := range spellings {
+		f.Add(text, uint32(1)<<30)
+	}
 	for text := range bad {
 		f.Add(text, uint32(0))
 	}
 	f.Fuzz(func(t *testing.T, text string, seconds uint32) {
 		s, err := Parse(text)
-		o, ok := parseSlowly(text)
-		if ok {
-			_, ok = o.firstDate(start, 400)
+		from := time.Unix(int64(seconds), 0).UTC()
+		if err == nil {
+			if next := s.Next(from); !s.Matches(next) || !s.Latest(next).Equal(next) || s.Count(from, next) != 1 {
+				t.Fatalf("%q after %v: %v", text, from, next)
+			}
 		}
-		if ok != (err == nil) {
-			t.Fatalf("%q: %v", text, err)
-		}
-		if !ok {
+		o, numeric := parseSlowly(text)
+		if !numeric {
 			return
 		}
-		from := time.Unix(int64(seconds), 0).UTC()
+		if _, possible := o.firstDate(start, 400); possible != (err == nil) {
+			t.Fatalf("%q: %v", text, err)
+		} else if !possible {
+			return
+		}
 		want := from.Truncate(time.Minute).Add(time.Minute)
 		for ; !o.matches(want); want = want.Add(time.Minute) {
 			if !o.onDate(want) {
