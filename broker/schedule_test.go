@@ -66,8 +66,45 @@ func TestLargeMinuteReachesASubscriber(t *testing.T) {
 
 	_, body := get(t, b.Addresses()["admin"], settings.AdminPathSchedules+"?family=1&selector="+scheduleRoute(n-1), "")
 	var page adminapi.Schedules
-	want := adminapi.Schedule{Route: scheduleRoute(n - 1), Cron: "* * * * *", Mode: "broadcast", NextAt: "2030-01-01T00:02:00.000Z", LastAt: "2030-01-01T00:01:00.000Z"}
+	want := adminapi.Schedule{Route: scheduleRoute(n - 1), Cron: "* * * * *", Mode: "broadcast", TimeZone: "UTC", NextAt: "2030-01-01T00:02:00.000Z", LastAt: "2030-01-01T00:01:00.000Z"}
 	if err := json.Unmarshal([]byte(body), &page); err != nil || len(page.Schedules) != 1 || page.Schedules[0] != want {
 		t.Errorf("%s, %v", body, err)
 	}
+}
+
+// BenchmarkScheduleJobs is the time from the start of a minute until 100,000 definitions have their jobs on disk. The
+// goal is 5 s.
+func BenchmarkScheduleJobs(b *testing.B) {
+	const n, window = 100_000, 250
+	now := clock.NewManual(time.Date(2030, 1, 1, 0, 0, 59, 0, time.UTC))
+	server := startWith(b, b.TempDir(), []broker.Option{broker.WithClock(now)},
+		"--limit", "queue_depth_max=10000000", "--limit", "queue_bytes_max=4294967296", "--limit", "queue_index_bytes_max=4294967296")
+	c := connectTCP(b, server)
+	for first := 0; first < n; first += window {
+		var frames []byte
+		for i := range window {
+			definition := wire.ScheduleDefineRequest{
+				Route: scheduleRoute(first + i), Cron: "CRON_TZ=Europe/Berlin * * * * *", Payload: make([]byte, 100),
+				Queue: "queue://acme/ops/reports", HasQueue: true,
+			}
+			frames = append(frames, c.Framed(rawclient.Encode(b, wire.TypeScheduleDefine, &definition))...)
+		}
+		c.Raw(frames)
+		for range window {
+			expectSuccess(b, c, wire.TypeScheduleDefine)
+		}
+	}
+	_ = c.Conn.Close()
+	step, minutes := time.Second, 0
+	for b.Loop() {
+		now.Advance(step)
+		if err := server.Settle(b.Context()); err != nil {
+			b.Fatal(err)
+		}
+		step, minutes = time.Minute, minutes+1
+	}
+	if jobs := sum(b, server, "fitz_schedule_occurrences_total"); jobs != float64(n*minutes) {
+		b.Fatalf("%v jobs in %d minutes", jobs, minutes)
+	}
+	b.ReportMetric(b.Elapsed().Seconds()/float64(minutes), "s")
 }

@@ -34,11 +34,11 @@ type durable struct {
 func (b *Broker) assembleDurable(tokenSeed [32]byte) {
 	c, registry := b.config, b.observed.registry
 	b.store = store.New(&c.Limits, b.clock, metrics.NewStorage(registry), b.storageFailed)
-	env := domain.Env{Limits: &c.Limits, Clock: b.clock, Store: b.store, Log: b.log}
+	env := domain.NewEnv(&c.Limits, b.clock, b.store, b.log)
 	b.kv = kv.New(env, metrics.NewKV(registry))
 	b.queue = queue.New(env, metrics.NewQueue(registry), tokenSeed)
 	b.stream = stream.New(env, metrics.NewStream(registry), c.StreamRetention, c.StreamErrorForm)
-	b.schedule = schedule.New(env, metrics.NewSchedule(registry))
+	b.schedule = schedule.New(env, metrics.NewSchedule(registry), b.queue)
 }
 
 func (d *durable) open(e store.Engine) error {

@@ -2941,7 +2941,7 @@
   what: serves minutes again when the clock is set back
   killed_by: [SCHEDULE-CLOCK]
   edits:
-  - file: broker/schedule/family.go
+  - file: broker/schedule/live.go
     find: |-
       present <= f.served
     put: |-
@@ -2977,7 +2977,7 @@
   what: delivers a single occurrence to every registration
   killed_by: [SCHEDULE-DELIVERY]
   edits:
-  - file: broker/schedule/family.go
+  - file: broker/schedule/live.go
     find: |-
       def.Mode == wire.ScheduleDeliveryModeSingle
     put: |-
@@ -2989,7 +2989,7 @@
   what: delivers every definition in every minute
   killed_by: [SCHEDULE-CRON]
   edits:
-  - file: broker/schedule/family.go
+  - file: broker/schedule/live.go
     find: |-
       def.when.Matches(start)
     put: |-
@@ -3006,6 +3006,102 @@
       case denied:
     put: |-
       case denied && !fault("schedule.batch-unchecked"):
+
+- id: schedule.highest-minute-kept
+  side: broker
+  breaks: [H-12]
+  what: stays silent until the clock passes a minute that a wrong clock has served
+  killed_by: [SCHEDULE-CLOCK]
+  edits:
+  - file: broker/schedule/family.go
+    find: |-
+      if f.served > present {
+    put: |-
+      if f.served > present && !fault("schedule.highest-minute-kept") {
+
+- id: schedule.zone-option-ignored
+  side: broker
+  breaks: [H-14]
+  what: reads an expression in UTC although DEFINE names a zone
+  killed_by: [SCHEDULE-ZONE]
+  edits:
+  - file: broker/schedule/domain.go
+    find: |-
+      req := view.Owned()
+    put: |-
+      req := view.Owned(); if fault("schedule.zone-option-ignored") { req.TimeZone = "" }
+
+- id: schedule.due-for-everybody
+  side: broker
+  breaks: [H-19]
+  what: sends DUE to a session that has not asked for it
+  killed_by: [SCHEDULE-ZONE]
+  edits:
+  - file: broker/schedule/live.go
+    find: |-
+      if !to.Wants(wire.CapScheduleJobs) {
+    put: |-
+      if !to.Wants(wire.CapScheduleJobs) && !fault("schedule.due-for-everybody") {
+
+- id: schedule.queue-unchecked
+  side: broker
+  breaks: [H-15]
+  what: stores a definition without the permission for its queue
+  killed_by: [SCHEDULE-DENIED]
+  edits:
+  - file: broker/schedule/domain.go
+    find: |-
+      if t != nil && !s.AuthorizeRoute
+    put: |-
+      if t != nil && !fault("schedule.queue-unchecked") && !s.AuthorizeRoute
+
+- id: schedule.create-removes-queue
+  side: broker
+  breaks: [H-01]
+  what: lets CREATE replace a definition that has a queue
+  killed_by: [SCHEDULE-JOBS]
+  edits:
+  - file: broker/schedule/domain.go
+    find: |-
+      if f.latest(path).hasQueue() {
+    put: |-
+      if f.latest(path).hasQueue() && !fault("schedule.create-removes-queue") {
+
+- id: schedule.job-without-claim
+  side: broker
+  breaks: [H-16]
+  what: writes a job without its claim, so that a restart repeats it
+  killed_by: [SCHEDULE-JOBS]
+  edits:
+  - file: broker/schedule/jobs.go
+    find: |-
+      if added > 0 || st.missed > 0 {
+    put: |-
+      if added > 0 && !fault("schedule.job-without-claim") || st.missed > 0 {
+
+- id: schedule.describe-repeats
+  side: broker
+  breaks: [H-18]
+  what: starts a page with the last definition of the one before
+  killed_by: [SCHEDULE-JOBS]
+  edits:
+  - file: broker/schedule/list.go
+    find: |-
+      return f.describe(from)
+    put: |-
+      if fault("schedule.describe-repeats") { from = strings.TrimSuffix(from, "\x00") }; return f.describe(from)
+
+- id: schedule.skip-catches-up
+  side: broker
+  breaks: [H-17]
+  what: makes a late job although the policy is skip
+  killed_by: [SCHEDULE-MISSED]
+  edits:
+  - file: broker/schedule/jobs.go
+    find: |-
+      case t.missed == wire.ScheduleMissedPolicySkip &&
+    put: |-
+      case t.missed == wire.ScheduleMissedPolicySkip && !fault("schedule.skip-catches-up") &&
 
 - id: storage.no-flush-by-time
   side: broker

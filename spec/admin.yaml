@@ -249,7 +249,7 @@ paths:
       - status: 200
         type: schedules
         doc: "The items, ordered by route. Truncated JSON means that the listing is incomplete."
-        example: {schedules: [{route: "schedule://acme/ops/report/run", cron: "* * * * *", mode: broadcast, next_at: "2026-01-02T03:04:00.000Z"}], truncated: false}
+        example: {schedules: [{route: "schedule://acme/ops/report/run", cron: "* * * * *", mode: broadcast, time_zone: UTC, misses: 0, next_at: "2026-01-02T03:04:00.000Z"}], truncated: false}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   page:
@@ -484,7 +484,11 @@ types:
     fields:
       - {name: route, type: string, doc: "Concrete route."}
       - {name: cron, type: string, doc: "Its cron expression."}
-      - {name: mode, type: string, doc: "broadcast or single."}
+      - {name: mode, type: string, doc: "broadcast, single or queue."}
+      - {name: time_zone, type: string, doc: "The zone in which the expression is read."}
+      - {name: queue, type: string, optional: true, doc: "The queue that gets its jobs."}
+      - {name: missed, type: string, optional: true, doc: "With a queue: once, all or skip."}
+      - {name: misses, type: u64, doc: "Occurrences that got no job. Without a queue, those that no subscriber took in this lifetime of the broker."}
       - {name: next_at, type: string, doc: "Its next occurrence, RFC 3339."}
       - {name: last_at, type: string, optional: true, doc: "Its last occurrence in this lifetime of the broker, RFC 3339."}
   changed:

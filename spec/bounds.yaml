@@ -915,11 +915,11 @@ bounds:
      beyond: "retention falls behind",
      because: "It shares the disk with commits."}
   schedule_cron_bytes_max:
-    {default: 256, unit: "bytes", scope: "700, 706", chosen_by: peer, reaction: refuse, codes: [SCHEDULE_INVALID_CRON],
+    {default: 256, unit: "bytes", scope: "700, 706, 708", chosen_by: peer, reaction: refuse, codes: [SCHEDULE_INVALID_CRON],
      beyond: "7002",
      because: "only that request needs to fail"}
   schedule_entry_bytes_max:
-    {default: 61000, unit: "bytes, route + cron + payload", scope: "700, 706", chosen_by: peer, reaction: refuse, codes: [SCHEDULE_PARSE_ERROR],
+    {default: 61000, unit: "bytes, route + cron + payload + queue", scope: "700, 706, 708", chosen_by: peer, reaction: refuse, codes: [SCHEDULE_PARSE_ERROR],
      beyond: "7004",
      because: "only that request needs to fail"}
   schedule_batch_max:
@@ -927,7 +927,7 @@ bounds:
      beyond: "7004",
      because: "only that request needs to fail"}
   schedule_list_page_max:
-    {default: 1000, unit: "entries", scope: "702, 707", chosen_by: peer, reaction: clamp,
+    {default: 1000, unit: "entries", scope: "702, 707, 709", chosen_by: peer, reaction: clamp,
      beyond: "treated as 1,000",
      because: "returning less than requested is valid"}
   schedule_cursor_bytes_max:
@@ -959,6 +959,18 @@ bounds:
      beyond: "—",
      because: "The rest of the second in H-08 is for syncing the claim and sending the last burst."}
   schedule_claim_ahead_secs:
-    {default: 3600, unit: "s", scope: "start of the broker", chosen_by: local, reaction: none,
-     beyond: "the claim is ignored (H-07)",
-     because: "A clock that was far ahead must not silence schedules beyond a restart."}
+    {default: 3600, unit: "s", scope: "step of the clock, and stored times ahead of it", chosen_by: local, reaction: none,
+     beyond: "the step is logged, and times in the future are ignored (H-07, H-12, S-29)",
+     because: "A clock that was far ahead must not silence schedules or stop retention."}
+  clock_step_pause_secs:
+    {default: 60, unit: "s", scope: "after a step beyond schedule_claim_ahead_secs", chosen_by: local, reaction: none,
+     beyond: "schedules with a queue and stream retention follow the new time",
+     because: "A clock that is wrong for a moment must not make jobs or delete records."}
+  schedule_catch_up_max:
+    {default: 1000, unit: "jobs", scope: "definition with the policy all, after downtime", chosen_by: local, operator_may_change: true, reaction: drop,
+     beyond: "older occurrences count as missed (H-17)",
+     because: "A long downtime must not flood a queue."}
+  schedule_jobs_bytes_max:
+    {default: 1048576, unit: "bytes of definitions", scope: "jobs that are written at once", chosen_by: local, reaction: none,
+     beyond: "continue with the next write",
+     because: "Schedules must leave storage_pending_bytes_max to requests."}

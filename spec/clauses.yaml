@@ -430,19 +430,25 @@ clauses:
   P-45: {proof: [{scenario: rpc/WORKER-SMALL-MESSAGES}, {scenario: rpc/WORKER-PLAIN}, {scenario: rpc/WORKER-WINDOW}, {test: fitztest TestHandlerThatEndsLate}]}
   P-46: {proof: [{scenario: rpc/WORKER-DRAIN}, {scenario: rpc/WORKER-GOAWAY}, {scenario: rpc/WORKER-RESTORED}]}
   # schedule.md
-  H-01: {proof: [{test: broker/schedule TestMistakesOfADefinition}, {test: broker/schedule TestCreateReplaces}, {test: broker/schedule TestBoundsOfAFamily}, {scenario: schedule/SCHEDULE-DEFINE}]}
+  H-01: {proof: [{test: broker/schedule TestMistakesOfADefinition}, {test: broker/schedule TestCreateReplaces}, {test: broker/schedule TestCreateDoesNotRemoveAQueue}, {test: broker/schedule TestBoundsOfAFamily}, {scenario: schedule/SCHEDULE-DEFINE}]}
   H-02: {proof: [{test: broker/schedule TestCancel}, {scenario: schedule/SCHEDULE-DEFINE}, {scenario: schedule/SCHEDULE-DELIVERY}, {scenario: storage/STORAGE-KILL}]}
   H-03: {proof: [{test: broker/schedule TestBatch}, {scenario: schedule/SCHEDULE-DEFINE}, {scenario: schedule/SCHEDULE-DENIED}]}
   H-04: {proof: [{test: broker/schedule TestListByOffset}, {scenario: schedule/SCHEDULE-LIST}]}
   H-05: {proof: [{test: broker/schedule TestListByContinuation}, {test: broker/schedule TestPagesOfLargeEntries}, {scenario: schedule/SCHEDULE-LIST}]}
-  H-06: {proof: [{test: broker/schedule TestMistakesOfADefinition}, {test: broker/schedule TestFiresOnTheMinuteOfUTC}, {test: internal/cron TestEveryMinuteOfEightYears}, {test: internal/cron TestFourHundredYears}, {test: internal/cron FuzzParse}, {scenario: schedule/SCHEDULE-CRON}]}
+  H-06: {proof: [{test: broker/schedule TestMistakesOfADefinition}, {test: broker/schedule TestFiresOnTheMinuteOfUTC}, {test: internal/cron TestEveryMinuteOfEightYears}, {test: internal/cron TestFourHundredYears}, {test: internal/cron TestSpellings}, {test: internal/cron FuzzParse}, {scenario: schedule/SCHEDULE-CRON}]}
   H-07: {proof: [{test: broker/schedule TestMinuteIsClaimedBeforeItIsDelivered}, {test: broker/schedule TestClaimFarAheadIsIgnored}, {test: broker/schedule TestPowerCutsAroundAMinute}, {scenario: schedule/SCHEDULE-CLOCK}]}
   H-08: {proof: [{test: broker TestLargeMinuteReachesASubscriber}, {test: broker/schedule TestFiresOnTheMinuteOfUTC}, {test: broker/schedule TestMinuteIsSpread}, {scenario: schedule/SCHEDULE-CRON}, {scenario: schedule/SCHEDULE-DELIVERY}]}
   H-09: {proof: [{test: broker/schedule TestBroadcast}, {test: broker/schedule TestSingle}, {scenario: schedule/SCHEDULE-DELIVERY}, {scenario: schedule/SCHEDULE-NO-ROOM}]}
-  H-10: {proof: [{test: broker/schedule TestSingle}, {scenario: schedule/SCHEDULE-DELIVERY}, {scenario: schedule/SCHEDULE-NO-ROOM}]}
+  H-10: {proof: [{test: broker/schedule TestSingle}, {test: broker/schedule TestOccurrenceThatNobodyTookIsMissed}, {scenario: schedule/SCHEDULE-DELIVERY}, {scenario: schedule/SCHEDULE-NO-ROOM}]}
   H-11: {proof: [{test: broker/schedule TestSelectors}, {scenario: schedule/SCHEDULE-DELIVERY}]}
-  H-12: {proof: [{test: broker/schedule TestClockSteps}, {test: broker/schedule TestChangesDuringARound}, {scenario: schedule/SCHEDULE-CLOCK}]}
+  H-12: {proof: [{test: broker/schedule TestClockSteps}, {test: broker/schedule TestLiveSchedulesContinueAfterALargeStep}, {test: broker/schedule TestBriefExcursionMakesNoJob}, {test: broker/schedule TestJobsContinueAMinuteAfterALargeStep}, {test: broker/schedule TestChangesDuringARound}, {scenario: schedule/SCHEDULE-CLOCK}]}
   H-13: {proof: [{test: broker/schedule TestBoundsOfAFamily}, {test: broker/schedule TestMemoryIsWithinItsCharge}, {scenario: schedule/SCHEDULE-DEFINE}]}
+  H-14: {proof: [{test: internal/cron TestYearInTenZonesAgreesWithCronsim}, {test: internal/cron TestTimesAroundAJump}, {test: broker/schedule TestZoneAndSpellingSurviveARestart}, {scenario: schedule/SCHEDULE-ZONE}]}
+  H-15: {proof: [{test: broker/schedule TestMistakesOfDefine}, {test: broker/schedule TestDefiningAgainLosesAndRepeatsNothing}, {test: broker/schedule TestChangeThatIsNotFlushedDecidesTheJob}, {scenario: schedule/SCHEDULE-JOBS}, {scenario: schedule/SCHEDULE-DENIED}]}
+  H-16: {proof: [{test: broker/schedule TestOccurrenceBecomesAJob}, {test: broker/schedule TestPowerCutsLoseAndDoubleNoJob}, {scenario: schedule/SCHEDULE-JOBS}]}
+  H-17: {proof: [{test: broker/schedule TestPoliciesAfterDowntime}, {test: broker/schedule TestFullQueueIsDowntime}, {test: broker/schedule TestFullDiskIsDowntime}, {scenario: schedule/SCHEDULE-MISSED}]}
+  H-18: {proof: [{test: broker/schedule TestDescribePages}, {scenario: schedule/SCHEDULE-JOBS}]}
+  H-19: {proof: [{test: broker/schedule TestDueTimeOnlyForSessionsThatAsk}, {scenario: schedule/SCHEDULE-ZONE}, {scenario: schedule/SCHEDULE-SDK-SUBSCRIBE}]}
   H-20: {proof: [{scenario: schedule/SCHEDULE-SDK-PLAIN}, {scenario: schedule/SCHEDULE-SDK-SUBSCRIBE}]}
   # storage.md
   ST-01: {proof: [{scenario: queue/QUEUE-RESTART}, {scenario: stream/STREAM-RESTART}, {scenario: schedule/SCHEDULE-CLOCK}, {scenario: storage/STORAGE-KILL}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}]}
@@ -479,7 +485,7 @@ clauses:
   S-26: {proof: [{scenario: stream/STREAM-GLOBAL}, {test: broker/stream TestContinuation}, {test: broker/stream TestWrongContinuation}]}
   S-27: {proof: [{scenario: stream/STREAM-SCOPES}, {test: broker/stream TestWrongContinuation}]}
   S-28: {proof: [{scenario: stream/STREAM-SCOPES}, {test: broker/stream TestCursor}]}
-  S-29: {proof: [{scenario: stream/STREAM-RETENTION}, {test: broker/stream TestRetentionByAge}, {test: broker/stream TestRetentionAfterARestart}, {test: broker/stream TestRetentionWithAClockThatSteps}]}
+  S-29: {proof: [{scenario: stream/STREAM-RETENTION}, {test: broker/stream TestRetentionByAge}, {test: broker/stream TestRetentionAfterARestart}, {test: broker/stream TestRetentionWithAClockThatSteps}, {test: broker/stream TestBriefClockExcursionRemovesNothing}, {test: broker/stream TestFutureTimestampsDoNotStopRetention}]}
   S-30: {proof: [{scenario: stream/STREAM-PAGES}, {test: broker/stream TestCursor}]}
   S-31: {proof: [{scenario: stream/STREAM-FILTER}, {test: broker/stream TestBadFilters}, {test: broker/stream FuzzFilter}]}
   S-32: {proof: [{scenario: stream/STREAM-FILTER}, {scenario: stream/STREAM-PLAIN}, {test: broker TestErrorFormsOfDurableDomains}]}

@@ -87,7 +87,7 @@ errors:
   SCHEDULE_INVALID_CRON: {code: 7002, domain: schedule, retry: never, outcome: rejected, class: ScheduleError, doc: "the cron expression is invalid or never matches"}
   SCHEDULE_LIMIT: {code: 7003, domain: schedule, retry: never, outcome: rejected, class: ScheduleError, doc: "too many schedules"}
   SCHEDULE_PARSE_ERROR: {code: 7004, domain: schedule, retry: never, outcome: rejected, class: ScheduleError, doc: "malformed request, invalid route or size limit"}
-  SCHEDULE_INVALID_TARGET: {code: 7005, domain: schedule, retry: never, outcome: rejected, class: ScheduleError, doc: "reserved; this broker never sends it"}
+  SCHEDULE_INVALID_TARGET: {code: 7005, domain: schedule, retry: never, outcome: rejected, class: ScheduleError, doc: "the queue or its options are invalid, or CREATE would remove a schedule's queue"}
   SCHEDULE_INVALID_SUBSCRIPTION_PATTERN: {code: 7006, domain: schedule, retry: never, outcome: rejected, class: SelectorInvalid, doc: "the selector is invalid"}
   SCHEDULE_SUBSCRIPTION_LIMIT: {code: 7007, domain: schedule, retry: never, outcome: rejected, class: SubscriptionLimit, doc: "too many subscriptions in this session"}
   SCHEDULE_INVALID_DELIVERY_MODE: {code: 7008, domain: schedule, retry: never, outcome: rejected, class: ScheduleError, doc: "mode byte not 0 or 1"}

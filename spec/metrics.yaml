@@ -136,8 +136,9 @@ metrics:
     - {name: fitz_schedule_notify_dropped_total, type: counter, doc: NOTIFY frames dropped because an outbound queue was full.}
     - {name: fitz_schedule_sub_ended_total, type: counter, doc: Registrations that the broker ended.}
     - {name: fitz_schedule_definitions, type: gauge, doc: "Definitions."}
-    - {name: fitz_schedule_occurrences_total, type: counter, doc: "Occurrences, with or without a receiver."}
-    - {name: fitz_schedule_lag_seconds, type: histogram, buckets: [0.01, 0.1, 0.5, 1, 5, 30], doc: "Time from the start of a minute until a family's occurrences are delivered."}
+    - {name: fitz_schedule_occurrences_total, type: counter, doc: "Occurrences that became a job or that a subscriber took."}
+    - {name: fitz_schedule_missed_total, type: counter, doc: "Occurrences that got no job in their queue, or that no subscriber took."}
+    - {name: fitz_schedule_lag_seconds, type: histogram, buckets: [0.01, 0.1, 0.5, 1, 5, 30], doc: "Time from the start of a minute until a family's live occurrences are delivered."}
   session:
     - {name: fitz_sessions, type: gauge, labels: [transport], doc: Open sessions.}
     - {name: fitz_sessions_retained, type: gauge, doc: Sessions closed by the broker that keep their leases until the client must have noticed.}

@@ -52,6 +52,7 @@ capabilities:
   - {bit: 17, name: live_inventory, announced: true, needs: lifecycle, doc: Changes of the held set come with their lease and a revision.}
   - {bit: 18, name: transfer, announced: false, waits_for: payloads larger than one record, doc: Reserved for streamed payloads.}
   - {bit: 19, name: jobs, announced: true, needs: lifecycle, doc: "Queue messages with options and history, stored reservations and outcomes."}
+  - {bit: 20, name: schedule_jobs, announced: true, needs: lifecycle, doc: "Schedules with a queue, and occurrences with their due time."}
   - {bit: 21, name: slow_handlers, announced: true, needs: lifecycle, doc: A cancelled RPC handler that runs on keeps its credit and does not cost its session.}
 
 close_text_max: close_reason_max

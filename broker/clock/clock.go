@@ -32,7 +32,7 @@ func (i Instant) Sub(o Instant) time.Duration { return time.Duration(i - o) }
 type Clock interface {
 	// Now returns the monotonic time.
 	Now() Instant
-	// Wall returns the time of day, which may jump. It is for people: nothing is decided by it (L-14).
+	// Wall returns the time of day, which may jump. No deadline depends on it (L-14); see Steps for what does.
 	Wall() time.Time
 	// AfterFunc calls f once, in a goroutine of the clock, when d has passed. f must not block for long.
 	AfterFunc(d time.Duration, f func()) Timer

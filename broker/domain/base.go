@@ -45,8 +45,20 @@ type event struct {
 	route       pattern.Route
 	value       []byte // begins with the id of the registration
 	after, upTo uint64
-	receiver    *uint64 // of NotifyOne
-	wraps       bool    // it goes on with the registrations up to that
+	offer       *Offer // nil for a push of Notify
+	wraps       bool   // it goes on with the registrations up to the offer's last receiver
+	taken       bool   // some session had room for it
+}
+
+// Offer is a push whose sender learns whether anybody took it.
+type Offer struct {
+	// Message returns the type and value for a session. The value begins with the id of the registration.
+	Message func(to peer.Session) (wire.MessageType, []byte)
+	// Receiver, if not nil, limits the push to the first registration with room. The search begins after the id that it
+	// points to, which the receiver's id then replaces.
+	Receiver *uint64
+	// Done is called with the family lock when every registration has been tried.
+	Done func(taken bool)
 }
 
 //lint:ignore U1000 it is called through the constraint of Durable, which staticcheck does not follow
@@ -76,7 +88,12 @@ func (b *Base) fanOut() {
 	if turn := b.Turn(); turn != b.turn {
 		b.turn, b.budget = turn, int(b.Limits.FanoutSliceMax)
 	}
-	b.budget = b.events.Serve(b.budget, b.tell)
+	b.budget = b.events.Serve(b.budget, func(e *event, budget int) (left int, finished bool) {
+		if left, finished = b.tell(e, budget); finished && e.offer != nil {
+			e.offer.Done(e.taken)
+		}
+		return left, finished
+	})
 }
 
 func (b *Base) serve(now clock.Instant) {
@@ -89,22 +106,35 @@ func (b *Base) serve(now clock.Instant) {
 }
 
 // Notify pushes a message to every registration that matches a route, which it may keep (W-94, W-96).
-func (b *Base) Notify(r pattern.Route, message func() Message) { b.begin(event{route: r}, message) }
-
-// NotifyOne is Notify for the first of them with room, beginning behind the id of the last receiver, which it then replaces.
-func (b *Base) NotifyOne(r pattern.Route, receiver *uint64, message func() Message) {
-	b.begin(event{route: r, after: *receiver, receiver: receiver, wraps: true}, message)
+func (b *Base) Notify(r pattern.Route, message func() Message) {
+	if b.subscribed(r) {
+		b.begin(event{route: r, value: Encode(message())})
+	}
 }
 
-func (b *Base) begin(e event, message func() Message) {
+// Offer is Notify for an offer.
+func (b *Base) Offer(r pattern.Route, o *Offer) {
+	switch {
+	case !b.subscribed(r):
+		o.Done(false)
+	case o.Receiver != nil:
+		b.begin(event{route: r, offer: o, after: *o.Receiver, wraps: true})
+	default:
+		b.begin(event{route: r, offer: o})
+	}
+}
+
+func (b *Base) subscribed(r pattern.Route) bool {
 	if b.Len() == 0 {
-		return
+		return false
 	}
 	var matches subscription.Matches[peer.Session]
-	if Match(b.index, &matches, e.route, 0, b.common.LastID()); matches.Next() == nil {
-		return
-	}
-	e.value, e.upTo = Encode(message()), b.common.LastID()
+	Match(b.index, &matches, r, 0, b.common.LastID())
+	return matches.Next() != nil
+}
+
+func (b *Base) begin(e event) {
+	e.upTo = b.common.LastID()
 	b.events.Push(e)
 	b.fanOut()
 }
@@ -118,9 +148,14 @@ func Match[T any](x *subscription.Index[T], m *subscription.Matches[T], r patter
 	x.Match(m, mask.Segments[:mask.Depth], after, upTo)
 }
 
-func (b *Base) push(to *Registration, value []byte) peer.NotifyResult {
+func (b *Base) push(to *Registration, e *event) peer.NotifyResult {
+	typ, value := b.traits.Notify, e.value
+	if e.offer != nil {
+		typ, value = e.offer.Message(to.Value)
+	}
 	binary.BigEndian.PutUint64(value, to.ID)
-	result := to.Value.Notify(b.traits.Notify, value)
+	result := to.Value.Notify(typ, value)
+	e.taken = e.taken || result == peer.Enqueued
 	if result == peer.Full {
 		b.common.Dropped.Inc()
 	}
@@ -134,16 +169,16 @@ func (b *Base) tell(e *event, budget int) (left int, finished bool) {
 	for Match(b.index, &matches, e.route, e.after, e.upTo); budget > 0; budget-- {
 		to := matches.Next()
 		if to == nil && e.wraps {
-			e.after, e.upTo, e.wraps = 0, *e.receiver, false
+			e.after, e.upTo, e.wraps = 0, *e.offer.Receiver, false
 			return b.tell(e, budget)
 		}
 		if to == nil {
 			return budget - 1, true
 		}
 		e.after = to.ID
-		switch result := b.push(to, e.value); {
-		case result == peer.Enqueued && e.receiver != nil:
-			*e.receiver = to.ID
+		switch result := b.push(to, e); {
+		case result == peer.Enqueued && e.offer != nil && e.offer.Receiver != nil:
+			*e.offer.Receiver = to.ID
 			return budget - 1, true
 		case result != peer.Full || info.Lossy:
 		case to.Value.Negotiated():

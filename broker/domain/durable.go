@@ -31,6 +31,16 @@ type Env struct {
 	Clock  clock.Clock
 	Store  *store.Store
 	Log    *slog.Logger
+	Steps  *clock.Steps // of Clock; one for all domains, so that a step is logged once
+}
+
+// NewEnv returns an environment that logs large steps of the wall clock (H-12).
+func NewEnv(limits *bounds.Limits, c clock.Clock, s *store.Store, log *slog.Logger) Env {
+	const large, pause = bounds.ScheduleClaimAheadSecs * time.Second, bounds.ClockStepPauseSecs * time.Second
+	steps := clock.NewSteps(c, large, pause, func(step time.Duration) {
+		log.Warn("the clock has stepped", "seconds", int64(step.Round(time.Second)/time.Second))
+	})
+	return Env{Limits: limits, Clock: c, Store: s, Log: log, Steps: steps}
 }
 
 // Traits are what distinguishes those domains in the code that they share.

@@ -1,19 +1,20 @@
-// Package schedule is the schedule domain of the broker: cron definitions that survive restarts, and are delivered on the minute
-// (schedule.md).
+// Package schedule is the schedule domain of the broker: cron definitions that survive restarts (schedule.md).
 //
-// All definitions are in memory. Each minute a family walks through them in slices.
+// All definitions are in memory, and each minute a family walks through them twice, in slices. The round of live.go
+// delivers occurrences to subscribers at most once. The pass of jobs.go turns the occurrences of definitions with a
+// queue into messages, each in one store batch with the claim that prevents a second one.
 package schedule
 
 import (
-	"context"
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -30,8 +31,8 @@ type Domain struct {
 	metrics *metrics.Schedule
 }
 
-// New returns a domain without definitions.
-func New(env domain.Env, m *metrics.Schedule) *Domain {
+// New returns a domain without definitions, whose jobs go to queues.
+func New(env domain.Env, m *metrics.Schedule, queues *queue.Domain) *Domain {
 	d := &Domain{metrics: m}
 	d.Durable = domain.NewDurable(env, domain.Traits{
 		Notify: wire.TypeScheduleNotify, Subscribed: func(id uint64) domain.Message { return &wire.ScheduleSubscribeReply{SubscriptionID: id} },
@@ -40,26 +41,9 @@ func New(env domain.Env, m *metrics.Schedule) *Domain {
 		RequestsTotal: m.RequestsTotal, FailuresTotal: m.FailuresTotal, Latency: m.LatencySeconds,
 		Subscriptions: m.Subscriptions, Dropped: m.NotifyDroppedTotal, Ended: m.SubEndedTotal,
 	}, func() *family {
-		return &family{metrics: m, definitions: domain.NewTable[*definition](), accepted: map[string]*change{}}
+		return &family{metrics: m, queues: queues, definitions: domain.NewTable[*definition](), accepted: map[string]*change{}}
 	})
 	return d
-}
-
-var errTooLarge = errors.New("route, cron and payload exceed schedule_entry_bytes_max")
-
-// define checks an entry (H-01, H-06).
-func define(e wire.ScheduleEntry) (def *definition, code wire.Code, err error) {
-	def = &definition{ScheduleEntry: e}
-	if def.route, err = route.Schedule.ParseRoute(e.Route); err != nil {
-		return nil, wire.CodeScheduleParseError, err
-	}
-	if def.size() > bounds.ScheduleEntryBytesMax {
-		return nil, wire.CodeScheduleParseError, errTooLarge
-	}
-	if def.when, err = cron.Parse(e.Cron); err != nil {
-		return nil, wire.CodeScheduleInvalidCron, fmt.Errorf("cron: %w", err)
-	}
-	return def, 0, nil
 }
 
 // Create is H-01.
@@ -91,9 +75,9 @@ func (d *Domain) CreateBatch(s peer.Session, call peer.Call, req wire.ScheduleCr
 }
 
 func (d *Domain) create(s peer.Session, call peer.Call, entries []wire.ScheduleEntry) {
-	changes, bytes := make(map[string]*change, len(entries)), 0
+	changes, bytes, warning := make(map[string]*change, len(entries)), 0, ""
 	for _, e := range entries {
-		def, code, err := define(e)
+		def, code, err := define(e, nil)
 		if err == nil && changes[def.route.Path()] != nil {
 			code, err = wire.CodeScheduleParseError, errors.New("a route occurs twice in the batch")
 		}
@@ -102,63 +86,62 @@ func (d *Domain) create(s peer.Session, call peer.Call, entries []wire.ScheduleE
 			return
 		}
 		changes[def.route.Path()], bytes = &change{def}, bytes+def.size()
+		warning = cmp.Or(warning, cron.Warning(e.Cron))
 	}
-	d.Execute(s, call, store.Adding, bytes, func(f *family, _ clock.Instant) { f.store(s, call, changes) })
+	d.Execute(s, call, store.Adding, bytes, func(f *family, _ clock.Instant) {
+		for path := range changes {
+			if f.latest(path).hasQueue() { // the client may not know of queues, and would turn jobs into live pushes
+				f.Decline(s, call, wire.CodeScheduleInvalidTarget,
+					"the schedule has a queue, which create would remove; use define, or cancel it first")
+				return
+			}
+		}
+		f.warnOfCron(warning)
+		f.store(s, call, changes, success)
+	})
+}
+
+func success() []byte { return domain.Success }
+
+// Define stores a definition with its options, in place of any other on its route (H-15).
+func (d *Domain) Define(s peer.Session, call peer.Call, _ pattern.Route, view wire.ScheduleDefineRequestView) {
+	req := view.Owned()
+	t, err := targetOf(&req)
+	if err != nil {
+		d.Reject(s, call, wire.CodeScheduleInvalidTarget, err.Error())
+		return
+	}
+	if t != nil && !s.AuthorizeRoute(wire.AccessWrite, t.queue) {
+		d.Refuse(s, call, "", wire.CodeScheduleUnauthorized, wire.TextPermissionDenied)
+		return
+	}
+	e := wire.ScheduleEntry{Route: req.Route, Payload: req.Payload}
+	if req.Single {
+		e.Mode = wire.ScheduleDeliveryModeSingle
+	}
+	if e.Cron, err = cron.WithZone(req.Cron, req.TimeZone); err != nil {
+		d.Reject(s, call, wire.CodeScheduleInvalidCron, "cron: "+err.Error())
+		return
+	}
+	def, code, err := define(e, t)
+	if err != nil {
+		d.Reject(s, call, code, err.Error())
+		return
+	}
+	reply := wire.ScheduleDefineReply{Warning: cron.Warning(e.Cron)}
+	d.Execute(s, call, store.Adding, def.size(), func(f *family, _ clock.Instant) {
+		f.store(s, call, map[string]*change{def.route.Path(): {def}}, func() []byte {
+			present := f.look()
+			reply.NextAt = uint64(def.nextAt(present, f.served).UnixMilli())
+			return domain.Encode(&reply)
+		})
+	})
 }
 
 // Cancel is H-02.
 func (d *Domain) Cancel(s peer.Session, call peer.Call, r pattern.Route, _ wire.ScheduleCancelRequestView) {
 	changes := map[string]*change{strings.Clone(r.Path()): {}}
-	d.Execute(s, call, store.Removing, len(r.Text()), func(f *family, _ clock.Instant) { f.store(s, call, changes) })
-}
-
-// list answers when the changes before the request are flushed (ST-04).
-func (d *Domain) list(s peer.Session, call peer.Call, page func(*family) domain.Message) {
-	d.Execute(s, call, store.Reading, 0, func(f *family, _ clock.Instant) {
-		answer := func(call peer.Call) { s.Reply(call, domain.Encode(page(f))) }
-		if len(f.accepted) > 0 {
-			f.AfterFlush(s, call, func(call peer.Call) { f.Do(func() { answer(call) }) })
-		} else {
-			answer(call)
-		}
-	})
-}
-
-// List is H-04.
-func (d *Domain) List(s peer.Session, call peer.Call, req wire.ScheduleListRequestView) {
-	limit := min(req.Limit, bounds.ScheduleListPageMax)
-	if !req.HasLimit {
-		limit = bounds.ScheduleListDefault
-	} else if limit == 0 {
-		limit = bounds.ScheduleListPageMax
-	}
-	d.list(s, call, func(f *family) domain.Message {
-		reply := &wire.ScheduleListReply{Total: uint64(f.definitions.Len())}
-		if req.Offset < reply.Total {
-			from := f.definitions.PathAt(int(req.Offset))
-			reply.Entries, _ = f.page(from, limit, len(domain.Encode(reply)), false)
-		}
-		return reply
-	})
-}
-
-// ListV2 is H-05.
-func (d *Domain) ListV2(s peer.Session, call peer.Call, req wire.ScheduleListV2RequestView) {
-	prefix, from, limit := fmt.Sprintf("schedule-list-v1:%d:", s.Family()), "", min(req.Limit, bounds.ScheduleListPageMax)
-	if last, ours := strings.CutPrefix(string(req.Continuation), prefix+route.Schedule.Scheme+"://"); ours {
-		from = last + "\x00"
-	}
-	if limit == 0 {
-		limit = bounds.ScheduleListDefault
-	}
-	d.list(s, call, func(f *family) domain.Message {
-		reply := &wire.ScheduleListV2Reply{Continuation: prefix, HasContinuation: true}
-		reply.Entries, reply.HasMore = f.page(from, limit, len(domain.Encode(reply)), true)
-		if reply.HasContinuation = reply.HasMore; reply.HasMore {
-			reply.Continuation += reply.Entries[len(reply.Entries)-1].Route
-		}
-		return reply
-	})
+	d.Execute(s, call, store.Removing, len(r.Text()), func(f *family, _ clock.Instant) { f.store(s, call, changes, success) })
 }
 
 // Subscribe is W-91 to W-93.
@@ -177,7 +160,7 @@ func (d *Domain) Load() error {
 	err := d.Store.Each(store.ScheduleClaims, func(k store.Key, value []byte) bool {
 		var claim uint64
 		_, ok := store.ReadNumbers(value, &claim)
-		if b := d.Mailbox(k.Family); minute(claim).start().Sub(now) <= bounds.ScheduleClaimAheadSecs*time.Second {
+		if b := d.Mailbox(k.Family); !minute(claim).farAheadOf(now) {
 			b.Do(func() { b.Family.served = minute(claim) })
 		}
 		return ok
@@ -185,22 +168,52 @@ func (d *Domain) Load() error {
 	if err != nil {
 		return err
 	}
-	return d.Store.Each(store.Schedules, func(k store.Key, value []byte) bool {
-		var e wire.ScheduleEntry
-		if e.DecodeValue(value) != nil {
-			return false
-		}
-		def, _, err := define(e)
-		if err != nil || def.route.Path() != k.Name {
-			return false
-		}
+	if err := d.Store.Each(store.Schedules, d.loadDefinition); err != nil {
+		return err
+	}
+	var furthest minute
+	err = d.Store.Each(store.ScheduleTargets, func(k store.Key, value []byte) (ok bool) {
+		t, misses, ok := decodeTarget(value)
+		furthest = max(furthest, t.claimed)
 		b := d.Mailbox(k.Family)
-		b.Do(func() {
-			b.Family.count, b.Family.bytes = b.Family.count+1, b.Family.bytes+def.charge()
-			b.Family.install(def)
-		})
-		return true
+		b.Do(func() { ok = ok && k.Suffix == "" && b.Family.loadTarget(k.Name, t, misses) })
+		return ok
 	})
+	if err == nil && furthest.farAheadOf(now) {
+		d.Steps.Report(now.Sub(furthest.start()))
+	}
+	return err
+}
+
+func (d *Domain) loadDefinition(k store.Key, value []byte) bool {
+	var e wire.ScheduleEntry
+	if e.DecodeValue(value) != nil {
+		return false
+	}
+	def, _, err := define(e, nil)
+	if err != nil || def.route.Path() != k.Name {
+		return false
+	}
+	b := d.Mailbox(k.Family)
+	b.Do(func() {
+		b.Family.count, b.Family.bytes = b.Family.count+1, b.Family.bytes+def.charge()
+		b.Family.install(k.Name, def)
+	})
+	return true
+}
+
+// loadTarget gives a loaded definition its queue, and reports whether that is possible.
+func (f *family) loadTarget(path string, t *target, misses uint64) bool {
+	def, found := f.definitions.Get(path)
+	if !found {
+		return false
+	}
+	f.bytes -= def.charge()
+	def.target, def.misses = t, misses
+	f.bytes += def.charge()
+	f.withQueue++
+	f.retryAt = 0
+	return def.size() <= bounds.ScheduleEntryBytesMax
 }
 
 // Check is part of domain.Stored. Load has checked everything.
@@ -220,25 +233,8 @@ func (d *Domain) Status(s *adminapi.Status) {
 
 // Sample is part of domain.Domain.
 func (d *Domain) Sample() {
+	d.Steps.Look() // so that a clock step is logged also where no domain watches the clock
 	var s adminapi.Status
 	d.Status(&s)
 	d.metrics.Definitions.Set(float64(s.Schedule.Definitions))
-}
-
-// Schedules lists definitions for the admin interface.
-func (d *Domain) Schedules(ctx context.Context, number uint32, sel pattern.Selector, yield func(adminapi.Schedule) bool) error {
-	var served minute
-	describe := func(def definition) bool { // without the lock, because the next time can be years away
-		item := adminapi.Schedule{Route: def.Route, Cron: def.Cron, Mode: def.Mode.String()}
-		item.NextAt = def.when.Next(max(served, minuteOf(d.Clock.Wall())).start()).Format(domain.MilliTime)
-		if def.last != 0 {
-			item.LastAt = def.last.start().Format(domain.MilliTime)
-		}
-		return yield(item)
-	}
-	table := func(f *family) domain.Ordered[*definition] {
-		served = f.served
-		return f.definitions
-	}
-	return domain.ListTable(ctx, d.Durable, number, describe, table, func(def *definition) (definition, bool) { return *def, sel.Matches(def.route) })
 }

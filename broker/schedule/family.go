@@ -1,44 +1,16 @@
 package schedule
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/broker/store"
-	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/metrics"
-	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
-	"github.com/fitzwire/fitz/internal/cron"
 )
-
-// minute counts the minutes of Unix time.
-type minute int64
-
-func minuteOf(t time.Time) minute { return minute(t.Unix() / 60) }
-
-func (m minute) start() time.Time { return time.Unix(int64(m)*60, 0).UTC() }
-
-type definition struct {
-	wire.ScheduleEntry
-	route       pattern.Route
-	when        cron.Schedule
-	since, last minute // it fires behind the first, and has fired in the second
-	receiver    uint64 // the registration that took the last occurrence (H-09)
-}
-
-func (d *definition) size() int { return len(d.Route) + len(d.Cron) + len(d.Payload) }
-
-// charge returns what counts for H-13, also of none.
-func (d *definition) charge() int64 {
-	if d == nil {
-		return 0
-	}
-	return int64(d.size()) + bounds.ScheduleOverhead
-}
 
 // change replaces the definition of a route, with nil for CANCEL.
 type change struct{ *definition }
@@ -47,29 +19,25 @@ type change struct{ *definition }
 type family struct {
 	domain.Base
 	metrics      *metrics.Schedule
+	queues       *queue.Domain              // its family lock is taken after this one, never before
 	definitions  *domain.Table[*definition] // as they are flushed (ST-04)
+	withQueue    int                        // how many of them have a queue
 	accepted     map[string]*change         // the last of a path that is not flushed
 	count, bytes int64                      // with those
 
-	served   minute        // the last whose round has begun (H-12)
-	round    *round        // nil when that has ended
-	receiver uint64        // of the last single occurrence
-	lookAt   clock.Instant // at the wall clock
-}
+	lookAt clock.Instant // at the wall clock
+	steps  uint64        // large clock steps that the family has handled
+	paused bool          // after such a step, definitions with a queue wait
 
-// round is the walk through the definitions in one minute.
-type round struct {
-	from              string // path
-	claiming, claimed bool
-	began             clock.Instant // when it was claimed
-	walked            int64         // charges of the definitions before from
-	count, bytes      int           // of the occurrences of this burst
-	resumeAt          clock.Instant // with the next one
-}
+	served   minute // the last whose round has begun (H-12)
+	round    *round // nil when that has ended
+	receiver uint64 // of the last single occurrence
 
-// burstIsOver reports whether more occurrences at once would ask too much of the NOTIFY budget of a session.
-func (r *round) burstIsOver() bool {
-	return r.count >= bounds.StorageSliceMax || r.bytes >= bounds.ScheduleBurstBytesMax
+	passed  minute        // the last for which a pass was asked
+	pass    *pass         // nil between passes
+	retryAt clock.Instant // when the next pass begins, unless a new minute comes first
+
+	warnedFull, warnedCron minute // in which these warnings were last logged
 }
 
 // latest returns the definition of a path after all accepted changes, or nil.
@@ -81,20 +49,17 @@ func (f *family) latest(path string) *definition {
 	return def
 }
 
-// store makes the changes, all or none, and answers after their flush.
-func (f *family) store(s peer.Session, call peer.Call, changes map[string]*change) {
-	var batch store.Batch
+// store makes the changes, all or none, and sends the reply after their flush.
+func (f *family) store(s peer.Session, call peer.Call, changes map[string]*change, reply func() []byte) {
 	count, bytes := f.count, f.bytes
 	for path, c := range changes {
-		key, old := store.Schedules.Key(f.Number, path, nil), f.latest(path)
-		if bytes += c.charge() - old.charge(); old != nil {
+		old := f.latest(path)
+		bytes += c.charge() - old.charge()
+		if old != nil {
 			count--
 		}
 		if c.definition != nil {
 			count++
-			batch.Set(key, domain.Encode(&c.ScheduleEntry))
-		} else if old != nil {
-			batch.Delete(key)
 		}
 	}
 	// Beyond a limit that was lowered, changes that need no more room go on.
@@ -103,8 +68,10 @@ func (f *family) store(s peer.Session, call peer.Call, changes map[string]*chang
 		return
 	}
 	f.count, f.bytes = count, bytes
+	var batch store.Batch
+	present := f.look()
 	for path, c := range changes {
-		f.accepted[path] = c
+		f.accept(&batch, path, c, present)
 	}
 	request := f.Hold(s, call)
 	f.Submit(batch, 0, func() {
@@ -112,126 +79,162 @@ func (f *family) store(s peer.Session, call peer.Call, changes map[string]*chang
 			if f.accepted[path] == c {
 				delete(f.accepted, path)
 			}
-			if c.definition == nil {
-				f.definitions.Delete(path)
-			} else {
-				f.install(c.definition)
-			}
+			f.install(path, c.definition)
 		}
-		request.Reply(domain.Success)
+		request.Reply(reply())
 	})
 }
 
-// install puts a definition in force from the next minute on. One that replaces another with the same cron loses no occurrence.
-func (f *family) install(def *definition) {
-	def.since = minuteOf(f.Clock.Wall())
-	if old, replaced := f.definitions.Set(def.route.Path(), def); replaced {
-		if def.last, def.receiver = old.last, old.receiver; old.when == def.when {
+// accept adds the rows of one change to a batch.
+func (f *family) accept(batch *store.Batch, path string, c *change, present minute) {
+	key, old := store.Schedules.Key(f.Number, path, nil), f.latest(path)
+	f.accepted[path] = c
+	if c.definition != nil {
+		f.takeOver(c.definition, old, present)
+		batch.Set(key, domain.Encode(&c.ScheduleEntry))
+	} else if old != nil {
+		batch.Delete(key)
+	}
+	if c.hasQueue() {
+		c.saveTarget(batch, f.Number)
+	} else if old.hasQueue() {
+		batch.Delete(store.ScheduleTargets.Key(f.Number, path, nil))
+	}
+}
+
+// takeOver sets where the jobs of a definition begin. With the same times as the one that it replaces it continues
+// there. Otherwise it begins after the present minute, and what the old one still owed counts as missed (H-15).
+func (f *family) takeOver(def, old *definition, present minute) {
+	claimed, after, missed := present, present, int64(0)
+	switch {
+	case !old.hasQueue():
+	case def.hasQueue() && def.when == old.when:
+		claimed, after = old.target.claimed, old.target.after
+	default:
+		missed = old.when.Count(old.target.after.start(), present.start())
+		after = max(old.target.after, present)
+		claimed = after
+	}
+	f.metrics.MissedTotal.Add(float64(missed))
+	f.logMissed(missed, "replaced")
+	if !def.hasQueue() {
+		return
+	}
+	def.target.claimed, def.target.after = claimed, after
+	if old.hasQueue() {
+		def.misses = old.misses + uint64(missed)
+	}
+}
+
+// install puts a flushed definition in force, or removes one if def is nil. A live one fires from the next minute on,
+// but loses no occurrence if it replaces another with the same times.
+func (f *family) install(path string, def *definition) {
+	old, _ := f.definitions.Get(path)
+	if old.hasQueue() {
+		f.withQueue--
+	}
+	if def == nil {
+		f.definitions.Delete(path)
+		return
+	}
+	present := f.look()
+	def.since = present
+	f.definitions.Set(def.route.Path(), def)
+	if def.hasQueue() {
+		f.withQueue++
+		if def.target.after < present { // this minute's pass may be beyond it
+			f.retryAt = 0
+		}
+	}
+	if old == nil {
+		return
+	}
+	def.last, def.receiver = max(def.last, old.last), old.receiver
+	if !old.hasQueue() && !def.hasQueue() {
+		def.misses = old.misses
+		if old.when == def.when {
 			def.since = old.since
 		}
 	}
 }
 
-// entryFrame is the bytes of an entry in a page beside route, cron and payload.
-var entryFrame = len(domain.Encode(&wire.ScheduleEntry{})) + 1
-
-// page returns the entries from a path on that fit beside a frame of that size, and with continued beside the route of the last.
-func (f *family) page(from string, limit uint64, frame int, continued bool) (entries []wire.ScheduleEntry, more bool) {
-	room := bounds.ReplyValueMax - frame
-	f.definitions.Ascend(from, func(_ string, def *definition) bool {
-		room -= entryFrame + def.size()
-		if more = uint64(len(entries)) == limit || room < 0 || continued && room < len(def.Route); !more {
-			entries = append(entries, def.ScheduleEntry)
-		}
-		return !more
-	})
-	return entries, more
-}
-
 // Due is part of domain.Family.
 func (f *family) Due() clock.Instant {
-	switch {
-	case f.round != nil && !f.round.claiming:
-		return min(f.Base.Due(), f.round.resumeAt)
-	case f.round == nil && f.definitions.Len() > 0:
-		return min(f.Base.Due(), f.lookAt)
+	due := min(f.Base.Due(), f.passDue())
+	if f.round != nil && !f.round.claiming {
+		due = min(due, f.round.resumeAt)
 	}
-	return f.Base.Due()
+	if f.definitions.Len() > 0 {
+		due = min(due, f.lookAt)
+	}
+	return due
+}
+
+// Serve is part of domain.DurableFamily.
+func (f *family) Serve(now clock.Instant) {
+	wall := f.readClock()
+	present := minuteOf(wall)
+	f.lookAt = now.Add(min((present + 1).start().Sub(wall), lookEvery))
+	f.serveLive(now, present)
+	f.serveJobs(now, present)
 }
 
 // lookEvery is the longest time in which a step of the wall clock goes unnoticed.
 const lookEvery = time.Second
 
-// Serve is part of domain.DurableFamily.
-func (f *family) Serve(now clock.Instant) {
-	if f.round == nil {
-		wall := f.Clock.Wall()
-		present := minuteOf(wall)
-		f.lookAt = now.Add(min((present + 1).start().Sub(wall), lookEvery))
-		if present <= f.served {
-			return
-		}
-		f.served, f.round = present, &round{}
+// look returns the present minute.
+func (f *family) look() minute { return minuteOf(f.readClock()) }
+
+// readClock returns the wall time. After a large step it forgets the minutes in the future, which a wrong clock has
+// left behind (H-12).
+func (f *family) readClock() time.Time {
+	r := f.Steps.Look()
+	if r.Steps == f.steps && f.served.farAheadOf(r.Wall) { // several small steps back
+		f.Steps.Report(r.Wall.Sub(f.served.start()))
+		r = f.Steps.Look()
 	}
-	if !f.round.claiming && f.round.resumeAt <= now && !f.Notifying() && f.walk() {
-		if f.round.claimed {
-			f.metrics.LagSeconds.Observe(f.Clock.Wall().Sub(f.served.start()).Seconds())
+	f.paused = r.Paused
+	if r.Steps != f.steps {
+		f.steps = r.Steps
+		f.continueFrom(minuteOf(r.Wall))
+	}
+	return r.Wall
+}
+
+// continueFrom lets every definition fire again after a minute. A stored claim stays until the definition's next job,
+// so that it counts again if the clock returns.
+func (f *family) continueFrom(present minute) {
+	if f.served > present {
+		f.served = present
+		f.saveServed(func() {})
+	}
+	rewind := func(_ string, def *definition) bool {
+		def.since = min(def.since, present)
+		if t := def.target; t != nil {
+			t.after, t.counted = min(t.claimed, present), 0
 		}
-		f.round = nil
+		return true
+	}
+	f.definitions.Ascend("", rewind)
+	for path, c := range f.accepted {
+		if c.definition != nil {
+			rewind(path, c.definition)
+		}
+	}
+	f.retryAt = 0
+}
+
+func (f *family) logMissed(count int64, reason string) {
+	if count > 0 {
+		f.Log.Warn("schedule occurrences missed", "family", f.Number, "count", count, "reason", reason)
 	}
 }
 
-// walk goes on with the round for one slice, and reports whether it has ended. A minute in which nothing is due is not claimed.
-func (f *family) walk() (ended bool) {
-	r, start, seen := f.round, f.served.start(), 0
-	ended = true
-	f.definitions.Ascend(r.from, func(path string, def *definition) bool {
-		r.from, seen = path, seen+1
-		switch due := def.since < f.served && def.when.Matches(start); {
-		case seen > bounds.StorageSliceMax || f.Notifying():
-		case due && !r.claimed:
-			f.claim(r)
-		case due && r.burstIsOver():
-			f.pause(r)
-		default:
-			if r.walked += def.charge(); due {
-				f.deliver(def)
-			}
-			return true
-		}
-		ended = false
-		return false
-	})
-	return ended
-}
-
-// claim stops the round until its minute is flushed (H-07).
-func (f *family) claim(r *round) {
-	var batch store.Batch
-	batch.Set(store.ScheduleClaims.Key(f.Number, "", nil), store.AppendNumbers(nil, uint64(f.served)))
-	r.claiming = true
-	f.Submit(batch, 0, func() { r.claiming, r.claimed, r.began = false, true, f.Clock.Now() })
-}
-
-// pause spreads the bursts of a round over schedule_spread_ms (H-08). The walk is faster than any reader, and to wait for a session without
-// room instead would let it hold up the others (W-84).
-func (f *family) pause(r *round) {
-	part := float64(r.walked) / float64(max(f.bytes, r.walked))
-	r.count, r.bytes, r.resumeAt = 0, 0, r.began.Add(time.Duration(part*float64(bounds.ScheduleSpreadMs*time.Millisecond)))
-}
-
-// deliver is H-09 and H-10.
-func (f *family) deliver(def *definition) {
-	def.last = f.served
-	f.round.count, f.round.bytes = f.round.count+1, f.round.bytes+def.size()
-	f.metrics.OccurrencesTotal.Inc()
-	message := func() domain.Message { return &wire.ScheduleNotify{ConcreteRoute: def.Route, Payload: def.Payload} }
-	if def.Mode == wire.ScheduleDeliveryModeSingle {
-		def.receiver = cmp.Or(def.receiver, f.receiver) // or new definitions would all go to one registration, minute after minute
-		f.NotifyOne(def.route, &def.receiver, message)
-		f.receiver = def.receiver
-	} else {
-		f.Notify(def.route, message)
+// warnOfCron logs a cron warning at most once a minute, because CREATE cannot return one.
+func (f *family) warnOfCron(warning string) {
+	if present := f.look(); warning != "" && present != f.warnedCron {
+		f.warnedCron = present
+		f.Log.Warn("a cron step is larger than its range", "family", f.Number, "detail", warning)
 	}
 }
 

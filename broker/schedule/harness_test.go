@@ -3,6 +3,7 @@ package schedule_test
 import (
 	"flag"
 	"fmt"
+	"log/slog"
 	"strings"
 	"testing"
 	"time"
@@ -61,16 +62,31 @@ func equal[T comparable](t testing.TB, got, want T) {
 
 type world struct {
 	*storetest.World
-	t testing.TB
+	t   testing.TB
+	log *strings.Builder // read it only when the world has settled
+}
+
+func start(t testing.TB, o storetest.Options) world {
+	log := &strings.Builder{}
+	o.Log = slog.New(slog.NewTextHandler(log, nil))
+	return world{storetest.New(t, o), t, log}
 }
 
 func newWorld(t testing.TB, limits func(*bounds.Limits)) world {
-	return world{storetest.New(t, storetest.Options{Limits: limits}), t}
+	return start(t, storetest.Options{Limits: limits})
 }
 
 // inMemory is newWorld for tests without a restart.
 func inMemory(t testing.TB, limits func(*bounds.Limits)) world {
-	return world{storetest.New(t, storetest.Options{Limits: limits, Memory: true}), t}
+	return start(t, storetest.Options{Limits: limits, Memory: true})
+}
+
+// logs checks that the log contains a string.
+func (w world) logs(want string) {
+	w.t.Helper()
+	if !strings.Contains(w.log.String(), want) {
+		w.t.Fatalf("no %s in\n%s", want, w.log)
+	}
 }
 
 // step sets the wall clock, as a time server does.

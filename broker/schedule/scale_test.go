@@ -20,7 +20,7 @@ func TestPowerCutsAroundAMinute(t *testing.T) {
 	cutShort, served := 0, 0
 	for seed := range uint64(size(5, 1000)) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		w := world{storetest.New(t, storetest.Options{Seed: seed}), t}
+		w := start(t, storetest.Options{Seed: seed})
 		version := func(n int) []entry {
 			payload := func(e *entry) { e.Payload = strconv.AppendInt(nil, int64(n), 10) }
 			return []entry{with(job("a"), payload), with(single("b"), payload)}
@@ -159,4 +159,26 @@ func TestMemoryIsWithinItsCharge(t *testing.T) {
 			t.Fail()
 		}
 	}
+}
+
+// H-13
+func TestMemoryOfAQueueIsWithinTheCharge(t *testing.T) {
+	const n = 2000
+	w := inMemory(t, nil)
+	s := w.session()
+	s.define(queued("@yearly", "first", once))
+	before := heap()
+	var o *options
+	for i := range n {
+		o = queued("CRON_TZ=UTC @yearly", fmt.Sprintf("%06d", i), once)
+		s.define(o)
+	}
+	w.Store.Submit(store.Change{Batch: store.Batch{{Verb: store.DeleteRange, Key: []byte{0}, Value: []byte{0xff}}}})
+	w.Store.Flush()
+	w.Settle()
+	beside := (heap()-before)/n - len(o.Route) - len(o.Cron) - len(o.Payload) - len(o.Queue)
+	if beside > bounds.ScheduleOverhead {
+		t.Errorf("%d bytes beside a definition", beside)
+	}
+	runtime.KeepAlive(w)
 }

@@ -48,7 +48,7 @@ func TestMistakesOfADefinition(t *testing.T) {
 		wire.CodeScheduleParseError:          {sized(job("x"), bounds.ScheduleEntryBytesMax+1), job("x/y"), job("*"), job("")},
 		wire.CodeScheduleInvalidDeliveryMode: {with(job("x"), func(e *entry) { e.Mode = 2 })},
 		wire.CodeScheduleInvalidCron: {
-			at("", "x"), at("0 0 30 2 *", "x"), at("0 0 * JAN *", "x"), at("0 0 * * 7", "x"), at("*/0 * * * *", "x"), at("0 * * * * *", "x"),
+			at("", "x"), at("0 0 30 2 *", "x"), at("0 0 L * *", "x"), at("@reboot", "x"), at("*/0 * * * *", "x"), at("0 * * * * *", "x"),
 			at(padded(bounds.ScheduleCronBytesMax+1), "x"),
 		},
 	} {
@@ -404,6 +404,34 @@ func TestSingleDefinitionsAreSpread(t *testing.T) {
 	second.hears("a c")
 }
 
+// H-10
+func TestOccurrenceThatNobodyTookIsMissed(t *testing.T) {
+	w := inMemory(t, func(l *bounds.Limits) { l.FanoutSliceMax = 2 })
+	w.subscriber(area+"taken").create(job("alone"), single("full"), job("taken"), job("zfull"))
+	for range 5 {
+		w.subscriber(area+"full", area+"taken", area+"zfull").Full = true
+	}
+	w.nextMinute()
+	w.hasMisses(1, 1, 0, 1)
+	equal(t, w.Metric("fitz_schedule_occurrences_total"), 1)
+	equal(t, w.Metric("fitz_schedule_missed_total"), 3)
+	w.logs("count=3 reason=no_subscriber")
+}
+
+// H-19
+func TestDueTimeOnlyForSessionsThatAsk(t *testing.T) {
+	w := inMemory(t, nil)
+	plain, asks := w.subscriber(every), w.subscriber(every)
+	asks.Wanted = wire.CapScheduleJobs
+	plain.create(job("a"))
+	w.step(90 * time.Second)
+	w.Advance(time.Second)
+	plain.hears("a")
+	var m wire.ScheduleDue
+	equal(t, m.DecodeValue(asks.Pushes()[0]), nil)
+	equal(t, fmt.Sprint(m), fmt.Sprint(wire.ScheduleDue{SubscriptionID: 2, ConcreteRoute: area + "a", DueAt: 1893456060_000, Payload: []byte("a")}))
+}
+
 // H-11
 func TestSelectors(t *testing.T) {
 	w := inMemory(t, nil)
@@ -461,7 +489,8 @@ func TestClockSteps(t *testing.T) {
 
 func TestAdminListsNextAndLast(t *testing.T) {
 	w := inMemory(t, nil)
-	w.session().create(single("a"), at("0 0 29 2 *", "b"), entry{Route: "schedule://x/a/b/c", Cron: eachMinute})
+	w.subscriber(every).create(single("a"), at("0 0 29 2 *", "b"), entry{Route: "schedule://x/a/b/c", Cron: eachMinute})
+	w.session().define(queued("TZ=Asia/Tokyo * * * * *", "c", all))
 	w.nextMinute()
 	w.step(-time.Hour)
 	selector, _ := route.Schedule.ParseSelector("schedule://r/**")
@@ -471,7 +500,11 @@ func TestAdminListsNextAndLast(t *testing.T) {
 		return true
 	}), nil)
 	equal(t, fmt.Sprint(got), fmt.Sprint([]adminapi.Schedule{
-		{Route: area + "a", Cron: eachMinute, Mode: "single", NextAt: "2030-01-01T00:02:00.000Z", LastAt: "2030-01-01T00:01:00.000Z"},
-		{Route: area + "b", Cron: "0 0 29 2 *", Mode: "broadcast", NextAt: "2032-02-29T00:00:00.000Z"},
+		{Route: area + "a", Cron: eachMinute, Mode: "single", TimeZone: "UTC", NextAt: "2030-01-01T00:02:00.000Z", LastAt: "2030-01-01T00:01:00.000Z"},
+		{Route: area + "b", Cron: "0 0 29 2 *", Mode: "broadcast", TimeZone: "UTC", NextAt: "2032-02-29T00:00:00.000Z"},
+		{
+			Route: area + "c", Cron: "TZ=Asia/Tokyo * * * * *", Mode: "queue", TimeZone: "Asia/Tokyo", Queue: jobQueue, Missed: "all",
+			NextAt: "2030-01-01T00:02:00.000Z", LastAt: "2030-01-01T00:01:00.000Z",
+		},
 	}))
 }

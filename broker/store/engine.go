@@ -86,17 +86,18 @@ type Table byte
 
 // The tables. The byte 0 belongs to the engine and to migrations.
 const (
-	KVPairs        Table = 'k' // path, key: value
-	QueueBodies    Table = 'b' // id: body, headers
-	QueueMessages  Table = 'q' // path, id: due, size, attempts, state, delay, and optional details
-	QueueReasons   Table = 'e' // id: why its last attempt failed
-	QueueKeys      Table = 'y' // path, idempotency key: sequence, first id, time
-	QueueIDs       Table = 'i' // the largest id that may be in use
-	StreamHeads    Table = 'h' // path: next, first, bytes, oldest, newest
-	StreamRecords  Table = 'r' // path, offset: record
-	StreamCommits  Table = 'x' // scope, its offset of the last record: where the records are
-	Schedules      Table = 's' // path: the value of CREATE
-	ScheduleClaims Table = 'c' // the last minute
+	KVPairs         Table = 'k' // path, key: value
+	QueueBodies     Table = 'b' // id: body, headers
+	QueueMessages   Table = 'q' // path, id: due, size, attempts, state, delay, and optional details
+	QueueReasons    Table = 'e' // id: why its last attempt failed
+	QueueKeys       Table = 'y' // path, idempotency key: sequence, first id, time
+	QueueIDs        Table = 'i' // the largest id that may be in use
+	StreamHeads     Table = 'h' // path: next, first, bytes, oldest, newest
+	StreamRecords   Table = 'r' // path, offset: record
+	StreamCommits   Table = 'x' // scope, its offset of the last record: where the records are
+	Schedules       Table = 's' // path: the value of CREATE
+	ScheduleClaims  Table = 'c' // the last minute
+	ScheduleTargets Table = 't' // path: claim, misses, policy, path of the queue
 )
 
 const nameOffset = 5 // behind table and family

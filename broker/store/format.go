@@ -25,7 +25,7 @@ func Formats() History {
 			KVPairs, QueueBodies, QueueMessages, QueueIDs, StreamHeads, StreamRecords, StreamCommits, Schedules,
 			ScheduleClaims,
 		}},
-		{Adds: []Table{QueueReasons, QueueKeys}}, // 2, which also appends fields to QueueMessages and QueueBodies
+		{Adds: []Table{QueueReasons, QueueKeys, ScheduleTargets}}, // 2, which also appends fields to QueueMessages and QueueBodies
 	}
 }
 

@@ -142,6 +142,7 @@ func writeEveryLayout(t *testing.T, w *storetest.World) {
 	call(wire.TypeScheduleCreate, &wire.ScheduleCreateRequest{
 		Route: "schedule://r/a/s/o", Cron: "* * * * *", Mode: wire.ScheduleDeliveryModeSingle, Payload: []byte("payload")}, nil)
 	w.Advance(time.Minute) // claims a minute
+	writeScheduleTarget(w, call)
 
 	next := map[string]uint64{}
 	appendRecords := func(route string, count int) {
@@ -190,4 +191,14 @@ func TestEveryTableBelongsToAFormat(t *testing.T) {
 	if len(added) != declared || len(slices.Compact(added)) != declared {
 		t.Errorf("%d tables are declared, and the formats add %q: each needs a byte of its own", declared, added)
 	}
+}
+
+// writeScheduleTarget stores a definition with a queue, three misses and a job.
+func writeScheduleTarget(w *storetest.World, call func(wire.MessageType, domain.Message, storetest.Decoder)) {
+	call(wire.TypeScheduleDefine, &wire.ScheduleDefineRequest{
+		Route: "schedule://r/a/s/job", Cron: "* * * JAN *", TimeZone: "Asia/Tokyo", HasTimeZone: true, Payload: []byte("job"),
+		Queue: "queue://r/a/scheduled", HasQueue: true, Missed: wire.ScheduleMissedPolicySkip, HasMissed: true,
+	}, nil)
+	w.Clock.SetWall(w.Clock.Wall().Add(4 * time.Minute))
+	w.Advance(time.Second)
 }

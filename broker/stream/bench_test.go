@@ -5,6 +5,7 @@ package stream_test
 import (
 	"encoding/binary"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -44,7 +45,7 @@ func newBench(b *testing.B) *bench {
 	}
 	s := store.New(&limits, now, metrics.NewStorage(registry), fail)
 	b.Cleanup(s.Close)
-	d := stream.New(domain.Env{Limits: &limits, Clock: now, Store: s}, metrics.NewStream(registry), nil, "auto")
+	d := stream.New(domain.NewEnv(&limits, now, s, slog.Default()), metrics.NewStream(registry), nil, "auto")
 	if err := s.Open(engine, d); err != nil {
 		b.Fatal(err)
 	}

@@ -3,6 +3,7 @@ package stream
 import (
 	"bytes"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"testing"
@@ -72,7 +73,7 @@ func (m *image) check() (string, error) {
 	}
 	s := store.New(&limits, now, metrics.NewStorage(registry), func(err error) { panic(err) })
 	defer s.Close()
-	d := New(domain.Env{Limits: &limits, Clock: now, Store: s}, metrics.NewStream(registry), nil, "auto")
+	d := New(domain.NewEnv(&limits, now, s, slog.Default()), metrics.NewStream(registry), nil, "auto")
 	if err := s.Open(engine, d); err != nil {
 		return "", err
 	}

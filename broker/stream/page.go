@@ -27,7 +27,7 @@ type page struct {
 
 	filter  filter
 	route   pattern.Route // of the records at hand
-	horizon uint64        // in front of which they are expired
+	horizon horizon       // of that route
 	endsAt  clock.Instant
 
 	*buffers
@@ -198,7 +198,7 @@ func (p *page) add(key []byte, rec record) bool {
 	}
 	at := rec.offsets(key)
 	switch discriminator, metadata, body := rec.parts(); {
-	case rec.before(p.horizon): // S-29
+	case p.horizon.hides(rec): // S-29
 	case !p.filter.holds(codec.Alias(discriminator)):
 		if !p.skip(at[p.axis]) {
 			return false

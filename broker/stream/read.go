@@ -139,7 +139,7 @@ func (d *Domain) inspect(s peer.Session, call peer.Call, sel pattern.Selector, a
 func (f *family) readable(r *resource, offset uint64) (rec record, at offsets, ok bool) {
 	key := r.key(f, offset)
 	rec, found := f.Store.Get(key)
-	if !found || f.stored(key, rec).before(f.domain.horizon(r.route)) {
+	if !found || f.domain.horizon(r.route).hides(f.stored(key, rec)) {
 		return nil, at, false
 	}
 	return rec, rec.offsets(key), true
@@ -166,7 +166,7 @@ func (d *Domain) GetMetadata(s peer.Session, call peer.Call, sel pattern.Selecto
 		area, realm := max(r.scopes[inArea].readable, h.next[inArea]), max(r.scopes[inRealm].readable, h.next[inRealm])
 		return func() domain.Message {
 			first, next := h.first, h.next[inResource]
-			if h.oldestMs < d.horizon(r.route) { // retention has yet to remove what no READ returns any more
+			if h.oldestMs < d.horizon(r.route).expired { // retention has yet to remove what no READ returns any more
 				first += uint64(sort.Search(int(next-first), func(i int) bool {
 					_, _, ok := f.readable(r, h.first+uint64(i))
 					return ok

@@ -88,15 +88,6 @@ func (r Rule) String() string {
 	return r.Selector.Text() + "=" + strings.Join(keeps, " ")
 }
 
-// horizon returns the Unix time in milliseconds in front of which the records of a route are expired.
-func (d *Domain) horizon(r pattern.Route) uint64 {
-	age := d.rules.of(r).Age
-	if age == 0 {
-		return 0
-	}
-	return uint64(max(d.Clock.Wall().Add(-age).UnixMilli()+1, 0))
-}
-
 // Rules are the setting stream_retention.
 type Rules []Rule
 
@@ -138,6 +129,10 @@ func (f *family) plan(r *resource) {
 	if rule.Age == 0 || r.first == r.readable {
 		return
 	}
+	if _, future := f.domain.retentionTime(); r.oldestMs > future { // the cut finds a plausible time
+		f.enlist(r)
+		return
+	}
 	if expiry := time.UnixMilli(int64(r.oldestMs)).Add(rule.Age).Add(time.Second - 1).Unix(); expiry != r.expiry {
 		f.aging.Delete(r)
 		r.expiry, f.lookAt = expiry, 0
@@ -161,9 +156,10 @@ const stepNoticedAfter = time.Minute
 // age moves a slice of the resources with expired records into the backlog.
 func (f *family) age(now clock.Instant) {
 	f.lookAt = clock.Never
+	wall, _ := f.domain.retentionTime()
 	for n := 0; f.aging.Len() > 0; n++ {
 		r, _ := f.aging.Min()
-		if wait := time.Unix(r.expiry, 0).Sub(f.Clock.Wall()); wait > 0 || n == bounds.StorageSliceMax {
+		if wait := time.Unix(r.expiry, 0).Sub(wall); wait > 0 || n == bounds.StorageSliceMax {
 			f.lookAt = now.Add(min(max(wait, 0), stepNoticedAfter))
 			return
 		}
@@ -203,10 +199,11 @@ func (f *family) retained(c *cut, began clock.Instant) {
 
 // cut removes records from the front of a resource: those in front of an offset or a time, and enough for a number of bytes.
 type cut struct {
-	resource                *resource
-	from, end               uint64 // offsets that it may remove
-	axis                    axis   // of before
-	before, horizon, excess uint64
+	resource       *resource
+	from, end      uint64 // offsets that it may remove
+	axis           axis   // of before
+	before, excess uint64
+	horizon        horizon
 
 	to, bytes, oldestMs uint64 // what read has found
 	more                bool   // the slice has ended before the cut
@@ -223,11 +220,19 @@ const rangeFrom = 64
 func (c *cut) read(f *family) {
 	r := c.resource
 	c.to = c.from
+	var dated, datedMs uint64 // undated records before this offset age from that time
 	for key, value := range f.Store.Scan(r.key(f, c.from), r.key(f, c.end), false) {
 		rec := f.stored(key, value)
 		at := rec.offsets(key)
-		c.oldestMs = rec.agesFromMs()
-		goes := at[c.axis] < c.before || rec.before(c.horizon) || c.bytes < c.excess
+		c.oldestMs = c.horizon.agesFrom(rec)
+		goes := at[c.axis] < c.before || c.horizon.hides(rec) || c.bytes < c.excess
+		if c.horizon.undated(rec) {
+			if at[inResource] >= dated {
+				dated, datedMs = c.nextDated(f, at[inResource])
+			}
+			c.oldestMs = datedMs
+			goes = goes || dated < c.end && datedMs < c.horizon.expired
+		}
 		if c.more = goes && (c.to-c.from >= bounds.StorageSliceMax || c.bytes >= cutBytesMax); c.more || !goes {
 			break
 		}
@@ -267,7 +272,8 @@ func (d *Domain) Drop(ctx context.Context, number uint32, sel pattern.Selector, 
 	each := func(r *resource) bool {
 		f := d.Find(number).Family
 		for from, more := uint64(0), true; more && ctx.Err() == nil; {
-			c := &cut{resource: r, axis: axisFor(sel), before: offset, horizon: uint64(max(at.UnixMilli(), 0))}
+			_, future := d.retentionTime()
+			c := &cut{resource: r, axis: axisFor(sel), before: offset, horizon: horizon{unixMs(at), future}}
 			f.Do(func() { c.from, c.end = max(from, r.first), r.readable })
 			if c.read(f); !dry {
 				written := make(chan struct{})

@@ -182,13 +182,15 @@ func TestRetentionWithAClockThatSteps(t *testing.T) {
 	w.write("r/a/y", "c")
 	equal(t, "created_at", int64(w.last(log).Entry.CreatedAt), w.Clock.Wall().UnixMilli())
 	step(30 * time.Hour)
+	w.expect(from("**", 0), "a b c @3") // the step may be undone
+	w.Advance(bounds.ClockStepPauseSecs * time.Second)
 	w.expect(from("**", 0), "a b @3")
 	w.Advance(time.Minute + time.Second)
 	equal(t, "first offsets", fmt.Sprint(w.first(log), w.first("r/a/y")), "0 1")
 	w.Check()
 
 	step(10 * 365 * 24 * time.Hour)
-	w.Advance(time.Minute + time.Second)
+	w.Advance(2*time.Minute + time.Second) // to notice it, and the pause
 	equal(t, "first after a wild step", w.first(log), 2)
 	w.write(log, "d")
 	w.drop(log, everything)
@@ -197,6 +199,49 @@ func TestRetentionWithAClockThatSteps(t *testing.T) {
 	w.Advance(24*time.Hour + time.Second)
 	equal(t, "first when the clock is right again", w.first(log), 4)
 	w.Check()
+}
+
+// S-29: a clock that is far off for two seconds neither hides nor deletes a record.
+func TestBriefClockExcursionRemovesNothing(t *testing.T) {
+	for _, step := range []time.Duration{8 * time.Hour, -8 * time.Hour} {
+		w := newWorld(t, nil, "**=age=1h")
+		w.write(log, "a")
+		w.Advance(time.Minute - time.Second) // retention looks at the clock during the excursion
+		w.Clock.SetWall(w.Clock.Wall().Add(step))
+		w.write(log, "b")
+		w.Advance(2 * time.Second)
+		w.expect(from(log, 0), "a b @2")
+		w.Clock.SetWall(w.Clock.Wall().Add(-step))
+		w.Advance(5 * time.Minute)
+		w.expect(from(log, 0), "a b @2")
+		w.Check()
+	}
+}
+
+// S-29: records that were appended while the clock was a year ahead go with the next one, and hold back no other.
+func TestFutureTimestampsDoNotStopRetention(t *testing.T) {
+	const year = 365 * 24 * time.Hour
+	for _, restart := range []bool{false, true} {
+		w := newWorld(t, nil, "**=age=1h")
+		w.Clock.SetWall(w.Clock.Wall().Add(year))
+		w.write(log, "a", "b", "c")
+		w.Clock.SetWall(storetest.Start)
+		w.Advance(2 * time.Hour)
+		w.write(log, "d")
+		w.Advance(30 * time.Minute)
+		w.write(log, "e")
+		if restart {
+			w.Restart(0)
+		}
+		w.Advance(30*time.Minute - time.Second)
+		w.expect(from(log, 0), "a b c d e @5")
+		w.Advance(2 * time.Second)
+		equal(t, "records", w.pairs(store.StreamRecords), 1)
+		w.expect(from(log, 0), "e @5")
+		w.Check()
+		w.Advance(30 * time.Minute)
+		equal(t, "records", w.pairs(store.StreamRecords), 0)
+	}
 }
 
 // A cut reads without the lock. What happens meanwhile is neither lost nor counted twice.

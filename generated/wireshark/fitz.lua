@@ -127,6 +127,7 @@ names.capabilities = {
   [17] = "live_inventory",
   [18] = "transfer",
   [19] = "jobs",
+  [20] = "schedule_jobs",
   [21] = "slow_handlers",
 }
 names["session.cancel_outcome"] = {
@@ -188,6 +189,11 @@ names["stream.skip_reason"] = {
 names["schedule.delivery_mode"] = {
   [0] = "broadcast",
   [1] = "single",
+}
+names["schedule.missed_policy"] = {
+  [0] = "once",
+  [1] = "all",
+  [2] = "skip",
 }
 
 local layouts, unions = {}, {}
@@ -1283,17 +1289,37 @@ layouts["schedule.entry"] = {
   {name = "route", kind = "route",
     doc = "The identity of the definition, such as schedule://acme/ops/report/run."},
   {name = "cron", kind = "string",
-    doc = "When it is due: minute, hour, day, month and weekday, in UTC."},
+    doc = "When it is due: minute, hour, day, month and weekday. It is read in UTC unless it starts with a prefix such as CRON_TZ=Europe/Berlin."},
   {name = "mode", kind = "number", size = 1, names = "schedule.delivery_mode", closed = true,
     doc = "Who receives it."},
   {name = "payload", kind = "bytes",
     doc = "The body of every occurrence."},
 }
+layouts["schedule.info"] = {
+  {name = "route", kind = "route",
+    doc = "The identity of the definition."},
+  {name = "cron", kind = "string",
+    doc = "The cron expression, including any time zone prefix."},
+  {name = "payload", kind = "bytes",
+    doc = "The body of every occurrence."},
+  {name = "time_zone", kind = "string",
+    doc = "The zone in which the expression is read."},
+  {name = "single", kind = "bool",
+    doc = "Whether each occurrence goes to only one subscriber."},
+  {name = "queue", kind = "string", presence = "flag",
+    doc = "The queue that gets the jobs, if there is one."},
+  {name = "missed", kind = "number", size = 1, names = "schedule.missed_policy", closed = true, presence = "flag",
+    doc = "The policy after downtime, if there is a queue."},
+  {name = "misses", kind = "number", size = 8,
+    doc = "With a queue, how many occurrences got no job. Without one, how many no subscriber took since the broker started."},
+  {name = "next_at", kind = "number", size = 8,
+    doc = "When it is next due."},
+}
 layouts["schedule.create.request"] = {
   {name = "route", kind = "route",
     doc = "Identity of the definition."},
   {name = "cron", kind = "string",
-    doc = "When it is due, in UTC."},
+    doc = "When it is due."},
   {name = "mode", kind = "number", size = 1, names = "schedule.delivery_mode", closed = true,
     doc = "Who receives it."},
   {name = "payload", kind = "bytes",
@@ -1357,11 +1383,53 @@ layouts["schedule.list_v2.reply"] = {
   {name = "entries", kind = "list", form = "flagged", item = {kind = "struct", of = "schedule.entry"},
     doc = "The definitions."},
 }
+layouts["schedule.define.request"] = {
+  {name = "route", kind = "route",
+    doc = "The identity of the definition, such as schedule://acme/ops/report/run."},
+  {name = "cron", kind = "string",
+    doc = "When it is due, as in a crontab: 0 9 * * MON-FRI, or @daily."},
+  {name = "payload", kind = "bytes",
+    doc = "The body of every occurrence. Together with route, cron and queue it must fit schedule_entry_bytes_max."},
+  {name = "queue", kind = "string", presence = "flag",
+    doc = "The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue."},
+  {name = "missed", kind = "number", size = 1, names = "schedule.missed_policy", closed = true, presence = "flag",
+    doc = "Which occurrences get a job after downtime or a full queue. It needs a queue, and the default is once."},
+  {name = "time_zone", kind = "string", presence = "flag",
+    doc = "An IANA name such as Europe/Berlin, which the broker adds to the expression as a CRON_TZ prefix. The default is UTC."},
+  {name = "single", kind = "bool", presence = "flag",
+    doc = "Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a queue."},
+}
+layouts["schedule.define.reply"] = {
+  {name = "next_at", kind = "number", size = 8,
+    doc = "When the schedule is next due."},
+  {name = "warning", kind = "string",
+    doc = "What is valid in the expression but probably not meant, such as a step larger than its range. It is usually empty."},
+}
+layouts["schedule.describe.request"] = {
+  {name = "after", kind = "string", presence = "flag",
+    doc = "Start after this route."},
+}
+layouts["schedule.describe.reply"] = {
+  {name = "next", kind = "string", presence = "flag",
+    doc = "The last route of this page, if another page follows."},
+  {name = "schedules", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "schedule.info"},
+    doc = "The definitions."},
+}
 layouts["schedule.notify"] = {
   {name = "subscription_id", kind = "number", size = 8,
     doc = "The registration that matched."},
   {name = "concrete_route", kind = "route",
     doc = "The definition."},
+  {name = "payload", kind = "bytes",
+    doc = "Its payload."},
+}
+layouts["schedule.due"] = {
+  {name = "subscription_id", kind = "number", size = 8,
+    doc = "The registration that matched."},
+  {name = "concrete_route", kind = "route",
+    doc = "The definition."},
+  {name = "due_at", kind = "number", size = 8,
+    doc = "The start of the minute for which it fires."},
   {name = "payload", kind = "bytes",
     doc = "Its payload."},
 }
@@ -1525,7 +1593,12 @@ messages.to_broker[706] = {name = "schedule.create_batch", form = "request", lay
 messages.to_client[706] = {name = "schedule.create_batch", form = "reply", status = true, layouts = {"schedule.create_batch.reply"}}
 messages.to_broker[707] = {name = "schedule.list_v2", form = "request", layouts = {"schedule.list_v2.request"}}
 messages.to_client[707] = {name = "schedule.list_v2", form = "reply", status = true, layouts = {"schedule.list_v2.reply"}}
+messages.to_broker[708] = {name = "schedule.define", form = "request", layouts = {"schedule.define.request"}}
+messages.to_client[708] = {name = "schedule.define", form = "reply", status = true, layouts = {"schedule.define.reply"}}
+messages.to_broker[709] = {name = "schedule.describe", form = "request", layouts = {"schedule.describe.request"}}
+messages.to_client[709] = {name = "schedule.describe", form = "reply", status = true, layouts = {"schedule.describe.reply"}}
 messages.to_client[705] = {name = "schedule.notify", form = "push", layouts = {"schedule.notify"}}
+messages.to_client[710] = {name = "schedule.due", form = "push", layouts = {"schedule.due"}}
 
 -- The dissector. It interprets the tables protocol, names, layouts, unions, envelopes and messages, which fitzgen writes
 -- above it. It runs on Lua 5.2 to 5.4, so it uses no bitwise operators.

@@ -263,9 +263,9 @@ func TestFourHundredYears(t *testing.T) {
 
 func TestExplain(t *testing.T) {
 	for text, want := range map[string]string{
-		"* * * * *":                    "minute: every minute; hour: every hour; day: every day; month: every month; weekday: every day of the week",
+		"* * * * *":                    "minute: every minute; hour: every hour; day: every day; month: every month; weekday: every day",
 		"*/20 9-17 1,2 1-3,5 1-5":      "minute: 0, 20, 40; hour: 9 to 17; day: 1, 2; month: January to March, May; weekday: Monday to Friday, or one of the days above",
-		"CRON_TZ=Asia/Tokyo 0 9 * * *": "minute: 0; hour: 9; day: every day; month: every month; weekday: every day of the week; time zone: Asia/Tokyo",
+		"CRON_TZ=Asia/Tokyo 0 9 * * *": "minute: 0; hour: 9; day: every day; month: every month; weekday: every day; time zone: Asia/Tokyo",
 		"57-59 0 1-31 12 0,6":          "minute: 57 to 59; hour: 0; day: every day; month: December; weekday: Sunday, Saturday",
 	} {
 		s, err := Parse(text)

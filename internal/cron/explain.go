@@ -16,7 +16,7 @@ func (s Schedule) Explain() []string {
 	case s.restricted(day) && s.restricted(weekday):
 		lines[weekday] += ", or one of the days above"
 	case !s.restricted(weekday):
-		lines[weekday] = "weekday: every day of the week" // "every weekday" would mean Monday to Friday
+		lines[weekday] = "weekday: every day" // "every weekday" would mean Monday to Friday
 	}
 	if s.zone != nil {
 		lines = append(lines, "time zone: "+s.zone.String())

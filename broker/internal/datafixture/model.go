@@ -55,16 +55,21 @@ func (w *workload) each(s site, part func(*family)) {
 	}
 }
 
-// awaitOccurrence waits until all families have claimed the next minute.
+// awaitOccurrence waits until all families have claimed the next minute, for a live schedule and for one with a queue.
 func (w *workload) awaitOccurrence(s site) {
-	w.fired = time.Now().UTC().Truncate(time.Minute).Add(time.Minute)
+	const margin = 10 * time.Second // for defining the schedules before that minute
+	w.fired = time.Now().UTC().Add(margin).Truncate(time.Minute).Add(time.Minute)
+	time.Sleep(time.Until(w.fired.Add(-margin)))
+	misses := map[*family]uint64{} // of the live one, which has no subscriber
+	w.each(s, func(f *family) {
+		f.defineYearly(w.fired)
+		misses[f] = f.everyMinute().Misses
+	})
 	time.Sleep(time.Until(w.fired))
-	for _, number := range familyNumbers {
-		await("an occurrence", func() bool {
-			last, err := time.Parse(time.RFC3339, (&client{site: s, number: number}).everyMinute().LastAt)
-			return err == nil && !last.Before(w.fired)
-		})
-	}
+	w.each(s, func(f *family) {
+		await("an occurrence", func() bool { return f.everyMinute().Misses > misses[f] })
+		f.awaitYearly(w.fired)
+	})
 }
 
 func (w *workload) checkSameMinute() {
@@ -89,6 +94,7 @@ func (w *workload) contents(writer string) string {
 		for _, entry := range f.schedules {
 			out.addSchedule(entry)
 		}
+		f.describeYearly(&out, w.fired)
 		out.addClaim(w.fired)
 		lines, highestID = append(lines, out.lines...), max(highestID, f.highestID)
 	}

@@ -41,6 +41,16 @@ func (c *client) readSchedules(out *facts) {
 		}
 		request.Continuation, request.HasContinuation = page.Continuation, true
 	}
+	var described wire.ScheduleDescribeReply
+	for request := (wire.ScheduleDescribeRequest{}); !request.HasAfter || described.HasNext; {
+		c.call(wire.TypeScheduleDescribe, &request, &described)
+		for _, s := range described.Schedules {
+			if s.HasQueue {
+				out.addTarget(s)
+			}
+		}
+		request.After, request.HasAfter = described.Next, true
+	}
 	out.addClaim(must(time.Parse(time.RFC3339, c.everyMinute().NextAt)).Add(-time.Minute))
 }
 

@@ -1247,6 +1247,8 @@ var Capability = {
   transfer: 262144,
   /** Queue messages with options and history, stored reservations and outcomes. */
   jobs: 524288,
+  /** Schedules with a queue, and occurrences with their due time. */
+  scheduleJobs: 1048576,
   /** A cancelled RPC handler that runs on keeps its credit and does not cost its session. */
   slowHandlers: 2097152
 };
@@ -1461,7 +1463,7 @@ function textOf(problem) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.1.0";
-var specFingerprint = 0xe8cbd67dfd240a5cn;
+var specFingerprint = 0x948ac9cc0d661cb6n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -3330,7 +3332,10 @@ var classes = {
   704: "request",
   705: "push",
   706: "request",
-  707: "request"
+  707: "request",
+  708: "request",
+  709: "request",
+  710: "push"
 };
 function recordClass(type) {
   return classes[type];
@@ -3587,7 +3592,7 @@ var Session = class {
     this.#transport = transport;
     const greeted = this.#greeted;
     const stop = onAbort(signal, () => this.end(signal.reason));
-    const capabilities = wanted.reduce((all, one) => all | one) | Capability.slowHandlers;
+    const capabilities = wanted.reduce((all, one) => all | one) | Capability.scheduleJobs | Capability.slowHandlers;
     transport.send([
       concat([
         record(connect, { token: this.#token }),

@@ -20,6 +20,8 @@ type Session struct {
 	Full, Unlabelled bool
 	// With Slow what Resume is given waits for CatchUp.
 	Slow bool
+	// Wanted are the optional capabilities of its CLIENT_HELLO.
+	Wanted wire.Capabilities
 
 	world  *World
 	power  *power
@@ -163,6 +165,7 @@ func (s *Session) End() {
 
 func (s *Session) Number() uint64                                      { return s.number }
 func (s *Session) Family() uint32                                      { return s.FamilyNumber }
+func (s *Session) Wants(c wire.Capabilities) bool                      { return s.Wanted&c != 0 }
 func (s *Session) Negotiated() bool                                    { return true }
 func (s *Session) Authorize(wire.AccessLevel, pattern.Selector) bool   { return true }
 func (s *Session) AuthorizeRoute(wire.AccessLevel, pattern.Route) bool { return true }

@@ -91,11 +91,11 @@ func (w *World) open(files *vfs.MemFS, wall time.Time) {
 	}
 	w.Clock, w.registry = clock.NewManual(wall), prometheus.NewRegistry()
 	w.Store = store.New(&w.Limits, w.Clock, metrics.NewStorage(w.registry), fail)
-	env := domain.Env{Limits: &w.Limits, Clock: w.Clock, Store: w.Store, Log: cmp.Or(w.options.Log, slog.New(slog.DiscardHandler))}
+	env := domain.NewEnv(&w.Limits, w.Clock, w.Store, cmp.Or(w.options.Log, slog.New(slog.DiscardHandler)))
 	w.KV = kv.New(env, metrics.NewKV(w.registry))
 	w.Queue = queue.New(env, metrics.NewQueue(w.registry), [32]byte{byte(w.random.Uint32())})
 	w.Stream = stream.New(env, metrics.NewStream(w.registry), w.options.Retention, "auto")
-	w.Schedule = schedule.New(env, metrics.NewSchedule(w.registry))
+	w.Schedule = schedule.New(env, metrics.NewSchedule(w.registry), w.Queue)
 	w.table = dispatch.New(w.Limits, dispatch.Handlers{KV: w.KV, Queue: w.Queue, Stream: w.Stream, Schedule: w.Schedule})
 	if err := w.Store.Open(w.gate, w.domains()...); err != nil {
 		w.tb.Fatalf("seed %d: %v", w.options.Seed, err)

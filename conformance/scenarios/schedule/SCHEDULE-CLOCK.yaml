@@ -45,3 +45,11 @@ steps:
         - count: {peer: $row.peer, dir: down, message: schedule.notify, is: 0}
         - advance: {s: 4}
         - count: {peer: $row.peer, dir: down, message: schedule.notify, is: 1}
+  # A clock that is 8 hours ahead for two seconds serves the minute in which it lands, and silences nothing.
+  - wall: {ms: 28800000, side: broker}
+  - advance: {s: 2}
+  - wall: {ms: -28800000, side: broker}
+  - advance: {s: 50}
+  - count: {peer: far_back, dir: down, message: schedule.notify, is: 2}
+  - advance: {s: 10}
+  - count: {peer: far_back, dir: down, message: schedule.notify, is: 3}

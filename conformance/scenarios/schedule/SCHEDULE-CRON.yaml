@@ -11,8 +11,8 @@ vars: {R: "schedule://$REALM/a/s"}
 steps:
   - peer: p1
   - each:
-      in: ["", "* * * *", "* * * * * *", "60 * * * *", "* 24 * * *", "* * 0 * *", "* * 32 * *", "* * * 13 *", "* * * * 7", "* * * JAN *", "* * * * MON",
-           "*/0 * * * *", "5-1 * * * *", "1,,2 * * * *", "@hourly", "0 0 30 2 *"]
+      in: ["", "* * * *", "* * * * * *", "60 * * * *", "* 24 * * *", "* * 0 * *", "* * 32 * *", "* * * 13 *", "* * * * 8", "* * * MON *", "* * L * *",
+           "*/0 * * * *", "5-1 * * * *", "1,,2 * * * *", "@every 5m", "@reboot", "0 0 30 2 *"]
       var: cron
       steps: [{do: schedule.create, on: p1, args: {route: $R/bad, cron: $cron, mode: 0, payload: ""}, err: SCHEDULE_INVALID_CRON}]
   - {do: schedule.subscribe, on: p1, args: {selector: "$R/*"}}
@@ -28,6 +28,9 @@ steps:
         - {name: weekday, cron: "* * * * 0,1,3-6", times: 0}
         - {name: by_day, cron: "4 * 1 * 0", times: 1}
         - {name: by_weekday, cron: "4 * 2 * 2", times: 1}
+        - {name: names, cron: "2/2 0 ? jan TUE-SUN", times: 3}
+        - {name: sunday, cron: "* * * * 3-7", times: 0}
+        - {name: shorthand, cron: "@hourly", times: 0}
         - {name: unrestricted, cron: "4 * 2 * 0-6", times: 0}
   - each: {in: $rows, var: row, steps: [{do: schedule.create, on: p1, args: {route: $R/$row.name, cron: $row.cron, mode: 0, payload: ""}}]}
   - advance: {s: 361}

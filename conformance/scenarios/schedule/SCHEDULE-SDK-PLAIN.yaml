@@ -15,7 +15,7 @@ steps:
   - {do: schedule.create, on: c1, args: {route: $R/2, cron: "5 4 * * *", bytes: $large, single: true}}
   - {do: schedule.create_many, on: c1, args: {entries: [{route: $R/4, cron: "0 0 1 1 *"}, {route: $R/3, cron: "0 * * * *", bytes: "0a", single: true}]}}
   - {do: schedule.cancel, on: c1, args: {route: $R/4}}
-  - {do: schedule.create, on: c1, args: {route: $R/5, cron: "@daily"}, err: SCHEDULE_INVALID_CRON}
+  - {do: schedule.create, on: c1, args: {route: $R/5, cron: "@reboot"}, err: SCHEDULE_INVALID_CRON}
   - {do: schedule.create, on: c1, args: {route: $R, cron: "* * * * *"}, err: config.invalid}
   - {do: schedule.create_many, on: c1, args: {entries: [{route: $R/5, cron: "* * * * *"}, {route: "$R/*", cron: "* * * * *"}]}, err: config.invalid}
   - {do: schedule.cancel, on: c1, args: {route: "$R/*"}, err: config.invalid}

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 id: SCHEDULE-SDK-SUBSCRIBE
-title: occurrences come with their payload, and behind a gap after a restart
-proves: [H-20]
+title: occurrences come with their payload and due time, and behind a gap after a restart
+proves: [H-19, H-20]
 subject: client
 time: virtual
 needs: [schedule]
@@ -12,7 +12,7 @@ steps:
   - {do: schedule.create, on: c1, args: {route: $R/run, cron: "* * * * *", bytes: "0a"}}
   - {do: schedule.subscribe, on: c1, as: s1, args: {selector: "schedule://$REALM/**"}}
   - advance: {s: 60, only: broker}
-  - {do: sub.read, of: s1, ok: {items: [{route: $R/run, bytes: "0a"}]}}
+  - {do: sub.read, of: s1, ok: {items: [{route: $R/run, bytes: "0a", due_ms: 1893456060000}]}}
   - restart_broker: b1
   - event: {of: c1, ev: client.state, where: {state: reconnecting}}
   - settle: all

@@ -343,8 +343,16 @@ type Schedule struct {
 	Route string `json:"route"`
 	// Its cron expression.
 	Cron string `json:"cron"`
-	// broadcast or single.
+	// broadcast, single or queue.
 	Mode string `json:"mode"`
+	// The zone in which the expression is read.
+	TimeZone string `json:"time_zone"`
+	// The queue that gets its jobs.
+	Queue string `json:"queue,omitempty"`
+	// With a queue: once, all or skip.
+	Missed string `json:"missed,omitempty"`
+	// Occurrences that got no job. Without a queue, those that no subscriber took in this lifetime of the broker.
+	Misses uint64 `json:"misses"`
 	// Its next occurrence, RFC 3339.
 	NextAt string `json:"next_at"`
 	// Its last occurrence in this lifetime of the broker, RFC 3339.

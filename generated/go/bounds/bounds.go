@@ -529,13 +529,13 @@ const (
 	// StreamRetentionBytesPerSec: bytes removed in a second, incl. overhead, per family. An operator may change it. Beyond
 	// it: retention falls behind.
 	StreamRetentionBytesPerSec = 67108864
-	// ScheduleCronBytesMax: bytes, per 700, 706. Beyond it: 7002.
+	// ScheduleCronBytesMax: bytes, per 700, 706, 708. Beyond it: 7002.
 	ScheduleCronBytesMax = 256
-	// ScheduleEntryBytesMax: bytes, route + cron + payload, per 700, 706. Beyond it: 7004.
+	// ScheduleEntryBytesMax: bytes, route + cron + payload + queue, per 700, 706, 708. Beyond it: 7004.
 	ScheduleEntryBytesMax = 61000
 	// ScheduleBatchMax: entries, per 706. Beyond it: 7004.
 	ScheduleBatchMax = 256
-	// ScheduleListPageMax: entries, per 702, 707. Beyond it: treated as 1,000.
+	// ScheduleListPageMax: entries, per 702, 707, 709. Beyond it: treated as 1,000.
 	ScheduleListPageMax = 1000
 	// ScheduleCursorBytesMax: bytes, per 707. Beyond it: 7004.
 	ScheduleCursorBytesMax = 4224
@@ -552,8 +552,18 @@ const (
 	ScheduleBurstBytesMax = 262144
 	// ScheduleSpreadMs: ms, per bursts of one minute.
 	ScheduleSpreadMs = 750
-	// ScheduleClaimAheadSecs: s, per start of the broker. Beyond it: the claim is ignored (H-07).
+	// ScheduleClaimAheadSecs: s, per step of the clock, and stored times ahead of it. Beyond it: the step is logged, and
+	// times in the future are ignored (H-07, H-12, S-29).
 	ScheduleClaimAheadSecs = 3600
+	// ClockStepPauseSecs: s, per after a step beyond schedule_claim_ahead_secs. Beyond it: schedules with a queue and
+	// stream retention follow the new time.
+	ClockStepPauseSecs = 60
+	// ScheduleCatchUpMax: jobs, per definition with the policy all, after downtime. An operator may change it. Beyond it:
+	// older occurrences count as missed (H-17).
+	ScheduleCatchUpMax = 1000
+	// ScheduleJobsBytesMax: bytes of definitions, per jobs that are written at once. Beyond it: continue with the next
+	// write.
+	ScheduleJobsBytesMax = 1048576
 )
 
 // Chooser defines whose value is compared with a bound.
@@ -827,10 +837,10 @@ var All = []Bound{
 	{Name: "stream_family_bytes_max", Default: StreamFamilyBytesMax, Least: 1, Unit: "bytes of the routes of its resources", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "The route of every resource is kept in memory, and streams_per_family_max alone would allow 4 GB."},
 	{Name: "stream_batch_total_bytes_max", Default: StreamBatchTotalBytesMax, Least: 1, Unit: "bytes incl. overhead and routes", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "The per-session limits alone would allow 256 GiB."},
 	{Name: "stream_retention_bytes_per_sec", Default: StreamRetentionBytesPerSec, Least: 1, Unit: "bytes removed in a second, incl. overhead", Scope: "family", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "retention falls behind", Because: "It shares the disk with commits."},
-	{Name: "schedule_cron_bytes_max", Default: ScheduleCronBytesMax, Unit: "bytes", Scope: "700, 706", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7002", Because: "only that request needs to fail"},
-	{Name: "schedule_entry_bytes_max", Default: ScheduleEntryBytesMax, Unit: "bytes, route + cron + payload", Scope: "700, 706", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7004", Because: "only that request needs to fail"},
+	{Name: "schedule_cron_bytes_max", Default: ScheduleCronBytesMax, Unit: "bytes", Scope: "700, 706, 708", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7002", Because: "only that request needs to fail"},
+	{Name: "schedule_entry_bytes_max", Default: ScheduleEntryBytesMax, Unit: "bytes, route + cron + payload + queue", Scope: "700, 706, 708", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7004", Because: "only that request needs to fail"},
 	{Name: "schedule_batch_max", Default: ScheduleBatchMax, Unit: "entries", Scope: "706", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7004", Because: "only that request needs to fail"},
-	{Name: "schedule_list_page_max", Default: ScheduleListPageMax, Unit: "entries", Scope: "702, 707", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 1,000", Because: "returning less than requested is valid"},
+	{Name: "schedule_list_page_max", Default: ScheduleListPageMax, Unit: "entries", Scope: "702, 707, 709", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 1,000", Because: "returning less than requested is valid"},
 	{Name: "schedule_cursor_bytes_max", Default: ScheduleCursorBytesMax, Unit: "bytes", Scope: "707", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7004", Because: "only that request needs to fail"},
 	{Name: "schedules_per_family_max", Default: SchedulesPerFamilyMax, Least: 1, Unit: "definitions", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "7003", Because: "only that request needs to fail"},
 	{Name: "schedule_family_bytes_max", Default: ScheduleFamilyBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "7003", Because: "Definitions are kept in memory."},
@@ -838,5 +848,8 @@ var All = []Bound{
 	{Name: "schedule_list_default", Default: ScheduleListDefault, Unit: "entries", Scope: "702, 707", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "The page size for a request without a limit."},
 	{Name: "schedule_burst_bytes_max", Default: ScheduleBurstBytesMax, Unit: "bytes of definitions", Scope: "occurrences that are delivered at once", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "continue with the next burst (H-08)", Because: "A sixteenth of the NOTIFY budget of a session, as storage_slice_max is of its frames."},
 	{Name: "schedule_spread_ms", Default: ScheduleSpreadMs, Unit: "ms", Scope: "bursts of one minute", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "The rest of the second in H-08 is for syncing the claim and sending the last burst."},
-	{Name: "schedule_claim_ahead_secs", Default: ScheduleClaimAheadSecs, Unit: "s", Scope: "start of the broker", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the claim is ignored (H-07)", Because: "A clock that was far ahead must not silence schedules beyond a restart."},
+	{Name: "schedule_claim_ahead_secs", Default: ScheduleClaimAheadSecs, Unit: "s", Scope: "step of the clock, and stored times ahead of it", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the step is logged, and times in the future are ignored (H-07, H-12, S-29)", Because: "A clock that was far ahead must not silence schedules or stop retention."},
+	{Name: "clock_step_pause_secs", Default: ClockStepPauseSecs, Unit: "s", Scope: "after a step beyond schedule_claim_ahead_secs", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "schedules with a queue and stream retention follow the new time", Because: "A clock that is wrong for a moment must not make jobs or delete records."},
+	{Name: "schedule_catch_up_max", Default: ScheduleCatchUpMax, Least: 1, Unit: "jobs", Scope: "definition with the policy all, after downtime", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "older occurrences count as missed (H-17)", Because: "A long downtime must not flood a queue."},
+	{Name: "schedule_jobs_bytes_max", Default: ScheduleJobsBytesMax, Unit: "bytes of definitions", Scope: "jobs that are written at once", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "continue with the next write", Because: "Schedules must leave storage_pending_bytes_max to requests."},
 }

@@ -149,6 +149,7 @@ type Limits struct {
 	StreamRetentionBytesPerSec     int64 // bytes removed in a second, incl. overhead
 	SchedulesPerFamilyMax          int64 // definitions
 	ScheduleFamilyBytesMax         int64 // bytes incl. overhead
+	ScheduleCatchUpMax             int64 // jobs
 }
 
 // Default returns the limits that hold when an operator changed none.
@@ -294,6 +295,7 @@ func Default() Limits {
 		StreamRetentionBytesPerSec:     StreamRetentionBytesPerSec,
 		SchedulesPerFamilyMax:          SchedulesPerFamilyMax,
 		ScheduleFamilyBytesMax:         ScheduleFamilyBytesMax,
+		ScheduleCatchUpMax:             ScheduleCatchUpMax,
 	}
 }
 
@@ -612,6 +614,8 @@ func (l *Limits) field(name string) *int64 {
 		return &l.SchedulesPerFamilyMax
 	case "schedule_family_bytes_max":
 		return &l.ScheduleFamilyBytesMax
+	case "schedule_catch_up_max":
+		return &l.ScheduleCatchUpMax
 	}
 	return nil
 }

@@ -274,6 +274,14 @@ func (t *Table) Dispatch(s peer.Session, call peer.Call, value []byte) Outcome {
 		if t.Schedule != nil {
 			return t.scheduleListV2(s, call, value)
 		}
+	case wire.TypeScheduleDefine:
+		if t.Schedule != nil {
+			return t.scheduleDefine(s, call, value)
+		}
+	case wire.TypeScheduleDescribe:
+		if t.Schedule != nil {
+			return t.scheduleDescribe(s, call, value)
+		}
 	}
 	return Unknown
 }

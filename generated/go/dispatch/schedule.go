@@ -28,6 +28,10 @@ type ScheduleHandler interface {
 	CreateBatch(s peer.Session, call peer.Call, req wire.ScheduleCreateBatchRequestView, beyondBound error)
 	// ListV2: read one page of definitions behind another.
 	ListV2(s peer.Session, call peer.Call, req wire.ScheduleListV2RequestView)
+	// Define: store a definition with its options, in place of any with the same route.
+	Define(s peer.Session, call peer.Call, route pattern.Route, req wire.ScheduleDefineRequestView)
+	// Describe: read one page of definitions with their options and state.
+	Describe(s peer.Session, call peer.Call, req wire.ScheduleDescribeRequestView)
 	Refuser
 }
 
@@ -202,5 +206,54 @@ func (t *Table) scheduleListV2(s peer.Session, call peer.Call, value []byte) Out
 		return Done
 	}
 	t.Schedule.ListV2(s, call, req)
+	return Done
+}
+
+// scheduleDefine serves message 708.
+func (t *Table) scheduleDefine(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.ScheduleDefineRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Schedule.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Schedule.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Schedule.Refuse(s, call, "", wire.CodeScheduleParseError, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+		t.Schedule.Refuse(s, call, target.Text(), wire.CodeScheduleUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Schedule.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Schedule.Define(s, call, target, req)
+	return Done
+}
+
+// scheduleDescribe serves message 709.
+func (t *Table) scheduleDescribe(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.ScheduleDescribeRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Schedule.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	if !s.Authorize(wire.AccessRead, everySchedule) {
+		t.Schedule.Refuse(s, call, "", wire.CodeScheduleUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Schedule.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Schedule.Describe(s, call, req)
 	return Done
 }

@@ -155,7 +155,8 @@ func decodeQueueMessageInfo(r wire.QueueMessageInfo) (v QueueMessageInfo) {
 type ScheduleEntry struct {
 	// The identity of the definition, such as schedule://acme/ops/report/run.
 	Route string
-	// When it is due: minute, hour, day, month and weekday, in UTC. The limit is 256 bytes (schedule_cron_bytes_max).
+	// When it is due: minute, hour, day, month and weekday. It is read in UTC unless it starts with a prefix such as
+	// CRON_TZ=Europe/Berlin. The limit is 256 bytes (schedule_cron_bytes_max).
 	Cron string
 	// The body of every occurrence. The limit is 61000 bytes (schedule_entry_bytes_max). The default is empty.
 	Payload []byte
@@ -177,6 +178,79 @@ func decodeScheduleEntry(r wire.ScheduleEntry) (v ScheduleEntry) {
 	v.Cron = r.Cron
 	v.Payload = r.Payload
 	v.Single = r.Mode != 0
+	return v
+}
+
+// ScheduleReceipt is the result of schedule.define.
+type ScheduleReceipt struct {
+	// When the schedule is next due.
+	NextAt time.Time
+	// What is valid in the expression but probably not meant, such as a step larger than its range. It is usually
+	// empty.
+	Warning string
+}
+
+func decodeScheduleReceipt(r wire.ScheduleDefineReply) (v ScheduleReceipt) {
+	v.NextAt = decodeInstant(r.NextAt)
+	v.Warning = r.Warning
+	return v
+}
+
+// ScheduleMissedPolicy is which occurrences get a job after downtime or a full queue. The others count as missed.
+type ScheduleMissedPolicy string
+
+// The values of ScheduleMissedPolicy.
+const (
+	// Only the latest.
+	ScheduleMissedPolicyOnce ScheduleMissedPolicy = "once"
+	// The latest ones up to the broker's schedule_catch_up_max, oldest first.
+	ScheduleMissedPolicyAll ScheduleMissedPolicy = "all"
+	// Only one that is less than a minute old.
+	ScheduleMissedPolicySkip ScheduleMissedPolicy = "skip"
+)
+
+var numbersOfScheduleMissedPolicy = map[ScheduleMissedPolicy]wire.ScheduleMissedPolicy{
+	ScheduleMissedPolicyOnce: 0,
+	ScheduleMissedPolicyAll:  1,
+	ScheduleMissedPolicySkip: 2,
+}
+
+// ScheduleInfo is a definition with its options and its state.
+type ScheduleInfo struct {
+	// The identity of the definition.
+	Route string
+	// The cron expression, including any time zone prefix. The limit is 256 bytes (schedule_cron_bytes_max).
+	Cron string
+	// The body of every occurrence. The limit is 61000 bytes (schedule_entry_bytes_max).
+	Payload []byte
+	// The zone in which the expression is read. The limit is 256 bytes (schedule_cron_bytes_max).
+	TimeZone string
+	// Whether each occurrence goes to only one subscriber.
+	Single bool
+	// With a queue, how many occurrences got no job. Without one, how many no subscriber took since the broker started.
+	Misses uint64
+	// When it is next due. It is truncated to milliseconds.
+	NextAt time.Time
+	// The queue that gets the jobs, if there is one. The limit is 4096 bytes (route_bytes_max). The default is empty.
+	Queue string
+	// The policy after downtime, if there is a queue. The default is unset.
+	Missed ScheduleMissedPolicy
+}
+
+func decodeScheduleInfo(r wire.ScheduleInfo) (v ScheduleInfo) {
+	v.Route = r.Route
+	v.Cron = r.Cron
+	v.Payload = r.Payload
+	v.TimeZone = r.TimeZone
+	v.Single = r.Single
+	v.Misses = r.Misses
+	v.NextAt = decodeInstant(r.NextAt)
+	if r.HasQueue {
+		v.Queue = r.Queue
+	}
+	if r.HasMissed {
+		v.Missed = decodeWord(r.Missed, numbersOfScheduleMissedPolicy)
+	}
 	return v
 }
 
@@ -393,10 +467,11 @@ func (c *QueueClient) ReadBody(ctx context.Context, route string, messageID uint
 	return v, nil
 }
 
-// Create stores a definition, replacing any with the same route. The broker validates the cron expression.
+// Create stores a definition for live subscribers, replacing any with the same route. It fails if that one has a
+// queue. The broker validates the cron expression.
 //
 // The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
-// schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
+// schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout, schedule.invalid_target.
 //
 // entry: One definition.
 func (c *ScheduleClient) Create(ctx context.Context, entry ScheduleEntry) error {
@@ -421,7 +496,7 @@ func (c *ScheduleClient) Cancel(ctx context.Context, route string) error {
 // CreateMany stores one or more definitions with distinct routes, all or none.
 //
 // The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
-// schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
+// schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout, schedule.invalid_target.
 //
 // entries: The definitions. It holds at most 256 items (schedule_batch_max).
 func (c *ScheduleClient) CreateMany(ctx context.Context, entries []ScheduleEntry) error {
@@ -448,6 +523,88 @@ func (c *ScheduleClient) List(ctx context.Context) iter.Seq2[ScheduleEntry, erro
 		return listingPage[ScheduleEntry, string]{
 			items: decodeItems(r.Entries, func(one wire.ScheduleEntry) ScheduleEntry { return decodeScheduleEntry(one) }),
 			more:  r.HasMore, next: r.Continuation, hasNext: r.HasContinuation,
+		}, err
+	})
+}
+
+// DefineOptions are the options of Define. Nil and the zero value mean the defaults.
+type DefineOptions struct {
+	// The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue.
+	// The limit is 4096 bytes (route_bytes_max). The default is empty.
+	Queue string
+	// Which occurrences get a job after downtime or a full queue. It needs a queue, and the default is once. The
+	// default is unset.
+	Missed ScheduleMissedPolicy
+	// An IANA name such as Europe/Berlin, which the broker adds to the expression as a CRON_TZ prefix. The default is
+	// UTC. The limit is 256 bytes (schedule_cron_bytes_max). The default is empty.
+	TimeZone string
+	// Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a queue. The
+	// default is false.
+	Single bool
+}
+
+// Define stores a definition, replacing any with the same route. With a queue, each occurrence becomes one message
+// in that queue or counts as missed, even across crashes. The message has the payload as its body, and the headers
+// fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
+// subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. It fails with
+// conn.unsupported if the broker lacks the capability schedule_jobs.
+//
+// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+// schedule.invalid_cron, schedule.invalid_target, schedule.limit, schedule.timeout.
+//
+// route: The identity of the definition, such as schedule://acme/ops/report/run.
+//
+// cron: When it is due, as in a crontab: 0 9 * * MON-FRI, or @daily. The limit is 256 bytes
+// (schedule_cron_bytes_max).
+//
+// payload: The body of every occurrence. Together with route, cron and queue it must fit schedule_entry_bytes_max.
+// The limit is 65535 bytes (record_value_max).
+func (c *ScheduleClient) Define(ctx context.Context, route string, cron string, payload []byte, o *DefineOptions) (v ScheduleReceipt, err error) {
+	o = cmp.Or(o, &DefineOptions{})
+	e := encoder{op: &sdk.ScheduleDefineOperation, route: route}
+	var request wire.ScheduleDefineRequest
+	request.Route = route
+	request.Cron = cron
+	request.Payload = payload
+	if o.Queue != "" {
+		request.Queue, request.HasQueue = o.Queue, true
+	}
+	if o.Missed != "" {
+		request.Missed, request.HasMissed = encodeWord(&e, "missed", o.Missed, numbersOfScheduleMissedPolicy), true
+	}
+	if o.TimeZone != "" {
+		request.TimeZone, request.HasTimeZone = o.TimeZone, true
+	}
+	if o.Single {
+		request.Single, request.HasSingle = o.Single, true
+	}
+	var r wire.ScheduleDefineReply
+	if err := e.ask(ctx, c.client, &request, &r); err != nil {
+		return v, err
+	}
+	return decodeScheduleReceipt(r), nil
+}
+
+// DescribeOptions are the options of Describe. Nil and the zero value mean the defaults.
+type DescribeOptions struct {
+}
+
+// Describe yields every definition with its queue, time zone, misses and next due time, ordered by route. It needs
+// read access to schedule://**. It requests each page when the iteration reaches it, and stops at the first error.
+// It fails with conn.unsupported if the broker lacks the capability schedule_jobs.
+//
+// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
+func (c *ScheduleClient) Describe(ctx context.Context, o *DescribeOptions) iter.Seq2[ScheduleInfo, error] {
+	e := encoder{op: &sdk.ScheduleDescribeOperation, route: ""}
+	var request wire.ScheduleDescribeRequest
+	return paged(&e, func(cursor string, resumed bool) (listingPage[ScheduleInfo, string], error) {
+		request := request // each loop over the result starts from the first page
+		request.After, request.HasAfter = cursor, resumed
+		var r wire.ScheduleDescribeReply
+		err := e.ask(ctx, c.client, &request, &r)
+		return listingPage[ScheduleInfo, string]{
+			items: decodeItems(r.Schedules, func(one wire.ScheduleInfo) ScheduleInfo { return decodeScheduleInfo(one) }),
+			more:  r.HasNext, next: r.Next, hasNext: r.HasNext,
 		}, err
 	})
 }

@@ -79,7 +79,7 @@ const (
 	CodeScheduleInvalidCron                Code = "schedule.invalid_cron"                 // the cron expression is invalid or never matches
 	CodeScheduleLimit                      Code = "schedule.limit"                        // too many schedules
 	CodeScheduleParseError                 Code = "schedule.parse_error"                  // malformed request, invalid route or size limit
-	CodeScheduleInvalidTarget              Code = "schedule.invalid_target"               // reserved; this broker never sends it
+	CodeScheduleInvalidTarget              Code = "schedule.invalid_target"               // the queue or its options are invalid, or CREATE would remove a schedule's queue
 	CodeScheduleInvalidSubscriptionPattern Code = "schedule.invalid_subscription_pattern" // the selector is invalid
 	CodeScheduleSubscriptionLimit          Code = "schedule.subscription_limit"           // too many subscriptions in this session
 	CodeScheduleInvalidDeliveryMode        Code = "schedule.invalid_delivery_mode"        // mode byte not 0 or 1
@@ -279,6 +279,8 @@ const (
 	OpScheduleCancel     = "schedule.cancel"      // Remove a definition. One that does not exist counts as removed.
 	OpScheduleCreateMany = "schedule.create_many" // Store several definitions, all or none. Access is needed to every route.
 	OpScheduleList       = "schedule.list"        // Read one page of definitions behind another.
+	OpScheduleDefine     = "schedule.define"      // Store a definition with its options, in place of any with the same route.
+	OpScheduleDescribe   = "schedule.describe"    // Read one page of definitions with their options and state.
 )
 
 // Names of attributes of spans and metrics. Concrete routes are for spans and logs only, tokens for nothing.

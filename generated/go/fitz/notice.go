@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/route"
@@ -21,6 +22,7 @@ type Notice struct {
 	Body    []byte        // of a notice, or the payload of a schedule; a hint of KV or of a queue has none
 	Backlog *QueueBacklog // of a hint of a queue, else nil
 	Gap     *NoticeGap    // not nil: this is no notice, but the place where some are or may be missing
+	Due     time.Time     // the minute for which a schedule fired; zero for other notices and from a 0.1.0 broker
 }
 
 // NoticeGap describes notices that a subscription has missed (N-14).
@@ -278,6 +280,13 @@ func decodeOccurrence(value []byte) (uint64, any, error) {
 	var view wire.ScheduleNotifyView
 	err := view.DecodeValue(value)
 	return routed(&route.Schedule, view.SubscriptionID, view.ConcreteRoute, Notice{Body: view.Payload}, err)
+}
+
+func decodeDue(value []byte) (uint64, any, error) {
+	var view wire.ScheduleDueView
+	err := view.DecodeValue(value)
+	occurrence := Notice{Body: view.Payload, Due: decodeInstant(view.DueAt)}
+	return routed(&route.Schedule, view.SubscriptionID, view.ConcreteRoute, occurrence, err)
 }
 
 // routed gives a push its route, which must be one of its domain.

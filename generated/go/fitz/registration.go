@@ -38,6 +38,7 @@ var decoders = map[wire.MessageType]func(value []byte) (id uint64, item any, err
 	wire.TypeQueueNotify:    decodeQueueHint,
 	wire.TypeStreamNotify:   decodeStreamHint,
 	wire.TypeScheduleNotify: decodeOccurrence,
+	wire.TypeScheduleDue:    decodeDue,
 }
 
 // watcher is one user of a registration. Its functions are called in the goroutine that reads and must not wait.

@@ -504,9 +504,12 @@ type Schedule struct {
 	SubEndedTotal prometheus.Counter
 	// Definitions is fitz_schedule_definitions: definitions.
 	Definitions prometheus.Gauge
-	// OccurrencesTotal is fitz_schedule_occurrences_total: occurrences, with or without a receiver.
+	// OccurrencesTotal is fitz_schedule_occurrences_total: occurrences that became a job or that a subscriber took.
 	OccurrencesTotal prometheus.Counter
-	// LagSeconds is fitz_schedule_lag_seconds: time from the start of a minute until a family's occurrences are delivered.
+	// MissedTotal is fitz_schedule_missed_total: occurrences that got no job in their queue, or that no subscriber took.
+	MissedTotal prometheus.Counter
+	// LagSeconds is fitz_schedule_lag_seconds: time from the start of a minute until a family's live occurrences are
+	// delivered.
 	LagSeconds prometheus.Histogram
 }
 
@@ -522,8 +525,9 @@ func NewSchedule(reg prometheus.Registerer) *Schedule {
 		NotifyDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_schedule_notify_dropped_total", Help: "NOTIFY frames dropped because an outbound queue was full."}),
 		SubEndedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_schedule_sub_ended_total", Help: "Registrations that the broker ended."}),
 		Definitions:        factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_schedule_definitions", Help: "Definitions."}),
-		OccurrencesTotal:   factory.NewCounter(prometheus.CounterOpts{Name: "fitz_schedule_occurrences_total", Help: "Occurrences, with or without a receiver."}),
-		LagSeconds:         factory.NewHistogram(prometheus.HistogramOpts{Name: "fitz_schedule_lag_seconds", Help: "Time from the start of a minute until a family's occurrences are delivered.", Buckets: []float64{0.01, 0.1, 0.5, 1.0, 5.0, 30.0}}),
+		OccurrencesTotal:   factory.NewCounter(prometheus.CounterOpts{Name: "fitz_schedule_occurrences_total", Help: "Occurrences that became a job or that a subscriber took."}),
+		MissedTotal:        factory.NewCounter(prometheus.CounterOpts{Name: "fitz_schedule_missed_total", Help: "Occurrences that got no job in their queue, or that no subscriber took."}),
+		LagSeconds:         factory.NewHistogram(prometheus.HistogramOpts{Name: "fitz_schedule_lag_seconds", Help: "Time from the start of a minute until a family's live occurrences are delivered.", Buckets: []float64{0.01, 0.1, 0.5, 1.0, 5.0, 30.0}}),
 	}
 }
 

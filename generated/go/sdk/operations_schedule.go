@@ -24,7 +24,7 @@ var ScheduleCreateOperation = Operation{
 
 // ScheduleCreate: store a definition, in place of one with the same route. The broker may reject it with
 // schedule.parse_error, schedule.unauthorized, schedule.backend_error, schedule.invalid_cron,
-// schedule.invalid_delivery_mode, schedule.limit, schedule.timeout. (H-01, H-06, H-13)
+// schedule.invalid_delivery_mode, schedule.limit, schedule.timeout, schedule.invalid_target. (H-01, H-06, H-13)
 func ScheduleCreate(ctx context.Context, c Caller, request *wire.ScheduleCreateRequest) (reply wire.ScheduleCreateReply, err error) {
 	err = c.Exchange(ctx, &ScheduleCreateOperation, request.Route, request, &reply)
 	return reply, err
@@ -111,7 +111,7 @@ var ScheduleCreateBatchOperation = Operation{
 
 // ScheduleCreateBatch: store several definitions, all or none. Access is needed to every route. The broker may reject
 // it with schedule.parse_error, schedule.unauthorized, schedule.backend_error, schedule.invalid_cron,
-// schedule.invalid_delivery_mode, schedule.limit, schedule.timeout. (H-03)
+// schedule.invalid_delivery_mode, schedule.limit, schedule.timeout, schedule.invalid_target. (H-03)
 func ScheduleCreateBatch(ctx context.Context, c Caller, request *wire.ScheduleCreateBatchRequest) (reply wire.ScheduleCreateBatchReply, err error) {
 	err = c.Exchange(ctx, &ScheduleCreateBatchOperation, "", request, &reply)
 	return reply, err
@@ -132,6 +132,48 @@ var ScheduleListV2Operation = Operation{
 // schedule.unauthorized, schedule.backend_error. (H-05)
 func ScheduleListV2(ctx context.Context, c Caller, request *wire.ScheduleListV2Request) (reply wire.ScheduleListV2Reply, err error) {
 	err = c.Exchange(ctx, &ScheduleListV2Operation, "", request, &reply)
+	return reply, err
+}
+
+// ScheduleDefineOperation is what is known of ScheduleDefine.
+var ScheduleDefineOperation = Operation{
+	Check:  checkScheduleRoute,
+	Domain: "schedule",
+	Name:   "schedule.define",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapScheduleJobs
+		return needs
+	},
+	Type: wire.TypeScheduleDefine,
+}
+
+// ScheduleDefine: store a definition with its options, in place of any with the same route. The broker may reject it
+// with schedule.parse_error, schedule.unauthorized, schedule.backend_error, schedule.invalid_cron,
+// schedule.invalid_target, schedule.limit, schedule.timeout. (H-14, H-15, H-16, H-17)
+func ScheduleDefine(ctx context.Context, c Caller, request *wire.ScheduleDefineRequest) (reply wire.ScheduleDefineReply, err error) {
+	err = c.Exchange(ctx, &ScheduleDefineOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// ScheduleDescribeOperation is what is known of ScheduleDescribe.
+var ScheduleDescribeOperation = Operation{
+	Check: func(string) error {
+		return nil
+	},
+	Domain: "schedule",
+	Name:   "schedule.describe",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapScheduleJobs
+		return needs
+	},
+	ReadOnly: true,
+	Type:     wire.TypeScheduleDescribe,
+}
+
+// ScheduleDescribe: read one page of definitions with their options and state. The broker may reject it with
+// schedule.parse_error, schedule.unauthorized, schedule.backend_error. (H-18)
+func ScheduleDescribe(ctx context.Context, c Caller, request *wire.ScheduleDescribeRequest) (reply wire.ScheduleDescribeReply, err error) {
+	err = c.Exchange(ctx, &ScheduleDescribeOperation, "", request, &reply)
 	return reply, err
 }
 

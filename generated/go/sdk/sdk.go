@@ -82,7 +82,7 @@ const (
 	CodeScheduleInvalidCron                = "schedule.invalid_cron"                 // the cron expression is invalid or never matches
 	CodeScheduleLimit                      = "schedule.limit"                        // too many schedules
 	CodeScheduleParseError                 = "schedule.parse_error"                  // malformed request, invalid route or size limit
-	CodeScheduleInvalidTarget              = "schedule.invalid_target"               // reserved; this broker never sends it
+	CodeScheduleInvalidTarget              = "schedule.invalid_target"               // the queue or its options are invalid, or CREATE would remove a schedule's queue
 	CodeScheduleInvalidSubscriptionPattern = "schedule.invalid_subscription_pattern" // the selector is invalid
 	CodeScheduleSubscriptionLimit          = "schedule.subscription_limit"           // too many subscriptions in this session
 	CodeScheduleInvalidDeliveryMode        = "schedule.invalid_delivery_mode"        // mode byte not 0 or 1
@@ -282,6 +282,8 @@ const (
 	OpScheduleCancel     = "schedule.cancel"      // Remove a definition. One that does not exist counts as removed.
 	OpScheduleCreateMany = "schedule.create_many" // Store several definitions, all or none. Access is needed to every route.
 	OpScheduleList       = "schedule.list"        // Read one page of definitions behind another.
+	OpScheduleDefine     = "schedule.define"      // Store a definition with its options, in place of any with the same route.
+	OpScheduleDescribe   = "schedule.describe"    // Read one page of definitions with their options and state.
 )
 
 // Names of attributes of spans and metrics. Concrete routes are for spans and logs only, tokens for nothing.

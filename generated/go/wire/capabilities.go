@@ -28,12 +28,14 @@ const (
 	CapTransfer Capabilities = 1 << 18
 	// CapJobs: queue messages with options and history, stored reservations and outcomes.
 	CapJobs Capabilities = 1 << 19
+	// CapScheduleJobs: schedules with a queue, and occurrences with their due time.
+	CapScheduleJobs Capabilities = 1 << 20
 	// CapSlowHandlers: a cancelled RPC handler that runs on keeps its credit and does not cost its session.
 	CapSlowHandlers Capabilities = 1 << 21
 )
 
 // AnnouncedCapabilities are the bits that a broker of this specification announces.
-const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapJobs | CapSlowHandlers
+const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapJobs | CapScheduleJobs | CapSlowHandlers
 
 // Has reports whether all bits of other are set.
 func (c Capabilities) Has(other Capabilities) bool {
@@ -67,6 +69,8 @@ func capabilityName(bit Capabilities) string {
 		return "transfer"
 	case CapJobs:
 		return "jobs"
+	case CapScheduleJobs:
+		return "schedule_jobs"
 	case CapSlowHandlers:
 		return "slow_handlers"
 	}

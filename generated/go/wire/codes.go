@@ -88,7 +88,7 @@ const (
 	CodeScheduleInvalidCron                Code = 7002 // the cron expression is invalid or never matches
 	CodeScheduleLimit                      Code = 7003 // too many schedules
 	CodeScheduleParseError                 Code = 7004 // malformed request, invalid route or size limit
-	CodeScheduleInvalidTarget              Code = 7005 // reserved; this broker never sends it
+	CodeScheduleInvalidTarget              Code = 7005 // the queue or its options are invalid, or CREATE would remove a schedule's queue
 	CodeScheduleInvalidSubscriptionPattern Code = 7006 // the selector is invalid
 	CodeScheduleSubscriptionLimit          Code = 7007 // too many subscriptions in this session
 	CodeScheduleInvalidDeliveryMode        Code = 7008 // mode byte not 0 or 1
@@ -217,7 +217,7 @@ var Codes = []CodeInfo{
 	{Code: CodeScheduleInvalidCron, Name: "SCHEDULE_INVALID_CRON", Text: "schedule.invalid_cron", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "ScheduleError", Doc: "the cron expression is invalid or never matches"},
 	{Code: CodeScheduleLimit, Name: "SCHEDULE_LIMIT", Text: "schedule.limit", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "ScheduleError", Doc: "too many schedules"},
 	{Code: CodeScheduleParseError, Name: "SCHEDULE_PARSE_ERROR", Text: "schedule.parse_error", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "ScheduleError", Doc: "malformed request, invalid route or size limit"},
-	{Code: CodeScheduleInvalidTarget, Name: "SCHEDULE_INVALID_TARGET", Text: "schedule.invalid_target", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "ScheduleError", Doc: "reserved; this broker never sends it"},
+	{Code: CodeScheduleInvalidTarget, Name: "SCHEDULE_INVALID_TARGET", Text: "schedule.invalid_target", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "ScheduleError", Doc: "the queue or its options are invalid, or CREATE would remove a schedule's queue"},
 	{Code: CodeScheduleInvalidSubscriptionPattern, Name: "SCHEDULE_INVALID_SUBSCRIPTION_PATTERN", Text: "schedule.invalid_subscription_pattern", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SelectorInvalid", Doc: "the selector is invalid"},
 	{Code: CodeScheduleSubscriptionLimit, Name: "SCHEDULE_SUBSCRIPTION_LIMIT", Text: "schedule.subscription_limit", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SubscriptionLimit", Doc: "too many subscriptions in this session"},
 	{Code: CodeScheduleInvalidDeliveryMode, Name: "SCHEDULE_INVALID_DELIVERY_MODE", Text: "schedule.invalid_delivery_mode", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "ScheduleError", Doc: "mode byte not 0 or 1"},

@@ -182,7 +182,12 @@ var Messages = []MessageLayout{
 	{Type: TypeScheduleCreateBatch, Part: Success, ToClient: true, Name: "ScheduleCreateBatchReply", Layout: &layoutScheduleCreateBatchReply, MinSize: ScheduleCreateBatchReplyMinSize, MaxSize: ScheduleCreateBatchReplyMaxSize, New: newValue[ScheduleCreateBatchReply], NewView: newView[ScheduleCreateBatchReplyView]},
 	{Type: TypeScheduleListV2, Part: Ask, ToBroker: true, Name: "ScheduleListV2Request", Layout: &layoutScheduleListV2Request, MinSize: ScheduleListV2RequestMinSize, MaxSize: ScheduleListV2RequestMaxSize, New: newValue[ScheduleListV2Request], NewView: newView[ScheduleListV2RequestView]},
 	{Type: TypeScheduleListV2, Part: Success, ToClient: true, Name: "ScheduleListV2Reply", Layout: &layoutScheduleListV2Reply, MinSize: ScheduleListV2ReplyMinSize, MaxSize: ScheduleListV2ReplyMaxSize, New: newValue[ScheduleListV2Reply], NewView: newView[ScheduleListV2ReplyView]},
+	{Type: TypeScheduleDefine, Part: Ask, ToBroker: true, Name: "ScheduleDefineRequest", Layout: &layoutScheduleDefineRequest, MinSize: ScheduleDefineRequestMinSize, MaxSize: ScheduleDefineRequestMaxSize, New: newValue[ScheduleDefineRequest], NewView: newView[ScheduleDefineRequestView]},
+	{Type: TypeScheduleDefine, Part: Success, ToClient: true, Name: "ScheduleDefineReply", Layout: &layoutScheduleDefineReply, MinSize: ScheduleDefineReplyMinSize, MaxSize: ScheduleDefineReplyMaxSize, New: newValue[ScheduleDefineReply], NewView: newView[ScheduleDefineReplyView]},
+	{Type: TypeScheduleDescribe, Part: Ask, ToBroker: true, Name: "ScheduleDescribeRequest", Layout: &layoutScheduleDescribeRequest, MinSize: ScheduleDescribeRequestMinSize, MaxSize: ScheduleDescribeRequestMaxSize, New: newValue[ScheduleDescribeRequest], NewView: newView[ScheduleDescribeRequestView]},
+	{Type: TypeScheduleDescribe, Part: Success, ToClient: true, Name: "ScheduleDescribeReply", Layout: &layoutScheduleDescribeReply, MinSize: ScheduleDescribeReplyMinSize, MaxSize: ScheduleDescribeReplyMaxSize, New: newValue[ScheduleDescribeReply], NewView: newView[ScheduleDescribeReplyView]},
 	{Type: TypeScheduleNotify, Part: Alone, ToClient: true, Name: "ScheduleNotify", Layout: &layoutScheduleNotify, MinSize: ScheduleNotifyMinSize, MaxSize: ScheduleNotifyMaxSize, New: newValue[ScheduleNotify], NewView: newView[ScheduleNotifyView]},
+	{Type: TypeScheduleDue, Part: Alone, ToClient: true, Name: "ScheduleDue", Layout: &layoutScheduleDue, MinSize: ScheduleDueMinSize, MaxSize: ScheduleDueMaxSize, New: newValue[ScheduleDue], NewView: newView[ScheduleDueView]},
 }
 
 // Inners are the parts that messages share.
@@ -228,6 +233,7 @@ var Inners = []MessageLayout{
 	{Part: Inner, Name: "StreamConditionStartsWith", Layout: &layoutStreamConditionStartsWith, MinSize: StreamConditionStartsWithMinSize, MaxSize: StreamConditionStartsWithMaxSize, New: newValue[StreamConditionStartsWith], NewView: newView[StreamConditionStartsWithView]},
 	{Part: Inner, Name: "StreamConditionAnyOf", Layout: &layoutStreamConditionAnyOf, MinSize: StreamConditionAnyOfMinSize, MaxSize: StreamConditionAnyOfMaxSize, New: newValue[StreamConditionAnyOf], NewView: newView[StreamConditionAnyOfView]},
 	{Part: Inner, Name: "ScheduleEntry", Layout: &layoutScheduleEntry, MinSize: ScheduleEntryMinSize, MaxSize: ScheduleEntryMaxSize, New: newValue[ScheduleEntry], NewView: newView[ScheduleEntryView]},
+	{Part: Inner, Name: "ScheduleInfo", Layout: &layoutScheduleInfo, MinSize: ScheduleInfoMinSize, MaxSize: ScheduleInfoMaxSize, New: newValue[ScheduleInfo], NewView: newView[ScheduleInfoView]},
 }
 
 func newValue[T any, P interface {
@@ -264,6 +270,7 @@ var capabilityNames = []codec.Name{
 	{Number: uint64(CapLiveInventory), Name: "live_inventory"},
 	{Number: uint64(CapTransfer), Name: "transfer"},
 	{Number: uint64(CapJobs), Name: "jobs"},
+	{Number: uint64(CapScheduleJobs), Name: "schedule_jobs"},
 	{Number: uint64(CapSlowHandlers), Name: "slow_handlers"},
 }
 

@@ -90,6 +90,9 @@ const (
 	TypeScheduleNotify       MessageType = 705
 	TypeScheduleCreateBatch  MessageType = 706
 	TypeScheduleListV2       MessageType = 707
+	TypeScheduleDefine       MessageType = 708
+	TypeScheduleDescribe     MessageType = 709
+	TypeScheduleDue          MessageType = 710
 )
 
 // Class is the class of a message (README section 5).
@@ -294,6 +297,12 @@ func LookupMessage(t MessageType) (MessageInfo, bool) {
 		return messageTable[75], true
 	case TypeScheduleListV2:
 		return messageTable[76], true
+	case TypeScheduleDefine:
+		return messageTable[77], true
+	case TypeScheduleDescribe:
+		return messageTable[78], true
+	case TypeScheduleDue:
+		return messageTable[79], true
 	}
 	for _, r := range reservedRanges {
 		if t >= r.from && t <= r.to {
@@ -394,6 +403,9 @@ var messageTable = [...]MessageInfo{
 	{Type: TypeScheduleNotify, Name: "schedule.notify", Domain: "schedule", Class: Push, ToClient: true, Lossy: true},
 	{Type: TypeScheduleCreateBatch, Name: "schedule.create_batch", Domain: "schedule", Class: Request, ToBroker: true, ToClient: true, Form: "plain"},
 	{Type: TypeScheduleListV2, Name: "schedule.list_v2", Domain: "schedule", Class: Request, ToBroker: true, ToClient: true, Form: "coded"},
+	{Type: TypeScheduleDefine, Name: "schedule.define", Domain: "schedule", Class: Request, ToBroker: true, ToClient: true, Needs: CapScheduleJobs, Form: "coded"},
+	{Type: TypeScheduleDescribe, Name: "schedule.describe", Domain: "schedule", Class: Request, ToBroker: true, ToClient: true, Needs: CapScheduleJobs, Form: "coded"},
+	{Type: TypeScheduleDue, Name: "schedule.due", Domain: "schedule", Class: Push, ToClient: true, Needs: CapScheduleJobs, Lossy: true},
 }
 
 // reservedRanges are numbers that nothing may use yet (W-05).

@@ -37,11 +37,44 @@ func (e ScheduleDeliveryMode) Known() bool {
 	return e <= ScheduleDeliveryModeSingle
 }
 
+// ScheduleMissedPolicy: which occurrences get a job after downtime or a full queue. The others count as missed. The
+// enumeration is closed: unknown numbers are malformed (D-6).
+type ScheduleMissedPolicy uint8
+
+// The values of ScheduleMissedPolicy.
+const (
+	// ScheduleMissedPolicyOnce: only the latest.
+	ScheduleMissedPolicyOnce ScheduleMissedPolicy = 0
+	// ScheduleMissedPolicyAll: the latest ones up to the broker's schedule_catch_up_max, oldest first.
+	ScheduleMissedPolicyAll ScheduleMissedPolicy = 1
+	// ScheduleMissedPolicySkip: only one that is less than a minute old.
+	ScheduleMissedPolicySkip ScheduleMissedPolicy = 2
+)
+
+// String returns the name of the value as the specification writes it.
+func (e ScheduleMissedPolicy) String() string {
+	switch e {
+	case ScheduleMissedPolicyOnce:
+		return "once"
+	case ScheduleMissedPolicyAll:
+		return "all"
+	case ScheduleMissedPolicySkip:
+		return "skip"
+	}
+	return "unknown " + strconv.FormatUint(uint64(e), 10)
+}
+
+// Known reports whether the number belongs to the enumeration.
+func (e ScheduleMissedPolicy) Known() bool {
+	return e <= ScheduleMissedPolicySkip
+}
+
 // ScheduleEntry is a part of other values. One definition.
 type ScheduleEntry struct {
 	// The identity of the definition, such as schedule://acme/ops/report/run; at most route_bytes_max bytes.
 	Route string
-	// When it is due: minute, hour, day, month and weekday, in UTC; at most schedule_cron_bytes_max bytes.
+	// When it is due: minute, hour, day, month and weekday. It is read in UTC unless it starts with a prefix such as
+	// CRON_TZ=Europe/Berlin; at most schedule_cron_bytes_max bytes.
 	Cron string
 	// Who receives it.
 	Mode ScheduleDeliveryMode
@@ -115,6 +148,130 @@ func (v *ScheduleEntryView) read(r *codec.Reader) {
 	v.Payload = r.Bytes(&fieldScheduleEntryPayload, bounds.ScheduleEntryBytesMax)
 }
 
+// ScheduleInfo is a part of other values. A definition with its options and its state.
+type ScheduleInfo struct {
+	// The identity of the definition; at most route_bytes_max bytes.
+	Route string
+	// The cron expression, including any time zone prefix; at most schedule_cron_bytes_max bytes.
+	Cron string
+	// The body of every occurrence; at most schedule_entry_bytes_max bytes.
+	Payload []byte
+	// The zone in which the expression is read; at most schedule_cron_bytes_max bytes.
+	TimeZone string
+	// Whether each occurrence goes to only one subscriber.
+	Single bool
+	// The queue that gets the jobs, if there is one; at most route_bytes_max bytes, on the wire only with HasQueue.
+	Queue    string
+	HasQueue bool
+	// The policy after downtime, if there is a queue; on the wire only with HasMissed.
+	Missed    ScheduleMissedPolicy
+	HasMissed bool
+	// With a queue, how many occurrences got no job. Without one, how many no subscriber took since the broker started.
+	Misses uint64
+	// When it is next due.
+	NextAt uint64
+}
+
+// Sizes of a ScheduleInfo on the wire, in bytes. The largest is derived from the bounds.
+const (
+	ScheduleInfoMinSize = 35
+	ScheduleInfoMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *ScheduleInfo) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueScheduleInfo)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *ScheduleInfo) DecodeValue(value []byte) error {
+	var v ScheduleInfoView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *ScheduleInfo) write(w *codec.Writer) {
+	w.Route(&fieldScheduleInfoRoute, m.Route, bounds.RouteBytesMax)
+	w.String(&fieldScheduleInfoCron, m.Cron, bounds.ScheduleCronBytesMax)
+	w.Bytes(&fieldScheduleInfoPayload, m.Payload, bounds.ScheduleEntryBytesMax)
+	w.String(&fieldScheduleInfoTimeZone, m.TimeZone, bounds.ScheduleCronBytesMax)
+	w.Bool(m.Single)
+	w.Bool(m.HasQueue)
+	if m.HasQueue {
+		w.String(&fieldScheduleInfoQueue, m.Queue, bounds.RouteBytesMax)
+	}
+	w.Bool(m.HasMissed)
+	if m.HasMissed {
+		w.U8(uint8(m.Missed))
+		w.Known(&fieldScheduleInfoMissed, m.Missed.Known())
+	}
+	w.U64(m.Misses)
+	w.U64(m.NextAt)
+}
+
+// ScheduleInfoView is a ScheduleInfo whose text, bytes and lists alias the value that it was read from.
+type ScheduleInfoView struct {
+	Route     []byte
+	Cron      []byte
+	Payload   []byte
+	TimeZone  []byte
+	Single    bool
+	Queue     []byte
+	HasQueue  bool
+	Missed    ScheduleMissedPolicy
+	HasMissed bool
+	Misses    uint64
+	NextAt    uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *ScheduleInfoView) DecodeValue(value []byte) error {
+	*v = ScheduleInfoView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueScheduleInfo)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *ScheduleInfoView) Owned() ScheduleInfo {
+	return ScheduleInfo{
+		Route:     string(v.Route),
+		Cron:      string(v.Cron),
+		Payload:   append([]byte(nil), v.Payload...),
+		TimeZone:  string(v.TimeZone),
+		Single:    v.Single,
+		Queue:     string(v.Queue),
+		HasQueue:  v.HasQueue,
+		Missed:    v.Missed,
+		HasMissed: v.HasMissed,
+		Misses:    v.Misses,
+		NextAt:    v.NextAt,
+	}
+}
+
+func (v *ScheduleInfoView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldScheduleInfoRoute, bounds.RouteBytesMax)
+	v.Cron = r.String(&fieldScheduleInfoCron, bounds.ScheduleCronBytesMax)
+	v.Payload = r.Bytes(&fieldScheduleInfoPayload, bounds.ScheduleEntryBytesMax)
+	v.TimeZone = r.String(&fieldScheduleInfoTimeZone, bounds.ScheduleCronBytesMax)
+	v.Single = r.Bool(&fieldScheduleInfoSingle)
+	if v.HasQueue = r.Bool(&fieldScheduleInfoQueue); v.HasQueue {
+		v.Queue = r.String(&fieldScheduleInfoQueue, bounds.RouteBytesMax)
+	}
+	if v.HasMissed = r.Bool(&fieldScheduleInfoMissed); v.HasMissed {
+		v.Missed = ScheduleMissedPolicy(r.U8(&fieldScheduleInfoMissed))
+		r.Known(&fieldScheduleInfoMissed, v.Missed.Known())
+	}
+	v.Misses = r.U64(&fieldScheduleInfoMisses)
+	v.NextAt = r.U64(&fieldScheduleInfoNextAt)
+}
+
 // ScheduleCreateRequest asks for schedule.create (message 700). Store a definition, in place of one with the same
 // route.
 //
@@ -122,7 +279,7 @@ func (v *ScheduleEntryView) read(r *codec.Reader) {
 type ScheduleCreateRequest struct {
 	// Identity of the definition; at most route_bytes_max bytes.
 	Route string
-	// When it is due, in UTC; at most schedule_cron_bytes_max bytes.
+	// When it is due; at most schedule_cron_bytes_max bytes.
 	Cron string
 	// Who receives it.
 	Mode ScheduleDeliveryMode
@@ -1072,6 +1229,359 @@ func (v *ScheduleListV2ReplyView) read(r *codec.Reader) {
 	v.Entries.read(r, &fieldScheduleListV2ReplyEntries, codec.ListShape{Form: codec.ListFlagged, Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax})
 }
 
+// ScheduleDefineRequest asks for schedule.define (message 708). Store a definition with its options, in place of any
+// with the same route.
+//
+// Rules: H-14, H-15, H-16, H-17.
+type ScheduleDefineRequest struct {
+	// The identity of the definition, such as schedule://acme/ops/report/run; at most route_bytes_max bytes.
+	Route string
+	// When it is due, as in a crontab: 0 9 * * MON-FRI, or @daily; at most schedule_cron_bytes_max bytes.
+	Cron string
+	// The body of every occurrence. Together with route, cron and queue it must fit schedule_entry_bytes_max; at most
+	// record_value_max bytes.
+	Payload []byte
+	// The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue; at
+	// most route_bytes_max bytes, on the wire only with HasQueue.
+	Queue    string
+	HasQueue bool
+	// Which occurrences get a job after downtime or a full queue. It needs a queue, and the default is once; on the wire
+	// only with HasMissed.
+	Missed    ScheduleMissedPolicy
+	HasMissed bool
+	// An IANA name such as Europe/Berlin, which the broker adds to the expression as a CRON_TZ prefix. The default is UTC;
+	// at most schedule_cron_bytes_max bytes, on the wire only with HasTimeZone.
+	TimeZone    string
+	HasTimeZone bool
+	// Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a queue; on the wire
+	// only with HasSingle.
+	Single    bool
+	HasSingle bool
+}
+
+// Sizes of a ScheduleDefineRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	ScheduleDefineRequestMinSize = 16
+	ScheduleDefineRequestMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *ScheduleDefineRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeScheduleParseError))
+	m.write(&w)
+	return w.Finish(&valueScheduleDefineRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *ScheduleDefineRequest) DecodeValue(value []byte) error {
+	var v ScheduleDefineRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *ScheduleDefineRequest) write(w *codec.Writer) {
+	w.Route(&fieldScheduleDefineRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.String(&fieldScheduleDefineRequestCron, m.Cron, bounds.ScheduleCronBytesMax)
+	w.Bytes(&fieldScheduleDefineRequestPayload, m.Payload, bounds.RecordValueMax)
+	w.Bool(m.HasQueue)
+	if m.HasQueue {
+		w.String(&fieldScheduleDefineRequestQueue, m.Queue, bounds.RouteBytesMax)
+	}
+	w.Bool(m.HasMissed)
+	if m.HasMissed {
+		w.U8(uint8(m.Missed))
+		w.Known(&fieldScheduleDefineRequestMissed, m.Missed.Known())
+	}
+	w.Bool(m.HasTimeZone)
+	if m.HasTimeZone {
+		w.String(&fieldScheduleDefineRequestTimeZone, m.TimeZone, bounds.ScheduleCronBytesMax)
+	}
+	w.Bool(m.HasSingle)
+	if m.HasSingle {
+		w.Bool(m.Single)
+	}
+}
+
+// ScheduleDefineRequestView is a ScheduleDefineRequest whose text, bytes and lists alias the value that it was read
+// from.
+type ScheduleDefineRequestView struct {
+	Route       []byte
+	Cron        []byte
+	Payload     []byte
+	Queue       []byte
+	HasQueue    bool
+	Missed      ScheduleMissedPolicy
+	HasMissed   bool
+	TimeZone    []byte
+	HasTimeZone bool
+	Single      bool
+	HasSingle   bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *ScheduleDefineRequestView) DecodeValue(value []byte) error {
+	*v = ScheduleDefineRequestView{}
+	r := codec.NewReader(value, uint32(CodeScheduleParseError))
+	v.read(&r)
+	return r.Finish(&valueScheduleDefineRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *ScheduleDefineRequestView) Owned() ScheduleDefineRequest {
+	return ScheduleDefineRequest{
+		Route:       string(v.Route),
+		Cron:        string(v.Cron),
+		Payload:     append([]byte(nil), v.Payload...),
+		Queue:       string(v.Queue),
+		HasQueue:    v.HasQueue,
+		Missed:      v.Missed,
+		HasMissed:   v.HasMissed,
+		TimeZone:    string(v.TimeZone),
+		HasTimeZone: v.HasTimeZone,
+		Single:      v.Single,
+		HasSingle:   v.HasSingle,
+	}
+}
+
+func (v *ScheduleDefineRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldScheduleDefineRequestRoute, bounds.RouteBytesMax)
+	v.Cron = r.String(&fieldScheduleDefineRequestCron, bounds.ScheduleCronBytesMax)
+	v.Payload = r.Bytes(&fieldScheduleDefineRequestPayload, bounds.RecordValueMax)
+	if v.HasQueue = r.Bool(&fieldScheduleDefineRequestQueue); v.HasQueue {
+		v.Queue = r.String(&fieldScheduleDefineRequestQueue, bounds.RouteBytesMax)
+	}
+	if v.HasMissed = r.Bool(&fieldScheduleDefineRequestMissed); v.HasMissed {
+		v.Missed = ScheduleMissedPolicy(r.U8(&fieldScheduleDefineRequestMissed))
+		r.Known(&fieldScheduleDefineRequestMissed, v.Missed.Known())
+	}
+	if v.HasTimeZone = r.Bool(&fieldScheduleDefineRequestTimeZone); v.HasTimeZone {
+		v.TimeZone = r.String(&fieldScheduleDefineRequestTimeZone, bounds.ScheduleCronBytesMax)
+	}
+	if v.HasSingle = r.Bool(&fieldScheduleDefineRequestSingle); v.HasSingle {
+		v.Single = r.Bool(&fieldScheduleDefineRequestSingle)
+	}
+}
+
+// ScheduleDefineReply is the success of schedule.define (message 708).
+//
+// Rules: H-14, H-15, H-16, H-17.
+type ScheduleDefineReply struct {
+	// When the schedule is next due.
+	NextAt uint64
+	// What is valid in the expression but probably not meant, such as a step larger than its range. It is usually empty; at
+	// most schedule_cron_bytes_max bytes.
+	Warning string
+}
+
+// Sizes of a ScheduleDefineReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	ScheduleDefineReplyMinSize = 13
+	ScheduleDefineReplyMaxSize = 269
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *ScheduleDefineReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueScheduleDefineReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *ScheduleDefineReply) DecodeValue(value []byte) error {
+	var v ScheduleDefineReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *ScheduleDefineReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.U64(m.NextAt)
+	w.String(&fieldScheduleDefineReplyWarning, m.Warning, bounds.ScheduleCronBytesMax)
+}
+
+// ScheduleDefineReplyView is a ScheduleDefineReply whose text, bytes and lists alias the value that it was read from.
+type ScheduleDefineReplyView struct {
+	NextAt  uint64
+	Warning []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *ScheduleDefineReplyView) DecodeValue(value []byte) error {
+	*v = ScheduleDefineReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueScheduleDefineReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *ScheduleDefineReplyView) Owned() ScheduleDefineReply {
+	return ScheduleDefineReply{
+		NextAt:  v.NextAt,
+		Warning: string(v.Warning),
+	}
+}
+
+func (v *ScheduleDefineReplyView) read(r *codec.Reader) {
+	r.Const(&statusScheduleDefineReply, uint64(r.U8(&statusScheduleDefineReply)), statusSuccess)
+	v.NextAt = r.U64(&fieldScheduleDefineReplyNextAt)
+	v.Warning = r.String(&fieldScheduleDefineReplyWarning, bounds.ScheduleCronBytesMax)
+}
+
+// ScheduleDescribeRequest asks for schedule.describe (message 709). Read one page of definitions with their options and
+// state.
+//
+// Rules: H-18.
+type ScheduleDescribeRequest struct {
+	// Start after this route; at most route_bytes_max bytes, on the wire only with HasAfter.
+	After    string
+	HasAfter bool
+}
+
+// Sizes of a ScheduleDescribeRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	ScheduleDescribeRequestMinSize = 1
+	ScheduleDescribeRequestMaxSize = 4101
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *ScheduleDescribeRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeScheduleParseError))
+	m.write(&w)
+	return w.Finish(&valueScheduleDescribeRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *ScheduleDescribeRequest) DecodeValue(value []byte) error {
+	var v ScheduleDescribeRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *ScheduleDescribeRequest) write(w *codec.Writer) {
+	w.Bool(m.HasAfter)
+	if m.HasAfter {
+		w.String(&fieldScheduleDescribeRequestAfter, m.After, bounds.RouteBytesMax)
+	}
+}
+
+// ScheduleDescribeRequestView is a ScheduleDescribeRequest whose text, bytes and lists alias the value that it was read
+// from.
+type ScheduleDescribeRequestView struct {
+	After    []byte
+	HasAfter bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *ScheduleDescribeRequestView) DecodeValue(value []byte) error {
+	*v = ScheduleDescribeRequestView{}
+	r := codec.NewReader(value, uint32(CodeScheduleParseError))
+	v.read(&r)
+	return r.Finish(&valueScheduleDescribeRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *ScheduleDescribeRequestView) Owned() ScheduleDescribeRequest {
+	return ScheduleDescribeRequest{
+		After:    string(v.After),
+		HasAfter: v.HasAfter,
+	}
+}
+
+func (v *ScheduleDescribeRequestView) read(r *codec.Reader) {
+	if v.HasAfter = r.Bool(&fieldScheduleDescribeRequestAfter); v.HasAfter {
+		v.After = r.String(&fieldScheduleDescribeRequestAfter, bounds.RouteBytesMax)
+	}
+}
+
+// ScheduleDescribeReply is the success of schedule.describe (message 709).
+//
+// Rules: H-18.
+type ScheduleDescribeReply struct {
+	// The last route of this page, if another page follows; at most route_bytes_max bytes, on the wire only with HasNext.
+	Next    string
+	HasNext bool
+	// The definitions; at most schedule_list_page_max items, at most reply_value_max bytes.
+	Schedules []ScheduleInfo
+}
+
+// Sizes of a ScheduleDescribeReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	ScheduleDescribeReplyMinSize = 6
+	ScheduleDescribeReplyMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *ScheduleDescribeReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueScheduleDescribeReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *ScheduleDescribeReply) DecodeValue(value []byte) error {
+	var v ScheduleDescribeReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *ScheduleDescribeReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.Bool(m.HasNext)
+	if m.HasNext {
+		w.String(&fieldScheduleDescribeReplyNext, m.Next, bounds.RouteBytesMax)
+	}
+	writeScheduleInfoList(w, &fieldScheduleDescribeReplySchedules, codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax}, m.Schedules)
+}
+
+// ScheduleDescribeReplyView is a ScheduleDescribeReply whose text, bytes and lists alias the value that it was read
+// from.
+type ScheduleDescribeReplyView struct {
+	Next      []byte
+	HasNext   bool
+	Schedules ScheduleInfoList
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *ScheduleDescribeReplyView) DecodeValue(value []byte) error {
+	*v = ScheduleDescribeReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueScheduleDescribeReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *ScheduleDescribeReplyView) Owned() ScheduleDescribeReply {
+	return ScheduleDescribeReply{
+		Next:      string(v.Next),
+		HasNext:   v.HasNext,
+		Schedules: v.Schedules.Owned(),
+	}
+}
+
+func (v *ScheduleDescribeReplyView) read(r *codec.Reader) {
+	r.Const(&statusScheduleDescribeReply, uint64(r.U8(&statusScheduleDescribeReply)), statusSuccess)
+	if v.HasNext = r.Bool(&fieldScheduleDescribeReplyNext); v.HasNext {
+		v.Next = r.String(&fieldScheduleDescribeReplyNext, bounds.RouteBytesMax)
+	}
+	v.Schedules.read(r, &fieldScheduleDescribeReplySchedules, codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax})
+}
+
 // ScheduleNotify is the value of schedule.notify (message 705). One occurrence.
 //
 // Sent by the broker.
@@ -1146,6 +1656,87 @@ func (v *ScheduleNotifyView) read(r *codec.Reader) {
 	v.Payload = r.Bytes(&fieldScheduleNotifyPayload, bounds.RecordValueMax)
 }
 
+// ScheduleDue is the value of schedule.due (message 710). One occurrence with its due time; replaces notify in sessions
+// that ask for schedule_jobs.
+//
+// Sent by the broker.
+//
+// Rules: H-19.
+type ScheduleDue struct {
+	// The registration that matched.
+	SubscriptionID uint64
+	// The definition; at most route_bytes_max bytes.
+	ConcreteRoute string
+	// The start of the minute for which it fires.
+	DueAt uint64
+	// Its payload; at most record_value_max bytes.
+	Payload []byte
+}
+
+// Sizes of a ScheduleDue on the wire, in bytes. The largest is derived from the bounds.
+const (
+	ScheduleDueMinSize = 24
+	ScheduleDueMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *ScheduleDue) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueScheduleDue)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *ScheduleDue) DecodeValue(value []byte) error {
+	var v ScheduleDueView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *ScheduleDue) write(w *codec.Writer) {
+	w.U64(m.SubscriptionID)
+	w.Route(&fieldScheduleDueConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
+	w.U64(m.DueAt)
+	w.Bytes(&fieldScheduleDuePayload, m.Payload, bounds.RecordValueMax)
+}
+
+// ScheduleDueView is a ScheduleDue whose text, bytes and lists alias the value that it was read from.
+type ScheduleDueView struct {
+	SubscriptionID uint64
+	ConcreteRoute  []byte
+	DueAt          uint64
+	Payload        []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *ScheduleDueView) DecodeValue(value []byte) error {
+	*v = ScheduleDueView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueScheduleDue)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *ScheduleDueView) Owned() ScheduleDue {
+	return ScheduleDue{
+		SubscriptionID: v.SubscriptionID,
+		ConcreteRoute:  string(v.ConcreteRoute),
+		DueAt:          v.DueAt,
+		Payload:        append([]byte(nil), v.Payload...),
+	}
+}
+
+func (v *ScheduleDueView) read(r *codec.Reader) {
+	v.SubscriptionID = r.U64(&fieldScheduleDueSubscriptionID)
+	v.ConcreteRoute = r.Route(&fieldScheduleDueConcreteRoute, bounds.RouteBytesMax)
+	v.DueAt = r.U64(&fieldScheduleDueDueAt)
+	v.Payload = r.Bytes(&fieldScheduleDuePayload, bounds.RecordValueMax)
+}
+
 // ScheduleEntryList is a list inside a received value. It was checked when it was read.
 type ScheduleEntryList struct {
 	list codec.List
@@ -1192,6 +1783,63 @@ func (l *ScheduleEntryList) read(r *codec.Reader, f *codec.Field, shape codec.Li
 }
 
 func writeScheduleEntryList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []ScheduleEntry) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// ScheduleInfoList is a list inside a received value. It was checked when it was read.
+type ScheduleInfoList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l ScheduleInfoList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l ScheduleInfoList) All() iter.Seq[ScheduleInfoView] {
+	return func(yield func(ScheduleInfoView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item ScheduleInfoView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l ScheduleInfoList) Owned() []ScheduleInfo {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]ScheduleInfo, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *ScheduleInfoList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, ScheduleInfoMinSize, shape)
+	for walk.Next(r) {
+		var item ScheduleInfoView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeScheduleInfoList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []ScheduleInfo) {
 	start := w.Offset()
 	if !w.ListStart(f, len(items), shape) {
 		return

@@ -13,6 +13,20 @@ var (
 	fieldScheduleEntryPayload = codec.Field{Name: "schedule.entry.payload", Bound: "schedule_entry_bytes_max"}
 )
 
+// Fields of ScheduleInfo as errors name them.
+var (
+	valueScheduleInfo         = codec.Field{Name: "schedule.info"}
+	fieldScheduleInfoRoute    = codec.Field{Name: "schedule.info.route", Bound: "route_bytes_max"}
+	fieldScheduleInfoCron     = codec.Field{Name: "schedule.info.cron", Bound: "schedule_cron_bytes_max"}
+	fieldScheduleInfoPayload  = codec.Field{Name: "schedule.info.payload", Bound: "schedule_entry_bytes_max"}
+	fieldScheduleInfoTimeZone = codec.Field{Name: "schedule.info.time_zone", Bound: "schedule_cron_bytes_max"}
+	fieldScheduleInfoSingle   = codec.Field{Name: "schedule.info.single"}
+	fieldScheduleInfoQueue    = codec.Field{Name: "schedule.info.queue", Bound: "route_bytes_max"}
+	fieldScheduleInfoMissed   = codec.Field{Name: "schedule.info.missed"}
+	fieldScheduleInfoMisses   = codec.Field{Name: "schedule.info.misses"}
+	fieldScheduleInfoNextAt   = codec.Field{Name: "schedule.info.next_at"}
+)
+
 const rulesScheduleCreateRequest = "H-01, H-06, H-13"
 
 // Fields of ScheduleCreateRequest as errors name them.
@@ -138,6 +152,48 @@ var (
 	fieldScheduleListV2ReplyEntries      = codec.Field{Name: "schedule.list_v2.reply.entries", Bound: "schedule_list_page_max", BytesBound: "reply_value_max", Clause: rulesScheduleListV2Reply}
 )
 
+const rulesScheduleDefineRequest = "H-14, H-15, H-16, H-17"
+
+// Fields of ScheduleDefineRequest as errors name them.
+var (
+	valueScheduleDefineRequest         = codec.Field{Name: "schedule.define", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequestRoute    = codec.Field{Name: "schedule.define.route", Bound: "route_bytes_max", Code: uint32(CodeScheduleParseError), Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequestCron     = codec.Field{Name: "schedule.define.cron", Bound: "schedule_cron_bytes_max", Code: uint32(CodeScheduleInvalidCron), Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequestPayload  = codec.Field{Name: "schedule.define.payload", Bound: "record_value_max", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequestQueue    = codec.Field{Name: "schedule.define.queue", Bound: "route_bytes_max", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequestMissed   = codec.Field{Name: "schedule.define.missed", Code: uint32(CodeScheduleInvalidTarget), Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequestTimeZone = codec.Field{Name: "schedule.define.time_zone", Bound: "schedule_cron_bytes_max", Code: uint32(CodeScheduleInvalidCron), Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequestSingle   = codec.Field{Name: "schedule.define.single", Clause: rulesScheduleDefineRequest}
+)
+
+const rulesScheduleDefineReply = "H-14, H-15, H-16, H-17"
+
+// Fields of ScheduleDefineReply as errors name them.
+var (
+	valueScheduleDefineReply        = codec.Field{Name: "schedule.define.reply", Clause: rulesScheduleDefineReply}
+	statusScheduleDefineReply       = codec.Field{Name: "schedule.define.reply.status", Clause: rulesScheduleDefineReply}
+	fieldScheduleDefineReplyNextAt  = codec.Field{Name: "schedule.define.reply.next_at", Clause: rulesScheduleDefineReply}
+	fieldScheduleDefineReplyWarning = codec.Field{Name: "schedule.define.reply.warning", Bound: "schedule_cron_bytes_max", Clause: rulesScheduleDefineReply}
+)
+
+const rulesScheduleDescribeRequest = "H-18"
+
+// Fields of ScheduleDescribeRequest as errors name them.
+var (
+	valueScheduleDescribeRequest      = codec.Field{Name: "schedule.describe", Clause: rulesScheduleDescribeRequest}
+	fieldScheduleDescribeRequestAfter = codec.Field{Name: "schedule.describe.after", Bound: "route_bytes_max", Clause: rulesScheduleDescribeRequest}
+)
+
+const rulesScheduleDescribeReply = "H-18"
+
+// Fields of ScheduleDescribeReply as errors name them.
+var (
+	valueScheduleDescribeReply          = codec.Field{Name: "schedule.describe.reply", Clause: rulesScheduleDescribeReply}
+	statusScheduleDescribeReply         = codec.Field{Name: "schedule.describe.reply.status", Clause: rulesScheduleDescribeReply}
+	fieldScheduleDescribeReplyNext      = codec.Field{Name: "schedule.describe.reply.next", Bound: "route_bytes_max", Clause: rulesScheduleDescribeReply}
+	fieldScheduleDescribeReplySchedules = codec.Field{Name: "schedule.describe.reply.schedules", Bound: "schedule_list_page_max", BytesBound: "reply_value_max", Clause: rulesScheduleDescribeReply}
+)
+
 const rulesScheduleNotify = "H-08, H-09"
 
 // Fields of ScheduleNotify as errors name them.
@@ -146,4 +202,15 @@ var (
 	fieldScheduleNotifySubscriptionID = codec.Field{Name: "schedule.notify.subscription_id", Clause: rulesScheduleNotify}
 	fieldScheduleNotifyConcreteRoute  = codec.Field{Name: "schedule.notify.concrete_route", Bound: "route_bytes_max", Clause: rulesScheduleNotify}
 	fieldScheduleNotifyPayload        = codec.Field{Name: "schedule.notify.payload", Bound: "record_value_max", Clause: rulesScheduleNotify}
+)
+
+const rulesScheduleDue = "H-19"
+
+// Fields of ScheduleDue as errors name them.
+var (
+	valueScheduleDue               = codec.Field{Name: "schedule.due", Clause: rulesScheduleDue}
+	fieldScheduleDueSubscriptionID = codec.Field{Name: "schedule.due.subscription_id", Clause: rulesScheduleDue}
+	fieldScheduleDueConcreteRoute  = codec.Field{Name: "schedule.due.concrete_route", Bound: "route_bytes_max", Clause: rulesScheduleDue}
+	fieldScheduleDueDueAt          = codec.Field{Name: "schedule.due.due_at", Clause: rulesScheduleDue}
+	fieldScheduleDuePayload        = codec.Field{Name: "schedule.due.payload", Bound: "record_value_max", Clause: rulesScheduleDue}
 )

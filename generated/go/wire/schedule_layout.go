@@ -23,7 +23,7 @@ var layoutScheduleEntry = codec.Layout{
 			Name:     "cron",
 			Field:    &fieldScheduleEntryCron,
 			Type:     codec.TypeString,
-			Doc:      "When it is due: minute, hour, day, month and weekday, in UTC.",
+			Doc:      "When it is due: minute, hour, day, month and weekday. It is read in UTC unless it starts with a prefix such as CRON_TZ=Europe/Berlin.",
 			MaxBytes: bounds.ScheduleCronBytesMax,
 		},
 		{
@@ -40,6 +40,77 @@ var layoutScheduleEntry = codec.Layout{
 			Type:     codec.TypeBytes,
 			Doc:      "The body of every occurrence.",
 			MaxBytes: bounds.ScheduleEntryBytesMax,
+		},
+	},
+}
+
+var layoutScheduleInfo = codec.Layout{
+	Name:  "schedule.info",
+	Doc:   "A definition with its options and its state.",
+	Value: &valueScheduleInfo,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldScheduleInfoRoute,
+			Type:     codec.TypeRoute,
+			Doc:      "The identity of the definition.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "cron",
+			Field:    &fieldScheduleInfoCron,
+			Type:     codec.TypeString,
+			Doc:      "The cron expression, including any time zone prefix.",
+			MaxBytes: bounds.ScheduleCronBytesMax,
+		},
+		{
+			Name:     "payload",
+			Field:    &fieldScheduleInfoPayload,
+			Type:     codec.TypeBytes,
+			Doc:      "The body of every occurrence.",
+			MaxBytes: bounds.ScheduleEntryBytesMax,
+		},
+		{
+			Name:     "time_zone",
+			Field:    &fieldScheduleInfoTimeZone,
+			Type:     codec.TypeString,
+			Doc:      "The zone in which the expression is read.",
+			MaxBytes: bounds.ScheduleCronBytesMax,
+		},
+		{
+			Name:  "single",
+			Field: &fieldScheduleInfoSingle,
+			Type:  codec.TypeBool,
+			Doc:   "Whether each occurrence goes to only one subscriber.",
+		},
+		{
+			Name:     "queue",
+			Field:    &fieldScheduleInfoQueue,
+			Type:     codec.TypeString,
+			Doc:      "The queue that gets the jobs, if there is one.",
+			MaxBytes: bounds.RouteBytesMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "missed",
+			Field:    &fieldScheduleInfoMissed,
+			Type:     codec.TypeU8,
+			Doc:      "The policy after downtime, if there is a queue.",
+			Closed:   true,
+			Names:    []codec.Name{{Number: uint64(ScheduleMissedPolicyOnce), Name: "once"}, {Number: uint64(ScheduleMissedPolicyAll), Name: "all"}, {Number: uint64(ScheduleMissedPolicySkip), Name: "skip"}},
+			Presence: codec.Flagged,
+		},
+		{
+			Name:  "misses",
+			Field: &fieldScheduleInfoMisses,
+			Type:  codec.TypeU64,
+			Doc:   "With a queue, how many occurrences got no job. Without one, how many no subscriber took since the broker started.",
+		},
+		{
+			Name:  "next_at",
+			Field: &fieldScheduleInfoNextAt,
+			Type:  codec.TypeU64,
+			Doc:   "When it is next due.",
 		},
 	},
 }
@@ -61,7 +132,7 @@ var layoutScheduleCreateRequest = codec.Layout{
 			Name:     "cron",
 			Field:    &fieldScheduleCreateRequestCron,
 			Type:     codec.TypeString,
-			Doc:      "When it is due, in UTC.",
+			Doc:      "When it is due.",
 			MaxBytes: bounds.ScheduleCronBytesMax,
 		},
 		{
@@ -360,6 +431,144 @@ var layoutScheduleListV2Reply = codec.Layout{
 	},
 }
 
+var layoutScheduleDefineRequest = codec.Layout{
+	Name:  "schedule.define",
+	Doc:   "Store a definition with its options, in place of any with the same route.",
+	Code:  uint32(CodeScheduleParseError),
+	Value: &valueScheduleDefineRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldScheduleDefineRequestRoute,
+			Type:     codec.TypeRoute,
+			Doc:      "The identity of the definition, such as schedule://acme/ops/report/run.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "cron",
+			Field:    &fieldScheduleDefineRequestCron,
+			Type:     codec.TypeString,
+			Doc:      "When it is due, as in a crontab: 0 9 * * MON-FRI, or @daily.",
+			MaxBytes: bounds.ScheduleCronBytesMax,
+		},
+		{
+			Name:     "payload",
+			Field:    &fieldScheduleDefineRequestPayload,
+			Type:     codec.TypeBytes,
+			Doc:      "The body of every occurrence. Together with route, cron and queue it must fit schedule_entry_bytes_max.",
+			MaxBytes: bounds.RecordValueMax,
+		},
+		{
+			Name:     "queue",
+			Field:    &fieldScheduleDefineRequestQueue,
+			Type:     codec.TypeString,
+			Doc:      "The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue.",
+			MaxBytes: bounds.RouteBytesMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "missed",
+			Field:    &fieldScheduleDefineRequestMissed,
+			Type:     codec.TypeU8,
+			Doc:      "Which occurrences get a job after downtime or a full queue. It needs a queue, and the default is once.",
+			Closed:   true,
+			Names:    []codec.Name{{Number: uint64(ScheduleMissedPolicyOnce), Name: "once"}, {Number: uint64(ScheduleMissedPolicyAll), Name: "all"}, {Number: uint64(ScheduleMissedPolicySkip), Name: "skip"}},
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "time_zone",
+			Field:    &fieldScheduleDefineRequestTimeZone,
+			Type:     codec.TypeString,
+			Doc:      "An IANA name such as Europe/Berlin, which the broker adds to the expression as a CRON_TZ prefix. The default is UTC.",
+			MaxBytes: bounds.ScheduleCronBytesMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "single",
+			Field:    &fieldScheduleDefineRequestSingle,
+			Type:     codec.TypeBool,
+			Doc:      "Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a queue.",
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutScheduleDefineReply = codec.Layout{
+	Name:  "schedule.define.reply",
+	Doc:   "Store a definition with its options, in place of any with the same route.",
+	Value: &valueScheduleDefineReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusScheduleDefineReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "next_at",
+			Field: &fieldScheduleDefineReplyNextAt,
+			Type:  codec.TypeU64,
+			Doc:   "When the schedule is next due.",
+		},
+		{
+			Name:     "warning",
+			Field:    &fieldScheduleDefineReplyWarning,
+			Type:     codec.TypeString,
+			Doc:      "What is valid in the expression but probably not meant, such as a step larger than its range. It is usually empty.",
+			MaxBytes: bounds.ScheduleCronBytesMax,
+		},
+	},
+}
+
+var layoutScheduleDescribeRequest = codec.Layout{
+	Name:  "schedule.describe",
+	Doc:   "Read one page of definitions with their options and state.",
+	Code:  uint32(CodeScheduleParseError),
+	Value: &valueScheduleDescribeRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "after",
+			Field:    &fieldScheduleDescribeRequestAfter,
+			Type:     codec.TypeString,
+			Doc:      "Start after this route.",
+			MaxBytes: bounds.RouteBytesMax,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutScheduleDescribeReply = codec.Layout{
+	Name:  "schedule.describe.reply",
+	Doc:   "Read one page of definitions with their options and state.",
+	Value: &valueScheduleDescribeReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusScheduleDescribeReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:     "next",
+			Field:    &fieldScheduleDescribeReplyNext,
+			Type:     codec.TypeString,
+			Doc:      "The last route of this page, if another page follows.",
+			MaxBytes: bounds.RouteBytesMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:  "schedules",
+			Field: &fieldScheduleDescribeReplySchedules,
+			Type:  codec.TypeList,
+			Doc:   "The definitions.",
+			List:  codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax},
+			Elem:  &codec.LayoutField{Name: "schedules", Field: &fieldScheduleDescribeReplySchedules, Type: codec.TypePart, Doc: "The definitions.", Part: &layoutScheduleInfo},
+		},
+	},
+}
+
 var layoutScheduleNotify = codec.Layout{
 	Name:  "schedule.notify",
 	Doc:   "One occurrence.",
@@ -381,6 +590,40 @@ var layoutScheduleNotify = codec.Layout{
 		{
 			Name:     "payload",
 			Field:    &fieldScheduleNotifyPayload,
+			Type:     codec.TypeBytes,
+			Doc:      "Its payload.",
+			MaxBytes: bounds.RecordValueMax,
+		},
+	},
+}
+
+var layoutScheduleDue = codec.Layout{
+	Name:  "schedule.due",
+	Doc:   "One occurrence with its due time; replaces notify in sessions that ask for schedule_jobs.",
+	Value: &valueScheduleDue,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "subscription_id",
+			Field: &fieldScheduleDueSubscriptionID,
+			Type:  codec.TypeU64,
+			Doc:   "The registration that matched.",
+		},
+		{
+			Name:     "concrete_route",
+			Field:    &fieldScheduleDueConcreteRoute,
+			Type:     codec.TypeRoute,
+			Doc:      "The definition.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:  "due_at",
+			Field: &fieldScheduleDueDueAt,
+			Type:  codec.TypeU64,
+			Doc:   "The start of the minute for which it fires.",
+		},
+		{
+			Name:     "payload",
+			Field:    &fieldScheduleDuePayload,
 			Type:     codec.TypeBytes,
 			Doc:      "Its payload.",
 			MaxBytes: bounds.RecordValueMax,

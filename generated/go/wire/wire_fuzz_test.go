@@ -29,7 +29,7 @@ func FuzzCorrelated(f *testing.F) {
 }
 
 func FuzzServerHello(f *testing.F) {
-	fuzzValue(f, &layoutServerHello, newValue[ServerHello], newView[ServerHelloView], "0005002b000f0028000102030405060708090a0b0c0d0e0f000000000000000500100000000027100000000000000005")
+	fuzzValue(f, &layoutServerHello, newValue[ServerHello], newView[ServerHelloView], "0005003b000f0028000102030405060708090a0b0c0d0e0f000000000000000500100000000027100000000000000005")
 }
 
 func FuzzSessionMetadata(f *testing.F) {
@@ -37,7 +37,7 @@ func FuzzSessionMetadata(f *testing.F) {
 }
 
 func FuzzClientHello(f *testing.F) {
-	fuzzValue(f, &layoutClientHello, newValue[ClientHello], newView[ClientHelloView], "002b000f0000000873646b2d6e616d6500000005312e302e300000000000000005")
+	fuzzValue(f, &layoutClientHello, newValue[ClientHello], newView[ClientHelloView], "003b000f0000000873646b2d6e616d6500000005312e302e300000000000000005")
 }
 
 func FuzzPing(f *testing.F) {
@@ -652,6 +652,10 @@ func FuzzScheduleEntry(f *testing.F) {
 	fuzzValue(f, &layoutScheduleEntry, newValue[ScheduleEntry], newView[ScheduleEntryView], "000000287363686564756c653a2f2f7265616c6d2f617265612f7265736f757263652f6f7065726174696f6e0000000463726f6e0000000003010203")
 }
 
+func FuzzScheduleInfo(f *testing.F) {
+	fuzzValue(f, &layoutScheduleInfo, newValue[ScheduleInfo], newView[ScheduleInfoView], "000000287363686564756c653a2f2f7265616c6d2f617265612f7265736f757263652f6f7065726174696f6e0000000463726f6e000000030102030000000974696d652d7a6f6e650101000000057175657565010000000000000000050000000000000005")
+}
+
 func FuzzScheduleCreateRequest(f *testing.F) {
 	fuzzValue(f, &layoutScheduleCreateRequest, newValue[ScheduleCreateRequest], newView[ScheduleCreateRequestView], "000000287363686564756c653a2f2f7265616c6d2f617265612f7265736f757263652f6f7065726174696f6e0000000463726f6e0000000003010203")
 }
@@ -708,8 +712,28 @@ func FuzzScheduleListV2Reply(f *testing.F) {
 	fuzzValue(f, &layoutScheduleListV2Reply, newValue[ScheduleListV2Reply], newView[ScheduleListV2ReplyView], "000101010000000c636f6e74696e756174696f6e01000000287363686564756c653a2f2f7265616c6d2f617265612f7265736f757263652f6f7065726174696f6e0000000463726f6e000000000301020300")
 }
 
+func FuzzScheduleDefineRequest(f *testing.F) {
+	fuzzValue(f, &layoutScheduleDefineRequest, newValue[ScheduleDefineRequest], newView[ScheduleDefineRequestView], "000000287363686564756c653a2f2f7265616c6d2f617265612f7265736f757263652f6f7065726174696f6e0000000463726f6e00000003010203010000000571756575650100010000000974696d652d7a6f6e650101")
+}
+
+func FuzzScheduleDefineReply(f *testing.F) {
+	fuzzValue(f, &layoutScheduleDefineReply, newValue[ScheduleDefineReply], newView[ScheduleDefineReplyView], "000000000000000005000000077761726e696e67")
+}
+
+func FuzzScheduleDescribeRequest(f *testing.F) {
+	fuzzValue(f, &layoutScheduleDescribeRequest, newValue[ScheduleDescribeRequest], newView[ScheduleDescribeRequestView], "01000000056166746572")
+}
+
+func FuzzScheduleDescribeReply(f *testing.F) {
+	fuzzValue(f, &layoutScheduleDescribeReply, newValue[ScheduleDescribeReply], newView[ScheduleDescribeReplyView], "0001000000046e65787400000001000000287363686564756c653a2f2f7265616c6d2f617265612f7265736f757263652f6f7065726174696f6e0000000463726f6e000000030102030000000974696d652d7a6f6e650101000000057175657565010000000000000000050000000000000005")
+}
+
 func FuzzScheduleNotify(f *testing.F) {
 	fuzzValue(f, &layoutScheduleNotify, newValue[ScheduleNotify], newView[ScheduleNotifyView], "0000000000000005000000287363686564756c653a2f2f7265616c6d2f617265612f7265736f757263652f6f7065726174696f6e00000003010203")
+}
+
+func FuzzScheduleDue(f *testing.F) {
+	fuzzValue(f, &layoutScheduleDue, newValue[ScheduleDue], newView[ScheduleDueView], "0000000000000005000000287363686564756c653a2f2f7265616c6d2f617265612f7265736f757263652f6f7065726174696f6e000000000000000500000003010203")
 }
 
 func FuzzRefusal(f *testing.F) {

@@ -5,7 +5,7 @@ use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use futures_core::Stream;
 use tokio::sync::oneshot;
@@ -20,9 +20,10 @@ use crate::generated::names::{SubscriptionLostReason as Reason, event as name};
 use crate::generated::notice::{NoticeLost, NoticeNotify, NoticeSubscribeRequest};
 use crate::generated::queue::QueueNotify;
 use crate::generated::routes;
-use crate::generated::schedule::ScheduleNotify;
+use crate::generated::schedule::{ScheduleDue, ScheduleNotify};
 use crate::generated::stream::StreamNotify;
 use crate::lease::SubscribeOptions;
+use crate::method::decode_instant;
 use crate::operation::Subscribe;
 use crate::pattern::{Grammar, parse_route};
 use crate::publish::NoticeClient;
@@ -41,6 +42,8 @@ pub struct Notice {
     pub body: Vec<u8>,
     /// Of the hint of a queue.
     pub backlog: Option<QueueBacklog>,
+    /// The minute for which a schedule fired. Other notices, and occurrences from a 0.1.0 broker, have none.
+    pub due: Option<SystemTime>,
 }
 
 /// Notices that a subscription has missed (N-14).
@@ -75,7 +78,7 @@ pub enum NoticeEvent {
 impl NoticeEvent {
     fn routed(grammar: &Grammar, route: String, body: Vec<u8>, backlog: Option<QueueBacklog>) -> Result<Self, Error> {
         parse_route(grammar, &route).map_err(violation)?;
-        Ok(Self::Notice(Notice { route, body, backlog }))
+        Ok(Self::Notice(Notice { route, body, backlog, due: None }))
     }
 
     pub(crate) fn read(push: NoticeNotify) -> Result<Self, Error> {
@@ -97,6 +100,12 @@ impl NoticeEvent {
 
     pub(crate) fn occurrence(push: ScheduleNotify) -> Result<Self, Error> {
         Self::routed(&routes::SCHEDULE, push.concrete_route, push.payload, None)
+    }
+
+    pub(crate) fn due(push: ScheduleDue) -> Result<Self, Error> {
+        parse_route(&routes::SCHEDULE, &push.concrete_route).map_err(violation)?;
+        let due = Some(decode_instant(push.due_at));
+        Ok(Self::Notice(Notice { route: push.concrete_route, body: push.payload, backlog: None, due }))
     }
 
     /// What the broker has dropped (N-16).

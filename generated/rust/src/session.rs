@@ -34,7 +34,7 @@ use crate::generated::queue::{
 };
 use crate::generated::registry::{RECORDS, domain};
 use crate::generated::rpc::{RpcInvoke, RpcLifecycle, RpcResponse};
-use crate::generated::schedule::ScheduleNotify;
+use crate::generated::schedule::{ScheduleDue, ScheduleNotify};
 use crate::generated::session::{
     Cancel, Cancelled, ClientHello, Connect, Correlate, Correlated, Goaway, LifecycleHello, Ping, Pong, ServerHello,
     SubEnded, capability, decode_refusal,
@@ -210,7 +210,7 @@ impl Session {
         let mut first = Vec::new();
         push(&mut first, &Connect { token: token.to_owned() })?;
         let hello = ClientHello {
-            capabilities: WANTED | capability::SLOW_HANDLERS,
+            capabilities: WANTED | capability::SCHEDULE_JOBS | capability::SLOW_HANDLERS,
             sdk_name: format!("{SCHEME}/rust"),
             sdk_version: SPEC_VERSION.to_owned(),
             spec_fingerprint: SPEC_FINGERPRINT,
@@ -855,6 +855,7 @@ impl Session {
             QueueNotify::TYPE => return Ok(self.pushed(state, domain::QUEUE, value, NoticeEvent::queue_hint)),
             StreamNotify::TYPE => return Ok(self.pushed(state, domain::STREAM, value, NoticeEvent::stream_hint)),
             ScheduleNotify::TYPE => return Ok(self.pushed(state, domain::SCHEDULE, value, NoticeEvent::occurrence)),
+            ScheduleDue::TYPE => return Ok(self.pushed(state, domain::SCHEDULE, value, NoticeEvent::due)),
             NoticeNotify::TYPE => return Ok(self.pushed(state, domain::NOTICE, value, NoticeEvent::read)),
             NoticeLost::TYPE => return Ok(self.pushed(state, domain::NOTICE, value, |m| Ok(NoticeEvent::lost(&m)))),
             NoticePublishRequest::TYPE => lock(&self.core.report).refused(value)?,

@@ -8,9 +8,10 @@
 
 import type { Client } from './client.js';
 import { scheduleRoutes } from './gen/routes.js';
-import { scheduleFeed, scheduleNotify } from './gen/schedule.js';
+import { scheduleDue, scheduleFeed, scheduleNotify } from './gen/schedule.js';
 import { ScheduleMethods } from './gen/schedule_methods.js';
 import type { SubscribeOptions } from './lease.js';
+import { decodeInstant } from './method.js';
 import { type NoticeSubscription, notices, subscribe } from './notice/subscription.js';
 
 export type * from './gen/schedule_methods.js';
@@ -18,7 +19,10 @@ export type { ScheduleClient };
 
 const occurrences = {
   feed: scheduleFeed,
-  decoders: notices(scheduleNotify, scheduleRoutes, ({ payload }) => ({ body: payload })),
+  decoders: {
+    ...notices(scheduleNotify, scheduleRoutes, ({ payload }) => ({ body: payload })),
+    ...notices(scheduleDue, scheduleRoutes, ({ payload, dueAt }) => ({ body: payload, due: decodeInstant(dueAt) })),
+  },
 };
 
 /** Returns the operations on schedules of a client. */

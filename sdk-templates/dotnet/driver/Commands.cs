@@ -483,6 +483,7 @@ internal static partial class Commands
         {
             result["backlog"] = new JsonObject { ["ready"] = ready, ["delayed"] = delayed, ["reserved"] = reserved };
         }
+        if (notice.Due is { } due) result["due_ms"] = due.ToUnixTimeMilliseconds();
         return result;
     }
 

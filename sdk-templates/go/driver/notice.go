@@ -38,6 +38,9 @@ func subscribe(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 		if n.Backlog != nil {
 			out["backlog"] = fields(*n.Backlog)
 		}
+		if !n.Due.IsZero() {
+			out["due_ms"] = n.Due.UnixMilli()
+		}
 		return out
 	})
 	return nil, nil

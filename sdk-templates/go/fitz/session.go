@@ -99,7 +99,8 @@ func (c *Client) openSession(t transport, token string) (*session, error) {
 		return nil, invalid(err)
 	}
 	message := appendControl(appendRecord(nil, wire.TypeConnect, connect), wire.TypeClientHello, &wire.ClientHello{
-		Capabilities: wanted | wire.CapSlowHandlers, SDKName: sdk.Scheme + "/go", SDKVersion: wire.SpecVersion,
+		Capabilities: wanted | wire.CapScheduleJobs | wire.CapSlowHandlers,
+		SDKName:      sdk.Scheme + "/go", SDKVersion: wire.SpecVersion,
 		SpecFingerprint: wire.SpecFingerprint,
 	})
 	_ = t.write([][]byte{message}) // when it fails, the reader finds out why

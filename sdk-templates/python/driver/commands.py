@@ -397,7 +397,8 @@ def notice_event(item: NoticeEvent) -> Result:
     if isinstance(item, NoticeGap):
         return {"gap": {"reason": item.reason, "lost": item.lost}}
     backlog = {} if item.backlog is None else {"backlog": dataclasses.asdict(item.backlog)}
-    return {"route": item.route, "bytes": item.body.hex(), **backlog}
+    due = {} if item.due is None else {"due_ms": round(item.due.timestamp() * 1000)}
+    return {"route": item.route, "bytes": item.body.hex(), **backlog, **due}
 
 
 # Calls.

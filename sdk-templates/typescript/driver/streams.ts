@@ -137,7 +137,7 @@ export async function subscribe<T>(call: Call, open: Open<T>, write: (item: T) =
 export function subscribeToNotices(call: Call, open: Open<NoticeEvent>): Promise<void> {
   return subscribe(call, open, (item) => {
     if (item.kind === 'gap') return { gap: { reason: item.reason, lost: item.lost } };
-    return { route: item.route, bytes: hex(item.body), backlog: item.backlog };
+    return { route: item.route, bytes: hex(item.body), backlog: item.backlog, due_ms: item.due?.getTime() };
   });
 }
 

@@ -7,17 +7,11 @@ const report = 'schedule://acme/ops/report/run';
 const reports = 'queue://acme/ops/reports';
 await using client = await connect();
 
-await using occurrences = await schedule(client).subscribe(report);
-await schedule(client).create({ route: report, cron: '* * * * *', payload: 'sales', single: true });
-for await (const occurrence of occurrences) {
-  if (occurrence.kind === 'gap') continue; // an occurrence may have been missed
-  console.log(occurrence.route, 'is due');
-  await queue(client).send(reports, occurrence.body);
-  break; // a service would go on
-}
-
-for (const message of await queue(client).receive(reports)) {
-  console.log('making the report on', new TextDecoder().decode(message.body));
-  await message.complete();
+await schedule(client).define(report, '* * * * *', 'sales', { queue: reports, timeZone: 'Europe/Berlin' });
+// A service would call consume.
+for (const job of await queue(client).receive(reports, { waitMs: 120_000 })) {
+  console.log(job.headers['fitz-schedule'], 'is due');
+  console.log('making the report on', new TextDecoder().decode(job.body));
+  await job.complete();
 }
 await schedule(client).cancel(report);

@@ -154,7 +154,7 @@ export class Session implements Receiver {
     this.#transport = transport;
     const greeted = this.#greeted as Deferred<void>;
     const stop = onAbort(signal, () => this.end(signal.reason));
-    const capabilities = wanted.reduce((all, one) => all | one) | Capability.slowHandlers;
+    const capabilities = wanted.reduce((all, one) => all | one) | Capability.scheduleJobs | Capability.slowHandlers;
     transport.send([
       concat([
         record(connect, { token: this.#token }),

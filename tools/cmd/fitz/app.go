@@ -119,7 +119,7 @@ type grammar struct {
 	Schedule struct {
 		Create createCmd        `cmd:"" help:"Create or replace a schedule."`
 		Cancel cancelCmd        `cmd:"" help:"Remove a schedule, if it exists."`
-		Ls     scheduleLsCmd    `cmd:"" help:"List schedules with their next run time."`
+		Ls     scheduleLsCmd    `cmd:"" help:"List schedules with their next run time, queue and misses."`
 		Next   nextCmd          `cmd:"" help:"Explain a cron expression and print its next times, without a broker."`
 		Watch  scheduleWatchCmd `cmd:"" help:"Print occurrences, or run a command for each."`
 	} `cmd:"" help:"Manage cron schedules and receive their occurrences."`

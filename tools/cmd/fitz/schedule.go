@@ -1,7 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,47 +14,88 @@ import (
 	"github.com/fitzwire/fitz/internal/cron"
 )
 
-// cronHelp describes a cron text (H-06).
-const cronHelp = `The five fields are minute, hour, day, month and weekday (0 is Sunday), as numbers and in UTC. Each is *, a number, a range or a list of
-them, and * and ranges may have a step: '*/15 8-17 * * 1-5' is every quarter of an hour during office hours.`
+// cronHelp describes a cron text (H-06, H-14).
+const cronHelp = `The five fields are minute, hour, day, month and weekday, as in a crontab: '*/15 8-17 * * MON-FRI' is every quarter of an hour during
+office hours. @hourly, @daily, @weekly, @monthly and @yearly stand for all five. Times are in UTC, unless you pass --tz or start the
+expression with a prefix such as CRON_TZ=Europe/Berlin.`
 
-func parseCron(text string) (cron.Schedule, error) {
-	s, err := cron.Parse(text)
-	if err != nil {
-		return s, usage("cron: %w", err)
+// zoneFlag is the time zone of a cron expression.
+type zoneFlag struct {
+	TZ string `name:"tz" placeholder:"ZONE" help:"Read the expression in this IANA time zone, such as Europe/Berlin (default UTC)."`
+}
+
+// parseCron returns the expression with its zone prefix, and its schedule. It prints any warning.
+func (a *app) parseCron(text string, zone zoneFlag) (expression string, s cron.Schedule, err error) {
+	if expression, err = cron.WithZone(text, zone.TZ); err == nil {
+		s, err = cron.Parse(expression)
 	}
-	return s, nil
+	if err != nil {
+		return "", s, usage("cron: %w", err)
+	}
+	if warning := cron.Warning(expression); warning != "" {
+		a.note("warning: %s", warning)
+	}
+	return expression, s, nil
 }
 
 type createCmd struct {
 	Route    string   `arg:"" help:"schedule://realm/area/resource/operation"`
-	Cron     string   `arg:"" help:"Cron expression: five fields, in quotes."`
+	Cron     string   `arg:"" help:"Cron expression, in quotes."`
 	Payload  bytesArg `arg:"" optional:"" help:"The payload of each occurrence, or - for standard input. Without it the payload is empty."`
+	Queue    string   `placeholder:"ROUTE" help:"Make each occurrence a job in this queue, instead of sending it to live subscribers."`
+	Missed   string   `placeholder:"once|all|skip" help:"After downtime or a full queue, make a job for the latest missed time (once, the default), for all of them, or for none."`
+	Zone     zoneFlag `embed:""`
 	Single   bool     `help:"Each occurrence goes to one of the subscribers, in turn, instead of to all."`
 	Encoding encoding `embed:""`
 }
 
 // Help is the long help text.
-func (*createCmd) Help() string { return cronHelp }
+func (*createCmd) Help() string {
+	return cronHelp + `
+
+With --queue, each occurrence becomes one job or counts as missed, even if the broker crashes. Without it, an occurrence is lost if no
+subscriber takes it at that moment. The command replaces any schedule on the route, including its queue.`
+}
+
+func (c *createCmd) checkQueue() error {
+	switch {
+	case !slices.Contains([]string{"", "once", "all", "skip"}, c.Missed):
+		return usage("--missed must be once, all or skip, not %q", c.Missed)
+	case c.Queue == "" && c.Missed != "":
+		return usage("--missed requires --queue")
+	case c.Queue == "":
+		return nil
+	case c.Single:
+		return usage("--single is for live subscribers; with --queue each occurrence is one job anyway")
+	}
+	return checkRoute(&route.Queue, c.Queue)
+}
 
 // Run stores a definition.
 func (c *createCmd) Run(a *app) error {
-	if err := checkRoute(&route.Schedule, c.Route); err != nil {
+	if err := cmp.Or(checkRoute(&route.Schedule, c.Route), c.checkQueue()); err != nil {
 		return err
 	}
-	due, err := parseCron(c.Cron)
+	expression, due, err := a.parseCron(c.Cron, c.Zone)
 	if err != nil {
 		return err
 	}
-	payload, err := a.body("payload", c.Payload, c.Encoding, bounds.ScheduleEntryBytesMax-len(c.Route)-len(c.Cron))
+	room := bounds.ScheduleEntryBytesMax - len(c.Route) - len(expression) - len(c.Queue)
+	payload, err := a.body("payload", c.Payload, c.Encoding, room)
 	if err != nil {
 		return err
 	}
 	return a.change(func(ctx context.Context, client *fitz.Client) error {
-		if err := client.Schedule().Create(ctx, fitz.ScheduleEntry{Route: c.Route, Cron: c.Cron, Payload: payload, Single: c.Single}); err != nil {
+		options := &fitz.DefineOptions{Queue: c.Queue, Missed: fitz.ScheduleMissedPolicy(c.Missed), Single: c.Single}
+		receipt, err := client.Schedule().Define(ctx, c.Route, expression, payload, options)
+		if fitz.CodeOf(err) == fitz.CodeConnUnsupported && c.Queue == "" { // a 0.1.0 broker has only live schedules
+			receipt.NextAt = due.Next(time.Now())
+			err = client.Schedule().Create(ctx, fitz.ScheduleEntry{Route: c.Route, Cron: expression, Payload: payload, Single: c.Single})
+		}
+		if err != nil {
 			return err
 		}
-		return a.done(map[string]any{"route": c.Route, "next_at": due.Next(time.Now()).Format(time.RFC3339)})
+		return a.done(map[string]any{"route": c.Route, "next_at": receipt.NextAt.UTC().Format(time.RFC3339)})
 	})
 }
 
@@ -79,7 +123,8 @@ type scheduleLsCmd struct {
 
 // Help is the long help text.
 func (*scheduleLsCmd) Help() string {
-	return "It needs read access to schedule://**, whatever the selector. The next run time is computed from this machine's clock."
+	return `It needs read access to schedule://**, whatever the selector. MISSES counts the occurrences that got no job in the queue. For a
+schedule without a queue, it counts those that no subscriber took since the broker started.`
 }
 
 // Run lists definitions.
@@ -89,29 +134,51 @@ func (c *scheduleLsCmd) Run(a *app) error {
 		return usage("selector: %w", err)
 	}
 	return a.read(func(ctx context.Context, client *fitz.Client) error {
-		t := a.table("ROUTE", "CRON", "MODE", "NEXT", "PAYLOAD")
-		return t.end(upTo(0, client.Schedule().List(ctx), func(e fitz.ScheduleEntry) error {
-			r, err := route.Schedule.ParseRoute(e.Route)
+		t := a.table("ROUTE", "CRON", "MODE", "NEXT", "ZONE", "QUEUE", "MISSES", "PAYLOAD")
+		show := func(s fitz.ScheduleInfo, misses any) error {
+			r, err := route.Schedule.ParseRoute(s.Route)
 			if err != nil || !selector.Matches(r) {
 				return err
 			}
-			due, err := cron.Parse(e.Cron)
-			if err != nil {
-				return err
-			}
-			mode, next := "broadcast", due.Next(time.Now()).Format(time.RFC3339)
-			if e.Single {
-				mode = "single"
-			}
-			object := withBytes(map[string]any{"route": e.Route, "cron": e.Cron, "mode": mode, "next_at": next}, "payload", e.Payload)
-			return t.add(object, e.Route, e.Cron, mode, next, c.Encoding.word(string(e.Payload)))
-		}))
+			return c.addRow(t, s, misses)
+		}
+		err := upTo(0, client.Schedule().Describe(ctx, nil), func(s fitz.ScheduleInfo) error { return show(s, s.Misses) })
+		if fitz.CodeOf(err) == fitz.CodeConnUnsupported { // a 0.1.0 broker has only live schedules, and counts no misses
+			err = upTo(0, client.Schedule().List(ctx), func(e fitz.ScheduleEntry) error {
+				due, err := cron.Parse(e.Cron)
+				if err != nil {
+					return err
+				}
+				return show(fitz.ScheduleInfo{
+					Route: e.Route, Cron: e.Cron, Payload: e.Payload, Single: e.Single,
+					TimeZone: due.Zone().String(), NextAt: due.Next(time.Now()),
+				}, nil)
+			})
+		}
+		return t.end(err)
 	})
 }
 
+// addRow prints one definition. misses is nil if the broker does not count them.
+func (c *scheduleLsCmd) addRow(t *table, s fitz.ScheduleInfo, misses any) error {
+	mode, next, queue := "broadcast", s.NextAt.UTC().Format(time.RFC3339), "-"
+	object := map[string]any{"route": s.Route, "cron": s.Cron, "next_at": next, "time_zone": s.TimeZone, "misses": misses}
+	switch {
+	case s.Queue != "":
+		mode, queue = "queue", fmt.Sprintf("%s (%s)", s.Queue, s.Missed)
+		object["queue"], object["missed"] = s.Queue, s.Missed
+	case s.Single:
+		mode = "single"
+	}
+	object["mode"] = mode
+	return t.add(withBytes(object, "payload", s.Payload),
+		s.Route, s.Cron, mode, next, s.TimeZone, queue, cmp.Or[any](misses, "-"), c.Encoding.word(string(s.Payload)))
+}
+
 type nextCmd struct {
-	Cron  string `arg:"" help:"Cron expression: five fields, in quotes."`
-	Count uint   `default:"5" placeholder:"N" help:"Print N times (default 5). With 0 there is no end."`
+	Cron  string   `arg:"" help:"Cron expression, in quotes."`
+	Zone  zoneFlag `embed:""`
+	Count uint     `default:"5" placeholder:"N" help:"Print N times (default 5). With 0 there is no end."`
 }
 
 // Help is the long help text.
@@ -119,7 +186,7 @@ func (*nextCmd) Help() string { return cronHelp }
 
 // Run explains a cron text.
 func (c *nextCmd) Run(a *app) error {
-	due, err := parseCron(c.Cron)
+	_, due, err := a.parseCron(c.Cron, c.Zone)
 	if err != nil {
 		return err
 	}
@@ -129,52 +196,8 @@ func (c *nextCmd) Run(a *app) error {
 	}
 	at := time.Now()
 	for shown := uint(0); err == nil && (c.Count == 0 || shown < c.Count); shown++ {
-		at = due.Next(at)
+		at = due.Next(at).In(due.Zone())
 		err = a.printEither(map[string]any{"at": at.Format(time.RFC3339), "fields": fields}, at.Format(time.RFC3339+" Monday"))
 	}
 	return err
-}
-
-type scheduleWatchCmd struct {
-	Selector string   `arg:"" help:"schedule://realm/area/resource/operation, where * matches one segment and ** any number."`
-	Command  []string `arg:"" optional:"" completes:"commands" help:"Command to run for each occurrence, after --."`
-	Count    uint     `placeholder:"N" help:"Exit after N occurrences. Without it, or with 0, run until interrupted."`
-	Output   output   `embed:""`
-}
-
-// Help is the long help text.
-func (*scheduleWatchCmd) Help() string {
-	return `Each occurrence is printed as its route, a space and its payload. A line on standard error confirms the subscription, and gaps
-are reported as for notices. The watch survives broker restarts, but occurrences during a gap are skipped.
-
-A command gets the payload on standard input and the route in FITZ_ROUTE. Commands run one at a time, and a failed one is not
-retried. ` + workerHelp
-}
-
-// Run prints occurrences, or runs a command for them.
-func (c *scheduleWatchCmd) Run(a *app) error {
-	a.yielded = len(c.Command) > 0
-	if err := checkSelector(&route.Schedule, c.Selector); err != nil {
-		return err
-	}
-	if len(c.Command) > 0 {
-		if c.Output != (output{}) {
-			return usage("a command gets the payload as it is: --raw, --hex and --base64 are for printing")
-		}
-		return a.work(c.Command, c.runEach)
-	}
-	p := a.printer(c.Output)
-	return a.follow(c.Count, func(ctx context.Context, client *fitz.Client) error {
-		return a.subscribe(ctx, client.Schedule().Subscribe, c.Selector, c.Count, func(n fitz.Notice) error {
-			return p.show(map[string]any{"route": n.Route}, "payload", n.Route, n.Body)
-		})
-	})
-}
-
-func (c *scheduleWatchCmd) runEach(w *worker) error {
-	return w.subscribe(w.taking, w.client.Schedule().Subscribe, c.Selector, c.Count, func(n fitz.Notice) error {
-		err := w.run(w.life, n.Body, w.printLines, "FITZ_ROUTE="+n.Route)
-		w.log.result(n.Route, "handled", err, map[string]any{"route": n.Route})
-		return nil
-	})
 }

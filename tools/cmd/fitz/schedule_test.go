@@ -4,11 +4,13 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fitz"
 )
 
 func TestDefinitions(t *testing.T) {
@@ -21,9 +23,9 @@ func TestDefinitions(t *testing.T) {
 		step{line: "schedule create schedule://r/a/k/x *~*~*~*~* -", input: strings.Repeat("x", bounds.ScheduleEntryBytesMax), code: exitUsage, message: "payload: at most"},
 		step{line: "schedule watch schedule://** --hex -- cat", code: exitUsage, message: "are for printing"},
 	)
-	var got map[string]string
+	var got map[string]any
 	if err := json.Unmarshal([]byte(s.ok("schedule ls schedule://r/a/** --json", "")), &got); err != nil ||
-		got["cron"] != "0 12 29 2 *" || got["mode"] != "single" || got["payload_base64"] != "/w==" || !strings.HasSuffix(got["next_at"], "-02-29T12:00:00Z") {
+		got["cron"] != "0 12 29 2 *" || got["mode"] != "single" || got["payload_base64"] != "/w==" || !strings.HasSuffix(got["next_at"].(string), "-02-29T12:00:00Z") {
 		t.Errorf("%v, %v", got, err)
 	}
 	s.steps(
@@ -44,5 +46,71 @@ func TestNextTimes(t *testing.T) {
 	want := first.Format(time.DateOnly) + "T06:30:00Z Monday\n" + first.AddDate(0, 0, 7).Format(time.RFC3339) + " Monday\n"
 	if err != nil || times != want || !first.After(before) || first.AddDate(0, 0, -7).After(time.Now()) {
 		t.Errorf("%q, %v", times, err)
+	}
+}
+
+func TestDefinitionWithAQueue(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	const create = "schedule create schedule://r/a/k/o 0~9~29~feb~* "
+	s.steps(
+		step{line: create + "--missed all", code: exitUsage, message: "--missed requires --queue"},
+		step{line: create + "--queue queue://r/a/k --missed some", code: exitUsage, message: "once, all or skip"},
+		step{line: create + "--queue queue://r/a/k --single", code: exitUsage, message: "--single is for live"},
+		step{line: create + "--queue queue://r/a/*", code: exitUsage, message: "route"},
+		step{line: create + "--tz Berlin", code: exitUsage, message: "unknown time zone"},
+		step{line: create + "x --queue queue://r/a/k --missed all --tz Asia/Tokyo"},
+	)
+	var got map[string]any
+	if err := json.Unmarshal([]byte(s.ok("schedule ls --json", "")), &got); err != nil || got["queue"] != "queue://r/a/k" ||
+		got["missed"] != "all" || got["time_zone"] != "Asia/Tokyo" || got["misses"] != 0.0 ||
+		!strings.HasSuffix(got["next_at"].(string), "-02-29T00:00:00Z") {
+		t.Errorf("%v, %v", got, err)
+	}
+	if row := strings.Join(strings.Fields(s.ok("schedule ls", "")), " "); !strings.HasSuffix(row, "Asia/Tokyo queue://r/a/k (all) 0 x") {
+		t.Error(row)
+	}
+}
+
+func TestNextTimesInAZone(t *testing.T) {
+	code, out, errs := inProcess("schedule", "next", "*/90 9 * * *", "--tz", "Asia/Kathmandu", "--count", "1")
+	if code != exitOK || !strings.Contains(out, "weekday: every day\ntime zone: Asia/Kathmandu\n") ||
+		!strings.Contains(out, "T09:00:00+05:45 ") || !strings.Contains(errs, "warning: minute: the step 90 is larger") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+func TestSlowScheduleDelaysOnlyItself(t *testing.T) {
+	started, release := make(chan string), make(chan struct{})
+	l := newLanes(t.Context(), func(n fitz.Notice) {
+		started <- n.Route + string(n.Body)
+		if n.Route == "slow" {
+			<-release
+		}
+	})
+	for i := range watchWaitingMax + 2 {
+		err := l.add(fitz.Notice{Route: "slow", Body: fmt.Append(nil, i)})
+		if (err != nil) != (i > watchWaitingMax) {
+			t.Fatalf("occurrence %d: %v", i, err)
+		}
+	}
+	expect := func(want string) {
+		t.Helper()
+		if got := <-started; got != want {
+			t.Fatalf("%s started, want %s", got, want)
+		}
+	}
+	expect("slow0")
+	if err := l.add(fitz.Notice{Route: "quick"}); err != nil {
+		t.Fatal(err)
+	}
+	expect("quick")
+	close(release)
+	for i := range watchWaitingMax {
+		expect(fmt.Sprint("slow", i+1))
+	}
+	l.running.Wait()
+	if len(l.byRoute) > 0 || l.bytes != 0 {
+		t.Errorf("%d lanes and %d bytes are left", len(l.byRoute), l.bytes)
 	}
 }

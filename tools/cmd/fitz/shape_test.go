@@ -60,7 +60,7 @@ var uses = []use{
 	{command: "stream info", args: "stream://r/a/k"},
 	{command: "stream ls", args: "stream://** @"},
 	{command: "stream drop", args: "stream://** @ --before 1"},
-	{command: "schedule create", args: "schedule://r/a/k/o *~*~*~*~*", changes: wire.TypeScheduleCreate},
+	{command: "schedule create", args: "schedule://r/a/k/o *~*~*~*~*", changes: wire.TypeScheduleDefine},
 	{command: "schedule ls", args: "schedule://**"},
 	{command: "schedule cancel", args: "schedule://r/a/k/o", changes: wire.TypeScheduleCancel},
 	{command: "schedule watch", args: "schedule://**", waits: true},

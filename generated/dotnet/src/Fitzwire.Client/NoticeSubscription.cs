@@ -22,6 +22,9 @@ public sealed record Notice(string Route, ReadOnlyMemory<byte> Body) : NoticeEve
     /// <summary>Of a hint of a queue, else null.</summary>
     public QueueBacklog? Backlog { get; init; }
 
+    /// <summary>The minute for which a schedule fired. It is null for other notices and from a 0.1.0 broker.</summary>
+    public DateTimeOffset? Due { get; init; }
+
     internal static Notice Of(NoticeNotify push) => Of(Routes.Notice, push.ConcreteRoute, push.Body);
 
     internal static Notice Of(KvNotify push) => Of(Routes.Kv, push.ConcreteRoute, []);
@@ -32,6 +35,9 @@ public sealed record Notice(string Route, ReadOnlyMemory<byte> Body) : NoticeEve
     internal static Notice Of(StreamNotify push) => Of(Routes.Stream, push.ConcreteRoute, []);
 
     internal static Notice Of(ScheduleNotify push) => Of(Routes.Schedule, push.ConcreteRoute, push.Payload);
+
+    internal static Notice Of(ScheduleDue push) =>
+        Of(Routes.Schedule, push.ConcreteRoute, push.Payload) with { Due = Conversions.Instant(push.DueAt) };
 
     /// <summary>The route of a push must be one of its domain.</summary>
     private static Notice Of(Grammar grammar, string route, byte[] body)

@@ -35,6 +35,7 @@ internal sealed class Registrations(Session session)
         [Messages.QueueNotify.Type] = (Feeds.Queue, value => Notice.Of(Messages.QueueNotify.Decode(value))),
         [Messages.StreamNotify.Type] = (Feeds.Stream, value => Notice.Of(Messages.StreamNotify.Decode(value))),
         [Messages.ScheduleNotify.Type] = (Feeds.Schedule, value => Notice.Of(Messages.ScheduleNotify.Decode(value))),
+        [Messages.ScheduleDue.Type] = (Feeds.Schedule, value => Notice.Of(Messages.ScheduleDue.Decode(value))),
     };
 
     private readonly Dictionary<(Feed Feed, string Selector), Registration> _bySelector = [];

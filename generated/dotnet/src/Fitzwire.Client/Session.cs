@@ -167,7 +167,7 @@ internal sealed class Session
     {
         byte[] hello = Messages.ClientHello.Record(new()
         {
-            Capabilities = (uint)(Wanted | Capability.SlowHandlers),
+            Capabilities = (uint)(Wanted | Capability.ScheduleJobs | Capability.SlowHandlers),
             SdkName = $"{Defaults.Scheme}/dotnet",
             SdkVersion = Defaults.SpecVersion,
             SpecFingerprint = Defaults.SpecFingerprint,

@@ -10,12 +10,18 @@ from ._gen.routes import SCHEDULE_ROUTES
 from ._gen.schedule_methods import ScheduleEntry as ScheduleEntry  # pickles of 0.1.0 name this module
 from ._gen.schedule_methods import ScheduleMethods
 from ._handle import Opening
+from ._method import decode_instant
 from ._notice import Notice, NoticeSubscription, decoders, subscribe
 from ._registration import Source
 
 OCCURRENCES: Final = Source(
     wire.SCHEDULE_FEED,
-    decoders(wire.SCHEDULE_NOTIFY, SCHEDULE_ROUTES, lambda push: Notice(push.concrete_route, push.payload)),
+    decoders(wire.SCHEDULE_NOTIFY, SCHEDULE_ROUTES, lambda push: Notice(push.concrete_route, push.payload))
+    | decoders(
+        wire.SCHEDULE_DUE,
+        SCHEDULE_ROUTES,
+        lambda push: Notice(push.concrete_route, push.payload, due=decode_instant(push.due_at)),
+    ),
 )
 
 

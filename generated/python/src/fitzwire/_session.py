@@ -178,7 +178,7 @@ class Session:
         """Sends the first message, which holds CONNECT and directly behind it CLIENT_HELLO, and awaits the answer."""
         self._transport = transport
         hello = ClientHello(
-            capabilities=WANTED | Capability.SLOW_HANDLERS,
+            capabilities=WANTED | Capability.SCHEDULE_JOBS | Capability.SLOW_HANDLERS,
             sdk_name=f"{SCHEME}/python",
             sdk_version=SPEC_VERSION,
             spec_fingerprint=SPEC_FINGERPRINT,

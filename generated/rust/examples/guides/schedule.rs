@@ -2,7 +2,9 @@
 
 //! The schedule of docs/guides/schedules.md. It runs until the next minute begins.
 
-use fitzwire::{Client, NoticeEvent, ReceiveOptions, ScheduleEntry, SendOptions, SubscribeOptions};
+use std::time::Duration;
+
+use fitzwire::{Client, DefineOptions, ReceiveOptions};
 
 use crate::{Result, text};
 
@@ -10,23 +12,13 @@ const REPORT: &str = "schedule://acme/ops/report/run";
 const REPORTS: &str = "queue://acme/ops/reports";
 
 pub async fn run(client: &Client) -> Result {
-    feed(client).await?;
-    for message in client.queue().receive(REPORTS, ReceiveOptions::default()).await? {
-        println!("making the report on {}", text(&message.body));
-        message.complete().await?;
+    let options = DefineOptions::default().queue(REPORTS).time_zone("Europe/Berlin");
+    client.schedule().define(REPORT, "* * * * *", "sales", options).await?;
+    // A service would call consume.
+    for job in client.queue().receive(REPORTS, ReceiveOptions::default().wait(Duration::from_secs(120))).await? {
+        println!("{} is due", job.headers["fitz-schedule"]);
+        println!("making the report on {}", text(&job.body));
+        job.complete().await?;
     }
     Ok(client.schedule().cancel(REPORT).await?)
-}
-
-async fn feed(client: &Client) -> Result {
-    let mut occurrences = client.schedule().subscribe(REPORT, SubscribeOptions::default()).await?;
-    let entry = ScheduleEntry { route: REPORT.into(), cron: "* * * * *".into(), payload: "sales".into(), single: true };
-    client.schedule().create(entry).await?;
-    while let Some(event) = occurrences.next().await {
-        let NoticeEvent::Notice(occurrence) = event? else { continue }; // in a gap one may have been missed
-        println!("{} is due", occurrence.route);
-        client.queue().send(REPORTS, occurrence.body, SendOptions::default()).await?;
-        break; // a service would go on
-    }
-    Ok(())
 }

@@ -686,16 +686,16 @@ pub const STREAM_BATCH_TOTAL_BYTES_MAX: u64 = 1073741824;
 /// Bytes removed in a second, incl. overhead, per family.
 pub const STREAM_RETENTION_BYTES_PER_SEC: u64 = 67108864;
 
-/// Bytes, per 700, 706.
+/// Bytes, per 700, 706, 708.
 pub const SCHEDULE_CRON_BYTES_MAX: u64 = 256;
 
-/// Bytes, route + cron + payload, per 700, 706.
+/// Bytes, route + cron + payload + queue, per 700, 706, 708.
 pub const SCHEDULE_ENTRY_BYTES_MAX: u64 = 61000;
 
 /// Entries, per 706.
 pub const SCHEDULE_BATCH_MAX: u64 = 256;
 
-/// Entries, per 702, 707.
+/// Entries, per 702, 707, 709.
 pub const SCHEDULE_LIST_PAGE_MAX: u64 = 1000;
 
 /// Bytes, per 707.
@@ -719,5 +719,14 @@ pub const SCHEDULE_BURST_BYTES_MAX: u64 = 262144;
 /// Ms, per bursts of one minute.
 pub const SCHEDULE_SPREAD_MS: u64 = 750;
 
-/// S, per start of the broker.
+/// S, per step of the clock, and stored times ahead of it.
 pub const SCHEDULE_CLAIM_AHEAD_SECS: u64 = 3600;
+
+/// S, per after a step beyond schedule_claim_ahead_secs.
+pub const CLOCK_STEP_PAUSE_SECS: u64 = 60;
+
+/// Jobs, per definition with the policy all, after downtime.
+pub const SCHEDULE_CATCH_UP_MAX: u64 = 1000;
+
+/// Bytes of definitions, per jobs that are written at once.
+pub const SCHEDULE_JOBS_BYTES_MAX: u64 = 1048576;

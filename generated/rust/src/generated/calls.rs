@@ -63,6 +63,22 @@ pub async fn call_named(client: &crate::Client, name: &str, v: &NamedValue) -> R
             }
             Ok(NamedValue::List(all))
         }
+        "schedule.define" => {
+            let out = crate::DefineOptions::default();
+            let out = match v.get("queue") { Some(x) => out.queue(x.parse::<String>()?), None => out };
+            let out = match v.get("missed") { Some(x) => out.missed(parse_schedule_missed_policy(x)?), None => out };
+            let out = match v.get("time_zone") { Some(x) => out.time_zone(x.parse::<String>()?), None => out };
+            let out = match v.get("single") { Some(x) => out.single(x.parse::<bool>()?), None => out };
+            client.schedule().define(v.field("route")?.parse::<String>()?, v.field("cron")?.parse::<String>()?, v.field("payload")?.parse::<String>()?.into_bytes(), out).await.map(show_schedule_receipt)
+        }
+        "schedule.describe" => {
+            let out = crate::DescribeOptions::default();
+            let (mut items, mut all) = (client.schedule().describe(out), Vec::new());
+            while let Some(one) = items.next().await.transpose()? {
+                all.push(show_schedule_info(one));
+            }
+            Ok(NamedValue::List(all))
+        }
         _ => Err(invalid(format!("there is no method {name}"))),
     }
 }
@@ -142,5 +158,44 @@ fn show_schedule_entry(r: crate::ScheduleEntry) -> NamedValue {
         ("cron", NamedValue::text(r.cron)),
         ("payload", NamedValue::text(String::from_utf8_lossy(&r.payload))),
         ("single", NamedValue::text(r.single)),
+    ])
+}
+
+fn show_schedule_receipt(r: crate::ScheduleReceipt) -> NamedValue {
+    NamedValue::record([
+        ("next_at", NamedValue::text(r.next_at.duration_since(std::time::UNIX_EPOCH).unwrap_or_default().as_millis())),
+        ("warning", NamedValue::text(r.warning)),
+    ])
+}
+
+fn parse_schedule_missed_policy(v: &NamedValue) -> Result<crate::ScheduleMissedPolicy, Error> {
+    let out = match v.parse::<String>()?.as_str() {
+        "once" => crate::ScheduleMissedPolicy::Once,
+        "all" => crate::ScheduleMissedPolicy::All,
+        "skip" => crate::ScheduleMissedPolicy::Skip,
+        other => return Err(invalid(format!("there is no value {other}"))),
+    };
+    Ok(out)
+}
+
+fn show_schedule_missed_policy(r: crate::ScheduleMissedPolicy) -> NamedValue {
+    NamedValue::text(match r {
+        crate::ScheduleMissedPolicy::Once => "once",
+        crate::ScheduleMissedPolicy::All => "all",
+        crate::ScheduleMissedPolicy::Skip => "skip",
+    })
+}
+
+fn show_schedule_info(r: crate::ScheduleInfo) -> NamedValue {
+    NamedValue::record([
+        ("route", NamedValue::text(r.route)),
+        ("cron", NamedValue::text(r.cron)),
+        ("payload", NamedValue::text(String::from_utf8_lossy(&r.payload))),
+        ("time_zone", NamedValue::text(r.time_zone)),
+        ("single", NamedValue::text(r.single)),
+        ("misses", NamedValue::text(r.misses)),
+        ("next_at", NamedValue::text(r.next_at.duration_since(std::time::UNIX_EPOCH).unwrap_or_default().as_millis())),
+        ("queue", NamedValue::text(r.queue)),
+        ("missed", r.missed.map_or(NamedValue::Null, |one| show_schedule_missed_policy(one))),
     ])
 }

@@ -216,7 +216,8 @@ fn decode_queue_message_info(r: super::queue::QueueMessageInfo) -> QueueMessageI
 pub struct ScheduleEntry {
     /// The identity of the definition, such as schedule://acme/ops/report/run.
     pub route: String,
-    /// When it is due: minute, hour, day, month and weekday, in UTC. The limit is 256 bytes (schedule_cron_bytes_max).
+    /// When it is due: minute, hour, day, month and weekday. It is read in UTC unless it starts with a prefix such as
+    /// CRON_TZ=Europe/Berlin. The limit is 256 bytes (schedule_cron_bytes_max).
     pub cron: String,
     /// The body of every occurrence. The limit is 61000 bytes (schedule_entry_bytes_max). The default is empty.
     pub payload: Vec<u8>,
@@ -239,6 +240,113 @@ fn decode_schedule_entry(r: super::schedule::ScheduleEntry) -> ScheduleEntry {
         cron: r.cron,
         payload: r.payload,
         single: r.mode == super::schedule::ScheduleDeliveryMode::Single,
+    }
+}
+
+/// The result of schedule.define.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ScheduleReceipt {
+    /// When the schedule is next due.
+    pub next_at: std::time::SystemTime,
+    /// What is valid in the expression but probably not meant, such as a step larger than its range. It is usually
+    /// empty.
+    pub warning: String,
+}
+
+fn decode_schedule_receipt(r: super::schedule::ScheduleDefineReply) -> ScheduleReceipt {
+    ScheduleReceipt {
+        next_at: crate::method::decode_instant(r.next_at),
+        warning: r.warning,
+    }
+}
+
+/// Which occurrences get a job after downtime or a full queue. The others count as missed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum ScheduleMissedPolicy {
+    /// Only the latest.
+    Once,
+    /// The latest ones up to the broker's schedule_catch_up_max, oldest first.
+    All,
+    /// Only one that is less than a minute old.
+    Skip,
+}
+
+fn encode_schedule_missed_policy(v: ScheduleMissedPolicy) -> super::schedule::ScheduleMissedPolicy {
+    match v {
+        ScheduleMissedPolicy::Once => super::schedule::ScheduleMissedPolicy::Once,
+        ScheduleMissedPolicy::All => super::schedule::ScheduleMissedPolicy::All,
+        ScheduleMissedPolicy::Skip => super::schedule::ScheduleMissedPolicy::Skip,
+    }
+}
+
+fn decode_schedule_missed_policy(v: super::schedule::ScheduleMissedPolicy) -> ScheduleMissedPolicy {
+    match v {
+        super::schedule::ScheduleMissedPolicy::Once => ScheduleMissedPolicy::Once,
+        super::schedule::ScheduleMissedPolicy::All => ScheduleMissedPolicy::All,
+        super::schedule::ScheduleMissedPolicy::Skip => ScheduleMissedPolicy::Skip,
+    }
+}
+
+/// A definition with its options and its state.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ScheduleInfo {
+    /// The identity of the definition.
+    pub route: String,
+    /// The cron expression, including any time zone prefix. The limit is 256 bytes (schedule_cron_bytes_max).
+    pub cron: String,
+    /// The body of every occurrence. The limit is 61000 bytes (schedule_entry_bytes_max).
+    pub payload: Vec<u8>,
+    /// The zone in which the expression is read. The limit is 256 bytes (schedule_cron_bytes_max).
+    pub time_zone: String,
+    /// Whether each occurrence goes to only one subscriber.
+    pub single: bool,
+    /// With a queue, how many occurrences got no job. Without one, how many no subscriber took since the broker
+    /// started.
+    pub misses: u64,
+    /// When it is next due. It is truncated to milliseconds.
+    pub next_at: std::time::SystemTime,
+    /// The queue that gets the jobs, if there is one. The limit is 4096 bytes (route_bytes_max). The default is empty.
+    pub queue: String,
+    /// The policy after downtime, if there is a queue. The default is unset.
+    pub missed: Option<ScheduleMissedPolicy>,
+}
+
+impl ScheduleInfo {
+    /// Returns a value with its required fields. The others have their defaults.
+    #[must_use]
+    pub fn new(route: impl Into<String>, cron: impl Into<String>, payload: impl Into<Vec<u8>>, time_zone: impl Into<String>, single: bool, misses: u64, next_at: std::time::SystemTime) -> Self {
+        Self { route: route.into(), cron: cron.into(), payload: payload.into(), time_zone: time_zone.into(), single: single, misses: misses, next_at: next_at, queue: Default::default(), missed: Default::default() }
+    }
+
+    /// The queue that gets the jobs, if there is one. The limit is 4096 bytes (route_bytes_max). The default is empty.
+    #[must_use]
+    pub fn queue(mut self, queue: impl Into<String>) -> Self {
+        self.queue = queue.into();
+        self
+    }
+
+    /// The policy after downtime, if there is a queue. The default is unset.
+    #[must_use]
+    pub fn missed(mut self, missed: ScheduleMissedPolicy) -> Self {
+        self.missed = Some(missed);
+        self
+    }
+}
+
+fn decode_schedule_info(r: super::schedule::ScheduleInfo) -> ScheduleInfo {
+    ScheduleInfo {
+        route: r.route,
+        cron: r.cron,
+        payload: r.payload,
+        time_zone: r.time_zone,
+        single: r.single,
+        misses: r.misses,
+        next_at: crate::method::decode_instant(r.next_at),
+        queue: r.queue.unwrap_or_default(),
+        missed: r.missed.map(|one| decode_schedule_missed_policy(one)),
     }
 }
 
@@ -523,7 +631,8 @@ impl crate::QueueClient {
 }
 
 impl crate::ScheduleClient {
-    /// Stores a definition, replacing any with the same route. The broker validates the cron expression.
+    /// Stores a definition for live subscribers, replacing any with the same route. It fails if that one has a queue.
+    /// The broker validates the cron expression.
     ///
     /// entry: One definition.
     ///
@@ -531,7 +640,7 @@ impl crate::ScheduleClient {
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// schedule.parse_error, schedule.unauthorized, schedule.backend_error, schedule.invalid_cron,
-    /// schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
+    /// schedule.invalid_delivery_mode, schedule.limit, schedule.timeout, schedule.invalid_target.
     pub async fn create(&self, entry: ScheduleEntry) -> Result<(), Error> {
         let request = crate::method::checked(names::operation::SCHEDULE_CREATE, "", || {
             let one = encode_schedule_entry(entry, names::operation::SCHEDULE_CREATE)?;
@@ -574,7 +683,7 @@ impl crate::ScheduleClient {
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// schedule.parse_error, schedule.unauthorized, schedule.backend_error, schedule.invalid_cron,
-    /// schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
+    /// schedule.invalid_delivery_mode, schedule.limit, schedule.timeout, schedule.invalid_target.
     pub async fn create_many(&self, entries: impl IntoIterator<Item = ScheduleEntry>) -> Result<(), Error> {
         let request = crate::method::checked(names::operation::SCHEDULE_CREATE_MANY, "", || {
             Ok(super::schedule::ScheduleCreateBatchRequest {
@@ -605,6 +714,115 @@ impl crate::ScheduleClient {
             more: r.has_more,
             next: r.continuation,
             items: r.entries.into_iter().map(|one| decode_schedule_entry(one)).collect::<Vec<_>>(),
+        })
+    }
+}
+
+/// The options of schedule.define.
+#[derive(Clone, Debug, Default)]
+pub struct DefineOptions {
+    queue: String,
+    missed: Option<ScheduleMissedPolicy>,
+    time_zone: String,
+    single: bool,
+}
+
+impl DefineOptions {
+    /// The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue.
+    /// The limit is 4096 bytes (route_bytes_max). The default is empty.
+    #[must_use]
+    pub fn queue(mut self, queue: impl Into<String>) -> Self {
+        self.queue = queue.into();
+        self
+    }
+
+    /// Which occurrences get a job after downtime or a full queue. It needs a queue, and the default is once. The
+    /// default is unset.
+    #[must_use]
+    pub fn missed(mut self, missed: ScheduleMissedPolicy) -> Self {
+        self.missed = Some(missed);
+        self
+    }
+
+    /// An IANA name such as Europe/Berlin, which the broker adds to the expression as a CRON_TZ prefix. The default is
+    /// UTC. The limit is 256 bytes (schedule_cron_bytes_max). The default is empty.
+    #[must_use]
+    pub fn time_zone(mut self, time_zone: impl Into<String>) -> Self {
+        self.time_zone = time_zone.into();
+        self
+    }
+
+    /// Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a queue. The
+    /// default is false.
+    #[must_use]
+    pub fn single(mut self, single: bool) -> Self {
+        self.single = single;
+        self
+    }
+}
+
+impl crate::ScheduleClient {
+    /// Stores a definition, replacing any with the same route. With a queue, each occurrence becomes one message in
+    /// that queue or counts as missed, even across crashes. The message has the payload as its body, and the headers
+    /// fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
+    /// subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. It fails with
+    /// conn.unsupported if the broker lacks the capability schedule_jobs.
+    ///
+    /// route: The identity of the definition, such as schedule://acme/ops/report/run.
+    ///
+    /// cron: When it is due, as in a crontab: 0 9 \* \* MON-FRI, or @daily. The limit is 256 bytes
+    /// (schedule_cron_bytes_max).
+    ///
+    /// payload: The body of every occurrence. Together with route, cron and queue it must fit schedule_entry_bytes_max.
+    /// The limit is 65535 bytes (record_value_max).
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// schedule.parse_error, schedule.unauthorized, schedule.backend_error, schedule.invalid_cron,
+    /// schedule.invalid_target, schedule.limit, schedule.timeout.
+    pub async fn define(&self, route: impl AsRef<str>, cron: impl AsRef<str>, payload: impl AsRef<[u8]>, options: DefineOptions) -> Result<ScheduleReceipt, Error> {
+        let request = crate::method::checked(names::operation::SCHEDULE_DEFINE, route.as_ref(), || {
+            Ok(super::schedule::ScheduleDefineRequest {
+                route: route.as_ref().to_owned(),
+                cron: cron.as_ref().to_owned(),
+                payload: payload.as_ref().to_vec(),
+                queue: crate::method::unless_zero(options.queue),
+                missed: match options.missed { Some(one) => Some(encode_schedule_missed_policy(one)), None => None },
+                time_zone: crate::method::unless_zero(options.time_zone),
+                single: crate::method::unless_zero(options.single),
+            })
+        });
+        self.0.core().ask(&request?).await.map(decode_schedule_receipt)
+    }
+}
+
+/// The options of schedule.describe.
+#[derive(Clone, Debug, Default)]
+pub struct DescribeOptions {
+    _private: (),
+}
+
+impl crate::ScheduleClient {
+    /// Yields every definition with its queue, time zone, misses and next due time, ordered by route. It needs read
+    /// access to schedule://\*\*. It requests each page when the iteration reaches it, and stops at the first error. It
+    /// fails with conn.unsupported if the broker lacks the capability schedule_jobs.
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// schedule.parse_error, schedule.unauthorized, schedule.backend_error.
+    #[must_use]
+    pub fn describe(&self, _options: DescribeOptions) -> crate::Updates<Result<ScheduleInfo, Error>> {
+        let request = crate::method::checked(names::operation::SCHEDULE_DESCRIBE, "", || {
+            Ok(super::schedule::ScheduleDescribeRequest {
+                after: None,
+            })
+        });
+        crate::method::paged(&self.0, request, |request| &mut request.after, |r| crate::method::Page {
+            more: r.next.is_some(),
+            next: r.next,
+            items: r.schedules.into_iter().map(|one| decode_schedule_info(one)).collect::<Vec<_>>(),
         })
     }
 }

@@ -157,6 +157,10 @@ pub mod operation {
     pub const SCHEDULE_CREATE_MANY: &str = "schedule.create_many";
     /// Read one page of definitions behind another.
     pub const SCHEDULE_LIST: &str = "schedule.list";
+    /// Store a definition with its options, in place of any with the same route.
+    pub const SCHEDULE_DEFINE: &str = "schedule.define";
+    /// Read one page of definitions with their options and state.
+    pub const SCHEDULE_DESCRIBE: &str = "schedule.describe";
 }
 
 /// What happened without being the result of a call.

@@ -29,7 +29,8 @@ RpcUnsubscribeWorkerReply, RpcUnsubscribeWorkerRequest,
 };
 use crate::generated::schedule::{
 ScheduleCancelReply, ScheduleCancelRequest, ScheduleCreateBatchReply, ScheduleCreateBatchRequest,
-ScheduleCreateReply, ScheduleCreateRequest, ScheduleListReply, ScheduleListRequest, ScheduleListV2Reply,
+ScheduleCreateReply, ScheduleCreateRequest, ScheduleDefineReply, ScheduleDefineRequest, ScheduleDescribeReply,
+ScheduleDescribeRequest, ScheduleDue, ScheduleListReply, ScheduleListRequest, ScheduleListV2Reply,
 ScheduleListV2Request, ScheduleNotify, ScheduleSubscribeReply, ScheduleSubscribeRequest, ScheduleUnsubscribeReply,
 ScheduleUnsubscribeRequest,
 };
@@ -190,5 +191,10 @@ pub static RECORDS: &[RecordCodec] = &[
     RecordCodec { name: "schedule.create_batch", kind: 706, to_broker: false, form: Form::Reply, copy: copy::<ScheduleCreateBatchReply> },
     RecordCodec { name: "schedule.list_v2", kind: 707, to_broker: true, form: Form::Request, copy: copy::<ScheduleListV2Request> },
     RecordCodec { name: "schedule.list_v2", kind: 707, to_broker: false, form: Form::Reply, copy: copy::<ScheduleListV2Reply> },
+    RecordCodec { name: "schedule.define", kind: 708, to_broker: true, form: Form::Request, copy: copy::<ScheduleDefineRequest> },
+    RecordCodec { name: "schedule.define", kind: 708, to_broker: false, form: Form::Reply, copy: copy::<ScheduleDefineReply> },
+    RecordCodec { name: "schedule.describe", kind: 709, to_broker: true, form: Form::Request, copy: copy::<ScheduleDescribeRequest> },
+    RecordCodec { name: "schedule.describe", kind: 709, to_broker: false, form: Form::Reply, copy: copy::<ScheduleDescribeReply> },
     RecordCodec { name: "schedule.notify", kind: 705, to_broker: false, form: Form::Push, copy: copy::<ScheduleNotify> },
+    RecordCodec { name: "schedule.due", kind: 710, to_broker: false, form: Form::Push, copy: copy::<ScheduleDue> },
 ];

@@ -32,12 +32,42 @@ impl Closed for ScheduleDeliveryMode {
     }
 }
 
+/// Which occurrences get a job after downtime or a full queue. The others count as missed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[repr(u8)]
+pub enum ScheduleMissedPolicy {
+    /// Only the latest.
+    Once = 0,
+    /// The latest ones up to the broker's schedule_catch_up_max, oldest first.
+    All = 1,
+    /// Only one that is less than a minute old.
+    Skip = 2,
+}
+
+impl Closed for ScheduleMissedPolicy {
+    type Number = u8;
+
+    fn known(number: u8) -> Option<Self> {
+        match number {
+            0 => Some(Self::Once),
+            1 => Some(Self::All),
+            2 => Some(Self::Skip),
+            _ => None,
+        }
+    }
+
+    fn number(self) -> u8 {
+        self as u8
+    }
+}
+
 /// One definition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScheduleEntry {
     /// The identity of the definition, such as schedule://acme/ops/report/run; at most route_bytes_max bytes.
     pub route: String,
-    /// When it is due: minute, hour, day, month and weekday, in UTC; at most schedule_cron_bytes_max bytes.
+    /// When it is due: minute, hour, day, month and weekday. It is read in UTC unless it starts with a prefix such as
+    /// CRON_TZ=Europe/Berlin; at most schedule_cron_bytes_max bytes.
     pub cron: String,
     /// Who receives it.
     pub mode: ScheduleDeliveryMode,
@@ -62,13 +92,70 @@ impl Record for ScheduleEntry {
     }
 }
 
+/// A definition with its options and its state.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ScheduleInfo {
+    /// The identity of the definition; at most route_bytes_max bytes.
+    pub route: String,
+    /// The cron expression, including any time zone prefix; at most schedule_cron_bytes_max bytes.
+    pub cron: String,
+    /// The body of every occurrence; at most schedule_entry_bytes_max bytes.
+    pub payload: Vec<u8>,
+    /// The zone in which the expression is read; at most schedule_cron_bytes_max bytes.
+    pub time_zone: String,
+    /// Whether each occurrence goes to only one subscriber.
+    pub single: bool,
+    /// The queue that gets the jobs, if there is one; at most route_bytes_max bytes.
+    pub queue: Option<String>,
+    /// The policy after downtime, if there is a queue.
+    pub missed: Option<ScheduleMissedPolicy>,
+    /// With a queue, how many occurrences got no job. Without one, how many no subscriber took since the broker
+    /// started.
+    pub misses: u64,
+    /// When it is next due.
+    pub next_at: u64,
+}
+
+impl Record for ScheduleInfo {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("cron", "schedule_cron_bytes_max").text(&self.cron, bounds::SCHEDULE_CRON_BYTES_MAX, false);
+        w.field("payload", "schedule_entry_bytes_max").blob(&self.payload, bounds::SCHEDULE_ENTRY_BYTES_MAX, false);
+        w.field("time_zone", "schedule_cron_bytes_max").text(&self.time_zone, bounds::SCHEDULE_CRON_BYTES_MAX, false);
+        w.flag(self.single);
+        w.flag(self.queue.is_some());
+        if let Some(v) = &self.queue {
+            w.field("queue", "route_bytes_max").text(v, bounds::ROUTE_BYTES_MAX, false);
+        }
+        w.flag(self.missed.is_some());
+        if let Some(v) = &self.missed {
+            w.field("missed", "").known(*v);
+        }
+        w.field("misses", "").u64(self.misses);
+        w.field("next_at", "").u64(self.next_at);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let cron = r.text(bounds::SCHEDULE_CRON_BYTES_MAX, false)?;
+        let payload = r.blob(bounds::SCHEDULE_ENTRY_BYTES_MAX, false)?;
+        let time_zone = r.text(bounds::SCHEDULE_CRON_BYTES_MAX, false)?;
+        let single = r.flag()?;
+        let queue = if r.flag()? { Some(r.text(bounds::ROUTE_BYTES_MAX, false)?) } else { None };
+        let missed = if r.flag()? { Some(r.known()?) } else { None };
+        let misses = r.u64()?;
+        let next_at = r.u64()?;
+        Ok(Self { route, cron, payload, time_zone, single, queue, missed, misses, next_at })
+    }
+}
+
 /// Store a definition, in place of one with the same route.
 /// Rules: H-01, H-06, H-13.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScheduleCreateRequest {
     /// Identity of the definition; at most route_bytes_max bytes.
     pub route: String,
-    /// When it is due, in UTC; at most schedule_cron_bytes_max bytes.
+    /// When it is due; at most schedule_cron_bytes_max bytes.
     pub cron: String,
     /// Who receives it.
     pub mode: ScheduleDeliveryMode,
@@ -381,6 +468,140 @@ impl Record for ScheduleListV2Reply {
     }
 }
 
+/// Store a definition with its options, in place of any with the same route.
+/// Rules: H-14, H-15, H-16, H-17.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ScheduleDefineRequest {
+    /// The identity of the definition, such as schedule://acme/ops/report/run; at most route_bytes_max bytes.
+    pub route: String,
+    /// When it is due, as in a crontab: 0 9 \* \* MON-FRI, or @daily; at most schedule_cron_bytes_max bytes.
+    pub cron: String,
+    /// The body of every occurrence. Together with route, cron and queue it must fit schedule_entry_bytes_max; at most
+    /// record_value_max bytes.
+    pub payload: Vec<u8>,
+    /// The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue;
+    /// at most route_bytes_max bytes.
+    pub queue: Option<String>,
+    /// Which occurrences get a job after downtime or a full queue. It needs a queue, and the default is once.
+    pub missed: Option<ScheduleMissedPolicy>,
+    /// An IANA name such as Europe/Berlin, which the broker adds to the expression as a CRON_TZ prefix. The default is
+    /// UTC; at most schedule_cron_bytes_max bytes.
+    pub time_zone: Option<String>,
+    /// Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a queue.
+    pub single: Option<bool>,
+}
+
+impl Record for ScheduleDefineRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("cron", "schedule_cron_bytes_max").text(&self.cron, bounds::SCHEDULE_CRON_BYTES_MAX, false);
+        w.field("payload", "record_value_max").blob(&self.payload, bounds::RECORD_VALUE_MAX, false);
+        w.flag(self.queue.is_some());
+        if let Some(v) = &self.queue {
+            w.field("queue", "route_bytes_max").text(v, bounds::ROUTE_BYTES_MAX, false);
+        }
+        w.flag(self.missed.is_some());
+        if let Some(v) = &self.missed {
+            w.field("missed", "").known(*v);
+        }
+        w.flag(self.time_zone.is_some());
+        if let Some(v) = &self.time_zone {
+            w.field("time_zone", "schedule_cron_bytes_max").text(v, bounds::SCHEDULE_CRON_BYTES_MAX, false);
+        }
+        w.flag(self.single.is_some());
+        if let Some(v) = &self.single {
+            w.flag(*v);
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let cron = r.text(bounds::SCHEDULE_CRON_BYTES_MAX, false)?;
+        let payload = r.blob(bounds::RECORD_VALUE_MAX, false)?;
+        let queue = if r.flag()? { Some(r.text(bounds::ROUTE_BYTES_MAX, false)?) } else { None };
+        let missed = if r.flag()? { Some(r.known()?) } else { None };
+        let time_zone = if r.flag()? { Some(r.text(bounds::SCHEDULE_CRON_BYTES_MAX, false)?) } else { None };
+        let single = if r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { route, cron, payload, queue, missed, time_zone, single })
+    }
+}
+
+/// Store a definition with its options, in place of any with the same route.
+/// Rules: H-14, H-15, H-16, H-17.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ScheduleDefineReply {
+    /// When the schedule is next due.
+    pub next_at: u64,
+    /// What is valid in the expression but probably not meant, such as a step larger than its range. It is usually
+    /// empty; at most schedule_cron_bytes_max bytes.
+    pub warning: String,
+}
+
+impl Record for ScheduleDefineReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+        w.field("next_at", "").u64(self.next_at);
+        w.field("warning", "schedule_cron_bytes_max").text(&self.warning, bounds::SCHEDULE_CRON_BYTES_MAX, false);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        let next_at = r.u64()?;
+        let warning = r.text(bounds::SCHEDULE_CRON_BYTES_MAX, false)?;
+        Ok(Self { next_at, warning })
+    }
+}
+
+/// Read one page of definitions with their options and state.
+/// Rules: H-18.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ScheduleDescribeRequest {
+    /// Start after this route; at most route_bytes_max bytes.
+    pub after: Option<String>,
+}
+
+impl Record for ScheduleDescribeRequest {
+    fn write(&self, w: &mut Writer) {
+        w.flag(self.after.is_some());
+        if let Some(v) = &self.after {
+            w.field("after", "route_bytes_max").text(v, bounds::ROUTE_BYTES_MAX, false);
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let after = if r.flag()? { Some(r.text(bounds::ROUTE_BYTES_MAX, false)?) } else { None };
+        Ok(Self { after })
+    }
+}
+
+/// Read one page of definitions with their options and state.
+/// Rules: H-18.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ScheduleDescribeReply {
+    /// The last route of this page, if another page follows; at most route_bytes_max bytes.
+    pub next: Option<String>,
+    /// The definitions; at most schedule_list_page_max items, at most reply_value_max bytes.
+    pub schedules: Vec<ScheduleInfo>,
+}
+
+impl Record for ScheduleDescribeReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+        w.flag(self.next.is_some());
+        if let Some(v) = &self.next {
+            w.field("next", "route_bytes_max").text(v, bounds::ROUTE_BYTES_MAX, false);
+        }
+        w.list_field("schedules", "schedule_list_page_max", "reply_value_max").list(Ends::Count(32), &self.schedules, bounds::SCHEDULE_LIST_PAGE_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        let next = if r.flag()? { Some(r.text(bounds::ROUTE_BYTES_MAX, false)?) } else { None };
+        let schedules = r.list(Ends::Count(32), 35, bounds::SCHEDULE_LIST_PAGE_MAX, bounds::REPLY_VALUE_MAX, |r| ScheduleInfo::read(r))?;
+        Ok(Self { next, schedules })
+    }
+}
+
 /// One occurrence.
 /// Rules: H-08, H-09.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -410,6 +631,41 @@ impl Record for ScheduleNotify {
 
 impl Message for ScheduleNotify {
     const TYPE: u16 = 705;
+}
+
+/// One occurrence with its due time; replaces notify in sessions that ask for schedule_jobs.
+/// Rules: H-19.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ScheduleDue {
+    /// The registration that matched.
+    pub subscription_id: u64,
+    /// The definition; at most route_bytes_max bytes.
+    pub concrete_route: String,
+    /// The start of the minute for which it fires.
+    pub due_at: u64,
+    /// Its payload; at most record_value_max bytes.
+    pub payload: Vec<u8>,
+}
+
+impl Record for ScheduleDue {
+    fn write(&self, w: &mut Writer) {
+        w.field("subscription_id", "").u64(self.subscription_id);
+        w.field("concrete_route", "route_bytes_max").text(&self.concrete_route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("due_at", "").u64(self.due_at);
+        w.field("payload", "record_value_max").blob(&self.payload, bounds::RECORD_VALUE_MAX, false);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let subscription_id = r.u64()?;
+        let concrete_route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let due_at = r.u64()?;
+        let payload = r.blob(bounds::RECORD_VALUE_MAX, false)?;
+        Ok(Self { subscription_id, concrete_route, due_at, payload })
+    }
+}
+
+impl Message for ScheduleDue {
+    const TYPE: u16 = 710;
 }
 
 impl Request for ScheduleCreateRequest {
@@ -543,6 +799,52 @@ impl Request for ScheduleListV2Request {
 
 impl Operation for ScheduleListV2Request {
     type Reply = ScheduleListV2Reply;
+}
+
+impl Request for ScheduleDefineRequest {
+    const TYPE: u16 = 708;
+    const NAME: &str = "schedule.define";
+    const DOMAIN: &str = "schedule";
+    const READ_ONLY: bool = false;
+
+    fn subject(&self) -> &str {
+        &self.route
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_route(&routes::SCHEDULE, subject).map(drop)
+    }
+
+    fn needs(&self) -> u32 {
+        crate::generated::session::capability::SCHEDULE_JOBS
+    }
+}
+
+impl Operation for ScheduleDefineRequest {
+    type Reply = ScheduleDefineReply;
+}
+
+impl Request for ScheduleDescribeRequest {
+    const TYPE: u16 = 709;
+    const NAME: &str = "schedule.describe";
+    const DOMAIN: &str = "schedule";
+    const READ_ONLY: bool = true;
+
+    fn subject(&self) -> &str {
+        ""
+    }
+
+    fn check(_: &str) -> Result<(), RouteError> {
+        Ok(())
+    }
+
+    fn needs(&self) -> u32 {
+        crate::generated::session::capability::SCHEDULE_JOBS
+    }
+}
+
+impl Operation for ScheduleDescribeRequest {
+    type Reply = ScheduleDescribeReply;
 }
 
 impl Subscribe for ScheduleSubscribeRequest {

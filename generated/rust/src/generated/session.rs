@@ -52,9 +52,11 @@ pub mod capability {
     pub const TRANSFER: u32 = 1 << 18;
     /// Queue messages with options and history, stored reservations and outcomes.
     pub const JOBS: u32 = 1 << 19;
+    /// Schedules with a queue, and occurrences with their due time.
+    pub const SCHEDULE_JOBS: u32 = 1 << 20;
     /// A cancelled RPC handler that runs on keeps its credit and does not cost its session.
     pub const SLOW_HANDLERS: u32 = 1 << 21;
-    pub static NAMES: &[(&str, u32)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER), ("jobs", JOBS), ("slow_handlers", SLOW_HANDLERS)];
+    pub static NAMES: &[(&str, u32)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER), ("jobs", JOBS), ("schedule_jobs", SCHEDULE_JOBS), ("slow_handlers", SLOW_HANDLERS)];
 }
 
 /// First byte of a coded envelope.

@@ -687,16 +687,16 @@ export const streamBatchTotalBytesMax = 1073741824;
 /** Bytes removed in a second, incl. overhead, per family. */
 export const streamRetentionBytesPerSec = 67108864;
 
-/** Bytes, per 700, 706. */
+/** Bytes, per 700, 706, 708. */
 export const scheduleCronBytesMax = 256;
 
-/** Bytes, route + cron + payload, per 700, 706. */
+/** Bytes, route + cron + payload + queue, per 700, 706, 708. */
 export const scheduleEntryBytesMax = 61000;
 
 /** Entries, per 706. */
 export const scheduleBatchMax = 256;
 
-/** Entries, per 702, 707. */
+/** Entries, per 702, 707, 709. */
 export const scheduleListPageMax = 1000;
 
 /** Bytes, per 707. */
@@ -720,5 +720,14 @@ export const scheduleBurstBytesMax = 262144;
 /** Ms, per bursts of one minute. */
 export const scheduleSpreadMs = 750;
 
-/** S, per start of the broker. */
+/** S, per step of the clock, and stored times ahead of it. */
 export const scheduleClaimAheadSecs = 3600;
+
+/** S, per after a step beyond schedule_claim_ahead_secs. */
+export const clockStepPauseSecs = 60;
+
+/** Jobs, per definition with the policy all, after downtime. */
+export const scheduleCatchUpMax = 1000;
+
+/** Bytes of definitions, per jobs that are written at once. */
+export const scheduleJobsBytesMax = 1048576;

@@ -5,7 +5,7 @@ import { queue } from '../queue.js';
 import { schedule } from '../schedule.js';
 import type { LeaseInfo } from './lease_methods.js';
 import type { QueueEntry, QueueMessageInfo, QueueMessageState, QueueReceipt } from './queue_methods.js';
-import type { ScheduleEntry } from './schedule_methods.js';
+import type { ScheduleEntry, ScheduleInfo, ScheduleMissedPolicy, ScheduleReceipt } from './schedule_methods.js';
 
 type Values = Readonly<Record<string, unknown>>;
 
@@ -52,6 +52,14 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
   if (name === 'schedule.list') {
     const all: unknown[] = [];
     for await (const one of schedule(client).list({ signal })) all.push(showScheduleEntry(one));
+    return all;
+  }
+  if (name === 'schedule.define') {
+    return showScheduleReceipt(await schedule(client).define(v['route'] as string, v['cron'] as string, new TextEncoder().encode(String(v['payload'])), { ...('queue' in v ? { queue: v['queue'] as string } : {}), ...('missed' in v ? { missed: v['missed'] as ScheduleMissedPolicy } : {}), ...('time_zone' in v ? { timeZone: v['time_zone'] as string } : {}), ...('single' in v ? { single: v['single'] === 'true' } : {}), signal }));
+  }
+  if (name === 'schedule.describe') {
+    const all: unknown[] = [];
+    for await (const one of schedule(client).describe({ signal })) all.push(showScheduleInfo(one));
     return all;
   }
   throw new RangeError(`there is no method ${name}`);
@@ -101,5 +109,26 @@ function showScheduleEntry(r: ScheduleEntry<Uint8Array>): unknown {
     cron: String(r.cron),
     payload: r.payload === undefined ? null : new TextDecoder().decode(r.payload),
     single: r.single === undefined ? null : String(r.single),
+  };
+}
+
+function showScheduleReceipt(r: ScheduleReceipt): unknown {
+  return {
+    next_at: String(r.nextAt.getTime()),
+    warning: String(r.warning),
+  };
+}
+
+function showScheduleInfo(r: ScheduleInfo<Uint8Array>): unknown {
+  return {
+    route: String(r.route),
+    cron: String(r.cron),
+    payload: new TextDecoder().decode(r.payload),
+    time_zone: String(r.timeZone),
+    single: String(r.single),
+    misses: String(r.misses),
+    next_at: String(r.nextAt.getTime()),
+    queue: r.queue === undefined ? null : String(r.queue),
+    missed: r.missed === undefined ? null : String(r.missed),
   };
 }

@@ -3,7 +3,7 @@
 import type { Backoff } from '../operation.js';
 
 export const specVersion = '0.1.0';
-export const specFingerprint = 0xe8cbd67dfd240a5cn;
+export const specFingerprint = 0x948ac9cc0d661cb6n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

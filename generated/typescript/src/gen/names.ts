@@ -100,7 +100,9 @@ export type OperationName =
   | 'schedule.create'
   | 'schedule.cancel'
   | 'schedule.create_many'
-  | 'schedule.list';
+  | 'schedule.list'
+  | 'schedule.define'
+  | 'schedule.describe';
 
 /** What happened without being the result of a call. */
 export type EventName =

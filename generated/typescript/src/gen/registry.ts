@@ -80,6 +80,9 @@ const classes: Readonly<Record<number, RecordClass>> = {
   705: 'push',
   706: 'request',
   707: 'request',
+  708: 'request',
+  709: 'request',
+  710: 'push',
 };
 
 /** Returns the class of a type of records, undefined for an unknown or reserved one. */

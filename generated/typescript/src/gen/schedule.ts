@@ -14,6 +14,7 @@ import {
   scheduleListPageMax,
 } from './bounds.js';
 import { scheduleRoutes } from './routes.js';
+import { Capability } from './session.js';
 
 /** Who receives an occurrence. */
 export const ScheduleDeliveryMode = {
@@ -24,11 +25,25 @@ export const ScheduleDeliveryMode = {
 } as const;
 export type ScheduleDeliveryMode = (typeof ScheduleDeliveryMode)[keyof typeof ScheduleDeliveryMode];
 
+/** Which occurrences get a job after downtime or a full queue. The others count as missed. */
+export const ScheduleMissedPolicy = {
+  /** Only the latest. */
+  once: 0,
+  /** The latest ones up to the broker's schedule_catch_up_max, oldest first. */
+  all: 1,
+  /** Only one that is less than a minute old. */
+  skip: 2,
+} as const;
+export type ScheduleMissedPolicy = (typeof ScheduleMissedPolicy)[keyof typeof ScheduleMissedPolicy];
+
 /** One definition. */
 export interface ScheduleEntry {
   /** The identity of the definition, such as schedule://acme/ops/report/run; at most route_bytes_max bytes. */
   readonly route: string;
-  /** When it is due: minute, hour, day, month and weekday, in UTC; at most schedule_cron_bytes_max bytes. */
+  /**
+   * When it is due: minute, hour, day, month and weekday. It is read in UTC unless it starts with a prefix such as
+   * CRON_TZ=Europe/Berlin; at most schedule_cron_bytes_max bytes.
+   */
   readonly cron: string;
   /** Who receives it. */
   readonly mode: ScheduleDeliveryMode;
@@ -51,6 +66,59 @@ export function readScheduleEntry(r: Reader): ScheduleEntry {
   return { route, cron, mode, payload };
 }
 
+/** A definition with its options and its state. */
+export interface ScheduleInfo {
+  /** The identity of the definition; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** The cron expression, including any time zone prefix; at most schedule_cron_bytes_max bytes. */
+  readonly cron: string;
+  /** The body of every occurrence; at most schedule_entry_bytes_max bytes. */
+  readonly payload: Uint8Array;
+  /** The zone in which the expression is read; at most schedule_cron_bytes_max bytes. */
+  readonly timeZone: string;
+  /** Whether each occurrence goes to only one subscriber. */
+  readonly single: boolean;
+  /** The queue that gets the jobs, if there is one; at most route_bytes_max bytes. */
+  readonly queue?: string | undefined;
+  /** The policy after downtime, if there is a queue. */
+  readonly missed?: ScheduleMissedPolicy | undefined;
+  /**
+   * With a queue, how many occurrences got no job. Without one, how many no subscriber took since the broker started.
+   */
+  readonly misses: bigint;
+  /** When it is next due. */
+  readonly nextAt: bigint;
+}
+
+export function writeScheduleInfo(w: Writer, v: ScheduleInfo): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('cron', 'schedule_cron_bytes_max').text(v.cron, scheduleCronBytesMax);
+  w.field('payload', 'schedule_entry_bytes_max').bytes(v.payload, scheduleEntryBytesMax);
+  w.field('time_zone', 'schedule_cron_bytes_max').text(v.timeZone, scheduleCronBytesMax);
+  w.bool(v.single);
+  if (w.flag(v.queue)) {
+    w.field('queue', 'route_bytes_max').text(v.queue, routeBytesMax);
+  }
+  if (w.flag(v.missed)) {
+    w.field('missed', '').u8(w.known(v.missed, ScheduleMissedPolicy));
+  }
+  w.field('misses', '').u64(v.misses);
+  w.field('next_at', '').u64(v.nextAt);
+}
+
+export function readScheduleInfo(r: Reader): ScheduleInfo {
+  const route = r.route(routeBytesMax);
+  const cron = r.text(scheduleCronBytesMax);
+  const payload = r.bytes(scheduleEntryBytesMax);
+  const timeZone = r.text(scheduleCronBytesMax);
+  const single = r.bool();
+  const queue = r.bool() ? r.text(routeBytesMax) : undefined;
+  const missed = r.bool() ? r.known(r.u8(), ScheduleMissedPolicy) : undefined;
+  const misses = r.u64();
+  const nextAt = r.u64();
+  return { route, cron, payload, timeZone, single, queue, missed, misses, nextAt };
+}
+
 /**
  * Store a definition, in place of one with the same route.
  * Rules: H-01, H-06, H-13.
@@ -58,7 +126,7 @@ export function readScheduleEntry(r: Reader): ScheduleEntry {
 export interface ScheduleCreateRequest {
   /** Identity of the definition; at most route_bytes_max bytes. */
   readonly route: string;
-  /** When it is due, in UTC; at most schedule_cron_bytes_max bytes. */
+  /** When it is due; at most schedule_cron_bytes_max bytes. */
   readonly cron: string;
   /** Who receives it. */
   readonly mode: ScheduleDeliveryMode;
@@ -356,6 +424,140 @@ function readScheduleListV2Reply(r: Reader): ScheduleListV2Reply {
 }
 
 /**
+ * Store a definition with its options, in place of any with the same route.
+ * Rules: H-14, H-15, H-16, H-17.
+ */
+export interface ScheduleDefineRequest {
+  /** The identity of the definition, such as schedule://acme/ops/report/run; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** When it is due, as in a crontab: 0 9 * * MON-FRI, or \@daily; at most schedule_cron_bytes_max bytes. */
+  readonly cron: string;
+  /**
+   * The body of every occurrence. Together with route, cron and queue it must fit schedule_entry_bytes_max; at most
+   * record_value_max bytes.
+   */
+  readonly payload: Uint8Array;
+  /**
+   * The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue; at
+   * most route_bytes_max bytes.
+   */
+  readonly queue?: string | undefined;
+  /** Which occurrences get a job after downtime or a full queue. It needs a queue, and the default is once. */
+  readonly missed?: ScheduleMissedPolicy | undefined;
+  /**
+   * An IANA name such as Europe/Berlin, which the broker adds to the expression as a CRON_TZ prefix. The default is
+   * UTC; at most schedule_cron_bytes_max bytes.
+   */
+  readonly timeZone?: string | undefined;
+  /** Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a queue. */
+  readonly single?: boolean | undefined;
+}
+
+function writeScheduleDefineRequest(w: Writer, v: ScheduleDefineRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('cron', 'schedule_cron_bytes_max').text(v.cron, scheduleCronBytesMax);
+  w.field('payload', 'record_value_max').bytes(v.payload, recordValueMax);
+  if (w.flag(v.queue)) {
+    w.field('queue', 'route_bytes_max').text(v.queue, routeBytesMax);
+  }
+  if (w.flag(v.missed)) {
+    w.field('missed', '').u8(w.known(v.missed, ScheduleMissedPolicy));
+  }
+  if (w.flag(v.timeZone)) {
+    w.field('time_zone', 'schedule_cron_bytes_max').text(v.timeZone, scheduleCronBytesMax);
+  }
+  if (w.flag(v.single)) {
+    w.bool(v.single);
+  }
+}
+
+function readScheduleDefineRequest(r: Reader): ScheduleDefineRequest {
+  const route = r.route(routeBytesMax);
+  const cron = r.text(scheduleCronBytesMax);
+  const payload = r.bytes(recordValueMax);
+  const queue = r.bool() ? r.text(routeBytesMax) : undefined;
+  const missed = r.bool() ? r.known(r.u8(), ScheduleMissedPolicy) : undefined;
+  const timeZone = r.bool() ? r.text(scheduleCronBytesMax) : undefined;
+  const single = r.bool() ? r.bool() : undefined;
+  return { route, cron, payload, queue, missed, timeZone, single };
+}
+
+/**
+ * Store a definition with its options, in place of any with the same route.
+ * Rules: H-14, H-15, H-16, H-17.
+ */
+export interface ScheduleDefineReply {
+  /** When the schedule is next due. */
+  readonly nextAt: bigint;
+  /**
+   * What is valid in the expression but probably not meant, such as a step larger than its range. It is usually empty;
+   * at most schedule_cron_bytes_max bytes.
+   */
+  readonly warning: string;
+}
+
+function writeScheduleDefineReply(w: Writer, v: ScheduleDefineReply): void {
+  w.u8(0);
+  w.field('next_at', '').u64(v.nextAt);
+  w.field('warning', 'schedule_cron_bytes_max').text(v.warning, scheduleCronBytesMax);
+}
+
+function readScheduleDefineReply(r: Reader): ScheduleDefineReply {
+  r.constant(r.u8(), 0);
+  const nextAt = r.u64();
+  const warning = r.text(scheduleCronBytesMax);
+  return { nextAt, warning };
+}
+
+/**
+ * Read one page of definitions with their options and state.
+ * Rules: H-18.
+ */
+export interface ScheduleDescribeRequest {
+  /** Start after this route; at most route_bytes_max bytes. */
+  readonly after?: string | undefined;
+}
+
+function writeScheduleDescribeRequest(w: Writer, v: ScheduleDescribeRequest): void {
+  if (w.flag(v.after)) {
+    w.field('after', 'route_bytes_max').text(v.after, routeBytesMax);
+  }
+}
+
+function readScheduleDescribeRequest(r: Reader): ScheduleDescribeRequest {
+  const after = r.bool() ? r.text(routeBytesMax) : undefined;
+  return { after };
+}
+
+/**
+ * Read one page of definitions with their options and state.
+ * Rules: H-18.
+ */
+export interface ScheduleDescribeReply {
+  /** The last route of this page, if another page follows; at most route_bytes_max bytes. */
+  readonly next?: string | undefined;
+  /** The definitions; at most schedule_list_page_max items, at most reply_value_max bytes. */
+  readonly schedules: readonly ScheduleInfo[];
+}
+
+function writeScheduleDescribeReply(w: Writer, v: ScheduleDescribeReply): void {
+  w.u8(0);
+  if (w.flag(v.next)) {
+    w.field('next', 'route_bytes_max').text(v.next, routeBytesMax);
+  }
+  w.field('schedules', 'schedule_list_page_max', 'reply_value_max');
+  w.u32(v.schedules.length);
+  w.list(v.schedules, scheduleListPageMax, replyValueMax, writeScheduleInfo);
+}
+
+function readScheduleDescribeReply(r: Reader): ScheduleDescribeReply {
+  r.constant(r.u8(), 0);
+  const next = r.bool() ? r.text(routeBytesMax) : undefined;
+  const schedules = r.list(r.u32(), 35, scheduleListPageMax, replyValueMax, readScheduleInfo);
+  return { next, schedules };
+}
+
+/**
  * One occurrence.
  * Rules: H-08, H-09.
  */
@@ -382,9 +584,39 @@ function readScheduleNotify(r: Reader): ScheduleNotify {
 }
 
 /**
+ * One occurrence with its due time; replaces notify in sessions that ask for schedule_jobs.
+ * Rules: H-19.
+ */
+export interface ScheduleDue {
+  /** The registration that matched. */
+  readonly subscriptionId: bigint;
+  /** The definition; at most route_bytes_max bytes. */
+  readonly concreteRoute: string;
+  /** The start of the minute for which it fires. */
+  readonly dueAt: bigint;
+  /** Its payload; at most record_value_max bytes. */
+  readonly payload: Uint8Array;
+}
+
+function writeScheduleDue(w: Writer, v: ScheduleDue): void {
+  w.field('subscription_id', '').u64(v.subscriptionId);
+  w.field('concrete_route', 'route_bytes_max').text(v.concreteRoute, routeBytesMax);
+  w.field('due_at', '').u64(v.dueAt);
+  w.field('payload', 'record_value_max').bytes(v.payload, recordValueMax);
+}
+
+function readScheduleDue(r: Reader): ScheduleDue {
+  const subscriptionId = r.u64();
+  const concreteRoute = r.route(routeBytesMax);
+  const dueAt = r.u64();
+  const payload = r.bytes(recordValueMax);
+  return { subscriptionId, concreteRoute, dueAt, payload };
+}
+
+/**
  * Store a definition, in place of one with the same route.
  * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
- * schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
+ * schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout, schedule.invalid_target.
  * Rules: H-01, H-06, H-13.
  */
 export const scheduleCreate: Operation<ScheduleCreateRequest, ScheduleCreateReply> = {
@@ -466,7 +698,7 @@ export const scheduleUnsubscribe: Operation<ScheduleUnsubscribeRequest, Schedule
 /**
  * Store several definitions, all or none. Access is needed to every route.
  * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
- * schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
+ * schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout, schedule.invalid_target.
  * Rules: H-03.
  */
 export const scheduleCreateBatch: Operation<ScheduleCreateBatchRequest, ScheduleCreateBatchReply> = {
@@ -496,6 +728,41 @@ export const scheduleListV2: Operation<ScheduleListV2Request, ScheduleListV2Repl
   reply: /* @__PURE__ */ codec(writeScheduleListV2Reply, readScheduleListV2Reply),
 };
 
+/**
+ * Store a definition with its options, in place of any with the same route.
+ * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+ * schedule.invalid_cron, schedule.invalid_target, schedule.limit, schedule.timeout.
+ * Rules: H-14, H-15, H-16, H-17.
+ */
+export const scheduleDefine: Operation<ScheduleDefineRequest, ScheduleDefineReply> = {
+  name: 'schedule.define',
+  domain: 'schedule',
+  type: 708,
+  readOnly: false,
+  subject: (request) => request.route,
+  check: (text) => void parseRoute(scheduleRoutes, text),
+  needs: () => Capability.scheduleJobs,
+  request: /* @__PURE__ */ codec(writeScheduleDefineRequest, readScheduleDefineRequest),
+  reply: /* @__PURE__ */ codec(writeScheduleDefineReply, readScheduleDefineReply),
+};
+
+/**
+ * Read one page of definitions with their options and state.
+ * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
+ * Rules: H-18.
+ */
+export const scheduleDescribe: Operation<ScheduleDescribeRequest, ScheduleDescribeReply> = {
+  name: 'schedule.describe',
+  domain: 'schedule',
+  type: 709,
+  readOnly: true,
+  subject: () => '',
+  check: () => {},
+  needs: () => Capability.scheduleJobs,
+  request: /* @__PURE__ */ codec(writeScheduleDescribeRequest, readScheduleDescribeRequest),
+  reply: /* @__PURE__ */ codec(writeScheduleDescribeReply, readScheduleDescribeReply),
+};
+
 /** Makes and ends the registrations of the domain. */
 export const scheduleFeed: Feed<ScheduleSubscribeRequest, ScheduleSubscribeReply, ScheduleUnsubscribeRequest> = {
   domain: 7,
@@ -512,3 +779,9 @@ export const scheduleFeed: Feed<ScheduleSubscribeRequest, ScheduleSubscribeReply
  * Rules: H-08, H-09.
  */
 export const scheduleNotify: Message<ScheduleNotify> = /* @__PURE__ */ message(705, writeScheduleNotify, readScheduleNotify);
+
+/**
+ * One occurrence with its due time; replaces notify in sessions that ask for schedule_jobs.
+ * Rules: H-19.
+ */
+export const scheduleDue: Message<ScheduleDue> = /* @__PURE__ */ message(710, writeScheduleDue, readScheduleDue);

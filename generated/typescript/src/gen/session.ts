@@ -41,6 +41,8 @@ export const Capability = {
   transfer: 262144,
   /** Queue messages with options and history, stored reservations and outcomes. */
   jobs: 524288,
+  /** Schedules with a queue, and occurrences with their due time. */
+  scheduleJobs: 1048576,
   /** A cancelled RPC handler that runs on keeps its credit and does not cost its session. */
   slowHandlers: 2097152,
 };

@@ -21,6 +21,8 @@ export interface Notice {
   readonly body: Uint8Array;
   /** Only a hint of a queue has it. */
   readonly backlog?: QueueBacklog;
+  /** The minute for which a schedule fired. Other notices, and occurrences from a 0.1.0 broker, have none. */
+  readonly due?: Date;
 }
 
 /** Counts the messages of a queue at one moment. */
@@ -45,7 +47,7 @@ export type NoticeEvent = Notice | NoticeGap;
 export function notices<T extends { readonly subscriptionId: bigint; readonly concreteRoute: string }>(
   push: Message<T>,
   routes: Grammar,
-  content: (push: T) => Partial<Pick<Notice, 'body' | 'backlog'>> = () => ({}),
+  content: (push: T) => Partial<Pick<Notice, 'body' | 'backlog' | 'due'>> = () => ({}),
 ): Source<NoticeEvent>['decoders'] {
   return {
     [push.type](value) {

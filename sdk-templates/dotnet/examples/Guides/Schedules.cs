@@ -11,25 +11,15 @@ internal static class Schedules
 
     public static async Task RunAsync(FitzClient client)
     {
-        await FeedAsync(client);
-        foreach (QueueMessage message in await client.Queue.ReceiveAsync(Reports))
+        var options = new DefineOptions { Queue = Reports, TimeZone = "Europe/Berlin" };
+        await client.Schedule.DefineAsync(Report, "* * * * *", "sales"u8.ToArray(), options);
+        // A service would call ConsumeAsync.
+        foreach (QueueMessage job in await client.Queue.ReceiveAsync(Reports, new() { Wait = TimeSpan.FromMinutes(2) }))
         {
-            Console.WriteLine($"making the report on {Encoding.UTF8.GetString(message.Body.Span)}");
-            await message.CompleteAsync();
+            Console.WriteLine($"{job.Headers["fitz-schedule"]} is due");
+            Console.WriteLine($"making the report on {Encoding.UTF8.GetString(job.Body.Span)}");
+            await job.CompleteAsync();
         }
         await client.Schedule.CancelAsync(Report);
-    }
-
-    private static async Task FeedAsync(FitzClient client)
-    {
-        using NoticeSubscription occurrences = await client.Schedule.SubscribeAsync(Report);
-        await client.Schedule.CreateAsync(new(Report, "* * * * *") { Payload = "sales"u8.ToArray(), IsSingle = true });
-        await foreach (NoticeEvent item in occurrences)
-        {
-            if (item is not Notice occurrence) continue; // a gap: an occurrence may have been missed
-            Console.WriteLine($"{occurrence.Route} is due");
-            await client.Queue.SendAsync(Reports, occurrence.Body);
-            break; // a service would go on
-        }
     }
 }

@@ -5,8 +5,14 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
+)
+
+const (
+	report  = "schedule://acme/ops/report/run"
+	reports = "queue://acme/ops/reports"
 )
 
 func main() {
@@ -22,45 +28,21 @@ func main() {
 }
 
 func run(ctx context.Context, client *fitz.Client) error {
-	if err := feed(ctx, client); err != nil {
+	options := &fitz.DefineOptions{Queue: reports, TimeZone: "Europe/Berlin"}
+	if _, err := client.Schedule().Define(ctx, report, "* * * * *", []byte("sales"), options); err != nil {
 		return err
 	}
-	messages, err := client.Queue().Receive(ctx, "queue://acme/ops/reports", nil)
+	// A service would call Consume.
+	jobs, err := client.Queue().Receive(ctx, reports, &fitz.ReceiveOptions{Wait: 2 * time.Minute})
 	if err != nil {
 		return err
 	}
-	for _, m := range messages {
-		fmt.Printf("making the report on %s\n", m.Body)
-		if err := m.Complete(ctx); err != nil {
+	for _, job := range jobs {
+		fmt.Println(job.Headers["fitz-schedule"], "is due")
+		fmt.Printf("making the report on %s\n", job.Body)
+		if err := job.Complete(ctx); err != nil {
 			return err
 		}
 	}
-	return client.Schedule().Cancel(ctx, "schedule://acme/ops/report/run")
-}
-
-func feed(ctx context.Context, client *fitz.Client) error {
-	const report = "schedule://acme/ops/report/run"
-	occurrences, err := client.Schedule().Subscribe(ctx, report, nil)
-	if err != nil {
-		return err
-	}
-	defer occurrences.Close()
-	entry := fitz.ScheduleEntry{Route: report, Cron: "* * * * *", Payload: []byte("sales"), Single: true}
-	if err := client.Schedule().Create(ctx, entry); err != nil {
-		return err
-	}
-	for occurrence, err := range occurrences.All(ctx) {
-		if err != nil {
-			return err
-		}
-		if occurrence.Gap != nil {
-			continue // an occurrence may have been missed
-		}
-		fmt.Println(occurrence.Route, "is due")
-		if _, err := client.Queue().Send(ctx, "queue://acme/ops/reports", occurrence.Body, nil); err != nil {
-			return err
-		}
-		break // a service would keep running
-	}
-	return nil
+	return client.Schedule().Cancel(ctx, report)
 }

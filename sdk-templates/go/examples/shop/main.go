@@ -25,6 +25,7 @@ import (
 // Routes. Those that end with a slash are followed by the name of an item.
 const (
 	customers  = "schedule://shop/customers/minute/arrive"
+	arrivals   = "queue://shop/customers/arrivals"
 	orders     = "queue://shop/orders/"
 	shelves    = "lease://shop/shelves/"
 	prices     = "rpc://shop/prices/"
@@ -92,30 +93,23 @@ func pause(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// feed turns each occurrence of the schedule into a minute's orders.
+// feed turns each job of the schedule into a minute's orders.
 func (s shop) feed(ctx context.Context) error {
-	occurrences, err := s.client.Schedule().Subscribe(ctx, customers, nil)
+	_, err := s.client.Schedule().Define(ctx, customers, "* * * * *", nil, &fitz.DefineOptions{Queue: arrivals})
 	if err != nil {
 		return err
 	}
-	defer occurrences.Close()
-	entry := fitz.ScheduleEntry{Route: customers, Cron: "* * * * *", Single: true}
-	if err := s.client.Schedule().Create(ctx, entry); err != nil {
-		return err
-	}
-	// The first occurrence is up to a minute away.
+	// The first job is up to a minute away.
 	if err := s.order(ctx, time.Until(time.Now().Truncate(time.Minute).Add(time.Minute))); err != nil {
 		return err
 	}
-	for occurrence, err := range occurrences.All(ctx) {
-		if err == nil && occurrence.Gap == nil {
-			err = s.order(ctx, time.Minute)
-		}
-		if err != nil {
-			return err
-		}
+	arrive := func(ctx context.Context, _ *fitz.QueueMessage) error { return s.order(ctx, time.Minute) }
+	consumer, err := s.client.Queue().Consume(ctx, arrivals, arrive, nil)
+	if err != nil {
+		return err
 	}
-	return nil
+	defer consumer.Close()
+	return consumer.Wait(ctx)
 }
 
 // order generates the orders for a time span, as delayed messages that become ready in waves.

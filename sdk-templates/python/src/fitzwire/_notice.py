@@ -3,6 +3,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from dataclasses import dataclass
+from datetime import datetime
 from typing import Any, Final, Literal, TypeAlias
 
 from ._clock import sleep
@@ -48,6 +49,8 @@ class Notice:
     kind: Literal["notice"] = "notice"
     backlog: QueueBacklog | None = None
     """Of a hint of a queue."""
+    due: datetime | None = None
+    """The minute for which a schedule fired. Other notices, and occurrences from a 0.1.0 broker, have none."""
 
 
 @dataclass(frozen=True, slots=True)

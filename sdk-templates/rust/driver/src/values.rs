@@ -165,7 +165,13 @@ pub fn notice_event(event: NoticeEvent) -> Value {
         NoticeEvent::Notice(notice) => {
             let counts =
                 |one: QueueBacklog| json!({ "ready": one.ready, "delayed": one.delayed, "reserved": one.reserved });
-            json!({ "route": notice.route, "bytes": hex(&notice.body), "backlog": notice.backlog.map(counts) })
+            let due = notice.due.and_then(|due| due.duration_since(std::time::UNIX_EPOCH).ok());
+            json!({
+                "route": notice.route,
+                "bytes": hex(&notice.body),
+                "backlog": notice.backlog.map(counts),
+                "due_ms": due.map(|since| since.as_secs() * 1000 + u64::from(since.subsec_millis())),
+            })
         }
         NoticeEvent::Gap(gap) => json!({ "gap": { "reason": gap.reason.as_str(), "lost": gap.lost } }),
         _ => Value::Null,

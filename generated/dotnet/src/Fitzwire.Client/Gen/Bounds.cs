@@ -694,16 +694,16 @@ internal static class Bounds
     /// <summary>Bytes removed in a second, incl. overhead, per family.</summary>
     public const int StreamRetentionBytesPerSec = 67108864;
 
-    /// <summary>Bytes, per 700, 706.</summary>
+    /// <summary>Bytes, per 700, 706, 708.</summary>
     public const int ScheduleCronBytesMax = 256;
 
-    /// <summary>Bytes, route + cron + payload, per 700, 706.</summary>
+    /// <summary>Bytes, route + cron + payload + queue, per 700, 706, 708.</summary>
     public const int ScheduleEntryBytesMax = 61000;
 
     /// <summary>Entries, per 706.</summary>
     public const int ScheduleBatchMax = 256;
 
-    /// <summary>Entries, per 702, 707.</summary>
+    /// <summary>Entries, per 702, 707, 709.</summary>
     public const int ScheduleListPageMax = 1000;
 
     /// <summary>Bytes, per 707.</summary>
@@ -727,6 +727,15 @@ internal static class Bounds
     /// <summary>Ms, per bursts of one minute.</summary>
     public const int ScheduleSpreadMs = 750;
 
-    /// <summary>S, per start of the broker.</summary>
+    /// <summary>S, per step of the clock, and stored times ahead of it.</summary>
     public const int ScheduleClaimAheadSecs = 3600;
+
+    /// <summary>S, per after a step beyond schedule_claim_ahead_secs.</summary>
+    public const int ClockStepPauseSecs = 60;
+
+    /// <summary>Jobs, per definition with the policy all, after downtime.</summary>
+    public const int ScheduleCatchUpMax = 1000;
+
+    /// <summary>Bytes of definitions, per jobs that are written at once.</summary>
+    public const int ScheduleJobsBytesMax = 1048576;
 }

@@ -64,6 +64,16 @@ public static partial class Methods
             await foreach (var item in client.Schedule.ListAsync(cancellationToken).ConfigureAwait(false)) all.Add(Show(item));
             return ShowList(all);
         }
+        if (name == "schedule.define")
+        {
+            return Show(await client.Schedule.DefineAsync(Parse<string>(v["route"]!), Parse<string>(v["cron"]!), ParseBytes(v["payload"]!), new DefineOptions { Queue = v["queue"] is { } someQueue ? Parse<string>(someQueue) : "", Missed = v["missed"] is { } someMissed ? ParseWord<ScheduleMissedPolicy>(someMissed) : default(ScheduleMissedPolicy?), TimeZone = v["time_zone"] is { } someTimeZone ? Parse<string>(someTimeZone) : "", Single = v["single"] is { } someSingle ? Parse<bool>(someSingle) : default(bool) }, cancellationToken).ConfigureAwait(false));
+        }
+        if (name == "schedule.describe")
+        {
+            List<JsonNode?> all = [];
+            await foreach (var item in client.Schedule.DescribeAsync(new DescribeOptions {  }, cancellationToken).ConfigureAwait(false)) all.Add(Show(item));
+            return ShowList(all);
+        }
         throw new ArgumentException($"there is no method {name}", nameof(name));
     }
 
@@ -106,5 +116,24 @@ public static partial class Methods
         ["cron"] = ShowValue(r.Cron),
         ["payload"] = ShowValue(r.Payload),
         ["single"] = ShowValue(r.IsSingle),
+    };
+
+    private static JsonNode Show(ScheduleReceipt r) => new JsonObject
+    {
+        ["next_at"] = ShowValue(r.NextAt),
+        ["warning"] = ShowValue(r.Warning),
+    };
+
+    private static JsonNode Show(ScheduleInfo r) => new JsonObject
+    {
+        ["route"] = ShowValue(r.Route),
+        ["cron"] = ShowValue(r.Cron),
+        ["payload"] = ShowValue(r.Payload),
+        ["time_zone"] = ShowValue(r.TimeZone),
+        ["single"] = ShowValue(r.Single),
+        ["misses"] = ShowValue(r.Misses),
+        ["next_at"] = ShowValue(r.NextAt),
+        ["queue"] = ShowValue(r.Queue),
+        ["missed"] = r.Missed is { } someMissed ? ShowValue(someMissed) : null,
     };
 }

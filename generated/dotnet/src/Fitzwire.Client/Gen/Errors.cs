@@ -233,7 +233,7 @@ public static class ErrorCodes
     /// <summary>Malformed request, invalid route or size limit.</summary>
     public const string ScheduleParseError = "schedule.parse_error";
 
-    /// <summary>Reserved; this broker never sends it.</summary>
+    /// <summary>The queue or its options are invalid, or CREATE would remove a schedule's queue.</summary>
     public const string ScheduleInvalidTarget = "schedule.invalid_target";
 
     /// <summary>The selector is invalid.</summary>

@@ -97,7 +97,7 @@ public sealed record QueueMessageInfo(ulong Id, QueueMessageState State, uint At
 
 /// <summary>One definition.</summary>
 /// <param name="Route">The identity of the definition, such as schedule://acme/ops/report/run.</param>
-/// <param name="Cron">When it is due: minute, hour, day, month and weekday, in UTC. The limit is 256 bytes (schedule_cron_bytes_max).</param>
+/// <param name="Cron">When it is due: minute, hour, day, month and weekday. It is read in UTC unless it starts with a prefix such as CRON_TZ=Europe/Berlin. The limit is 256 bytes (schedule_cron_bytes_max).</param>
 public sealed record ScheduleEntry(string Route, string Cron)
 {
     /// <summary>
@@ -107,6 +107,51 @@ public sealed record ScheduleEntry(string Route, string Cron)
 
     /// <summary>If true, each occurrence goes to only one of the matching subscribers. The default is false.</summary>
     public bool IsSingle { get; init; }
+}
+
+/// <summary>The result of schedule.define.</summary>
+public sealed record ScheduleReceipt
+{
+    /// <summary>When the schedule is next due.</summary>
+    public required DateTimeOffset NextAt { get; init; }
+
+    /// <summary>
+    /// What is valid in the expression but probably not meant, such as a step larger than its range. It is usually
+    /// empty.
+    /// </summary>
+    public required string Warning { get; init; }
+}
+
+/// <summary>Which occurrences get a job after downtime or a full queue. The others count as missed.</summary>
+public enum ScheduleMissedPolicy : byte
+{
+    /// <summary>Only the latest.</summary>
+    Once = 0,
+
+    /// <summary>The latest ones up to the broker's schedule_catch_up_max, oldest first.</summary>
+    All = 1,
+
+    /// <summary>Only one that is less than a minute old.</summary>
+    Skip = 2,
+}
+
+/// <summary>A definition with its options and its state.</summary>
+/// <param name="Route">The identity of the definition.</param>
+/// <param name="Cron">The cron expression, including any time zone prefix. The limit is 256 bytes (schedule_cron_bytes_max).</param>
+/// <param name="Payload">The body of every occurrence. The limit is 61000 bytes (schedule_entry_bytes_max).</param>
+/// <param name="TimeZone">The zone in which the expression is read. The limit is 256 bytes (schedule_cron_bytes_max).</param>
+/// <param name="Single">Whether each occurrence goes to only one subscriber.</param>
+/// <param name="Misses">With a queue, how many occurrences got no job. Without one, how many no subscriber took since the broker started.</param>
+/// <param name="NextAt">When it is next due. It is truncated to milliseconds.</param>
+public sealed record ScheduleInfo(string Route, string Cron, ReadOnlyMemory<byte> Payload, string TimeZone, bool Single, ulong Misses, DateTimeOffset NextAt)
+{
+    /// <summary>
+    /// The queue that gets the jobs, if there is one. The limit is 4096 bytes (route_bytes_max). The default is empty.
+    /// </summary>
+    public string Queue { get; init; } = "";
+
+    /// <summary>The policy after downtime, if there is a queue. The default is unset.</summary>
+    public ScheduleMissedPolicy? Missed { get; init; }
 }
 
 public partial class LeaseClient
@@ -381,9 +426,11 @@ public partial class QueueClient
 public partial class ScheduleClient
 {
     /// <summary>
-    /// Stores a definition, replacing any with the same route. The broker validates the cron expression.
+    /// Stores a definition for live subscribers, replacing any with the same route. It fails if that one has a queue.
+    /// The broker validates the cron expression.
     /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
-    /// schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
+    /// schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout,
+    /// schedule.invalid_target.
     /// </summary>
     /// <param name="entry">One definition.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
@@ -431,7 +478,8 @@ public partial class ScheduleClient
     /// <summary>
     /// Stores one or more definitions with distinct routes, all or none.
     /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
-    /// schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
+    /// schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout,
+    /// schedule.invalid_target.
     /// </summary>
     /// <param name="entries">The definitions. It holds at most 256 items (schedule_batch_max).</param>
     /// <param name="cancellationToken">Cancels the call.</param>
@@ -477,6 +525,121 @@ public partial class ScheduleClient
     }
 }
 
+/// <summary>The options of schedule.define.</summary>
+public sealed record DefineOptions
+{
+    /// <summary>
+    /// The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue.
+    /// The limit is 4096 bytes (route_bytes_max). The default is empty.
+    /// </summary>
+    public string Queue { get; init; } = "";
+
+    /// <summary>
+    /// Which occurrences get a job after downtime or a full queue. It needs a queue, and the default is once. The
+    /// default is unset.
+    /// </summary>
+    public ScheduleMissedPolicy? Missed { get; init; }
+
+    /// <summary>
+    /// An IANA name such as Europe/Berlin, which the broker adds to the expression as a CRON_TZ prefix. The default is
+    /// UTC. The limit is 256 bytes (schedule_cron_bytes_max). The default is empty.
+    /// </summary>
+    public string TimeZone { get; init; } = "";
+
+    /// <summary>
+    /// Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a queue. The
+    /// default is false.
+    /// </summary>
+    public bool Single { get; init; }
+}
+
+public partial class ScheduleClient
+{
+    /// <summary>
+    /// Stores a definition, replacing any with the same route. With a queue, each occurrence becomes one message in
+    /// that queue or counts as missed, even across crashes. The message has the payload as its body, and the headers
+    /// fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
+    /// subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. It fails with
+    /// conn.unsupported if the broker lacks the capability schedule_jobs.
+    /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+    /// schedule.invalid_cron, schedule.invalid_target, schedule.limit, schedule.timeout.
+    /// </summary>
+    /// <param name="route">The identity of the definition, such as schedule://acme/ops/report/run.</param>
+    /// <param name="cron">When it is due, as in a crontab: 0 9 * * MON-FRI, or @daily. The limit is 256 bytes (schedule_cron_bytes_max).</param>
+    /// <param name="payload">The body of every occurrence. Together with route, cron and queue it must fit schedule_entry_bytes_max. The limit is 65535 bytes (record_value_max).</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task<ScheduleReceipt> DefineAsync(string route, string cron, ReadOnlyMemory<byte> payload, DefineOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        options ??= new();
+        Wire.ScheduleDefineRequest Request() => Failures.Before("schedule.define", route, () =>
+        {
+            return new Wire.ScheduleDefineRequest
+            {
+                Route = route,
+                Cron = cron,
+                Payload = payload.ToArray(),
+                Queue = Conversions.UnlessEmpty(options.Queue),
+                Missed = options.Missed is { } someMissed ? (Wire.ScheduleMissedPolicy)Conversions.Defined("Missed", someMissed) : null,
+                TimeZone = Conversions.UnlessEmpty(options.TimeZone),
+                Single = Conversions.UnlessZero(options.Single),
+            };
+        });
+        return Conversions.Decode(await Engine.AskAsync(Wire.Operations.ScheduleDefine, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
+    }
+
+    /// <summary>
+    /// Stores a definition, replacing any with the same route. With a queue, each occurrence becomes one message in
+    /// that queue or counts as missed, even across crashes. The message has the payload as its body, and the headers
+    /// fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
+    /// subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. It fails with
+    /// conn.unsupported if the broker lacks the capability schedule_jobs.
+    /// This overload sends strings as UTF-8.
+    /// </summary>
+    /// <param name="route">The identity of the definition, such as schedule://acme/ops/report/run.</param>
+    /// <param name="cron">When it is due, as in a crontab: 0 9 * * MON-FRI, or @daily. The limit is 256 bytes (schedule_cron_bytes_max).</param>
+    /// <param name="payload">The body of every occurrence. Together with route, cron and queue it must fit schedule_entry_bytes_max. The limit is 65535 bytes (record_value_max).</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual Task<ScheduleReceipt> DefineAsync(string route, string cron, string payload, DefineOptions? options = null, CancellationToken cancellationToken = default) =>
+        DefineAsync(route, cron, System.Text.Encoding.UTF8.GetBytes(payload), options, cancellationToken);
+}
+
+/// <summary>The options of schedule.describe.</summary>
+public sealed record DescribeOptions
+{
+}
+
+public partial class ScheduleClient
+{
+    /// <summary>
+    /// Yields every definition with its queue, time zone, misses and next due time, ordered by route. It needs read
+    /// access to schedule://**. It requests each page when the iteration reaches it, and stops at the first error. It
+    /// fails with conn.unsupported if the broker lacks the capability schedule_jobs.
+    /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
+    /// </summary>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual IAsyncEnumerable<ScheduleInfo> DescribeAsync(DescribeOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        Wire.ScheduleDescribeRequest Request() => Failures.Before("schedule.describe", "", () =>
+        {
+            return new Wire.ScheduleDescribeRequest
+            {
+            };
+        });
+        return Pages.Walk(
+            Engine,
+            Wire.Operations.ScheduleDescribe,
+            Request,
+            items: r => r.Schedules.Select(item => Conversions.Decode(item)).ToArray(),
+            more: r => r.Next is not null,
+            resume: (request, r) => request with { After = r.Next },
+            cursor: request => request.After,
+            cancellationToken);
+    }
+}
+
 internal static partial class Conversions
 {
     public static LeaseInfo Decode(Wire.LeaseQueryReply r) =>
@@ -507,5 +670,11 @@ internal static partial class Conversions
 
     public static ScheduleEntry Decode(Wire.ScheduleEntry r) =>
         new ScheduleEntry(r.Route, r.Cron) { Payload = new ReadOnlyMemory<byte>(r.Payload), IsSingle = r.Mode != 0 };
+
+    public static ScheduleReceipt Decode(Wire.ScheduleDefineReply r) =>
+        new ScheduleReceipt() { NextAt = Conversions.Instant(r.NextAt), Warning = r.Warning };
+
+    public static ScheduleInfo Decode(Wire.ScheduleInfo r) =>
+        new ScheduleInfo(r.Route, r.Cron, new ReadOnlyMemory<byte>(r.Payload), r.TimeZone, r.Single, r.Misses, Conversions.Instant(r.NextAt)) { Queue = r.Queue is { } someQueue ? someQueue : "", Missed = r.Missed is { } someMissed ? (ScheduleMissedPolicy)someMissed : default(ScheduleMissedPolicy?) };
 
 }

@@ -137,6 +137,11 @@ internal static class Records
         RecordCodec.Of("schedule.create_batch", 706, true, true, Operations.ScheduleCreateBatch.Reply),
         RecordCodec.Of("schedule.list_v2", 707, false, false, Operations.ScheduleListV2.Request),
         RecordCodec.Of("schedule.list_v2", 707, true, true, Operations.ScheduleListV2.Reply),
+        RecordCodec.Of("schedule.define", 708, false, false, Operations.ScheduleDefine.Request),
+        RecordCodec.Of("schedule.define", 708, true, true, Operations.ScheduleDefine.Reply),
+        RecordCodec.Of("schedule.describe", 709, false, false, Operations.ScheduleDescribe.Request),
+        RecordCodec.Of("schedule.describe", 709, true, true, Operations.ScheduleDescribe.Reply),
         RecordCodec.Of("schedule.notify", 705, true, false, Messages.ScheduleNotify),
+        RecordCodec.Of("schedule.due", 710, true, false, Messages.ScheduleDue),
     ];
 }

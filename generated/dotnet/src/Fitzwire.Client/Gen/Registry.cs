@@ -92,6 +92,9 @@ internal static class Registry
         705 => RecordClass.Push,
         706 => RecordClass.Request,
         707 => RecordClass.Request,
+        708 => RecordClass.Request,
+        709 => RecordClass.Request,
+        710 => RecordClass.Push,
         _ => RecordClass.Unknown,
     };
 }

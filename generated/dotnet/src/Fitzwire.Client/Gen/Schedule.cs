@@ -11,6 +11,19 @@ internal enum ScheduleDeliveryMode : byte
     Single = 1,
 }
 
+/// <summary>Which occurrences get a job after downtime or a full queue. The others count as missed.</summary>
+internal enum ScheduleMissedPolicy : byte
+{
+    /// <summary>Only the latest.</summary>
+    Once = 0,
+
+    /// <summary>The latest ones up to the broker's schedule_catch_up_max, oldest first.</summary>
+    All = 1,
+
+    /// <summary>Only one that is less than a minute old.</summary>
+    Skip = 2,
+}
+
 /// <summary>One definition.</summary>
 internal sealed record ScheduleEntry
 {
@@ -20,7 +33,8 @@ internal sealed record ScheduleEntry
     public required string Route { get; init; }
 
     /// <summary>
-    /// When it is due: minute, hour, day, month and weekday, in UTC; at most schedule_cron_bytes_max bytes.
+    /// When it is due: minute, hour, day, month and weekday. It is read in UTC unless it starts with a prefix such as
+    /// CRON_TZ=Europe/Berlin; at most schedule_cron_bytes_max bytes.
     /// </summary>
     public required string Cron { get; init; }
 
@@ -48,6 +62,75 @@ internal sealed record ScheduleEntry
     }
 }
 
+/// <summary>A definition with its options and its state.</summary>
+internal sealed record ScheduleInfo
+{
+    /// <summary>The identity of the definition; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>The cron expression, including any time zone prefix; at most schedule_cron_bytes_max bytes.</summary>
+    public required string Cron { get; init; }
+
+    /// <summary>The body of every occurrence; at most schedule_entry_bytes_max bytes.</summary>
+    public required byte[] Payload { get; init; }
+
+    /// <summary>The zone in which the expression is read; at most schedule_cron_bytes_max bytes.</summary>
+    public required string TimeZone { get; init; }
+
+    /// <summary>Whether each occurrence goes to only one subscriber.</summary>
+    public required bool Single { get; init; }
+
+    /// <summary>The queue that gets the jobs, if there is one; at most route_bytes_max bytes.</summary>
+    public string? Queue { get; init; }
+
+    /// <summary>The policy after downtime, if there is a queue.</summary>
+    public ScheduleMissedPolicy? Missed { get; init; }
+
+    /// <summary>
+    /// With a queue, how many occurrences got no job. Without one, how many no subscriber took since the broker
+    /// started.
+    /// </summary>
+    public required ulong Misses { get; init; }
+
+    /// <summary>When it is next due.</summary>
+    public required ulong NextAt { get; init; }
+
+    public static void Write(Writer w, ScheduleInfo v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("cron", "schedule_cron_bytes_max").Text(v.Cron, Bounds.ScheduleCronBytesMax);
+        w.Field("payload", "schedule_entry_bytes_max").Blob(v.Payload, Bounds.ScheduleEntryBytesMax);
+        w.Field("time_zone", "schedule_cron_bytes_max").Text(v.TimeZone, Bounds.ScheduleCronBytesMax);
+        w.Flag(v.Single);
+        w.Flag(v.Queue is not null);
+        if (v.Queue is { } queue)
+        {
+            w.Field("queue", "route_bytes_max").Text(queue, Bounds.RouteBytesMax);
+        }
+        w.Flag(v.Missed is not null);
+        if (v.Missed is { } missed)
+        {
+            w.Field("missed", "").U8((byte)w.Known(missed));
+        }
+        w.Field("misses", "").U64(v.Misses);
+        w.Field("next_at", "").U64(v.NextAt);
+    }
+
+    public static ScheduleInfo Read(Reader r)
+    {
+        string route = r.Route(Bounds.RouteBytesMax);
+        string cron = r.Text(Bounds.ScheduleCronBytesMax);
+        byte[] payload = r.Blob(Bounds.ScheduleEntryBytesMax);
+        string timeZone = r.Text(Bounds.ScheduleCronBytesMax);
+        bool single = r.Flag();
+        string? queue = r.Flag() ? r.Text(Bounds.RouteBytesMax) : null;
+        ScheduleMissedPolicy? missed = r.Flag() ? r.Known((ScheduleMissedPolicy)r.U8()) : null;
+        ulong misses = r.U64();
+        ulong nextAt = r.U64();
+        return new() { Route = route, Cron = cron, Payload = payload, TimeZone = timeZone, Single = single, Queue = queue, Missed = missed, Misses = misses, NextAt = nextAt };
+    }
+}
+
 /// <summary>
 /// Store a definition, in place of one with the same route.
 /// Rules: H-01, H-06, H-13.
@@ -57,7 +140,7 @@ internal sealed record ScheduleCreateRequest
     /// <summary>Identity of the definition; at most route_bytes_max bytes.</summary>
     public required string Route { get; init; }
 
-    /// <summary>When it is due, in UTC; at most schedule_cron_bytes_max bytes.</summary>
+    /// <summary>When it is due; at most schedule_cron_bytes_max bytes.</summary>
     public required string Cron { get; init; }
 
     /// <summary>Who receives it.</summary>
@@ -405,6 +488,180 @@ internal sealed record ScheduleListV2Reply
 }
 
 /// <summary>
+/// Store a definition with its options, in place of any with the same route.
+/// Rules: H-14, H-15, H-16, H-17.
+/// </summary>
+internal sealed record ScheduleDefineRequest
+{
+    /// <summary>
+    /// The identity of the definition, such as schedule://acme/ops/report/run; at most route_bytes_max bytes.
+    /// </summary>
+    public required string Route { get; init; }
+
+    /// <summary>
+    /// When it is due, as in a crontab: 0 9 * * MON-FRI, or @daily; at most schedule_cron_bytes_max bytes.
+    /// </summary>
+    public required string Cron { get; init; }
+
+    /// <summary>
+    /// The body of every occurrence. Together with route, cron and queue it must fit schedule_entry_bytes_max; at most
+    /// record_value_max bytes.
+    /// </summary>
+    public required byte[] Payload { get; init; }
+
+    /// <summary>
+    /// The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue;
+    /// at most route_bytes_max bytes.
+    /// </summary>
+    public string? Queue { get; init; }
+
+    /// <summary>
+    /// Which occurrences get a job after downtime or a full queue. It needs a queue, and the default is once.
+    /// </summary>
+    public ScheduleMissedPolicy? Missed { get; init; }
+
+    /// <summary>
+    /// An IANA name such as Europe/Berlin, which the broker adds to the expression as a CRON_TZ prefix. The default is
+    /// UTC; at most schedule_cron_bytes_max bytes.
+    /// </summary>
+    public string? TimeZone { get; init; }
+
+    /// <summary>
+    /// Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a queue.
+    /// </summary>
+    public bool? Single { get; init; }
+
+    public static void Write(Writer w, ScheduleDefineRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("cron", "schedule_cron_bytes_max").Text(v.Cron, Bounds.ScheduleCronBytesMax);
+        w.Field("payload", "record_value_max").Blob(v.Payload, Bounds.RecordValueMax);
+        w.Flag(v.Queue is not null);
+        if (v.Queue is { } queue)
+        {
+            w.Field("queue", "route_bytes_max").Text(queue, Bounds.RouteBytesMax);
+        }
+        w.Flag(v.Missed is not null);
+        if (v.Missed is { } missed)
+        {
+            w.Field("missed", "").U8((byte)w.Known(missed));
+        }
+        w.Flag(v.TimeZone is not null);
+        if (v.TimeZone is { } timeZone)
+        {
+            w.Field("time_zone", "schedule_cron_bytes_max").Text(timeZone, Bounds.ScheduleCronBytesMax);
+        }
+        w.Flag(v.Single is not null);
+        if (v.Single is { } single)
+        {
+            w.Flag(single);
+        }
+    }
+
+    public static ScheduleDefineRequest Read(Reader r)
+    {
+        string route = r.Route(Bounds.RouteBytesMax);
+        string cron = r.Text(Bounds.ScheduleCronBytesMax);
+        byte[] payload = r.Blob(Bounds.RecordValueMax);
+        string? queue = r.Flag() ? r.Text(Bounds.RouteBytesMax) : null;
+        ScheduleMissedPolicy? missed = r.Flag() ? r.Known((ScheduleMissedPolicy)r.U8()) : null;
+        string? timeZone = r.Flag() ? r.Text(Bounds.ScheduleCronBytesMax) : null;
+        bool? single = r.Flag() ? r.Flag() : null;
+        return new() { Route = route, Cron = cron, Payload = payload, Queue = queue, Missed = missed, TimeZone = timeZone, Single = single };
+    }
+}
+
+/// <summary>
+/// Store a definition with its options, in place of any with the same route.
+/// Rules: H-14, H-15, H-16, H-17.
+/// </summary>
+internal sealed record ScheduleDefineReply
+{
+    /// <summary>When the schedule is next due.</summary>
+    public required ulong NextAt { get; init; }
+
+    /// <summary>
+    /// What is valid in the expression but probably not meant, such as a step larger than its range. It is usually
+    /// empty; at most schedule_cron_bytes_max bytes.
+    /// </summary>
+    public required string Warning { get; init; }
+
+    public static void Write(Writer w, ScheduleDefineReply v)
+    {
+        w.U8(0);
+        w.Field("next_at", "").U64(v.NextAt);
+        w.Field("warning", "schedule_cron_bytes_max").Text(v.Warning, Bounds.ScheduleCronBytesMax);
+    }
+
+    public static ScheduleDefineReply Read(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        ulong nextAt = r.U64();
+        string warning = r.Text(Bounds.ScheduleCronBytesMax);
+        return new() { NextAt = nextAt, Warning = warning };
+    }
+}
+
+/// <summary>
+/// Read one page of definitions with their options and state.
+/// Rules: H-18.
+/// </summary>
+internal sealed record ScheduleDescribeRequest
+{
+    /// <summary>Start after this route; at most route_bytes_max bytes.</summary>
+    public string? After { get; init; }
+
+    public static void Write(Writer w, ScheduleDescribeRequest v)
+    {
+        w.Flag(v.After is not null);
+        if (v.After is { } after)
+        {
+            w.Field("after", "route_bytes_max").Text(after, Bounds.RouteBytesMax);
+        }
+    }
+
+    public static ScheduleDescribeRequest Read(Reader r)
+    {
+        string? after = r.Flag() ? r.Text(Bounds.RouteBytesMax) : null;
+        return new() { After = after };
+    }
+}
+
+/// <summary>
+/// Read one page of definitions with their options and state.
+/// Rules: H-18.
+/// </summary>
+internal sealed record ScheduleDescribeReply
+{
+    /// <summary>The last route of this page, if another page follows; at most route_bytes_max bytes.</summary>
+    public string? Next { get; init; }
+
+    /// <summary>The definitions; at most schedule_list_page_max items, at most reply_value_max bytes.</summary>
+    public required IReadOnlyList<ScheduleInfo> Schedules { get; init; }
+
+    public static void Write(Writer w, ScheduleDescribeReply v)
+    {
+        w.U8(0);
+        w.Flag(v.Next is not null);
+        if (v.Next is { } next)
+        {
+            w.Field("next", "route_bytes_max").Text(next, Bounds.RouteBytesMax);
+        }
+        w.Field("schedules", "schedule_list_page_max", "reply_value_max");
+        w.U32((uint)v.Schedules.Count);
+        w.List(v.Schedules, Bounds.ScheduleListPageMax, Bounds.ReplyValueMax, ScheduleInfo.Write);
+    }
+
+    public static ScheduleDescribeReply Read(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        string? next = r.Flag() ? r.Text(Bounds.RouteBytesMax) : null;
+        IReadOnlyList<ScheduleInfo> schedules = r.List(r.U32(), 35, Bounds.ScheduleListPageMax, Bounds.ReplyValueMax, ScheduleInfo.Read);
+        return new() { Next = next, Schedules = schedules };
+    }
+}
+
+/// <summary>
 /// One occurrence.
 /// Rules: H-08, H-09.
 /// </summary>
@@ -435,12 +692,49 @@ internal sealed record ScheduleNotify
     }
 }
 
+/// <summary>
+/// One occurrence with its due time; replaces notify in sessions that ask for schedule_jobs.
+/// Rules: H-19.
+/// </summary>
+internal sealed record ScheduleDue
+{
+    /// <summary>The registration that matched.</summary>
+    public required ulong SubscriptionId { get; init; }
+
+    /// <summary>The definition; at most route_bytes_max bytes.</summary>
+    public required string ConcreteRoute { get; init; }
+
+    /// <summary>The start of the minute for which it fires.</summary>
+    public required ulong DueAt { get; init; }
+
+    /// <summary>Its payload; at most record_value_max bytes.</summary>
+    public required byte[] Payload { get; init; }
+
+    public static void Write(Writer w, ScheduleDue v)
+    {
+        w.Field("subscription_id", "").U64(v.SubscriptionId);
+        w.Field("concrete_route", "route_bytes_max").Text(v.ConcreteRoute, Bounds.RouteBytesMax);
+        w.Field("due_at", "").U64(v.DueAt);
+        w.Field("payload", "record_value_max").Blob(v.Payload, Bounds.RecordValueMax);
+    }
+
+    public static ScheduleDue Read(Reader r)
+    {
+        ulong subscriptionId = r.U64();
+        string concreteRoute = r.Route(Bounds.RouteBytesMax);
+        ulong dueAt = r.U64();
+        byte[] payload = r.Blob(Bounds.RecordValueMax);
+        return new() { SubscriptionId = subscriptionId, ConcreteRoute = concreteRoute, DueAt = dueAt, Payload = payload };
+    }
+}
+
 internal static partial class Operations
 {
     /// <summary>
     /// Store a definition, in place of one with the same route.
     /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
-    /// schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
+    /// schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout,
+    /// schedule.invalid_target.
     /// Rules: H-01, H-06, H-13.
     /// </summary>
     public static readonly Operation<ScheduleCreateRequest, ScheduleCreateReply> ScheduleCreate = new()
@@ -529,7 +823,8 @@ internal static partial class Operations
     /// <summary>
     /// Store several definitions, all or none. Access is needed to every route.
     /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
-    /// schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
+    /// schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout,
+    /// schedule.invalid_target.
     /// Rules: H-03.
     /// </summary>
     public static readonly Operation<ScheduleCreateBatchRequest, ScheduleCreateBatchReply> ScheduleCreateBatch = new()
@@ -560,6 +855,43 @@ internal static partial class Operations
         Request = new(Wire.ScheduleListV2Request.Write, Wire.ScheduleListV2Request.Read),
         Reply = new(Wire.ScheduleListV2Reply.Write, Wire.ScheduleListV2Reply.Read),
     };
+
+    /// <summary>
+    /// Store a definition with its options, in place of any with the same route.
+    /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+    /// schedule.invalid_cron, schedule.invalid_target, schedule.limit, schedule.timeout.
+    /// Rules: H-14, H-15, H-16, H-17.
+    /// </summary>
+    public static readonly Operation<ScheduleDefineRequest, ScheduleDefineReply> ScheduleDefine = new()
+    {
+        Name = "schedule.define",
+        Domain = "schedule",
+        Type = 708,
+        ReadOnly = false,
+        Subject = request => request.Route,
+        Check = text => Routes.Schedule.ParseRoute(text),
+        Needs = request => Capability.ScheduleJobs,
+        Request = new(Wire.ScheduleDefineRequest.Write, Wire.ScheduleDefineRequest.Read),
+        Reply = new(Wire.ScheduleDefineReply.Write, Wire.ScheduleDefineReply.Read),
+    };
+
+    /// <summary>
+    /// Read one page of definitions with their options and state.
+    /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
+    /// Rules: H-18.
+    /// </summary>
+    public static readonly Operation<ScheduleDescribeRequest, ScheduleDescribeReply> ScheduleDescribe = new()
+    {
+        Name = "schedule.describe",
+        Domain = "schedule",
+        Type = 709,
+        ReadOnly = true,
+        Subject = _ => "",
+        Check = _ => { },
+        Needs = request => Capability.ScheduleJobs,
+        Request = new(Wire.ScheduleDescribeRequest.Write, Wire.ScheduleDescribeRequest.Read),
+        Reply = new(Wire.ScheduleDescribeReply.Write, Wire.ScheduleDescribeReply.Read),
+    };
 }
 
 internal static partial class Messages
@@ -569,6 +901,12 @@ internal static partial class Messages
     /// Rules: H-08, H-09.
     /// </summary>
     public static readonly Message<ScheduleNotify> ScheduleNotify = new(705, Wire.ScheduleNotify.Write, Wire.ScheduleNotify.Read);
+
+    /// <summary>
+    /// One occurrence with its due time; replaces notify in sessions that ask for schedule_jobs.
+    /// Rules: H-19.
+    /// </summary>
+    public static readonly Message<ScheduleDue> ScheduleDue = new(710, Wire.ScheduleDue.Write, Wire.ScheduleDue.Read);
 }
 
 internal static partial class Feeds

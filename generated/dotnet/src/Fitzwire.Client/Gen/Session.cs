@@ -42,6 +42,9 @@ internal enum Capability : uint
     /// <summary>Queue messages with options and history, stored reservations and outcomes.</summary>
     Jobs = 0x80000,
 
+    /// <summary>Schedules with a queue, and occurrences with their due time.</summary>
+    ScheduleJobs = 0x100000,
+
     /// <summary>A cancelled RPC handler that runs on keeps its credit and does not cost its session.</summary>
     SlowHandlers = 0x200000,
 }

@@ -133,6 +133,12 @@ public static class FitzTelemetry
     /// <summary>Read one page of definitions behind another.</summary>
     public const string ScheduleListOperation = "schedule.list";
 
+    /// <summary>Store a definition with its options, in place of any with the same route.</summary>
+    public const string ScheduleDefineOperation = "schedule.define";
+
+    /// <summary>Read one page of definitions with their options and state.</summary>
+    public const string ScheduleDescribeOperation = "schedule.describe";
+
     /// <summary>The system above.</summary>
     public const string SystemAttribute = "messaging.system";
 

@@ -692,16 +692,16 @@ STREAM_RETENTION_BYTES_PER_SEC: Final = 67108864
 """Bytes removed in a second, incl. overhead, per family."""
 
 SCHEDULE_CRON_BYTES_MAX: Final = 256
-"""Bytes, per 700, 706."""
+"""Bytes, per 700, 706, 708."""
 
 SCHEDULE_ENTRY_BYTES_MAX: Final = 61000
-"""Bytes, route + cron + payload, per 700, 706."""
+"""Bytes, route + cron + payload + queue, per 700, 706, 708."""
 
 SCHEDULE_BATCH_MAX: Final = 256
 """Entries, per 706."""
 
 SCHEDULE_LIST_PAGE_MAX: Final = 1000
-"""Entries, per 702, 707."""
+"""Entries, per 702, 707, 709."""
 
 SCHEDULE_CURSOR_BYTES_MAX: Final = 4224
 """Bytes, per 707."""
@@ -725,4 +725,13 @@ SCHEDULE_SPREAD_MS: Final = 750
 """Ms, per bursts of one minute."""
 
 SCHEDULE_CLAIM_AHEAD_SECS: Final = 3600
-"""S, per start of the broker."""
+"""S, per step of the clock, and stored times ahead of it."""
+
+CLOCK_STEP_PAUSE_SECS: Final = 60
+"""S, per after a step beyond schedule_claim_ahead_secs."""
+
+SCHEDULE_CATCH_UP_MAX: Final = 1000
+"""Jobs, per definition with the policy all, after downtime."""
+
+SCHEDULE_JOBS_BYTES_MAX: Final = 1048576
+"""Bytes of definitions, per jobs that are written at once."""

@@ -9,7 +9,7 @@ from .._client import Client
 from .._method import encode_instant
 from .lease_methods import LeaseInfo
 from .queue_methods import QueueEntry, QueueMessageInfo, QueueReceipt
-from .schedule_methods import ScheduleEntry
+from .schedule_methods import ScheduleEntry, ScheduleInfo, ScheduleReceipt
 
 
 def show_lease_info(r: LeaseInfo) -> Any:
@@ -79,6 +79,27 @@ def show_schedule_entry(r: ScheduleEntry) -> Any:
     }
 
 
+def show_schedule_receipt(r: ScheduleReceipt) -> Any:
+    return {
+        "next_at": str(encode_instant("next_at", r.next_at)),
+        "warning": r.warning,
+    }
+
+
+def show_schedule_info(r: ScheduleInfo) -> Any:
+    return {
+        "route": r.route,
+        "cron": r.cron,
+        "payload": r.payload.decode(),
+        "time_zone": r.time_zone,
+        "single": str(r.single).lower(),
+        "misses": str(r.misses),
+        "next_at": str(encode_instant("next_at", r.next_at)),
+        "queue": r.queue,
+        "missed": None if r.missed is None else r.missed,
+    }
+
+
 async def call_named(client: Client, name: str, v: dict[str, Any]) -> Any:
     """Calls a generated method by its name, for the conformance driver. Arguments and results have the form that the
     driver protocol gives them.
@@ -103,6 +124,10 @@ async def call_named(client: Client, name: str, v: dict[str, Any]) -> Any:
         return await call_schedule_create_many(client, v)
     if name == "schedule.list":
         return await call_schedule_list(client, v)
+    if name == "schedule.define":
+        return await call_schedule_define(client, v)
+    if name == "schedule.describe":
+        return await call_schedule_describe(client, v)
     raise ValueError(f"there is no method {name}")
 
 
@@ -202,3 +227,27 @@ async def call_schedule_create_many(client: Client, v: dict[str, Any]) -> Any:
 async def call_schedule_list(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     return [show_schedule_entry(one) async for one in client.schedule.list(**given)]
+
+
+async def call_schedule_define(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "route" in v:
+        given["route"] = v["route"]
+    if "cron" in v:
+        given["cron"] = v["cron"]
+    if "payload" in v:
+        given["payload"] = v["payload"].encode()
+    if "queue" in v:
+        given["queue"] = v["queue"]
+    if "missed" in v:
+        given["missed"] = v["missed"]
+    if "time_zone" in v:
+        given["time_zone"] = v["time_zone"]
+    if "single" in v:
+        given["single"] = v["single"] == "true"
+    return show_schedule_receipt(await client.schedule.define(**given))
+
+
+async def call_schedule_describe(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    return [show_schedule_info(one) async for one in client.schedule.describe(**given)]

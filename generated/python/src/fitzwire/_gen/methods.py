@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from .lease_methods import LeaseInfo
 from .queue_methods import QueueEntry, QueueMessageInfo, QueueMessageState, QueueReceipt
-from .schedule_methods import ScheduleEntry
+from .schedule_methods import ScheduleEntry, ScheduleInfo, ScheduleMissedPolicy, ScheduleReceipt
 
 __all__ = [
     "LeaseInfo",
@@ -14,4 +14,7 @@ __all__ = [
     "QueueMessageState",
     "QueueMessageInfo",
     "ScheduleEntry",
+    "ScheduleReceipt",
+    "ScheduleMissedPolicy",
+    "ScheduleInfo",
 ]

@@ -102,6 +102,8 @@ OperationName: TypeAlias = Literal[
     "schedule.cancel",
     "schedule.create_many",
     "schedule.list",
+    "schedule.define",
+    "schedule.describe",
 ]
 """What an error or a span belongs to."""
 

@@ -86,6 +86,9 @@ RECORD_CLASSES: Final[Mapping[int, RecordClass]] = {
     705: "push",
     706: "request",
     707: "request",
+    708: "request",
+    709: "request",
+    710: "push",
 }
 """The class of each type of records. Others are unknown or reserved."""
 

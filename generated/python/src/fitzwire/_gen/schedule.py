@@ -21,6 +21,7 @@ from .bounds import (
     SCHEDULE_LIST_PAGE_MAX,
 )
 from .routes import SCHEDULE_ROUTES
+from .session import Capability
 
 
 class ScheduleDeliveryMode(IntEnum):
@@ -32,6 +33,17 @@ class ScheduleDeliveryMode(IntEnum):
     """Each occurrence goes to only one of the matching subscribers."""
 
 
+class ScheduleMissedPolicy(IntEnum):
+    """Which occurrences get a job after downtime or a full queue. The others count as missed."""
+
+    ONCE = 0
+    """Only the latest."""
+    ALL = 1
+    """The latest ones up to the broker's schedule_catch_up_max, oldest first."""
+    SKIP = 2
+    """Only one that is less than a minute old."""
+
+
 @dataclass(slots=True, kw_only=True)
 class ScheduleEntry:
     """One definition."""
@@ -39,7 +51,9 @@ class ScheduleEntry:
     route: str
     """The identity of the definition, such as schedule://acme/ops/report/run; at most route_bytes_max bytes."""
     cron: str
-    """When it is due: minute, hour, day, month and weekday, in UTC; at most schedule_cron_bytes_max bytes."""
+    """When it is due: minute, hour, day, month and weekday. It is read in UTC unless it starts with a prefix such as
+    CRON_TZ=Europe/Berlin; at most schedule_cron_bytes_max bytes.
+    """
     mode: ScheduleDeliveryMode
     """Who receives it."""
     payload: bytes
@@ -62,6 +76,69 @@ def read_schedule_entry(r: Reader) -> ScheduleEntry:
 
 
 @dataclass(slots=True, kw_only=True)
+class ScheduleInfo:
+    """A definition with its options and its state."""
+
+    route: str
+    """The identity of the definition; at most route_bytes_max bytes."""
+    cron: str
+    """The cron expression, including any time zone prefix; at most schedule_cron_bytes_max bytes."""
+    payload: bytes
+    """The body of every occurrence; at most schedule_entry_bytes_max bytes."""
+    time_zone: str
+    """The zone in which the expression is read; at most schedule_cron_bytes_max bytes."""
+    single: bool
+    """Whether each occurrence goes to only one subscriber."""
+    queue: str | None = None
+    """The queue that gets the jobs, if there is one; at most route_bytes_max bytes."""
+    missed: ScheduleMissedPolicy | None = None
+    """The policy after downtime, if there is a queue."""
+    misses: int
+    """With a queue, how many occurrences got no job. Without one, how many no subscriber took since the broker started."""
+    next_at: int
+    """When it is next due."""
+
+
+def write_schedule_info(w: Writer, v: ScheduleInfo) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("cron", "schedule_cron_bytes_max").text(v.cron, SCHEDULE_CRON_BYTES_MAX)
+    w.field("payload", "schedule_entry_bytes_max").blob(v.payload, SCHEDULE_ENTRY_BYTES_MAX)
+    w.field("time_zone", "schedule_cron_bytes_max").text(v.time_zone, SCHEDULE_CRON_BYTES_MAX)
+    w.flag(v.single)
+    w.flag(v.queue is not None)
+    if v.queue is not None:
+        w.field("queue", "route_bytes_max").text(v.queue, ROUTE_BYTES_MAX)
+    w.flag(v.missed is not None)
+    if v.missed is not None:
+        w.field("missed", "").u8(w.known(v.missed, ScheduleMissedPolicy))
+    w.field("misses", "").u64(v.misses)
+    w.field("next_at", "").u64(v.next_at)
+
+
+def read_schedule_info(r: Reader) -> ScheduleInfo:
+    route = r.route(ROUTE_BYTES_MAX)
+    cron = r.text(SCHEDULE_CRON_BYTES_MAX)
+    payload = r.blob(SCHEDULE_ENTRY_BYTES_MAX)
+    time_zone = r.text(SCHEDULE_CRON_BYTES_MAX)
+    single = r.flag()
+    queue = r.text(ROUTE_BYTES_MAX) if r.flag() else None
+    missed = r.known(r.u8(), ScheduleMissedPolicy) if r.flag() else None
+    misses = r.u64()
+    next_at = r.u64()
+    return ScheduleInfo(
+        route=route,
+        cron=cron,
+        payload=payload,
+        time_zone=time_zone,
+        single=single,
+        queue=queue,
+        missed=missed,
+        misses=misses,
+        next_at=next_at,
+    )
+
+
+@dataclass(slots=True, kw_only=True)
 class ScheduleCreateRequest:
     """Store a definition, in place of one with the same route.
     Rules: H-01, H-06, H-13.
@@ -70,7 +147,7 @@ class ScheduleCreateRequest:
     route: str
     """Identity of the definition; at most route_bytes_max bytes."""
     cron: str
-    """When it is due, in UTC; at most schedule_cron_bytes_max bytes."""
+    """When it is due; at most schedule_cron_bytes_max bytes."""
     mode: ScheduleDeliveryMode
     """Who receives it."""
     payload: bytes
@@ -374,6 +451,148 @@ def read_schedule_list_v2_reply(r: Reader) -> ScheduleListV2Reply:
 
 
 @dataclass(slots=True, kw_only=True)
+class ScheduleDefineRequest:
+    """Store a definition with its options, in place of any with the same route.
+    Rules: H-14, H-15, H-16, H-17.
+    """
+
+    route: str
+    """The identity of the definition, such as schedule://acme/ops/report/run; at most route_bytes_max bytes."""
+    cron: str
+    """When it is due, as in a crontab: 0 9 * * MON-FRI, or @daily; at most schedule_cron_bytes_max bytes."""
+    payload: bytes
+    """The body of every occurrence. Together with route, cron and queue it must fit schedule_entry_bytes_max; at most
+    record_value_max bytes.
+    """
+    queue: str | None = None
+    """The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue;
+    at most route_bytes_max bytes.
+    """
+    missed: ScheduleMissedPolicy | None = None
+    """Which occurrences get a job after downtime or a full queue. It needs a queue, and the default is once."""
+    time_zone: str | None = None
+    """An IANA name such as Europe/Berlin, which the broker adds to the expression as a CRON_TZ prefix. The default is
+    UTC; at most schedule_cron_bytes_max bytes.
+    """
+    single: bool | None = None
+    """Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a queue."""
+
+
+def write_schedule_define_request(w: Writer, v: ScheduleDefineRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("cron", "schedule_cron_bytes_max").text(v.cron, SCHEDULE_CRON_BYTES_MAX)
+    w.field("payload", "record_value_max").blob(v.payload, RECORD_VALUE_MAX)
+    w.flag(v.queue is not None)
+    if v.queue is not None:
+        w.field("queue", "route_bytes_max").text(v.queue, ROUTE_BYTES_MAX)
+    w.flag(v.missed is not None)
+    if v.missed is not None:
+        w.field("missed", "").u8(w.known(v.missed, ScheduleMissedPolicy))
+    w.flag(v.time_zone is not None)
+    if v.time_zone is not None:
+        w.field("time_zone", "schedule_cron_bytes_max").text(v.time_zone, SCHEDULE_CRON_BYTES_MAX)
+    w.flag(v.single is not None)
+    if v.single is not None:
+        w.flag(v.single)
+
+
+def read_schedule_define_request(r: Reader) -> ScheduleDefineRequest:
+    route = r.route(ROUTE_BYTES_MAX)
+    cron = r.text(SCHEDULE_CRON_BYTES_MAX)
+    payload = r.blob(RECORD_VALUE_MAX)
+    queue = r.text(ROUTE_BYTES_MAX) if r.flag() else None
+    missed = r.known(r.u8(), ScheduleMissedPolicy) if r.flag() else None
+    time_zone = r.text(SCHEDULE_CRON_BYTES_MAX) if r.flag() else None
+    single = r.flag() if r.flag() else None
+    return ScheduleDefineRequest(
+        route=route,
+        cron=cron,
+        payload=payload,
+        queue=queue,
+        missed=missed,
+        time_zone=time_zone,
+        single=single,
+    )
+
+
+@dataclass(slots=True, kw_only=True)
+class ScheduleDefineReply:
+    """Store a definition with its options, in place of any with the same route.
+    Rules: H-14, H-15, H-16, H-17.
+    """
+
+    next_at: int
+    """When the schedule is next due."""
+    warning: str
+    """What is valid in the expression but probably not meant, such as a step larger than its range. It is usually
+    empty; at most schedule_cron_bytes_max bytes.
+    """
+
+
+def write_schedule_define_reply(w: Writer, v: ScheduleDefineReply) -> None:
+    w.u8(0)
+    w.field("next_at", "").u64(v.next_at)
+    w.field("warning", "schedule_cron_bytes_max").text(v.warning, SCHEDULE_CRON_BYTES_MAX)
+
+
+def read_schedule_define_reply(r: Reader) -> ScheduleDefineReply:
+    r.constant(r.u8(), 0)
+    next_at = r.u64()
+    warning = r.text(SCHEDULE_CRON_BYTES_MAX)
+    return ScheduleDefineReply(next_at=next_at, warning=warning)
+
+
+@dataclass(slots=True, kw_only=True)
+class ScheduleDescribeRequest:
+    """Read one page of definitions with their options and state.
+    Rules: H-18.
+    """
+
+    after: str | None = None
+    """Start after this route; at most route_bytes_max bytes."""
+
+
+def write_schedule_describe_request(w: Writer, v: ScheduleDescribeRequest) -> None:
+    w.flag(v.after is not None)
+    if v.after is not None:
+        w.field("after", "route_bytes_max").text(v.after, ROUTE_BYTES_MAX)
+
+
+def read_schedule_describe_request(r: Reader) -> ScheduleDescribeRequest:
+    after = r.text(ROUTE_BYTES_MAX) if r.flag() else None
+    return ScheduleDescribeRequest(after=after)
+
+
+@dataclass(slots=True, kw_only=True)
+class ScheduleDescribeReply:
+    """Read one page of definitions with their options and state.
+    Rules: H-18.
+    """
+
+    next: str | None = None
+    """The last route of this page, if another page follows; at most route_bytes_max bytes."""
+    schedules: tuple[ScheduleInfo, ...]
+    """The definitions; at most schedule_list_page_max items, at most reply_value_max bytes."""
+
+
+def write_schedule_describe_reply(w: Writer, v: ScheduleDescribeReply) -> None:
+    w.u8(0)
+    w.flag(v.next is not None)
+    if v.next is not None:
+        w.field("next", "route_bytes_max").text(v.next, ROUTE_BYTES_MAX)
+    w.field("schedules", "schedule_list_page_max", "reply_value_max")
+    w.u32(len(v.schedules))
+    w.items(v.schedules, SCHEDULE_LIST_PAGE_MAX, REPLY_VALUE_MAX, write_schedule_info)
+
+
+def read_schedule_describe_reply(r: Reader) -> ScheduleDescribeReply:
+    r.constant(r.u8(), 0)
+    next = r.text(ROUTE_BYTES_MAX) if r.flag() else None
+    schedules = r.items(r.u32(), 35, SCHEDULE_LIST_PAGE_MAX, REPLY_VALUE_MAX, read_schedule_info)
+    return ScheduleDescribeReply(next=next, schedules=schedules)
+
+
+@dataclass(slots=True, kw_only=True)
 class ScheduleNotify:
     """One occurrence.
     Rules: H-08, H-09.
@@ -399,6 +618,37 @@ def read_schedule_notify(r: Reader) -> ScheduleNotify:
     payload = r.blob(RECORD_VALUE_MAX)
     return ScheduleNotify(subscription_id=subscription_id, concrete_route=concrete_route, payload=payload)
 
+
+@dataclass(slots=True, kw_only=True)
+class ScheduleDue:
+    """One occurrence with its due time; replaces notify in sessions that ask for schedule_jobs.
+    Rules: H-19.
+    """
+
+    subscription_id: int
+    """The registration that matched."""
+    concrete_route: str
+    """The definition; at most route_bytes_max bytes."""
+    due_at: int
+    """The start of the minute for which it fires."""
+    payload: bytes
+    """Its payload; at most record_value_max bytes."""
+
+
+def write_schedule_due(w: Writer, v: ScheduleDue) -> None:
+    w.field("subscription_id", "").u64(v.subscription_id)
+    w.field("concrete_route", "route_bytes_max").text(v.concrete_route, ROUTE_BYTES_MAX)
+    w.field("due_at", "").u64(v.due_at)
+    w.field("payload", "record_value_max").blob(v.payload, RECORD_VALUE_MAX)
+
+
+def read_schedule_due(r: Reader) -> ScheduleDue:
+    subscription_id = r.u64()
+    concrete_route = r.route(ROUTE_BYTES_MAX)
+    due_at = r.u64()
+    payload = r.blob(RECORD_VALUE_MAX)
+    return ScheduleDue(subscription_id=subscription_id, concrete_route=concrete_route, due_at=due_at, payload=payload)
+
 SCHEDULE_CREATE: Final[Operation[ScheduleCreateRequest, ScheduleCreateReply]] = Operation(
     name="schedule.create",
     domain="schedule",
@@ -411,7 +661,7 @@ SCHEDULE_CREATE: Final[Operation[ScheduleCreateRequest, ScheduleCreateReply]] = 
 )
 """Store a definition, in place of one with the same route.
 The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
-schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
+schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout, schedule.invalid_target.
 Rules: H-01, H-06, H-13.
 """
 
@@ -488,7 +738,7 @@ SCHEDULE_CREATE_BATCH: Final[Operation[ScheduleCreateBatchRequest, ScheduleCreat
 )
 """Store several definitions, all or none. Access is needed to every route.
 The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
-schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
+schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout, schedule.invalid_target.
 Rules: H-03.
 """
 
@@ -507,6 +757,39 @@ The broker may reject it with schedule.parse_error, schedule.unauthorized, sched
 Rules: H-05.
 """
 
+SCHEDULE_DEFINE: Final[Operation[ScheduleDefineRequest, ScheduleDefineReply]] = Operation(
+    name="schedule.define",
+    domain="schedule",
+    type=708,
+    read_only=False,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(SCHEDULE_ROUTES, text),
+    needs=lambda request: Capability.SCHEDULE_JOBS,
+    request=Codec(write=write_schedule_define_request, read=read_schedule_define_request),
+    reply=Codec(write=write_schedule_define_reply, read=read_schedule_define_reply),
+)
+"""Store a definition with its options, in place of any with the same route.
+The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+schedule.invalid_cron, schedule.invalid_target, schedule.limit, schedule.timeout.
+Rules: H-14, H-15, H-16, H-17.
+"""
+
+SCHEDULE_DESCRIBE: Final[Operation[ScheduleDescribeRequest, ScheduleDescribeReply]] = Operation(
+    name="schedule.describe",
+    domain="schedule",
+    type=709,
+    read_only=True,
+    subject=lambda _: "",
+    check=lambda _: None,
+    needs=lambda request: Capability.SCHEDULE_JOBS,
+    request=Codec(write=write_schedule_describe_request, read=read_schedule_describe_request),
+    reply=Codec(write=write_schedule_describe_reply, read=read_schedule_describe_reply),
+)
+"""Read one page of definitions with their options and state.
+The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
+Rules: H-18.
+"""
+
 SCHEDULE_FEED: Final[Feed[ScheduleSubscribeRequest, ScheduleSubscribeReply, ScheduleUnsubscribeRequest]] = Feed(
     domain=7,
     subscribe=SCHEDULE_SUBSCRIBE,
@@ -521,4 +804,9 @@ SCHEDULE_FEED: Final[Feed[ScheduleSubscribeRequest, ScheduleSubscribeReply, Sche
 SCHEDULE_NOTIFY: Final[Message[ScheduleNotify]] = Message(type=705, write=write_schedule_notify, read=read_schedule_notify)
 """One occurrence.
 Rules: H-08, H-09.
+"""
+
+SCHEDULE_DUE: Final[Message[ScheduleDue]] = Message(type=710, write=write_schedule_due, read=read_schedule_due)
+"""One occurrence with its due time; replaces notify in sessions that ask for schedule_jobs.
+Rules: H-19.
 """

@@ -7,16 +7,19 @@ from collections.abc import Iterable
 
 from ..sync._connection import Domain
 from ..sync._items import Items
-from .schedule_methods import ScheduleEntry
+from .._window import Data
+from .schedule_methods import ScheduleEntry, ScheduleInfo, ScheduleMissedPolicy, ScheduleReceipt
 
 
 class BlockingScheduleMethods(Domain):
     """The generated methods of the blocking schedule client."""
 
     def create(self, entry: ScheduleEntry) -> None:
-        """Stores a definition, replacing any with the same route. The broker validates the cron expression.
+        """Stores a definition for live subscribers, replacing any with the same route. It fails if that one has a
+        queue. The broker validates the cron expression.
         The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
-        schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
+        schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout,
+        schedule.invalid_target.
         entry: One definition.
         """
         return self._connection.run(lambda _client: _client.schedule.create(entry=entry))
@@ -32,7 +35,8 @@ class BlockingScheduleMethods(Domain):
     def create_many(self, entries: Iterable[ScheduleEntry]) -> None:
         """Stores one or more definitions with distinct routes, all or none.
         The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
-        schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
+        schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout,
+        schedule.invalid_target.
         entries: The definitions. It holds at most 256 items (schedule_batch_max).
         """
         entries = self._evaluated(entries)
@@ -44,3 +48,35 @@ class BlockingScheduleMethods(Domain):
         The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
         """
         return self._connection.items(lambda _client: _client.schedule.list())
+
+    def define(self, route: str, cron: str, payload: Data, *, queue: str = "", missed: ScheduleMissedPolicy | None = None, time_zone: str = "", single: bool = False) -> ScheduleReceipt:
+        """Stores a definition, replacing any with the same route. With a queue, each occurrence becomes one message in
+        that queue or counts as missed, even across crashes. The message has the payload as its body, and the headers
+        fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
+        subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. It fails
+        with conn.unsupported if the broker lacks the capability schedule_jobs.
+        The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+        schedule.invalid_cron, schedule.invalid_target, schedule.limit, schedule.timeout.
+        route: The identity of the definition, such as schedule://acme/ops/report/run.
+        cron: When it is due, as in a crontab: 0 9 * * MON-FRI, or @daily. The limit is 256 bytes
+        (schedule_cron_bytes_max).
+        payload: The body of every occurrence. Together with route, cron and queue it must fit
+        schedule_entry_bytes_max. The limit is 65535 bytes (record_value_max).
+        queue: The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to
+        that queue. The limit is 4096 bytes (route_bytes_max). The default is empty.
+        missed: Which occurrences get a job after downtime or a full queue. It needs a queue, and the default is
+        once. The default is unset.
+        time_zone: An IANA name such as Europe/Berlin, which the broker adds to the expression as a CRON_TZ prefix.
+        The default is UTC. The limit is 256 bytes (schedule_cron_bytes_max). The default is empty.
+        single: Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a
+        queue. The default is false.
+        """
+        return self._connection.run(lambda _client: _client.schedule.define(route=route, cron=cron, payload=payload, queue=queue, missed=missed, time_zone=time_zone, single=single))
+
+    def describe(self) -> Items[ScheduleInfo]:
+        """Yields every definition with its queue, time zone, misses and next due time, ordered by route. It needs read
+        access to schedule://**. It requests each page when the iteration reaches it, and stops at the first error.
+        It fails with conn.unsupported if the broker lacks the capability schedule_jobs.
+        The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
+        """
+        return self._connection.items(lambda _client: _client.schedule.describe())

@@ -5,27 +5,34 @@ from __future__ import annotations
 
 from collections.abc import AsyncGenerator, Iterable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from typing import Literal, TYPE_CHECKING, TypeAlias
 
 from .._failures import naming
-from .._method import Pages, encode_items, encode_route
+from .._method import Instant, Pages, decode_instant, decode_word, encode_items, encode_route, encode_word
 from .._operation import Named
 from .._options import check_type
 from .._pattern import parse_route
-from .._window import bytes_of
+from .._window import Data, bytes_of
 from .bounds import SCHEDULE_LIST_PAGE_MAX
 from .routes import SCHEDULE_ROUTES
 from .schedule import (
     SCHEDULE_CANCEL,
     SCHEDULE_CREATE,
     SCHEDULE_CREATE_BATCH,
+    SCHEDULE_DEFINE,
+    SCHEDULE_DESCRIBE,
     SCHEDULE_LIST_V2,
     ScheduleCancelRequest,
     ScheduleCreateBatchRequest,
     ScheduleCreateRequest,
+    ScheduleDefineReply as WireScheduleDefineReply,
+    ScheduleDefineRequest,
     ScheduleDeliveryMode as WireScheduleDeliveryMode,
+    ScheduleDescribeRequest,
     ScheduleEntry as WireScheduleEntry,
+    ScheduleInfo as WireScheduleInfo,
     ScheduleListV2Request,
+    ScheduleMissedPolicy as WireScheduleMissedPolicy,
 )
 
 if TYPE_CHECKING:
@@ -39,7 +46,9 @@ class ScheduleEntry:
     route: str
     """The identity of the definition, such as schedule://acme/ops/report/run."""
     cron: str
-    """When it is due: minute, hour, day, month and weekday, in UTC. The limit is 256 bytes (schedule_cron_bytes_max)."""
+    """When it is due: minute, hour, day, month and weekday. It is read in UTC unless it starts with a prefix such as
+    CRON_TZ=Europe/Berlin. The limit is 256 bytes (schedule_cron_bytes_max).
+    """
     payload: bytes = b""
     """The body of every occurrence. The limit is 61000 bytes (schedule_entry_bytes_max). The default is empty."""
     single: bool = False
@@ -66,6 +75,71 @@ def decode_schedule_entry(r: WireScheduleEntry) -> ScheduleEntry:
     )
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ScheduleReceipt:
+    """The result of schedule.define."""
+
+    next_at: Instant
+    """When the schedule is next due."""
+    warning: str
+    """What is valid in the expression but probably not meant, such as a step larger than its range. It is usually
+    empty.
+    """
+
+
+def decode_schedule_receipt(r: WireScheduleDefineReply) -> ScheduleReceipt:
+    return ScheduleReceipt(
+        next_at=decode_instant(r.next_at),
+        warning=r.warning,
+    )
+
+
+ScheduleMissedPolicy: TypeAlias = Literal["once", "all", "skip"]
+"""Which occurrences get a job after downtime or a full queue. The others count as missed.
+once: Only the latest.
+all: The latest ones up to the broker's schedule_catch_up_max, oldest first.
+skip: Only one that is less than a minute old.
+"""
+
+
+@dataclass(frozen=True, slots=True)
+class ScheduleInfo:
+    """A definition with its options and its state."""
+
+    route: str
+    """The identity of the definition."""
+    cron: str
+    """The cron expression, including any time zone prefix. The limit is 256 bytes (schedule_cron_bytes_max)."""
+    payload: bytes
+    """The body of every occurrence. The limit is 61000 bytes (schedule_entry_bytes_max)."""
+    time_zone: str
+    """The zone in which the expression is read. The limit is 256 bytes (schedule_cron_bytes_max)."""
+    single: bool
+    """Whether each occurrence goes to only one subscriber."""
+    misses: int
+    """With a queue, how many occurrences got no job. Without one, how many no subscriber took since the broker started."""
+    next_at: Instant
+    """When it is next due. It is truncated to milliseconds."""
+    queue: str = ""
+    """The queue that gets the jobs, if there is one. The limit is 4096 bytes (route_bytes_max). The default is empty."""
+    missed: ScheduleMissedPolicy | None = None
+    """The policy after downtime, if there is a queue. The default is unset."""
+
+
+def decode_schedule_info(r: WireScheduleInfo) -> ScheduleInfo:
+    return ScheduleInfo(
+        route=r.route,
+        cron=r.cron,
+        payload=r.payload,
+        time_zone=r.time_zone,
+        single=r.single,
+        misses=r.misses,
+        next_at=decode_instant(r.next_at),
+        queue="" if r.queue is None else r.queue,
+        missed=None if r.missed is None else decode_word(r.missed),
+    )
+
+
 class ScheduleMethods:
     """The generated methods of the schedule client."""
 
@@ -73,9 +147,11 @@ class ScheduleMethods:
         self._engine = engine
 
     async def create(self, entry: ScheduleEntry) -> None:
-        """Stores a definition, replacing any with the same route. The broker validates the cron expression.
+        """Stores a definition for live subscribers, replacing any with the same route. It fails if that one has a
+        queue. The broker validates the cron expression.
         The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
-        schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
+        schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout,
+        schedule.invalid_target.
         entry: One definition.
         """
         with naming(SCHEDULE_CREATE, ""):
@@ -103,7 +179,8 @@ class ScheduleMethods:
     async def create_many(self, entries: Iterable[ScheduleEntry]) -> None:
         """Stores one or more definitions with distinct routes, all or none.
         The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
-        schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout.
+        schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout,
+        schedule.invalid_target.
         entries: The definitions. It holds at most 256 items (schedule_batch_max).
         """
         with naming(SCHEDULE_CREATE_BATCH, ""):
@@ -131,3 +208,57 @@ class ScheduleMethods:
         ):
             for one in page.entries:
                 yield decode_schedule_entry(one)
+
+    async def define(self, route: str, cron: str, payload: Data, *, queue: str = "", missed: ScheduleMissedPolicy | None = None, time_zone: str = "", single: bool = False) -> ScheduleReceipt:
+        """Stores a definition, replacing any with the same route. With a queue, each occurrence becomes one message in
+        that queue or counts as missed, even across crashes. The message has the payload as its body, and the headers
+        fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
+        subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. It fails
+        with conn.unsupported if the broker lacks the capability schedule_jobs.
+        The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
+        schedule.invalid_cron, schedule.invalid_target, schedule.limit, schedule.timeout.
+        route: The identity of the definition, such as schedule://acme/ops/report/run.
+        cron: When it is due, as in a crontab: 0 9 * * MON-FRI, or @daily. The limit is 256 bytes
+        (schedule_cron_bytes_max).
+        payload: The body of every occurrence. Together with route, cron and queue it must fit
+        schedule_entry_bytes_max. The limit is 65535 bytes (record_value_max).
+        queue: The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to
+        that queue. The limit is 4096 bytes (route_bytes_max). The default is empty.
+        missed: Which occurrences get a job after downtime or a full queue. It needs a queue, and the default is
+        once. The default is unset.
+        time_zone: An IANA name such as Europe/Berlin, which the broker adds to the expression as a CRON_TZ prefix.
+        The default is UTC. The limit is 256 bytes (schedule_cron_bytes_max). The default is empty.
+        single: Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a
+        queue. The default is false.
+        """
+        with naming(SCHEDULE_DEFINE, route):
+            request = ScheduleDefineRequest(
+                route=route,
+                cron=cron,
+                payload=bytes_of(payload, "payload"),
+                queue=queue or None,
+                missed=None if missed is None else encode_word("missed", missed, WireScheduleMissedPolicy),
+                time_zone=time_zone or None,
+                single=single or None,
+            )
+        return decode_schedule_receipt(await self._engine.ask(SCHEDULE_DEFINE, request))
+
+    async def describe(self) -> AsyncGenerator[ScheduleInfo, None]:
+        """Yields every definition with its queue, time zone, misses and next due time, ordered by route. It needs read
+        access to schedule://**. It requests each page when the iteration reaches it, and stops at the first error.
+        It fails with conn.unsupported if the broker lacks the capability schedule_jobs.
+        The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
+        """
+        with naming(SCHEDULE_DESCRIBE, ""):
+            request = ScheduleDescribeRequest(
+            )
+        async for page in Pages(
+            self._engine,
+            SCHEDULE_DESCRIBE,
+            request,
+            cursor="after",
+            more=lambda r: r.next is not None,
+            following=lambda r: r.next,
+        ):
+            for one in page.schedules:
+                yield decode_schedule_info(one)

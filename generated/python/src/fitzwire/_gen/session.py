@@ -50,6 +50,8 @@ class Capability(IntFlag):
     """Reserved for streamed payloads."""
     JOBS = 0x80000
     """Queue messages with options and history, stored reservations and outcomes."""
+    SCHEDULE_JOBS = 0x100000
+    """Schedules with a queue, and occurrences with their due time."""
     SLOW_HANDLERS = 0x200000
     """A cancelled RPC handler that runs on keeps its credit and does not cost its session."""
 

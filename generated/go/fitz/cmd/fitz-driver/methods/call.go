@@ -123,6 +123,35 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		}
 		r, err := collect(c.Schedule().List(ctx))
 		return convert(r, func(one fitz.ScheduleEntry) any { return showScheduleEntry(one) }), err
+	case "schedule.define":
+		argRoute := parseAs[string](p, v["route"])
+		argCron := parseAs[string](p, v["cron"])
+		argPayload := []byte(parseAs[string](p, v["payload"]))
+		o := &fitz.DefineOptions{}
+		if x, ok := v["queue"]; ok {
+			o.Queue = parseAs[string](p, x)
+		}
+		if x, ok := v["missed"]; ok {
+			o.Missed = fitz.ScheduleMissedPolicy(parseAs[string](p, x))
+		}
+		if x, ok := v["time_zone"]; ok {
+			o.TimeZone = parseAs[string](p, x)
+		}
+		if x, ok := v["single"]; ok {
+			o.Single = scan[bool](p, x)
+		}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := c.Schedule().Define(ctx, argRoute, argCron, argPayload, o)
+		return showScheduleReceipt(r), err
+	case "schedule.describe":
+		o := &fitz.DescribeOptions{}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := collect(c.Schedule().Describe(ctx, o))
+		return convert(r, func(one fitz.ScheduleInfo) any { return showScheduleInfo(one) }), err
 	}
 	return nil, fmt.Errorf("there is no method %s", name)
 }
@@ -209,5 +238,29 @@ func showScheduleEntry(r fitz.ScheduleEntry) any {
 	out["cron"] = r.Cron
 	out["payload"] = string(r.Payload)
 	out["single"] = fmt.Sprint(r.Single)
+	return out
+}
+
+func showScheduleReceipt(r fitz.ScheduleReceipt) any {
+	out := map[string]any{}
+	out["next_at"] = fmt.Sprint(r.NextAt.UnixMilli())
+	out["warning"] = r.Warning
+	return out
+}
+
+func showScheduleInfo(r fitz.ScheduleInfo) any {
+	out := map[string]any{}
+	out["route"] = r.Route
+	out["cron"] = r.Cron
+	out["payload"] = string(r.Payload)
+	out["time_zone"] = r.TimeZone
+	out["single"] = fmt.Sprint(r.Single)
+	out["misses"] = fmt.Sprint(r.Misses)
+	out["next_at"] = fmt.Sprint(r.NextAt.UnixMilli())
+	out["queue"] = r.Queue
+	out["missed"] = nil
+	if r.Missed != "" {
+		out["missed"] = string(r.Missed)
+	}
 	return out
 }

@@ -1,0 +1,130 @@
+package schedule
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/route"
+	"github.com/fitzwire/fitz/generated/go/wire"
+	"github.com/fitzwire/fitz/internal/cron"
+)
+
+// minute counts the minutes of Unix time.
+type minute int64
+
+func minuteOf(t time.Time) minute { return minute(t.Unix() / 60) }
+
+func (m minute) start() time.Time { return time.Unix(int64(m)*60, 0).UTC() }
+
+// farAheadOf reports whether only a wrong clock can explain that the minute was claimed.
+func (m minute) farAheadOf(wall time.Time) bool {
+	return m.start().Sub(wall) > bounds.ScheduleClaimAheadSecs*time.Second
+}
+
+type definition struct {
+	wire.ScheduleEntry
+	route  pattern.Route
+	when   cron.Schedule
+	target *target // nil if the occurrences go to live subscribers
+	last   minute  // in which it last fired
+	misses uint64  // stored only with a target
+
+	since    minute // a live definition fires after this minute
+	receiver uint64 // the registration that took the last occurrence (H-09)
+}
+
+// target is the queue of a definition, and how far the definition's jobs have come (H-16).
+type target struct {
+	queue  pattern.Route
+	missed wire.ScheduleMissedPolicy
+
+	claimed minute // stored: every occurrence up to this minute has its job or counts as missed
+	after   minute // the same in memory, where it also passes idle minutes and ignores a claim in the future
+	counted minute // in which owed was computed
+	owed    int64  // occurrences after that minute that are to get a job
+}
+
+var errTooLarge = errors.New("route, cron, payload and queue exceed schedule_entry_bytes_max")
+
+// define checks an entry (H-01, H-06). t is nil for a live definition.
+func define(e wire.ScheduleEntry, t *target) (def *definition, code wire.Code, err error) {
+	def = &definition{ScheduleEntry: e, target: t}
+	if def.route, err = route.Schedule.ParseRoute(e.Route); err != nil {
+		return nil, wire.CodeScheduleParseError, err
+	}
+	if def.size() > bounds.ScheduleEntryBytesMax {
+		return nil, wire.CodeScheduleParseError, errTooLarge
+	}
+	if len(e.Cron) > bounds.ScheduleCronBytesMax {
+		return nil, wire.CodeScheduleInvalidCron, errors.New("cron: with its time zone it exceeds schedule_cron_bytes_max")
+	}
+	if def.when, err = cron.Parse(e.Cron); err != nil {
+		return nil, wire.CodeScheduleInvalidCron, fmt.Errorf("cron: %w", err)
+	}
+	return def, 0, nil
+}
+
+// targetOf checks the options of DEFINE, and returns nil if they name no queue (H-15).
+func targetOf(req *wire.ScheduleDefineRequest) (*target, error) {
+	switch {
+	case !req.HasQueue && req.HasMissed:
+		return nil, errors.New("missed needs a queue: live subscribers never get a missed occurrence")
+	case !req.HasQueue:
+		return nil, nil
+	case req.Single:
+		return nil, errors.New("single is for live subscribers: with a queue each occurrence is one job anyway")
+	}
+	queue, err := route.Queue.ParseRoute(req.Queue)
+	if err != nil {
+		return nil, fmt.Errorf("queue: %w", err)
+	}
+	return &target{queue: queue, missed: req.Missed}, nil
+}
+
+func (d *definition) size() int {
+	size := len(d.Route) + len(d.Cron) + len(d.Payload)
+	if d.target != nil {
+		size += len(d.target.queue.Text())
+	}
+	return size
+}
+
+// charge returns what counts for H-13, also of none.
+func (d *definition) charge() int64 {
+	if d == nil {
+		return 0
+	}
+	return int64(d.size()) + bounds.ScheduleOverhead
+}
+
+// hasQueue is false also for no definition.
+func (d *definition) hasQueue() bool { return d != nil && d.target != nil }
+
+// saveTarget adds the definition's row of store.ScheduleTargets to a batch.
+func (d *definition) saveTarget(batch *store.Batch, family uint32) {
+	t := d.target
+	value := append(store.AppendNumbers(nil, uint64(t.claimed), d.misses, uint64(t.missed)), t.queue.Path()...)
+	batch.Set(store.ScheduleTargets.Key(family, d.route.Path(), nil), value)
+}
+
+// decodeTarget reads what saveTarget has written.
+func decodeTarget(value []byte) (t *target, misses uint64, ok bool) {
+	var claimed, missed uint64
+	path, ok := store.ReadNumbers(value, &claimed, &misses, &missed)
+	queue, valid := domain.RouteOf(&route.Queue, string(path))
+	t = &target{queue: queue, missed: wire.ScheduleMissedPolicy(missed), claimed: minute(claimed), after: minute(claimed)}
+	return t, misses, ok && valid && missed <= uint64(wire.ScheduleMissedPolicySkip)
+}
+
+// nextAt returns the next due time, given the present minute and the last one that live subscribers were served.
+func (d *definition) nextAt(present, served minute) time.Time {
+	if d.target != nil {
+		served = d.target.after
+	}
+	return d.when.Next(max(present, served).start())
+}

@@ -1,0 +1,212 @@
+package schedule
+
+import (
+	"time"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/queue"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// The headers of a job (H-16).
+const (
+	routeHeader = "fitz-schedule"
+	dueHeader   = "fitz-due"
+)
+
+// retryEvery is how often definitions that wait for room in a queue or on the disk are tried again.
+const retryEvery = time.Second
+
+// pass is a walk that turns the occurrences of definitions with a queue into jobs. It writes one batch at a time.
+type pass struct {
+	from    string          // path
+	writing bool            // the next slice waits for a batch
+	full    map[string]bool // paths of the queues that had no room; the pass does not try them again
+	reason  string          // the limit that one of them has reached
+	missed  int64
+}
+
+// slice is the work of one batch.
+type slice struct {
+	steps []step
+	more  bool // definitions follow
+}
+
+// step is what one definition adds to a batch.
+type step struct {
+	def    *definition
+	missed int64    // occurrences that were just counted as missed
+	due    []minute // occurrences that are to get a job, oldest first
+}
+
+// passDue returns when serveJobs has work, apart from a new minute.
+func (f *family) passDue() clock.Instant {
+	switch {
+	case f.withQueue == 0 || f.paused || f.pass != nil && f.pass.writing:
+		return clock.Never
+	case f.pass != nil:
+		return 0
+	}
+	return f.retryAt
+}
+
+// serveJobs begins a pass in each new minute and for each retry, and starts its next slice.
+func (f *family) serveJobs(now clock.Instant, present minute) {
+	if present != f.passed {
+		f.passed, f.retryAt = present, 0
+	}
+	if f.passDue() > now {
+		return
+	}
+	if f.pass == nil {
+		f.pass, f.retryAt = &pass{full: map[string]bool{}}, clock.Never
+	}
+	p := f.pass
+	p.writing = true
+	f.Then(func() { // Refusal may ask the file system
+		noRoom := f.Store.Refusal(store.Adding) != ""
+		f.Do(func() {
+			if present := f.look(); noRoom || f.paused {
+				f.endPass(p, true)
+			} else {
+				f.write(p, f.collect(p, present))
+			}
+		})
+	})
+}
+
+// collect finds the jobs and misses of the next definitions, within the limits of one batch.
+func (f *family) collect(p *pass, present minute) (s slice) {
+	work, bytes := int64(0), 0
+	hasRoom := func() bool { return work < bounds.StorageSliceMax && bytes < bounds.ScheduleJobsBytesMax }
+	f.definitions.Ascend(p.from, func(path string, _ *definition) bool {
+		p.from, s.more = path, !hasRoom()
+		if s.more {
+			return false
+		}
+		work++
+		def := f.latest(path) // a row written for the flushed one would undo an accepted DEFINE or CANCEL
+		if !def.hasQueue() {
+			return true
+		}
+		t, st := def.target, step{def: def}
+		if t.counted != present {
+			work += int64(max(present-t.after, 0)) / (24 * 60) // counting takes a step a day
+			st.missed = def.applyPolicy(present, f.Limits.ScheduleCatchUpMax)
+			work += min(st.missed, 1) * t.owed // finding the oldest of them
+		}
+		for at := t.after; int64(len(st.due)) < t.owed && !p.full[t.queue.Path()]; {
+			if len(st.due) > 0 && !hasRoom() { // the next slice continues with this definition
+				s.more = true
+				break
+			}
+			at = minuteOf(def.when.Next(at.start()))
+			st.due = append(st.due, at)
+			work, bytes = work+1, bytes+def.size()
+		}
+		if st.missed > 0 || len(st.due) > 0 {
+			s.steps = append(s.steps, st)
+		}
+		return !s.more
+	})
+	return s
+}
+
+// applyPolicy decides which of the occurrences up to the present minute are owed a job. It claims the earlier ones as
+// missed, and returns their number (H-17).
+func (d *definition) applyPolicy(present minute, catchUpMax int64) (missed int64) {
+	t := d.target
+	due := d.when.Count(t.after.start(), present.start())
+	t.counted, t.owed = present, min(due, 1)
+	switch {
+	case due == 0:
+		t.after = max(t.after, present)
+	case t.missed == wire.ScheduleMissedPolicyAll:
+		t.owed = min(due, catchUpMax)
+	case t.missed == wire.ScheduleMissedPolicySkip && !d.when.Matches(present.start()):
+		t.owed = 0
+	}
+	if missed = due - t.owed; missed > 0 {
+		t.after = present
+		for range t.owed {
+			t.after = minuteOf(d.when.Latest(t.after.start())) - 1
+		}
+		t.claimed = t.after
+		d.misses += uint64(missed)
+	}
+	return missed
+}
+
+// write submits the jobs of a slice and their claims as one batch, so that a crash keeps both or neither (H-16).
+func (f *family) write(p *pass, s slice) {
+	var jobs, missed int64
+	done := func() {
+		f.metrics.OccurrencesTotal.Add(float64(jobs))
+		f.metrics.MissedTotal.Add(float64(missed))
+		p.writing, p.missed = false, p.missed+missed
+		if !s.more {
+			f.endPass(p, len(p.full) > 0)
+		}
+	}
+	var batch store.Batch
+	staging := f.queues.Stage(f.Number)
+	for _, st := range s.steps {
+		added := st.addJobs(p, staging, &batch)
+		if added > 0 || st.missed > 0 {
+			st.def.saveTarget(&batch, f.Number)
+		}
+		jobs, missed = jobs+added, missed+st.missed
+	}
+	if len(batch) == 0 {
+		done()
+		return
+	}
+	f.Submit(batch, 0, func() {
+		staging.Publish()
+		done()
+	})
+}
+
+// addJobs adds the jobs of a step to a batch until its queue is full, and claims their occurrences.
+func (st step) addJobs(p *pass, staging *queue.Staging, batch *store.Batch) (added int64) {
+	def, t := st.def, st.def.target
+	for _, due := range st.due {
+		if p.full[t.queue.Path()] {
+			break
+		}
+		if err := staging.Add(batch, t.queue, def.job(due)); err != nil {
+			p.full[t.queue.Path()], p.reason = true, err.Error()
+			break
+		}
+		t.claimed, t.after, def.last = due, due, due
+		t.owed--
+		added++
+	}
+	return added
+}
+
+// job returns the message of an occurrence.
+func (d *definition) job(due minute) queue.Job {
+	job, err := queue.NewJob(d.target.queue, wire.QueueEntry{Body: d.Payload, Headers: []wire.QueueHeader{
+		{Key: dueHeader, Value: due.start().Format(time.RFC3339)}, {Key: routeHeader, Value: d.Route},
+	}})
+	if err != nil {
+		panic("schedule: a definition within schedule_entry_bytes_max does not fit a message: " + err.Error())
+	}
+	return job
+}
+
+// endPass logs what a pass could not do. With retry another one follows soon.
+func (f *family) endPass(p *pass, retry bool) {
+	f.pass = nil
+	if retry {
+		f.retryAt = min(f.retryAt, f.Clock.Now().Add(retryEvery))
+	}
+	f.logMissed(p.missed, "no_job")
+	if len(p.full) > 0 && f.warnedFull != f.passed {
+		f.warnedFull = f.passed
+		f.Log.Warn("schedules wait for a full queue", "family", f.Number, "queues", len(p.full), "reason", p.reason)
+	}
+}

@@ -1,0 +1,148 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/route"
+)
+
+type scheduleWatchCmd struct {
+	Selector string   `arg:"" help:"schedule://realm/area/resource/operation, where * matches one segment and ** any number."`
+	Command  []string `arg:"" optional:"" completes:"commands" help:"Command to run for each occurrence, after --."`
+	Count    uint     `placeholder:"N" help:"Exit after N occurrences. Without it, or with 0, run until interrupted."`
+	Output   output   `embed:""`
+}
+
+// Help is the long help text.
+func (*scheduleWatchCmd) Help() string {
+	return `Each occurrence is printed as its route, a space and its payload. A line on standard error confirms the subscription, and gaps
+are reported as for notices. The watch survives broker restarts, but occurrences during a gap are lost. A schedule with a queue sends
+nothing here: use queue work.
+
+A command gets the payload on standard input, the route in FITZ_ROUTE and the due time in FITZ_DUE (RFC 3339, UTC). The commands of one
+schedule run one at a time, and those of up to 64 schedules side by side. A failed one is not retried. ` + workerHelp
+}
+
+// Run prints occurrences, or runs a command for them.
+func (c *scheduleWatchCmd) Run(a *app) error {
+	a.yielded = len(c.Command) > 0
+	if err := checkSelector(&route.Schedule, c.Selector); err != nil {
+		return err
+	}
+	if len(c.Command) > 0 {
+		if c.Output != (output{}) {
+			return usage("a command gets the payload as it is: --raw, --hex and --base64 are for printing")
+		}
+		return a.work(c.Command, c.runEach)
+	}
+	p := a.printer(c.Output)
+	return a.follow(c.Count, func(ctx context.Context, client *fitz.Client) error {
+		return a.subscribe(ctx, client.Schedule().Subscribe, c.Selector, c.Count, func(n fitz.Notice) error {
+			return p.show(occurrenceObject(n), "payload", n.Route, n.Body)
+		})
+	})
+}
+
+// dueOf returns the due time of an occurrence, or the empty string if the broker is too old to send it.
+func dueOf(n fitz.Notice) string {
+	if n.Due.IsZero() {
+		return ""
+	}
+	return n.Due.UTC().Format(time.RFC3339)
+}
+
+func occurrenceObject(n fitz.Notice) map[string]any {
+	object := map[string]any{"route": n.Route}
+	if due := dueOf(n); due != "" {
+		object["due"] = due
+	}
+	return object
+}
+
+func (c *scheduleWatchCmd) runEach(w *worker) error {
+	lanes := newLanes(w.taking, func(n fitz.Notice) {
+		err := w.run(w.life, n.Body, w.printLines, "FITZ_ROUTE="+n.Route, "FITZ_DUE="+dueOf(n))
+		w.log.result(n.Route, "handled", err, occurrenceObject(n))
+	})
+	defer lanes.running.Wait()
+	return w.subscribe(w.taking, w.client.Schedule().Subscribe, c.Selector, c.Count, func(n fitz.Notice) error {
+		if err := lanes.add(n); err != nil {
+			w.log.result(n.Route, "", err, occurrenceObject(n))
+		}
+		return nil
+	})
+}
+
+// Limits of a watch that runs commands.
+const (
+	watchRunningMax    = 64       // commands at once
+	watchWaitingMax    = 1024     // occurrences of one schedule that wait for its command
+	watchBytesMax      = 64 << 20 // of all occurrences that wait or run
+	occurrenceOverhead = 4096     // bytes, for its share of a lane's goroutine
+)
+
+var errBehind = errors.New("dropped, because too many occurrences wait for their command")
+
+// lanes runs the occurrences of each schedule in order, and those of different schedules concurrently.
+type lanes struct {
+	taking  context.Context // once it is cancelled, waiting occurrences are discarded
+	run     func(fitz.Notice)
+	slots   chan struct{}
+	running sync.WaitGroup
+
+	mu      sync.Mutex
+	byRoute map[string][]fitz.Notice // the first of each runs or waits for a slot
+	bytes   int
+}
+
+func newLanes(taking context.Context, run func(fitz.Notice)) *lanes {
+	return &lanes{taking: taking, run: run, slots: make(chan struct{}, watchRunningMax), byRoute: map[string][]fitz.Notice{}}
+}
+
+func occurrenceSize(n fitz.Notice) int { return len(n.Route) + len(n.Body) + occurrenceOverhead }
+
+// add queues an occurrence. It never waits, because a slow schedule would then delay the others.
+func (l *lanes) add(n fitz.Notice) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	lane := l.byRoute[n.Route]
+	if len(lane) > watchWaitingMax || l.bytes+occurrenceSize(n) > watchBytesMax {
+		return errBehind
+	}
+	l.byRoute[n.Route] = append(lane, n)
+	l.bytes += occurrenceSize(n)
+	if len(lane) == 0 {
+		l.running.Go(func() { l.serve(n) })
+	}
+	return nil
+}
+
+// serve runs the occurrences of one schedule until none is left.
+func (l *lanes) serve(n fitz.Notice) {
+	for more := true; more; n, more = l.finish(n) {
+		l.slots <- struct{}{}
+		if l.taking.Err() == nil {
+			l.run(n)
+		}
+		<-l.slots
+	}
+}
+
+// finish removes an occurrence from its lane and returns the next one.
+func (l *lanes) finish(n fitz.Notice) (next fitz.Notice, more bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.bytes -= occurrenceSize(n)
+	lane := slices.Delete(l.byRoute[n.Route], 0, 1)
+	if len(lane) == 0 {
+		delete(l.byRoute, n.Route)
+		return next, false
+	}
+	l.byRoute[n.Route] = lane
+	return lane[0], true
+}
