@@ -201,6 +201,27 @@ async def test_a_timeout_is_reported_with_the_place_where_the_handler_waited(bro
 
 
 @pytest.mark.asyncio
+@pytest.mark.parametrize(("shutdown", "expected"), [(True, ("ready", 0)), (False, ("dead", 1))])
+async def test_cancelling_every_task_uses_no_attempt_but_cancelling_a_handler_does(
+    broker: dict[str, str], shutdown: bool, expected: tuple[str, int]
+) -> None:
+    queue, others, handlers = route("queue"), asyncio.all_tasks(), asyncio.Queue[Any]()
+
+    async def hang(_: QueueMessage) -> None:
+        handlers.put_nowait(asyncio.current_task())
+        await asyncio.Event().wait()
+
+    async with connected(broker) as client:
+        await client.queue.send(queue, "", max_attempts=1)
+        async with client.queue.consume(queue, hang):
+            handler = await handlers.get()
+            for task in asyncio.all_tasks() - others if shutdown else {handler}:
+                task.cancel()
+    async with connected(broker) as client:
+        assert [(one.state, one.attempts) async for one in client.queue.peek(queue)] == [expected]
+
+
+@pytest.mark.asyncio
 async def test_a_broker_without_jobs_is_not_sent_a_take(monkeypatch: pytest.MonkeyPatch) -> None:
     broker = TestBroker()
     async with connect(broker.url, dial=broker.dial) as client:

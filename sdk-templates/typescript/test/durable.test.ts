@@ -249,6 +249,20 @@ test('a handler may use its consumer, and sees its deadline before any timer doe
   assert.deepEqual(sent, ['queue.take', 'aborted: true', 'queue.settle']);
 });
 
+test('a handler that has chosen its outcome is not cancelled when its reservation would have ended', async (t) => {
+  const { clock, client, on, sent } = await world(t);
+  on(queueTake, () => reserved(1));
+  const consumer = await queue(client).consume(jobs, async (message, signal) => {
+    void consumer.drain();
+    await message.reject('unwanted');
+    const now = t.mock.method(clock, 'now', () => queueReservationMs);
+    sent.push(`aborted: ${signal.aborted}`);
+    now.mock.restore();
+  });
+  await consumer.wait();
+  assert.deepEqual(sent, ['queue.take', 'queue.settle', 'aborted: false']);
+});
+
 test('close leaves no timer of a stuck handler, of a BEGIN that is to be repeated, or of a follower', async (t) => {
   const { clock, client, on } = await world(t);
   on(queueTake, () => reserved(1));

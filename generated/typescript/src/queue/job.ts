@@ -69,7 +69,7 @@ export class Job implements Handling {
   readonly #life: AbortController | undefined;
   #state: 'running' | 'cancelled' | 'timed out' | 'overdue' | 'ended' = 'running';
   #limitAt: number; // the timeout, then the end of its grace
-  #expired = false;
+  #expired = false; // the reservation's deadline has passed, or no longer matters
   #closed = false;
   #settledBy: 'handler' | 'consumer' | undefined;
 
@@ -148,6 +148,7 @@ export class Job implements Handling {
   async settle(settlement: QueueSettlement): Promise<void> {
     if (this.#settledBy !== undefined) throw reservationEnded();
     this.#settledBy = 'handler';
+    this.#expired = true; // the rest of the handler needs no reservation
     this.#keeper.stop();
     await this.#shop.settler.settle(this.#session, this.#message.route, settlement);
   }

@@ -291,6 +291,11 @@ class Engine:
         return self.latest if self.latest is not None and self.latest.over is None else None
 
     @property
+    def interrupted(self) -> bool:
+        """Whether the client's own task was cancelled, as in a program that shuts down by cancelling every task."""
+        return self._running is not None and self._running.cancelling() > 0
+
+    @property
     def usable(self) -> Session | None:
         """The session that a new call need not wait for."""
         self.check_process()

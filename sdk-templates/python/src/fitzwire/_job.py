@@ -129,6 +129,8 @@ class Job:
         try:
             task.result()
         except BaseException as error:
+            if task.cancelled() and self._consumer.engine.interrupted:
+                self._cancelled = True  # a shutdown is no failure of the message
             if not self._abandoned:
                 self._fail(error)
         else:
