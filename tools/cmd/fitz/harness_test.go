@@ -52,7 +52,9 @@ func TestMain(m *testing.M) {
 			_ = os.Unsetenv(name)
 		}
 	}
-	goleak.VerifyTestMain(m)
+	// The guard of a command that a test ran in this process is waited for until the process exits.
+	const awaitGuard = "github.com/fitzwire/fitz/tools/internal/job.(*guard).prepare.func1"
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(awaitGuard))
 }
 
 // play is what a command does that fitz runs. Each announces on stdout that it runs.

@@ -10,6 +10,7 @@ import (
 	"os/signal"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -93,7 +94,8 @@ func (w *worker) supervise(signals <-chan os.Signal, serve func(*worker) error) 
 	return err
 }
 
-// run runs the command with an input, until it has ended and pass has read its output to the end.
+// run runs the command with an input, until it has ended and pass has read its output to the end. A command that
+// succeeded before it could be killed is a success even if ctx has ended, for example while this process was stopped.
 func (w *worker) run(ctx context.Context, body []byte, pass func(output io.Reader) error, variables ...string) error {
 	stderr, _ := w.stderr.(*os.File)
 	var tail *stderrTail
@@ -119,16 +121,26 @@ func (w *worker) run(ctx context.Context, body []byte, pass func(output io.Reade
 		_ = input.Close()
 	})
 	kill := func() { _, _ = j.Kill(), output.Close() } // a process that has left the group may still hold the pipe
-	defer context.AfterFunc(ctx, kill)()
+	var cutShort atomic.Bool
+	defer context.AfterFunc(ctx, func() {
+		if job.WritersGone(output) { // the command may have succeeded already, and its output is still to be read
+			_ = j.Kill()
+			return
+		}
+		cutShort.Store(true)
+		kill()
+	})()
 	if err = pass(output); err != nil {
 		kill()
 	}
 	code := j.Wait().ExitCode()
 	cancelled, last := ctx.Err() != nil, tail.text()
 	switch {
+	case err == nil && code == exitOK && !cutShort.Load():
+		return nil
 	case cancelled:
 		return &commandError{text: "cancelled", cancelled: true, stderr: last}
-	case err == nil && code != exitOK:
+	case err == nil:
 		return &commandError{text: fmt.Sprint("exit status ", code), status: code, stderr: last}
 	}
 	return err

@@ -16,6 +16,9 @@ var Forwarded = []os.Signal{os.Interrupt}
 // SignalNumber returns the number of a signal.
 func SignalNumber(os.Signal) int { return 0 }
 
+// WritersGone returns false.
+func WritersGone(*os.File) bool { return false }
+
 // Job is one running command. There are none on this platform.
 type Job struct{}
 

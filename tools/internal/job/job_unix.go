@@ -29,6 +29,20 @@ func SignalNumber(s os.Signal) int {
 // Forwarded are the signals that a caller passes on to the command.
 var Forwarded = []os.Signal{unix.SIGINT, unix.SIGTERM, unix.SIGHUP, unix.SIGQUIT, unix.SIGUSR1, unix.SIGUSR2}
 
+// WritersGone reports whether every process has closed the other end of a pipe, which may still hold unread data.
+func WritersGone(pipe *os.File) (gone bool) {
+	raw, err := pipe.SyscallConn()
+	if err != nil {
+		return false
+	}
+	_ = raw.Control(func(fd uintptr) { // it fails only for a closed file
+		polled := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}
+		_, err := ignoringEINTR(func() (int, error) { return unix.Poll(polled, 0) })
+		gone = err == nil && polled[0].Revents&unix.POLLHUP != 0
+	})
+	return gone
+}
+
 // Job is one running command.
 type Job struct {
 	options  Options
