@@ -20,7 +20,7 @@ type sendCmd struct {
 	Delay       time.Duration `placeholder:"DURATION" help:"Time until the message can be received, in whole seconds."`
 	Key         *string       `placeholder:"KEY" help:"Idempotency key: sending it again within queue_key_ms stores nothing. With --lines, line N has the key KEY/N."`
 	Header      []bytesArg    `sep:"none" placeholder:"NAME=VALUE" help:"A header of the message. Repeat the flag for several."`
-	MaxAttempts uint32        `placeholder:"N" help:"Make the message a dead letter after N failed attempts, instead of the broker's queue_attempts_max."`
+	MaxAttempts uint32        `name:"max-attempts" placeholder:"N" help:"Make the message a dead letter after N failed attempts, instead of the broker's queue_attempts_max."`
 	Expires     time.Duration `placeholder:"DURATION" help:"Make the message a dead letter if it still waits after this time, in whole seconds."`
 }
 

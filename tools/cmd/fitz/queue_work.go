@@ -17,7 +17,7 @@ type workCmd struct {
 	Command     []string      `arg:"" completes:"commands" help:"Command to run for each message, after --."`
 	Concurrency int           `placeholder:"N" default:"${queue_concurrency}" help:"Maximum number of concurrent commands (default ${queue_concurrency})."`
 	Timeout     time.Duration `placeholder:"DURATION" help:"Kill a command that runs longer, and count that as a failed attempt."`
-	RejectOn    []int         `placeholder:"STATUS" help:"Make the message a dead letter at once if the command exits with one of these statuses."`
+	RejectOn    []int         `name:"reject-on" placeholder:"STATUS" help:"Make the message a dead letter at once if the command exits with one of these statuses."`
 }
 
 // Help is the long help text.
