@@ -119,3 +119,19 @@ func TestSmallStepsRepeatNoJob(t *testing.T) {
 	w.takes("a@00:04")
 	equal(t, w.log.String(), "")
 }
+
+// H-12: the clock returns to a minute whose occurrences were delivered before it left.
+func TestBriefStepBackRepeatsNoLiveOccurrence(t *testing.T) {
+	w := inMemory(t, nil)
+	s := w.subscriber(every)
+	s.create(at("1,2 0 * * *", "a"))
+	w.Advance(70 * time.Second)
+	s.hears("a")
+	w.step(-wrong)
+	w.Advance(2 * time.Second)
+	w.step(wrong)
+	w.Advance(2 * time.Second)
+	s.hears("")
+	w.nextMinute()
+	s.hears("a")
+}

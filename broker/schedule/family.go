@@ -30,6 +30,7 @@ type family struct {
 	paused bool          // after such a step, definitions with a queue wait
 
 	served   minute // the last whose round has begun (H-12)
+	left     minute // what served was before the last large step back
 	round    *round // nil when that has ended
 	receiver uint64 // of the last single occurrence
 
@@ -205,7 +206,10 @@ func (f *family) readClock() time.Time {
 // so that it counts again if the clock returns.
 func (f *family) continueFrom(present minute) {
 	if f.served > present {
-		f.served = present
+		f.left, f.served = f.served, present
+		f.saveServed(func() {})
+	} else if f.left >= present && !f.left.farAheadOf(present.start()) { // the clock has returned to a served minute
+		f.served = f.left
 		f.saveServed(func() {})
 	}
 	rewind := func(_ string, def *definition) bool {
