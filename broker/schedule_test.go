@@ -95,7 +95,8 @@ func BenchmarkScheduleJobs(b *testing.B) {
 		}
 	}
 	_ = c.Conn.Close()
-	step, minutes := time.Second, 0
+	step, minutes, cpu := time.Second, 0, processorTime(b)
+	before := cpu()
 	for b.Loop() {
 		now.Advance(step)
 		if err := server.Settle(b.Context()); err != nil {
@@ -103,6 +104,7 @@ func BenchmarkScheduleJobs(b *testing.B) {
 		}
 		step, minutes = time.Minute, minutes+1
 	}
+	b.ReportMetric((cpu()-before)/float64(minutes), "cpu-s")
 	if jobs := sum(b, server, "fitz_schedule_occurrences_total"); jobs != float64(n*minutes) {
 		b.Fatalf("%v jobs in %d minutes", jobs, minutes)
 	}
