@@ -114,6 +114,25 @@ def test_ctrl_c_cancels_a_call_and_keeps_the_client(broker: dict[str, str]) -> N
     assert run(broker, program) == ["acquiring 0", "held"]
 
 
+def test_ctrl_c_in_another_thread_ends_a_wait(broker: dict[str, str]) -> None:
+    program = """
+        route = "lease://interrupt/a/other"
+        other = fitzwire.sync.connect()
+        held = other.lease.acquire(route, ttl=600)
+        def interrupt():
+            while not client.lease.query(route).pending_waiters:
+                pass
+            signal.pthread_kill(threading.get_ident(), signal.SIGINT)
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+        try:
+            threading.Thread(target=interrupt).start()
+            client.lease.acquire(route, ttl=600, wait=600)
+        except KeyboardInterrupt:
+            print("interrupted")
+    """
+    assert run(broker, program) == ["interrupted"]
+
+
 def test_ctrl_c_lets_the_handlers_of_a_consumer_finish(broker: dict[str, str]) -> None:
     program = """
         begun, interrupted = threading.Event(), threading.Event()

@@ -10,7 +10,7 @@ from functools import partial
 from typing import Any, Generic, Self, TypeVar
 
 from .._clock import Seconds
-from ._loop import Background, Call, check_timeout, timed_out
+from ._loop import Background, Call, acquire, check_timeout, timed_out
 
 T = TypeVar("T")
 
@@ -41,7 +41,7 @@ class Items(Iterator[T], Generic[T]):
         self._loop.check()
         limit = -1 if timeout is None else check_timeout(timeout)
         due = time.monotonic() + limit
-        if not self._reader.acquire(timeout=limit):
+        if not acquire(self._reader, limit):
             raise timed_out(limit)
         try:
             if self._read is None:

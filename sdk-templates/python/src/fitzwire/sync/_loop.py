@@ -11,6 +11,7 @@ import os
 import socket
 import sys
 import threading
+import time
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from datetime import timedelta
@@ -28,6 +29,23 @@ T = TypeVar("T")
 
 Undo: TypeAlias = Callable[[T], Awaitable[object]]
 """Releases the result of a call whose caller was interrupted too late to cancel it."""
+
+SIGNAL_CHECK_SECONDS: Final = 0.2
+
+
+def acquire(lock: threading.Lock, timeout: Seconds) -> bool:
+    """Acquires a lock within the timeout, which is -1 for none, without missing Ctrl-C.
+
+    Python runs signal handlers in the main thread, between waits. A signal that arrives just before a wait, or in
+    another thread, does not interrupt it. So the main thread waits in slices.
+    """
+    if threading.current_thread() is not threading.main_thread():
+        return lock.acquire(timeout=timeout)
+    due = time.monotonic() + timeout if timeout >= 0 else float("inf")
+    while (left := due - time.monotonic()) > SIGNAL_CHECK_SECONDS:
+        if lock.acquire(timeout=SIGNAL_CHECK_SECONDS):
+            return True
+    return lock.acquire(timeout=max(left, 0))
 
 
 class EventLoop(asyncio.SelectorEventLoop):
@@ -67,7 +85,7 @@ class Call(Generic[T]):
 
     def wait(self, timeout: Seconds = -1) -> bool:
         """Returns whether the work has ended within the timeout."""
-        return (self.task is not None and self.task.done()) or self._running.acquire(timeout=timeout)
+        return (self.task is not None and self.task.done()) or acquire(self._running, timeout)
 
     def result(self) -> T:
         assert self.task is not None
