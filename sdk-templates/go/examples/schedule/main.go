@@ -10,11 +10,6 @@ import (
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
 
-const (
-	report  = "schedule://acme/ops/report/run"
-	reports = "queue://acme/ops/reports"
-)
-
 func main() {
 	ctx := context.Background()
 	client, err := fitz.Connect(ctx, "")
@@ -28,6 +23,7 @@ func main() {
 }
 
 func run(ctx context.Context, client *fitz.Client) error {
+	const report, reports = "schedule://acme/ops/report/run", "queue://acme/ops/reports"
 	options := &fitz.DefineOptions{Queue: reports, TimeZone: "Europe/Berlin"}
 	if _, err := client.Schedule().Define(ctx, report, "* * * * *", []byte("sales"), options); err != nil {
 		return err
