@@ -138,7 +138,7 @@ func (d *Domain) Define(s peer.Session, call peer.Call, _ pattern.Route, view wi
 	})
 }
 
-// Cancel is H-02.
+// Cancel removes a definition, and succeeds if there is none (H-02).
 func (d *Domain) Cancel(s peer.Session, call peer.Call, r pattern.Route, _ wire.ScheduleCancelRequestView) {
 	changes := map[string]*change{strings.Clone(r.Path()): {}}
 	d.Execute(s, call, store.Removing, len(r.Text()), func(f *family, _ clock.Instant) { f.store(s, call, changes, success) })

@@ -28,7 +28,7 @@ func (d *Domain) list(s peer.Session, call peer.Call, page func(*family) domain.
 	})
 }
 
-// List is H-04.
+// List returns one page of definitions from an offset, in the order of their routes (H-04).
 func (d *Domain) List(s peer.Session, call peer.Call, req wire.ScheduleListRequestView) {
 	limit := min(req.Limit, bounds.ScheduleListPageMax)
 	if !req.HasLimit {
