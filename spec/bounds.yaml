@@ -343,9 +343,13 @@ bounds:
      beyond: "sub.lost with dropped count; notices: the oldest is dropped and counted (N-14)",
      because: "the caller still gets the count"}
   sdk_publish_window_bytes:
-    {default: 524288, unit: "bytes of publishes, calls and answers behind the last answered barrier, each counted with sdk_publish_overhead", scope: "SDK session", chosen_by: local, reaction: defer,
+    {default: 524288, unit: "bytes of publishes, calls, answers and large requests behind the last answered barrier, each counted with sdk_publish_overhead", scope: "SDK session", chosen_by: local, reaction: defer,
      beyond: "wait in the SDK queue (N-12)",
      because: "renewals and heartbeats must not queue behind more data"}
+  sdk_small_request_bytes:
+    {default: 1024, unit: "bytes", scope: "SDK request", chosen_by: local, reaction: defer,
+     beyond: "it counts for sdk_publish_window_bytes",
+     because: "sdk_in_flight_max limits how much the smaller ones can delay a renewal."}
   sdk_publish_overhead:
     {default: 1024, unit: "bytes", scope: "publish, call or frame", chosen_by: local, reaction: none,
      beyond: "—",
@@ -726,12 +730,32 @@ bounds:
     {default: 50, unit: "ms", scope: "session whose parked requests were skipped", chosen_by: local, reaction: none,
      beyond: "—",
      because: "a tuning or accounting value; nothing is rejected"}
+  writer_wait_ms_max:
+    {default: 300000, unit: "ms", scope: "113, 114, 610, 613, 800", chosen_by: peer, reaction: clamp,
+     beyond: "treated as 300,000",
+     because: "returning less than requested is valid"}
+  writers_waiting_per_session_max:
+    {default: 2048, unit: "parked writes of one domain", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY, STREAM_BUSY],
+     beyond: "1014 or 2014",
+     because: "only that request needs to fail"}
+  writers_waiting_bytes_max:
+    {default: 134217728, unit: "bytes of the parked writes of one domain, each counted with 256 more", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY, STREAM_BUSY],
+     beyond: "1014 or 2014",
+     because: "only that request needs to fail"}
+  commit_parts_max:
+    {default: 256, unit: "parts", scope: "800", chosen_by: peer, reaction: refuse, codes: [COMMIT_BAD_REQUEST],
+     beyond: "8001",
+     because: "A commit holds the locks of several domains."}
+  kv_ttl_ms_max:
+    {default: 315360000000, unit: "ms", scope: "113", chosen_by: peer, reaction: refuse, codes: [KV_INVALID_ROUTE],
+     beyond: "1007",
+     because: "only that request needs to fail"}
   kv_key_bytes_max:
     {default: 16384, unit: "bytes", scope: "key fields", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_INVALID_ROUTE],
      beyond: "1007",
      because: "only that request needs to fail"}
   kv_value_bytes_max:
-    {default: 65515, minus: [route, key], unit: "bytes", scope: "104, 105", chosen_by: peer, reaction: refuse, codes: [KV_INVALID_ROUTE],
+    {default: 65515, minus: [route, key], unit: "bytes", scope: "104, 105, 113", chosen_by: peer, reaction: refuse, codes: [KV_INVALID_ROUTE],
      beyond: "1007",
      because: "only that request needs to fail"}
   kv_scan_page_max:
@@ -870,6 +894,22 @@ bounds:
     {default: 5, unit: "ms", scope: "page", chosen_by: local, operator_may_change: true, reaction: end_page,
      beyond: "page ends, has_more 1",
      because: "the rest follows on the next page"}
+  stream_append_records_max:
+    {default: 1024, unit: "records", scope: "610", chosen_by: peer, reaction: refuse, codes: [STREAM_RECORD_TOO_LARGE],
+     beyond: "2013",
+     because: "only that request needs to fail"}
+  stream_fetch_wait_ms_max:
+    {default: 30000, unit: "ms", scope: "611", chosen_by: peer, reaction: clamp,
+     beyond: "treated as 30,000",
+     because: "returning less than requested is valid"}
+  stream_followers_per_session_max:
+    {default: 1024, unit: "parked FETCH requests", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
+     beyond: "2014",
+     because: "only that request needs to fail"}
+  stream_followers_bytes_max:
+    {default: 134217728, unit: "bytes of parked FETCH requests, each counted with 256 more", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
+     beyond: "2014",
+     because: "only that request needs to fail"}
   stream_sessions_per_session_max:
     {default: 64, unit: "append sessions", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
      beyond: "2014",

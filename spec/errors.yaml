@@ -9,6 +9,7 @@ ranges:                             # the numbers that each domain takes its cod
   lease: {from: 5000, to: 5999}
   rpc: {from: 6000, to: 6999}
   schedule: {from: 7000, to: 7999}
+  commit: {from: 8000, to: 8999}
   session: {from: 9000, to: 9999}   # the extension range, which the public registry does not use
 
 errors:
@@ -26,6 +27,7 @@ errors:
   KV_INVALID_SUBSCRIPTION_PATTERN: {code: 1012, domain: kv, retry: never, outcome: rejected, class: SelectorInvalid, doc: "the pattern is invalid"}
   KV_SUBSCRIPTION_LIMIT: {code: 1013, domain: kv, retry: never, outcome: rejected, class: SubscriptionLimit, doc: "too many subscriptions in this session"}
   KV_BUSY: {code: 1014, domain: kv, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "not accepted, mailbox or transaction table full"}
+  KV_VERSION_CONFLICT: {code: 1015, domain: kv, retry: never, outcome: rejected, class: KvVersionConflict, doc: "the key does not have the expected version"}
   STREAM_CONCURRENCY_CONFLICT: {code: 2001, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "expected offset is not the next offset"}
   STREAM_SESSION_ALREADY_ACTIVE: {code: 2002, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "another append session holds the resource"}
   STREAM_SESSION_NOT_FOUND: {code: 2003, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "unknown, foreign or finished append session"}
@@ -39,6 +41,8 @@ errors:
   STREAM_BACKEND_ERROR: {code: 2012, domain: stream, retry: never, outcome: unknown, class: StreamError, doc: "storage failure; the request may have been applied"}
   STREAM_RECORD_TOO_LARGE: {code: 2013, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "a record is too large for a READ reply, or the uncommitted batch is over its limit"}
   STREAM_BUSY: {code: 2014, domain: stream, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "not accepted, mailbox or session table full"}
+  STREAM_LOG_REPLACED: {code: 2015, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "the data was restored or replaced, so the reader's position is not valid"}
+  STREAM_RECORDS_REMOVED: {code: 2016, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "records at the reader's position were removed, and it asked to fail then"}
   NOTICE_INVALID_ROUTE: {code: 3001, domain: notice, retry: never, outcome: rejected, class: NoticeError, doc: "PUBLISH route or size invalid"}
   NOTICE_INVALID_PATTERN: {code: 3002, domain: notice, retry: never, outcome: rejected, class: SelectorInvalid, doc: "pattern invalid, malformed request"}
   NOTICE_SUBSCRIPTION_LIMIT: {code: 3003, domain: notice, retry: never, outcome: rejected, class: SubscriptionLimit, doc: "too many subscriptions in this session"}
@@ -94,7 +98,13 @@ errors:
   SCHEDULE_UNAUTHORIZED: {code: 7009, domain: schedule, retry: never, outcome: rejected, class: Unauthorized, doc: "permission denied"}
   SCHEDULE_BACKEND_ERROR: {code: 7010, domain: schedule, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "the broker is overloaded and did not execute the request"}
   SCHEDULE_TIMEOUT: {code: 7011, domain: schedule, retry: never, outcome: unknown, class: ScheduleError, doc: "the request timed out and may have been applied"}
-  REQUEST_CANCELLED: {code: 9001, domain: session, carried_by: "reply of 400, 202", retry: never, outcome: rejected, class: RequestCancelled, doc: "cancelled by CANCEL"}
+  COMMIT_BAD_REQUEST: {code: 8001, domain: commit, retry: never, outcome: rejected, class: CommitError, doc: "malformed request, no parts, or an invalid lease route"}
+  COMMIT_BUSY: {code: 8002, domain: commit, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "the broker is overloaded or full and did not execute the request"}
+  COMMIT_BACKEND_ERROR: {code: 8003, domain: commit, retry: never, outcome: unknown, class: CommitError, doc: "storage failure; the request may have been applied"}
+  COMMIT_FENCED: {code: 8004, domain: commit, retry: never, outcome: rejected, class: LeaseFenced, doc: "the lease is not held with that fencing token in that broker lifetime"}
+  COMMIT_UNAUTHORIZED: {code: 8009, domain: commit, retry: never, outcome: rejected, class: Unauthorized, doc: "no write permission on the lease"}
+  REQUEST_CANCELLED: {code: 9001, domain: session, carried_by: "reply of a waiting request", retry: never, outcome: rejected, class: RequestCancelled, doc: "cancelled by CANCEL"}
+  STORAGE_CORRUPT: {code: 9002, domain: session, carried_by: "reply of a request that reads stored data", retry: never, outcome: rejected, class: StorageCorrupt, doc: "the stored data that the request needs is damaged"}
   SUB_SLOW_CONSUMER: {code: 9101, domain: session, carried_by: "SUB_ENDED", retry: immediate, class: SubscriptionLost, doc: "the subscriber did not read its notifications fast enough"}
   SUB_BROKER_ERROR: {code: 9102, domain: session, carried_by: "SUB_ENDED", retry: backoff, class: SubscriptionLost, doc: "a domain failed or was stopped (E-12) and dropped the registration"}
   GOAWAY_SHUTDOWN: {code: 9201, domain: session, carried_by: "GOAWAY", retry: reconnect, class: ConnectionDraining, doc: "the broker is shutting down"}
@@ -147,6 +157,9 @@ classes:
   QueueError: {parent: ServerError, doc: An error from the queue domain.}
   RpcError: {parent: ServerError, doc: An error from the RPC domain.}
   ScheduleError: {parent: ServerError, doc: An error from the schedule domain.}
+  CommitError: {parent: ServerError, doc: An error of a commit as a whole.}
+  KvVersionConflict: {parent: KvError, doc: A key does not have the expected version.}
+  StorageCorrupt: {parent: ServerError, doc: The broker's stored data is damaged.}
   SelectorInvalid: {parent: ServerError, doc: A selector is invalid.}
   SubscriptionLimit: {parent: ServerError, doc: The subscription limit is reached.}
   CursorInvalid: {parent: ServerError, doc: "A cursor is no longer usable, with its reason."}

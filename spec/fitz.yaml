@@ -26,3 +26,4 @@ files:
     - domains/queue.yaml
     - domains/stream.yaml
     - domains/schedule.yaml
+    - domains/commit.yaml

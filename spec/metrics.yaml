@@ -92,6 +92,8 @@ metrics:
     - {name: fitz_kv_transactions, type: gauge, doc: "Open transactions."}
     - {name: fitz_kv_transaction_bytes, type: gauge, doc: "Bytes that count for kv_tx_total_bytes_max."}
     - {name: fitz_kv_rollbacks_total, type: counter, labels: [reason], doc: "Transactions that ended without a commit, by reason requested, idle, age, budget, refused or session."}
+    - {name: fitz_kv_writers_waiting, type: gauge, doc: Writes and transactions that wait for their keyspace.}
+    - {name: fitz_kv_expired_total, type: counter, doc: Keys that were removed at the end of their time to live.}
   queue:
     - {name: fitz_queue_requests_total, type: counter, labels: [operation], doc: "Queue requests, including rejected ones."}
     - {name: fitz_queue_failures_total, type: counter, labels: [operation, code], doc: "Rejected requests, by error code."}
@@ -128,6 +130,12 @@ metrics:
     - {name: fitz_stream_waiting_readers, type: gauge, doc: "Reads waiting for an fsync."}
     - {name: fitz_stream_removed_total, type: counter, doc: "Records removed by retention or by an operator."}
     - {name: fitz_stream_retention_backlog, type: gauge, doc: "Resources with records that retention has yet to remove."}
+    - {name: fitz_stream_writers_waiting, type: gauge, doc: Appends that wait for an append session to end.}
+    - {name: fitz_stream_followers_waiting, type: gauge, doc: FETCH requests that wait for a record.}
+  commit:
+    - {name: fitz_commit_requests_total, type: counter, labels: [operation], doc: "Commits across domains, including rejected ones."}
+    - {name: fitz_commit_failures_total, type: counter, labels: [operation, code], doc: "Rejected commits, by the error code of the commit or its part."}
+    - {name: fitz_commit_latency_seconds, type: histogram, labels: [operation], buckets: [0.00001, 0.00005, 0.0002, 0.001, 0.005, 0.02, 0.1], doc: "Time from the start of a commit until it is submitted, rejected or parked."}
   schedule:
     - {name: fitz_schedule_requests_total, type: counter, labels: [operation], doc: "Schedule requests, including rejected ones."}
     - {name: fitz_schedule_failures_total, type: counter, labels: [operation, code], doc: "Rejected requests, by error code."}

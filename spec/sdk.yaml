@@ -81,6 +81,11 @@ telemetry:                          # what traces, metrics and events are called
     rpc_send: {name: rpc.send, doc: Send one response frame.}
     kv_view: {name: kv.view, doc: Run a read-only transaction.}
     kv_update: {name: kv.update, doc: Run a read-write transaction.}
+    kv_get: {name: kv.get, doc: Read one key.}
+    kv_put: {name: kv.put, doc: Set one key.}
+    kv_insert: {name: kv.insert, doc: Set one key that is absent.}
+    kv_delete: {name: kv.delete, doc: Remove one key.}
+    commit: {name: commit, doc: "Change keys, streams and queues, all or nothing."}
     kv_subscribe: {name: kv.subscribe, doc: Subscribe to commit notifications.}
     queue_receive: {name: queue.receive, doc: Reserve messages.}
     queue_extend: {name: queue.extend, doc: Replace the expiry of a reservation.}
@@ -127,3 +132,4 @@ telemetry:                          # what traces, metrics and events are called
     rpc_restore_failed: {name: fitz.rpc.restore_failed, doc: A worker could not register in a new session and is retrying.}
     queue_handler_failed: {name: fitz.queue.handler_failed, doc: A handler failed or panicked; the error is the handler's.}
     queue_request_failed: {name: fitz.queue.request_failed, doc: A consumer's request failed; any affected message is redelivered.}
+    stream_records_removed: {name: fitz.stream.records_removed, doc: A reader passed over records that were removed before it read them; the count is how many.}

@@ -35,6 +35,7 @@ type Base struct {
 	index   *subscription.Index[peer.Session]
 	events  Fanout[event]
 	pending Queue[*Pending] // by deadline; the first is not answered
+	writers writers
 	readers int
 	turn    uint64 // in which budget was given
 	budget  int    // pushes that are left of it
@@ -78,9 +79,9 @@ func (b *Base) Due() clock.Instant {
 	case b.events.Len() > 0:
 		return 0
 	case b.pending.Len() > 0:
-		return (*b.pending.First()).deadline
+		return min((*b.pending.First()).deadline, b.writers.wheel.Next())
 	}
-	return clock.Never
+	return b.writers.wheel.Next()
 }
 
 // fanOut goes on with the events. A turn has one slice for all of them (W-96).
@@ -98,6 +99,7 @@ func (b *Base) fanOut() {
 
 func (b *Base) serve(now clock.Instant) {
 	b.fanOut()
+	b.expireWriters(now)
 	for n := 0; n < bounds.StorageSliceMax && b.pending.Len() > 0 && (*b.pending.First()).deadline <= now; n++ {
 		p := *b.pending.First()
 		p.Take()

@@ -15,6 +15,8 @@
 //	table.go          values by path
 //	durable.go        what the domains on the store share
 //	base.go           and their families: hints, requests that wait for the store
+//	writers.go        requests that wait for a route
+//	share.go          a domain's parts of a commit across domains
 package domain
 
 import (

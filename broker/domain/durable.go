@@ -48,6 +48,8 @@ type Traits struct {
 	Notify                 wire.MessageType
 	Subscribed             func(id uint64) Message // the reply of SUBSCRIBE
 	Cap, NotAccepted, Lost wire.Code
+	Occupied               wire.Code // for a writer whose wait ends before its turn
+	OccupiedText           string
 	DeadlineMs             int64  // E-11
 	StreamErrorForm        string // the setting
 
@@ -200,6 +202,7 @@ func (d *Durable[F]) CloseSession(s peer.Session) {
 	if b := d.Find(s.Family()); b != nil {
 		b.Do(func() {
 			b.Family.base().RemoveAll(s.Number())
+			b.Family.base().writers.drop(s.Number())
 			b.Family.Drop(s.Number())
 		})
 	}

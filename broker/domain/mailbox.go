@@ -116,7 +116,19 @@ func (b *Mailbox[F]) Yield() {
 }
 
 // Leave ends a turn, and sees to it that what it left behind is served.
-func (b *Mailbox[F]) Leave() {
+func (b *Mailbox[F]) Leave() { b.runThen(b.unlock()) }
+
+// Accepting is part of Lock.
+func (b *Mailbox[F]) Accepting() bool { return !b.stopped() && !b.Family.Paused() }
+
+// Release is part of Lock.
+func (b *Mailbox[F]) Release() (then func()) {
+	functions := b.unlock()
+	return func() { b.runThen(functions) }
+}
+
+// unlock ends a turn, and returns its functions of Then for runThen.
+func (b *Mailbox[F]) unlock() (then []func()) {
 	b.turns++
 	if !b.stopped() {
 		if b.Waiting() > 0 && !b.Family.Paused() {
@@ -124,13 +136,19 @@ func (b *Mailbox[F]) Leave() {
 		}
 		b.schedule()
 	}
-	then := b.then
-	if then != nil {
+	if then = b.then; then != nil {
 		b.then = nil
 		b.outside.Add(1)
-		defer b.outside.Add(-1)
 	}
 	b.Unlock()
+	return then
+}
+
+func (b *Mailbox[F]) runThen(then []func()) {
+	if then == nil {
+		return
+	}
+	defer b.outside.Add(-1)
 	for _, f := range then {
 		f()
 	}

@@ -37,6 +37,7 @@ func New(env domain.Env, m *metrics.KV) *Domain {
 	d.Durable = domain.NewDurable(env, domain.Traits{
 		Notify: wire.TypeKVNotify, Subscribed: func(id uint64) domain.Message { return &wire.KVSubscribeReply{SubscriptionID: id} },
 		Cap: wire.CodeKVSubscriptionLimit, NotAccepted: wire.CodeKVBusy, Lost: wire.CodeKVBackendError, DeadlineMs: env.Limits.CommandDeadlineKVMs,
+		Occupied: wire.CodeKVIsolationConflict, OccupiedText: textOccupied,
 		RequestsTotal: m.RequestsTotal, FailuresTotal: m.FailuresTotal, Latency: m.LatencySeconds,
 		Subscriptions: m.Subscriptions, Dropped: m.NotifyDroppedTotal, Ended: m.SubEndedTotal,
 	}, func() *family {

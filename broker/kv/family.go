@@ -22,6 +22,8 @@ const (
 	sessionEnded = "session"
 )
 
+const textOccupied = "another read-write transaction holds the route"
+
 // family has the open transactions of one family. It belongs to the lock of its mailbox.
 type family struct {
 	domain.Base
@@ -39,7 +41,7 @@ func (f *family) begin(t *transaction, call peer.Call) {
 	case writer != nil && writer.committing:
 		writer.behind.Add(f.Postpone(t.session, call), func(call peer.Call) { f.begin(t, call) })
 	case writer != nil && !t.readOnly:
-		f.Decline(t.session, call, wire.CodeKVIsolationConflict, "another read-write transaction holds the route")
+		f.Decline(t.session, call, wire.CodeKVIsolationConflict, textOccupied)
 	case int64(len(f.sessions[t.session.Number()])) >= f.Limits.KVTxPerSessionMax, f.open >= f.Limits.KVTxPerFamilyMax:
 		f.Decline(t.session, call, wire.CodeKVBusy, "too many open transactions")
 	default:

@@ -86,6 +86,8 @@ type Session interface {
 	Hold(call Call) Call
 	// Park takes a held request out of the count of W-81, and returns the call for its reply.
 	Park(call Call) Call
+	// AnnounceParked sends PARKED for a parked write, if the session has asked for that.
+	AnnounceParked(call Call)
 	// Resume runs the rest of a held request on a goroutine of the session, after what it was given before: the time that it takes is not
 	// that of other sessions (W-84). A session that ends runs nothing more.
 	Resume(work func())

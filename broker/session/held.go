@@ -63,6 +63,14 @@ func (s *Session) Park(call peer.Call) peer.Call {
 	return call
 }
 
+// AnnounceParked is part of peer.Session. Like the reply of a parked request, it is outside the reply budget (W-80).
+func (s *Session) AnnounceParked(call peer.Call) {
+	if call.Label != 0 && s.Wants(wire.CapOneRequest) {
+		parked, _ := (&wire.Parked{CorrelationID: call.Label}).AppendValue(nil) // a number
+		s.enqueue(late, 0, wire.TypeParked, parked)
+	}
+}
+
 // Resume is part of peer.Session.
 func (s *Session) Resume(work func()) {
 	s.mu.Lock()

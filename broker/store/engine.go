@@ -86,7 +86,10 @@ type Table byte
 
 // The tables. The byte 0 belongs to the engine and to migrations.
 const (
-	KVPairs         Table = 'k' // path, key: value
+	KVPairs         Table = 'k' // path, key: value of version 1; only formats 1 and 2 wrote it
+	KVRows          Table = 'v' // path, key: version, expiry, value
+	KVExpiries      Table = 'w' // expiry, version: path, key
+	KVVersions      Table = 'u' // the largest version that may be in use
 	QueueBodies     Table = 'b' // id: body, headers
 	QueueMessages   Table = 'q' // path, id: due, size, attempts, state, delay, and optional details
 	QueueReasons    Table = 'e' // id: why its last attempt failed

@@ -29,6 +29,7 @@ names.error_code = {
   [1012] = "kv.invalid_subscription_pattern",
   [1013] = "kv.subscription_limit",
   [1014] = "kv.busy",
+  [1015] = "kv.version_conflict",
   [2001] = "stream.concurrency_conflict",
   [2002] = "stream.session_already_active",
   [2003] = "stream.session_not_found",
@@ -42,6 +43,8 @@ names.error_code = {
   [2012] = "stream.backend_error",
   [2013] = "stream.record_too_large",
   [2014] = "stream.busy",
+  [2015] = "stream.log_replaced",
+  [2016] = "stream.records_removed",
   [3001] = "notice.invalid_route",
   [3002] = "notice.invalid_pattern",
   [3003] = "notice.subscription_limit",
@@ -97,7 +100,13 @@ names.error_code = {
   [7009] = "schedule.unauthorized",
   [7010] = "schedule.backend_error",
   [7011] = "schedule.timeout",
+  [8001] = "commit.bad_request",
+  [8002] = "commit.busy",
+  [8003] = "commit.backend_error",
+  [8004] = "commit.fenced",
+  [8009] = "commit.unauthorized",
   [9001] = "request.cancelled",
+  [9002] = "storage.corrupt",
   [9101] = "sub.slow_consumer",
   [9102] = "sub.broker_error",
   [9201] = "goaway.shutdown",
@@ -117,6 +126,7 @@ names.domain_number = {
   [2] = "queue",
   [6] = "stream",
   [7] = "schedule",
+  [8] = "commit",
 }
 names.capabilities = {
   [0] = "correlation",
@@ -129,6 +139,8 @@ names.capabilities = {
   [19] = "jobs",
   [20] = "schedule_jobs",
   [21] = "slow_handlers",
+  [22] = "one_request",
+  [23] = "commits",
 }
 names["session.cancel_outcome"] = {
   [0] = "cancelled",
@@ -166,6 +178,11 @@ names["kv.tx_mode"] = {
 names["kv.persistence"] = {
   [0] = "buffered",
   [1] = "sync",
+}
+names["kv.verb"] = {
+  [0] = "put",
+  [1] = "insert",
+  [2] = "remove",
 }
 names["queue.outcome"] = {
   [0] = "complete",
@@ -284,6 +301,10 @@ layouts["session.cancelled"] = {
     doc = "The request's correlation ID."},
   {name = "outcome", kind = "number", size = 1, names = "session.cancel_outcome", closed = true,
     doc = "What became of it."},
+}
+layouts["session.parked"] = {
+  {name = "correlation_id", kind = "number", size = 8,
+    doc = "The request's correlation ID."},
 }
 layouts["lease.lease_item"] = {
   {name = "route", kind = "route",
@@ -563,6 +584,12 @@ layouts["rpc.lifecycle"] = {
   {name = "signal", kind = "union", of = "rpc.signal", size = 1,
     doc = "Which of the two."},
 }
+layouts["kv.row"] = {
+  {name = "version", kind = "number", size = 8, nonzero = true,
+    doc = "The version."},
+  {name = "value", kind = "bytes",
+    doc = "The value."},
+}
 layouts["kv.pair"] = {
   {name = "key", kind = "bytes",
     doc = "The key."},
@@ -697,13 +724,57 @@ layouts["kv.unsubscribe.request"] = {
 }
 layouts["kv.unsubscribe.reply"] = {
 }
+layouts["kv.read.request"] = {
+  {name = "route", kind = "route",
+    doc = "The keyspace."},
+  {name = "key", kind = "bytes",
+    doc = "The key."},
+}
+layouts["kv.read.reply"] = {
+  {name = "row", kind = "struct", of = "kv.row", presence = "flag",
+    doc = "Of a key that is present."},
+  {name = "expires_at", kind = "number", size = 8, presence = "tail",
+    doc = "When the key expires, or 0 if it does not."},
+}
+layouts["kv.write.request"] = {
+  {name = "route", kind = "route",
+    doc = "The keyspace."},
+  {name = "key", kind = "bytes",
+    doc = "The key."},
+  {name = "value", kind = "bytes",
+    doc = "The value, within kv_value_bytes_max. It is empty for a delete."},
+  {name = "verb", kind = "number", size = 1, names = "kv.verb", closed = true,
+    doc = "What to do."},
+  {name = "sync", kind = "bool",
+    doc = "Reply after the fsync."},
+  {name = "wait", kind = "number", size = 4, unit = "ms",
+    doc = "How long to wait for the keyspace."},
+  {name = "ttl", kind = "number", size = 8, unit = "ms", presence = "flag",
+    doc = "How long the key lives. Not for a delete."},
+  {name = "if_version", kind = "number", size = 8, presence = "flag",
+    doc = "The version that the key must have, or 0 if it must be absent. Not for an insert."},
+}
+layouts["kv.write.reply"] = {
+  {name = "version", kind = "number", size = 8,
+    doc = "The key's new version, or 0 after a delete."},
+}
+layouts["kv.begin_wait.request"] = {
+  {name = "route", kind = "route",
+    doc = "The keyspace."},
+  {name = "wait", kind = "number", size = 4, unit = "ms",
+    doc = "How long to wait for the keyspace."},
+}
+layouts["kv.begin_wait.reply"] = {
+  {name = "tx", kind = "number", size = 8,
+    doc = "The transaction."},
+}
 layouts["kv.notify"] = {
   {name = "subscription_id", kind = "number", size = 8,
     doc = "The registration that matched."},
   {name = "concrete_route", kind = "route",
     doc = "The keyspace."},
   {name = "mutation_count", kind = "number", size = 8,
-    doc = "Number of write operations in the transaction."},
+    doc = "Number of write operations or expired keys."},
 }
 layouts["queue.reserved_message"] = {
   {name = "message_id", kind = "number", size = 8,
@@ -1087,6 +1158,32 @@ layouts["stream.choice"] = {
   {name = "text", kind = "string",
     doc = "The string to compare with."},
 }
+layouts["stream.new_record"] = {
+  {name = "body", kind = "bytes",
+    doc = "The body."},
+  {name = "metadata", kind = "bytes",
+    doc = "The metadata, or nothing."},
+  {name = "discriminator", kind = "string",
+    doc = "What filters look at, or nothing."},
+}
+layouts["stream.fetched_record"] = {
+  {name = "concrete_route", kind = "route",
+    doc = "The resource."},
+  {name = "resource_offset", kind = "number", size = 8,
+    doc = "Offset in its resource."},
+  {name = "area_offset", kind = "number", size = 8,
+    doc = "Offset in its area."},
+  {name = "realm_offset", kind = "number", size = 8,
+    doc = "Offset in its realm."},
+  {name = "global_offset", kind = "number", size = 8, presence = "flag",
+    doc = "Offset in its family, if the scope is global."},
+  {name = "created_at", kind = "number", size = 8,
+    doc = "Time of its commit."},
+  {name = "body", kind = "bytes",
+    doc = "The body."},
+  {name = "metadata", kind = "bytes",
+    doc = "The metadata, or nothing."},
+}
 layouts["stream.item_content.stored"] = {
   {name = "entry", kind = "struct", of = "stream.entry",
     doc = "The record."},
@@ -1277,6 +1374,84 @@ layouts["stream.unsubscribe.request"] = {
 }
 layouts["stream.unsubscribe.reply"] = {
 }
+layouts["stream.append_batch.request"] = {
+  {name = "route", kind = "route",
+    doc = "The resource."},
+  {name = "records", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "stream.new_record"},
+    doc = "The records. With none, nothing is stored."},
+  {name = "expected_offset", kind = "number", size = 8, presence = "flag",
+    doc = "What the next offset of the resource must be."},
+  {name = "sync", kind = "bool",
+    doc = "Reply after the fsync."},
+  {name = "wait", kind = "number", size = 4, unit = "ms",
+    doc = "How long to wait for an open append session to end."},
+}
+layouts["stream.append_batch.reply"] = {
+  {name = "first_offset", kind = "number", size = 8,
+    doc = "Offset of the first record, or the next offset if there is none."},
+}
+layouts["stream.fetch.request"] = {
+  {name = "selector", kind = "route",
+    doc = "Which logs."},
+  {name = "position", kind = "number", size = 8,
+    doc = "First offset to examine, in the selector's scope."},
+  {name = "until", kind = "number", size = 8, presence = "flag",
+    doc = "First offset not to examine."},
+  {name = "limit", kind = "number", size = 4, unit = "items",
+    doc = "Most records."},
+  {name = "filter", kind = "bytes", holds = "stream.conditions", presence = "flag",
+    doc = "The record filter."},
+  {name = "wait", kind = "number", size = 4, unit = "ms",
+    doc = "How long to wait for the first record."},
+  {name = "data_id", kind = "number", size = 8, presence = "flag",
+    doc = "The identity of the data that the position belongs to."},
+  {name = "known_end", kind = "number", size = 8,
+    doc = "An end that the scope is known to have reached, or 0."},
+  {name = "fail_on_removed", kind = "bool",
+    doc = "Whether removed offsets are an error."},
+}
+layouts["stream.fetch.reply"] = {
+  {name = "data_id", kind = "number", size = 8, nonzero = true,
+    doc = "The identity of the broker's data."},
+  {name = "next", kind = "number", size = 8,
+    doc = "The position after everything that was examined."},
+  {name = "end", kind = "number", size = 8,
+    doc = "The position after the scope's last readable record."},
+  {name = "removed", kind = "number", size = 8,
+    doc = "How many of the offsets before next were removed by retention or deletion."},
+  {name = "records", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "stream.fetched_record"},
+    doc = "The records."},
+}
+layouts["stream.delete.request"] = {
+  {name = "route", kind = "route",
+    doc = "The stream."},
+}
+layouts["stream.delete.reply"] = {
+}
+layouts["stream.begin_wait.request"] = {
+  {name = "route", kind = "route",
+    doc = "The resource."},
+  {name = "wait", kind = "number", size = 4, unit = "ms",
+    doc = "How long to wait for the resource."},
+}
+layouts["stream.begin_wait.reply"] = {
+  {name = "append_session", kind = "number", size = 8,
+    doc = "The append session."},
+  {name = "next_offset", kind = "number", size = 8,
+    doc = "The next offset of the resource."},
+}
+layouts["stream.locate.request"] = {
+  {name = "selector", kind = "route",
+    doc = "The streams."},
+  {name = "since", kind = "number", size = 8, presence = "flag",
+    doc = "Find the first record that was stored at or after this time."},
+}
+layouts["stream.locate.reply"] = {
+  {name = "position", kind = "number", size = 8,
+    doc = "Where to start reading."},
+  {name = "data_id", kind = "number", size = 8, nonzero = true,
+    doc = "The identity of the broker's data, which a restore changes. The position is valid only with it."},
+}
 layouts["stream.notify"] = {
   {name = "subscription_id", kind = "number", size = 8,
     doc = "The registration that matched."},
@@ -1433,6 +1608,129 @@ layouts["schedule.due"] = {
   {name = "payload", kind = "bytes",
     doc = "Its payload."},
 }
+layouts["commit.fence"] = {
+  {name = "route", kind = "string",
+    doc = "The lease."},
+  {name = "fencing_token", kind = "number", size = 8,
+    doc = "The fencing token of the grant."},
+  {name = "broker_lifetime_id", kind = "uuid",
+    doc = "The broker lifetime in which it was granted."},
+}
+layouts["commit.header"] = {
+  {name = "key", kind = "string",
+    doc = "The name."},
+  {name = "value", kind = "string",
+    doc = "The value."},
+}
+layouts["commit.part.put"] = {
+  {name = "route", kind = "string",
+    doc = "The keyspace."},
+  {name = "key", kind = "bytes",
+    doc = "The key."},
+  {name = "value", kind = "bytes",
+    doc = "The value."},
+  {name = "ttl", kind = "number", size = 8, unit = "ms", presence = "flag",
+    doc = "How long the key lives."},
+  {name = "if_version", kind = "number", size = 8, presence = "flag",
+    doc = "The version that the key must have, or 0 if it must be absent."},
+}
+layouts["commit.part.insert"] = {
+  {name = "route", kind = "string",
+    doc = "The keyspace."},
+  {name = "key", kind = "bytes",
+    doc = "The key."},
+  {name = "value", kind = "bytes",
+    doc = "The value."},
+  {name = "ttl", kind = "number", size = 8, unit = "ms", presence = "flag",
+    doc = "How long the key lives."},
+}
+layouts["commit.part.remove"] = {
+  {name = "route", kind = "string",
+    doc = "The keyspace."},
+  {name = "key", kind = "bytes",
+    doc = "The key."},
+  {name = "if_version", kind = "number", size = 8, presence = "flag",
+    doc = "The version that the key must have, or 0 if it must be absent."},
+}
+layouts["commit.part.check"] = {
+  {name = "route", kind = "string",
+    doc = "The keyspace."},
+  {name = "key", kind = "bytes",
+    doc = "The key."},
+  {name = "version", kind = "number", size = 8,
+    doc = "The version, or 0 if the key must be absent."},
+}
+layouts["commit.part.append"] = {
+  {name = "route", kind = "string",
+    doc = "The stream."},
+  {name = "body", kind = "bytes",
+    doc = "The body."},
+  {name = "metadata", kind = "bytes",
+    doc = "The metadata, or nothing."},
+  {name = "discriminator", kind = "string",
+    doc = "What filters look at, or nothing."},
+  {name = "expected_offset", kind = "number", size = 8, presence = "flag",
+    doc = "The offset that the record must get, counting earlier parts."},
+}
+layouts["commit.part.send"] = {
+  {name = "route", kind = "string",
+    doc = "The queue."},
+  {name = "body", kind = "bytes",
+    doc = "The message."},
+  {name = "delay", kind = "number", size = 8, unit = "s", presence = "flag",
+    doc = "How long the broker holds the message back."},
+  {name = "headers", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "commit.header"}, presence = "flag",
+    doc = "Strings that every delivery carries."},
+  {name = "max_attempts", kind = "number", size = 4, presence = "flag",
+    doc = "After this many failed attempts the message becomes a dead letter."},
+  {name = "expires_after", kind = "number", size = 8, unit = "s", presence = "flag",
+    doc = "How long after sending the message becomes a dead letter."},
+}
+layouts["commit.part.complete"] = {
+  {name = "route", kind = "string",
+    doc = "The queue."},
+  {name = "message_id", kind = "number", size = 8,
+    doc = "The message."},
+  {name = "sent_at", kind = "number", size = 8,
+    doc = "From its delivery."},
+}
+unions["commit.part"] = {
+  [0] = {name = "put", layout = "commit.part.put"},
+  [1] = {name = "insert", layout = "commit.part.insert"},
+  [2] = {name = "remove", layout = "commit.part.remove"},
+  [3] = {name = "check", layout = "commit.part.check"},
+  [4] = {name = "append", layout = "commit.part.append"},
+  [5] = {name = "send", layout = "commit.part.send"},
+  [6] = {name = "complete", layout = "commit.part.complete"},
+}
+layouts["commit.verdict.committed"] = {
+  {name = "results", kind = "list", form = "counted", count = 4, item = {kind = "number", size = 8},
+    doc = "One result for each part."},
+}
+layouts["commit.verdict.rejected"] = {
+  {name = "part", kind = "number", size = 4,
+    doc = "Its index, from 0."},
+  {name = "code", kind = "number", size = 4, names = "error_code",
+    doc = "The error that its own request would get."},
+  {name = "message", kind = "string",
+    doc = "A human-readable message."},
+}
+unions["commit.verdict"] = {
+  [0] = {name = "committed", layout = "commit.verdict.committed"},
+  [1] = {name = "rejected", layout = "commit.verdict.rejected"},
+}
+layouts["commit.apply.request"] = {
+  {name = "parts", kind = "list", form = "counted", count = 4, item = {kind = "union", of = "commit.part", size = 1},
+    doc = "The parts, at least one."},
+  {name = "fence", kind = "struct", of = "commit.fence", presence = "flag",
+    doc = "Commit only while this grant is held."},
+  {name = "wait", kind = "number", size = 4, unit = "ms",
+    doc = "How long to wait for keyspaces and streams that have a writer."},
+}
+layouts["commit.apply.reply"] = {
+  {name = "verdict", kind = "union", of = "commit.verdict", size = 1,
+    doc = "The results or the refused part."},
+}
 layouts["envelope.coded"] = {
   prefix = "error",
   {name = "code", kind = "number", size = 4, names = "error_code",
@@ -1474,6 +1772,7 @@ messages.to_client[243] = {name = "session.goaway", form = "control", layouts = 
 messages.to_client[244] = {name = "session.sub_ended", form = "push", layouts = {"session.sub_ended"}}
 messages.to_broker[245] = {name = "session.cancel", form = "control", layouts = {"session.cancel"}}
 messages.to_client[246] = {name = "session.cancelled", form = "control", layouts = {"session.cancelled"}}
+messages.to_client[247] = {name = "session.parked", form = "control", layouts = {"session.parked"}}
 messages.to_broker[400] = {name = "lease.acquire", form = "request", layouts = {"lease.acquire.request"}}
 messages.to_client[400] = {name = "lease.acquire", form = "reply", status = true, layouts = {"lease.acquire.reply"}}
 messages.to_broker[401] = {name = "lease.renew", form = "request", layouts = {"lease.renew.request"}}
@@ -1532,6 +1831,12 @@ messages.to_broker[109] = {name = "kv.subscribe", form = "request", layouts = {"
 messages.to_client[109] = {name = "kv.subscribe", form = "reply", status = true, layouts = {"kv.subscribe.reply"}}
 messages.to_broker[110] = {name = "kv.unsubscribe", form = "request", layouts = {"kv.unsubscribe.request"}}
 messages.to_client[110] = {name = "kv.unsubscribe", form = "reply", status = true, layouts = {"kv.unsubscribe.reply"}}
+messages.to_broker[112] = {name = "kv.read", form = "request", layouts = {"kv.read.request"}}
+messages.to_client[112] = {name = "kv.read", form = "reply", status = true, layouts = {"kv.read.reply"}}
+messages.to_broker[113] = {name = "kv.write", form = "request", layouts = {"kv.write.request"}}
+messages.to_client[113] = {name = "kv.write", form = "reply", status = true, layouts = {"kv.write.reply"}}
+messages.to_broker[114] = {name = "kv.begin_wait", form = "request", layouts = {"kv.begin_wait.request"}}
+messages.to_client[114] = {name = "kv.begin_wait", form = "reply", status = true, layouts = {"kv.begin_wait.reply"}}
 messages.to_client[111] = {name = "kv.notify", form = "push", layouts = {"kv.notify"}}
 messages.to_broker[200] = {name = "queue.enqueue", form = "request", layouts = {"queue.enqueue.request"}}
 messages.to_client[200] = {name = "queue.enqueue", form = "reply", status = true, layouts = {"queue.enqueue.reply"}}
@@ -1578,6 +1883,16 @@ messages.to_broker[607] = {name = "stream.subscribe", form = "request", layouts 
 messages.to_client[607] = {name = "stream.subscribe", form = "reply", status = true, layouts = {"stream.subscribe.reply"}}
 messages.to_broker[608] = {name = "stream.unsubscribe", form = "request", layouts = {"stream.unsubscribe.request"}}
 messages.to_client[608] = {name = "stream.unsubscribe", form = "reply", status = true, layouts = {"stream.unsubscribe.reply"}}
+messages.to_broker[610] = {name = "stream.append_batch", form = "request", layouts = {"stream.append_batch.request"}}
+messages.to_client[610] = {name = "stream.append_batch", form = "reply", status = true, layouts = {"stream.append_batch.reply"}}
+messages.to_broker[611] = {name = "stream.fetch", form = "request", layouts = {"stream.fetch.request"}}
+messages.to_client[611] = {name = "stream.fetch", form = "reply", status = true, layouts = {"stream.fetch.reply"}}
+messages.to_broker[612] = {name = "stream.delete", form = "request", layouts = {"stream.delete.request"}}
+messages.to_client[612] = {name = "stream.delete", form = "reply", status = true, layouts = {"stream.delete.reply"}}
+messages.to_broker[613] = {name = "stream.begin_wait", form = "request", layouts = {"stream.begin_wait.request"}}
+messages.to_client[613] = {name = "stream.begin_wait", form = "reply", status = true, layouts = {"stream.begin_wait.reply"}}
+messages.to_broker[614] = {name = "stream.locate", form = "request", layouts = {"stream.locate.request"}}
+messages.to_client[614] = {name = "stream.locate", form = "reply", status = true, layouts = {"stream.locate.reply"}}
 messages.to_client[609] = {name = "stream.notify", form = "push", layouts = {"stream.notify"}}
 messages.to_broker[700] = {name = "schedule.create", form = "request", layouts = {"schedule.create.request"}}
 messages.to_client[700] = {name = "schedule.create", form = "reply", status = true, layouts = {"schedule.create.reply"}}
@@ -1599,6 +1914,8 @@ messages.to_broker[709] = {name = "schedule.describe", form = "request", layouts
 messages.to_client[709] = {name = "schedule.describe", form = "reply", status = true, layouts = {"schedule.describe.reply"}}
 messages.to_client[705] = {name = "schedule.notify", form = "push", layouts = {"schedule.notify"}}
 messages.to_client[710] = {name = "schedule.due", form = "push", layouts = {"schedule.due"}}
+messages.to_broker[800] = {name = "commit.apply", form = "request", layouts = {"commit.apply.request"}}
+messages.to_client[800] = {name = "commit.apply", form = "reply", status = true, layouts = {"commit.apply.reply"}}
 
 -- The dissector. It interprets the tables protocol, names, layouts, unions, envelopes and messages, which fitzgen writes
 -- above it. It runs on Lua 5.2 to 5.4, so it uses no bitwise operators.

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema/domain.schema.json
 domain: kv
 number: 1
-doc: Transactions over ordered keys, with one keyspace for each route.
+doc: Ordered keys with versions, expiry and transactions, with one keyspace for each route.
 routes: kv
 mistakes: {malformed: KV_INVALID_ROUTE, route: KV_INVALID_ROUTE, denied: KV_UNAUTHORIZED, not_accepted: KV_BUSY}
 
@@ -20,8 +20,21 @@ enums:
     values:
       buffered: {value: 0, doc: Reply before the fsync.}
       sync: {value: 1, doc: Reply after the fsync.}
+  verb:
+    type: u8
+    closed: true
+    doc: What a WRITE does.
+    values:
+      put: {value: 0, doc: Set the value.}
+      insert: {value: 1, doc: Set the value of a key that is absent.}
+      remove: {value: 2, doc: Remove the key.}
 
 structs:
+  row:
+    doc: A value with its version.
+    fields:
+      - {name: version, type: u64, nonzero: true, doc: The version.}
+      - {name: value, type: bytes, bound: record_value_max, doc: The value.}
   pair:
     doc: One key with its value.
     fields:
@@ -58,7 +71,7 @@ operations:
       - {name: route, type: route, bound: route_bytes_max, doc: Its route.}
       - {name: ext, type: commit_ext, presence: tail, doc: Public clients may omit it.}
     reply: []
-    errors: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_ROUTE, KV_BUSY, KV_INVALID_MODE, KV_BACKEND_ERROR]
+    errors: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_ROUTE, KV_BUSY, KV_INVALID_MODE, KV_BACKEND_ERROR, STORAGE_CORRUPT]
     envelope: coded
     clauses: [K-01, K-17, K-18, K-22]
 
@@ -87,7 +100,7 @@ operations:
     reply:
       - {name: value, type: bytes, bound: record_value_max, presence: flag, doc: The value of a key that is present.}
     read_only: true
-    errors: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_ROUTE, KV_BUSY]
+    errors: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_ROUTE, KV_BUSY, STORAGE_CORRUPT]
     envelope: coded
     clauses: [K-03, K-04, K-08]
 
@@ -117,7 +130,7 @@ operations:
       - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}
       - {name: value, type: bytes, bound: kv_value_bytes_max, doc: The value.}
     reply: []
-    errors: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_ROUTE, KV_BUSY, KV_WRITE_IN_READONLY, KV_TRANSACTION_ABORTED, KV_KEY_EXISTS]
+    errors: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_ROUTE, KV_BUSY, KV_WRITE_IN_READONLY, KV_TRANSACTION_ABORTED, KV_KEY_EXISTS, STORAGE_CORRUPT]
     envelope: coded
     clauses: [K-08, K-23]
 
@@ -167,7 +180,7 @@ operations:
       - {name: pairs, type: list<pair>, bound: kv_scan_page_max, bytes: reply_value_max, doc: The pairs.}
       - {name: has_more, type: bool, doc: Whether a further key matches.}
     read_only: true
-    errors: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_ROUTE, KV_BUSY]
+    errors: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_ROUTE, KV_BUSY, STORAGE_CORRUPT]
     envelope: coded
     clauses: [K-10, K-11, K-12, K-13]
 
@@ -199,15 +212,67 @@ operations:
     envelope: coded
     clauses: [W-95]
 
+  read:
+    message: 112
+    doc: Read one key without a transaction.
+    needs: one_request
+    access: {level: read, on: route, as: exact}
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
+      - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}
+    reply:
+      - {name: row, type: row, presence: flag, doc: Of a key that is present.}
+      - {name: expires_at, type: u64, format: unix_ms, presence: tail, default: 0, doc: "When the key expires, or 0 if it does not."}
+    read_only: true
+    errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, STORAGE_CORRUPT]
+    envelope: coded
+    clauses: [K-20]
+
+  write:
+    message: 113
+    doc: Put, insert or delete one key without a transaction.
+    needs: one_request
+    access: {level: write, on: route, as: exact}
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
+      - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}
+      - {name: value, type: bytes, bound: record_value_max, doc: "The value, within kv_value_bytes_max. It is empty for a delete."}
+      - {name: verb, type: verb, doc: What to do.}
+      - {name: sync, type: bool, doc: Reply after the fsync.}
+      - {name: wait, type: u32, unit: ms, max: writer_wait_ms_max, above: clamp, doc: How long to wait for the keyspace.}
+      - {name: ttl, type: u64, unit: ms, min: 1, max: kv_ttl_ms_max, presence: flag, doc: How long the key lives. Not for a delete.}
+      - {name: if_version, type: u64, presence: flag, doc: "The version that the key must have, or 0 if it must be absent. Not for an insert."}
+    reply:
+      - {name: version, type: u64, doc: "The key's new version, or 0 after a delete."}
+    parks: true
+    errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, KV_ISOLATION_CONFLICT, KV_KEY_EXISTS, KV_VERSION_CONFLICT, KV_BACKEND_ERROR, REQUEST_CANCELLED, STORAGE_CORRUPT]
+    envelope: coded
+    clauses: [K-07, K-18, K-19]
+
+  begin_wait:
+    message: 114
+    doc: "Open a read-write transaction, and wait for the keyspace if it has a writer."
+    needs: one_request
+    access: {level: write, on: route, as: exact}
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
+      - {name: wait, type: u32, unit: ms, max: writer_wait_ms_max, above: clamp, doc: How long to wait for the keyspace.}
+    reply:
+      - {name: tx, type: u64, role: capability, doc: The transaction.}
+    parks: true
+    errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, KV_ISOLATION_CONFLICT, REQUEST_CANCELLED]
+    envelope: coded
+    clauses: [K-15, K-21]
+
 messages:
   notify:
     message: 111
     class: push
     direction: to_client
-    doc: A transaction has changed a keyspace.
+    doc: A commit or an expiry has changed a keyspace.
     fields:
       - {name: subscription_id, type: u64, role: registration, doc: The registration that matched.}
       - {name: concrete_route, type: route, bound: route_bytes_max, doc: The keyspace.}
-      - {name: mutation_count, type: u64, doc: Number of write operations in the transaction.}
+      - {name: mutation_count, type: u64, doc: Number of write operations or expired keys.}
     overflow: end_registration
     clauses: [K-19]

@@ -155,6 +155,16 @@ messages:
       - {name: outcome, type: cancel_outcome, doc: What became of it.}
     clauses: [W-77, W-78]
 
+  parked:
+    message: 247
+    class: control
+    direction: to_client
+    needs: one_request
+    doc: A write waits for another writer of its route. Its reply follows later.
+    fields:
+      - {name: correlation_id, type: u64, role: correlation, doc: The request's correlation ID.}
+    clauses: [W-57]
+
 enums:
   cancel_outcome:
     type: u8

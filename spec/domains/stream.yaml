@@ -86,6 +86,23 @@ structs:
     doc: One discriminator.
     fields:
       - {name: text, type: string, bound: stream_discriminator_bytes_max, doc: The string to compare with.}
+  new_record:
+    doc: One record to append.
+    fields:
+      - {name: body, type: bytes, bound: record_value_max, doc: The body.}
+      - {name: metadata, type: bytes, bound: record_value_max, doc: "The metadata, or nothing."}
+      - {name: discriminator, type: string, bound: stream_discriminator_bytes_max, doc: "What filters look at, or nothing."}
+  fetched_record:
+    doc: One record with all its offsets.
+    fields:
+      - {name: concrete_route, type: route, bound: route_bytes_max, doc: The resource.}
+      - {name: resource_offset, type: u64, doc: Offset in its resource.}
+      - {name: area_offset, type: u64, doc: Offset in its area.}
+      - {name: realm_offset, type: u64, doc: Offset in its realm.}
+      - {name: global_offset, type: u64, presence: flag, doc: "Offset in its family, if the scope is global."}
+      - {name: created_at, type: u64, format: unix_ms, doc: Time of its commit.}
+      - {name: body, type: bytes, bound: record_value_max, doc: The body.}
+      - {name: metadata, type: bytes, bound: record_value_max, doc: "The metadata, or nothing."}
 
 unions:
   item_content:
@@ -168,7 +185,7 @@ operations:
     reply:
       - {name: append_session, type: u64, role: capability, doc: The append session.}
       - {name: data, type: bytes, bound: reply_value_max, doc: "In a negotiated session the next offset as u64, else empty."}
-    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_SESSION_ALREADY_ACTIVE]
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_SESSION_ALREADY_ACTIVE, STORAGE_CORRUPT]
     envelope: stream
     clauses: [S-10, S-19, S-35]
 
@@ -235,7 +252,7 @@ operations:
         - {name: version, type: u8, const: 0, doc: Always 0.}
         - {name: page, type: global_page, length: u32, bound: record_value_max, doc: The page.}
     read_only: true
-    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_INVALID_READ_BOUND, STREAM_FILTER_UNSUPPORTED_VERSION, STREAM_FILTER_INVALID_PAYLOAD]
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_INVALID_READ_BOUND, STREAM_FILTER_UNSUPPORTED_VERSION, STREAM_FILTER_INVALID_PAYLOAD, STORAGE_CORRUPT]
     envelope: coded
     clauses: [S-20, S-21, S-32, S-33]
 
@@ -248,7 +265,7 @@ operations:
     reply:
       - {name: entry, type: entry, presence: tail, doc: "The record, when there is one."}
     read_only: true
-    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED]
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STORAGE_CORRUPT]
     envelope: stream
     clauses: [S-40, S-41]
 
@@ -262,7 +279,7 @@ operations:
     reply:
       - {name: metadata, type: metadata, presence: tail, doc: Absent for an unknown resource.}
     read_only: true
-    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED]
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STORAGE_CORRUPT]
     envelope: stream
     clauses: [S-40, S-41, S-42]
 
@@ -294,6 +311,105 @@ operations:
     errors: [STREAM_INVALID_SELECTOR, STREAM_UNAUTHORIZED, STREAM_BUSY]
     envelope: stream
     clauses: [W-95]
+
+  append_batch:
+    message: 610
+    doc: "Append records to one resource, all or none, without an append session."
+    needs: one_request
+    access: {level: write, on: route, as: exact}
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The resource.}
+      - {name: records, type: list<new_record>, bound: stream_append_records_max, code: STREAM_RECORD_TOO_LARGE, bytes: record_value_max, doc: "The records. With none, nothing is stored."}
+      - {name: expected_offset, type: u64, presence: flag, doc: What the next offset of the resource must be.}
+      - {name: sync, type: bool, doc: Reply after the fsync.}
+      - {name: wait, type: u32, unit: ms, max: writer_wait_ms_max, above: clamp, doc: How long to wait for an open append session to end.}
+    reply:
+      - {name: first_offset, type: u64, doc: "Offset of the first record, or the next offset if there is none."}
+    parks: true
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_SESSION_ALREADY_ACTIVE, STREAM_CONCURRENCY_CONFLICT, STREAM_RECORD_TOO_LARGE, STREAM_BACKEND_ERROR, REQUEST_CANCELLED, STORAGE_CORRUPT]
+    envelope: coded
+    clauses: [S-12, S-17]
+
+  fetch:
+    message: 611
+    doc: "Read one page of the logs that match, and wait if there is nothing to read."
+    needs: one_request
+    access: {level: read, on: selector, as: contained}
+    request:
+      - {name: selector, type: selector, bound: route_bytes_max, doc: Which logs.}
+      - {name: position, type: u64, doc: "First offset to examine, in the selector's scope."}
+      - {name: until, type: u64, presence: flag, doc: First offset not to examine.}
+      - {name: limit, type: u32, unit: items, min: 1, max: stream_read_items_max, above: clamp, doc: Most records.}
+      - {name: filter, type: bytes, holds: conditions, bound: stream_filter_bytes_max, code: STREAM_FILTER_INVALID_PAYLOAD, presence: flag, doc: The record filter.}
+      - {name: wait, type: u32, unit: ms, max: stream_fetch_wait_ms_max, above: clamp, doc: How long to wait for the first record.}
+      - {name: data_id, type: u64, role: opaque, presence: flag, doc: The identity of the data that the position belongs to.}
+      - {name: known_end, type: u64, doc: "An end that the scope is known to have reached, or 0."}
+      - {name: fail_on_removed, type: bool, doc: Whether removed offsets are an error.}
+    reply:
+      - {name: data_id, type: u64, role: opaque, nonzero: true, doc: The identity of the broker's data.}
+      - {name: next, type: u64, doc: The position after everything that was examined.}
+      - {name: end, type: u64, doc: The position after the scope's last readable record.}
+      - {name: removed, type: u64, doc: How many of the offsets before next were removed by retention or deletion.}
+      - {name: records, type: list<fetched_record>, bound: stream_read_items_max, bytes: reply_value_max, doc: The records.}
+    read_only: true
+    parks: true
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_FILTER_UNSUPPORTED_VERSION, STREAM_FILTER_INVALID_PAYLOAD, STREAM_LOG_REPLACED, STREAM_RECORDS_REMOVED, REQUEST_CANCELLED, STORAGE_CORRUPT]
+    envelope: coded
+    clauses: [S-20, S-33]
+
+  delete:
+    message: 612
+    doc: Remove a resource with all its records.
+    needs: one_request
+    access: {level: all, on: route, as: exact}
+    method:
+      doc: >-
+        Deletes a stream with all its records, and returns once that is durable. It needs a grant that ends in #*. An
+        unknown stream counts as deleted. A stream that is created again continues at its old offset.
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The stream.}
+    reply: []
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_SESSION_ALREADY_ACTIVE, STREAM_BACKEND_ERROR]
+    envelope: coded
+    clauses: [S-34]
+
+  begin_wait:
+    message: 613
+    doc: "Open an append session, and wait for the resource if it has one."
+    needs: one_request
+    access: {level: write, on: route, as: exact}
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The resource.}
+      - {name: wait, type: u32, unit: ms, max: writer_wait_ms_max, above: clamp, doc: How long to wait for the resource.}
+    reply:
+      - {name: append_session, type: u64, role: capability, doc: The append session.}
+      - {name: next_offset, type: u64, doc: The next offset of the resource.}
+    parks: true
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_SESSION_ALREADY_ACTIVE, REQUEST_CANCELLED, STORAGE_CORRUPT]
+    envelope: coded
+    clauses: [S-10, S-19]
+
+  locate:
+    message: 614
+    doc: "Find the position of the end, or of a time."
+    needs: one_request
+    access: {level: read, on: selector, as: contained}
+    method:
+      result: stream_location
+      options: locate_options
+      doc: >-
+        Returns the position after the last record of the streams that match a selector, or the position of a time. A
+        reader of the same selector can start there.
+    request:
+      - {name: selector, type: selector, bound: route_bytes_max, doc: The streams.}
+      - {name: since, type: u64, format: unix_ms, presence: flag, doc: Find the first record that was stored at or after this time.}
+    reply:
+      - {name: position, type: u64, doc: Where to start reading.}
+      - {name: data_id, type: u64, role: opaque, nonzero: true, doc: "The identity of the broker's data, which a restore changes. The position is valid only with it."}
+    read_only: true
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STORAGE_CORRUPT]
+    envelope: coded
+    clauses: [S-20]
 
 messages:
   notify:

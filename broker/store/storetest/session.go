@@ -170,6 +170,7 @@ func (s *Session) Negotiated() bool                                    { return 
 func (s *Session) Authorize(wire.AccessLevel, pattern.Selector) bool   { return true }
 func (s *Session) AuthorizeRoute(wire.AccessLevel, pattern.Route) bool { return true }
 func (s *Session) Hold(call peer.Call) peer.Call                       { return call }
+func (s *Session) AnnounceParked(peer.Call)                            {}
 func (s *Session) Congested() bool                                     { return s.Full }
 func (s *Session) Reply(call peer.Call, value []byte) bool             { return s.answer(call, 0, value) }
 

@@ -210,9 +210,11 @@ const (
 	// SDKSubBufferMax: notifications, per SDK subscription. An operator may change it. Beyond it: sub.lost with dropped
 	// count; notices: the oldest is dropped and counted (N-14).
 	SDKSubBufferMax = 1024
-	// SDKPublishWindowBytes: bytes of publishes, calls and answers behind the last answered barrier, each counted with
-	// sdk_publish_overhead, per SDK session. Beyond it: wait in the SDK queue (N-12).
+	// SDKPublishWindowBytes: bytes of publishes, calls, answers and large requests behind the last answered barrier, each
+	// counted with sdk_publish_overhead, per SDK session. Beyond it: wait in the SDK queue (N-12).
 	SDKPublishWindowBytes = 524288
+	// SDKSmallRequestBytes: bytes, per SDK request. Beyond it: it counts for sdk_publish_window_bytes.
+	SDKSmallRequestBytes = 1024
 	// SDKPublishOverhead: bytes, per publish, call or frame.
 	SDKPublishOverhead = 1024
 	// SDKAnswerBytesMax: unread bytes, each frame with sdk_frame_overhead, per call. Beyond it: the call is cancelled,
@@ -432,9 +434,21 @@ const (
 	QueueCacheBodyMax = 4096
 	// QueueParkedRetryMs: ms, per session whose parked requests were skipped.
 	QueueParkedRetryMs = 50
+	// WriterWaitMsMax: ms, per 113, 114, 610, 613, 800. Beyond it: treated as 300,000.
+	WriterWaitMsMax = 300000
+	// WritersWaitingPerSessionMax: parked writes of one domain, per session. An operator may change it. Beyond it: 1014 or
+	// 2014.
+	WritersWaitingPerSessionMax = 2048
+	// WritersWaitingBytesMax: bytes of the parked writes of one domain, each counted with 256 more, per family. An operator
+	// may change it. Beyond it: 1014 or 2014.
+	WritersWaitingBytesMax = 134217728
+	// CommitPartsMax: parts, per 800. Beyond it: 8001.
+	CommitPartsMax = 256
+	// KVTTLMsMax: ms, per 113. Beyond it: 1007.
+	KVTTLMsMax = 315360000000
 	// KVKeyBytesMax: bytes, per key fields. An operator may change it. Beyond it: 1007.
 	KVKeyBytesMax = 16384
-	// KVValueBytesMax: bytes, per 104, 105, less the bytes of route and key. Beyond it: 1007.
+	// KVValueBytesMax: bytes, per 104, 105, 113, less the bytes of route and key. Beyond it: 1007.
 	KVValueBytesMax = 65515
 	// KVScanPageMax: entries, per 108 reply. Beyond it: has_more 1.
 	KVScanPageMax = 1024
@@ -506,6 +520,15 @@ const (
 	StreamReadExaminedMax = 10000
 	// StreamReadSliceMs: ms, per page. An operator may change it. Beyond it: page ends, has_more 1.
 	StreamReadSliceMs = 5
+	// StreamAppendRecordsMax: records, per 610. Beyond it: 2013.
+	StreamAppendRecordsMax = 1024
+	// StreamFetchWaitMsMax: ms, per 611. Beyond it: treated as 30,000.
+	StreamFetchWaitMsMax = 30000
+	// StreamFollowersPerSessionMax: parked FETCH requests, per session. An operator may change it. Beyond it: 2014.
+	StreamFollowersPerSessionMax = 1024
+	// StreamFollowersBytesMax: bytes of parked FETCH requests, each counted with 256 more, per family. An operator may
+	// change it. Beyond it: 2014.
+	StreamFollowersBytesMax = 134217728
 	// StreamSessionsPerSessionMax: append sessions, per session. An operator may change it. Beyond it: 2014.
 	StreamSessionsPerSessionMax = 64
 	// StreamSessionsPerFamilyMax: append sessions, per family. An operator may change it. Beyond it: 2014.
@@ -694,7 +717,8 @@ var All = []Bound{
 	{Name: "sdk_queue_failures_max", Default: SDKQueueFailuresMax, Unit: "messages", Scope: "SDK consumer", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "Deprecated and unused: the broker counts attempts."},
 	{Name: "sdk_queue_unsettled_max", Default: SDKQueueUnsettledMax, Unit: "finished messages whose SETTLE is not answered", Scope: "SDK consumer", ChosenBy: ChooserLocal, Reaction: ReactionPause, Beyond: "the consumer takes no more messages", Because: "These jobs run again if the worker crashes."},
 	{Name: "sdk_sub_buffer_max", Default: SDKSubBufferMax, Least: 1, Unit: "notifications", Scope: "SDK subscription", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "sub.lost with dropped count; notices: the oldest is dropped and counted (N-14)", Because: "the caller still gets the count"},
-	{Name: "sdk_publish_window_bytes", Default: SDKPublishWindowBytes, Unit: "bytes of publishes, calls and answers behind the last answered barrier, each counted with sdk_publish_overhead", Scope: "SDK session", ChosenBy: ChooserLocal, Reaction: ReactionDefer, Beyond: "wait in the SDK queue (N-12)", Because: "renewals and heartbeats must not queue behind more data"},
+	{Name: "sdk_publish_window_bytes", Default: SDKPublishWindowBytes, Unit: "bytes of publishes, calls, answers and large requests behind the last answered barrier, each counted with sdk_publish_overhead", Scope: "SDK session", ChosenBy: ChooserLocal, Reaction: ReactionDefer, Beyond: "wait in the SDK queue (N-12)", Because: "renewals and heartbeats must not queue behind more data"},
+	{Name: "sdk_small_request_bytes", Default: SDKSmallRequestBytes, Unit: "bytes", Scope: "SDK request", ChosenBy: ChooserLocal, Reaction: ReactionDefer, Beyond: "it counts for sdk_publish_window_bytes", Because: "sdk_in_flight_max limits how much the smaller ones can delay a renewal."},
 	{Name: "sdk_publish_overhead", Default: SDKPublishOverhead, Unit: "bytes", Scope: "publish, call or frame", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "a tuning or accounting value; nothing is rejected"},
 	{Name: "sdk_answer_bytes_max", Default: SDKAnswerBytesMax, Unit: "unread bytes, each frame with sdk_frame_overhead", Scope: "call", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the call is cancelled, P-42", Because: "the SDK must keep reading for its other calls and its leases"},
 	{Name: "sdk_frame_overhead", Default: SDKFrameOverhead, Unit: "bytes", Scope: "unread frame of an answer", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "a tuning or accounting value; nothing is rejected"},
@@ -790,8 +814,13 @@ var All = []Bound{
 	{Name: "queue_cache_bodies_max", Default: QueueCacheBodiesMax, Unit: "bodies that were read ahead, or have just come to a short queue", Scope: "broker", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "they are read again", Because: "Sixteen backlogs can be read at a time."},
 	{Name: "queue_cache_body_max", Default: QueueCacheBodyMax, Unit: "bytes", Scope: "body that counts for queue_cache_bodies_max", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the body is not prefetched", Because: "A larger body fills a whole block of a table file."},
 	{Name: "queue_parked_retry_ms", Default: QueueParkedRetryMs, Unit: "ms", Scope: "session whose parked requests were skipped", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "a tuning or accounting value; nothing is rejected"},
+	{Name: "writer_wait_ms_max", Default: WriterWaitMsMax, Unit: "ms", Scope: "113, 114, 610, 613, 800", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 300,000", Because: "returning less than requested is valid"},
+	{Name: "writers_waiting_per_session_max", Default: WritersWaitingPerSessionMax, Least: 1, Unit: "parked writes of one domain", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014 or 2014", Because: "only that request needs to fail"},
+	{Name: "writers_waiting_bytes_max", Default: WritersWaitingBytesMax, Least: 1, Unit: "bytes of the parked writes of one domain, each counted with 256 more", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014 or 2014", Because: "only that request needs to fail"},
+	{Name: "commit_parts_max", Default: CommitPartsMax, Unit: "parts", Scope: "800", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "8001", Because: "A commit holds the locks of several domains."},
+	{Name: "kv_ttl_ms_max", Default: KVTTLMsMax, Unit: "ms", Scope: "113", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "1007", Because: "only that request needs to fail"},
 	{Name: "kv_key_bytes_max", Default: KVKeyBytesMax, Least: 1, Unit: "bytes", Scope: "key fields", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1007", Because: "only that request needs to fail"},
-	{Name: "kv_value_bytes_max", Default: KVValueBytesMax, Minus: []string{"route", "key"}, Unit: "bytes", Scope: "104, 105", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "1007", Because: "only that request needs to fail"},
+	{Name: "kv_value_bytes_max", Default: KVValueBytesMax, Minus: []string{"route", "key"}, Unit: "bytes", Scope: "104, 105, 113", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "1007", Because: "only that request needs to fail"},
 	{Name: "kv_scan_page_max", Default: KVScanPageMax, Unit: "entries", Scope: "108 reply", ChosenBy: ChooserLocal, Reaction: ReactionEndPage, Beyond: "has_more 1", Because: "the rest follows on the next page"},
 	{Name: "kv_tx_per_session_max", Default: KVTxPerSessionMax, Least: 1, Unit: "open transactions", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014", Because: "only that request needs to fail"},
 	{Name: "kv_tx_per_family_max", Default: KVTxPerFamilyMax, Least: 1, Unit: "open transactions", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014", Because: "only that request needs to fail"},
@@ -826,6 +855,10 @@ var All = []Bound{
 	{Name: "stream_read_items_max", Default: StreamReadItemsMax, Unit: "items", Scope: "page", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 1,000", Because: "returning less than requested is valid"},
 	{Name: "stream_read_examined_max", Default: StreamReadExaminedMax, Least: 1, Unit: "offsets", Scope: "page", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEndPage, Beyond: "page ends, has_more 1", Because: "the rest follows on the next page"},
 	{Name: "stream_read_slice_ms", Default: StreamReadSliceMs, Least: 1, Unit: "ms", Scope: "page", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEndPage, Beyond: "page ends, has_more 1", Because: "the rest follows on the next page"},
+	{Name: "stream_append_records_max", Default: StreamAppendRecordsMax, Unit: "records", Scope: "610", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2013", Because: "only that request needs to fail"},
+	{Name: "stream_fetch_wait_ms_max", Default: StreamFetchWaitMsMax, Unit: "ms", Scope: "611", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 30,000", Because: "returning less than requested is valid"},
+	{Name: "stream_followers_per_session_max", Default: StreamFollowersPerSessionMax, Least: 1, Unit: "parked FETCH requests", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "only that request needs to fail"},
+	{Name: "stream_followers_bytes_max", Default: StreamFollowersBytesMax, Least: 1, Unit: "bytes of parked FETCH requests, each counted with 256 more", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "only that request needs to fail"},
 	{Name: "stream_sessions_per_session_max", Default: StreamSessionsPerSessionMax, Least: 1, Unit: "append sessions", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "only that request needs to fail"},
 	{Name: "stream_sessions_per_family_max", Default: StreamSessionsPerFamilyMax, Least: 1, Unit: "append sessions", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "only that request needs to fail"},
 	{Name: "stream_session_idle_ms", Default: StreamSessionIdleMs, Least: 1, Unit: "ms", Scope: "append session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "rolled back, later 2003", Because: "only that request needs to fail"},

@@ -117,6 +117,8 @@ type Limits struct {
 	QueueResumeMs                  int64 // ms
 	QueueIdleSecs                  int64 // s
 	QueueIndexBytesMax             int64 // bytes incl. overhead
+	WritersWaitingPerSessionMax    int64 // parked writes of one domain
+	WritersWaitingBytesMax         int64 // bytes of the parked writes of one domain, each counted with 256 more
 	KVKeyBytesMax                  int64 // bytes
 	KVTxPerSessionMax              int64 // open transactions
 	KVTxPerFamilyMax               int64 // open transactions
@@ -137,6 +139,8 @@ type Limits struct {
 	StreamIngestMetadataMax        int64 // bytes
 	StreamReadExaminedMax          int64 // offsets
 	StreamReadSliceMs              int64 // ms
+	StreamFollowersPerSessionMax   int64 // parked FETCH requests
+	StreamFollowersBytesMax        int64 // bytes of parked FETCH requests, each counted with 256 more
 	StreamSessionsPerSessionMax    int64 // append sessions
 	StreamSessionsPerFamilyMax     int64 // append sessions
 	StreamSessionIdleMs            int64 // ms
@@ -263,6 +267,8 @@ func Default() Limits {
 		QueueResumeMs:                  QueueResumeMs,
 		QueueIdleSecs:                  QueueIdleSecs,
 		QueueIndexBytesMax:             QueueIndexBytesMax,
+		WritersWaitingPerSessionMax:    WritersWaitingPerSessionMax,
+		WritersWaitingBytesMax:         WritersWaitingBytesMax,
 		KVKeyBytesMax:                  KVKeyBytesMax,
 		KVTxPerSessionMax:              KVTxPerSessionMax,
 		KVTxPerFamilyMax:               KVTxPerFamilyMax,
@@ -283,6 +289,8 @@ func Default() Limits {
 		StreamIngestMetadataMax:        StreamIngestMetadataMax,
 		StreamReadExaminedMax:          StreamReadExaminedMax,
 		StreamReadSliceMs:              StreamReadSliceMs,
+		StreamFollowersPerSessionMax:   StreamFollowersPerSessionMax,
+		StreamFollowersBytesMax:        StreamFollowersBytesMax,
 		StreamSessionsPerSessionMax:    StreamSessionsPerSessionMax,
 		StreamSessionsPerFamilyMax:     StreamSessionsPerFamilyMax,
 		StreamSessionIdleMs:            StreamSessionIdleMs,
@@ -550,6 +558,10 @@ func (l *Limits) field(name string) *int64 {
 		return &l.QueueIdleSecs
 	case "queue_index_bytes_max":
 		return &l.QueueIndexBytesMax
+	case "writers_waiting_per_session_max":
+		return &l.WritersWaitingPerSessionMax
+	case "writers_waiting_bytes_max":
+		return &l.WritersWaitingBytesMax
 	case "kv_key_bytes_max":
 		return &l.KVKeyBytesMax
 	case "kv_tx_per_session_max":
@@ -590,6 +602,10 @@ func (l *Limits) field(name string) *int64 {
 		return &l.StreamReadExaminedMax
 	case "stream_read_slice_ms":
 		return &l.StreamReadSliceMs
+	case "stream_followers_per_session_max":
+		return &l.StreamFollowersPerSessionMax
+	case "stream_followers_bytes_max":
+		return &l.StreamFollowersBytesMax
 	case "stream_sessions_per_session_max":
 		return &l.StreamSessionsPerSessionMax
 	case "stream_sessions_per_family_max":

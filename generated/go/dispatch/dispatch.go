@@ -34,6 +34,7 @@ type Handlers struct {
 	Queue    QueueHandler
 	Stream   StreamHandler
 	Schedule ScheduleHandler
+	Commit   CommitHandler
 }
 
 // Table leads requests to their handlers. It is safe for concurrent use when the handlers are.
@@ -158,6 +159,18 @@ func (t *Table) Dispatch(s peer.Session, call peer.Call, value []byte) Outcome {
 		if t.KV != nil {
 			return t.kvUnsubscribe(s, call, value)
 		}
+	case wire.TypeKVRead:
+		if t.KV != nil {
+			return t.kvRead(s, call, value)
+		}
+	case wire.TypeKVWrite:
+		if t.KV != nil {
+			return t.kvWrite(s, call, value)
+		}
+	case wire.TypeKVBeginWait:
+		if t.KV != nil {
+			return t.kvBeginWait(s, call, value)
+		}
 	case wire.TypeQueueEnqueue:
 		if t.Queue != nil {
 			return t.queueEnqueue(s, call, value)
@@ -246,6 +259,26 @@ func (t *Table) Dispatch(s peer.Session, call peer.Call, value []byte) Outcome {
 		if t.Stream != nil {
 			return t.streamUnsubscribe(s, call, value)
 		}
+	case wire.TypeStreamAppendBatch:
+		if t.Stream != nil {
+			return t.streamAppendBatch(s, call, value)
+		}
+	case wire.TypeStreamFetch:
+		if t.Stream != nil {
+			return t.streamFetch(s, call, value)
+		}
+	case wire.TypeStreamDelete:
+		if t.Stream != nil {
+			return t.streamDelete(s, call, value)
+		}
+	case wire.TypeStreamBeginWait:
+		if t.Stream != nil {
+			return t.streamBeginWait(s, call, value)
+		}
+	case wire.TypeStreamLocate:
+		if t.Stream != nil {
+			return t.streamLocate(s, call, value)
+		}
 	case wire.TypeScheduleCreate:
 		if t.Schedule != nil {
 			return t.scheduleCreate(s, call, value)
@@ -282,6 +315,10 @@ func (t *Table) Dispatch(s peer.Session, call peer.Call, value []byte) Outcome {
 		if t.Schedule != nil {
 			return t.scheduleDescribe(s, call, value)
 		}
+	case wire.TypeCommitApply:
+		if t.Commit != nil {
+			return t.commitApply(s, call, value)
+		}
 	}
 	return Unknown
 }
@@ -292,10 +329,22 @@ func (t *Table) Cancel(s peer.Session, call peer.Call) bool {
 	switch call.Type {
 	case wire.TypeLeaseAcquire:
 		return t.Lease.Cancel(s, call)
+	case wire.TypeKVWrite:
+		return t.KV.Cancel(s, call)
+	case wire.TypeKVBeginWait:
+		return t.KV.Cancel(s, call)
 	case wire.TypeQueueReserve:
 		return t.Queue.Cancel(s, call)
 	case wire.TypeQueueTake:
 		return t.Queue.Cancel(s, call)
+	case wire.TypeStreamAppendBatch:
+		return t.Stream.Cancel(s, call)
+	case wire.TypeStreamFetch:
+		return t.Stream.Cancel(s, call)
+	case wire.TypeStreamBeginWait:
+		return t.Stream.Cancel(s, call)
+	case wire.TypeCommitApply:
+		return t.Commit.Cancel(s, call)
 	}
 	return false
 }

@@ -44,7 +44,16 @@ type KVHandler interface {
 	Subscribe(s peer.Session, call peer.Call, selector pattern.Selector, req wire.KVSubscribeRequestView)
 	// Unsubscribe: remove a registration of this session. Removing an unknown one succeeds.
 	Unsubscribe(s peer.Session, call peer.Call, selector pattern.Selector, req wire.KVUnsubscribeRequestView)
+	// Read: read one key without a transaction.
+	Read(s peer.Session, call peer.Call, route pattern.Route, req wire.KVReadRequestView)
+	// Write: put, insert or delete one key without a transaction.
+	Write(s peer.Session, call peer.Call, route pattern.Route, req wire.KVWriteRequestView)
+	// BeginWait: open a read-write transaction, and wait for the keyspace if it has a writer.
+	BeginWait(s peer.Session, call peer.Call, route pattern.Route, req wire.KVBeginWaitRequestView)
 	Refuser
+	// Cancel detaches the waiting request call (W-70 to W-76); false when it waits no more: its last reply is enqueued
+	// then.
+	Cancel(s peer.Session, call peer.Call) bool
 }
 
 // kvBegin serves message 100.
@@ -215,5 +224,86 @@ func (t *Table) kvUnsubscribe(s peer.Session, call peer.Call, value []byte) Outc
 		return Done
 	}
 	t.KV.Unsubscribe(s, call, target, req)
+	return Done
+}
+
+// kvRead serves message 112.
+func (t *Table) kvRead(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.KVReadRequestView
+	mistake := req.DecodeValueWithin(value, &t.limits)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.KV.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.KV.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.KV.Refuse(s, call, "", wire.CodeKVInvalidRoute, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessRead, target) {
+		t.KV.Refuse(s, call, target.Text(), wire.CodeKVUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.KV.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.KV.Read(s, call, target, req)
+	return Done
+}
+
+// kvWrite serves message 113.
+func (t *Table) kvWrite(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.KVWriteRequestView
+	mistake := req.DecodeValueWithin(value, &t.limits)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.KV.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.KV.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.KV.Refuse(s, call, "", wire.CodeKVInvalidRoute, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+		t.KV.Refuse(s, call, target.Text(), wire.CodeKVUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.KV.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.KV.Write(s, call, target, req)
+	return Done
+}
+
+// kvBeginWait serves message 114.
+func (t *Table) kvBeginWait(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.KVBeginWaitRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.KV.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.KV.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.KV.Refuse(s, call, "", wire.CodeKVInvalidRoute, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+		t.KV.Refuse(s, call, target.Text(), wire.CodeKVUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.KV.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.KV.BeginWait(s, call, target, req)
 	return Done
 }

@@ -31,7 +31,20 @@ type StreamHandler interface {
 	Subscribe(s peer.Session, call peer.Call, selector pattern.Selector, req wire.StreamSubscribeRequestView)
 	// Unsubscribe: remove a registration of this session. Removing an unknown one succeeds.
 	Unsubscribe(s peer.Session, call peer.Call, selector pattern.Selector, req wire.StreamUnsubscribeRequestView)
+	// AppendBatch: append records to one resource, all or none, without an append session.
+	AppendBatch(s peer.Session, call peer.Call, route pattern.Route, req wire.StreamAppendBatchRequestView)
+	// Fetch: read one page of the logs that match, and wait if there is nothing to read.
+	Fetch(s peer.Session, call peer.Call, selector pattern.Selector, req wire.StreamFetchRequestView)
+	// Delete: remove a resource with all its records.
+	Delete(s peer.Session, call peer.Call, route pattern.Route, req wire.StreamDeleteRequestView)
+	// BeginWait: open an append session, and wait for the resource if it has one.
+	BeginWait(s peer.Session, call peer.Call, route pattern.Route, req wire.StreamBeginWaitRequestView)
+	// Locate: find the position of the end, or of a time.
+	Locate(s peer.Session, call peer.Call, selector pattern.Selector, req wire.StreamLocateRequestView)
 	Refuser
+	// Cancel detaches the waiting request call (W-70 to W-76); false when it waits no more: its last reply is enqueued
+	// then.
+	Cancel(s peer.Session, call peer.Call) bool
 }
 
 // streamBegin serves message 600.
@@ -247,5 +260,140 @@ func (t *Table) streamUnsubscribe(s peer.Session, call peer.Call, value []byte) 
 		return Done
 	}
 	t.Stream.Unsubscribe(s, call, target, req)
+	return Done
+}
+
+// streamAppendBatch serves message 610.
+func (t *Table) streamAppendBatch(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.StreamAppendBatchRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Stream.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Stream.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Stream.Refuse(s, call, "", wire.CodeStreamInvalidSelector, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+		t.Stream.Refuse(s, call, target.Text(), wire.CodeStreamUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Stream.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Stream.AppendBatch(s, call, target, req)
+	return Done
+}
+
+// streamFetch serves message 611.
+func (t *Table) streamFetch(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.StreamFetchRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Stream.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Stream.ParseSelector(codec.Alias(req.Selector))
+	if err != nil {
+		t.Stream.Refuse(s, call, "", wire.CodeStreamInvalidSelector, err.Error())
+		return Done
+	}
+	if !s.Authorize(wire.AccessRead, target) {
+		t.Stream.Refuse(s, call, target.Text(), wire.CodeStreamUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Stream.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Stream.Fetch(s, call, target, req)
+	return Done
+}
+
+// streamDelete serves message 612.
+func (t *Table) streamDelete(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.StreamDeleteRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Stream.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Stream.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Stream.Refuse(s, call, "", wire.CodeStreamInvalidSelector, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessAll, target) {
+		t.Stream.Refuse(s, call, target.Text(), wire.CodeStreamUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Stream.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Stream.Delete(s, call, target, req)
+	return Done
+}
+
+// streamBeginWait serves message 613.
+func (t *Table) streamBeginWait(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.StreamBeginWaitRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Stream.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Stream.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Stream.Refuse(s, call, "", wire.CodeStreamInvalidSelector, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+		t.Stream.Refuse(s, call, target.Text(), wire.CodeStreamUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Stream.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Stream.BeginWait(s, call, target, req)
+	return Done
+}
+
+// streamLocate serves message 614.
+func (t *Table) streamLocate(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.StreamLocateRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Stream.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Stream.ParseSelector(codec.Alias(req.Selector))
+	if err != nil {
+		t.Stream.Refuse(s, call, "", wire.CodeStreamInvalidSelector, err.Error())
+		return Done
+	}
+	if !s.Authorize(wire.AccessRead, target) {
+		t.Stream.Refuse(s, call, target.Text(), wire.CodeStreamUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Stream.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Stream.Locate(s, call, target, req)
 	return Done
 }

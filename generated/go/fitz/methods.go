@@ -151,6 +151,20 @@ func decodeQueueMessageInfo(r wire.QueueMessageInfo) (v QueueMessageInfo) {
 	return v
 }
 
+// StreamLocation is the result of stream.locate.
+type StreamLocation struct {
+	// Where to start reading.
+	Position uint64
+	// The identity of the broker's data, which a restore changes. The position is valid only with it.
+	DataID uint64
+}
+
+func decodeStreamLocation(r wire.StreamLocateReply) (v StreamLocation) {
+	v.Position = r.Position
+	v.DataID = r.DataID
+	return v
+}
+
 // ScheduleEntry is one definition.
 type ScheduleEntry struct {
 	// The identity of the definition, such as schedule://acme/ops/report/run.
@@ -465,6 +479,54 @@ func (c *QueueClient) ReadBody(ctx context.Context, route string, messageID uint
 	}
 	v = r.Body
 	return v, nil
+}
+
+// StreamDeleteOptions are the options of Delete. Nil and the zero value mean the defaults.
+type StreamDeleteOptions struct {
+}
+
+// Delete deletes a stream with all its records, and returns once that is durable. It needs a grant that ends in #*.
+// An unknown stream counts as deleted. A stream that is created again continues at its old offset. It fails with
+// conn.unsupported if the broker lacks the capability one_request.
+//
+// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+// stream.session_already_active, stream.backend_error.
+//
+// route: The stream.
+func (c *StreamClient) Delete(ctx context.Context, route string, o *StreamDeleteOptions) error {
+	e := encoder{op: &sdk.StreamDeleteOperation, route: route}
+	var request wire.StreamDeleteRequest
+	request.Route = route
+	return e.ask(ctx, c.client, &request, &wire.StreamDeleteReply{})
+}
+
+// LocateOptions are the options of Locate. Nil and the zero value mean the defaults.
+type LocateOptions struct {
+	// Find the first record that was stored at or after this time. It is truncated to milliseconds. The default is
+	// unset.
+	Since time.Time
+}
+
+// Locate returns the position after the last record of the streams that match a selector, or the position of a
+// time. A reader of the same selector can start there. It fails with conn.unsupported if the broker lacks the
+// capability one_request.
+//
+// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
+//
+// selector: The streams.
+func (c *StreamClient) Locate(ctx context.Context, selector string, o *LocateOptions) (v StreamLocation, err error) {
+	o = cmp.Or(o, &LocateOptions{})
+	e := encoder{op: &sdk.StreamLocateOperation, route: selector}
+	var request wire.StreamLocateRequest
+	request.Selector = selector
+	if !o.Since.IsZero() {
+		request.Since, request.HasSince = encodeInstant(&e, "since", o.Since), true
+	}
+	var r wire.StreamLocateReply
+	if err := e.ask(ctx, c.client, &request, &r); err != nil {
+		return v, err
+	}
+	return decodeStreamLocation(r), nil
 }
 
 // Create stores a definition for live subscribers, replacing any with the same route. It fails if that one has a

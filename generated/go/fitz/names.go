@@ -18,6 +18,7 @@ const (
 	CodeKVInvalidSubscriptionPattern       Code = "kv.invalid_subscription_pattern"       // the pattern is invalid
 	CodeKVSubscriptionLimit                Code = "kv.subscription_limit"                 // too many subscriptions in this session
 	CodeKVBusy                             Code = "kv.busy"                               // not accepted, mailbox or transaction table full
+	CodeKVVersionConflict                  Code = "kv.version_conflict"                   // the key does not have the expected version
 	CodeStreamConcurrencyConflict          Code = "stream.concurrency_conflict"           // expected offset is not the next offset
 	CodeStreamSessionAlreadyActive         Code = "stream.session_already_active"         // another append session holds the resource
 	CodeStreamSessionNotFound              Code = "stream.session_not_found"              // unknown, foreign or finished append session
@@ -31,6 +32,8 @@ const (
 	CodeStreamBackendError                 Code = "stream.backend_error"                  // storage failure; the request may have been applied
 	CodeStreamRecordTooLarge               Code = "stream.record_too_large"               // a record is too large for a READ reply, or the uncommitted batch is over its limit
 	CodeStreamBusy                         Code = "stream.busy"                           // not accepted, mailbox or session table full
+	CodeStreamLogReplaced                  Code = "stream.log_replaced"                   // the data was restored or replaced, so the reader's position is not valid
+	CodeStreamRecordsRemoved               Code = "stream.records_removed"                // records at the reader's position were removed, and it asked to fail then
 	CodeNoticeInvalidRoute                 Code = "notice.invalid_route"                  // PUBLISH route or size invalid
 	CodeNoticeInvalidPattern               Code = "notice.invalid_pattern"                // pattern invalid, malformed request
 	CodeNoticeSubscriptionLimit            Code = "notice.subscription_limit"             // too many subscriptions in this session
@@ -86,7 +89,13 @@ const (
 	CodeScheduleUnauthorized               Code = "schedule.unauthorized"                 // permission denied
 	CodeScheduleBackendError               Code = "schedule.backend_error"                // the broker is overloaded and did not execute the request
 	CodeScheduleTimeout                    Code = "schedule.timeout"                      // the request timed out and may have been applied
+	CodeCommitBadRequest                   Code = "commit.bad_request"                    // malformed request, no parts, or an invalid lease route
+	CodeCommitBusy                         Code = "commit.busy"                           // the broker is overloaded or full and did not execute the request
+	CodeCommitBackendError                 Code = "commit.backend_error"                  // storage failure; the request may have been applied
+	CodeCommitFenced                       Code = "commit.fenced"                         // the lease is not held with that fencing token in that broker lifetime
+	CodeCommitUnauthorized                 Code = "commit.unauthorized"                   // no write permission on the lease
 	CodeRequestCancelled                   Code = "request.cancelled"                     // cancelled by CANCEL
+	CodeStorageCorrupt                     Code = "storage.corrupt"                       // the stored data that the request needs is damaged
 	CodeSubSlowConsumer                    Code = "sub.slow_consumer"                     // the subscriber did not read its notifications fast enough
 	CodeSubBrokerError                     Code = "sub.broker_error"                      // a domain failed or was stopped (E-12) and dropped the registration
 	CodeGoawayShutdown                     Code = "goaway.shutdown"                       // the broker is shutting down
@@ -156,6 +165,9 @@ const (
 	ClassQueueError         Class = "QueueError"         // An error from the queue domain.
 	ClassRpcError           Class = "RpcError"           // An error from the RPC domain.
 	ClassScheduleError      Class = "ScheduleError"      // An error from the schedule domain.
+	ClassCommitError        Class = "CommitError"        // An error of a commit as a whole.
+	ClassKvVersionConflict  Class = "KvVersionConflict"  // A key does not have the expected version.
+	ClassStorageCorrupt     Class = "StorageCorrupt"     // The broker's stored data is damaged.
 	ClassSelectorInvalid    Class = "SelectorInvalid"    // A selector is invalid.
 	ClassSubscriptionLimit  Class = "SubscriptionLimit"  // The subscription limit is reached.
 	ClassCursorInvalid      Class = "CursorInvalid"      // A cursor is no longer usable, with its reason.
@@ -256,6 +268,11 @@ const (
 	OpRPCSend            = "rpc.send"             // Send one response frame.
 	OpKVView             = "kv.view"              // Run a read-only transaction.
 	OpKVUpdate           = "kv.update"            // Run a read-write transaction.
+	OpKVGet              = "kv.get"               // Read one key.
+	OpKVPut              = "kv.put"               // Set one key.
+	OpKVInsert           = "kv.insert"            // Set one key that is absent.
+	OpKVDelete           = "kv.delete"            // Remove one key.
+	OpCommit             = "commit"               // Change keys, streams and queues, all or nothing.
 	OpKVSubscribe        = "kv.subscribe"         // Subscribe to commit notifications.
 	OpQueueReceive       = "queue.receive"        // Reserve messages.
 	OpQueueExtend        = "queue.extend"         // Replace the expiry of a reservation.
@@ -275,6 +292,8 @@ const (
 	OpQueuePeek          = "queue.peek"           // Read one page of a queue's messages without reserving them.
 	OpQueueCancel        = "queue.cancel"         // Remove a message that is ready or delayed.
 	OpQueueReadBody      = "queue.read_body"      // Read the body of one message, in any state.
+	OpStreamDelete       = "stream.delete"        // Remove a resource with all its records.
+	OpStreamLocate       = "stream.locate"        // Find the position of the end, or of a time.
 	OpScheduleCreate     = "schedule.create"      // Store a definition, in place of one with the same route.
 	OpScheduleCancel     = "schedule.cancel"      // Remove a definition. One that does not exist counts as removed.
 	OpScheduleCreateMany = "schedule.create_many" // Store several definitions, all or none. Access is needed to every route.
@@ -308,21 +327,22 @@ const (
 
 // Names of events.
 const (
-	EventConnected          = "fitz.connected"            // A session was opened; the count is its number.
-	EventConnectionLost     = "fitz.connection_lost"      // A session ended.
-	EventConnectFailed      = "fitz.connect_failed"       // An attempt to connect failed; the count is how many in a row.
-	EventLeaseRenewed       = "fitz.lease.renewed"        // A lease was renewed.
-	EventLeaseRenewFailed   = "fitz.lease.renew_failed"   // A renewal failed and is retried until the deadline.
-	EventLeaseLost          = "fitz.lease.lost"           // A lease was lost.
-	EventLeaseReleaseFailed = "fitz.lease.release_failed" // A lease ended locally, and the broker may not know.
-	EventLeaseLateGrant     = "fitz.lease.late_grant"     // A grant arrived for an abandoned request and is released.
-	EventLeaseLeaked        = "fitz.lease.leaked"         // A lease is still held, but the program no longer references it.
-	EventSubscriptionLost   = "fitz.subscription.lost"    // A subscription ended or has a gap; the count is how many notifications were dropped.
-	EventObserverState      = "fitz.observer.state"       // An observer changed state; the error gives the cause.
-	EventRPCHandlerFailed   = "fitz.rpc.handler_failed"   // A handler failed or panicked; the error is the handler's.
-	EventRPCRestoreFailed   = "fitz.rpc.restore_failed"   // A worker could not register in a new session and is retrying.
-	EventQueueHandlerFailed = "fitz.queue.handler_failed" // A handler failed or panicked; the error is the handler's.
-	EventQueueRequestFailed = "fitz.queue.request_failed" // A consumer's request failed; any affected message is redelivered.
+	EventConnected            = "fitz.connected"              // A session was opened; the count is its number.
+	EventConnectionLost       = "fitz.connection_lost"        // A session ended.
+	EventConnectFailed        = "fitz.connect_failed"         // An attempt to connect failed; the count is how many in a row.
+	EventLeaseRenewed         = "fitz.lease.renewed"          // A lease was renewed.
+	EventLeaseRenewFailed     = "fitz.lease.renew_failed"     // A renewal failed and is retried until the deadline.
+	EventLeaseLost            = "fitz.lease.lost"             // A lease was lost.
+	EventLeaseReleaseFailed   = "fitz.lease.release_failed"   // A lease ended locally, and the broker may not know.
+	EventLeaseLateGrant       = "fitz.lease.late_grant"       // A grant arrived for an abandoned request and is released.
+	EventLeaseLeaked          = "fitz.lease.leaked"           // A lease is still held, but the program no longer references it.
+	EventSubscriptionLost     = "fitz.subscription.lost"      // A subscription ended or has a gap; the count is how many notifications were dropped.
+	EventObserverState        = "fitz.observer.state"         // An observer changed state; the error gives the cause.
+	EventRPCHandlerFailed     = "fitz.rpc.handler_failed"     // A handler failed or panicked; the error is the handler's.
+	EventRPCRestoreFailed     = "fitz.rpc.restore_failed"     // A worker could not register in a new session and is retrying.
+	EventQueueHandlerFailed   = "fitz.queue.handler_failed"   // A handler failed or panicked; the error is the handler's.
+	EventQueueRequestFailed   = "fitz.queue.request_failed"   // A consumer's request failed; any affected message is redelivered.
+	EventStreamRecordsRemoved = "fitz.stream.records_removed" // A reader passed over records that were removed before it read them; the count is how many.
 )
 
 // TelemetrySystem is the value of AttributeSystem, SpanPrefix what the name of a span has in front of that of its
@@ -348,6 +368,7 @@ var (
 	ErrKVInvalidSubscriptionPattern       error = sentinel(CodeKVInvalidSubscriptionPattern)
 	ErrKVSubscriptionLimit                error = sentinel(CodeKVSubscriptionLimit)
 	ErrKVBusy                             error = sentinel(CodeKVBusy)
+	ErrKVVersionConflict                  error = sentinel(CodeKVVersionConflict)
 	ErrStreamConcurrencyConflict          error = sentinel(CodeStreamConcurrencyConflict)
 	ErrStreamSessionAlreadyActive         error = sentinel(CodeStreamSessionAlreadyActive)
 	ErrStreamSessionNotFound              error = sentinel(CodeStreamSessionNotFound)
@@ -361,6 +382,8 @@ var (
 	ErrStreamBackendError                 error = sentinel(CodeStreamBackendError)
 	ErrStreamRecordTooLarge               error = sentinel(CodeStreamRecordTooLarge)
 	ErrStreamBusy                         error = sentinel(CodeStreamBusy)
+	ErrStreamLogReplaced                  error = sentinel(CodeStreamLogReplaced)
+	ErrStreamRecordsRemoved               error = sentinel(CodeStreamRecordsRemoved)
 	ErrNoticeInvalidRoute                 error = sentinel(CodeNoticeInvalidRoute)
 	ErrNoticeInvalidPattern               error = sentinel(CodeNoticeInvalidPattern)
 	ErrNoticeSubscriptionLimit            error = sentinel(CodeNoticeSubscriptionLimit)
@@ -416,7 +439,13 @@ var (
 	ErrScheduleUnauthorized               error = sentinel(CodeScheduleUnauthorized)
 	ErrScheduleBackendError               error = sentinel(CodeScheduleBackendError)
 	ErrScheduleTimeout                    error = sentinel(CodeScheduleTimeout)
+	ErrCommitBadRequest                   error = sentinel(CodeCommitBadRequest)
+	ErrCommitBusy                         error = sentinel(CodeCommitBusy)
+	ErrCommitBackendError                 error = sentinel(CodeCommitBackendError)
+	ErrCommitFenced                       error = sentinel(CodeCommitFenced)
+	ErrCommitUnauthorized                 error = sentinel(CodeCommitUnauthorized)
 	ErrRequestCancelled                   error = sentinel(CodeRequestCancelled)
+	ErrStorageCorrupt                     error = sentinel(CodeStorageCorrupt)
 	ErrSubSlowConsumer                    error = sentinel(CodeSubSlowConsumer)
 	ErrSubBrokerError                     error = sentinel(CodeSubBrokerError)
 	ErrGoawayShutdown                     error = sentinel(CodeGoawayShutdown)

@@ -336,6 +336,10 @@ type KV struct {
 	// RollbacksTotal is fitz_kv_rollbacks_total: transactions that ended without a commit, by reason requested, idle, age,
 	// budget, refused or session; labels: reason.
 	RollbacksTotal *prometheus.CounterVec
+	// WritersWaiting is fitz_kv_writers_waiting: writes and transactions that wait for their keyspace.
+	WritersWaiting prometheus.Gauge
+	// ExpiredTotal is fitz_kv_expired_total: keys that were removed at the end of their time to live.
+	ExpiredTotal prometheus.Counter
 }
 
 // NewKV makes the collectors and registers them; with a nil Registerer they are not registered. It panics when one of
@@ -352,6 +356,8 @@ func NewKV(reg prometheus.Registerer) *KV {
 		Transactions:       factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_kv_transactions", Help: "Open transactions."}),
 		TransactionBytes:   factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_kv_transaction_bytes", Help: "Bytes that count for kv_tx_total_bytes_max."}),
 		RollbacksTotal:     factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_kv_rollbacks_total", Help: "Transactions that ended without a commit, by reason requested, idle, age, budget, refused or session."}, []string{"reason"}),
+		WritersWaiting:     factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_kv_writers_waiting", Help: "Writes and transactions that wait for their keyspace."}),
+		ExpiredTotal:       factory.NewCounter(prometheus.CounterOpts{Name: "fitz_kv_expired_total", Help: "Keys that were removed at the end of their time to live."}),
 	}
 }
 
@@ -461,6 +467,10 @@ type Stream struct {
 	RemovedTotal prometheus.Counter
 	// RetentionBacklog is fitz_stream_retention_backlog: resources with records that retention has yet to remove.
 	RetentionBacklog prometheus.Gauge
+	// WritersWaiting is fitz_stream_writers_waiting: appends that wait for an append session to end.
+	WritersWaiting prometheus.Gauge
+	// FollowersWaiting is fitz_stream_followers_waiting: FETCH requests that wait for a record.
+	FollowersWaiting prometheus.Gauge
 }
 
 // NewStream makes the collectors and registers them; with a nil Registerer they are not registered. It panics when one
@@ -484,6 +494,31 @@ func NewStream(reg prometheus.Registerer) *Stream {
 		WaitingReaders:     factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_waiting_readers", Help: "Reads waiting for an fsync."}),
 		RemovedTotal:       factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_removed_total", Help: "Records removed by retention or by an operator."}),
 		RetentionBacklog:   factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_retention_backlog", Help: "Resources with records that retention has yet to remove."}),
+		WritersWaiting:     factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_writers_waiting", Help: "Appends that wait for an append session to end."}),
+		FollowersWaiting:   factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_followers_waiting", Help: "FETCH requests that wait for a record."}),
+	}
+}
+
+// Commit are the collectors of the group commit.
+type Commit struct {
+	// RequestsTotal is fitz_commit_requests_total: commits across domains, including rejected ones; labels: operation.
+	RequestsTotal *prometheus.CounterVec
+	// FailuresTotal is fitz_commit_failures_total: rejected commits, by the error code of the commit or its part; labels:
+	// operation, code.
+	FailuresTotal *prometheus.CounterVec
+	// LatencySeconds is fitz_commit_latency_seconds: time from the start of a commit until it is submitted, rejected or
+	// parked; labels: operation.
+	LatencySeconds *prometheus.HistogramVec
+}
+
+// NewCommit makes the collectors and registers them; with a nil Registerer they are not registered. It panics when one
+// of them is registered already.
+func NewCommit(reg prometheus.Registerer) *Commit {
+	factory := promauto.With(reg)
+	return &Commit{
+		RequestsTotal:  factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_commit_requests_total", Help: "Commits across domains, including rejected ones."}, []string{"operation"}),
+		FailuresTotal:  factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_commit_failures_total", Help: "Rejected commits, by the error code of the commit or its part."}, []string{"operation", "code"}),
+		LatencySeconds: factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_commit_latency_seconds", Help: "Time from the start of a commit until it is submitted, rejected or parked.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
 	}
 }
 

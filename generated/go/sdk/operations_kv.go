@@ -39,7 +39,7 @@ var KVCommitOperation = Operation{
 }
 
 // KVCommit: commit a transaction. The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy,
-// kv.invalid_mode, kv.backend_error. (K-01, K-17, K-18, K-22)
+// kv.invalid_mode, kv.backend_error, storage.corrupt. (K-01, K-17, K-18, K-22)
 func KVCommit(ctx context.Context, c Caller, request *wire.KVCommitRequest) (reply wire.KVCommitReply, err error) {
 	err = c.Exchange(ctx, &KVCommitOperation, request.Route, request, &reply)
 	return reply, err
@@ -69,8 +69,8 @@ var KVGetOperation = Operation{
 	Type:     wire.TypeKVGet,
 }
 
-// KVGet: read the value of a key. The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy.
-// (K-03, K-04, K-08)
+// KVGet: read the value of a key. The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy,
+// storage.corrupt. (K-03, K-04, K-08)
 func KVGet(ctx context.Context, c Caller, request *wire.KVGetRequest) (reply wire.KVGetReply, err error) {
 	err = c.Exchange(ctx, &KVGetOperation, request.Route, request, &reply)
 	return reply, err
@@ -100,7 +100,7 @@ var KVInsertOperation = Operation{
 }
 
 // KVInsert: set the value of a key that is absent. The broker may reject it with kv.transaction_not_found,
-// kv.invalid_route, kv.busy, kv.write_in_readonly, kv.transaction_aborted, kv.key_exists. (K-08, K-23)
+// kv.invalid_route, kv.busy, kv.write_in_readonly, kv.transaction_aborted, kv.key_exists, storage.corrupt. (K-08, K-23)
 func KVInsert(ctx context.Context, c Caller, request *wire.KVInsertRequest) (reply wire.KVInsertReply, err error) {
 	err = c.Exchange(ctx, &KVInsertOperation, request.Route, request, &reply)
 	return reply, err
@@ -145,8 +145,8 @@ var KVScanOperation = Operation{
 	Type:     wire.TypeKVScan,
 }
 
-// KVScan: read one page of keys. The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy.
-// (K-10, K-11, K-12, K-13)
+// KVScan: read one page of keys. The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy,
+// storage.corrupt. (K-10, K-11, K-12, K-13)
 func KVScan(ctx context.Context, c Caller, request *wire.KVScanRequest) (reply wire.KVScanReply, err error) {
 	err = c.Exchange(ctx, &KVScanOperation, request.Route, request, &reply)
 	return reply, err
@@ -184,6 +184,53 @@ var KVUnsubscribeOperation = Operation{
 // kv.invalid_subscription_pattern, kv.unauthorized, kv.busy. (W-95)
 func KVUnsubscribe(ctx context.Context, c Caller, request *wire.KVUnsubscribeRequest) (reply wire.KVUnsubscribeReply, err error) {
 	err = c.Exchange(ctx, &KVUnsubscribeOperation, request.Pattern, request, &reply)
+	return reply, err
+}
+
+// KVReadOperation is what is known of KVRead.
+var KVReadOperation = Operation{
+	Check:    checkKVRoute,
+	Domain:   "kv",
+	Name:     "kv.read",
+	ReadOnly: true,
+	Type:     wire.TypeKVRead,
+}
+
+// KVRead: read one key without a transaction. The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy,
+// storage.corrupt. (K-20)
+func KVRead(ctx context.Context, c Caller, request *wire.KVReadRequest) (reply wire.KVReadReply, err error) {
+	err = c.Exchange(ctx, &KVReadOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// KVWriteOperation is what is known of KVWrite.
+var KVWriteOperation = Operation{
+	Check:  checkKVRoute,
+	Domain: "kv",
+	Name:   "kv.write",
+	Type:   wire.TypeKVWrite,
+}
+
+// KVWrite: put, insert or delete one key without a transaction. The broker may reject it with kv.invalid_route,
+// kv.unauthorized, kv.busy, kv.isolation_conflict, kv.key_exists, kv.version_conflict, kv.backend_error,
+// request.cancelled, storage.corrupt. (K-07, K-18, K-19)
+func KVWrite(ctx context.Context, c Caller, request *wire.KVWriteRequest) (reply wire.KVWriteReply, err error) {
+	err = c.Exchange(ctx, &KVWriteOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// KVBeginWaitOperation is what is known of KVBeginWait.
+var KVBeginWaitOperation = Operation{
+	Check:  checkKVRoute,
+	Domain: "kv",
+	Name:   "kv.begin_wait",
+	Type:   wire.TypeKVBeginWait,
+}
+
+// KVBeginWait: open a read-write transaction, and wait for the keyspace if it has a writer. The broker may reject it
+// with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, request.cancelled. (K-15, K-21)
+func KVBeginWait(ctx context.Context, c Caller, request *wire.KVBeginWaitRequest) (reply wire.KVBeginWaitReply, err error) {
+	err = c.Exchange(ctx, &KVBeginWaitOperation, request.Route, request, &reply)
 	return reply, err
 }
 

@@ -61,7 +61,7 @@ var QueueReserveOperation = Operation{
 }
 
 // QueueReserve: reserve messages for a time, optionally waiting for them. The broker may reject it with
-// queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+// queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
 func QueueReserve(ctx context.Context, c Caller, request *wire.QueueReserveRequest) (reply wire.QueueReserveReply, err error) {
 	err = c.Exchange(ctx, &QueueReserveOperation, request.Selector, request, &reply)
 	return reply, err
@@ -76,7 +76,7 @@ var QueueReserveRoutedOperation = Operation{
 }
 
 // QueueReserveRouted: the reply to a RESERVE whose selector has a wildcard. The broker may reject it with
-// queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+// queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
 func QueueReserveRouted(ctx context.Context, c Caller, request *wire.QueueReserveRoutedRequest) (reply wire.QueueReserveRoutedReply, err error) {
 	err = c.Exchange(ctx, &QueueReserveRoutedOperation, request.Selector, request, &reply)
 	return reply, err
@@ -172,7 +172,8 @@ var QueueTakeOperation = Operation{
 }
 
 // QueueTake: reserve messages as RESERVE does, and return each with its history. The broker may reject it with
-// queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+// queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt. (Q-04, Q-06, Q-13, Q-44, Q-49,
+//
 func QueueTake(ctx context.Context, c Caller, request *wire.QueueTakeRequest) (reply wire.QueueTakeReply, err error) {
 	err = c.Exchange(ctx, &QueueTakeOperation, request.Selector, request, &reply)
 	return reply, err

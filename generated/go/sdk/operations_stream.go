@@ -23,7 +23,7 @@ var StreamBeginOperation = Operation{
 }
 
 // StreamBegin: open an append session on one resource. The broker may reject it with stream.invalid_selector,
-// stream.busy, stream.unauthorized, stream.session_already_active. (S-10, S-19, S-35)
+// stream.busy, stream.unauthorized, stream.session_already_active, storage.corrupt. (S-10, S-19, S-35)
 func StreamBegin(ctx context.Context, c Caller, request *wire.StreamBeginRequest) (reply wire.StreamBeginReply, err error) {
 	err = c.Exchange(ctx, &StreamBeginOperation, request.Route, request, &reply)
 	return reply, err
@@ -96,8 +96,8 @@ var StreamReadOperation = Operation{
 }
 
 // StreamRead: read one page of the logs that match. The broker may reject it with stream.invalid_selector, stream.busy,
-// stream.unauthorized, stream.invalid_read_bound, stream.filter_unsupported_version, stream.filter_invalid_payload.
-// (S-20, S-21, S-32, S-33)
+// stream.unauthorized, stream.invalid_read_bound, stream.filter_unsupported_version, stream.filter_invalid_payload,
+// storage.corrupt. (S-20, S-21, S-32, S-33)
 func StreamRead(ctx context.Context, c Caller, request *wire.StreamReadRequest) (reply wire.StreamReadReply, err error) {
 	err = c.Exchange(ctx, &StreamReadOperation, request.Selector, request, &reply)
 	return reply, err
@@ -114,7 +114,7 @@ var StreamReadGlobalOperation = Operation{
 
 // StreamReadGlobal: READ with a selector whose realm is a wildcard. The broker may reject it with
 // stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_read_bound,
-// stream.filter_unsupported_version, stream.filter_invalid_payload. (S-20, S-21, S-32, S-33)
+// stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt. (S-20, S-21, S-32, S-33)
 func StreamReadGlobal(ctx context.Context, c Caller, request *wire.StreamReadGlobalRequest) (reply wire.StreamReadGlobalReply, err error) {
 	err = c.Exchange(ctx, &StreamReadGlobalOperation, request.Selector, request, &reply)
 	return reply, err
@@ -130,7 +130,7 @@ var StreamLastOperation = Operation{
 }
 
 // StreamLast: read the latest record of a resource. The broker may reject it with stream.invalid_selector, stream.busy,
-// stream.unauthorized. (S-40, S-41)
+// stream.unauthorized, storage.corrupt. (S-40, S-41)
 func StreamLast(ctx context.Context, c Caller, request *wire.StreamLastRequest) (reply wire.StreamLastReply, err error) {
 	err = c.Exchange(ctx, &StreamLastOperation, request.Route, request, &reply)
 	return reply, err
@@ -146,7 +146,7 @@ var StreamGetMetadataOperation = Operation{
 }
 
 // StreamGetMetadata: describe a resource. The broker may reject it with stream.invalid_selector, stream.busy,
-// stream.unauthorized. (S-40, S-41, S-42)
+// stream.unauthorized, storage.corrupt. (S-40, S-41, S-42)
 func StreamGetMetadata(ctx context.Context, c Caller, request *wire.StreamGetMetadataRequest) (reply wire.StreamGetMetadataReply, err error) {
 	err = c.Exchange(ctx, &StreamGetMetadataOperation, request.Route, request, &reply)
 	return reply, err
@@ -179,6 +179,96 @@ var StreamUnsubscribeOperation = Operation{
 // with stream.invalid_selector, stream.unauthorized, stream.busy. (W-95)
 func StreamUnsubscribe(ctx context.Context, c Caller, request *wire.StreamUnsubscribeRequest) (reply wire.StreamUnsubscribeReply, err error) {
 	err = c.Exchange(ctx, &StreamUnsubscribeOperation, request.Selector, request, &reply)
+	return reply, err
+}
+
+// StreamAppendBatchOperation is what is known of StreamAppendBatch.
+var StreamAppendBatchOperation = Operation{
+	Check:  checkStreamRoute,
+	Domain: "stream",
+	Name:   "stream.append_batch",
+	Type:   wire.TypeStreamAppendBatch,
+}
+
+// StreamAppendBatch: append records to one resource, all or none, without an append session. The broker may reject it
+// with stream.invalid_selector, stream.busy, stream.unauthorized, stream.session_already_active,
+// stream.concurrency_conflict, stream.record_too_large, stream.backend_error, request.cancelled, storage.corrupt.
+// (S-12, S-17)
+func StreamAppendBatch(ctx context.Context, c Caller, request *wire.StreamAppendBatchRequest) (reply wire.StreamAppendBatchReply, err error) {
+	err = c.Exchange(ctx, &StreamAppendBatchOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// StreamFetchOperation is what is known of StreamFetch.
+var StreamFetchOperation = Operation{
+	Check:    checkStreamSelector,
+	Domain:   "stream",
+	Name:     "stream.fetch",
+	ReadOnly: true,
+	Type:     wire.TypeStreamFetch,
+}
+
+// StreamFetch: read one page of the logs that match, and wait if there is nothing to read. The broker may reject it
+// with stream.invalid_selector, stream.busy, stream.unauthorized, stream.filter_unsupported_version,
+// stream.filter_invalid_payload, stream.log_replaced, stream.records_removed, request.cancelled, storage.corrupt.
+// (S-20, S-33)
+func StreamFetch(ctx context.Context, c Caller, request *wire.StreamFetchRequest) (reply wire.StreamFetchReply, err error) {
+	err = c.Exchange(ctx, &StreamFetchOperation, request.Selector, request, &reply)
+	return reply, err
+}
+
+// StreamDeleteOperation is what is known of StreamDelete.
+var StreamDeleteOperation = Operation{
+	Check:  checkStreamRoute,
+	Domain: "stream",
+	Name:   "stream.delete",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapOneRequest
+		return needs
+	},
+	Type: wire.TypeStreamDelete,
+}
+
+// StreamDelete: remove a resource with all its records. The broker may reject it with stream.invalid_selector,
+// stream.busy, stream.unauthorized, stream.session_already_active, stream.backend_error. (S-34)
+func StreamDelete(ctx context.Context, c Caller, request *wire.StreamDeleteRequest) (reply wire.StreamDeleteReply, err error) {
+	err = c.Exchange(ctx, &StreamDeleteOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// StreamBeginWaitOperation is what is known of StreamBeginWait.
+var StreamBeginWaitOperation = Operation{
+	Check:  checkStreamRoute,
+	Domain: "stream",
+	Name:   "stream.begin_wait",
+	Type:   wire.TypeStreamBeginWait,
+}
+
+// StreamBeginWait: open an append session, and wait for the resource if it has one. The broker may reject it with
+// stream.invalid_selector, stream.busy, stream.unauthorized, stream.session_already_active, request.cancelled,
+// storage.corrupt. (S-10, S-19)
+func StreamBeginWait(ctx context.Context, c Caller, request *wire.StreamBeginWaitRequest) (reply wire.StreamBeginWaitReply, err error) {
+	err = c.Exchange(ctx, &StreamBeginWaitOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// StreamLocateOperation is what is known of StreamLocate.
+var StreamLocateOperation = Operation{
+	Check:  checkStreamSelector,
+	Domain: "stream",
+	Name:   "stream.locate",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapOneRequest
+		return needs
+	},
+	ReadOnly: true,
+	Type:     wire.TypeStreamLocate,
+}
+
+// StreamLocate: find the position of the end, or of a time. The broker may reject it with stream.invalid_selector,
+// stream.busy, stream.unauthorized, storage.corrupt. (S-20)
+func StreamLocate(ctx context.Context, c Caller, request *wire.StreamLocateRequest) (reply wire.StreamLocateReply, err error) {
+	err = c.Exchange(ctx, &StreamLocateOperation, request.Selector, request, &reply)
 	return reply, err
 }
 

@@ -21,6 +21,7 @@ const (
 	CodeKVInvalidSubscriptionPattern       = "kv.invalid_subscription_pattern"       // the pattern is invalid
 	CodeKVSubscriptionLimit                = "kv.subscription_limit"                 // too many subscriptions in this session
 	CodeKVBusy                             = "kv.busy"                               // not accepted, mailbox or transaction table full
+	CodeKVVersionConflict                  = "kv.version_conflict"                   // the key does not have the expected version
 	CodeStreamConcurrencyConflict          = "stream.concurrency_conflict"           // expected offset is not the next offset
 	CodeStreamSessionAlreadyActive         = "stream.session_already_active"         // another append session holds the resource
 	CodeStreamSessionNotFound              = "stream.session_not_found"              // unknown, foreign or finished append session
@@ -34,6 +35,8 @@ const (
 	CodeStreamBackendError                 = "stream.backend_error"                  // storage failure; the request may have been applied
 	CodeStreamRecordTooLarge               = "stream.record_too_large"               // a record is too large for a READ reply, or the uncommitted batch is over its limit
 	CodeStreamBusy                         = "stream.busy"                           // not accepted, mailbox or session table full
+	CodeStreamLogReplaced                  = "stream.log_replaced"                   // the data was restored or replaced, so the reader's position is not valid
+	CodeStreamRecordsRemoved               = "stream.records_removed"                // records at the reader's position were removed, and it asked to fail then
 	CodeNoticeInvalidRoute                 = "notice.invalid_route"                  // PUBLISH route or size invalid
 	CodeNoticeInvalidPattern               = "notice.invalid_pattern"                // pattern invalid, malformed request
 	CodeNoticeSubscriptionLimit            = "notice.subscription_limit"             // too many subscriptions in this session
@@ -89,7 +92,13 @@ const (
 	CodeScheduleUnauthorized               = "schedule.unauthorized"                 // permission denied
 	CodeScheduleBackendError               = "schedule.backend_error"                // the broker is overloaded and did not execute the request
 	CodeScheduleTimeout                    = "schedule.timeout"                      // the request timed out and may have been applied
+	CodeCommitBadRequest                   = "commit.bad_request"                    // malformed request, no parts, or an invalid lease route
+	CodeCommitBusy                         = "commit.busy"                           // the broker is overloaded or full and did not execute the request
+	CodeCommitBackendError                 = "commit.backend_error"                  // storage failure; the request may have been applied
+	CodeCommitFenced                       = "commit.fenced"                         // the lease is not held with that fencing token in that broker lifetime
+	CodeCommitUnauthorized                 = "commit.unauthorized"                   // no write permission on the lease
 	CodeRequestCancelled                   = "request.cancelled"                     // cancelled by CANCEL
+	CodeStorageCorrupt                     = "storage.corrupt"                       // the stored data that the request needs is damaged
 	CodeSubSlowConsumer                    = "sub.slow_consumer"                     // the subscriber did not read its notifications fast enough
 	CodeSubBrokerError                     = "sub.broker_error"                      // a domain failed or was stopped (E-12) and dropped the registration
 	CodeGoawayShutdown                     = "goaway.shutdown"                       // the broker is shutting down
@@ -159,6 +168,9 @@ const (
 	ClassQueueError         = "QueueError"         // An error from the queue domain.
 	ClassRpcError           = "RpcError"           // An error from the RPC domain.
 	ClassScheduleError      = "ScheduleError"      // An error from the schedule domain.
+	ClassCommitError        = "CommitError"        // An error of a commit as a whole.
+	ClassKvVersionConflict  = "KvVersionConflict"  // A key does not have the expected version.
+	ClassStorageCorrupt     = "StorageCorrupt"     // The broker's stored data is damaged.
 	ClassSelectorInvalid    = "SelectorInvalid"    // A selector is invalid.
 	ClassSubscriptionLimit  = "SubscriptionLimit"  // The subscription limit is reached.
 	ClassCursorInvalid      = "CursorInvalid"      // A cursor is no longer usable, with its reason.
@@ -259,6 +271,11 @@ const (
 	OpRPCSend            = "rpc.send"             // Send one response frame.
 	OpKVView             = "kv.view"              // Run a read-only transaction.
 	OpKVUpdate           = "kv.update"            // Run a read-write transaction.
+	OpKVGet              = "kv.get"               // Read one key.
+	OpKVPut              = "kv.put"               // Set one key.
+	OpKVInsert           = "kv.insert"            // Set one key that is absent.
+	OpKVDelete           = "kv.delete"            // Remove one key.
+	OpCommit             = "commit"               // Change keys, streams and queues, all or nothing.
 	OpKVSubscribe        = "kv.subscribe"         // Subscribe to commit notifications.
 	OpQueueReceive       = "queue.receive"        // Reserve messages.
 	OpQueueExtend        = "queue.extend"         // Replace the expiry of a reservation.
@@ -278,6 +295,8 @@ const (
 	OpQueuePeek          = "queue.peek"           // Read one page of a queue's messages without reserving them.
 	OpQueueCancel        = "queue.cancel"         // Remove a message that is ready or delayed.
 	OpQueueReadBody      = "queue.read_body"      // Read the body of one message, in any state.
+	OpStreamDelete       = "stream.delete"        // Remove a resource with all its records.
+	OpStreamLocate       = "stream.locate"        // Find the position of the end, or of a time.
 	OpScheduleCreate     = "schedule.create"      // Store a definition, in place of one with the same route.
 	OpScheduleCancel     = "schedule.cancel"      // Remove a definition. One that does not exist counts as removed.
 	OpScheduleCreateMany = "schedule.create_many" // Store several definitions, all or none. Access is needed to every route.
@@ -311,21 +330,22 @@ const (
 
 // Names of events.
 const (
-	EventConnected          = "fitz.connected"            // A session was opened; the count is its number.
-	EventConnectionLost     = "fitz.connection_lost"      // A session ended.
-	EventConnectFailed      = "fitz.connect_failed"       // An attempt to connect failed; the count is how many in a row.
-	EventLeaseRenewed       = "fitz.lease.renewed"        // A lease was renewed.
-	EventLeaseRenewFailed   = "fitz.lease.renew_failed"   // A renewal failed and is retried until the deadline.
-	EventLeaseLost          = "fitz.lease.lost"           // A lease was lost.
-	EventLeaseReleaseFailed = "fitz.lease.release_failed" // A lease ended locally, and the broker may not know.
-	EventLeaseLateGrant     = "fitz.lease.late_grant"     // A grant arrived for an abandoned request and is released.
-	EventLeaseLeaked        = "fitz.lease.leaked"         // A lease is still held, but the program no longer references it.
-	EventSubscriptionLost   = "fitz.subscription.lost"    // A subscription ended or has a gap; the count is how many notifications were dropped.
-	EventObserverState      = "fitz.observer.state"       // An observer changed state; the error gives the cause.
-	EventRPCHandlerFailed   = "fitz.rpc.handler_failed"   // A handler failed or panicked; the error is the handler's.
-	EventRPCRestoreFailed   = "fitz.rpc.restore_failed"   // A worker could not register in a new session and is retrying.
-	EventQueueHandlerFailed = "fitz.queue.handler_failed" // A handler failed or panicked; the error is the handler's.
-	EventQueueRequestFailed = "fitz.queue.request_failed" // A consumer's request failed; any affected message is redelivered.
+	EventConnected            = "fitz.connected"              // A session was opened; the count is its number.
+	EventConnectionLost       = "fitz.connection_lost"        // A session ended.
+	EventConnectFailed        = "fitz.connect_failed"         // An attempt to connect failed; the count is how many in a row.
+	EventLeaseRenewed         = "fitz.lease.renewed"          // A lease was renewed.
+	EventLeaseRenewFailed     = "fitz.lease.renew_failed"     // A renewal failed and is retried until the deadline.
+	EventLeaseLost            = "fitz.lease.lost"             // A lease was lost.
+	EventLeaseReleaseFailed   = "fitz.lease.release_failed"   // A lease ended locally, and the broker may not know.
+	EventLeaseLateGrant       = "fitz.lease.late_grant"       // A grant arrived for an abandoned request and is released.
+	EventLeaseLeaked          = "fitz.lease.leaked"           // A lease is still held, but the program no longer references it.
+	EventSubscriptionLost     = "fitz.subscription.lost"      // A subscription ended or has a gap; the count is how many notifications were dropped.
+	EventObserverState        = "fitz.observer.state"         // An observer changed state; the error gives the cause.
+	EventRPCHandlerFailed     = "fitz.rpc.handler_failed"     // A handler failed or panicked; the error is the handler's.
+	EventRPCRestoreFailed     = "fitz.rpc.restore_failed"     // A worker could not register in a new session and is retrying.
+	EventQueueHandlerFailed   = "fitz.queue.handler_failed"   // A handler failed or panicked; the error is the handler's.
+	EventQueueRequestFailed   = "fitz.queue.request_failed"   // A consumer's request failed; any affected message is redelivered.
+	EventStreamRecordsRemoved = "fitz.stream.records_removed" // A reader passed over records that were removed before it read them; the count is how many.
 )
 
 // TelemetrySystem is the value of AttributeSystem, SpanPrefix what the name of a span has in front of that of its
@@ -359,6 +379,9 @@ var ClassParents = map[string]string{
 	ClassQueueError:         ClassServerError,
 	ClassRpcError:           ClassServerError,
 	ClassScheduleError:      ClassServerError,
+	ClassCommitError:        ClassServerError,
+	ClassKvVersionConflict:  ClassKvError,
+	ClassStorageCorrupt:     ClassServerError,
 	ClassSelectorInvalid:    ClassServerError,
 	ClassSubscriptionLimit:  ClassServerError,
 	ClassCursorInvalid:      ClassServerError,
@@ -390,6 +413,7 @@ var CodeClasses = map[string]string{
 	CodeKVInvalidSubscriptionPattern:       ClassSelectorInvalid,
 	CodeKVSubscriptionLimit:                ClassSubscriptionLimit,
 	CodeKVBusy:                             ClassBrokerUnavailable,
+	CodeKVVersionConflict:                  ClassKvVersionConflict,
 	CodeStreamConcurrencyConflict:          ClassStreamError,
 	CodeStreamSessionAlreadyActive:         ClassStreamError,
 	CodeStreamSessionNotFound:              ClassStreamError,
@@ -403,6 +427,8 @@ var CodeClasses = map[string]string{
 	CodeStreamBackendError:                 ClassStreamError,
 	CodeStreamRecordTooLarge:               ClassStreamError,
 	CodeStreamBusy:                         ClassBrokerUnavailable,
+	CodeStreamLogReplaced:                  ClassStreamError,
+	CodeStreamRecordsRemoved:               ClassStreamError,
 	CodeNoticeInvalidRoute:                 ClassNoticeError,
 	CodeNoticeInvalidPattern:               ClassSelectorInvalid,
 	CodeNoticeSubscriptionLimit:            ClassSubscriptionLimit,
@@ -458,7 +484,13 @@ var CodeClasses = map[string]string{
 	CodeScheduleUnauthorized:               ClassUnauthorized,
 	CodeScheduleBackendError:               ClassBrokerUnavailable,
 	CodeScheduleTimeout:                    ClassScheduleError,
+	CodeCommitBadRequest:                   ClassCommitError,
+	CodeCommitBusy:                         ClassBrokerUnavailable,
+	CodeCommitBackendError:                 ClassCommitError,
+	CodeCommitFenced:                       ClassLeaseFenced,
+	CodeCommitUnauthorized:                 ClassUnauthorized,
 	CodeRequestCancelled:                   ClassRequestCancelled,
+	CodeStorageCorrupt:                     ClassStorageCorrupt,
 	CodeSubSlowConsumer:                    ClassSubscriptionLost,
 	CodeSubBrokerError:                     ClassSubscriptionLost,
 	CodeGoawayShutdown:                     ClassConnectionDraining,
@@ -489,6 +521,7 @@ var CodeClasses = map[string]string{
 	"lease":                                ClassLeaseError,
 	"rpc":                                  ClassRpcError,
 	"schedule":                             ClassScheduleError,
+	"commit":                               ClassCommitError,
 }
 
 // Condition is what a condition that the SDK finds by itself means.
@@ -523,6 +556,7 @@ const (
 	DomainQueue    = 2
 	DomainStream   = 6
 	DomainSchedule = 7
+	DomainCommit   = 8
 )
 
 // Scheme begins an address for TCP. A port and a path that an address leaves out are those of the default listeners.

@@ -32,10 +32,14 @@ const (
 	CapScheduleJobs Capabilities = 1 << 20
 	// CapSlowHandlers: a cancelled RPC handler that runs on keeps its credit and does not cost its session.
 	CapSlowHandlers Capabilities = 1 << 21
+	// CapOneRequest: KV and stream operations in one request, with versions, expiry and waiting.
+	CapOneRequest Capabilities = 1 << 22
+	// CapCommits: one commit across keyspaces, streams and queues.
+	CapCommits Capabilities = 1 << 23
 )
 
 // AnnouncedCapabilities are the bits that a broker of this specification announces.
-const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapJobs | CapScheduleJobs | CapSlowHandlers
+const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits
 
 // Has reports whether all bits of other are set.
 func (c Capabilities) Has(other Capabilities) bool {
@@ -73,6 +77,10 @@ func capabilityName(bit Capabilities) string {
 		return "schedule_jobs"
 	case CapSlowHandlers:
 		return "slow_handlers"
+	case CapOneRequest:
+		return "one_request"
+	case CapCommits:
+		return "commits"
 	}
 	return "bit " + strconv.Itoa(bits.TrailingZeros32(uint32(bit)))
 }

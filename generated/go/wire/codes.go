@@ -27,6 +27,7 @@ const (
 	CodeKVInvalidSubscriptionPattern       Code = 1012 // the pattern is invalid
 	CodeKVSubscriptionLimit                Code = 1013 // too many subscriptions in this session
 	CodeKVBusy                             Code = 1014 // not accepted, mailbox or transaction table full
+	CodeKVVersionConflict                  Code = 1015 // the key does not have the expected version
 	CodeStreamConcurrencyConflict          Code = 2001 // expected offset is not the next offset
 	CodeStreamSessionAlreadyActive         Code = 2002 // another append session holds the resource
 	CodeStreamSessionNotFound              Code = 2003 // unknown, foreign or finished append session
@@ -40,6 +41,8 @@ const (
 	CodeStreamBackendError                 Code = 2012 // storage failure; the request may have been applied
 	CodeStreamRecordTooLarge               Code = 2013 // a record is too large for a READ reply, or the uncommitted batch is over its limit
 	CodeStreamBusy                         Code = 2014 // not accepted, mailbox or session table full
+	CodeStreamLogReplaced                  Code = 2015 // the data was restored or replaced, so the reader's position is not valid
+	CodeStreamRecordsRemoved               Code = 2016 // records at the reader's position were removed, and it asked to fail then
 	CodeNoticeInvalidRoute                 Code = 3001 // PUBLISH route or size invalid
 	CodeNoticeInvalidPattern               Code = 3002 // pattern invalid, malformed request
 	CodeNoticeSubscriptionLimit            Code = 3003 // too many subscriptions in this session
@@ -95,7 +98,13 @@ const (
 	CodeScheduleUnauthorized               Code = 7009 // permission denied
 	CodeScheduleBackendError               Code = 7010 // the broker is overloaded and did not execute the request
 	CodeScheduleTimeout                    Code = 7011 // the request timed out and may have been applied
+	CodeCommitBadRequest                   Code = 8001 // malformed request, no parts, or an invalid lease route
+	CodeCommitBusy                         Code = 8002 // the broker is overloaded or full and did not execute the request
+	CodeCommitBackendError                 Code = 8003 // storage failure; the request may have been applied
+	CodeCommitFenced                       Code = 8004 // the lease is not held with that fencing token in that broker lifetime
+	CodeCommitUnauthorized                 Code = 8009 // no write permission on the lease
 	CodeRequestCancelled                   Code = 9001 // cancelled by CANCEL
+	CodeStorageCorrupt                     Code = 9002 // the stored data that the request needs is damaged
 	CodeSubSlowConsumer                    Code = 9101 // the subscriber did not read its notifications fast enough
 	CodeSubBrokerError                     Code = 9102 // a domain failed or was stopped (E-12) and dropped the registration
 	CodeGoawayShutdown                     Code = 9201 // the broker is shutting down
@@ -156,6 +165,7 @@ var Codes = []CodeInfo{
 	{Code: CodeKVInvalidSubscriptionPattern, Name: "KV_INVALID_SUBSCRIPTION_PATTERN", Text: "kv.invalid_subscription_pattern", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SelectorInvalid", Doc: "the pattern is invalid"},
 	{Code: CodeKVSubscriptionLimit, Name: "KV_SUBSCRIPTION_LIMIT", Text: "kv.subscription_limit", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SubscriptionLimit", Doc: "too many subscriptions in this session"},
 	{Code: CodeKVBusy, Name: "KV_BUSY", Text: "kv.busy", Domain: "kv", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "BrokerUnavailable", Doc: "not accepted, mailbox or transaction table full"},
+	{Code: CodeKVVersionConflict, Name: "KV_VERSION_CONFLICT", Text: "kv.version_conflict", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "KvVersionConflict", Doc: "the key does not have the expected version"},
 	{Code: CodeStreamConcurrencyConflict, Name: "STREAM_CONCURRENCY_CONFLICT", Text: "stream.concurrency_conflict", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "expected offset is not the next offset"},
 	{Code: CodeStreamSessionAlreadyActive, Name: "STREAM_SESSION_ALREADY_ACTIVE", Text: "stream.session_already_active", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "another append session holds the resource"},
 	{Code: CodeStreamSessionNotFound, Name: "STREAM_SESSION_NOT_FOUND", Text: "stream.session_not_found", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "unknown, foreign or finished append session"},
@@ -169,6 +179,8 @@ var Codes = []CodeInfo{
 	{Code: CodeStreamBackendError, Name: "STREAM_BACKEND_ERROR", Text: "stream.backend_error", Domain: "stream", Retry: RetryNever, Outcome: OutcomeUnknown, Class: "StreamError", Doc: "storage failure; the request may have been applied"},
 	{Code: CodeStreamRecordTooLarge, Name: "STREAM_RECORD_TOO_LARGE", Text: "stream.record_too_large", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "a record is too large for a READ reply, or the uncommitted batch is over its limit"},
 	{Code: CodeStreamBusy, Name: "STREAM_BUSY", Text: "stream.busy", Domain: "stream", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "BrokerUnavailable", Doc: "not accepted, mailbox or session table full"},
+	{Code: CodeStreamLogReplaced, Name: "STREAM_LOG_REPLACED", Text: "stream.log_replaced", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "the data was restored or replaced, so the reader's position is not valid"},
+	{Code: CodeStreamRecordsRemoved, Name: "STREAM_RECORDS_REMOVED", Text: "stream.records_removed", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "records at the reader's position were removed, and it asked to fail then"},
 	{Code: CodeNoticeInvalidRoute, Name: "NOTICE_INVALID_ROUTE", Text: "notice.invalid_route", Domain: "notice", Retry: RetryNever, Outcome: OutcomeRejected, Class: "NoticeError", Doc: "PUBLISH route or size invalid"},
 	{Code: CodeNoticeInvalidPattern, Name: "NOTICE_INVALID_PATTERN", Text: "notice.invalid_pattern", Domain: "notice", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SelectorInvalid", Doc: "pattern invalid, malformed request"},
 	{Code: CodeNoticeSubscriptionLimit, Name: "NOTICE_SUBSCRIPTION_LIMIT", Text: "notice.subscription_limit", Domain: "notice", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SubscriptionLimit", Doc: "too many subscriptions in this session"},
@@ -224,7 +236,13 @@ var Codes = []CodeInfo{
 	{Code: CodeScheduleUnauthorized, Name: "SCHEDULE_UNAUTHORIZED", Text: "schedule.unauthorized", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeRejected, Class: "Unauthorized", Doc: "permission denied"},
 	{Code: CodeScheduleBackendError, Name: "SCHEDULE_BACKEND_ERROR", Text: "schedule.backend_error", Domain: "schedule", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "BrokerUnavailable", Doc: "the broker is overloaded and did not execute the request"},
 	{Code: CodeScheduleTimeout, Name: "SCHEDULE_TIMEOUT", Text: "schedule.timeout", Domain: "schedule", Retry: RetryNever, Outcome: OutcomeUnknown, Class: "ScheduleError", Doc: "the request timed out and may have been applied"},
+	{Code: CodeCommitBadRequest, Name: "COMMIT_BAD_REQUEST", Text: "commit.bad_request", Domain: "commit", Retry: RetryNever, Outcome: OutcomeRejected, Class: "CommitError", Doc: "malformed request, no parts, or an invalid lease route"},
+	{Code: CodeCommitBusy, Name: "COMMIT_BUSY", Text: "commit.busy", Domain: "commit", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "BrokerUnavailable", Doc: "the broker is overloaded or full and did not execute the request"},
+	{Code: CodeCommitBackendError, Name: "COMMIT_BACKEND_ERROR", Text: "commit.backend_error", Domain: "commit", Retry: RetryNever, Outcome: OutcomeUnknown, Class: "CommitError", Doc: "storage failure; the request may have been applied"},
+	{Code: CodeCommitFenced, Name: "COMMIT_FENCED", Text: "commit.fenced", Domain: "commit", Retry: RetryNever, Outcome: OutcomeRejected, Class: "LeaseFenced", Doc: "the lease is not held with that fencing token in that broker lifetime"},
+	{Code: CodeCommitUnauthorized, Name: "COMMIT_UNAUTHORIZED", Text: "commit.unauthorized", Domain: "commit", Retry: RetryNever, Outcome: OutcomeRejected, Class: "Unauthorized", Doc: "no write permission on the lease"},
 	{Code: CodeRequestCancelled, Name: "REQUEST_CANCELLED", Text: "request.cancelled", Domain: "session", Retry: RetryNever, Outcome: OutcomeRejected, Class: "RequestCancelled", Doc: "cancelled by CANCEL"},
+	{Code: CodeStorageCorrupt, Name: "STORAGE_CORRUPT", Text: "storage.corrupt", Domain: "session", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StorageCorrupt", Doc: "the stored data that the request needs is damaged"},
 	{Code: CodeSubSlowConsumer, Name: "SUB_SLOW_CONSUMER", Text: "sub.slow_consumer", Domain: "session", Retry: RetryImmediate, Class: "SubscriptionLost", Doc: "the subscriber did not read its notifications fast enough"},
 	{Code: CodeSubBrokerError, Name: "SUB_BROKER_ERROR", Text: "sub.broker_error", Domain: "session", Retry: RetryBackoff, Class: "SubscriptionLost", Doc: "a domain failed or was stopped (E-12) and dropped the registration"},
 	{Code: CodeGoawayShutdown, Name: "GOAWAY_SHUTDOWN", Text: "goaway.shutdown", Domain: "session", Retry: RetryReconnect, Class: "ConnectionDraining", Doc: "the broker is shutting down"},

@@ -64,6 +64,103 @@ func (e KVPersistence) Known() bool {
 	return e <= KVPersistenceSync
 }
 
+// KVVerb: what a WRITE does. The enumeration is closed: unknown numbers are malformed (D-6).
+type KVVerb uint8
+
+// The values of KVVerb.
+const (
+	// KVVerbPut: set the value.
+	KVVerbPut KVVerb = 0
+	// KVVerbInsert: set the value of a key that is absent.
+	KVVerbInsert KVVerb = 1
+	// KVVerbRemove: remove the key.
+	KVVerbRemove KVVerb = 2
+)
+
+// String returns the name of the value as the specification writes it.
+func (e KVVerb) String() string {
+	switch e {
+	case KVVerbPut:
+		return "put"
+	case KVVerbInsert:
+		return "insert"
+	case KVVerbRemove:
+		return "remove"
+	}
+	return "unknown " + strconv.FormatUint(uint64(e), 10)
+}
+
+// Known reports whether the number belongs to the enumeration.
+func (e KVVerb) Known() bool {
+	return e <= KVVerbRemove
+}
+
+// KVRow is a part of other values. A value with its version.
+type KVRow struct {
+	// The version; not 0.
+	Version uint64
+	// The value; at most record_value_max bytes.
+	Value []byte
+}
+
+// Sizes of a KVRow on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVRowMinSize = 12
+	KVRowMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *KVRow) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueKVRow)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *KVRow) DecodeValue(value []byte) error {
+	var v KVRowView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVRow) write(w *codec.Writer) {
+	w.U64(m.Version)
+	w.NonZero(&fieldKVRowVersion, m.Version)
+	w.Bytes(&fieldKVRowValue, m.Value, bounds.RecordValueMax)
+}
+
+// KVRowView is a KVRow whose text, bytes and lists alias the value that it was read from.
+type KVRowView struct {
+	Version uint64
+	Value   []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *KVRowView) DecodeValue(value []byte) error {
+	*v = KVRowView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueKVRow)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVRowView) Owned() KVRow {
+	return KVRow{
+		Version: v.Version,
+		Value:   append([]byte(nil), v.Value...),
+	}
+}
+
+func (v *KVRowView) read(r *codec.Reader) {
+	v.Version = r.U64(&fieldKVRowVersion)
+	r.NonZero(&fieldKVRowVersion, v.Version)
+	v.Value = r.Bytes(&fieldKVRowValue, bounds.RecordValueMax)
+}
+
 // KVPair is a part of other values. One key with its value.
 type KVPair struct {
 	// The key; at most record_value_max bytes.
@@ -1774,7 +1871,520 @@ func (*KVUnsubscribeReplyView) read(r *codec.Reader) {
 	r.Const(&statusKVUnsubscribeReply, uint64(r.U8(&statusKVUnsubscribeReply)), statusSuccess)
 }
 
-// KVNotify is the value of kv.notify (message 111). A transaction has changed a keyspace.
+// KVReadRequest asks for kv.read (message 112). Read one key without a transaction.
+//
+// Rules: K-20.
+type KVReadRequest struct {
+	// The keyspace; at most route_bytes_max bytes.
+	Route string
+	// The key; at most kv_key_bytes_max bytes.
+	Key []byte
+}
+
+// Sizes of a KVReadRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVReadRequestMinSize = 8
+	KVReadRequestMaxSize = 20488
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was. Bounds have their
+// defaults.
+func (m *KVReadRequest) AppendValue(dst []byte) ([]byte, error) {
+	return m.AppendValueWithin(dst, &defaultLimits)
+}
+
+// AppendValueWithin is AppendValue with the bounds that an operator chose.
+func (m *KVReadRequest) AppendValueWithin(dst []byte, limits *bounds.Limits) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeKVInvalidRoute))
+	m.write(&w, limits)
+	return w.Finish(&valueKVReadRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was. Bounds
+// have their defaults.
+func (m *KVReadRequest) DecodeValue(value []byte) error {
+	return m.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (m *KVReadRequest) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	var v KVReadRequestView
+	if err := v.DecodeValueWithin(value, limits); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVReadRequest) write(w *codec.Writer, limits *bounds.Limits) {
+	w.Route(&fieldKVReadRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldKVReadRequestKey, m.Key, int(limits.KVKeyBytesMax))
+}
+
+// KVReadRequestView is a KVReadRequest whose text, bytes and lists alias the value that it was read from.
+type KVReadRequestView struct {
+	Route []byte
+	Key   []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete. Bounds have their defaults.
+func (v *KVReadRequestView) DecodeValue(value []byte) error {
+	return v.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (v *KVReadRequestView) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	*v = KVReadRequestView{}
+	r := codec.NewReader(value, uint32(CodeKVInvalidRoute))
+	v.read(&r, limits)
+	return r.Finish(&valueKVReadRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVReadRequestView) Owned() KVReadRequest {
+	return KVReadRequest{
+		Route: string(v.Route),
+		Key:   append([]byte(nil), v.Key...),
+	}
+}
+
+func (v *KVReadRequestView) read(r *codec.Reader, limits *bounds.Limits) {
+	v.Route = r.Route(&fieldKVReadRequestRoute, bounds.RouteBytesMax)
+	v.Key = r.Bytes(&fieldKVReadRequestKey, int(limits.KVKeyBytesMax))
+}
+
+// KVReadReply is the success of kv.read (message 112).
+//
+// Rules: K-20.
+type KVReadReply struct {
+	// Of a key that is present; on the wire only with HasRow.
+	Row    KVRow
+	HasRow bool
+	// When the key expires, or 0 if it does not; left out when it is 0.
+	ExpiresAt uint64
+}
+
+// Sizes of a KVReadReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVReadReplyMinSize = 2
+	KVReadReplyMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *KVReadReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueKVReadReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *KVReadReply) DecodeValue(value []byte) error {
+	var v KVReadReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVReadReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.Bool(m.HasRow)
+	if m.HasRow {
+		m.Row.write(w)
+	}
+	if m.ExpiresAt != 0 {
+		w.U64(m.ExpiresAt)
+	}
+}
+
+// KVReadReplyView is a KVReadReply whose text, bytes and lists alias the value that it was read from.
+type KVReadReplyView struct {
+	Row       KVRowView
+	HasRow    bool
+	ExpiresAt uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *KVReadReplyView) DecodeValue(value []byte) error {
+	*v = KVReadReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueKVReadReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVReadReplyView) Owned() KVReadReply {
+	return KVReadReply{
+		Row:       v.Row.Owned(),
+		HasRow:    v.HasRow,
+		ExpiresAt: v.ExpiresAt,
+	}
+}
+
+func (v *KVReadReplyView) read(r *codec.Reader) {
+	r.Const(&statusKVReadReply, uint64(r.U8(&statusKVReadReply)), statusSuccess)
+	if v.HasRow = r.Bool(&fieldKVReadReplyRow); v.HasRow {
+		v.Row.read(r)
+	}
+	if r.More() {
+		v.ExpiresAt = r.U64(&fieldKVReadReplyExpiresAt)
+	}
+}
+
+// KVWriteRequest asks for kv.write (message 113). Put, insert or delete one key without a transaction.
+//
+// Rules: K-07, K-18, K-19.
+type KVWriteRequest struct {
+	// The keyspace; at most route_bytes_max bytes.
+	Route string
+	// The key; at most kv_key_bytes_max bytes.
+	Key []byte
+	// The value, within kv_value_bytes_max. It is empty for a delete; at most record_value_max bytes.
+	Value []byte
+	// What to do.
+	Verb KVVerb
+	// Reply after the fsync.
+	Sync bool
+	// How long to wait for the keyspace; in milliseconds, more than writer_wait_ms_max counts as that.
+	Wait uint32
+	// How long the key lives. Not for a delete; in milliseconds, 1 to kv_ttl_ms_max, on the wire only with HasTTL.
+	TTL    uint64
+	HasTTL bool
+	// The version that the key must have, or 0 if it must be absent. Not for an insert; on the wire only with HasIfVersion.
+	IfVersion    uint64
+	HasIfVersion bool
+}
+
+// Sizes of a KVWriteRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVWriteRequestMinSize = 20
+	KVWriteRequestMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was. Bounds have their
+// defaults.
+func (m *KVWriteRequest) AppendValue(dst []byte) ([]byte, error) {
+	return m.AppendValueWithin(dst, &defaultLimits)
+}
+
+// AppendValueWithin is AppendValue with the bounds that an operator chose.
+func (m *KVWriteRequest) AppendValueWithin(dst []byte, limits *bounds.Limits) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeKVInvalidRoute))
+	m.write(&w, limits)
+	return w.Finish(&valueKVWriteRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was. Bounds
+// have their defaults.
+func (m *KVWriteRequest) DecodeValue(value []byte) error {
+	return m.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (m *KVWriteRequest) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	var v KVWriteRequestView
+	if err := v.DecodeValueWithin(value, limits); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVWriteRequest) write(w *codec.Writer, limits *bounds.Limits) {
+	w.Route(&fieldKVWriteRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldKVWriteRequestKey, m.Key, int(limits.KVKeyBytesMax))
+	w.Bytes(&fieldKVWriteRequestValue, m.Value, bounds.RecordValueMax)
+	w.U8(uint8(m.Verb))
+	w.Known(&fieldKVWriteRequestVerb, m.Verb.Known())
+	w.Bool(m.Sync)
+	w.U32(m.Wait)
+	w.Bool(m.HasTTL)
+	if m.HasTTL {
+		w.U64(m.TTL)
+		w.Range(&fieldKVWriteRequestTTL, m.TTL, 1, bounds.KVTTLMsMax)
+	}
+	w.Bool(m.HasIfVersion)
+	if m.HasIfVersion {
+		w.U64(m.IfVersion)
+	}
+}
+
+// KVWriteRequestView is a KVWriteRequest whose text, bytes and lists alias the value that it was read from.
+type KVWriteRequestView struct {
+	Route        []byte
+	Key          []byte
+	Value        []byte
+	Verb         KVVerb
+	Sync         bool
+	Wait         uint32
+	TTL          uint64
+	HasTTL       bool
+	IfVersion    uint64
+	HasIfVersion bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete. Bounds have their defaults.
+func (v *KVWriteRequestView) DecodeValue(value []byte) error {
+	return v.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (v *KVWriteRequestView) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	*v = KVWriteRequestView{}
+	r := codec.NewReader(value, uint32(CodeKVInvalidRoute))
+	v.read(&r, limits)
+	return r.Finish(&valueKVWriteRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVWriteRequestView) Owned() KVWriteRequest {
+	return KVWriteRequest{
+		Route:        string(v.Route),
+		Key:          append([]byte(nil), v.Key...),
+		Value:        append([]byte(nil), v.Value...),
+		Verb:         v.Verb,
+		Sync:         v.Sync,
+		Wait:         v.Wait,
+		TTL:          v.TTL,
+		HasTTL:       v.HasTTL,
+		IfVersion:    v.IfVersion,
+		HasIfVersion: v.HasIfVersion,
+	}
+}
+
+func (v *KVWriteRequestView) read(r *codec.Reader, limits *bounds.Limits) {
+	v.Route = r.Route(&fieldKVWriteRequestRoute, bounds.RouteBytesMax)
+	v.Key = r.Bytes(&fieldKVWriteRequestKey, int(limits.KVKeyBytesMax))
+	v.Value = r.Bytes(&fieldKVWriteRequestValue, bounds.RecordValueMax)
+	v.Verb = KVVerb(r.U8(&fieldKVWriteRequestVerb))
+	r.Known(&fieldKVWriteRequestVerb, v.Verb.Known())
+	v.Sync = r.Bool(&fieldKVWriteRequestSync)
+	v.Wait = r.U32(&fieldKVWriteRequestWait)
+	if v.HasTTL = r.Bool(&fieldKVWriteRequestTTL); v.HasTTL {
+		v.TTL = r.U64(&fieldKVWriteRequestTTL)
+		r.Range(&fieldKVWriteRequestTTL, v.TTL, 1, bounds.KVTTLMsMax)
+	}
+	if v.HasIfVersion = r.Bool(&fieldKVWriteRequestIfVersion); v.HasIfVersion {
+		v.IfVersion = r.U64(&fieldKVWriteRequestIfVersion)
+	}
+}
+
+// EffectiveWait is the Wait that counts: more than writer_wait_ms_max is writer_wait_ms_max.
+func (m *KVWriteRequest) EffectiveWait() uint32 {
+	return min(m.Wait, bounds.WriterWaitMsMax)
+}
+
+// EffectiveWait is the Wait that counts: more than writer_wait_ms_max is writer_wait_ms_max.
+func (m *KVWriteRequestView) EffectiveWait() uint32 {
+	return min(m.Wait, bounds.WriterWaitMsMax)
+}
+
+// KVWriteReply is the success of kv.write (message 113).
+//
+// Rules: K-07, K-18, K-19.
+type KVWriteReply struct {
+	// The key's new version, or 0 after a delete.
+	Version uint64
+}
+
+// Sizes of a KVWriteReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVWriteReplyMinSize = 9
+	KVWriteReplyMaxSize = 9
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *KVWriteReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueKVWriteReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *KVWriteReply) DecodeValue(value []byte) error {
+	var v KVWriteReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVWriteReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.U64(m.Version)
+}
+
+// KVWriteReplyView is a KVWriteReply whose text, bytes and lists alias the value that it was read from.
+type KVWriteReplyView struct {
+	Version uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *KVWriteReplyView) DecodeValue(value []byte) error {
+	*v = KVWriteReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueKVWriteReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVWriteReplyView) Owned() KVWriteReply {
+	return KVWriteReply{
+		Version: v.Version,
+	}
+}
+
+func (v *KVWriteReplyView) read(r *codec.Reader) {
+	r.Const(&statusKVWriteReply, uint64(r.U8(&statusKVWriteReply)), statusSuccess)
+	v.Version = r.U64(&fieldKVWriteReplyVersion)
+}
+
+// KVBeginWaitRequest asks for kv.begin_wait (message 114). Open a read-write transaction, and wait for the keyspace if
+// it has a writer.
+//
+// Rules: K-15, K-21.
+type KVBeginWaitRequest struct {
+	// The keyspace; at most route_bytes_max bytes.
+	Route string
+	// How long to wait for the keyspace; in milliseconds, more than writer_wait_ms_max counts as that.
+	Wait uint32
+}
+
+// Sizes of a KVBeginWaitRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVBeginWaitRequestMinSize = 8
+	KVBeginWaitRequestMaxSize = 4104
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *KVBeginWaitRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeKVInvalidRoute))
+	m.write(&w)
+	return w.Finish(&valueKVBeginWaitRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *KVBeginWaitRequest) DecodeValue(value []byte) error {
+	var v KVBeginWaitRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVBeginWaitRequest) write(w *codec.Writer) {
+	w.Route(&fieldKVBeginWaitRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.U32(m.Wait)
+}
+
+// KVBeginWaitRequestView is a KVBeginWaitRequest whose text, bytes and lists alias the value that it was read from.
+type KVBeginWaitRequestView struct {
+	Route []byte
+	Wait  uint32
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *KVBeginWaitRequestView) DecodeValue(value []byte) error {
+	*v = KVBeginWaitRequestView{}
+	r := codec.NewReader(value, uint32(CodeKVInvalidRoute))
+	v.read(&r)
+	return r.Finish(&valueKVBeginWaitRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVBeginWaitRequestView) Owned() KVBeginWaitRequest {
+	return KVBeginWaitRequest{
+		Route: string(v.Route),
+		Wait:  v.Wait,
+	}
+}
+
+func (v *KVBeginWaitRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldKVBeginWaitRequestRoute, bounds.RouteBytesMax)
+	v.Wait = r.U32(&fieldKVBeginWaitRequestWait)
+}
+
+// EffectiveWait is the Wait that counts: more than writer_wait_ms_max is writer_wait_ms_max.
+func (m *KVBeginWaitRequest) EffectiveWait() uint32 {
+	return min(m.Wait, bounds.WriterWaitMsMax)
+}
+
+// EffectiveWait is the Wait that counts: more than writer_wait_ms_max is writer_wait_ms_max.
+func (m *KVBeginWaitRequestView) EffectiveWait() uint32 {
+	return min(m.Wait, bounds.WriterWaitMsMax)
+}
+
+// KVBeginWaitReply is the success of kv.begin_wait (message 114).
+//
+// Rules: K-15, K-21.
+type KVBeginWaitReply struct {
+	// The transaction.
+	Tx uint64
+}
+
+// Sizes of a KVBeginWaitReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVBeginWaitReplyMinSize = 9
+	KVBeginWaitReplyMaxSize = 9
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *KVBeginWaitReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueKVBeginWaitReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *KVBeginWaitReply) DecodeValue(value []byte) error {
+	var v KVBeginWaitReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVBeginWaitReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.U64(m.Tx)
+}
+
+// KVBeginWaitReplyView is a KVBeginWaitReply whose text, bytes and lists alias the value that it was read from.
+type KVBeginWaitReplyView struct {
+	Tx uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *KVBeginWaitReplyView) DecodeValue(value []byte) error {
+	*v = KVBeginWaitReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueKVBeginWaitReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVBeginWaitReplyView) Owned() KVBeginWaitReply {
+	return KVBeginWaitReply{
+		Tx: v.Tx,
+	}
+}
+
+func (v *KVBeginWaitReplyView) read(r *codec.Reader) {
+	r.Const(&statusKVBeginWaitReply, uint64(r.U8(&statusKVBeginWaitReply)), statusSuccess)
+	v.Tx = r.U64(&fieldKVBeginWaitReplyTx)
+}
+
+// KVNotify is the value of kv.notify (message 111). A commit or an expiry has changed a keyspace.
 //
 // Sent by the broker.
 //
@@ -1784,7 +2394,7 @@ type KVNotify struct {
 	SubscriptionID uint64
 	// The keyspace; at most route_bytes_max bytes.
 	ConcreteRoute string
-	// Number of write operations in the transaction.
+	// Number of write operations or expired keys.
 	MutationCount uint64
 }
 

@@ -4,6 +4,13 @@ package wire
 
 import "github.com/fitzwire/fitz/generated/go/codec"
 
+// Fields of KVRow as errors name them.
+var (
+	valueKVRow        = codec.Field{Name: "kv.row"}
+	fieldKVRowVersion = codec.Field{Name: "kv.row.version"}
+	fieldKVRowValue   = codec.Field{Name: "kv.row.value", Bound: "record_value_max"}
+)
+
 // Fields of KVPair as errors name them.
 var (
 	valueKVPair      = codec.Field{Name: "kv.pair"}
@@ -220,6 +227,67 @@ const rulesKVUnsubscribeReply = "W-95"
 var (
 	valueKVUnsubscribeReply  = codec.Field{Name: "kv.unsubscribe.reply", Clause: rulesKVUnsubscribeReply}
 	statusKVUnsubscribeReply = codec.Field{Name: "kv.unsubscribe.reply.status", Clause: rulesKVUnsubscribeReply}
+)
+
+const rulesKVReadRequest = "K-20"
+
+// Fields of KVReadRequest as errors name them.
+var (
+	valueKVReadRequest      = codec.Field{Name: "kv.read", Clause: rulesKVReadRequest}
+	fieldKVReadRequestRoute = codec.Field{Name: "kv.read.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVReadRequest}
+	fieldKVReadRequestKey   = codec.Field{Name: "kv.read.key", Bound: "kv_key_bytes_max", Clause: rulesKVReadRequest}
+)
+
+const rulesKVReadReply = "K-20"
+
+// Fields of KVReadReply as errors name them.
+var (
+	valueKVReadReply          = codec.Field{Name: "kv.read.reply", Clause: rulesKVReadReply}
+	statusKVReadReply         = codec.Field{Name: "kv.read.reply.status", Clause: rulesKVReadReply}
+	fieldKVReadReplyRow       = codec.Field{Name: "kv.read.reply.row", Clause: rulesKVReadReply}
+	fieldKVReadReplyExpiresAt = codec.Field{Name: "kv.read.reply.expires_at", Clause: rulesKVReadReply}
+)
+
+const rulesKVWriteRequest = "K-07, K-18, K-19"
+
+// Fields of KVWriteRequest as errors name them.
+var (
+	valueKVWriteRequest          = codec.Field{Name: "kv.write", Clause: rulesKVWriteRequest}
+	fieldKVWriteRequestRoute     = codec.Field{Name: "kv.write.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVWriteRequest}
+	fieldKVWriteRequestKey       = codec.Field{Name: "kv.write.key", Bound: "kv_key_bytes_max", Clause: rulesKVWriteRequest}
+	fieldKVWriteRequestValue     = codec.Field{Name: "kv.write.value", Bound: "record_value_max", Clause: rulesKVWriteRequest}
+	fieldKVWriteRequestVerb      = codec.Field{Name: "kv.write.verb", Clause: rulesKVWriteRequest}
+	fieldKVWriteRequestSync      = codec.Field{Name: "kv.write.sync", Clause: rulesKVWriteRequest}
+	fieldKVWriteRequestWait      = codec.Field{Name: "kv.write.wait", Bound: "writer_wait_ms_max", Clause: rulesKVWriteRequest}
+	fieldKVWriteRequestTTL       = codec.Field{Name: "kv.write.ttl", Bound: "kv_ttl_ms_max", Clause: rulesKVWriteRequest}
+	fieldKVWriteRequestIfVersion = codec.Field{Name: "kv.write.if_version", Clause: rulesKVWriteRequest}
+)
+
+const rulesKVWriteReply = "K-07, K-18, K-19"
+
+// Fields of KVWriteReply as errors name them.
+var (
+	valueKVWriteReply        = codec.Field{Name: "kv.write.reply", Clause: rulesKVWriteReply}
+	statusKVWriteReply       = codec.Field{Name: "kv.write.reply.status", Clause: rulesKVWriteReply}
+	fieldKVWriteReplyVersion = codec.Field{Name: "kv.write.reply.version", Clause: rulesKVWriteReply}
+)
+
+const rulesKVBeginWaitRequest = "K-15, K-21"
+
+// Fields of KVBeginWaitRequest as errors name them.
+var (
+	valueKVBeginWaitRequest      = codec.Field{Name: "kv.begin_wait", Clause: rulesKVBeginWaitRequest}
+	fieldKVBeginWaitRequestRoute = codec.Field{Name: "kv.begin_wait.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVBeginWaitRequest}
+	fieldKVBeginWaitRequestWait  = codec.Field{Name: "kv.begin_wait.wait", Bound: "writer_wait_ms_max", Clause: rulesKVBeginWaitRequest}
+)
+
+const rulesKVBeginWaitReply = "K-15, K-21"
+
+// Fields of KVBeginWaitReply as errors name them.
+var (
+	valueKVBeginWaitReply   = codec.Field{Name: "kv.begin_wait.reply", Clause: rulesKVBeginWaitReply}
+	statusKVBeginWaitReply  = codec.Field{Name: "kv.begin_wait.reply.status", Clause: rulesKVBeginWaitReply}
+	fieldKVBeginWaitReplyTx = codec.Field{Name: "kv.begin_wait.reply.tx", Clause: rulesKVBeginWaitReply}
 )
 
 const rulesKVNotify = "K-19"

@@ -7,6 +7,28 @@ import (
 	"github.com/fitzwire/fitz/generated/go/codec"
 )
 
+var layoutKVRow = codec.Layout{
+	Name:  "kv.row",
+	Doc:   "A value with its version.",
+	Value: &valueKVRow,
+	Fields: []codec.LayoutField{
+		{
+			Name:    "version",
+			Field:   &fieldKVRowVersion,
+			Type:    codec.TypeU64,
+			Doc:     "The version.",
+			NonZero: true,
+		},
+		{
+			Name:     "value",
+			Field:    &fieldKVRowValue,
+			Type:     codec.TypeBytes,
+			Doc:      "The value.",
+			MaxBytes: bounds.RecordValueMax,
+		},
+	},
+}
+
 var layoutKVPair = codec.Layout{
 	Name:  "kv.pair",
 	Doc:   "One key with its value.",
@@ -589,9 +611,196 @@ var layoutKVUnsubscribeReply = codec.Layout{
 	},
 }
 
+var layoutKVReadRequest = codec.Layout{
+	Name:  "kv.read",
+	Doc:   "Read one key without a transaction.",
+	Code:  uint32(CodeKVInvalidRoute),
+	Value: &valueKVReadRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldKVReadRequestRoute,
+			Type:     codec.TypeRoute,
+			Doc:      "The keyspace.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "key",
+			Field:    &fieldKVReadRequestKey,
+			Type:     codec.TypeBytes,
+			Doc:      "The key.",
+			MaxBytes: bounds.KVKeyBytesMax,
+		},
+	},
+}
+
+var layoutKVReadReply = codec.Layout{
+	Name:  "kv.read.reply",
+	Doc:   "Read one key without a transaction.",
+	Value: &valueKVReadReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusKVReadReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:     "row",
+			Field:    &fieldKVReadReplyRow,
+			Type:     codec.TypePart,
+			Doc:      "Of a key that is present.",
+			Part:     &layoutKVRow,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "expires_at",
+			Field:    &fieldKVReadReplyExpiresAt,
+			Type:     codec.TypeU64,
+			Doc:      "When the key expires, or 0 if it does not.",
+			Presence: codec.Tail,
+		},
+	},
+}
+
+var layoutKVWriteRequest = codec.Layout{
+	Name:  "kv.write",
+	Doc:   "Put, insert or delete one key without a transaction.",
+	Code:  uint32(CodeKVInvalidRoute),
+	Value: &valueKVWriteRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldKVWriteRequestRoute,
+			Type:     codec.TypeRoute,
+			Doc:      "The keyspace.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "key",
+			Field:    &fieldKVWriteRequestKey,
+			Type:     codec.TypeBytes,
+			Doc:      "The key.",
+			MaxBytes: bounds.KVKeyBytesMax,
+		},
+		{
+			Name:     "value",
+			Field:    &fieldKVWriteRequestValue,
+			Type:     codec.TypeBytes,
+			Doc:      "The value, within kv_value_bytes_max. It is empty for a delete.",
+			MaxBytes: bounds.RecordValueMax,
+		},
+		{
+			Name:   "verb",
+			Field:  &fieldKVWriteRequestVerb,
+			Type:   codec.TypeU8,
+			Doc:    "What to do.",
+			Closed: true,
+			Names:  []codec.Name{{Number: uint64(KVVerbPut), Name: "put"}, {Number: uint64(KVVerbInsert), Name: "insert"}, {Number: uint64(KVVerbRemove), Name: "remove"}},
+		},
+		{
+			Name:  "sync",
+			Field: &fieldKVWriteRequestSync,
+			Type:  codec.TypeBool,
+			Doc:   "Reply after the fsync.",
+		},
+		{
+			Name:  "wait",
+			Field: &fieldKVWriteRequestWait,
+			Type:  codec.TypeU32,
+			Doc:   "How long to wait for the keyspace.",
+			Unit:  "ms",
+		},
+		{
+			Name:     "ttl",
+			Field:    &fieldKVWriteRequestTTL,
+			Type:     codec.TypeU64,
+			Doc:      "How long the key lives. Not for a delete.",
+			Unit:     "ms",
+			Ranged:   true,
+			Least:    1,
+			Most:     bounds.KVTTLMsMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "if_version",
+			Field:    &fieldKVWriteRequestIfVersion,
+			Type:     codec.TypeU64,
+			Doc:      "The version that the key must have, or 0 if it must be absent. Not for an insert.",
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutKVWriteReply = codec.Layout{
+	Name:  "kv.write.reply",
+	Doc:   "Put, insert or delete one key without a transaction.",
+	Value: &valueKVWriteReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusKVWriteReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "version",
+			Field: &fieldKVWriteReplyVersion,
+			Type:  codec.TypeU64,
+			Doc:   "The key's new version, or 0 after a delete.",
+		},
+	},
+}
+
+var layoutKVBeginWaitRequest = codec.Layout{
+	Name:  "kv.begin_wait",
+	Doc:   "Open a read-write transaction, and wait for the keyspace if it has a writer.",
+	Code:  uint32(CodeKVInvalidRoute),
+	Value: &valueKVBeginWaitRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldKVBeginWaitRequestRoute,
+			Type:     codec.TypeRoute,
+			Doc:      "The keyspace.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:  "wait",
+			Field: &fieldKVBeginWaitRequestWait,
+			Type:  codec.TypeU32,
+			Doc:   "How long to wait for the keyspace.",
+			Unit:  "ms",
+		},
+	},
+}
+
+var layoutKVBeginWaitReply = codec.Layout{
+	Name:  "kv.begin_wait.reply",
+	Doc:   "Open a read-write transaction, and wait for the keyspace if it has a writer.",
+	Value: &valueKVBeginWaitReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusKVBeginWaitReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "tx",
+			Field: &fieldKVBeginWaitReplyTx,
+			Type:  codec.TypeU64,
+			Doc:   "The transaction.",
+		},
+	},
+}
+
 var layoutKVNotify = codec.Layout{
 	Name:  "kv.notify",
-	Doc:   "A transaction has changed a keyspace.",
+	Doc:   "A commit or an expiry has changed a keyspace.",
 	Value: &valueKVNotify,
 	Fields: []codec.LayoutField{
 		{
@@ -611,7 +820,7 @@ var layoutKVNotify = codec.Layout{
 			Name:  "mutation_count",
 			Field: &fieldKVNotifyMutationCount,
 			Type:  codec.TypeU64,
-			Doc:   "Number of write operations in the transaction.",
+			Doc:   "Number of write operations or expired keys.",
 		},
 	},
 }

@@ -27,6 +27,9 @@ const (
 	TypeKVSubscribe          MessageType = 109
 	TypeKVUnsubscribe        MessageType = 110
 	TypeKVNotify             MessageType = 111
+	TypeKVRead               MessageType = 112
+	TypeKVWrite              MessageType = 113
+	TypeKVBeginWait          MessageType = 114
 	TypeQueueEnqueue         MessageType = 200
 	TypeQueueReserve         MessageType = 202
 	TypeQueueReserveRouted   MessageType = 202
@@ -49,6 +52,7 @@ const (
 	TypeSubEnded             MessageType = 244
 	TypeCancel               MessageType = 245
 	TypeCancelled            MessageType = 246
+	TypeParked               MessageType = 247
 	TypeRPCSubscribeWorker   MessageType = 300
 	TypeRPCUnsubscribeWorker MessageType = 301
 	TypeRPCCall              MessageType = 302
@@ -82,6 +86,11 @@ const (
 	TypeStreamSubscribe      MessageType = 607
 	TypeStreamUnsubscribe    MessageType = 608
 	TypeStreamNotify         MessageType = 609
+	TypeStreamAppendBatch    MessageType = 610
+	TypeStreamFetch          MessageType = 611
+	TypeStreamDelete         MessageType = 612
+	TypeStreamBeginWait      MessageType = 613
+	TypeStreamLocate         MessageType = 614
 	TypeScheduleCreate       MessageType = 700
 	TypeScheduleCancel       MessageType = 701
 	TypeScheduleList         MessageType = 702
@@ -93,6 +102,7 @@ const (
 	TypeScheduleDefine       MessageType = 708
 	TypeScheduleDescribe     MessageType = 709
 	TypeScheduleDue          MessageType = 710
+	TypeCommitApply          MessageType = 800
 )
 
 // Class is the class of a message (README section 5).
@@ -177,132 +187,152 @@ func LookupMessage(t MessageType) (MessageInfo, bool) {
 		return messageTable[15], true
 	case TypeKVNotify:
 		return messageTable[16], true
-	case TypeQueueEnqueue:
+	case TypeKVRead:
 		return messageTable[17], true
-	case TypeQueueReserve:
+	case TypeKVWrite:
 		return messageTable[18], true
-	case TypeQueueExtend:
+	case TypeKVBeginWait:
 		return messageTable[19], true
-	case TypeQueueComplete:
+	case TypeQueueEnqueue:
 		return messageTable[20], true
-	case TypeQueueSubscribe:
+	case TypeQueueReserve:
 		return messageTable[21], true
-	case TypeQueueUnsubscribe:
+	case TypeQueueExtend:
 		return messageTable[22], true
-	case TypeQueueNotify:
+	case TypeQueueComplete:
 		return messageTable[23], true
-	case TypeQueueEnqueueBatch:
+	case TypeQueueSubscribe:
 		return messageTable[24], true
-	case TypeQueueTake:
+	case TypeQueueUnsubscribe:
 		return messageTable[25], true
-	case TypeQueueKeep:
+	case TypeQueueNotify:
 		return messageTable[26], true
-	case TypeQueueSettle:
+	case TypeQueueEnqueueBatch:
 		return messageTable[27], true
-	case TypeQueuePeek:
+	case TypeQueueTake:
 		return messageTable[28], true
-	case TypeQueueRemove:
+	case TypeQueueKeep:
 		return messageTable[29], true
-	case TypeQueueReadBody:
+	case TypeQueueSettle:
 		return messageTable[30], true
-	case TypeClientHello:
+	case TypeQueuePeek:
 		return messageTable[31], true
-	case TypePing:
+	case TypeQueueRemove:
 		return messageTable[32], true
-	case TypePong:
+	case TypeQueueReadBody:
 		return messageTable[33], true
-	case TypeGoaway:
+	case TypeClientHello:
 		return messageTable[34], true
-	case TypeSubEnded:
+	case TypePing:
 		return messageTable[35], true
-	case TypeCancel:
+	case TypePong:
 		return messageTable[36], true
-	case TypeCancelled:
+	case TypeGoaway:
 		return messageTable[37], true
-	case TypeRPCSubscribeWorker:
+	case TypeSubEnded:
 		return messageTable[38], true
-	case TypeRPCUnsubscribeWorker:
+	case TypeCancel:
 		return messageTable[39], true
-	case TypeRPCCall:
+	case TypeCancelled:
 		return messageTable[40], true
-	case TypeRPCResponse:
+	case TypeParked:
 		return messageTable[41], true
-	case TypeRPCCancel:
+	case TypeRPCSubscribeWorker:
 		return messageTable[42], true
-	case TypeRPCLifecycle:
+	case TypeRPCUnsubscribeWorker:
 		return messageTable[43], true
-	case TypeLeaseAcquire:
+	case TypeRPCCall:
 		return messageTable[44], true
-	case TypeLeaseRenew:
+	case TypeRPCResponse:
 		return messageTable[45], true
-	case TypeLeaseRelease:
+	case TypeRPCCancel:
 		return messageTable[46], true
-	case TypeLeaseQuery:
+	case TypeRPCLifecycle:
 		return messageTable[47], true
-	case TypeLeaseSubscribe:
+	case TypeLeaseAcquire:
 		return messageTable[48], true
-	case TypeLeaseUnsubscribe:
+	case TypeLeaseRenew:
 		return messageTable[49], true
-	case TypeLeaseNotify:
+	case TypeLeaseRelease:
 		return messageTable[50], true
-	case TypeLeaseList:
+	case TypeLeaseQuery:
 		return messageTable[51], true
-	case TypeLeaseChanged:
+	case TypeLeaseSubscribe:
 		return messageTable[52], true
-	case TypeNoticePublish:
+	case TypeLeaseUnsubscribe:
 		return messageTable[53], true
-	case TypeNoticeSubscribe:
+	case TypeLeaseNotify:
 		return messageTable[54], true
-	case TypeNoticeUnsubscribe:
+	case TypeLeaseList:
 		return messageTable[55], true
-	case TypeNoticeUnsubscribeAll:
+	case TypeLeaseChanged:
 		return messageTable[56], true
-	case TypeNoticeNotify:
+	case TypeNoticePublish:
 		return messageTable[57], true
-	case TypeNoticeLost:
+	case TypeNoticeSubscribe:
 		return messageTable[58], true
-	case TypeStreamBegin:
+	case TypeNoticeUnsubscribe:
 		return messageTable[59], true
-	case TypeStreamAppend:
+	case TypeNoticeUnsubscribeAll:
 		return messageTable[60], true
-	case TypeStreamCommit:
+	case TypeNoticeNotify:
 		return messageTable[61], true
-	case TypeStreamRollback:
+	case TypeNoticeLost:
 		return messageTable[62], true
-	case TypeStreamRead:
+	case TypeStreamBegin:
 		return messageTable[63], true
-	case TypeStreamLast:
+	case TypeStreamAppend:
 		return messageTable[64], true
-	case TypeStreamGetMetadata:
+	case TypeStreamCommit:
 		return messageTable[65], true
-	case TypeStreamSubscribe:
+	case TypeStreamRollback:
 		return messageTable[66], true
-	case TypeStreamUnsubscribe:
+	case TypeStreamRead:
 		return messageTable[67], true
-	case TypeStreamNotify:
+	case TypeStreamLast:
 		return messageTable[68], true
-	case TypeScheduleCreate:
+	case TypeStreamGetMetadata:
 		return messageTable[69], true
-	case TypeScheduleCancel:
+	case TypeStreamSubscribe:
 		return messageTable[70], true
-	case TypeScheduleList:
+	case TypeStreamUnsubscribe:
 		return messageTable[71], true
-	case TypeScheduleSubscribe:
+	case TypeStreamNotify:
 		return messageTable[72], true
-	case TypeScheduleUnsubscribe:
+	case TypeStreamAppendBatch:
 		return messageTable[73], true
-	case TypeScheduleNotify:
+	case TypeStreamFetch:
 		return messageTable[74], true
-	case TypeScheduleCreateBatch:
+	case TypeStreamDelete:
 		return messageTable[75], true
-	case TypeScheduleListV2:
+	case TypeStreamBeginWait:
 		return messageTable[76], true
-	case TypeScheduleDefine:
+	case TypeStreamLocate:
 		return messageTable[77], true
-	case TypeScheduleDescribe:
+	case TypeScheduleCreate:
 		return messageTable[78], true
-	case TypeScheduleDue:
+	case TypeScheduleCancel:
 		return messageTable[79], true
+	case TypeScheduleList:
+		return messageTable[80], true
+	case TypeScheduleSubscribe:
+		return messageTable[81], true
+	case TypeScheduleUnsubscribe:
+		return messageTable[82], true
+	case TypeScheduleNotify:
+		return messageTable[83], true
+	case TypeScheduleCreateBatch:
+		return messageTable[84], true
+	case TypeScheduleListV2:
+		return messageTable[85], true
+	case TypeScheduleDefine:
+		return messageTable[86], true
+	case TypeScheduleDescribe:
+		return messageTable[87], true
+	case TypeScheduleDue:
+		return messageTable[88], true
+	case TypeCommitApply:
+		return messageTable[89], true
 	}
 	for _, r := range reservedRanges {
 		if t >= r.from && t <= r.to {
@@ -343,6 +373,9 @@ var messageTable = [...]MessageInfo{
 	{Type: TypeKVSubscribe, Name: "kv.subscribe", Domain: "kv", Class: Request, ToBroker: true, ToClient: true, Form: "coded"},
 	{Type: TypeKVUnsubscribe, Name: "kv.unsubscribe", Domain: "kv", Class: Request, ToBroker: true, ToClient: true, Form: "coded"},
 	{Type: TypeKVNotify, Name: "kv.notify", Domain: "kv", Class: Push, ToClient: true},
+	{Type: TypeKVRead, Name: "kv.read", Domain: "kv", Class: Request, ToBroker: true, ToClient: true, Needs: CapOneRequest, Form: "coded"},
+	{Type: TypeKVWrite, Name: "kv.write", Domain: "kv", Class: Request, ToBroker: true, ToClient: true, Needs: CapOneRequest, Cancellable: true, Form: "coded"},
+	{Type: TypeKVBeginWait, Name: "kv.begin_wait", Domain: "kv", Class: Request, ToBroker: true, ToClient: true, Needs: CapOneRequest, Cancellable: true, Form: "coded"},
 	{Type: TypeQueueEnqueue, Name: "queue.enqueue", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Form: "coded"},
 	{Type: TypeQueueReserve, Name: "queue.reserve", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Cancellable: true, Form: "coded"},
 	{Type: TypeQueueExtend, Name: "queue.extend", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Form: "plain"},
@@ -364,6 +397,7 @@ var messageTable = [...]MessageInfo{
 	{Type: TypeSubEnded, Name: "session.sub_ended", Domain: "session", Class: Push, ToClient: true, Needs: CapLifecycle},
 	{Type: TypeCancel, Name: "session.cancel", Domain: "session", Class: Control, ToBroker: true, Needs: CapLifecycle},
 	{Type: TypeCancelled, Name: "session.cancelled", Domain: "session", Class: Control, ToClient: true, Needs: CapLifecycle},
+	{Type: TypeParked, Name: "session.parked", Domain: "session", Class: Control, ToClient: true, Needs: CapOneRequest},
 	{Type: TypeRPCSubscribeWorker, Name: "rpc.subscribe_worker", Domain: "rpc", Class: Request, ToBroker: true, ToClient: true, Form: "coded"},
 	{Type: TypeRPCUnsubscribeWorker, Name: "rpc.unsubscribe_worker", Domain: "rpc", Class: Request, ToBroker: true, ToClient: true, Form: "coded"},
 	{Type: TypeRPCCall, Name: "rpc.call", Domain: "rpc", Class: Request, ToBroker: true, ToClient: true, Form: "terminal"},
@@ -395,6 +429,11 @@ var messageTable = [...]MessageInfo{
 	{Type: TypeStreamSubscribe, Name: "stream.subscribe", Domain: "stream", Class: Request, ToBroker: true, ToClient: true, Form: "stream"},
 	{Type: TypeStreamUnsubscribe, Name: "stream.unsubscribe", Domain: "stream", Class: Request, ToBroker: true, ToClient: true, Form: "stream"},
 	{Type: TypeStreamNotify, Name: "stream.notify", Domain: "stream", Class: Push, ToClient: true},
+	{Type: TypeStreamAppendBatch, Name: "stream.append_batch", Domain: "stream", Class: Request, ToBroker: true, ToClient: true, Needs: CapOneRequest, Cancellable: true, Form: "coded"},
+	{Type: TypeStreamFetch, Name: "stream.fetch", Domain: "stream", Class: Request, ToBroker: true, ToClient: true, Needs: CapOneRequest, Cancellable: true, Form: "coded"},
+	{Type: TypeStreamDelete, Name: "stream.delete", Domain: "stream", Class: Request, ToBroker: true, ToClient: true, Needs: CapOneRequest, Form: "coded"},
+	{Type: TypeStreamBeginWait, Name: "stream.begin_wait", Domain: "stream", Class: Request, ToBroker: true, ToClient: true, Needs: CapOneRequest, Cancellable: true, Form: "coded"},
+	{Type: TypeStreamLocate, Name: "stream.locate", Domain: "stream", Class: Request, ToBroker: true, ToClient: true, Needs: CapOneRequest, Form: "coded"},
 	{Type: TypeScheduleCreate, Name: "schedule.create", Domain: "schedule", Class: Request, ToBroker: true, ToClient: true, Form: "plain"},
 	{Type: TypeScheduleCancel, Name: "schedule.cancel", Domain: "schedule", Class: Request, ToBroker: true, ToClient: true, Form: "plain"},
 	{Type: TypeScheduleList, Name: "schedule.list", Domain: "schedule", Class: Request, ToBroker: true, ToClient: true, Form: "coded"},
@@ -406,6 +445,7 @@ var messageTable = [...]MessageInfo{
 	{Type: TypeScheduleDefine, Name: "schedule.define", Domain: "schedule", Class: Request, ToBroker: true, ToClient: true, Needs: CapScheduleJobs, Form: "coded"},
 	{Type: TypeScheduleDescribe, Name: "schedule.describe", Domain: "schedule", Class: Request, ToBroker: true, ToClient: true, Needs: CapScheduleJobs, Form: "coded"},
 	{Type: TypeScheduleDue, Name: "schedule.due", Domain: "schedule", Class: Push, ToClient: true, Needs: CapScheduleJobs, Lossy: true},
+	{Type: TypeCommitApply, Name: "commit.apply", Domain: "commit", Class: Request, ToBroker: true, ToClient: true, Needs: CapCommits, Cancellable: true, Form: "coded"},
 }
 
 // reservedRanges are numbers that nothing may use yet (W-05).

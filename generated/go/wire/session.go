@@ -977,3 +977,66 @@ func (v *CancelledView) read(r *codec.Reader) {
 	v.Outcome = CancelOutcome(r.U8(&fieldCancelledOutcome))
 	r.Known(&fieldCancelledOutcome, v.Outcome.Known())
 }
+
+// Parked is the value of session.parked (message 247). A write waits for another writer of its route. Its reply follows
+// later.
+//
+// Sent by the broker.
+//
+// Rules: W-57.
+type Parked struct {
+	// The request's correlation ID.
+	CorrelationID uint64
+}
+
+// Sizes of a Parked on the wire, in bytes. The largest is derived from the bounds.
+const (
+	ParkedMinSize = 8
+	ParkedMaxSize = 8
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *Parked) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueParked)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *Parked) DecodeValue(value []byte) error {
+	var v ParkedView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *Parked) write(w *codec.Writer) {
+	w.U64(m.CorrelationID)
+}
+
+// ParkedView is a Parked whose text, bytes and lists alias the value that it was read from.
+type ParkedView struct {
+	CorrelationID uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *ParkedView) DecodeValue(value []byte) error {
+	*v = ParkedView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueParked)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *ParkedView) Owned() Parked {
+	return Parked{
+		CorrelationID: v.CorrelationID,
+	}
+}
+
+func (v *ParkedView) read(r *codec.Reader) {
+	v.CorrelationID = r.U64(&fieldParkedCorrelationID)
+}

@@ -121,3 +121,11 @@ var (
 	fieldCancelledCorrelationID = codec.Field{Name: "session.cancelled.correlation_id", Clause: rulesCancelled}
 	fieldCancelledOutcome       = codec.Field{Name: "session.cancelled.outcome", Clause: rulesCancelled}
 )
+
+const rulesParked = "W-57"
+
+// Fields of Parked as errors name them.
+var (
+	valueParked              = codec.Field{Name: "session.parked", Clause: rulesParked}
+	fieldParkedCorrelationID = codec.Field{Name: "session.parked.correlation_id", Clause: rulesParked}
+)

@@ -316,3 +316,17 @@ var layoutCancelled = codec.Layout{
 		},
 	},
 }
+
+var layoutParked = codec.Layout{
+	Name:  "session.parked",
+	Doc:   "A write waits for another writer of its route. Its reply follows later.",
+	Value: &valueParked,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "correlation_id",
+			Field: &fieldParkedCorrelationID,
+			Type:  codec.TypeU64,
+			Doc:   "The request's correlation ID.",
+		},
+	},
+}

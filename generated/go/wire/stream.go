@@ -893,6 +893,184 @@ func (v *StreamChoiceView) read(r *codec.Reader) {
 	v.Text = r.String(&fieldStreamChoiceText, bounds.StreamDiscriminatorBytesMax)
 }
 
+// StreamNewRecord is a part of other values. One record to append.
+type StreamNewRecord struct {
+	// The body; at most record_value_max bytes.
+	Body []byte
+	// The metadata, or nothing; at most record_value_max bytes.
+	Metadata []byte
+	// What filters look at, or nothing; at most stream_discriminator_bytes_max bytes.
+	Discriminator string
+}
+
+// Sizes of a StreamNewRecord on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamNewRecordMinSize = 12
+	StreamNewRecordMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamNewRecord) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueStreamNewRecord)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamNewRecord) DecodeValue(value []byte) error {
+	var v StreamNewRecordView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamNewRecord) write(w *codec.Writer) {
+	w.Bytes(&fieldStreamNewRecordBody, m.Body, bounds.RecordValueMax)
+	w.Bytes(&fieldStreamNewRecordMetadata, m.Metadata, bounds.RecordValueMax)
+	w.String(&fieldStreamNewRecordDiscriminator, m.Discriminator, bounds.StreamDiscriminatorBytesMax)
+}
+
+// StreamNewRecordView is a StreamNewRecord whose text, bytes and lists alias the value that it was read from.
+type StreamNewRecordView struct {
+	Body          []byte
+	Metadata      []byte
+	Discriminator []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamNewRecordView) DecodeValue(value []byte) error {
+	*v = StreamNewRecordView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueStreamNewRecord)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamNewRecordView) Owned() StreamNewRecord {
+	return StreamNewRecord{
+		Body:          append([]byte(nil), v.Body...),
+		Metadata:      append([]byte(nil), v.Metadata...),
+		Discriminator: string(v.Discriminator),
+	}
+}
+
+func (v *StreamNewRecordView) read(r *codec.Reader) {
+	v.Body = r.Bytes(&fieldStreamNewRecordBody, bounds.RecordValueMax)
+	v.Metadata = r.Bytes(&fieldStreamNewRecordMetadata, bounds.RecordValueMax)
+	v.Discriminator = r.String(&fieldStreamNewRecordDiscriminator, bounds.StreamDiscriminatorBytesMax)
+}
+
+// StreamFetchedRecord is a part of other values. One record with all its offsets.
+type StreamFetchedRecord struct {
+	// The resource; at most route_bytes_max bytes.
+	ConcreteRoute string
+	// Offset in its resource.
+	ResourceOffset uint64
+	// Offset in its area.
+	AreaOffset uint64
+	// Offset in its realm.
+	RealmOffset uint64
+	// Offset in its family, if the scope is global; on the wire only with HasGlobalOffset.
+	GlobalOffset    uint64
+	HasGlobalOffset bool
+	// Time of its commit.
+	CreatedAt uint64
+	// The body; at most record_value_max bytes.
+	Body []byte
+	// The metadata, or nothing; at most record_value_max bytes.
+	Metadata []byte
+}
+
+// Sizes of a StreamFetchedRecord on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamFetchedRecordMinSize = 45
+	StreamFetchedRecordMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamFetchedRecord) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueStreamFetchedRecord)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamFetchedRecord) DecodeValue(value []byte) error {
+	var v StreamFetchedRecordView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamFetchedRecord) write(w *codec.Writer) {
+	w.Route(&fieldStreamFetchedRecordConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
+	w.U64(m.ResourceOffset)
+	w.U64(m.AreaOffset)
+	w.U64(m.RealmOffset)
+	w.Bool(m.HasGlobalOffset)
+	if m.HasGlobalOffset {
+		w.U64(m.GlobalOffset)
+	}
+	w.U64(m.CreatedAt)
+	w.Bytes(&fieldStreamFetchedRecordBody, m.Body, bounds.RecordValueMax)
+	w.Bytes(&fieldStreamFetchedRecordMetadata, m.Metadata, bounds.RecordValueMax)
+}
+
+// StreamFetchedRecordView is a StreamFetchedRecord whose text, bytes and lists alias the value that it was read from.
+type StreamFetchedRecordView struct {
+	ConcreteRoute   []byte
+	ResourceOffset  uint64
+	AreaOffset      uint64
+	RealmOffset     uint64
+	GlobalOffset    uint64
+	HasGlobalOffset bool
+	CreatedAt       uint64
+	Body            []byte
+	Metadata        []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamFetchedRecordView) DecodeValue(value []byte) error {
+	*v = StreamFetchedRecordView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueStreamFetchedRecord)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamFetchedRecordView) Owned() StreamFetchedRecord {
+	return StreamFetchedRecord{
+		ConcreteRoute:   string(v.ConcreteRoute),
+		ResourceOffset:  v.ResourceOffset,
+		AreaOffset:      v.AreaOffset,
+		RealmOffset:     v.RealmOffset,
+		GlobalOffset:    v.GlobalOffset,
+		HasGlobalOffset: v.HasGlobalOffset,
+		CreatedAt:       v.CreatedAt,
+		Body:            append([]byte(nil), v.Body...),
+		Metadata:        append([]byte(nil), v.Metadata...),
+	}
+}
+
+func (v *StreamFetchedRecordView) read(r *codec.Reader) {
+	v.ConcreteRoute = r.Route(&fieldStreamFetchedRecordConcreteRoute, bounds.RouteBytesMax)
+	v.ResourceOffset = r.U64(&fieldStreamFetchedRecordResourceOffset)
+	v.AreaOffset = r.U64(&fieldStreamFetchedRecordAreaOffset)
+	v.RealmOffset = r.U64(&fieldStreamFetchedRecordRealmOffset)
+	if v.HasGlobalOffset = r.Bool(&fieldStreamFetchedRecordGlobalOffset); v.HasGlobalOffset {
+		v.GlobalOffset = r.U64(&fieldStreamFetchedRecordGlobalOffset)
+	}
+	v.CreatedAt = r.U64(&fieldStreamFetchedRecordCreatedAt)
+	v.Body = r.Bytes(&fieldStreamFetchedRecordBody, bounds.RecordValueMax)
+	v.Metadata = r.Bytes(&fieldStreamFetchedRecordMetadata, bounds.RecordValueMax)
+}
+
 // StreamItemContentStored is a part of other values. A record.
 type StreamItemContentStored struct {
 	// The record.
@@ -3393,6 +3571,817 @@ func (*StreamUnsubscribeReplyView) read(r *codec.Reader) {
 	r.Const(&statusStreamUnsubscribeReply, uint64(r.U8(&statusStreamUnsubscribeReply)), statusSuccess)
 }
 
+// StreamAppendBatchRequest asks for stream.append_batch (message 610). Append records to one resource, all or none,
+// without an append session.
+//
+// Rules: S-12, S-17.
+type StreamAppendBatchRequest struct {
+	// The resource; at most route_bytes_max bytes.
+	Route string
+	// The records. With none, nothing is stored; at most stream_append_records_max items, at most record_value_max bytes.
+	Records []StreamNewRecord
+	// What the next offset of the resource must be; on the wire only with HasExpectedOffset.
+	ExpectedOffset    uint64
+	HasExpectedOffset bool
+	// Reply after the fsync.
+	Sync bool
+	// How long to wait for an open append session to end; in milliseconds, more than writer_wait_ms_max counts as that.
+	Wait uint32
+}
+
+// Sizes of a StreamAppendBatchRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamAppendBatchRequestMinSize = 14
+	StreamAppendBatchRequestMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamAppendBatchRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeStreamInvalidSelector))
+	m.write(&w)
+	return w.Finish(&valueStreamAppendBatchRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamAppendBatchRequest) DecodeValue(value []byte) error {
+	var v StreamAppendBatchRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamAppendBatchRequest) write(w *codec.Writer) {
+	w.Route(&fieldStreamAppendBatchRequestRoute, m.Route, bounds.RouteBytesMax)
+	writeStreamNewRecordList(w, &fieldStreamAppendBatchRequestRecords, codec.ListShape{Most: bounds.StreamAppendRecordsMax, MostBytes: bounds.RecordValueMax}, m.Records)
+	w.Bool(m.HasExpectedOffset)
+	if m.HasExpectedOffset {
+		w.U64(m.ExpectedOffset)
+	}
+	w.Bool(m.Sync)
+	w.U32(m.Wait)
+}
+
+// StreamAppendBatchRequestView is a StreamAppendBatchRequest whose text, bytes and lists alias the value that it was
+// read from.
+type StreamAppendBatchRequestView struct {
+	Route             []byte
+	Records           StreamNewRecordList
+	ExpectedOffset    uint64
+	HasExpectedOffset bool
+	Sync              bool
+	Wait              uint32
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamAppendBatchRequestView) DecodeValue(value []byte) error {
+	*v = StreamAppendBatchRequestView{}
+	r := codec.NewReader(value, uint32(CodeStreamInvalidSelector))
+	v.read(&r)
+	return r.Finish(&valueStreamAppendBatchRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamAppendBatchRequestView) Owned() StreamAppendBatchRequest {
+	return StreamAppendBatchRequest{
+		Route:             string(v.Route),
+		Records:           v.Records.Owned(),
+		ExpectedOffset:    v.ExpectedOffset,
+		HasExpectedOffset: v.HasExpectedOffset,
+		Sync:              v.Sync,
+		Wait:              v.Wait,
+	}
+}
+
+func (v *StreamAppendBatchRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldStreamAppendBatchRequestRoute, bounds.RouteBytesMax)
+	v.Records.read(r, &fieldStreamAppendBatchRequestRecords, codec.ListShape{Most: bounds.StreamAppendRecordsMax, MostBytes: bounds.RecordValueMax})
+	if v.HasExpectedOffset = r.Bool(&fieldStreamAppendBatchRequestExpectedOffset); v.HasExpectedOffset {
+		v.ExpectedOffset = r.U64(&fieldStreamAppendBatchRequestExpectedOffset)
+	}
+	v.Sync = r.Bool(&fieldStreamAppendBatchRequestSync)
+	v.Wait = r.U32(&fieldStreamAppendBatchRequestWait)
+}
+
+// EffectiveWait is the Wait that counts: more than writer_wait_ms_max is writer_wait_ms_max.
+func (m *StreamAppendBatchRequest) EffectiveWait() uint32 {
+	return min(m.Wait, bounds.WriterWaitMsMax)
+}
+
+// EffectiveWait is the Wait that counts: more than writer_wait_ms_max is writer_wait_ms_max.
+func (m *StreamAppendBatchRequestView) EffectiveWait() uint32 {
+	return min(m.Wait, bounds.WriterWaitMsMax)
+}
+
+// StreamAppendBatchReply is the success of stream.append_batch (message 610).
+//
+// Rules: S-12, S-17.
+type StreamAppendBatchReply struct {
+	// Offset of the first record, or the next offset if there is none.
+	FirstOffset uint64
+}
+
+// Sizes of a StreamAppendBatchReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamAppendBatchReplyMinSize = 9
+	StreamAppendBatchReplyMaxSize = 9
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamAppendBatchReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueStreamAppendBatchReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamAppendBatchReply) DecodeValue(value []byte) error {
+	var v StreamAppendBatchReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamAppendBatchReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.U64(m.FirstOffset)
+}
+
+// StreamAppendBatchReplyView is a StreamAppendBatchReply whose text, bytes and lists alias the value that it was read
+// from.
+type StreamAppendBatchReplyView struct {
+	FirstOffset uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamAppendBatchReplyView) DecodeValue(value []byte) error {
+	*v = StreamAppendBatchReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueStreamAppendBatchReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamAppendBatchReplyView) Owned() StreamAppendBatchReply {
+	return StreamAppendBatchReply{
+		FirstOffset: v.FirstOffset,
+	}
+}
+
+func (v *StreamAppendBatchReplyView) read(r *codec.Reader) {
+	r.Const(&statusStreamAppendBatchReply, uint64(r.U8(&statusStreamAppendBatchReply)), statusSuccess)
+	v.FirstOffset = r.U64(&fieldStreamAppendBatchReplyFirstOffset)
+}
+
+// StreamFetchRequest asks for stream.fetch (message 611). Read one page of the logs that match, and wait if there is
+// nothing to read.
+//
+// Rules: S-20, S-33.
+type StreamFetchRequest struct {
+	// Which logs; at most route_bytes_max bytes.
+	Selector string
+	// First offset to examine, in the selector's scope.
+	Position uint64
+	// First offset not to examine; on the wire only with HasUntil.
+	Until    uint64
+	HasUntil bool
+	// Most records; in items, more than stream_read_items_max counts as that.
+	Limit uint32
+	// The record filter; at most stream_filter_bytes_max bytes, on the wire only with HasFilter.
+	Filter    []byte
+	HasFilter bool
+	// How long to wait for the first record; in milliseconds, more than stream_fetch_wait_ms_max counts as that.
+	Wait uint32
+	// The identity of the data that the position belongs to; on the wire only with HasDataID.
+	DataID    uint64
+	HasDataID bool
+	// An end that the scope is known to have reached, or 0.
+	KnownEnd uint64
+	// Whether removed offsets are an error.
+	FailOnRemoved bool
+}
+
+// Sizes of a StreamFetchRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamFetchRequestMinSize = 32
+	StreamFetchRequestMaxSize = 20532
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamFetchRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeStreamInvalidSelector))
+	m.write(&w)
+	return w.Finish(&valueStreamFetchRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamFetchRequest) DecodeValue(value []byte) error {
+	var v StreamFetchRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamFetchRequest) write(w *codec.Writer) {
+	w.Route(&fieldStreamFetchRequestSelector, m.Selector, bounds.RouteBytesMax)
+	w.U64(m.Position)
+	w.Bool(m.HasUntil)
+	if m.HasUntil {
+		w.U64(m.Until)
+	}
+	w.U32(m.Limit)
+	w.Bool(m.HasFilter)
+	if m.HasFilter {
+		w.Bytes(&fieldStreamFetchRequestFilter, m.Filter, bounds.StreamFilterBytesMax)
+	}
+	w.U32(m.Wait)
+	w.Bool(m.HasDataID)
+	if m.HasDataID {
+		w.U64(m.DataID)
+	}
+	w.U64(m.KnownEnd)
+	w.Bool(m.FailOnRemoved)
+}
+
+// StreamFetchRequestView is a StreamFetchRequest whose text, bytes and lists alias the value that it was read from.
+type StreamFetchRequestView struct {
+	Selector      []byte
+	Position      uint64
+	Until         uint64
+	HasUntil      bool
+	Limit         uint32
+	Filter        []byte
+	HasFilter     bool
+	Wait          uint32
+	DataID        uint64
+	HasDataID     bool
+	KnownEnd      uint64
+	FailOnRemoved bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamFetchRequestView) DecodeValue(value []byte) error {
+	*v = StreamFetchRequestView{}
+	r := codec.NewReader(value, uint32(CodeStreamInvalidSelector))
+	v.read(&r)
+	return r.Finish(&valueStreamFetchRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamFetchRequestView) Owned() StreamFetchRequest {
+	return StreamFetchRequest{
+		Selector:      string(v.Selector),
+		Position:      v.Position,
+		Until:         v.Until,
+		HasUntil:      v.HasUntil,
+		Limit:         v.Limit,
+		Filter:        append([]byte(nil), v.Filter...),
+		HasFilter:     v.HasFilter,
+		Wait:          v.Wait,
+		DataID:        v.DataID,
+		HasDataID:     v.HasDataID,
+		KnownEnd:      v.KnownEnd,
+		FailOnRemoved: v.FailOnRemoved,
+	}
+}
+
+func (v *StreamFetchRequestView) read(r *codec.Reader) {
+	v.Selector = r.Route(&fieldStreamFetchRequestSelector, bounds.RouteBytesMax)
+	v.Position = r.U64(&fieldStreamFetchRequestPosition)
+	if v.HasUntil = r.Bool(&fieldStreamFetchRequestUntil); v.HasUntil {
+		v.Until = r.U64(&fieldStreamFetchRequestUntil)
+	}
+	v.Limit = r.U32(&fieldStreamFetchRequestLimit)
+	if v.HasFilter = r.Bool(&fieldStreamFetchRequestFilter); v.HasFilter {
+		v.Filter = r.Bytes(&fieldStreamFetchRequestFilter, bounds.StreamFilterBytesMax)
+	}
+	v.Wait = r.U32(&fieldStreamFetchRequestWait)
+	if v.HasDataID = r.Bool(&fieldStreamFetchRequestDataID); v.HasDataID {
+		v.DataID = r.U64(&fieldStreamFetchRequestDataID)
+	}
+	v.KnownEnd = r.U64(&fieldStreamFetchRequestKnownEnd)
+	v.FailOnRemoved = r.Bool(&fieldStreamFetchRequestFailOnRemoved)
+}
+
+// EffectiveLimit is the Limit that counts: more than stream_read_items_max is stream_read_items_max.
+func (m *StreamFetchRequest) EffectiveLimit() uint32 {
+	return min(m.Limit, bounds.StreamReadItemsMax)
+}
+
+// EffectiveLimit is the Limit that counts: more than stream_read_items_max is stream_read_items_max.
+func (m *StreamFetchRequestView) EffectiveLimit() uint32 {
+	return min(m.Limit, bounds.StreamReadItemsMax)
+}
+
+// EffectiveWait is the Wait that counts: more than stream_fetch_wait_ms_max is stream_fetch_wait_ms_max.
+func (m *StreamFetchRequest) EffectiveWait() uint32 {
+	return min(m.Wait, bounds.StreamFetchWaitMsMax)
+}
+
+// EffectiveWait is the Wait that counts: more than stream_fetch_wait_ms_max is stream_fetch_wait_ms_max.
+func (m *StreamFetchRequestView) EffectiveWait() uint32 {
+	return min(m.Wait, bounds.StreamFetchWaitMsMax)
+}
+
+// StreamFetchReply is the success of stream.fetch (message 611).
+//
+// Rules: S-20, S-33.
+type StreamFetchReply struct {
+	// The identity of the broker's data; not 0.
+	DataID uint64
+	// The position after everything that was examined.
+	Next uint64
+	// The position after the scope's last readable record.
+	End uint64
+	// How many of the offsets before next were removed by retention or deletion.
+	Removed uint64
+	// The records; at most stream_read_items_max items, at most reply_value_max bytes.
+	Records []StreamFetchedRecord
+}
+
+// Sizes of a StreamFetchReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamFetchReplyMinSize = 37
+	StreamFetchReplyMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamFetchReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueStreamFetchReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamFetchReply) DecodeValue(value []byte) error {
+	var v StreamFetchReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamFetchReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.U64(m.DataID)
+	w.NonZero(&fieldStreamFetchReplyDataID, m.DataID)
+	w.U64(m.Next)
+	w.U64(m.End)
+	w.U64(m.Removed)
+	writeStreamFetchedRecordList(w, &fieldStreamFetchReplyRecords, codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.ReplyValueMax}, m.Records)
+}
+
+// StreamFetchReplyView is a StreamFetchReply whose text, bytes and lists alias the value that it was read from.
+type StreamFetchReplyView struct {
+	DataID  uint64
+	Next    uint64
+	End     uint64
+	Removed uint64
+	Records StreamFetchedRecordList
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamFetchReplyView) DecodeValue(value []byte) error {
+	*v = StreamFetchReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueStreamFetchReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamFetchReplyView) Owned() StreamFetchReply {
+	return StreamFetchReply{
+		DataID:  v.DataID,
+		Next:    v.Next,
+		End:     v.End,
+		Removed: v.Removed,
+		Records: v.Records.Owned(),
+	}
+}
+
+func (v *StreamFetchReplyView) read(r *codec.Reader) {
+	r.Const(&statusStreamFetchReply, uint64(r.U8(&statusStreamFetchReply)), statusSuccess)
+	v.DataID = r.U64(&fieldStreamFetchReplyDataID)
+	r.NonZero(&fieldStreamFetchReplyDataID, v.DataID)
+	v.Next = r.U64(&fieldStreamFetchReplyNext)
+	v.End = r.U64(&fieldStreamFetchReplyEnd)
+	v.Removed = r.U64(&fieldStreamFetchReplyRemoved)
+	v.Records.read(r, &fieldStreamFetchReplyRecords, codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.ReplyValueMax})
+}
+
+// StreamDeleteRequest asks for stream.delete (message 612). Remove a resource with all its records.
+//
+// Rules: S-34.
+type StreamDeleteRequest struct {
+	// The stream; at most route_bytes_max bytes.
+	Route string
+}
+
+// Sizes of a StreamDeleteRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamDeleteRequestMinSize = 4
+	StreamDeleteRequestMaxSize = 4100
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamDeleteRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeStreamInvalidSelector))
+	m.write(&w)
+	return w.Finish(&valueStreamDeleteRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamDeleteRequest) DecodeValue(value []byte) error {
+	var v StreamDeleteRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamDeleteRequest) write(w *codec.Writer) {
+	w.Route(&fieldStreamDeleteRequestRoute, m.Route, bounds.RouteBytesMax)
+}
+
+// StreamDeleteRequestView is a StreamDeleteRequest whose text, bytes and lists alias the value that it was read from.
+type StreamDeleteRequestView struct {
+	Route []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamDeleteRequestView) DecodeValue(value []byte) error {
+	*v = StreamDeleteRequestView{}
+	r := codec.NewReader(value, uint32(CodeStreamInvalidSelector))
+	v.read(&r)
+	return r.Finish(&valueStreamDeleteRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamDeleteRequestView) Owned() StreamDeleteRequest {
+	return StreamDeleteRequest{
+		Route: string(v.Route),
+	}
+}
+
+func (v *StreamDeleteRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldStreamDeleteRequestRoute, bounds.RouteBytesMax)
+}
+
+// StreamDeleteReply is the success of stream.delete (message 612).
+//
+// Rules: S-34.
+type StreamDeleteReply struct{}
+
+// Sizes of a StreamDeleteReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamDeleteReplyMinSize = 1
+	StreamDeleteReplyMaxSize = 1
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamDeleteReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueStreamDeleteReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamDeleteReply) DecodeValue(value []byte) error {
+	var v StreamDeleteReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (*StreamDeleteReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+}
+
+// StreamDeleteReplyView is a StreamDeleteReply whose text, bytes and lists alias the value that it was read from.
+type StreamDeleteReplyView struct{}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamDeleteReplyView) DecodeValue(value []byte) error {
+	*v = StreamDeleteReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueStreamDeleteReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamDeleteReplyView) Owned() StreamDeleteReply {
+	return StreamDeleteReply{}
+}
+
+func (*StreamDeleteReplyView) read(r *codec.Reader) {
+	r.Const(&statusStreamDeleteReply, uint64(r.U8(&statusStreamDeleteReply)), statusSuccess)
+}
+
+// StreamBeginWaitRequest asks for stream.begin_wait (message 613). Open an append session, and wait for the resource if
+// it has one.
+//
+// Rules: S-10, S-19.
+type StreamBeginWaitRequest struct {
+	// The resource; at most route_bytes_max bytes.
+	Route string
+	// How long to wait for the resource; in milliseconds, more than writer_wait_ms_max counts as that.
+	Wait uint32
+}
+
+// Sizes of a StreamBeginWaitRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamBeginWaitRequestMinSize = 8
+	StreamBeginWaitRequestMaxSize = 4104
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamBeginWaitRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeStreamInvalidSelector))
+	m.write(&w)
+	return w.Finish(&valueStreamBeginWaitRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamBeginWaitRequest) DecodeValue(value []byte) error {
+	var v StreamBeginWaitRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamBeginWaitRequest) write(w *codec.Writer) {
+	w.Route(&fieldStreamBeginWaitRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.U32(m.Wait)
+}
+
+// StreamBeginWaitRequestView is a StreamBeginWaitRequest whose text, bytes and lists alias the value that it was read
+// from.
+type StreamBeginWaitRequestView struct {
+	Route []byte
+	Wait  uint32
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamBeginWaitRequestView) DecodeValue(value []byte) error {
+	*v = StreamBeginWaitRequestView{}
+	r := codec.NewReader(value, uint32(CodeStreamInvalidSelector))
+	v.read(&r)
+	return r.Finish(&valueStreamBeginWaitRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamBeginWaitRequestView) Owned() StreamBeginWaitRequest {
+	return StreamBeginWaitRequest{
+		Route: string(v.Route),
+		Wait:  v.Wait,
+	}
+}
+
+func (v *StreamBeginWaitRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldStreamBeginWaitRequestRoute, bounds.RouteBytesMax)
+	v.Wait = r.U32(&fieldStreamBeginWaitRequestWait)
+}
+
+// EffectiveWait is the Wait that counts: more than writer_wait_ms_max is writer_wait_ms_max.
+func (m *StreamBeginWaitRequest) EffectiveWait() uint32 {
+	return min(m.Wait, bounds.WriterWaitMsMax)
+}
+
+// EffectiveWait is the Wait that counts: more than writer_wait_ms_max is writer_wait_ms_max.
+func (m *StreamBeginWaitRequestView) EffectiveWait() uint32 {
+	return min(m.Wait, bounds.WriterWaitMsMax)
+}
+
+// StreamBeginWaitReply is the success of stream.begin_wait (message 613).
+//
+// Rules: S-10, S-19.
+type StreamBeginWaitReply struct {
+	// The append session.
+	AppendSession uint64
+	// The next offset of the resource.
+	NextOffset uint64
+}
+
+// Sizes of a StreamBeginWaitReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamBeginWaitReplyMinSize = 17
+	StreamBeginWaitReplyMaxSize = 17
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamBeginWaitReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueStreamBeginWaitReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamBeginWaitReply) DecodeValue(value []byte) error {
+	var v StreamBeginWaitReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamBeginWaitReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.U64(m.AppendSession)
+	w.U64(m.NextOffset)
+}
+
+// StreamBeginWaitReplyView is a StreamBeginWaitReply whose text, bytes and lists alias the value that it was read from.
+type StreamBeginWaitReplyView struct {
+	AppendSession uint64
+	NextOffset    uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamBeginWaitReplyView) DecodeValue(value []byte) error {
+	*v = StreamBeginWaitReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueStreamBeginWaitReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamBeginWaitReplyView) Owned() StreamBeginWaitReply {
+	return StreamBeginWaitReply{
+		AppendSession: v.AppendSession,
+		NextOffset:    v.NextOffset,
+	}
+}
+
+func (v *StreamBeginWaitReplyView) read(r *codec.Reader) {
+	r.Const(&statusStreamBeginWaitReply, uint64(r.U8(&statusStreamBeginWaitReply)), statusSuccess)
+	v.AppendSession = r.U64(&fieldStreamBeginWaitReplyAppendSession)
+	v.NextOffset = r.U64(&fieldStreamBeginWaitReplyNextOffset)
+}
+
+// StreamLocateRequest asks for stream.locate (message 614). Find the position of the end, or of a time.
+//
+// Rules: S-20.
+type StreamLocateRequest struct {
+	// The streams; at most route_bytes_max bytes.
+	Selector string
+	// Find the first record that was stored at or after this time; on the wire only with HasSince.
+	Since    uint64
+	HasSince bool
+}
+
+// Sizes of a StreamLocateRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamLocateRequestMinSize = 5
+	StreamLocateRequestMaxSize = 4109
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamLocateRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeStreamInvalidSelector))
+	m.write(&w)
+	return w.Finish(&valueStreamLocateRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamLocateRequest) DecodeValue(value []byte) error {
+	var v StreamLocateRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamLocateRequest) write(w *codec.Writer) {
+	w.Route(&fieldStreamLocateRequestSelector, m.Selector, bounds.RouteBytesMax)
+	w.Bool(m.HasSince)
+	if m.HasSince {
+		w.U64(m.Since)
+	}
+}
+
+// StreamLocateRequestView is a StreamLocateRequest whose text, bytes and lists alias the value that it was read from.
+type StreamLocateRequestView struct {
+	Selector []byte
+	Since    uint64
+	HasSince bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamLocateRequestView) DecodeValue(value []byte) error {
+	*v = StreamLocateRequestView{}
+	r := codec.NewReader(value, uint32(CodeStreamInvalidSelector))
+	v.read(&r)
+	return r.Finish(&valueStreamLocateRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamLocateRequestView) Owned() StreamLocateRequest {
+	return StreamLocateRequest{
+		Selector: string(v.Selector),
+		Since:    v.Since,
+		HasSince: v.HasSince,
+	}
+}
+
+func (v *StreamLocateRequestView) read(r *codec.Reader) {
+	v.Selector = r.Route(&fieldStreamLocateRequestSelector, bounds.RouteBytesMax)
+	if v.HasSince = r.Bool(&fieldStreamLocateRequestSince); v.HasSince {
+		v.Since = r.U64(&fieldStreamLocateRequestSince)
+	}
+}
+
+// StreamLocateReply is the success of stream.locate (message 614).
+//
+// Rules: S-20.
+type StreamLocateReply struct {
+	// Where to start reading.
+	Position uint64
+	// The identity of the broker's data, which a restore changes. The position is valid only with it; not 0.
+	DataID uint64
+}
+
+// Sizes of a StreamLocateReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamLocateReplyMinSize = 17
+	StreamLocateReplyMaxSize = 17
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamLocateReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueStreamLocateReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamLocateReply) DecodeValue(value []byte) error {
+	var v StreamLocateReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamLocateReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.U64(m.Position)
+	w.U64(m.DataID)
+	w.NonZero(&fieldStreamLocateReplyDataID, m.DataID)
+}
+
+// StreamLocateReplyView is a StreamLocateReply whose text, bytes and lists alias the value that it was read from.
+type StreamLocateReplyView struct {
+	Position uint64
+	DataID   uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamLocateReplyView) DecodeValue(value []byte) error {
+	*v = StreamLocateReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueStreamLocateReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamLocateReplyView) Owned() StreamLocateReply {
+	return StreamLocateReply{
+		Position: v.Position,
+		DataID:   v.DataID,
+	}
+}
+
+func (v *StreamLocateReplyView) read(r *codec.Reader) {
+	r.Const(&statusStreamLocateReply, uint64(r.U8(&statusStreamLocateReply)), statusSuccess)
+	v.Position = r.U64(&fieldStreamLocateReplyPosition)
+	v.DataID = r.U64(&fieldStreamLocateReplyDataID)
+	r.NonZero(&fieldStreamLocateReplyDataID, v.DataID)
+}
+
 // StreamNotify is the value of stream.notify (message 609). Records have become readable.
 //
 // Sent by the broker.
@@ -3627,6 +4616,120 @@ func (l *StreamChoiceList) read(r *codec.Reader, f *codec.Field, shape codec.Lis
 }
 
 func writeStreamChoiceList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []StreamChoice) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// StreamNewRecordList is a list inside a received value. It was checked when it was read.
+type StreamNewRecordList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l StreamNewRecordList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l StreamNewRecordList) All() iter.Seq[StreamNewRecordView] {
+	return func(yield func(StreamNewRecordView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item StreamNewRecordView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l StreamNewRecordList) Owned() []StreamNewRecord {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]StreamNewRecord, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *StreamNewRecordList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, StreamNewRecordMinSize, shape)
+	for walk.Next(r) {
+		var item StreamNewRecordView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeStreamNewRecordList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []StreamNewRecord) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// StreamFetchedRecordList is a list inside a received value. It was checked when it was read.
+type StreamFetchedRecordList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l StreamFetchedRecordList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l StreamFetchedRecordList) All() iter.Seq[StreamFetchedRecordView] {
+	return func(yield func(StreamFetchedRecordView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item StreamFetchedRecordView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l StreamFetchedRecordList) Owned() []StreamFetchedRecord {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]StreamFetchedRecord, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *StreamFetchedRecordList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, StreamFetchedRecordMinSize, shape)
+	for walk.Next(r) {
+		var item StreamFetchedRecordView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeStreamFetchedRecordList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []StreamFetchedRecord) {
 	start := w.Offset()
 	if !w.ListStart(f, len(items), shape) {
 		return

@@ -91,6 +91,27 @@ var (
 	fieldStreamChoiceText = codec.Field{Name: "stream.choice.text", Bound: "stream_discriminator_bytes_max"}
 )
 
+// Fields of StreamNewRecord as errors name them.
+var (
+	valueStreamNewRecord              = codec.Field{Name: "stream.new_record"}
+	fieldStreamNewRecordBody          = codec.Field{Name: "stream.new_record.body", Bound: "record_value_max"}
+	fieldStreamNewRecordMetadata      = codec.Field{Name: "stream.new_record.metadata", Bound: "record_value_max"}
+	fieldStreamNewRecordDiscriminator = codec.Field{Name: "stream.new_record.discriminator", Bound: "stream_discriminator_bytes_max"}
+)
+
+// Fields of StreamFetchedRecord as errors name them.
+var (
+	valueStreamFetchedRecord               = codec.Field{Name: "stream.fetched_record"}
+	fieldStreamFetchedRecordConcreteRoute  = codec.Field{Name: "stream.fetched_record.concrete_route", Bound: "route_bytes_max"}
+	fieldStreamFetchedRecordResourceOffset = codec.Field{Name: "stream.fetched_record.resource_offset"}
+	fieldStreamFetchedRecordAreaOffset     = codec.Field{Name: "stream.fetched_record.area_offset"}
+	fieldStreamFetchedRecordRealmOffset    = codec.Field{Name: "stream.fetched_record.realm_offset"}
+	fieldStreamFetchedRecordGlobalOffset   = codec.Field{Name: "stream.fetched_record.global_offset"}
+	fieldStreamFetchedRecordCreatedAt      = codec.Field{Name: "stream.fetched_record.created_at"}
+	fieldStreamFetchedRecordBody           = codec.Field{Name: "stream.fetched_record.body", Bound: "record_value_max"}
+	fieldStreamFetchedRecordMetadata       = codec.Field{Name: "stream.fetched_record.metadata", Bound: "record_value_max"}
+)
+
 // Fields of StreamItemContentStored as errors name them.
 var (
 	valueStreamItemContentStored      = codec.Field{Name: "stream.item_content.stored"}
@@ -361,6 +382,110 @@ const rulesStreamUnsubscribeReply = "W-95"
 var (
 	valueStreamUnsubscribeReply  = codec.Field{Name: "stream.unsubscribe.reply", Clause: rulesStreamUnsubscribeReply}
 	statusStreamUnsubscribeReply = codec.Field{Name: "stream.unsubscribe.reply.status", Clause: rulesStreamUnsubscribeReply}
+)
+
+const rulesStreamAppendBatchRequest = "S-12, S-17"
+
+// Fields of StreamAppendBatchRequest as errors name them.
+var (
+	valueStreamAppendBatchRequest               = codec.Field{Name: "stream.append_batch", Clause: rulesStreamAppendBatchRequest}
+	fieldStreamAppendBatchRequestRoute          = codec.Field{Name: "stream.append_batch.route", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamAppendBatchRequest}
+	fieldStreamAppendBatchRequestRecords        = codec.Field{Name: "stream.append_batch.records", Bound: "stream_append_records_max", BytesBound: "record_value_max", Code: uint32(CodeStreamRecordTooLarge), Clause: rulesStreamAppendBatchRequest}
+	fieldStreamAppendBatchRequestExpectedOffset = codec.Field{Name: "stream.append_batch.expected_offset", Clause: rulesStreamAppendBatchRequest}
+	fieldStreamAppendBatchRequestSync           = codec.Field{Name: "stream.append_batch.sync", Clause: rulesStreamAppendBatchRequest}
+	fieldStreamAppendBatchRequestWait           = codec.Field{Name: "stream.append_batch.wait", Bound: "writer_wait_ms_max", Clause: rulesStreamAppendBatchRequest}
+)
+
+const rulesStreamAppendBatchReply = "S-12, S-17"
+
+// Fields of StreamAppendBatchReply as errors name them.
+var (
+	valueStreamAppendBatchReply            = codec.Field{Name: "stream.append_batch.reply", Clause: rulesStreamAppendBatchReply}
+	statusStreamAppendBatchReply           = codec.Field{Name: "stream.append_batch.reply.status", Clause: rulesStreamAppendBatchReply}
+	fieldStreamAppendBatchReplyFirstOffset = codec.Field{Name: "stream.append_batch.reply.first_offset", Clause: rulesStreamAppendBatchReply}
+)
+
+const rulesStreamFetchRequest = "S-20, S-33"
+
+// Fields of StreamFetchRequest as errors name them.
+var (
+	valueStreamFetchRequest              = codec.Field{Name: "stream.fetch", Clause: rulesStreamFetchRequest}
+	fieldStreamFetchRequestSelector      = codec.Field{Name: "stream.fetch.selector", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamFetchRequest}
+	fieldStreamFetchRequestPosition      = codec.Field{Name: "stream.fetch.position", Clause: rulesStreamFetchRequest}
+	fieldStreamFetchRequestUntil         = codec.Field{Name: "stream.fetch.until", Clause: rulesStreamFetchRequest}
+	fieldStreamFetchRequestLimit         = codec.Field{Name: "stream.fetch.limit", Bound: "stream_read_items_max", Clause: rulesStreamFetchRequest}
+	fieldStreamFetchRequestFilter        = codec.Field{Name: "stream.fetch.filter", Bound: "stream_filter_bytes_max", Code: uint32(CodeStreamFilterInvalidPayload), Clause: rulesStreamFetchRequest}
+	fieldStreamFetchRequestWait          = codec.Field{Name: "stream.fetch.wait", Bound: "stream_fetch_wait_ms_max", Clause: rulesStreamFetchRequest}
+	fieldStreamFetchRequestDataID        = codec.Field{Name: "stream.fetch.data_id", Clause: rulesStreamFetchRequest}
+	fieldStreamFetchRequestKnownEnd      = codec.Field{Name: "stream.fetch.known_end", Clause: rulesStreamFetchRequest}
+	fieldStreamFetchRequestFailOnRemoved = codec.Field{Name: "stream.fetch.fail_on_removed", Clause: rulesStreamFetchRequest}
+)
+
+const rulesStreamFetchReply = "S-20, S-33"
+
+// Fields of StreamFetchReply as errors name them.
+var (
+	valueStreamFetchReply        = codec.Field{Name: "stream.fetch.reply", Clause: rulesStreamFetchReply}
+	statusStreamFetchReply       = codec.Field{Name: "stream.fetch.reply.status", Clause: rulesStreamFetchReply}
+	fieldStreamFetchReplyDataID  = codec.Field{Name: "stream.fetch.reply.data_id", Clause: rulesStreamFetchReply}
+	fieldStreamFetchReplyNext    = codec.Field{Name: "stream.fetch.reply.next", Clause: rulesStreamFetchReply}
+	fieldStreamFetchReplyEnd     = codec.Field{Name: "stream.fetch.reply.end", Clause: rulesStreamFetchReply}
+	fieldStreamFetchReplyRemoved = codec.Field{Name: "stream.fetch.reply.removed", Clause: rulesStreamFetchReply}
+	fieldStreamFetchReplyRecords = codec.Field{Name: "stream.fetch.reply.records", Bound: "stream_read_items_max", BytesBound: "reply_value_max", Clause: rulesStreamFetchReply}
+)
+
+const rulesStreamDeleteRequest = "S-34"
+
+// Fields of StreamDeleteRequest as errors name them.
+var (
+	valueStreamDeleteRequest      = codec.Field{Name: "stream.delete", Clause: rulesStreamDeleteRequest}
+	fieldStreamDeleteRequestRoute = codec.Field{Name: "stream.delete.route", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamDeleteRequest}
+)
+
+const rulesStreamDeleteReply = "S-34"
+
+// Fields of StreamDeleteReply as errors name them.
+var (
+	valueStreamDeleteReply  = codec.Field{Name: "stream.delete.reply", Clause: rulesStreamDeleteReply}
+	statusStreamDeleteReply = codec.Field{Name: "stream.delete.reply.status", Clause: rulesStreamDeleteReply}
+)
+
+const rulesStreamBeginWaitRequest = "S-10, S-19"
+
+// Fields of StreamBeginWaitRequest as errors name them.
+var (
+	valueStreamBeginWaitRequest      = codec.Field{Name: "stream.begin_wait", Clause: rulesStreamBeginWaitRequest}
+	fieldStreamBeginWaitRequestRoute = codec.Field{Name: "stream.begin_wait.route", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamBeginWaitRequest}
+	fieldStreamBeginWaitRequestWait  = codec.Field{Name: "stream.begin_wait.wait", Bound: "writer_wait_ms_max", Clause: rulesStreamBeginWaitRequest}
+)
+
+const rulesStreamBeginWaitReply = "S-10, S-19"
+
+// Fields of StreamBeginWaitReply as errors name them.
+var (
+	valueStreamBeginWaitReply              = codec.Field{Name: "stream.begin_wait.reply", Clause: rulesStreamBeginWaitReply}
+	statusStreamBeginWaitReply             = codec.Field{Name: "stream.begin_wait.reply.status", Clause: rulesStreamBeginWaitReply}
+	fieldStreamBeginWaitReplyAppendSession = codec.Field{Name: "stream.begin_wait.reply.append_session", Clause: rulesStreamBeginWaitReply}
+	fieldStreamBeginWaitReplyNextOffset    = codec.Field{Name: "stream.begin_wait.reply.next_offset", Clause: rulesStreamBeginWaitReply}
+)
+
+const rulesStreamLocateRequest = "S-20"
+
+// Fields of StreamLocateRequest as errors name them.
+var (
+	valueStreamLocateRequest         = codec.Field{Name: "stream.locate", Clause: rulesStreamLocateRequest}
+	fieldStreamLocateRequestSelector = codec.Field{Name: "stream.locate.selector", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamLocateRequest}
+	fieldStreamLocateRequestSince    = codec.Field{Name: "stream.locate.since", Clause: rulesStreamLocateRequest}
+)
+
+const rulesStreamLocateReply = "S-20"
+
+// Fields of StreamLocateReply as errors name them.
+var (
+	valueStreamLocateReply         = codec.Field{Name: "stream.locate.reply", Clause: rulesStreamLocateReply}
+	statusStreamLocateReply        = codec.Field{Name: "stream.locate.reply.status", Clause: rulesStreamLocateReply}
+	fieldStreamLocateReplyPosition = codec.Field{Name: "stream.locate.reply.position", Clause: rulesStreamLocateReply}
+	fieldStreamLocateReplyDataID   = codec.Field{Name: "stream.locate.reply.data_id", Clause: rulesStreamLocateReply}
 )
 
 const rulesStreamNotify = "S-50, S-51"

@@ -371,6 +371,95 @@ var layoutStreamChoice = codec.Layout{
 	},
 }
 
+var layoutStreamNewRecord = codec.Layout{
+	Name:  "stream.new_record",
+	Doc:   "One record to append.",
+	Value: &valueStreamNewRecord,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "body",
+			Field:    &fieldStreamNewRecordBody,
+			Type:     codec.TypeBytes,
+			Doc:      "The body.",
+			MaxBytes: bounds.RecordValueMax,
+		},
+		{
+			Name:     "metadata",
+			Field:    &fieldStreamNewRecordMetadata,
+			Type:     codec.TypeBytes,
+			Doc:      "The metadata, or nothing.",
+			MaxBytes: bounds.RecordValueMax,
+		},
+		{
+			Name:     "discriminator",
+			Field:    &fieldStreamNewRecordDiscriminator,
+			Type:     codec.TypeString,
+			Doc:      "What filters look at, or nothing.",
+			MaxBytes: bounds.StreamDiscriminatorBytesMax,
+		},
+	},
+}
+
+var layoutStreamFetchedRecord = codec.Layout{
+	Name:  "stream.fetched_record",
+	Doc:   "One record with all its offsets.",
+	Value: &valueStreamFetchedRecord,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "concrete_route",
+			Field:    &fieldStreamFetchedRecordConcreteRoute,
+			Type:     codec.TypeRoute,
+			Doc:      "The resource.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:  "resource_offset",
+			Field: &fieldStreamFetchedRecordResourceOffset,
+			Type:  codec.TypeU64,
+			Doc:   "Offset in its resource.",
+		},
+		{
+			Name:  "area_offset",
+			Field: &fieldStreamFetchedRecordAreaOffset,
+			Type:  codec.TypeU64,
+			Doc:   "Offset in its area.",
+		},
+		{
+			Name:  "realm_offset",
+			Field: &fieldStreamFetchedRecordRealmOffset,
+			Type:  codec.TypeU64,
+			Doc:   "Offset in its realm.",
+		},
+		{
+			Name:     "global_offset",
+			Field:    &fieldStreamFetchedRecordGlobalOffset,
+			Type:     codec.TypeU64,
+			Doc:      "Offset in its family, if the scope is global.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:  "created_at",
+			Field: &fieldStreamFetchedRecordCreatedAt,
+			Type:  codec.TypeU64,
+			Doc:   "Time of its commit.",
+		},
+		{
+			Name:     "body",
+			Field:    &fieldStreamFetchedRecordBody,
+			Type:     codec.TypeBytes,
+			Doc:      "The body.",
+			MaxBytes: bounds.RecordValueMax,
+		},
+		{
+			Name:     "metadata",
+			Field:    &fieldStreamFetchedRecordMetadata,
+			Type:     codec.TypeBytes,
+			Doc:      "The metadata, or nothing.",
+			MaxBytes: bounds.RecordValueMax,
+		},
+	},
+}
+
 var layoutStreamItemContentStored = codec.Layout{
 	Name:  "stream.item_content.stored",
 	Doc:   "A record.",
@@ -1089,6 +1178,321 @@ var layoutStreamUnsubscribeReply = codec.Layout{
 			Type:  codec.TypeU8,
 			Doc:   "Kind of the envelope.",
 			Fixed: true,
+		},
+	},
+}
+
+var layoutStreamAppendBatchRequest = codec.Layout{
+	Name:  "stream.append_batch",
+	Doc:   "Append records to one resource, all or none, without an append session.",
+	Code:  uint32(CodeStreamInvalidSelector),
+	Value: &valueStreamAppendBatchRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldStreamAppendBatchRequestRoute,
+			Type:     codec.TypeRoute,
+			Doc:      "The resource.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:  "records",
+			Field: &fieldStreamAppendBatchRequestRecords,
+			Type:  codec.TypeList,
+			Doc:   "The records. With none, nothing is stored.",
+			List:  codec.ListShape{Most: bounds.StreamAppendRecordsMax, MostBytes: bounds.RecordValueMax},
+			Elem:  &codec.LayoutField{Name: "records", Field: &fieldStreamAppendBatchRequestRecords, Type: codec.TypePart, Doc: "The records. With none, nothing is stored.", Part: &layoutStreamNewRecord},
+		},
+		{
+			Name:     "expected_offset",
+			Field:    &fieldStreamAppendBatchRequestExpectedOffset,
+			Type:     codec.TypeU64,
+			Doc:      "What the next offset of the resource must be.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:  "sync",
+			Field: &fieldStreamAppendBatchRequestSync,
+			Type:  codec.TypeBool,
+			Doc:   "Reply after the fsync.",
+		},
+		{
+			Name:  "wait",
+			Field: &fieldStreamAppendBatchRequestWait,
+			Type:  codec.TypeU32,
+			Doc:   "How long to wait for an open append session to end.",
+			Unit:  "ms",
+		},
+	},
+}
+
+var layoutStreamAppendBatchReply = codec.Layout{
+	Name:  "stream.append_batch.reply",
+	Doc:   "Append records to one resource, all or none, without an append session.",
+	Value: &valueStreamAppendBatchReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusStreamAppendBatchReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "first_offset",
+			Field: &fieldStreamAppendBatchReplyFirstOffset,
+			Type:  codec.TypeU64,
+			Doc:   "Offset of the first record, or the next offset if there is none.",
+		},
+	},
+}
+
+var layoutStreamFetchRequest = codec.Layout{
+	Name:  "stream.fetch",
+	Doc:   "Read one page of the logs that match, and wait if there is nothing to read.",
+	Code:  uint32(CodeStreamInvalidSelector),
+	Value: &valueStreamFetchRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "selector",
+			Field:    &fieldStreamFetchRequestSelector,
+			Type:     codec.TypeSelector,
+			Doc:      "Which logs.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:  "position",
+			Field: &fieldStreamFetchRequestPosition,
+			Type:  codec.TypeU64,
+			Doc:   "First offset to examine, in the selector's scope.",
+		},
+		{
+			Name:     "until",
+			Field:    &fieldStreamFetchRequestUntil,
+			Type:     codec.TypeU64,
+			Doc:      "First offset not to examine.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:  "limit",
+			Field: &fieldStreamFetchRequestLimit,
+			Type:  codec.TypeU32,
+			Doc:   "Most records.",
+			Unit:  "items",
+		},
+		{
+			Name:     "filter",
+			Field:    &fieldStreamFetchRequestFilter,
+			Type:     codec.TypeBytes,
+			Doc:      "The record filter.",
+			MaxBytes: bounds.StreamFilterBytesMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:  "wait",
+			Field: &fieldStreamFetchRequestWait,
+			Type:  codec.TypeU32,
+			Doc:   "How long to wait for the first record.",
+			Unit:  "ms",
+		},
+		{
+			Name:     "data_id",
+			Field:    &fieldStreamFetchRequestDataID,
+			Type:     codec.TypeU64,
+			Doc:      "The identity of the data that the position belongs to.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:  "known_end",
+			Field: &fieldStreamFetchRequestKnownEnd,
+			Type:  codec.TypeU64,
+			Doc:   "An end that the scope is known to have reached, or 0.",
+		},
+		{
+			Name:  "fail_on_removed",
+			Field: &fieldStreamFetchRequestFailOnRemoved,
+			Type:  codec.TypeBool,
+			Doc:   "Whether removed offsets are an error.",
+		},
+	},
+}
+
+var layoutStreamFetchReply = codec.Layout{
+	Name:  "stream.fetch.reply",
+	Doc:   "Read one page of the logs that match, and wait if there is nothing to read.",
+	Value: &valueStreamFetchReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusStreamFetchReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:    "data_id",
+			Field:   &fieldStreamFetchReplyDataID,
+			Type:    codec.TypeU64,
+			Doc:     "The identity of the broker's data.",
+			NonZero: true,
+		},
+		{
+			Name:  "next",
+			Field: &fieldStreamFetchReplyNext,
+			Type:  codec.TypeU64,
+			Doc:   "The position after everything that was examined.",
+		},
+		{
+			Name:  "end",
+			Field: &fieldStreamFetchReplyEnd,
+			Type:  codec.TypeU64,
+			Doc:   "The position after the scope's last readable record.",
+		},
+		{
+			Name:  "removed",
+			Field: &fieldStreamFetchReplyRemoved,
+			Type:  codec.TypeU64,
+			Doc:   "How many of the offsets before next were removed by retention or deletion.",
+		},
+		{
+			Name:  "records",
+			Field: &fieldStreamFetchReplyRecords,
+			Type:  codec.TypeList,
+			Doc:   "The records.",
+			List:  codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.ReplyValueMax},
+			Elem:  &codec.LayoutField{Name: "records", Field: &fieldStreamFetchReplyRecords, Type: codec.TypePart, Doc: "The records.", Part: &layoutStreamFetchedRecord},
+		},
+	},
+}
+
+var layoutStreamDeleteRequest = codec.Layout{
+	Name:  "stream.delete",
+	Doc:   "Remove a resource with all its records.",
+	Code:  uint32(CodeStreamInvalidSelector),
+	Value: &valueStreamDeleteRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldStreamDeleteRequestRoute,
+			Type:     codec.TypeRoute,
+			Doc:      "The stream.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+	},
+}
+
+var layoutStreamDeleteReply = codec.Layout{
+	Name:  "stream.delete.reply",
+	Doc:   "Remove a resource with all its records.",
+	Value: &valueStreamDeleteReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusStreamDeleteReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+	},
+}
+
+var layoutStreamBeginWaitRequest = codec.Layout{
+	Name:  "stream.begin_wait",
+	Doc:   "Open an append session, and wait for the resource if it has one.",
+	Code:  uint32(CodeStreamInvalidSelector),
+	Value: &valueStreamBeginWaitRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldStreamBeginWaitRequestRoute,
+			Type:     codec.TypeRoute,
+			Doc:      "The resource.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:  "wait",
+			Field: &fieldStreamBeginWaitRequestWait,
+			Type:  codec.TypeU32,
+			Doc:   "How long to wait for the resource.",
+			Unit:  "ms",
+		},
+	},
+}
+
+var layoutStreamBeginWaitReply = codec.Layout{
+	Name:  "stream.begin_wait.reply",
+	Doc:   "Open an append session, and wait for the resource if it has one.",
+	Value: &valueStreamBeginWaitReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusStreamBeginWaitReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "append_session",
+			Field: &fieldStreamBeginWaitReplyAppendSession,
+			Type:  codec.TypeU64,
+			Doc:   "The append session.",
+		},
+		{
+			Name:  "next_offset",
+			Field: &fieldStreamBeginWaitReplyNextOffset,
+			Type:  codec.TypeU64,
+			Doc:   "The next offset of the resource.",
+		},
+	},
+}
+
+var layoutStreamLocateRequest = codec.Layout{
+	Name:  "stream.locate",
+	Doc:   "Find the position of the end, or of a time.",
+	Code:  uint32(CodeStreamInvalidSelector),
+	Value: &valueStreamLocateRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "selector",
+			Field:    &fieldStreamLocateRequestSelector,
+			Type:     codec.TypeSelector,
+			Doc:      "The streams.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "since",
+			Field:    &fieldStreamLocateRequestSince,
+			Type:     codec.TypeU64,
+			Doc:      "Find the first record that was stored at or after this time.",
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutStreamLocateReply = codec.Layout{
+	Name:  "stream.locate.reply",
+	Doc:   "Find the position of the end, or of a time.",
+	Value: &valueStreamLocateReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusStreamLocateReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "position",
+			Field: &fieldStreamLocateReplyPosition,
+			Type:  codec.TypeU64,
+			Doc:   "Where to start reading.",
+		},
+		{
+			Name:    "data_id",
+			Field:   &fieldStreamLocateReplyDataID,
+			Type:    codec.TypeU64,
+			Doc:     "The identity of the broker's data, which a restore changes. The position is valid only with it.",
+			NonZero: true,
 		},
 	},
 }

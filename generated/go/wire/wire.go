@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.1.0"
-	SpecFingerprint uint64 = 0x948ac9cc0d661cb6
+	SpecFingerprint uint64 = 0x1125334b270a7666
 	HelloVersion           = 1
 )
 

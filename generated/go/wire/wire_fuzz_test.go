@@ -29,7 +29,7 @@ func FuzzCorrelated(f *testing.F) {
 }
 
 func FuzzServerHello(f *testing.F) {
-	fuzzValue(f, &layoutServerHello, newValue[ServerHello], newView[ServerHelloView], "0005003b000f0028000102030405060708090a0b0c0d0e0f000000000000000500100000000027100000000000000005")
+	fuzzValue(f, &layoutServerHello, newValue[ServerHello], newView[ServerHelloView], "000500fb000f0028000102030405060708090a0b0c0d0e0f000000000000000500100000000027100000000000000005")
 }
 
 func FuzzSessionMetadata(f *testing.F) {
@@ -37,7 +37,7 @@ func FuzzSessionMetadata(f *testing.F) {
 }
 
 func FuzzClientHello(f *testing.F) {
-	fuzzValue(f, &layoutClientHello, newValue[ClientHello], newView[ClientHelloView], "003b000f0000000873646b2d6e616d6500000005312e302e300000000000000005")
+	fuzzValue(f, &layoutClientHello, newValue[ClientHello], newView[ClientHelloView], "00fb000f0000000873646b2d6e616d6500000005312e302e300000000000000005")
 }
 
 func FuzzPing(f *testing.F) {
@@ -53,7 +53,7 @@ func FuzzGoaway(f *testing.F) {
 }
 
 func FuzzSubEnded(f *testing.F) {
-	fuzzValue(f, &layoutSubEnded, newValue[SubEnded], newView[SubEndedView], "0700000000000000050000238d000000000000000500000006726561736f6e")
+	fuzzValue(f, &layoutSubEnded, newValue[SubEnded], newView[SubEndedView], "0800000000000000050000238d000000000000000500000006726561736f6e")
 }
 
 func FuzzCancel(f *testing.F) {
@@ -62,6 +62,10 @@ func FuzzCancel(f *testing.F) {
 
 func FuzzCancelled(f *testing.F) {
 	fuzzValue(f, &layoutCancelled, newValue[Cancelled], newView[CancelledView], "000000000000000500")
+}
+
+func FuzzParked(f *testing.F) {
+	fuzzValue(f, &layoutParked, newValue[Parked], newView[ParkedView], "0000000000000005")
 }
 
 func FuzzLeaseItem(f *testing.F) {
@@ -244,6 +248,10 @@ func FuzzRPCLifecycle(f *testing.F) {
 	fuzzValue(f, &layoutRPCLifecycle, newValue[RPCLifecycle], newView[RPCLifecycleView], "02000102030405060708090a0b0c0d0e0f01")
 }
 
+func FuzzKVRow(f *testing.F) {
+	fuzzValue(f, &layoutKVRow, newValue[KVRow], newView[KVRowView], "000000000000000500000003010203")
+}
+
 func FuzzKVPair(f *testing.F) {
 	fuzzValue(f, &layoutKVPair, newValue[KVPair], newView[KVPairView], "0000000301020300000003010203")
 }
@@ -338,6 +346,30 @@ func FuzzKVUnsubscribeRequest(f *testing.F) {
 
 func FuzzKVUnsubscribeReply(f *testing.F) {
 	fuzzValue(f, &layoutKVUnsubscribeReply, newValue[KVUnsubscribeReply], newView[KVUnsubscribeReplyView], "00")
+}
+
+func FuzzKVReadRequest(f *testing.F) {
+	fuzzValue(f, &layoutKVReadRequest, newValue[KVReadRequest], newView[KVReadRequestView], "000000186b763a2f2f7265616c6d2f617265612f7265736f7572636500000003010203")
+}
+
+func FuzzKVReadReply(f *testing.F) {
+	fuzzValue(f, &layoutKVReadReply, newValue[KVReadReply], newView[KVReadReplyView], "00010000000000000005000000030102030000000000000005")
+}
+
+func FuzzKVWriteRequest(f *testing.F) {
+	fuzzValue(f, &layoutKVWriteRequest, newValue[KVWriteRequest], newView[KVWriteRequestView], "000000186b763a2f2f7265616c6d2f617265612f7265736f757263650000000301020300000003010203000100002710010000000000002710010000000000000005")
+}
+
+func FuzzKVWriteReply(f *testing.F) {
+	fuzzValue(f, &layoutKVWriteReply, newValue[KVWriteReply], newView[KVWriteReplyView], "000000000000000005")
+}
+
+func FuzzKVBeginWaitRequest(f *testing.F) {
+	fuzzValue(f, &layoutKVBeginWaitRequest, newValue[KVBeginWaitRequest], newView[KVBeginWaitRequestView], "000000186b763a2f2f7265616c6d2f617265612f7265736f7572636500002710")
+}
+
+func FuzzKVBeginWaitReply(f *testing.F) {
+	fuzzValue(f, &layoutKVBeginWaitReply, newValue[KVBeginWaitReply], newView[KVBeginWaitReplyView], "000000000000000005")
 }
 
 func FuzzKVNotify(f *testing.F) {
@@ -524,6 +556,14 @@ func FuzzStreamChoice(f *testing.F) {
 	fuzzValue(f, &layoutStreamChoice, newValue[StreamChoice], newView[StreamChoiceView], "0000000474657874")
 }
 
+func FuzzStreamNewRecord(f *testing.F) {
+	fuzzValue(f, &layoutStreamNewRecord, newValue[StreamNewRecord], newView[StreamNewRecordView], "00000003010203000000030102030000000d6469736372696d696e61746f72")
+}
+
+func FuzzStreamFetchedRecord(f *testing.F) {
+	fuzzValue(f, &layoutStreamFetchedRecord, newValue[StreamFetchedRecord], newView[StreamFetchedRecordView], "0000001c73747265616d3a2f2f7265616c6d2f617265612f7265736f7572636500000000000000050000000000000005000000000000000501000000000000000500000000000000050000000301020300000003010203")
+}
+
 func FuzzStreamItemContentStored(f *testing.F) {
 	fuzzValue(f, &layoutStreamItemContentStored, newValue[StreamItemContentStored], newView[StreamItemContentStoredView], "00000000000000050100000000000000050100000000000000050000000301020301000000030102030000000000000005")
 }
@@ -644,6 +684,46 @@ func FuzzStreamUnsubscribeReply(f *testing.F) {
 	fuzzValue(f, &layoutStreamUnsubscribeReply, newValue[StreamUnsubscribeReply], newView[StreamUnsubscribeReplyView], "00")
 }
 
+func FuzzStreamAppendBatchRequest(f *testing.F) {
+	fuzzValue(f, &layoutStreamAppendBatchRequest, newValue[StreamAppendBatchRequest], newView[StreamAppendBatchRequestView], "0000001c73747265616d3a2f2f7265616c6d2f617265612f7265736f757263650000000100000003010203000000030102030000000d6469736372696d696e61746f720100000000000000050100002710")
+}
+
+func FuzzStreamAppendBatchReply(f *testing.F) {
+	fuzzValue(f, &layoutStreamAppendBatchReply, newValue[StreamAppendBatchReply], newView[StreamAppendBatchReplyView], "000000000000000005")
+}
+
+func FuzzStreamFetchRequest(f *testing.F) {
+	fuzzValue(f, &layoutStreamFetchRequest, newValue[StreamFetchRequest], newView[StreamFetchRequestView], "0000001573747265616d3a2f2f7265616c6d2f617265612f2a000000000000000501000000000000000500000005010000000301020300002710010000000000000005000000000000000501")
+}
+
+func FuzzStreamFetchReply(f *testing.F) {
+	fuzzValue(f, &layoutStreamFetchReply, newValue[StreamFetchReply], newView[StreamFetchReplyView], "000000000000000005000000000000000500000000000000050000000000000005000000010000001c73747265616d3a2f2f7265616c6d2f617265612f7265736f7572636500000000000000050000000000000005000000000000000501000000000000000500000000000000050000000301020300000003010203")
+}
+
+func FuzzStreamDeleteRequest(f *testing.F) {
+	fuzzValue(f, &layoutStreamDeleteRequest, newValue[StreamDeleteRequest], newView[StreamDeleteRequestView], "0000001c73747265616d3a2f2f7265616c6d2f617265612f7265736f75726365")
+}
+
+func FuzzStreamDeleteReply(f *testing.F) {
+	fuzzValue(f, &layoutStreamDeleteReply, newValue[StreamDeleteReply], newView[StreamDeleteReplyView], "00")
+}
+
+func FuzzStreamBeginWaitRequest(f *testing.F) {
+	fuzzValue(f, &layoutStreamBeginWaitRequest, newValue[StreamBeginWaitRequest], newView[StreamBeginWaitRequestView], "0000001c73747265616d3a2f2f7265616c6d2f617265612f7265736f7572636500002710")
+}
+
+func FuzzStreamBeginWaitReply(f *testing.F) {
+	fuzzValue(f, &layoutStreamBeginWaitReply, newValue[StreamBeginWaitReply], newView[StreamBeginWaitReplyView], "0000000000000000050000000000000005")
+}
+
+func FuzzStreamLocateRequest(f *testing.F) {
+	fuzzValue(f, &layoutStreamLocateRequest, newValue[StreamLocateRequest], newView[StreamLocateRequestView], "0000001573747265616d3a2f2f7265616c6d2f617265612f2a010000000000000005")
+}
+
+func FuzzStreamLocateReply(f *testing.F) {
+	fuzzValue(f, &layoutStreamLocateReply, newValue[StreamLocateReply], newView[StreamLocateReplyView], "0000000000000000050000000000000005")
+}
+
 func FuzzStreamNotify(f *testing.F) {
 	fuzzValue(f, &layoutStreamNotify, newValue[StreamNotify], newView[StreamNotifyView], "00000000000000050000001c73747265616d3a2f2f7265616c6d2f617265612f7265736f75726365000000046a736f6e")
 }
@@ -734,6 +814,58 @@ func FuzzScheduleNotify(f *testing.F) {
 
 func FuzzScheduleDue(f *testing.F) {
 	fuzzValue(f, &layoutScheduleDue, newValue[ScheduleDue], newView[ScheduleDueView], "0000000000000005000000287363686564756c653a2f2f7265616c6d2f617265612f7265736f757263652f6f7065726174696f6e000000000000000500000003010203")
+}
+
+func FuzzCommitFence(f *testing.F) {
+	fuzzValue(f, &layoutCommitFence, newValue[CommitFence], newView[CommitFenceView], "00000005726f7574650000000000000005000102030405060708090a0b0c0d0e0f")
+}
+
+func FuzzCommitHeader(f *testing.F) {
+	fuzzValue(f, &layoutCommitHeader, newValue[CommitHeader], newView[CommitHeaderView], "000000036b65790000000576616c7565")
+}
+
+func FuzzCommitPartPut(f *testing.F) {
+	fuzzValue(f, &layoutCommitPartPut, newValue[CommitPartPut], newView[CommitPartPutView], "00000005726f7574650000000301020300000003010203010000000000002710010000000000000005")
+}
+
+func FuzzCommitPartInsert(f *testing.F) {
+	fuzzValue(f, &layoutCommitPartInsert, newValue[CommitPartInsert], newView[CommitPartInsertView], "00000005726f7574650000000301020300000003010203010000000000002710")
+}
+
+func FuzzCommitPartRemove(f *testing.F) {
+	fuzzValue(f, &layoutCommitPartRemove, newValue[CommitPartRemove], newView[CommitPartRemoveView], "00000005726f75746500000003010203010000000000000005")
+}
+
+func FuzzCommitPartCheck(f *testing.F) {
+	fuzzValue(f, &layoutCommitPartCheck, newValue[CommitPartCheck], newView[CommitPartCheckView], "00000005726f757465000000030102030000000000000005")
+}
+
+func FuzzCommitPartAppend(f *testing.F) {
+	fuzzValue(f, &layoutCommitPartAppend, newValue[CommitPartAppend], newView[CommitPartAppendView], "00000005726f75746500000003010203000000030102030000000d6469736372696d696e61746f72010000000000000005")
+}
+
+func FuzzCommitPartSend(f *testing.F) {
+	fuzzValue(f, &layoutCommitPartSend, newValue[CommitPartSend], newView[CommitPartSendView], "00000005726f7574650000000301020301000000000000001e0100000001000000036b65790000000576616c7565010000000501000000000000001e")
+}
+
+func FuzzCommitPartComplete(f *testing.F) {
+	fuzzValue(f, &layoutCommitPartComplete, newValue[CommitPartComplete], newView[CommitPartCompleteView], "00000005726f75746500000000000000050000000000000005")
+}
+
+func FuzzCommitVerdictCommitted(f *testing.F) {
+	fuzzValue(f, &layoutCommitVerdictCommitted, newValue[CommitVerdictCommitted], newView[CommitVerdictCommittedView], "000000010000000000000005")
+}
+
+func FuzzCommitVerdictRejected(f *testing.F) {
+	fuzzValue(f, &layoutCommitVerdictRejected, newValue[CommitVerdictRejected], newView[CommitVerdictRejectedView], "00000005000003e9000000076d657373616765")
+}
+
+func FuzzCommitApplyRequest(f *testing.F) {
+	fuzzValue(f, &layoutCommitApplyRequest, newValue[CommitApplyRequest], newView[CommitApplyRequestView], "000000010000000005726f75746500000003010203000000030102030100000000000027100100000000000000050100000005726f7574650000000000000005000102030405060708090a0b0c0d0e0f00002710")
+}
+
+func FuzzCommitApplyReply(f *testing.F) {
+	fuzzValue(f, &layoutCommitApplyReply, newValue[CommitApplyReply], newView[CommitApplyReplyView], "0000000000010000000000000005")
 }
 
 func FuzzRefusal(f *testing.F) {

@@ -256,9 +256,12 @@ pub const SDK_QUEUE_UNSETTLED_MAX: u64 = 1024;
 /// Notifications, per SDK subscription.
 pub const SDK_SUB_BUFFER_MAX: u64 = 1024;
 
-/// Bytes of publishes, calls and answers behind the last answered barrier, each counted with sdk_publish_overhead, per
-/// SDK session.
+/// Bytes of publishes, calls, answers and large requests behind the last answered barrier, each counted with
+/// sdk_publish_overhead, per SDK session.
 pub const SDK_PUBLISH_WINDOW_BYTES: u64 = 524288;
+
+/// Bytes, per SDK request.
+pub const SDK_SMALL_REQUEST_BYTES: u64 = 1024;
 
 /// Bytes, per publish, call or frame.
 pub const SDK_PUBLISH_OVERHEAD: u64 = 1024;
@@ -545,10 +548,25 @@ pub const QUEUE_CACHE_BODY_MAX: u64 = 4096;
 /// Ms, per session whose parked requests were skipped.
 pub const QUEUE_PARKED_RETRY_MS: u64 = 50;
 
+/// Ms, per 113, 114, 610, 613, 800.
+pub const WRITER_WAIT_MS_MAX: u64 = 300000;
+
+/// Parked writes of one domain, per session.
+pub const WRITERS_WAITING_PER_SESSION_MAX: u64 = 2048;
+
+/// Bytes of the parked writes of one domain, each counted with 256 more, per family.
+pub const WRITERS_WAITING_BYTES_MAX: u64 = 134217728;
+
+/// Parts, per 800.
+pub const COMMIT_PARTS_MAX: u64 = 256;
+
+/// Ms, per 113.
+pub const KV_TTL_MS_MAX: u64 = 315360000000;
+
 /// Bytes, per key fields.
 pub const KV_KEY_BYTES_MAX: u64 = 16384;
 
-/// Bytes, per 104, 105.
+/// Bytes, per 104, 105, 113.
 pub const KV_VALUE_BYTES_MAX: u64 = 65515;
 
 /// Entries, per 108 reply.
@@ -652,6 +670,18 @@ pub const STREAM_READ_EXAMINED_MAX: u64 = 10000;
 
 /// Ms, per page.
 pub const STREAM_READ_SLICE_MS: u64 = 5;
+
+/// Records, per 610.
+pub const STREAM_APPEND_RECORDS_MAX: u64 = 1024;
+
+/// Ms, per 611.
+pub const STREAM_FETCH_WAIT_MS_MAX: u64 = 30000;
+
+/// Parked FETCH requests, per session.
+pub const STREAM_FOLLOWERS_PER_SESSION_MAX: u64 = 1024;
+
+/// Bytes of parked FETCH requests, each counted with 256 more, per family.
+pub const STREAM_FOLLOWERS_BYTES_MAX: u64 = 134217728;
 
 /// Append sessions, per session.
 pub const STREAM_SESSIONS_PER_SESSION_MAX: u64 = 64;

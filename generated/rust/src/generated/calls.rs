@@ -47,6 +47,15 @@ pub async fn call_named(client: &crate::Client, name: &str, v: &NamedValue) -> R
             let r = client.queue().read_body(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out).await?;
             Ok(NamedValue::text(String::from_utf8_lossy(&r)))
         }
+        "stream.delete" => {
+            let out = crate::StreamDeleteOptions::default();
+            client.stream().delete(v.field("route")?.parse::<String>()?, out).await.map(|()| NamedValue::Null)
+        }
+        "stream.locate" => {
+            let out = crate::LocateOptions::default();
+            let out = match v.get("since") { Some(x) => out.since(crate::method::decode_instant(x.parse()?)), None => out };
+            client.stream().locate(v.field("selector")?.parse::<String>()?, out).await.map(show_stream_location)
+        }
         "schedule.create" => {
             client.schedule().create(parse_schedule_entry(v.field("entry")?)?).await.map(|()| NamedValue::Null)
         }
@@ -139,6 +148,13 @@ fn show_queue_message_info(r: crate::QueueMessageInfo) -> NamedValue {
         ("size", NamedValue::text(r.size)),
         ("ready_at", r.ready_at.map_or(NamedValue::Null, |one| NamedValue::text(one.duration_since(std::time::UNIX_EPOCH).unwrap_or_default().as_millis()))),
         ("body", NamedValue::text(String::from_utf8_lossy(&r.body))),
+    ])
+}
+
+fn show_stream_location(r: crate::StreamLocation) -> NamedValue {
+    NamedValue::record([
+        ("position", NamedValue::text(r.position)),
+        ("data_id", NamedValue::text(r.data_id)),
     ])
 }
 

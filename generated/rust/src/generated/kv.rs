@@ -58,6 +58,57 @@ impl Closed for KvPersistence {
     }
 }
 
+/// What a WRITE does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[repr(u8)]
+pub enum KvVerb {
+    /// Set the value.
+    Put = 0,
+    /// Set the value of a key that is absent.
+    Insert = 1,
+    /// Remove the key.
+    Remove = 2,
+}
+
+impl Closed for KvVerb {
+    type Number = u8;
+
+    fn known(number: u8) -> Option<Self> {
+        match number {
+            0 => Some(Self::Put),
+            1 => Some(Self::Insert),
+            2 => Some(Self::Remove),
+            _ => None,
+        }
+    }
+
+    fn number(self) -> u8 {
+        self as u8
+    }
+}
+
+/// A value with its version.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KvRow {
+    /// The version; not 0.
+    pub version: u64,
+    /// The value; at most record_value_max bytes.
+    pub value: Vec<u8>,
+}
+
+impl Record for KvRow {
+    fn write(&self, w: &mut Writer) {
+        w.field("version", "").non_zero(self.version);
+        w.field("value", "record_value_max").blob(&self.value, bounds::RECORD_VALUE_MAX, false);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let version = r.non_zero()?;
+        let value = r.blob(bounds::RECORD_VALUE_MAX, false)?;
+        Ok(Self { version, value })
+    }
+}
+
 /// One key with its value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KvPair {
@@ -628,7 +679,178 @@ impl Record for KvUnsubscribeReply {
     }
 }
 
-/// A transaction has changed a keyspace.
+/// Read one key without a transaction.
+/// Rules: K-20.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KvReadRequest {
+    /// The keyspace; at most route_bytes_max bytes.
+    pub route: String,
+    /// The key; at most kv_key_bytes_max bytes.
+    pub key: Vec<u8>,
+}
+
+impl Record for KvReadRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("key", "kv_key_bytes_max").blob(&self.key, bounds::KV_KEY_BYTES_MAX, false);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let key = r.blob(bounds::KV_KEY_BYTES_MAX, false)?;
+        Ok(Self { route, key })
+    }
+}
+
+/// Read one key without a transaction.
+/// Rules: K-20.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KvReadReply {
+    /// Of a key that is present.
+    pub row: Option<KvRow>,
+    /// When the key expires, or 0 if it does not.
+    pub expires_at: Option<u64>,
+}
+
+impl Record for KvReadReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+        w.flag(self.row.is_some());
+        if let Some(v) = &self.row {
+            v.write(w);
+        }
+        if let Some(v) = &self.expires_at {
+            w.field("expires_at", "").u64(*v);
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        let row = if r.flag()? { Some(KvRow::read(r)?) } else { None };
+        let expires_at = if r.more() { Some(r.u64()?) } else { None };
+        Ok(Self { row, expires_at })
+    }
+}
+
+/// Put, insert or delete one key without a transaction.
+/// Rules: K-07, K-18, K-19.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KvWriteRequest {
+    /// The keyspace; at most route_bytes_max bytes.
+    pub route: String,
+    /// The key; at most kv_key_bytes_max bytes.
+    pub key: Vec<u8>,
+    /// The value, within kv_value_bytes_max. It is empty for a delete; at most record_value_max bytes.
+    pub value: Vec<u8>,
+    /// What to do.
+    pub verb: KvVerb,
+    /// Reply after the fsync.
+    pub sync: bool,
+    /// How long to wait for the keyspace; in milliseconds, more than writer_wait_ms_max counts as that.
+    pub wait: u32,
+    /// How long the key lives. Not for a delete; in milliseconds, 1 to kv_ttl_ms_max.
+    pub ttl: Option<u64>,
+    /// The version that the key must have, or 0 if it must be absent. Not for an insert.
+    pub if_version: Option<u64>,
+}
+
+impl Record for KvWriteRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("key", "kv_key_bytes_max").blob(&self.key, bounds::KV_KEY_BYTES_MAX, false);
+        w.field("value", "record_value_max").blob(&self.value, bounds::RECORD_VALUE_MAX, false);
+        w.field("verb", "").known(self.verb);
+        w.flag(self.sync);
+        w.field("wait", "writer_wait_ms_max").u32(self.wait);
+        w.flag(self.ttl.is_some());
+        if let Some(v) = &self.ttl {
+            w.field("ttl", "kv_ttl_ms_max").ranged(*v, 1, bounds::KV_TTL_MS_MAX);
+        }
+        w.flag(self.if_version.is_some());
+        if let Some(v) = &self.if_version {
+            w.field("if_version", "").u64(*v);
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let key = r.blob(bounds::KV_KEY_BYTES_MAX, false)?;
+        let value = r.blob(bounds::RECORD_VALUE_MAX, false)?;
+        let verb = r.known()?;
+        let sync = r.flag()?;
+        let wait = r.u32()?;
+        let ttl = if r.flag()? { Some(r.ranged(1, bounds::KV_TTL_MS_MAX)?) } else { None };
+        let if_version = if r.flag()? { Some(r.u64()?) } else { None };
+        Ok(Self { route, key, value, verb, sync, wait, ttl, if_version })
+    }
+}
+
+/// Put, insert or delete one key without a transaction.
+/// Rules: K-07, K-18, K-19.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KvWriteReply {
+    /// The key's new version, or 0 after a delete.
+    pub version: u64,
+}
+
+impl Record for KvWriteReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+        w.field("version", "").u64(self.version);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        let version = r.u64()?;
+        Ok(Self { version })
+    }
+}
+
+/// Open a read-write transaction, and wait for the keyspace if it has a writer.
+/// Rules: K-15, K-21.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KvBeginWaitRequest {
+    /// The keyspace; at most route_bytes_max bytes.
+    pub route: String,
+    /// How long to wait for the keyspace; in milliseconds, more than writer_wait_ms_max counts as that.
+    pub wait: u32,
+}
+
+impl Record for KvBeginWaitRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("wait", "writer_wait_ms_max").u32(self.wait);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let wait = r.u32()?;
+        Ok(Self { route, wait })
+    }
+}
+
+/// Open a read-write transaction, and wait for the keyspace if it has a writer.
+/// Rules: K-15, K-21.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KvBeginWaitReply {
+    /// The transaction.
+    pub tx: u64,
+}
+
+impl Record for KvBeginWaitReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+        w.field("tx", "").u64(self.tx);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        let tx = r.u64()?;
+        Ok(Self { tx })
+    }
+}
+
+/// A commit or an expiry has changed a keyspace.
 /// Rules: K-19.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KvNotify {
@@ -636,7 +858,7 @@ pub struct KvNotify {
     pub subscription_id: u64,
     /// The keyspace; at most route_bytes_max bytes.
     pub concrete_route: String,
-    /// Number of write operations in the transaction.
+    /// Number of write operations or expired keys.
     pub mutation_count: u64,
 }
 
@@ -866,6 +1088,63 @@ impl Request for KvUnsubscribeRequest {
 
 impl Operation for KvUnsubscribeRequest {
     type Reply = KvUnsubscribeReply;
+}
+
+impl Request for KvReadRequest {
+    const TYPE: u16 = 112;
+    const NAME: &str = "kv.read";
+    const DOMAIN: &str = "kv";
+    const READ_ONLY: bool = true;
+
+    fn subject(&self) -> &str {
+        &self.route
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_route(&routes::KV, subject).map(drop)
+    }
+}
+
+impl Operation for KvReadRequest {
+    type Reply = KvReadReply;
+}
+
+impl Request for KvWriteRequest {
+    const TYPE: u16 = 113;
+    const NAME: &str = "kv.write";
+    const DOMAIN: &str = "kv";
+    const READ_ONLY: bool = false;
+
+    fn subject(&self) -> &str {
+        &self.route
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_route(&routes::KV, subject).map(drop)
+    }
+}
+
+impl Operation for KvWriteRequest {
+    type Reply = KvWriteReply;
+}
+
+impl Request for KvBeginWaitRequest {
+    const TYPE: u16 = 114;
+    const NAME: &str = "kv.begin_wait";
+    const DOMAIN: &str = "kv";
+    const READ_ONLY: bool = false;
+
+    fn subject(&self) -> &str {
+        &self.route
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_route(&routes::KV, subject).map(drop)
+    }
+}
+
+impl Operation for KvBeginWaitRequest {
+    type Reply = KvBeginWaitReply;
 }
 
 impl Subscribe for KvSubscribeRequest {

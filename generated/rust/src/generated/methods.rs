@@ -211,6 +211,23 @@ fn decode_queue_message_info(r: super::queue::QueueMessageInfo) -> QueueMessageI
     }
 }
 
+/// The result of stream.locate.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StreamLocation {
+    /// Where to start reading.
+    pub position: u64,
+    /// The identity of the broker's data, which a restore changes. The position is valid only with it.
+    pub data_id: u64,
+}
+
+fn decode_stream_location(r: super::stream::StreamLocateReply) -> StreamLocation {
+    StreamLocation {
+        position: r.position,
+        data_id: r.data_id,
+    }
+}
+
 /// One definition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleEntry {
@@ -627,6 +644,71 @@ impl crate::QueueClient {
         });
         let r = self.0.core().ask(&request?).await?;
         Ok(r.body)
+    }
+}
+
+/// The options of stream.delete.
+#[derive(Clone, Debug, Default)]
+pub struct StreamDeleteOptions {
+    _private: (),
+}
+
+impl crate::StreamClient {
+    /// Deletes a stream with all its records, and returns once that is durable. It needs a grant that ends in #\*. An
+    /// unknown stream counts as deleted. A stream that is created again continues at its old offset. It fails with
+    /// conn.unsupported if the broker lacks the capability one_request.
+    ///
+    /// route: The stream.
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// stream.invalid_selector, stream.busy, stream.unauthorized, stream.session_already_active, stream.backend_error.
+    pub async fn delete(&self, route: impl AsRef<str>, _options: StreamDeleteOptions) -> Result<(), Error> {
+        let request = crate::method::checked(names::operation::STREAM_DELETE, route.as_ref(), || {
+            Ok(super::stream::StreamDeleteRequest {
+                route: route.as_ref().to_owned(),
+            })
+        });
+        self.0.core().ask(&request?).await.map(drop)
+    }
+}
+
+/// The options of stream.locate.
+#[derive(Clone, Debug, Default)]
+pub struct LocateOptions {
+    since: Option<std::time::SystemTime>,
+}
+
+impl LocateOptions {
+    /// Find the first record that was stored at or after this time. It is truncated to milliseconds. The default is
+    /// unset.
+    #[must_use]
+    pub fn since(mut self, since: std::time::SystemTime) -> Self {
+        self.since = Some(since);
+        self
+    }
+}
+
+impl crate::StreamClient {
+    /// Returns the position after the last record of the streams that match a selector, or the position of a time. A
+    /// reader of the same selector can start there. It fails with conn.unsupported if the broker lacks the capability
+    /// one_request.
+    ///
+    /// selector: The streams.
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
+    pub async fn locate(&self, selector: impl AsRef<str>, options: LocateOptions) -> Result<StreamLocation, Error> {
+        let request = crate::method::checked(names::operation::STREAM_LOCATE, selector.as_ref(), || {
+            Ok(super::stream::StreamLocateRequest {
+                selector: selector.as_ref().to_owned(),
+                since: match options.since { Some(one) => Some(crate::method::encode_instant("since", one)?), None => None },
+            })
+        });
+        self.0.core().ask(&request?).await.map(decode_stream_location)
     }
 }
 

@@ -9,6 +9,7 @@ pub mod kv;
 pub mod queue;
 pub mod stream;
 pub mod schedule;
+pub mod commit;
 pub mod bounds;
 pub mod defaults;
 pub mod errors;

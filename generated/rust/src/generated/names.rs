@@ -111,6 +111,16 @@ pub mod operation {
     pub const KV_VIEW: &str = "kv.view";
     /// Run a read-write transaction.
     pub const KV_UPDATE: &str = "kv.update";
+    /// Read one key.
+    pub const KV_GET: &str = "kv.get";
+    /// Set one key.
+    pub const KV_PUT: &str = "kv.put";
+    /// Set one key that is absent.
+    pub const KV_INSERT: &str = "kv.insert";
+    /// Remove one key.
+    pub const KV_DELETE: &str = "kv.delete";
+    /// Change keys, streams and queues, all or nothing.
+    pub const COMMIT: &str = "commit";
     /// Subscribe to commit notifications.
     pub const KV_SUBSCRIBE: &str = "kv.subscribe";
     /// Reserve messages.
@@ -149,6 +159,10 @@ pub mod operation {
     pub const QUEUE_CANCEL: &str = "queue.cancel";
     /// Read the body of one message, in any state.
     pub const QUEUE_READ_BODY: &str = "queue.read_body";
+    /// Remove a resource with all its records.
+    pub const STREAM_DELETE: &str = "stream.delete";
+    /// Find the position of the end, or of a time.
+    pub const STREAM_LOCATE: &str = "stream.locate";
     /// Store a definition, in place of one with the same route.
     pub const SCHEDULE_CREATE: &str = "schedule.create";
     /// Remove a definition. One that does not exist counts as removed.
@@ -195,6 +209,8 @@ pub mod event {
     pub const QUEUE_HANDLER_FAILED: &str = "fitz.queue.handler_failed";
     /// A consumer's request failed; any affected message is redelivered.
     pub const QUEUE_REQUEST_FAILED: &str = "fitz.queue.request_failed";
+    /// A reader passed over records that were removed before it read them; the count is how many.
+    pub const STREAM_RECORDS_REMOVED: &str = "fitz.stream.records_removed";
 }
 
 /// Names of attributes of spans and metrics. Routes are for spans and logs only, tokens for nothing.

@@ -56,7 +56,11 @@ pub mod capability {
     pub const SCHEDULE_JOBS: u32 = 1 << 20;
     /// A cancelled RPC handler that runs on keeps its credit and does not cost its session.
     pub const SLOW_HANDLERS: u32 = 1 << 21;
-    pub static NAMES: &[(&str, u32)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER), ("jobs", JOBS), ("schedule_jobs", SCHEDULE_JOBS), ("slow_handlers", SLOW_HANDLERS)];
+    /// KV and stream operations in one request, with versions, expiry and waiting.
+    pub const ONE_REQUEST: u32 = 1 << 22;
+    /// One commit across keyspaces, streams and queues.
+    pub const COMMITS: u32 = 1 << 23;
+    pub static NAMES: &[(&str, u32)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER), ("jobs", JOBS), ("schedule_jobs", SCHEDULE_JOBS), ("slow_handlers", SLOW_HANDLERS), ("one_request", ONE_REQUEST), ("commits", COMMITS)];
 }
 
 /// First byte of a coded envelope.
@@ -433,4 +437,27 @@ impl Record for Cancelled {
 
 impl Message for Cancelled {
     const TYPE: u16 = 246;
+}
+
+/// A write waits for another writer of its route. Its reply follows later.
+/// Rules: W-57.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Parked {
+    /// The request's correlation ID.
+    pub correlation_id: u64,
+}
+
+impl Record for Parked {
+    fn write(&self, w: &mut Writer) {
+        w.field("correlation_id", "").u64(self.correlation_id);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let correlation_id = r.u64()?;
+        Ok(Self { correlation_id })
+    }
+}
+
+impl Message for Parked {
+    const TYPE: u16 = 247;
 }

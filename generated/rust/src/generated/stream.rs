@@ -379,6 +379,81 @@ impl Record for StreamChoice {
     }
 }
 
+/// One record to append.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StreamNewRecord {
+    /// The body; at most record_value_max bytes.
+    pub body: Vec<u8>,
+    /// The metadata, or nothing; at most record_value_max bytes.
+    pub metadata: Vec<u8>,
+    /// What filters look at, or nothing; at most stream_discriminator_bytes_max bytes.
+    pub discriminator: String,
+}
+
+impl Record for StreamNewRecord {
+    fn write(&self, w: &mut Writer) {
+        w.field("body", "record_value_max").blob(&self.body, bounds::RECORD_VALUE_MAX, false);
+        w.field("metadata", "record_value_max").blob(&self.metadata, bounds::RECORD_VALUE_MAX, false);
+        w.field("discriminator", "stream_discriminator_bytes_max").text(&self.discriminator, bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let body = r.blob(bounds::RECORD_VALUE_MAX, false)?;
+        let metadata = r.blob(bounds::RECORD_VALUE_MAX, false)?;
+        let discriminator = r.text(bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false)?;
+        Ok(Self { body, metadata, discriminator })
+    }
+}
+
+/// One record with all its offsets.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StreamFetchedRecord {
+    /// The resource; at most route_bytes_max bytes.
+    pub concrete_route: String,
+    /// Offset in its resource.
+    pub resource_offset: u64,
+    /// Offset in its area.
+    pub area_offset: u64,
+    /// Offset in its realm.
+    pub realm_offset: u64,
+    /// Offset in its family, if the scope is global.
+    pub global_offset: Option<u64>,
+    /// Time of its commit.
+    pub created_at: u64,
+    /// The body; at most record_value_max bytes.
+    pub body: Vec<u8>,
+    /// The metadata, or nothing; at most record_value_max bytes.
+    pub metadata: Vec<u8>,
+}
+
+impl Record for StreamFetchedRecord {
+    fn write(&self, w: &mut Writer) {
+        w.field("concrete_route", "route_bytes_max").text(&self.concrete_route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("resource_offset", "").u64(self.resource_offset);
+        w.field("area_offset", "").u64(self.area_offset);
+        w.field("realm_offset", "").u64(self.realm_offset);
+        w.flag(self.global_offset.is_some());
+        if let Some(v) = &self.global_offset {
+            w.field("global_offset", "").u64(*v);
+        }
+        w.field("created_at", "").u64(self.created_at);
+        w.field("body", "record_value_max").blob(&self.body, bounds::RECORD_VALUE_MAX, false);
+        w.field("metadata", "record_value_max").blob(&self.metadata, bounds::RECORD_VALUE_MAX, false);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let concrete_route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let resource_offset = r.u64()?;
+        let area_offset = r.u64()?;
+        let realm_offset = r.u64()?;
+        let global_offset = if r.flag()? { Some(r.u64()?) } else { None };
+        let created_at = r.u64()?;
+        let body = r.blob(bounds::RECORD_VALUE_MAX, false)?;
+        let metadata = r.blob(bounds::RECORD_VALUE_MAX, false)?;
+        Ok(Self { concrete_route, resource_offset, area_offset, realm_offset, global_offset, created_at, body, metadata })
+    }
+}
+
 /// A record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamItemContentStored {
@@ -1228,6 +1303,299 @@ impl Record for StreamUnsubscribeReply {
     }
 }
 
+/// Append records to one resource, all or none, without an append session.
+/// Rules: S-12, S-17.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StreamAppendBatchRequest {
+    /// The resource; at most route_bytes_max bytes.
+    pub route: String,
+    /// The records. With none, nothing is stored; at most stream_append_records_max items, at most record_value_max
+    /// bytes.
+    pub records: Vec<StreamNewRecord>,
+    /// What the next offset of the resource must be.
+    pub expected_offset: Option<u64>,
+    /// Reply after the fsync.
+    pub sync: bool,
+    /// How long to wait for an open append session to end; in milliseconds, more than writer_wait_ms_max counts as
+    /// that.
+    pub wait: u32,
+}
+
+impl Record for StreamAppendBatchRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.list_field("records", "stream_append_records_max", "record_value_max").list(Ends::Count(32), &self.records, bounds::STREAM_APPEND_RECORDS_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        w.flag(self.expected_offset.is_some());
+        if let Some(v) = &self.expected_offset {
+            w.field("expected_offset", "").u64(*v);
+        }
+        w.flag(self.sync);
+        w.field("wait", "writer_wait_ms_max").u32(self.wait);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let records = r.list(Ends::Count(32), 12, bounds::STREAM_APPEND_RECORDS_MAX, bounds::RECORD_VALUE_MAX, |r| StreamNewRecord::read(r))?;
+        let expected_offset = if r.flag()? { Some(r.u64()?) } else { None };
+        let sync = r.flag()?;
+        let wait = r.u32()?;
+        Ok(Self { route, records, expected_offset, sync, wait })
+    }
+}
+
+/// Append records to one resource, all or none, without an append session.
+/// Rules: S-12, S-17.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StreamAppendBatchReply {
+    /// Offset of the first record, or the next offset if there is none.
+    pub first_offset: u64,
+}
+
+impl Record for StreamAppendBatchReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+        w.field("first_offset", "").u64(self.first_offset);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        let first_offset = r.u64()?;
+        Ok(Self { first_offset })
+    }
+}
+
+/// Read one page of the logs that match, and wait if there is nothing to read.
+/// Rules: S-20, S-33.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StreamFetchRequest {
+    /// Which logs; at most route_bytes_max bytes.
+    pub selector: String,
+    /// First offset to examine, in the selector's scope.
+    pub position: u64,
+    /// First offset not to examine.
+    pub until: Option<u64>,
+    /// Most records; in items, more than stream_read_items_max counts as that.
+    pub limit: u32,
+    /// The record filter; at most stream_filter_bytes_max bytes.
+    pub filter: Option<Vec<u8>>,
+    /// How long to wait for the first record; in milliseconds, more than stream_fetch_wait_ms_max counts as that.
+    pub wait: u32,
+    /// The identity of the data that the position belongs to.
+    pub data_id: Option<u64>,
+    /// An end that the scope is known to have reached, or 0.
+    pub known_end: u64,
+    /// Whether removed offsets are an error.
+    pub fail_on_removed: bool,
+}
+
+impl Record for StreamFetchRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("selector", "route_bytes_max").text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
+        w.field("position", "").u64(self.position);
+        w.flag(self.until.is_some());
+        if let Some(v) = &self.until {
+            w.field("until", "").u64(*v);
+        }
+        w.field("limit", "stream_read_items_max").u32(self.limit);
+        w.flag(self.filter.is_some());
+        if let Some(v) = &self.filter {
+            w.field("filter", "stream_filter_bytes_max").blob(v, bounds::STREAM_FILTER_BYTES_MAX, false);
+        }
+        w.field("wait", "stream_fetch_wait_ms_max").u32(self.wait);
+        w.flag(self.data_id.is_some());
+        if let Some(v) = &self.data_id {
+            w.field("data_id", "").u64(*v);
+        }
+        w.field("known_end", "").u64(self.known_end);
+        w.flag(self.fail_on_removed);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let selector = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let position = r.u64()?;
+        let until = if r.flag()? { Some(r.u64()?) } else { None };
+        let limit = r.u32()?;
+        let filter = if r.flag()? { Some(r.blob(bounds::STREAM_FILTER_BYTES_MAX, false)?) } else { None };
+        let wait = r.u32()?;
+        let data_id = if r.flag()? { Some(r.u64()?) } else { None };
+        let known_end = r.u64()?;
+        let fail_on_removed = r.flag()?;
+        Ok(Self { selector, position, until, limit, filter, wait, data_id, known_end, fail_on_removed })
+    }
+}
+
+/// Read one page of the logs that match, and wait if there is nothing to read.
+/// Rules: S-20, S-33.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StreamFetchReply {
+    /// The identity of the broker's data; not 0.
+    pub data_id: u64,
+    /// The position after everything that was examined.
+    pub next: u64,
+    /// The position after the scope's last readable record.
+    pub end: u64,
+    /// How many of the offsets before next were removed by retention or deletion.
+    pub removed: u64,
+    /// The records; at most stream_read_items_max items, at most reply_value_max bytes.
+    pub records: Vec<StreamFetchedRecord>,
+}
+
+impl Record for StreamFetchReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+        w.field("data_id", "").non_zero(self.data_id);
+        w.field("next", "").u64(self.next);
+        w.field("end", "").u64(self.end);
+        w.field("removed", "").u64(self.removed);
+        w.list_field("records", "stream_read_items_max", "reply_value_max").list(Ends::Count(32), &self.records, bounds::STREAM_READ_ITEMS_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        let data_id = r.non_zero()?;
+        let next = r.u64()?;
+        let end = r.u64()?;
+        let removed = r.u64()?;
+        let records = r.list(Ends::Count(32), 45, bounds::STREAM_READ_ITEMS_MAX, bounds::REPLY_VALUE_MAX, |r| StreamFetchedRecord::read(r))?;
+        Ok(Self { data_id, next, end, removed, records })
+    }
+}
+
+/// Remove a resource with all its records.
+/// Rules: S-34.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StreamDeleteRequest {
+    /// The stream; at most route_bytes_max bytes.
+    pub route: String,
+}
+
+impl Record for StreamDeleteRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        Ok(Self { route })
+    }
+}
+
+/// Remove a resource with all its records.
+/// Rules: S-34.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StreamDeleteReply {
+}
+
+impl Record for StreamDeleteReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        Ok(Self {  })
+    }
+}
+
+/// Open an append session, and wait for the resource if it has one.
+/// Rules: S-10, S-19.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StreamBeginWaitRequest {
+    /// The resource; at most route_bytes_max bytes.
+    pub route: String,
+    /// How long to wait for the resource; in milliseconds, more than writer_wait_ms_max counts as that.
+    pub wait: u32,
+}
+
+impl Record for StreamBeginWaitRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("wait", "writer_wait_ms_max").u32(self.wait);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let wait = r.u32()?;
+        Ok(Self { route, wait })
+    }
+}
+
+/// Open an append session, and wait for the resource if it has one.
+/// Rules: S-10, S-19.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StreamBeginWaitReply {
+    /// The append session.
+    pub append_session: u64,
+    /// The next offset of the resource.
+    pub next_offset: u64,
+}
+
+impl Record for StreamBeginWaitReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+        w.field("append_session", "").u64(self.append_session);
+        w.field("next_offset", "").u64(self.next_offset);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        let append_session = r.u64()?;
+        let next_offset = r.u64()?;
+        Ok(Self { append_session, next_offset })
+    }
+}
+
+/// Find the position of the end, or of a time.
+/// Rules: S-20.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StreamLocateRequest {
+    /// The streams; at most route_bytes_max bytes.
+    pub selector: String,
+    /// Find the first record that was stored at or after this time.
+    pub since: Option<u64>,
+}
+
+impl Record for StreamLocateRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("selector", "route_bytes_max").text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
+        w.flag(self.since.is_some());
+        if let Some(v) = &self.since {
+            w.field("since", "").u64(*v);
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let selector = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let since = if r.flag()? { Some(r.u64()?) } else { None };
+        Ok(Self { selector, since })
+    }
+}
+
+/// Find the position of the end, or of a time.
+/// Rules: S-20.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StreamLocateReply {
+    /// Where to start reading.
+    pub position: u64,
+    /// The identity of the broker's data, which a restore changes. The position is valid only with it; not 0.
+    pub data_id: u64,
+}
+
+impl Record for StreamLocateReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+        w.field("position", "").u64(self.position);
+        w.field("data_id", "").non_zero(self.data_id);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        let position = r.u64()?;
+        let data_id = r.non_zero()?;
+        Ok(Self { position, data_id })
+    }
+}
+
 /// Records have become readable.
 /// Rules: S-50, S-51.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -1447,6 +1815,109 @@ impl Request for StreamUnsubscribeRequest {
 
 impl Operation for StreamUnsubscribeRequest {
     type Reply = StreamUnsubscribeReply;
+}
+
+impl Request for StreamAppendBatchRequest {
+    const TYPE: u16 = 610;
+    const NAME: &str = "stream.append_batch";
+    const DOMAIN: &str = "stream";
+    const READ_ONLY: bool = false;
+
+    fn subject(&self) -> &str {
+        &self.route
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_route(&routes::STREAM, subject).map(drop)
+    }
+}
+
+impl Operation for StreamAppendBatchRequest {
+    type Reply = StreamAppendBatchReply;
+}
+
+impl Request for StreamFetchRequest {
+    const TYPE: u16 = 611;
+    const NAME: &str = "stream.fetch";
+    const DOMAIN: &str = "stream";
+    const READ_ONLY: bool = true;
+
+    fn subject(&self) -> &str {
+        &self.selector
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_selector(&routes::STREAM, subject).map(drop)
+    }
+}
+
+impl Operation for StreamFetchRequest {
+    type Reply = StreamFetchReply;
+}
+
+impl Request for StreamDeleteRequest {
+    const TYPE: u16 = 612;
+    const NAME: &str = "stream.delete";
+    const DOMAIN: &str = "stream";
+    const READ_ONLY: bool = false;
+
+    fn subject(&self) -> &str {
+        &self.route
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_route(&routes::STREAM, subject).map(drop)
+    }
+
+    fn needs(&self) -> u32 {
+        crate::generated::session::capability::ONE_REQUEST
+    }
+}
+
+impl Operation for StreamDeleteRequest {
+    type Reply = StreamDeleteReply;
+}
+
+impl Request for StreamBeginWaitRequest {
+    const TYPE: u16 = 613;
+    const NAME: &str = "stream.begin_wait";
+    const DOMAIN: &str = "stream";
+    const READ_ONLY: bool = false;
+
+    fn subject(&self) -> &str {
+        &self.route
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_route(&routes::STREAM, subject).map(drop)
+    }
+}
+
+impl Operation for StreamBeginWaitRequest {
+    type Reply = StreamBeginWaitReply;
+}
+
+impl Request for StreamLocateRequest {
+    const TYPE: u16 = 614;
+    const NAME: &str = "stream.locate";
+    const DOMAIN: &str = "stream";
+    const READ_ONLY: bool = true;
+
+    fn subject(&self) -> &str {
+        &self.selector
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_selector(&routes::STREAM, subject).map(drop)
+    }
+
+    fn needs(&self) -> u32 {
+        crate::generated::session::capability::ONE_REQUEST
+    }
+}
+
+impl Operation for StreamLocateRequest {
+    type Reply = StreamLocateReply;
 }
 
 impl Subscribe for StreamSubscribeRequest {

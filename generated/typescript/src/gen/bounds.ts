@@ -256,10 +256,13 @@ export const sdkQueueUnsettledMax = 1024;
 export const sdkSubBufferMax = 1024;
 
 /**
- * Bytes of publishes, calls and answers behind the last answered barrier, each counted with sdk_publish_overhead, per
- * SDK session.
+ * Bytes of publishes, calls, answers and large requests behind the last answered barrier, each counted with
+ * sdk_publish_overhead, per SDK session.
  */
 export const sdkPublishWindowBytes = 524288;
+
+/** Bytes, per SDK request. */
+export const sdkSmallRequestBytes = 1024;
 
 /** Bytes, per publish, call or frame. */
 export const sdkPublishOverhead = 1024;
@@ -546,10 +549,25 @@ export const queueCacheBodyMax = 4096;
 /** Ms, per session whose parked requests were skipped. */
 export const queueParkedRetryMs = 50;
 
+/** Ms, per 113, 114, 610, 613, 800. */
+export const writerWaitMsMax = 300000;
+
+/** Parked writes of one domain, per session. */
+export const writersWaitingPerSessionMax = 2048;
+
+/** Bytes of the parked writes of one domain, each counted with 256 more, per family. */
+export const writersWaitingBytesMax = 134217728;
+
+/** Parts, per 800. */
+export const commitPartsMax = 256;
+
+/** Ms, per 113. */
+export const kvTtlMsMax = 315360000000;
+
 /** Bytes, per key fields. */
 export const kvKeyBytesMax = 16384;
 
-/** Bytes, per 104, 105. */
+/** Bytes, per 104, 105, 113. */
 export const kvValueBytesMax = 65515;
 
 /** Entries, per 108 reply. */
@@ -653,6 +671,18 @@ export const streamReadExaminedMax = 10000;
 
 /** Ms, per page. */
 export const streamReadSliceMs = 5;
+
+/** Records, per 610. */
+export const streamAppendRecordsMax = 1024;
+
+/** Ms, per 611. */
+export const streamFetchWaitMsMax = 30000;
+
+/** Parked FETCH requests, per session. */
+export const streamFollowersPerSessionMax = 1024;
+
+/** Bytes of parked FETCH requests, each counted with 256 more, per family. */
+export const streamFollowersBytesMax = 134217728;
 
 /** Append sessions, per session. */
 export const streamSessionsPerSessionMax = 64;

@@ -3,9 +3,11 @@
 import type { Client } from '../client.js';
 import { queue } from '../queue.js';
 import { schedule } from '../schedule.js';
+import { stream } from '../stream.js';
 import type { LeaseInfo } from './lease_methods.js';
 import type { QueueEntry, QueueMessageInfo, QueueMessageState, QueueReceipt } from './queue_methods.js';
 import type { ScheduleEntry, ScheduleInfo, ScheduleMissedPolicy, ScheduleReceipt } from './schedule_methods.js';
+import type { StreamLocation } from './stream_methods.js';
 
 type Values = Readonly<Record<string, unknown>>;
 
@@ -36,6 +38,13 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
   if (name === 'queue.read_body') {
     const r = await queue(client).readBody(v['route'] as string, BigInt(String(v['message_id'])), { signal });
     return new TextDecoder().decode(r);
+  }
+  if (name === 'stream.delete') {
+    await stream(client).delete(v['route'] as string, { signal });
+    return null;
+  }
+  if (name === 'stream.locate') {
+    return showStreamLocation(await stream(client).locate(v['selector'] as string, { ...('since' in v ? { since: new Date(Number(v['since'])) } : {}), signal }));
   }
   if (name === 'schedule.create') {
     await schedule(client).create(parseScheduleEntry(v['entry'] as Values), { signal });
@@ -96,6 +105,13 @@ function showQueueMessageInfo(r: QueueMessageInfo<Uint8Array>): unknown {
     size: String(r.size),
     ready_at: r.readyAt === undefined ? null : String(r.readyAt.getTime()),
     body: r.body === undefined ? null : new TextDecoder().decode(r.body),
+  };
+}
+
+function showStreamLocation(r: StreamLocation): unknown {
+  return {
+    position: String(r.position),
+    data_id: String(r.dataId),
   };
 }
 

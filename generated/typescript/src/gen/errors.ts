@@ -18,6 +18,7 @@ export type RefusalCode =
   | 'kv.invalid_subscription_pattern'
   | 'kv.subscription_limit'
   | 'kv.busy'
+  | 'kv.version_conflict'
   | 'stream.concurrency_conflict'
   | 'stream.session_already_active'
   | 'stream.session_not_found'
@@ -31,6 +32,8 @@ export type RefusalCode =
   | 'stream.backend_error'
   | 'stream.record_too_large'
   | 'stream.busy'
+  | 'stream.log_replaced'
+  | 'stream.records_removed'
   | 'notice.invalid_route'
   | 'notice.invalid_pattern'
   | 'notice.subscription_limit'
@@ -86,7 +89,13 @@ export type RefusalCode =
   | 'schedule.unauthorized'
   | 'schedule.backend_error'
   | 'schedule.timeout'
+  | 'commit.bad_request'
+  | 'commit.busy'
+  | 'commit.backend_error'
+  | 'commit.fenced'
+  | 'commit.unauthorized'
   | 'request.cancelled'
+  | 'storage.corrupt'
   | 'sub.slow_consumer'
   | 'sub.broker_error'
   | 'goaway.shutdown'
@@ -147,6 +156,9 @@ export type ErrorClass =
   | 'QueueError'
   | 'RpcError'
   | 'ScheduleError'
+  | 'CommitError'
+  | 'KvVersionConflict'
+  | 'StorageCorrupt'
   | 'SelectorInvalid'
   | 'SubscriptionLimit'
   | 'CursorInvalid'
@@ -261,6 +273,21 @@ export class ScheduleError extends ServerError {
   static override readonly class: ErrorClass = 'ScheduleError';
 }
 
+/** An error of a commit as a whole. */
+export class CommitError extends ServerError {
+  static override readonly class: ErrorClass = 'CommitError';
+}
+
+/** A key does not have the expected version. */
+export class KvVersionConflictError extends KvError {
+  static override readonly class: ErrorClass = 'KvVersionConflict';
+}
+
+/** The broker's stored data is damaged. */
+export class StorageCorruptError extends ServerError {
+  static override readonly class: ErrorClass = 'StorageCorrupt';
+}
+
 /** A selector is invalid. */
 export class SelectorInvalidError extends ServerError {
   static override readonly class: ErrorClass = 'SelectorInvalid';
@@ -350,6 +377,7 @@ export const refusals: Readonly<Record<number, Meaning>> = {
   1012: { code: 'kv.invalid_subscription_pattern', type: SelectorInvalidError, retry: 'never', outcome: 'rejected' },
   1013: { code: 'kv.subscription_limit', type: SubscriptionLimitError, retry: 'never', outcome: 'rejected' },
   1014: { code: 'kv.busy', type: BrokerUnavailableError, retry: 'backoff', outcome: 'rejected' },
+  1015: { code: 'kv.version_conflict', type: KvVersionConflictError, retry: 'never', outcome: 'rejected' },
   2001: { code: 'stream.concurrency_conflict', type: StreamError, retry: 'never', outcome: 'rejected' },
   2002: { code: 'stream.session_already_active', type: StreamError, retry: 'never', outcome: 'rejected' },
   2003: { code: 'stream.session_not_found', type: StreamError, retry: 'never', outcome: 'rejected' },
@@ -363,6 +391,8 @@ export const refusals: Readonly<Record<number, Meaning>> = {
   2012: { code: 'stream.backend_error', type: StreamError, retry: 'never', outcome: 'unknown' },
   2013: { code: 'stream.record_too_large', type: StreamError, retry: 'never', outcome: 'rejected' },
   2014: { code: 'stream.busy', type: BrokerUnavailableError, retry: 'backoff', outcome: 'rejected' },
+  2015: { code: 'stream.log_replaced', type: StreamError, retry: 'never', outcome: 'rejected' },
+  2016: { code: 'stream.records_removed', type: StreamError, retry: 'never', outcome: 'rejected' },
   3001: { code: 'notice.invalid_route', type: NoticeError, retry: 'never', outcome: 'rejected' },
   3002: { code: 'notice.invalid_pattern', type: SelectorInvalidError, retry: 'never', outcome: 'rejected' },
   3003: { code: 'notice.subscription_limit', type: SubscriptionLimitError, retry: 'never', outcome: 'rejected' },
@@ -418,7 +448,13 @@ export const refusals: Readonly<Record<number, Meaning>> = {
   7009: { code: 'schedule.unauthorized', type: UnauthorizedError, retry: 'never', outcome: 'rejected' },
   7010: { code: 'schedule.backend_error', type: BrokerUnavailableError, retry: 'backoff', outcome: 'rejected' },
   7011: { code: 'schedule.timeout', type: ScheduleError, retry: 'never', outcome: 'unknown' },
+  8001: { code: 'commit.bad_request', type: CommitError, retry: 'never', outcome: 'rejected' },
+  8002: { code: 'commit.busy', type: BrokerUnavailableError, retry: 'backoff', outcome: 'rejected' },
+  8003: { code: 'commit.backend_error', type: CommitError, retry: 'never', outcome: 'unknown' },
+  8004: { code: 'commit.fenced', type: LeaseFencedError, retry: 'never', outcome: 'rejected' },
+  8009: { code: 'commit.unauthorized', type: UnauthorizedError, retry: 'never', outcome: 'rejected' },
   9001: { code: 'request.cancelled', type: RequestCancelledError, retry: 'never', outcome: 'rejected' },
+  9002: { code: 'storage.corrupt', type: StorageCorruptError, retry: 'never', outcome: 'rejected' },
   9101: { code: 'sub.slow_consumer', type: SubscriptionLostError, retry: 'immediate', outcome: '' },
   9102: { code: 'sub.broker_error', type: SubscriptionLostError, retry: 'backoff', outcome: '' },
   9201: { code: 'goaway.shutdown', type: ConnectionDrainingError, retry: 'reconnect', outcome: '' },
@@ -457,4 +493,5 @@ export const domainErrors: Readonly<Record<string, typeof FitzError>> = {
   lease: LeaseError,
   rpc: RpcError,
   schedule: ScheduleError,
+  commit: CommitError,
 };

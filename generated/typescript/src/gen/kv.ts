@@ -6,6 +6,7 @@ import { parseRoute, parseSelector } from '../pattern.js';
 import {
   kvKeyBytesMax,
   kvScanPageMax,
+  kvTtlMsMax,
   kvValueBytesMax,
   recordValueMax,
   replyValueMax,
@@ -30,6 +31,36 @@ export const KvPersistence = {
   sync: 1,
 } as const;
 export type KvPersistence = (typeof KvPersistence)[keyof typeof KvPersistence];
+
+/** What a WRITE does. */
+export const KvVerb = {
+  /** Set the value. */
+  put: 0,
+  /** Set the value of a key that is absent. */
+  insert: 1,
+  /** Remove the key. */
+  remove: 2,
+} as const;
+export type KvVerb = (typeof KvVerb)[keyof typeof KvVerb];
+
+/** A value with its version. */
+export interface KvRow {
+  /** The version; not 0. */
+  readonly version: bigint;
+  /** The value; at most record_value_max bytes. */
+  readonly value: Uint8Array;
+}
+
+export function writeKvRow(w: Writer, v: KvRow): void {
+  w.field('version', '').u64(w.nonZero(v.version));
+  w.field('value', 'record_value_max').bytes(v.value, recordValueMax);
+}
+
+export function readKvRow(r: Reader): KvRow {
+  const version = r.nonZero(r.u64());
+  const value = r.bytes(recordValueMax);
+  return { version, value };
+}
 
 /** One key with its value. */
 export interface KvPair {
@@ -572,7 +603,169 @@ function readKvUnsubscribeReply(r: Reader): KvUnsubscribeReply {
 }
 
 /**
- * A transaction has changed a keyspace.
+ * Read one key without a transaction.
+ * Rules: K-20.
+ */
+export interface KvReadRequest {
+  /** The keyspace; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** The key; at most kv_key_bytes_max bytes. */
+  readonly key: Uint8Array;
+}
+
+function writeKvReadRequest(w: Writer, v: KvReadRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('key', 'kv_key_bytes_max').bytes(v.key, kvKeyBytesMax);
+}
+
+function readKvReadRequest(r: Reader): KvReadRequest {
+  const route = r.route(routeBytesMax);
+  const key = r.bytes(kvKeyBytesMax);
+  return { route, key };
+}
+
+/**
+ * Read one key without a transaction.
+ * Rules: K-20.
+ */
+export interface KvReadReply {
+  /** Of a key that is present. */
+  readonly row?: KvRow | undefined;
+  /** When the key expires, or 0 if it does not. */
+  readonly expiresAt?: bigint | undefined;
+}
+
+function writeKvReadReply(w: Writer, v: KvReadReply): void {
+  w.u8(0);
+  if (w.flag(v.row)) {
+    writeKvRow(w, v.row);
+  }
+  if (v.expiresAt !== undefined) {
+    w.field('expires_at', '').u64(v.expiresAt);
+  }
+}
+
+function readKvReadReply(r: Reader): KvReadReply {
+  r.constant(r.u8(), 0);
+  const row = r.bool() ? readKvRow(r) : undefined;
+  const expiresAt = r.more ? r.u64() : undefined;
+  return { row, expiresAt };
+}
+
+/**
+ * Put, insert or delete one key without a transaction.
+ * Rules: K-07, K-18, K-19.
+ */
+export interface KvWriteRequest {
+  /** The keyspace; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** The key; at most kv_key_bytes_max bytes. */
+  readonly key: Uint8Array;
+  /** The value, within kv_value_bytes_max. It is empty for a delete; at most record_value_max bytes. */
+  readonly value: Uint8Array;
+  /** What to do. */
+  readonly verb: KvVerb;
+  /** Reply after the fsync. */
+  readonly sync: boolean;
+  /** How long to wait for the keyspace; in milliseconds, more than writer_wait_ms_max counts as that. */
+  readonly wait: number;
+  /** How long the key lives. Not for a delete; in milliseconds, 1 to kv_ttl_ms_max. */
+  readonly ttl?: bigint | undefined;
+  /** The version that the key must have, or 0 if it must be absent. Not for an insert. */
+  readonly ifVersion?: bigint | undefined;
+}
+
+function writeKvWriteRequest(w: Writer, v: KvWriteRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('key', 'kv_key_bytes_max').bytes(v.key, kvKeyBytesMax);
+  w.field('value', 'record_value_max').bytes(v.value, recordValueMax);
+  w.field('verb', '').u8(w.known(v.verb, KvVerb));
+  w.bool(v.sync);
+  w.field('wait', 'writer_wait_ms_max').u32(v.wait);
+  if (w.flag(v.ttl)) {
+    w.field('ttl', 'kv_ttl_ms_max').u64(w.range(v.ttl, 1, kvTtlMsMax));
+  }
+  if (w.flag(v.ifVersion)) {
+    w.field('if_version', '').u64(v.ifVersion);
+  }
+}
+
+function readKvWriteRequest(r: Reader): KvWriteRequest {
+  const route = r.route(routeBytesMax);
+  const key = r.bytes(kvKeyBytesMax);
+  const value = r.bytes(recordValueMax);
+  const verb = r.known(r.u8(), KvVerb);
+  const sync = r.bool();
+  const wait = r.u32();
+  const ttl = r.bool() ? r.range(r.u64(), 1, kvTtlMsMax) : undefined;
+  const ifVersion = r.bool() ? r.u64() : undefined;
+  return { route, key, value, verb, sync, wait, ttl, ifVersion };
+}
+
+/**
+ * Put, insert or delete one key without a transaction.
+ * Rules: K-07, K-18, K-19.
+ */
+export interface KvWriteReply {
+  /** The key's new version, or 0 after a delete. */
+  readonly version: bigint;
+}
+
+function writeKvWriteReply(w: Writer, v: KvWriteReply): void {
+  w.u8(0);
+  w.field('version', '').u64(v.version);
+}
+
+function readKvWriteReply(r: Reader): KvWriteReply {
+  r.constant(r.u8(), 0);
+  const version = r.u64();
+  return { version };
+}
+
+/**
+ * Open a read-write transaction, and wait for the keyspace if it has a writer.
+ * Rules: K-15, K-21.
+ */
+export interface KvBeginWaitRequest {
+  /** The keyspace; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** How long to wait for the keyspace; in milliseconds, more than writer_wait_ms_max counts as that. */
+  readonly wait: number;
+}
+
+function writeKvBeginWaitRequest(w: Writer, v: KvBeginWaitRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('wait', 'writer_wait_ms_max').u32(v.wait);
+}
+
+function readKvBeginWaitRequest(r: Reader): KvBeginWaitRequest {
+  const route = r.route(routeBytesMax);
+  const wait = r.u32();
+  return { route, wait };
+}
+
+/**
+ * Open a read-write transaction, and wait for the keyspace if it has a writer.
+ * Rules: K-15, K-21.
+ */
+export interface KvBeginWaitReply {
+  /** The transaction. */
+  readonly tx: bigint;
+}
+
+function writeKvBeginWaitReply(w: Writer, v: KvBeginWaitReply): void {
+  w.u8(0);
+  w.field('tx', '').u64(v.tx);
+}
+
+function readKvBeginWaitReply(r: Reader): KvBeginWaitReply {
+  r.constant(r.u8(), 0);
+  const tx = r.u64();
+  return { tx };
+}
+
+/**
+ * A commit or an expiry has changed a keyspace.
  * Rules: K-19.
  */
 export interface KvNotify {
@@ -580,7 +773,7 @@ export interface KvNotify {
   readonly subscriptionId: bigint;
   /** The keyspace; at most route_bytes_max bytes. */
   readonly concreteRoute: string;
-  /** Number of write operations in the transaction. */
+  /** Number of write operations or expired keys. */
   readonly mutationCount: bigint;
 }
 
@@ -615,7 +808,8 @@ export const kvBegin: Operation<KvBeginRequest, KvBeginReply> = {
 
 /**
  * Commit a transaction.
- * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.invalid_mode, kv.backend_error.
+ * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.invalid_mode, kv.backend_error,
+ * storage.corrupt.
  * Rules: K-01, K-17, K-18, K-22.
  */
 export const kvCommit: Operation<KvCommitRequest, KvCommitReply> = {
@@ -647,7 +841,7 @@ export const kvRollback: Operation<KvRollbackRequest, KvRollbackReply> = {
 
 /**
  * Read the value of a key.
- * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy.
+ * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, storage.corrupt.
  * Rules: K-03, K-04, K-08.
  */
 export const kvGet: Operation<KvGetRequest, KvGetReply> = {
@@ -681,7 +875,7 @@ export const kvPut: Operation<KvPutRequest, KvPutReply> = {
 /**
  * Set the value of a key that is absent.
  * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
- * kv.transaction_aborted, kv.key_exists.
+ * kv.transaction_aborted, kv.key_exists, storage.corrupt.
  * Rules: K-08, K-23.
  */
 export const kvInsert: Operation<KvInsertRequest, KvInsertReply> = {
@@ -731,7 +925,7 @@ export const kvDeleteRange: Operation<KvDeleteRangeRequest, KvDeleteRangeReply> 
 
 /**
  * Read one page of keys.
- * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy.
+ * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, storage.corrupt.
  * Rules: K-10, K-11, K-12, K-13.
  */
 export const kvScan: Operation<KvScanRequest, KvScanReply> = {
@@ -777,6 +971,55 @@ export const kvUnsubscribe: Operation<KvUnsubscribeRequest, KvUnsubscribeReply> 
   reply: /* @__PURE__ */ codec(writeKvUnsubscribeReply, readKvUnsubscribeReply),
 };
 
+/**
+ * Read one key without a transaction.
+ * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, storage.corrupt.
+ * Rules: K-20.
+ */
+export const kvRead: Operation<KvReadRequest, KvReadReply> = {
+  name: 'kv.read',
+  domain: 'kv',
+  type: 112,
+  readOnly: true,
+  subject: (request) => request.route,
+  check: (text) => void parseRoute(kvRoutes, text),
+  request: /* @__PURE__ */ codec(writeKvReadRequest, readKvReadRequest),
+  reply: /* @__PURE__ */ codec(writeKvReadReply, readKvReadReply),
+};
+
+/**
+ * Put, insert or delete one key without a transaction.
+ * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.key_exists,
+ * kv.version_conflict, kv.backend_error, request.cancelled, storage.corrupt.
+ * Rules: K-07, K-18, K-19.
+ */
+export const kvWrite: Operation<KvWriteRequest, KvWriteReply> = {
+  name: 'kv.write',
+  domain: 'kv',
+  type: 113,
+  readOnly: false,
+  subject: (request) => request.route,
+  check: (text) => void parseRoute(kvRoutes, text),
+  request: /* @__PURE__ */ codec(writeKvWriteRequest, readKvWriteRequest),
+  reply: /* @__PURE__ */ codec(writeKvWriteReply, readKvWriteReply),
+};
+
+/**
+ * Open a read-write transaction, and wait for the keyspace if it has a writer.
+ * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, request.cancelled.
+ * Rules: K-15, K-21.
+ */
+export const kvBeginWait: Operation<KvBeginWaitRequest, KvBeginWaitReply> = {
+  name: 'kv.begin_wait',
+  domain: 'kv',
+  type: 114,
+  readOnly: false,
+  subject: (request) => request.route,
+  check: (text) => void parseRoute(kvRoutes, text),
+  request: /* @__PURE__ */ codec(writeKvBeginWaitRequest, readKvBeginWaitRequest),
+  reply: /* @__PURE__ */ codec(writeKvBeginWaitReply, readKvBeginWaitReply),
+};
+
 /** Makes and ends the registrations of the domain. */
 export const kvFeed: Feed<KvSubscribeRequest, KvSubscribeReply, KvUnsubscribeRequest> = {
   domain: 1,
@@ -789,7 +1032,7 @@ export const kvFeed: Feed<KvSubscribeRequest, KvSubscribeReply, KvUnsubscribeReq
 };
 
 /**
- * A transaction has changed a keyspace.
+ * A commit or an expiry has changed a keyspace.
  * Rules: K-19.
  */
 export const kvNotify: Message<KvNotify> = /* @__PURE__ */ message(111, writeKvNotify, readKvNotify);

@@ -78,6 +78,11 @@ export type OperationName =
   | 'rpc.send'
   | 'kv.view'
   | 'kv.update'
+  | 'kv.get'
+  | 'kv.put'
+  | 'kv.insert'
+  | 'kv.delete'
+  | 'commit'
   | 'kv.subscribe'
   | 'queue.receive'
   | 'queue.extend'
@@ -97,6 +102,8 @@ export type OperationName =
   | 'queue.peek'
   | 'queue.cancel'
   | 'queue.read_body'
+  | 'stream.delete'
+  | 'stream.locate'
   | 'schedule.create'
   | 'schedule.cancel'
   | 'schedule.create_many'
@@ -120,4 +127,5 @@ export type EventName =
   | 'fitz.rpc.handler_failed'
   | 'fitz.rpc.restore_failed'
   | 'fitz.queue.handler_failed'
-  | 'fitz.queue.request_failed';
+  | 'fitz.queue.request_failed'
+  | 'fitz.stream.records_removed';

@@ -1141,7 +1141,7 @@ export const queueEnqueue: Operation<QueueEnqueueRequest, QueueEnqueueReply> = {
 
 /**
  * Reserve messages for a time, optionally waiting for them.
- * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
  * Rules: Q-04, Q-05, Q-06, Q-13.
  */
 export const queueReserve: Operation<QueueReserveRequest, QueueReserveReply> = {
@@ -1157,7 +1157,7 @@ export const queueReserve: Operation<QueueReserveRequest, QueueReserveReply> = {
 
 /**
  * The reply to a RESERVE whose selector has a wildcard.
- * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
  * Rules: Q-04, Q-05, Q-06, Q-13.
  */
 export const queueReserveRouted: Operation<QueueReserveRoutedRequest, QueueReserveRoutedReply> = {
@@ -1258,7 +1258,7 @@ export const queueEnqueueBatch: Operation<QueueEnqueueBatchRequest, QueueEnqueue
 
 /**
  * Reserve messages as RESERVE does, and return each with its history.
- * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
  * Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50.
  */
 export const queueTake: Operation<QueueTakeRequest, QueueTakeReply> = {

@@ -20,6 +20,9 @@ const classes: Readonly<Record<number, RecordClass>> = {
   109: 'request',
   110: 'request',
   111: 'push',
+  112: 'request',
+  113: 'request',
+  114: 'request',
   200: 'request',
   202: 'request',
   203: 'request',
@@ -41,6 +44,7 @@ const classes: Readonly<Record<number, RecordClass>> = {
   244: 'push',
   245: 'control',
   246: 'control',
+  247: 'control',
   300: 'request',
   301: 'request',
   302: 'push',
@@ -72,6 +76,11 @@ const classes: Readonly<Record<number, RecordClass>> = {
   607: 'request',
   608: 'request',
   609: 'push',
+  610: 'request',
+  611: 'request',
+  612: 'request',
+  613: 'request',
+  614: 'request',
   700: 'request',
   701: 'request',
   702: 'request',
@@ -83,6 +92,7 @@ const classes: Readonly<Record<number, RecordClass>> = {
   708: 'request',
   709: 'request',
   710: 'push',
+  800: 'request',
 };
 
 /** Returns the class of a type of records, undefined for an unknown or reserved one. */
@@ -99,4 +109,5 @@ export const domainNumbers = {
   queue: 2,
   stream: 6,
   schedule: 7,
+  commit: 8,
 } as const;

@@ -45,6 +45,10 @@ export const Capability = {
   scheduleJobs: 1048576,
   /** A cancelled RPC handler that runs on keeps its credit and does not cost its session. */
   slowHandlers: 2097152,
+  /** KV and stream operations in one request, with versions, expiry and waiting. */
+  oneRequest: 4194304,
+  /** One commit across keyspaces, streams and queues. */
+  commits: 8388608,
 };
 
 export type { Refusal } from '../codec.js';
@@ -355,6 +359,24 @@ function readCancelled(r: Reader): Cancelled {
 }
 
 /**
+ * A write waits for another writer of its route. Its reply follows later.
+ * Rules: W-57.
+ */
+export interface Parked {
+  /** The request's correlation ID. */
+  readonly correlationId: bigint;
+}
+
+function writeParked(w: Writer, v: Parked): void {
+  w.field('correlation_id', '').u64(v.correlationId);
+}
+
+function readParked(r: Reader): Parked {
+  const correlationId = r.u64();
+  return { correlationId };
+}
+
+/**
  * Opens a session. An empty token means anonymous.
  * Rules: A-01, A-02, A-03, W-31, W-32.
  */
@@ -425,3 +447,9 @@ export const cancel: Message<Cancel> = /* @__PURE__ */ message(245, writeCancel,
  * Rules: W-77, W-78.
  */
 export const cancelled: Message<Cancelled> = /* @__PURE__ */ message(246, writeCancelled, readCancelled);
+
+/**
+ * A write waits for another writer of its route. Its reply follows later.
+ * Rules: W-57.
+ */
+export const parked: Message<Parked> = /* @__PURE__ */ message(247, writeParked, readParked);

@@ -7,6 +7,7 @@ import {
   recordValueMax,
   replyValueMax,
   routeBytesMax,
+  streamAppendRecordsMax,
   streamDiscriminatorBytesMax,
   streamFilterBytesMax,
   streamFilterClausesMax,
@@ -16,6 +17,7 @@ import {
   streamReadItemsMax,
 } from './bounds.js';
 import { streamRoutes } from './routes.js';
+import { Capability } from './session.js';
 
 /** Why offsets are left out. */
 export const StreamSkipReason = {
@@ -331,6 +333,74 @@ export function writeStreamChoice(w: Writer, v: StreamChoice): void {
 export function readStreamChoice(r: Reader): StreamChoice {
   const text = r.text(streamDiscriminatorBytesMax);
   return { text };
+}
+
+/** One record to append. */
+export interface StreamNewRecord {
+  /** The body; at most record_value_max bytes. */
+  readonly body: Uint8Array;
+  /** The metadata, or nothing; at most record_value_max bytes. */
+  readonly metadata: Uint8Array;
+  /** What filters look at, or nothing; at most stream_discriminator_bytes_max bytes. */
+  readonly discriminator: string;
+}
+
+export function writeStreamNewRecord(w: Writer, v: StreamNewRecord): void {
+  w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
+  w.field('metadata', 'record_value_max').bytes(v.metadata, recordValueMax);
+  w.field('discriminator', 'stream_discriminator_bytes_max').text(v.discriminator, streamDiscriminatorBytesMax);
+}
+
+export function readStreamNewRecord(r: Reader): StreamNewRecord {
+  const body = r.bytes(recordValueMax);
+  const metadata = r.bytes(recordValueMax);
+  const discriminator = r.text(streamDiscriminatorBytesMax);
+  return { body, metadata, discriminator };
+}
+
+/** One record with all its offsets. */
+export interface StreamFetchedRecord {
+  /** The resource; at most route_bytes_max bytes. */
+  readonly concreteRoute: string;
+  /** Offset in its resource. */
+  readonly resourceOffset: bigint;
+  /** Offset in its area. */
+  readonly areaOffset: bigint;
+  /** Offset in its realm. */
+  readonly realmOffset: bigint;
+  /** Offset in its family, if the scope is global. */
+  readonly globalOffset?: bigint | undefined;
+  /** Time of its commit. */
+  readonly createdAt: bigint;
+  /** The body; at most record_value_max bytes. */
+  readonly body: Uint8Array;
+  /** The metadata, or nothing; at most record_value_max bytes. */
+  readonly metadata: Uint8Array;
+}
+
+export function writeStreamFetchedRecord(w: Writer, v: StreamFetchedRecord): void {
+  w.field('concrete_route', 'route_bytes_max').text(v.concreteRoute, routeBytesMax);
+  w.field('resource_offset', '').u64(v.resourceOffset);
+  w.field('area_offset', '').u64(v.areaOffset);
+  w.field('realm_offset', '').u64(v.realmOffset);
+  if (w.flag(v.globalOffset)) {
+    w.field('global_offset', '').u64(v.globalOffset);
+  }
+  w.field('created_at', '').u64(v.createdAt);
+  w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
+  w.field('metadata', 'record_value_max').bytes(v.metadata, recordValueMax);
+}
+
+export function readStreamFetchedRecord(r: Reader): StreamFetchedRecord {
+  const concreteRoute = r.route(routeBytesMax);
+  const resourceOffset = r.u64();
+  const areaOffset = r.u64();
+  const realmOffset = r.u64();
+  const globalOffset = r.bool() ? r.u64() : undefined;
+  const createdAt = r.u64();
+  const body = r.bytes(recordValueMax);
+  const metadata = r.bytes(recordValueMax);
+  return { concreteRoute, resourceOffset, areaOffset, realmOffset, globalOffset, createdAt, body, metadata };
 }
 
 /** A record. */
@@ -1102,6 +1172,290 @@ function readStreamUnsubscribeReply(r: Reader): StreamUnsubscribeReply {
 }
 
 /**
+ * Append records to one resource, all or none, without an append session.
+ * Rules: S-12, S-17.
+ */
+export interface StreamAppendBatchRequest {
+  /** The resource; at most route_bytes_max bytes. */
+  readonly route: string;
+  /**
+   * The records. With none, nothing is stored; at most stream_append_records_max items, at most record_value_max bytes.
+   */
+  readonly records: readonly StreamNewRecord[];
+  /** What the next offset of the resource must be. */
+  readonly expectedOffset?: bigint | undefined;
+  /** Reply after the fsync. */
+  readonly sync: boolean;
+  /**
+   * How long to wait for an open append session to end; in milliseconds, more than writer_wait_ms_max counts as that.
+   */
+  readonly wait: number;
+}
+
+function writeStreamAppendBatchRequest(w: Writer, v: StreamAppendBatchRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('records', 'stream_append_records_max', 'record_value_max');
+  w.u32(v.records.length);
+  w.list(v.records, streamAppendRecordsMax, recordValueMax, writeStreamNewRecord);
+  if (w.flag(v.expectedOffset)) {
+    w.field('expected_offset', '').u64(v.expectedOffset);
+  }
+  w.bool(v.sync);
+  w.field('wait', 'writer_wait_ms_max').u32(v.wait);
+}
+
+function readStreamAppendBatchRequest(r: Reader): StreamAppendBatchRequest {
+  const route = r.route(routeBytesMax);
+  const records = r.list(r.u32(), 12, streamAppendRecordsMax, recordValueMax, readStreamNewRecord);
+  const expectedOffset = r.bool() ? r.u64() : undefined;
+  const sync = r.bool();
+  const wait = r.u32();
+  return { route, records, expectedOffset, sync, wait };
+}
+
+/**
+ * Append records to one resource, all or none, without an append session.
+ * Rules: S-12, S-17.
+ */
+export interface StreamAppendBatchReply {
+  /** Offset of the first record, or the next offset if there is none. */
+  readonly firstOffset: bigint;
+}
+
+function writeStreamAppendBatchReply(w: Writer, v: StreamAppendBatchReply): void {
+  w.u8(0);
+  w.field('first_offset', '').u64(v.firstOffset);
+}
+
+function readStreamAppendBatchReply(r: Reader): StreamAppendBatchReply {
+  r.constant(r.u8(), 0);
+  const firstOffset = r.u64();
+  return { firstOffset };
+}
+
+/**
+ * Read one page of the logs that match, and wait if there is nothing to read.
+ * Rules: S-20, S-33.
+ */
+export interface StreamFetchRequest {
+  /** Which logs; at most route_bytes_max bytes. */
+  readonly selector: string;
+  /** First offset to examine, in the selector's scope. */
+  readonly position: bigint;
+  /** First offset not to examine. */
+  readonly until?: bigint | undefined;
+  /** Most records; in items, more than stream_read_items_max counts as that. */
+  readonly limit: number;
+  /** The record filter; at most stream_filter_bytes_max bytes. */
+  readonly filter?: Uint8Array | undefined;
+  /** How long to wait for the first record; in milliseconds, more than stream_fetch_wait_ms_max counts as that. */
+  readonly wait: number;
+  /** The identity of the data that the position belongs to. */
+  readonly dataId?: bigint | undefined;
+  /** An end that the scope is known to have reached, or 0. */
+  readonly knownEnd: bigint;
+  /** Whether removed offsets are an error. */
+  readonly failOnRemoved: boolean;
+}
+
+function writeStreamFetchRequest(w: Writer, v: StreamFetchRequest): void {
+  w.field('selector', 'route_bytes_max').text(v.selector, routeBytesMax);
+  w.field('position', '').u64(v.position);
+  if (w.flag(v.until)) {
+    w.field('until', '').u64(v.until);
+  }
+  w.field('limit', 'stream_read_items_max').u32(v.limit);
+  if (w.flag(v.filter)) {
+    w.field('filter', 'stream_filter_bytes_max').bytes(v.filter, streamFilterBytesMax);
+  }
+  w.field('wait', 'stream_fetch_wait_ms_max').u32(v.wait);
+  if (w.flag(v.dataId)) {
+    w.field('data_id', '').u64(v.dataId);
+  }
+  w.field('known_end', '').u64(v.knownEnd);
+  w.bool(v.failOnRemoved);
+}
+
+function readStreamFetchRequest(r: Reader): StreamFetchRequest {
+  const selector = r.route(routeBytesMax);
+  const position = r.u64();
+  const until = r.bool() ? r.u64() : undefined;
+  const limit = r.u32();
+  const filter = r.bool() ? r.bytes(streamFilterBytesMax) : undefined;
+  const wait = r.u32();
+  const dataId = r.bool() ? r.u64() : undefined;
+  const knownEnd = r.u64();
+  const failOnRemoved = r.bool();
+  return { selector, position, until, limit, filter, wait, dataId, knownEnd, failOnRemoved };
+}
+
+/**
+ * Read one page of the logs that match, and wait if there is nothing to read.
+ * Rules: S-20, S-33.
+ */
+export interface StreamFetchReply {
+  /** The identity of the broker's data; not 0. */
+  readonly dataId: bigint;
+  /** The position after everything that was examined. */
+  readonly next: bigint;
+  /** The position after the scope's last readable record. */
+  readonly end: bigint;
+  /** How many of the offsets before next were removed by retention or deletion. */
+  readonly removed: bigint;
+  /** The records; at most stream_read_items_max items, at most reply_value_max bytes. */
+  readonly records: readonly StreamFetchedRecord[];
+}
+
+function writeStreamFetchReply(w: Writer, v: StreamFetchReply): void {
+  w.u8(0);
+  w.field('data_id', '').u64(w.nonZero(v.dataId));
+  w.field('next', '').u64(v.next);
+  w.field('end', '').u64(v.end);
+  w.field('removed', '').u64(v.removed);
+  w.field('records', 'stream_read_items_max', 'reply_value_max');
+  w.u32(v.records.length);
+  w.list(v.records, streamReadItemsMax, replyValueMax, writeStreamFetchedRecord);
+}
+
+function readStreamFetchReply(r: Reader): StreamFetchReply {
+  r.constant(r.u8(), 0);
+  const dataId = r.nonZero(r.u64());
+  const next = r.u64();
+  const end = r.u64();
+  const removed = r.u64();
+  const records = r.list(r.u32(), 45, streamReadItemsMax, replyValueMax, readStreamFetchedRecord);
+  return { dataId, next, end, removed, records };
+}
+
+/**
+ * Remove a resource with all its records.
+ * Rules: S-34.
+ */
+export interface StreamDeleteRequest {
+  /** The stream; at most route_bytes_max bytes. */
+  readonly route: string;
+}
+
+function writeStreamDeleteRequest(w: Writer, v: StreamDeleteRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+}
+
+function readStreamDeleteRequest(r: Reader): StreamDeleteRequest {
+  const route = r.route(routeBytesMax);
+  return { route };
+}
+
+/**
+ * Remove a resource with all its records.
+ * Rules: S-34.
+ */
+export interface StreamDeleteReply {
+}
+
+function writeStreamDeleteReply(w: Writer): void {
+  w.u8(0);
+}
+
+function readStreamDeleteReply(r: Reader): StreamDeleteReply {
+  r.constant(r.u8(), 0);
+  return {};
+}
+
+/**
+ * Open an append session, and wait for the resource if it has one.
+ * Rules: S-10, S-19.
+ */
+export interface StreamBeginWaitRequest {
+  /** The resource; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** How long to wait for the resource; in milliseconds, more than writer_wait_ms_max counts as that. */
+  readonly wait: number;
+}
+
+function writeStreamBeginWaitRequest(w: Writer, v: StreamBeginWaitRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('wait', 'writer_wait_ms_max').u32(v.wait);
+}
+
+function readStreamBeginWaitRequest(r: Reader): StreamBeginWaitRequest {
+  const route = r.route(routeBytesMax);
+  const wait = r.u32();
+  return { route, wait };
+}
+
+/**
+ * Open an append session, and wait for the resource if it has one.
+ * Rules: S-10, S-19.
+ */
+export interface StreamBeginWaitReply {
+  /** The append session. */
+  readonly appendSession: bigint;
+  /** The next offset of the resource. */
+  readonly nextOffset: bigint;
+}
+
+function writeStreamBeginWaitReply(w: Writer, v: StreamBeginWaitReply): void {
+  w.u8(0);
+  w.field('append_session', '').u64(v.appendSession);
+  w.field('next_offset', '').u64(v.nextOffset);
+}
+
+function readStreamBeginWaitReply(r: Reader): StreamBeginWaitReply {
+  r.constant(r.u8(), 0);
+  const appendSession = r.u64();
+  const nextOffset = r.u64();
+  return { appendSession, nextOffset };
+}
+
+/**
+ * Find the position of the end, or of a time.
+ * Rules: S-20.
+ */
+export interface StreamLocateRequest {
+  /** The streams; at most route_bytes_max bytes. */
+  readonly selector: string;
+  /** Find the first record that was stored at or after this time. */
+  readonly since?: bigint | undefined;
+}
+
+function writeStreamLocateRequest(w: Writer, v: StreamLocateRequest): void {
+  w.field('selector', 'route_bytes_max').text(v.selector, routeBytesMax);
+  if (w.flag(v.since)) {
+    w.field('since', '').u64(v.since);
+  }
+}
+
+function readStreamLocateRequest(r: Reader): StreamLocateRequest {
+  const selector = r.route(routeBytesMax);
+  const since = r.bool() ? r.u64() : undefined;
+  return { selector, since };
+}
+
+/**
+ * Find the position of the end, or of a time.
+ * Rules: S-20.
+ */
+export interface StreamLocateReply {
+  /** Where to start reading. */
+  readonly position: bigint;
+  /** The identity of the broker's data, which a restore changes. The position is valid only with it; not 0. */
+  readonly dataId: bigint;
+}
+
+function writeStreamLocateReply(w: Writer, v: StreamLocateReply): void {
+  w.u8(0);
+  w.field('position', '').u64(v.position);
+  w.field('data_id', '').u64(w.nonZero(v.dataId));
+}
+
+function readStreamLocateReply(r: Reader): StreamLocateReply {
+  r.constant(r.u8(), 0);
+  const position = r.u64();
+  const dataId = r.nonZero(r.u64());
+  return { position, dataId };
+}
+
+/**
  * Records have become readable.
  * Rules: S-50, S-51.
  */
@@ -1130,7 +1484,7 @@ function readStreamNotify(r: Reader): StreamNotify {
 /**
  * Open an append session on one resource.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
- * stream.session_already_active.
+ * stream.session_already_active, storage.corrupt.
  * Rules: S-10, S-19, S-35.
  */
 export const streamBegin: Operation<StreamBeginRequest, StreamBeginReply> = {
@@ -1196,7 +1550,7 @@ export const streamRollback: Operation<StreamRollbackRequest, StreamRollbackRepl
 /**
  * Read one page of the logs that match.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_read_bound,
- * stream.filter_unsupported_version, stream.filter_invalid_payload.
+ * stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt.
  * Rules: S-20, S-21, S-32, S-33.
  */
 export const streamRead: Operation<StreamReadRequest, StreamReadReply> = {
@@ -1213,7 +1567,7 @@ export const streamRead: Operation<StreamReadRequest, StreamReadReply> = {
 /**
  * READ with a selector whose realm is a wildcard.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_read_bound,
- * stream.filter_unsupported_version, stream.filter_invalid_payload.
+ * stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt.
  * Rules: S-20, S-21, S-32, S-33.
  */
 export const streamReadGlobal: Operation<StreamReadGlobalRequest, StreamReadGlobalReply> = {
@@ -1229,7 +1583,7 @@ export const streamReadGlobal: Operation<StreamReadGlobalRequest, StreamReadGlob
 
 /**
  * Read the latest record of a resource.
- * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized.
+ * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
  * Rules: S-40, S-41.
  */
 export const streamLast: Operation<StreamLastRequest, StreamLastReply> = {
@@ -1245,7 +1599,7 @@ export const streamLast: Operation<StreamLastRequest, StreamLastReply> = {
 
 /**
  * Describe a resource.
- * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized.
+ * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
  * Rules: S-40, S-41, S-42.
  */
 export const streamGetMetadata: Operation<StreamGetMetadataRequest, StreamGetMetadataReply> = {
@@ -1289,6 +1643,94 @@ export const streamUnsubscribe: Operation<StreamUnsubscribeRequest, StreamUnsubs
   check: (text) => void parseSelector(streamRoutes, text),
   request: /* @__PURE__ */ codec(writeStreamUnsubscribeRequest, readStreamUnsubscribeRequest),
   reply: /* @__PURE__ */ codec(writeStreamUnsubscribeReply, readStreamUnsubscribeReply),
+};
+
+/**
+ * Append records to one resource, all or none, without an append session.
+ * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+ * stream.session_already_active, stream.concurrency_conflict, stream.record_too_large, stream.backend_error,
+ * request.cancelled, storage.corrupt.
+ * Rules: S-12, S-17.
+ */
+export const streamAppendBatch: Operation<StreamAppendBatchRequest, StreamAppendBatchReply> = {
+  name: 'stream.append_batch',
+  domain: 'stream',
+  type: 610,
+  readOnly: false,
+  subject: (request) => request.route,
+  check: (text) => void parseRoute(streamRoutes, text),
+  request: /* @__PURE__ */ codec(writeStreamAppendBatchRequest, readStreamAppendBatchRequest),
+  reply: /* @__PURE__ */ codec(writeStreamAppendBatchReply, readStreamAppendBatchReply),
+};
+
+/**
+ * Read one page of the logs that match, and wait if there is nothing to read.
+ * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+ * stream.filter_unsupported_version, stream.filter_invalid_payload, stream.log_replaced, stream.records_removed,
+ * request.cancelled, storage.corrupt.
+ * Rules: S-20, S-33.
+ */
+export const streamFetch: Operation<StreamFetchRequest, StreamFetchReply> = {
+  name: 'stream.fetch',
+  domain: 'stream',
+  type: 611,
+  readOnly: true,
+  subject: (request) => request.selector,
+  check: (text) => void parseSelector(streamRoutes, text),
+  request: /* @__PURE__ */ codec(writeStreamFetchRequest, readStreamFetchRequest),
+  reply: /* @__PURE__ */ codec(writeStreamFetchReply, readStreamFetchReply),
+};
+
+/**
+ * Remove a resource with all its records.
+ * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+ * stream.session_already_active, stream.backend_error.
+ * Rules: S-34.
+ */
+export const streamDelete: Operation<StreamDeleteRequest, StreamDeleteReply> = {
+  name: 'stream.delete',
+  domain: 'stream',
+  type: 612,
+  readOnly: false,
+  subject: (request) => request.route,
+  check: (text) => void parseRoute(streamRoutes, text),
+  needs: () => Capability.oneRequest,
+  request: /* @__PURE__ */ codec(writeStreamDeleteRequest, readStreamDeleteRequest),
+  reply: /* @__PURE__ */ codec(writeStreamDeleteReply, readStreamDeleteReply),
+};
+
+/**
+ * Open an append session, and wait for the resource if it has one.
+ * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+ * stream.session_already_active, request.cancelled, storage.corrupt.
+ * Rules: S-10, S-19.
+ */
+export const streamBeginWait: Operation<StreamBeginWaitRequest, StreamBeginWaitReply> = {
+  name: 'stream.begin_wait',
+  domain: 'stream',
+  type: 613,
+  readOnly: false,
+  subject: (request) => request.route,
+  check: (text) => void parseRoute(streamRoutes, text),
+  request: /* @__PURE__ */ codec(writeStreamBeginWaitRequest, readStreamBeginWaitRequest),
+  reply: /* @__PURE__ */ codec(writeStreamBeginWaitReply, readStreamBeginWaitReply),
+};
+
+/**
+ * Find the position of the end, or of a time.
+ * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
+ * Rules: S-20.
+ */
+export const streamLocate: Operation<StreamLocateRequest, StreamLocateReply> = {
+  name: 'stream.locate',
+  domain: 'stream',
+  type: 614,
+  readOnly: true,
+  subject: (request) => request.selector,
+  check: (text) => void parseSelector(streamRoutes, text),
+  needs: () => Capability.oneRequest,
+  request: /* @__PURE__ */ codec(writeStreamLocateRequest, readStreamLocateRequest),
+  reply: /* @__PURE__ */ codec(writeStreamLocateReply, readStreamLocateReply),
 };
 
 /** Makes and ends the registrations of the domain. */

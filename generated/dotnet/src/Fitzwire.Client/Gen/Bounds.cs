@@ -261,10 +261,13 @@ internal static class Bounds
     public const int SdkSubBufferMax = 1024;
 
     /// <summary>
-    /// Bytes of publishes, calls and answers behind the last answered barrier, each counted with sdk_publish_overhead,
-    /// per SDK session.
+    /// Bytes of publishes, calls, answers and large requests behind the last answered barrier, each counted with
+    /// sdk_publish_overhead, per SDK session.
     /// </summary>
     public const int SdkPublishWindowBytes = 524288;
+
+    /// <summary>Bytes, per SDK request.</summary>
+    public const int SdkSmallRequestBytes = 1024;
 
     /// <summary>Bytes, per publish, call or frame.</summary>
     public const int SdkPublishOverhead = 1024;
@@ -553,10 +556,25 @@ internal static class Bounds
     /// <summary>Ms, per session whose parked requests were skipped.</summary>
     public const int QueueParkedRetryMs = 50;
 
+    /// <summary>Ms, per 113, 114, 610, 613, 800.</summary>
+    public const int WriterWaitMsMax = 300000;
+
+    /// <summary>Parked writes of one domain, per session.</summary>
+    public const int WritersWaitingPerSessionMax = 2048;
+
+    /// <summary>Bytes of the parked writes of one domain, each counted with 256 more, per family.</summary>
+    public const int WritersWaitingBytesMax = 134217728;
+
+    /// <summary>Parts, per 800.</summary>
+    public const int CommitPartsMax = 256;
+
+    /// <summary>Ms, per 113.</summary>
+    public const long KvTtlMsMax = 315360000000;
+
     /// <summary>Bytes, per key fields.</summary>
     public const int KvKeyBytesMax = 16384;
 
-    /// <summary>Bytes, per 104, 105.</summary>
+    /// <summary>Bytes, per 104, 105, 113.</summary>
     public const int KvValueBytesMax = 65515;
 
     /// <summary>Entries, per 108 reply.</summary>
@@ -660,6 +678,18 @@ internal static class Bounds
 
     /// <summary>Ms, per page.</summary>
     public const int StreamReadSliceMs = 5;
+
+    /// <summary>Records, per 610.</summary>
+    public const int StreamAppendRecordsMax = 1024;
+
+    /// <summary>Ms, per 611.</summary>
+    public const int StreamFetchWaitMsMax = 30000;
+
+    /// <summary>Parked FETCH requests, per session.</summary>
+    public const int StreamFollowersPerSessionMax = 1024;
+
+    /// <summary>Bytes of parked FETCH requests, each counted with 256 more, per family.</summary>
+    public const int StreamFollowersBytesMax = 134217728;
 
     /// <summary>Append sessions, per session.</summary>
     public const int StreamSessionsPerSessionMax = 64;

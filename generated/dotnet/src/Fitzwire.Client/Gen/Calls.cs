@@ -43,6 +43,15 @@ public static partial class Methods
             var r = await client.Queue.ReadBodyAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueReadBodyOptions {  }, cancellationToken).ConfigureAwait(false);
             return ShowValue(r);
         }
+        if (name == "stream.delete")
+        {
+            await client.Stream.DeleteAsync(Parse<string>(v["route"]!), new StreamDeleteOptions {  }, cancellationToken).ConfigureAwait(false);
+            return null;
+        }
+        if (name == "stream.locate")
+        {
+            return Show(await client.Stream.LocateAsync(Parse<string>(v["selector"]!), new LocateOptions { Since = v["since"] is { } someSince ? Conversions.Instant(Parse<ulong>(someSince)) : default(DateTimeOffset?) }, cancellationToken).ConfigureAwait(false));
+        }
         if (name == "schedule.create")
         {
             await client.Schedule.CreateAsync(ParseScheduleEntry(v["entry"]!), cancellationToken).ConfigureAwait(false);
@@ -105,6 +114,12 @@ public static partial class Methods
         ["size"] = ShowValue(r.Size),
         ["ready_at"] = r.ReadyAt is { } someReadyAt ? ShowValue(someReadyAt) : null,
         ["body"] = ShowValue(r.Body),
+    };
+
+    private static JsonNode Show(StreamLocation r) => new JsonObject
+    {
+        ["position"] = ShowValue(r.Position),
+        ["data_id"] = ShowValue(r.DataId),
     };
 
     private static ScheduleEntry ParseScheduleEntry(JsonNode v) =>

@@ -46,6 +46,9 @@ public static class ErrorCodes
     /// <summary>Not accepted, mailbox or transaction table full.</summary>
     public const string KvBusy = "kv.busy";
 
+    /// <summary>The key does not have the expected version.</summary>
+    public const string KvVersionConflict = "kv.version_conflict";
+
     /// <summary>Expected offset is not the next offset.</summary>
     public const string StreamConcurrencyConflict = "stream.concurrency_conflict";
 
@@ -84,6 +87,12 @@ public static class ErrorCodes
 
     /// <summary>Not accepted, mailbox or session table full.</summary>
     public const string StreamBusy = "stream.busy";
+
+    /// <summary>The data was restored or replaced, so the reader's position is not valid.</summary>
+    public const string StreamLogReplaced = "stream.log_replaced";
+
+    /// <summary>Records at the reader's position were removed, and it asked to fail then.</summary>
+    public const string StreamRecordsRemoved = "stream.records_removed";
 
     /// <summary>PUBLISH route or size invalid.</summary>
     public const string NoticeInvalidRoute = "notice.invalid_route";
@@ -254,8 +263,26 @@ public static class ErrorCodes
     /// <summary>The request timed out and may have been applied.</summary>
     public const string ScheduleTimeout = "schedule.timeout";
 
+    /// <summary>Malformed request, no parts, or an invalid lease route.</summary>
+    public const string CommitBadRequest = "commit.bad_request";
+
+    /// <summary>The broker is overloaded or full and did not execute the request.</summary>
+    public const string CommitBusy = "commit.busy";
+
+    /// <summary>Storage failure; the request may have been applied.</summary>
+    public const string CommitBackendError = "commit.backend_error";
+
+    /// <summary>The lease is not held with that fencing token in that broker lifetime.</summary>
+    public const string CommitFenced = "commit.fenced";
+
+    /// <summary>No write permission on the lease.</summary>
+    public const string CommitUnauthorized = "commit.unauthorized";
+
     /// <summary>Cancelled by CANCEL.</summary>
     public const string RequestCancelled = "request.cancelled";
+
+    /// <summary>The stored data that the request needs is damaged.</summary>
+    public const string StorageCorrupt = "storage.corrupt";
 
     /// <summary>The subscriber did not read its notifications fast enough.</summary>
     public const string SubSlowConsumer = "sub.slow_consumer";
@@ -601,6 +628,42 @@ public class ScheduleException : ServerException
     public override string ErrorClass => "ScheduleError";
 }
 
+/// <summary>An error of a commit as a whole.</summary>
+public class CommitException : ServerException
+{
+    internal CommitException(ErrorInfo info)
+        : base(info)
+    {
+    }
+
+    /// <inheritdoc/>
+    public override string ErrorClass => "CommitError";
+}
+
+/// <summary>A key does not have the expected version.</summary>
+public class KvVersionConflictException : KvException
+{
+    internal KvVersionConflictException(ErrorInfo info)
+        : base(info)
+    {
+    }
+
+    /// <inheritdoc/>
+    public override string ErrorClass => "KvVersionConflict";
+}
+
+/// <summary>The broker's stored data is damaged.</summary>
+public class StorageCorruptException : ServerException
+{
+    internal StorageCorruptException(ErrorInfo info)
+        : base(info)
+    {
+    }
+
+    /// <inheritdoc/>
+    public override string ErrorClass => "StorageCorrupt";
+}
+
 /// <summary>A selector is invalid.</summary>
 public class SelectorInvalidException : ServerException
 {
@@ -776,6 +839,7 @@ internal static class Errors
         new(1012, "kv.invalid_subscription_pattern", Retry.Never, Outcome.Rejected, info => new SelectorInvalidException(info)),
         new(1013, "kv.subscription_limit", Retry.Never, Outcome.Rejected, info => new SubscriptionLimitException(info)),
         new(1014, "kv.busy", Retry.Backoff, Outcome.Rejected, info => new BrokerUnavailableException(info)),
+        new(1015, "kv.version_conflict", Retry.Never, Outcome.Rejected, info => new KvVersionConflictException(info)),
         new(2001, "stream.concurrency_conflict", Retry.Never, Outcome.Rejected, info => new StreamException(info)),
         new(2002, "stream.session_already_active", Retry.Never, Outcome.Rejected, info => new StreamException(info)),
         new(2003, "stream.session_not_found", Retry.Never, Outcome.Rejected, info => new StreamException(info)),
@@ -789,6 +853,8 @@ internal static class Errors
         new(2012, "stream.backend_error", Retry.Never, Outcome.Unknown, info => new StreamException(info)),
         new(2013, "stream.record_too_large", Retry.Never, Outcome.Rejected, info => new StreamException(info)),
         new(2014, "stream.busy", Retry.Backoff, Outcome.Rejected, info => new BrokerUnavailableException(info)),
+        new(2015, "stream.log_replaced", Retry.Never, Outcome.Rejected, info => new StreamException(info)),
+        new(2016, "stream.records_removed", Retry.Never, Outcome.Rejected, info => new StreamException(info)),
         new(3001, "notice.invalid_route", Retry.Never, Outcome.Rejected, info => new NoticeException(info)),
         new(3002, "notice.invalid_pattern", Retry.Never, Outcome.Rejected, info => new SelectorInvalidException(info)),
         new(3003, "notice.subscription_limit", Retry.Never, Outcome.Rejected, info => new SubscriptionLimitException(info)),
@@ -844,7 +910,13 @@ internal static class Errors
         new(7009, "schedule.unauthorized", Retry.Never, Outcome.Rejected, info => new UnauthorizedException(info)),
         new(7010, "schedule.backend_error", Retry.Backoff, Outcome.Rejected, info => new BrokerUnavailableException(info)),
         new(7011, "schedule.timeout", Retry.Never, Outcome.Unknown, info => new ScheduleException(info)),
+        new(8001, "commit.bad_request", Retry.Never, Outcome.Rejected, info => new CommitException(info)),
+        new(8002, "commit.busy", Retry.Backoff, Outcome.Rejected, info => new BrokerUnavailableException(info)),
+        new(8003, "commit.backend_error", Retry.Never, Outcome.Unknown, info => new CommitException(info)),
+        new(8004, "commit.fenced", Retry.Never, Outcome.Rejected, info => new LeaseFencedException(info)),
+        new(8009, "commit.unauthorized", Retry.Never, Outcome.Rejected, info => new UnauthorizedException(info)),
         new(9001, "request.cancelled", Retry.Never, Outcome.Rejected, info => new RequestCancelledException(info)),
+        new(9002, "storage.corrupt", Retry.Never, Outcome.Rejected, info => new StorageCorruptException(info)),
         new(9101, "sub.slow_consumer", Retry.Immediate, Outcome.None, info => new SubscriptionLostException(info)),
         new(9102, "sub.broker_error", Retry.Backoff, Outcome.None, info => new SubscriptionLostException(info)),
         new(9201, "goaway.shutdown", Retry.Reconnect, Outcome.None, info => new ConnectionDrainingException(info)),
@@ -880,6 +952,7 @@ internal static class Errors
         "lease" => new LeaseException(info),
         "rpc" => new RpcException(info),
         "schedule" => new ScheduleException(info),
+        "commit" => new CommitException(info),
         _ => new ServerException(info),
     };
 }

@@ -21,6 +21,42 @@ internal enum KvPersistence : byte
     Sync = 1,
 }
 
+/// <summary>What a WRITE does.</summary>
+internal enum KvVerb : byte
+{
+    /// <summary>Set the value.</summary>
+    Put = 0,
+
+    /// <summary>Set the value of a key that is absent.</summary>
+    Insert = 1,
+
+    /// <summary>Remove the key.</summary>
+    Remove = 2,
+}
+
+/// <summary>A value with its version.</summary>
+internal sealed record KvRow
+{
+    /// <summary>The version; not 0.</summary>
+    public required ulong Version { get; init; }
+
+    /// <summary>The value; at most record_value_max bytes.</summary>
+    public required byte[] Value { get; init; }
+
+    public static void Write(Writer w, KvRow v)
+    {
+        w.Field("version", "").U64(w.NonZero(v.Version));
+        w.Field("value", "record_value_max").Blob(v.Value, Bounds.RecordValueMax);
+    }
+
+    public static KvRow Read(Reader r)
+    {
+        ulong version = r.NonZero(r.U64());
+        byte[] value = r.Blob(Bounds.RecordValueMax);
+        return new() { Version = version, Value = value };
+    }
+}
+
 /// <summary>One key with its value.</summary>
 internal sealed record KvPair
 {
@@ -664,7 +700,210 @@ internal sealed record KvUnsubscribeReply
 }
 
 /// <summary>
-/// A transaction has changed a keyspace.
+/// Read one key without a transaction.
+/// Rules: K-20.
+/// </summary>
+internal sealed record KvReadRequest
+{
+    /// <summary>The keyspace; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>The key; at most kv_key_bytes_max bytes.</summary>
+    public required byte[] Key { get; init; }
+
+    public static void Write(Writer w, KvReadRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("key", "kv_key_bytes_max").Blob(v.Key, Bounds.KvKeyBytesMax);
+    }
+
+    public static KvReadRequest Read(Reader r)
+    {
+        string route = r.Route(Bounds.RouteBytesMax);
+        byte[] key = r.Blob(Bounds.KvKeyBytesMax);
+        return new() { Route = route, Key = key };
+    }
+}
+
+/// <summary>
+/// Read one key without a transaction.
+/// Rules: K-20.
+/// </summary>
+internal sealed record KvReadReply
+{
+    /// <summary>Of a key that is present.</summary>
+    public KvRow? Row { get; init; }
+
+    /// <summary>When the key expires, or 0 if it does not.</summary>
+    public ulong? ExpiresAt { get; init; }
+
+    public static void Write(Writer w, KvReadReply v)
+    {
+        w.U8(0);
+        w.Flag(v.Row is not null);
+        if (v.Row is { } row)
+        {
+            KvRow.Write(w, row);
+        }
+        if (v.ExpiresAt is { } expiresAt)
+        {
+            w.Field("expires_at", "").U64(expiresAt);
+        }
+    }
+
+    public static KvReadReply Read(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        KvRow? row = r.Flag() ? KvRow.Read(r) : null;
+        ulong? expiresAt = r.More ? r.U64() : null;
+        return new() { Row = row, ExpiresAt = expiresAt };
+    }
+}
+
+/// <summary>
+/// Put, insert or delete one key without a transaction.
+/// Rules: K-07, K-18, K-19.
+/// </summary>
+internal sealed record KvWriteRequest
+{
+    /// <summary>The keyspace; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>The key; at most kv_key_bytes_max bytes.</summary>
+    public required byte[] Key { get; init; }
+
+    /// <summary>
+    /// The value, within kv_value_bytes_max. It is empty for a delete; at most record_value_max bytes.
+    /// </summary>
+    public required byte[] Value { get; init; }
+
+    /// <summary>What to do.</summary>
+    public required KvVerb Verb { get; init; }
+
+    /// <summary>Reply after the fsync.</summary>
+    public required bool Sync { get; init; }
+
+    /// <summary>
+    /// How long to wait for the keyspace; in milliseconds, more than writer_wait_ms_max counts as that.
+    /// </summary>
+    public required uint Wait { get; init; }
+
+    /// <summary>How long the key lives. Not for a delete; in milliseconds, 1 to kv_ttl_ms_max.</summary>
+    public ulong? Ttl { get; init; }
+
+    /// <summary>The version that the key must have, or 0 if it must be absent. Not for an insert.</summary>
+    public ulong? IfVersion { get; init; }
+
+    public static void Write(Writer w, KvWriteRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("key", "kv_key_bytes_max").Blob(v.Key, Bounds.KvKeyBytesMax);
+        w.Field("value", "record_value_max").Blob(v.Value, Bounds.RecordValueMax);
+        w.Field("verb", "").U8((byte)w.Known(v.Verb));
+        w.Flag(v.Sync);
+        w.Field("wait", "writer_wait_ms_max").U32(v.Wait);
+        w.Flag(v.Ttl is not null);
+        if (v.Ttl is { } ttl)
+        {
+            w.Field("ttl", "kv_ttl_ms_max").U64(w.Within(ttl, 1, Bounds.KvTtlMsMax));
+        }
+        w.Flag(v.IfVersion is not null);
+        if (v.IfVersion is { } ifVersion)
+        {
+            w.Field("if_version", "").U64(ifVersion);
+        }
+    }
+
+    public static KvWriteRequest Read(Reader r)
+    {
+        string route = r.Route(Bounds.RouteBytesMax);
+        byte[] key = r.Blob(Bounds.KvKeyBytesMax);
+        byte[] value = r.Blob(Bounds.RecordValueMax);
+        KvVerb verb = r.Known((KvVerb)r.U8());
+        bool sync = r.Flag();
+        uint wait = r.U32();
+        ulong? ttl = r.Flag() ? r.Within(r.U64(), 1, Bounds.KvTtlMsMax) : null;
+        ulong? ifVersion = r.Flag() ? r.U64() : null;
+        return new() { Route = route, Key = key, Value = value, Verb = verb, Sync = sync, Wait = wait, Ttl = ttl, IfVersion = ifVersion };
+    }
+}
+
+/// <summary>
+/// Put, insert or delete one key without a transaction.
+/// Rules: K-07, K-18, K-19.
+/// </summary>
+internal sealed record KvWriteReply
+{
+    /// <summary>The key's new version, or 0 after a delete.</summary>
+    public required ulong Version { get; init; }
+
+    public static void Write(Writer w, KvWriteReply v)
+    {
+        w.U8(0);
+        w.Field("version", "").U64(v.Version);
+    }
+
+    public static KvWriteReply Read(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        ulong version = r.U64();
+        return new() { Version = version };
+    }
+}
+
+/// <summary>
+/// Open a read-write transaction, and wait for the keyspace if it has a writer.
+/// Rules: K-15, K-21.
+/// </summary>
+internal sealed record KvBeginWaitRequest
+{
+    /// <summary>The keyspace; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>
+    /// How long to wait for the keyspace; in milliseconds, more than writer_wait_ms_max counts as that.
+    /// </summary>
+    public required uint Wait { get; init; }
+
+    public static void Write(Writer w, KvBeginWaitRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("wait", "writer_wait_ms_max").U32(v.Wait);
+    }
+
+    public static KvBeginWaitRequest Read(Reader r)
+    {
+        string route = r.Route(Bounds.RouteBytesMax);
+        uint wait = r.U32();
+        return new() { Route = route, Wait = wait };
+    }
+}
+
+/// <summary>
+/// Open a read-write transaction, and wait for the keyspace if it has a writer.
+/// Rules: K-15, K-21.
+/// </summary>
+internal sealed record KvBeginWaitReply
+{
+    /// <summary>The transaction.</summary>
+    public required ulong Tx { get; init; }
+
+    public static void Write(Writer w, KvBeginWaitReply v)
+    {
+        w.U8(0);
+        w.Field("tx", "").U64(v.Tx);
+    }
+
+    public static KvBeginWaitReply Read(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        ulong tx = r.U64();
+        return new() { Tx = tx };
+    }
+}
+
+/// <summary>
+/// A commit or an expiry has changed a keyspace.
 /// Rules: K-19.
 /// </summary>
 internal sealed record KvNotify
@@ -675,7 +914,7 @@ internal sealed record KvNotify
     /// <summary>The keyspace; at most route_bytes_max bytes.</summary>
     public required string ConcreteRoute { get; init; }
 
-    /// <summary>Number of write operations in the transaction.</summary>
+    /// <summary>Number of write operations or expired keys.</summary>
     public required ulong MutationCount { get; init; }
 
     public static void Write(Writer w, KvNotify v)
@@ -717,7 +956,7 @@ internal static partial class Operations
     /// <summary>
     /// Commit a transaction.
     /// The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.invalid_mode,
-    /// kv.backend_error.
+    /// kv.backend_error, storage.corrupt.
     /// Rules: K-01, K-17, K-18, K-22.
     /// </summary>
     public static readonly Operation<KvCommitRequest, KvCommitReply> KvCommit = new()
@@ -751,7 +990,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Read the value of a key.
-    /// The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy.
+    /// The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, storage.corrupt.
     /// Rules: K-03, K-04, K-08.
     /// </summary>
     public static readonly Operation<KvGetRequest, KvGetReply> KvGet = new()
@@ -787,7 +1026,7 @@ internal static partial class Operations
     /// <summary>
     /// Set the value of a key that is absent.
     /// The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
-    /// kv.transaction_aborted, kv.key_exists.
+    /// kv.transaction_aborted, kv.key_exists, storage.corrupt.
     /// Rules: K-08, K-23.
     /// </summary>
     public static readonly Operation<KvInsertRequest, KvInsertReply> KvInsert = new()
@@ -840,7 +1079,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Read one page of keys.
-    /// The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy.
+    /// The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, storage.corrupt.
     /// Rules: K-10, K-11, K-12, K-13.
     /// </summary>
     public static readonly Operation<KvScanRequest, KvScanReply> KvScan = new()
@@ -888,12 +1127,65 @@ internal static partial class Operations
         Request = new(Wire.KvUnsubscribeRequest.Write, Wire.KvUnsubscribeRequest.Read),
         Reply = new(Wire.KvUnsubscribeReply.Write, Wire.KvUnsubscribeReply.Read),
     };
+
+    /// <summary>
+    /// Read one key without a transaction.
+    /// The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, storage.corrupt.
+    /// Rules: K-20.
+    /// </summary>
+    public static readonly Operation<KvReadRequest, KvReadReply> KvRead = new()
+    {
+        Name = "kv.read",
+        Domain = "kv",
+        Type = 112,
+        ReadOnly = true,
+        Subject = request => request.Route,
+        Check = text => Routes.Kv.ParseRoute(text),
+        Request = new(Wire.KvReadRequest.Write, Wire.KvReadRequest.Read),
+        Reply = new(Wire.KvReadReply.Write, Wire.KvReadReply.Read),
+    };
+
+    /// <summary>
+    /// Put, insert or delete one key without a transaction.
+    /// The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.key_exists,
+    /// kv.version_conflict, kv.backend_error, request.cancelled, storage.corrupt.
+    /// Rules: K-07, K-18, K-19.
+    /// </summary>
+    public static readonly Operation<KvWriteRequest, KvWriteReply> KvWrite = new()
+    {
+        Name = "kv.write",
+        Domain = "kv",
+        Type = 113,
+        ReadOnly = false,
+        Subject = request => request.Route,
+        Check = text => Routes.Kv.ParseRoute(text),
+        Request = new(Wire.KvWriteRequest.Write, Wire.KvWriteRequest.Read),
+        Reply = new(Wire.KvWriteReply.Write, Wire.KvWriteReply.Read),
+    };
+
+    /// <summary>
+    /// Open a read-write transaction, and wait for the keyspace if it has a writer.
+    /// The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict,
+    /// request.cancelled.
+    /// Rules: K-15, K-21.
+    /// </summary>
+    public static readonly Operation<KvBeginWaitRequest, KvBeginWaitReply> KvBeginWait = new()
+    {
+        Name = "kv.begin_wait",
+        Domain = "kv",
+        Type = 114,
+        ReadOnly = false,
+        Subject = request => request.Route,
+        Check = text => Routes.Kv.ParseRoute(text),
+        Request = new(Wire.KvBeginWaitRequest.Write, Wire.KvBeginWaitRequest.Read),
+        Reply = new(Wire.KvBeginWaitReply.Write, Wire.KvBeginWaitReply.Read),
+    };
 }
 
 internal static partial class Messages
 {
     /// <summary>
-    /// A transaction has changed a keyspace.
+    /// A commit or an expiry has changed a keyspace.
     /// Rules: K-19.
     /// </summary>
     public static readonly Message<KvNotify> KvNotify = new(111, Wire.KvNotify.Write, Wire.KvNotify.Read);

@@ -95,6 +95,18 @@ public sealed record QueueMessageInfo(ulong Id, QueueMessageState State, uint At
     public ReadOnlyMemory<byte> Body { get; init; }
 }
 
+/// <summary>The result of stream.locate.</summary>
+public sealed record StreamLocation
+{
+    /// <summary>Where to start reading.</summary>
+    public required ulong Position { get; init; }
+
+    /// <summary>
+    /// The identity of the broker's data, which a restore changes. The position is valid only with it.
+    /// </summary>
+    public required ulong DataId { get; init; }
+}
+
 /// <summary>One definition.</summary>
 /// <param name="Route">The identity of the definition, such as schedule://acme/ops/report/run.</param>
 /// <param name="Cron">When it is due: minute, hour, day, month and weekday. It is read in UTC unless it starts with a prefix such as CRON_TZ=Europe/Berlin. The limit is 256 bytes (schedule_cron_bytes_max).</param>
@@ -423,6 +435,72 @@ public partial class QueueClient
     }
 }
 
+/// <summary>The options of stream.delete.</summary>
+public sealed record StreamDeleteOptions
+{
+}
+
+public partial class StreamClient
+{
+    /// <summary>
+    /// Deletes a stream with all its records, and returns once that is durable. It needs a grant that ends in #*. An
+    /// unknown stream counts as deleted. A stream that is created again continues at its old offset. It fails with
+    /// conn.unsupported if the broker lacks the capability one_request.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+    /// stream.session_already_active, stream.backend_error.
+    /// </summary>
+    /// <param name="route">The stream.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task DeleteAsync(string route, StreamDeleteOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        Wire.StreamDeleteRequest Request() => Failures.Before("stream.delete", route, () =>
+        {
+            return new Wire.StreamDeleteRequest
+            {
+                Route = route,
+            };
+        });
+        await Engine.AskAsync(Wire.Operations.StreamDelete, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+    }
+}
+
+/// <summary>The options of stream.locate.</summary>
+public sealed record LocateOptions
+{
+    /// <summary>
+    /// Find the first record that was stored at or after this time. It is truncated to milliseconds. The default is
+    /// unset.
+    /// </summary>
+    public DateTimeOffset? Since { get; init; }
+}
+
+public partial class StreamClient
+{
+    /// <summary>
+    /// Returns the position after the last record of the streams that match a selector, or the position of a time. A
+    /// reader of the same selector can start there. It fails with conn.unsupported if the broker lacks the capability
+    /// one_request.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
+    /// </summary>
+    /// <param name="selector">The streams.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task<StreamLocation> LocateAsync(string selector, LocateOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        options ??= new();
+        Wire.StreamLocateRequest Request() => Failures.Before("stream.locate", selector, () =>
+        {
+            return new Wire.StreamLocateRequest
+            {
+                Selector = selector,
+                Since = options.Since is { } someSince ? Conversions.UnixMs("Since", someSince) : null,
+            };
+        });
+        return Conversions.Decode(await Engine.AskAsync(Wire.Operations.StreamLocate, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
+    }
+}
+
 public partial class ScheduleClient
 {
     /// <summary>
@@ -659,6 +737,9 @@ internal static partial class Conversions
 
     public static QueueMessageInfo Decode(Wire.QueueMessageInfo r) =>
         new QueueMessageInfo(r.Id, (QueueMessageState)r.State, r.Attempts, Conversions.Instant(r.SentAt), Conversions.Map(r.Headers.Select(item => (item.Key, item.Value))), r.LastError, r.Size) { ReadyAt = r.ReadyAt is { } someReadyAt ? Conversions.Instant(someReadyAt) : default(DateTimeOffset?), Body = r.Body is { } someBody ? new ReadOnlyMemory<byte>(someBody) : default(ReadOnlyMemory<byte>) };
+
+    public static StreamLocation Decode(Wire.StreamLocateReply r) =>
+        new StreamLocation() { Position = r.Position, DataId = r.DataId };
 
     public static Wire.ScheduleEntry Encode(ScheduleEntry v, string operation) => Failures.Before(operation, v.Route, () => new Wire.ScheduleEntry
     {

@@ -1364,7 +1364,8 @@ internal static partial class Operations
 
     /// <summary>
     /// Reserve messages for a time, optionally waiting for them.
-    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
+    /// storage.corrupt.
     /// Rules.
     /// </summary>
     public static readonly Operation<QueueReserveRequest, QueueReserveReply> QueueReserve = new()
@@ -1381,7 +1382,8 @@ internal static partial class Operations
 
     /// <summary>
     /// The reply to a RESERVE whose selector has a wildcard.
-    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
+    /// storage.corrupt.
     /// Rules.
     /// </summary>
     public static readonly Operation<QueueReserveRoutedRequest, QueueReserveRoutedReply> QueueReserveRouted = new()
@@ -1488,7 +1490,8 @@ internal static partial class Operations
 
     /// <summary>
     /// Reserve messages as RESERVE does, and return each with its history.
-    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
+    /// storage.corrupt.
     /// Rules.
     /// </summary>
     public static readonly Operation<QueueTakeRequest, QueueTakeReply> QueueTake = new()

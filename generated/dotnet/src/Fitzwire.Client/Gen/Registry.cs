@@ -32,6 +32,9 @@ internal static class Registry
         109 => RecordClass.Request,
         110 => RecordClass.Request,
         111 => RecordClass.Push,
+        112 => RecordClass.Request,
+        113 => RecordClass.Request,
+        114 => RecordClass.Request,
         200 => RecordClass.Request,
         202 => RecordClass.Request,
         203 => RecordClass.Request,
@@ -53,6 +56,7 @@ internal static class Registry
         244 => RecordClass.Push,
         245 => RecordClass.Control,
         246 => RecordClass.Control,
+        247 => RecordClass.Control,
         300 => RecordClass.Request,
         301 => RecordClass.Request,
         302 => RecordClass.Push,
@@ -84,6 +88,11 @@ internal static class Registry
         607 => RecordClass.Request,
         608 => RecordClass.Request,
         609 => RecordClass.Push,
+        610 => RecordClass.Request,
+        611 => RecordClass.Request,
+        612 => RecordClass.Request,
+        613 => RecordClass.Request,
+        614 => RecordClass.Request,
         700 => RecordClass.Request,
         701 => RecordClass.Request,
         702 => RecordClass.Request,
@@ -95,6 +104,7 @@ internal static class Registry
         708 => RecordClass.Request,
         709 => RecordClass.Request,
         710 => RecordClass.Push,
+        800 => RecordClass.Request,
         _ => RecordClass.Unknown,
     };
 }
@@ -109,4 +119,5 @@ internal static class DomainNumbers
     public const byte Queue = 2;
     public const byte Stream = 6;
     public const byte Schedule = 7;
+    public const byte Commit = 8;
 }

@@ -47,6 +47,12 @@ internal enum Capability : uint
 
     /// <summary>A cancelled RPC handler that runs on keeps its credit and does not cost its session.</summary>
     SlowHandlers = 0x200000,
+
+    /// <summary>KV and stream operations in one request, with versions, expiry and waiting.</summary>
+    OneRequest = 0x400000,
+
+    /// <summary>One commit across keyspaces, streams and queues.</summary>
+    Commits = 0x800000,
 }
 
 internal static class Refusals
@@ -417,6 +423,27 @@ internal sealed record Cancelled
     }
 }
 
+/// <summary>
+/// A write waits for another writer of its route. Its reply follows later.
+/// Rules: W-57.
+/// </summary>
+internal sealed record Parked
+{
+    /// <summary>The request's correlation ID.</summary>
+    public required ulong CorrelationId { get; init; }
+
+    public static void Write(Writer w, Parked v)
+    {
+        w.Field("correlation_id", "").U64(v.CorrelationId);
+    }
+
+    public static Parked Read(Reader r)
+    {
+        ulong correlationId = r.U64();
+        return new() { CorrelationId = correlationId };
+    }
+}
+
 internal static partial class Operations
 {
 }
@@ -495,4 +522,10 @@ internal static partial class Messages
     /// Rules: W-77, W-78.
     /// </summary>
     public static readonly Message<Cancelled> Cancelled = new(246, Wire.Cancelled.Write, Wire.Cancelled.Read);
+
+    /// <summary>
+    /// A write waits for another writer of its route. Its reply follows later.
+    /// Rules: W-57.
+    /// </summary>
+    public static readonly Message<Parked> Parked = new(247, Wire.Parked.Write, Wire.Parked.Read);
 }

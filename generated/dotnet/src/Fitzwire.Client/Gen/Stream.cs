@@ -414,6 +414,91 @@ internal sealed record StreamChoice
     }
 }
 
+/// <summary>One record to append.</summary>
+internal sealed record StreamNewRecord
+{
+    /// <summary>The body; at most record_value_max bytes.</summary>
+    public required byte[] Body { get; init; }
+
+    /// <summary>The metadata, or nothing; at most record_value_max bytes.</summary>
+    public required byte[] Metadata { get; init; }
+
+    /// <summary>What filters look at, or nothing; at most stream_discriminator_bytes_max bytes.</summary>
+    public required string Discriminator { get; init; }
+
+    public static void Write(Writer w, StreamNewRecord v)
+    {
+        w.Field("body", "record_value_max").Blob(v.Body, Bounds.RecordValueMax);
+        w.Field("metadata", "record_value_max").Blob(v.Metadata, Bounds.RecordValueMax);
+        w.Field("discriminator", "stream_discriminator_bytes_max").Text(v.Discriminator, Bounds.StreamDiscriminatorBytesMax);
+    }
+
+    public static StreamNewRecord Read(Reader r)
+    {
+        byte[] body = r.Blob(Bounds.RecordValueMax);
+        byte[] metadata = r.Blob(Bounds.RecordValueMax);
+        string discriminator = r.Text(Bounds.StreamDiscriminatorBytesMax);
+        return new() { Body = body, Metadata = metadata, Discriminator = discriminator };
+    }
+}
+
+/// <summary>One record with all its offsets.</summary>
+internal sealed record StreamFetchedRecord
+{
+    /// <summary>The resource; at most route_bytes_max bytes.</summary>
+    public required string ConcreteRoute { get; init; }
+
+    /// <summary>Offset in its resource.</summary>
+    public required ulong ResourceOffset { get; init; }
+
+    /// <summary>Offset in its area.</summary>
+    public required ulong AreaOffset { get; init; }
+
+    /// <summary>Offset in its realm.</summary>
+    public required ulong RealmOffset { get; init; }
+
+    /// <summary>Offset in its family, if the scope is global.</summary>
+    public ulong? GlobalOffset { get; init; }
+
+    /// <summary>Time of its commit.</summary>
+    public required ulong CreatedAt { get; init; }
+
+    /// <summary>The body; at most record_value_max bytes.</summary>
+    public required byte[] Body { get; init; }
+
+    /// <summary>The metadata, or nothing; at most record_value_max bytes.</summary>
+    public required byte[] Metadata { get; init; }
+
+    public static void Write(Writer w, StreamFetchedRecord v)
+    {
+        w.Field("concrete_route", "route_bytes_max").Text(v.ConcreteRoute, Bounds.RouteBytesMax);
+        w.Field("resource_offset", "").U64(v.ResourceOffset);
+        w.Field("area_offset", "").U64(v.AreaOffset);
+        w.Field("realm_offset", "").U64(v.RealmOffset);
+        w.Flag(v.GlobalOffset is not null);
+        if (v.GlobalOffset is { } globalOffset)
+        {
+            w.Field("global_offset", "").U64(globalOffset);
+        }
+        w.Field("created_at", "").U64(v.CreatedAt);
+        w.Field("body", "record_value_max").Blob(v.Body, Bounds.RecordValueMax);
+        w.Field("metadata", "record_value_max").Blob(v.Metadata, Bounds.RecordValueMax);
+    }
+
+    public static StreamFetchedRecord Read(Reader r)
+    {
+        string concreteRoute = r.Route(Bounds.RouteBytesMax);
+        ulong resourceOffset = r.U64();
+        ulong areaOffset = r.U64();
+        ulong realmOffset = r.U64();
+        ulong? globalOffset = r.Flag() ? r.U64() : null;
+        ulong createdAt = r.U64();
+        byte[] body = r.Blob(Bounds.RecordValueMax);
+        byte[] metadata = r.Blob(Bounds.RecordValueMax);
+        return new() { ConcreteRoute = concreteRoute, ResourceOffset = resourceOffset, AreaOffset = areaOffset, RealmOffset = realmOffset, GlobalOffset = globalOffset, CreatedAt = createdAt, Body = body, Metadata = metadata };
+    }
+}
+
 /// <summary>A record.</summary>
 internal sealed record StreamItemContentStored : StreamItemContent
 {
@@ -1314,6 +1399,357 @@ internal sealed record StreamUnsubscribeReply
 }
 
 /// <summary>
+/// Append records to one resource, all or none, without an append session.
+/// Rules: S-12, S-17.
+/// </summary>
+internal sealed record StreamAppendBatchRequest
+{
+    /// <summary>The resource; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>
+    /// The records. With none, nothing is stored; at most stream_append_records_max items, at most record_value_max
+    /// bytes.
+    /// </summary>
+    public required IReadOnlyList<StreamNewRecord> Records { get; init; }
+
+    /// <summary>What the next offset of the resource must be.</summary>
+    public ulong? ExpectedOffset { get; init; }
+
+    /// <summary>Reply after the fsync.</summary>
+    public required bool Sync { get; init; }
+
+    /// <summary>
+    /// How long to wait for an open append session to end; in milliseconds, more than writer_wait_ms_max counts as
+    /// that.
+    /// </summary>
+    public required uint Wait { get; init; }
+
+    public static void Write(Writer w, StreamAppendBatchRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("records", "stream_append_records_max", "record_value_max");
+        w.U32((uint)v.Records.Count);
+        w.List(v.Records, Bounds.StreamAppendRecordsMax, Bounds.RecordValueMax, StreamNewRecord.Write);
+        w.Flag(v.ExpectedOffset is not null);
+        if (v.ExpectedOffset is { } expectedOffset)
+        {
+            w.Field("expected_offset", "").U64(expectedOffset);
+        }
+        w.Flag(v.Sync);
+        w.Field("wait", "writer_wait_ms_max").U32(v.Wait);
+    }
+
+    public static StreamAppendBatchRequest Read(Reader r)
+    {
+        string route = r.Route(Bounds.RouteBytesMax);
+        IReadOnlyList<StreamNewRecord> records = r.List(r.U32(), 12, Bounds.StreamAppendRecordsMax, Bounds.RecordValueMax, StreamNewRecord.Read);
+        ulong? expectedOffset = r.Flag() ? r.U64() : null;
+        bool sync = r.Flag();
+        uint wait = r.U32();
+        return new() { Route = route, Records = records, ExpectedOffset = expectedOffset, Sync = sync, Wait = wait };
+    }
+}
+
+/// <summary>
+/// Append records to one resource, all or none, without an append session.
+/// Rules: S-12, S-17.
+/// </summary>
+internal sealed record StreamAppendBatchReply
+{
+    /// <summary>Offset of the first record, or the next offset if there is none.</summary>
+    public required ulong FirstOffset { get; init; }
+
+    public static void Write(Writer w, StreamAppendBatchReply v)
+    {
+        w.U8(0);
+        w.Field("first_offset", "").U64(v.FirstOffset);
+    }
+
+    public static StreamAppendBatchReply Read(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        ulong firstOffset = r.U64();
+        return new() { FirstOffset = firstOffset };
+    }
+}
+
+/// <summary>
+/// Read one page of the logs that match, and wait if there is nothing to read.
+/// Rules: S-20, S-33.
+/// </summary>
+internal sealed record StreamFetchRequest
+{
+    /// <summary>Which logs; at most route_bytes_max bytes.</summary>
+    public required string Selector { get; init; }
+
+    /// <summary>First offset to examine, in the selector's scope.</summary>
+    public required ulong Position { get; init; }
+
+    /// <summary>First offset not to examine.</summary>
+    public ulong? Until { get; init; }
+
+    /// <summary>Most records; in items, more than stream_read_items_max counts as that.</summary>
+    public required uint Limit { get; init; }
+
+    /// <summary>The record filter; at most stream_filter_bytes_max bytes.</summary>
+    public byte[]? Filter { get; init; }
+
+    /// <summary>
+    /// How long to wait for the first record; in milliseconds, more than stream_fetch_wait_ms_max counts as that.
+    /// </summary>
+    public required uint Wait { get; init; }
+
+    /// <summary>The identity of the data that the position belongs to.</summary>
+    public ulong? DataId { get; init; }
+
+    /// <summary>An end that the scope is known to have reached, or 0.</summary>
+    public required ulong KnownEnd { get; init; }
+
+    /// <summary>Whether removed offsets are an error.</summary>
+    public required bool FailOnRemoved { get; init; }
+
+    public static void Write(Writer w, StreamFetchRequest v)
+    {
+        w.Field("selector", "route_bytes_max").Text(v.Selector, Bounds.RouteBytesMax);
+        w.Field("position", "").U64(v.Position);
+        w.Flag(v.Until is not null);
+        if (v.Until is { } until)
+        {
+            w.Field("until", "").U64(until);
+        }
+        w.Field("limit", "stream_read_items_max").U32(v.Limit);
+        w.Flag(v.Filter is not null);
+        if (v.Filter is { } filter)
+        {
+            w.Field("filter", "stream_filter_bytes_max").Blob(filter, Bounds.StreamFilterBytesMax);
+        }
+        w.Field("wait", "stream_fetch_wait_ms_max").U32(v.Wait);
+        w.Flag(v.DataId is not null);
+        if (v.DataId is { } dataId)
+        {
+            w.Field("data_id", "").U64(dataId);
+        }
+        w.Field("known_end", "").U64(v.KnownEnd);
+        w.Flag(v.FailOnRemoved);
+    }
+
+    public static StreamFetchRequest Read(Reader r)
+    {
+        string selector = r.Route(Bounds.RouteBytesMax);
+        ulong position = r.U64();
+        ulong? until = r.Flag() ? r.U64() : null;
+        uint limit = r.U32();
+        byte[]? filter = r.Flag() ? r.Blob(Bounds.StreamFilterBytesMax) : null;
+        uint wait = r.U32();
+        ulong? dataId = r.Flag() ? r.U64() : null;
+        ulong knownEnd = r.U64();
+        bool failOnRemoved = r.Flag();
+        return new() { Selector = selector, Position = position, Until = until, Limit = limit, Filter = filter, Wait = wait, DataId = dataId, KnownEnd = knownEnd, FailOnRemoved = failOnRemoved };
+    }
+}
+
+/// <summary>
+/// Read one page of the logs that match, and wait if there is nothing to read.
+/// Rules: S-20, S-33.
+/// </summary>
+internal sealed record StreamFetchReply
+{
+    /// <summary>The identity of the broker's data; not 0.</summary>
+    public required ulong DataId { get; init; }
+
+    /// <summary>The position after everything that was examined.</summary>
+    public required ulong Next { get; init; }
+
+    /// <summary>The position after the scope's last readable record.</summary>
+    public required ulong End { get; init; }
+
+    /// <summary>How many of the offsets before next were removed by retention or deletion.</summary>
+    public required ulong Removed { get; init; }
+
+    /// <summary>The records; at most stream_read_items_max items, at most reply_value_max bytes.</summary>
+    public required IReadOnlyList<StreamFetchedRecord> Records { get; init; }
+
+    public static void Write(Writer w, StreamFetchReply v)
+    {
+        w.U8(0);
+        w.Field("data_id", "").U64(w.NonZero(v.DataId));
+        w.Field("next", "").U64(v.Next);
+        w.Field("end", "").U64(v.End);
+        w.Field("removed", "").U64(v.Removed);
+        w.Field("records", "stream_read_items_max", "reply_value_max");
+        w.U32((uint)v.Records.Count);
+        w.List(v.Records, Bounds.StreamReadItemsMax, Bounds.ReplyValueMax, StreamFetchedRecord.Write);
+    }
+
+    public static StreamFetchReply Read(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        ulong dataId = r.NonZero(r.U64());
+        ulong next = r.U64();
+        ulong end = r.U64();
+        ulong removed = r.U64();
+        IReadOnlyList<StreamFetchedRecord> records = r.List(r.U32(), 45, Bounds.StreamReadItemsMax, Bounds.ReplyValueMax, StreamFetchedRecord.Read);
+        return new() { DataId = dataId, Next = next, End = end, Removed = removed, Records = records };
+    }
+}
+
+/// <summary>
+/// Remove a resource with all its records.
+/// Rules: S-34.
+/// </summary>
+internal sealed record StreamDeleteRequest
+{
+    /// <summary>The stream; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    public static void Write(Writer w, StreamDeleteRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+    }
+
+    public static StreamDeleteRequest Read(Reader r)
+    {
+        string route = r.Route(Bounds.RouteBytesMax);
+        return new() { Route = route };
+    }
+}
+
+/// <summary>
+/// Remove a resource with all its records.
+/// Rules: S-34.
+/// </summary>
+internal sealed record StreamDeleteReply
+{
+    public static void Write(Writer w, StreamDeleteReply v)
+    {
+        w.U8(0);
+    }
+
+    public static StreamDeleteReply Read(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        return new() {  };
+    }
+}
+
+/// <summary>
+/// Open an append session, and wait for the resource if it has one.
+/// Rules: S-10, S-19.
+/// </summary>
+internal sealed record StreamBeginWaitRequest
+{
+    /// <summary>The resource; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>
+    /// How long to wait for the resource; in milliseconds, more than writer_wait_ms_max counts as that.
+    /// </summary>
+    public required uint Wait { get; init; }
+
+    public static void Write(Writer w, StreamBeginWaitRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("wait", "writer_wait_ms_max").U32(v.Wait);
+    }
+
+    public static StreamBeginWaitRequest Read(Reader r)
+    {
+        string route = r.Route(Bounds.RouteBytesMax);
+        uint wait = r.U32();
+        return new() { Route = route, Wait = wait };
+    }
+}
+
+/// <summary>
+/// Open an append session, and wait for the resource if it has one.
+/// Rules: S-10, S-19.
+/// </summary>
+internal sealed record StreamBeginWaitReply
+{
+    /// <summary>The append session.</summary>
+    public required ulong AppendSession { get; init; }
+
+    /// <summary>The next offset of the resource.</summary>
+    public required ulong NextOffset { get; init; }
+
+    public static void Write(Writer w, StreamBeginWaitReply v)
+    {
+        w.U8(0);
+        w.Field("append_session", "").U64(v.AppendSession);
+        w.Field("next_offset", "").U64(v.NextOffset);
+    }
+
+    public static StreamBeginWaitReply Read(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        ulong appendSession = r.U64();
+        ulong nextOffset = r.U64();
+        return new() { AppendSession = appendSession, NextOffset = nextOffset };
+    }
+}
+
+/// <summary>
+/// Find the position of the end, or of a time.
+/// Rules: S-20.
+/// </summary>
+internal sealed record StreamLocateRequest
+{
+    /// <summary>The streams; at most route_bytes_max bytes.</summary>
+    public required string Selector { get; init; }
+
+    /// <summary>Find the first record that was stored at or after this time.</summary>
+    public ulong? Since { get; init; }
+
+    public static void Write(Writer w, StreamLocateRequest v)
+    {
+        w.Field("selector", "route_bytes_max").Text(v.Selector, Bounds.RouteBytesMax);
+        w.Flag(v.Since is not null);
+        if (v.Since is { } since)
+        {
+            w.Field("since", "").U64(since);
+        }
+    }
+
+    public static StreamLocateRequest Read(Reader r)
+    {
+        string selector = r.Route(Bounds.RouteBytesMax);
+        ulong? since = r.Flag() ? r.U64() : null;
+        return new() { Selector = selector, Since = since };
+    }
+}
+
+/// <summary>
+/// Find the position of the end, or of a time.
+/// Rules: S-20.
+/// </summary>
+internal sealed record StreamLocateReply
+{
+    /// <summary>Where to start reading.</summary>
+    public required ulong Position { get; init; }
+
+    /// <summary>
+    /// The identity of the broker's data, which a restore changes. The position is valid only with it; not 0.
+    /// </summary>
+    public required ulong DataId { get; init; }
+
+    public static void Write(Writer w, StreamLocateReply v)
+    {
+        w.U8(0);
+        w.Field("position", "").U64(v.Position);
+        w.Field("data_id", "").U64(w.NonZero(v.DataId));
+    }
+
+    public static StreamLocateReply Read(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        ulong position = r.U64();
+        ulong dataId = r.NonZero(r.U64());
+        return new() { Position = position, DataId = dataId };
+    }
+}
+
+/// <summary>
 /// Records have become readable.
 /// Rules: S-50, S-51.
 /// </summary>
@@ -1349,7 +1785,7 @@ internal static partial class Operations
     /// <summary>
     /// Open an append session on one resource.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
-    /// stream.session_already_active.
+    /// stream.session_already_active, storage.corrupt.
     /// Rules: S-10, S-19, S-35.
     /// </summary>
     public static readonly Operation<StreamBeginRequest, StreamBeginReply> StreamBegin = new()
@@ -1420,7 +1856,7 @@ internal static partial class Operations
     /// <summary>
     /// Read one page of the logs that match.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
-    /// stream.invalid_read_bound, stream.filter_unsupported_version, stream.filter_invalid_payload.
+    /// stream.invalid_read_bound, stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt.
     /// Rules: S-20, S-21, S-32, S-33.
     /// </summary>
     public static readonly Operation<StreamReadRequest, StreamReadReply> StreamRead = new()
@@ -1438,7 +1874,7 @@ internal static partial class Operations
     /// <summary>
     /// READ with a selector whose realm is a wildcard.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
-    /// stream.invalid_read_bound, stream.filter_unsupported_version, stream.filter_invalid_payload.
+    /// stream.invalid_read_bound, stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt.
     /// Rules: S-20, S-21, S-32, S-33.
     /// </summary>
     public static readonly Operation<StreamReadGlobalRequest, StreamReadGlobalReply> StreamReadGlobal = new()
@@ -1455,7 +1891,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Read the latest record of a resource.
-    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
     /// Rules: S-40, S-41.
     /// </summary>
     public static readonly Operation<StreamLastRequest, StreamLastReply> StreamLast = new()
@@ -1472,7 +1908,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Describe a resource.
-    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
     /// Rules: S-40, S-41, S-42.
     /// </summary>
     public static readonly Operation<StreamGetMetadataRequest, StreamGetMetadataReply> StreamGetMetadata = new()
@@ -1520,6 +1956,99 @@ internal static partial class Operations
         Check = text => Routes.Stream.ParseSelector(text),
         Request = new(Wire.StreamUnsubscribeRequest.Write, Wire.StreamUnsubscribeRequest.Read),
         Reply = new(Wire.StreamUnsubscribeReply.Write, Wire.StreamUnsubscribeReply.Read),
+    };
+
+    /// <summary>
+    /// Append records to one resource, all or none, without an append session.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+    /// stream.session_already_active, stream.concurrency_conflict, stream.record_too_large, stream.backend_error,
+    /// request.cancelled, storage.corrupt.
+    /// Rules: S-12, S-17.
+    /// </summary>
+    public static readonly Operation<StreamAppendBatchRequest, StreamAppendBatchReply> StreamAppendBatch = new()
+    {
+        Name = "stream.append_batch",
+        Domain = "stream",
+        Type = 610,
+        ReadOnly = false,
+        Subject = request => request.Route,
+        Check = text => Routes.Stream.ParseRoute(text),
+        Request = new(Wire.StreamAppendBatchRequest.Write, Wire.StreamAppendBatchRequest.Read),
+        Reply = new(Wire.StreamAppendBatchReply.Write, Wire.StreamAppendBatchReply.Read),
+    };
+
+    /// <summary>
+    /// Read one page of the logs that match, and wait if there is nothing to read.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+    /// stream.filter_unsupported_version, stream.filter_invalid_payload, stream.log_replaced, stream.records_removed,
+    /// request.cancelled, storage.corrupt.
+    /// Rules: S-20, S-33.
+    /// </summary>
+    public static readonly Operation<StreamFetchRequest, StreamFetchReply> StreamFetch = new()
+    {
+        Name = "stream.fetch",
+        Domain = "stream",
+        Type = 611,
+        ReadOnly = true,
+        Subject = request => request.Selector,
+        Check = text => Routes.Stream.ParseSelector(text),
+        Request = new(Wire.StreamFetchRequest.Write, Wire.StreamFetchRequest.Read),
+        Reply = new(Wire.StreamFetchReply.Write, Wire.StreamFetchReply.Read),
+    };
+
+    /// <summary>
+    /// Remove a resource with all its records.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+    /// stream.session_already_active, stream.backend_error.
+    /// Rules: S-34.
+    /// </summary>
+    public static readonly Operation<StreamDeleteRequest, StreamDeleteReply> StreamDelete = new()
+    {
+        Name = "stream.delete",
+        Domain = "stream",
+        Type = 612,
+        ReadOnly = false,
+        Subject = request => request.Route,
+        Check = text => Routes.Stream.ParseRoute(text),
+        Needs = request => Capability.OneRequest,
+        Request = new(Wire.StreamDeleteRequest.Write, Wire.StreamDeleteRequest.Read),
+        Reply = new(Wire.StreamDeleteReply.Write, Wire.StreamDeleteReply.Read),
+    };
+
+    /// <summary>
+    /// Open an append session, and wait for the resource if it has one.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+    /// stream.session_already_active, request.cancelled, storage.corrupt.
+    /// Rules: S-10, S-19.
+    /// </summary>
+    public static readonly Operation<StreamBeginWaitRequest, StreamBeginWaitReply> StreamBeginWait = new()
+    {
+        Name = "stream.begin_wait",
+        Domain = "stream",
+        Type = 613,
+        ReadOnly = false,
+        Subject = request => request.Route,
+        Check = text => Routes.Stream.ParseRoute(text),
+        Request = new(Wire.StreamBeginWaitRequest.Write, Wire.StreamBeginWaitRequest.Read),
+        Reply = new(Wire.StreamBeginWaitReply.Write, Wire.StreamBeginWaitReply.Read),
+    };
+
+    /// <summary>
+    /// Find the position of the end, or of a time.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
+    /// Rules: S-20.
+    /// </summary>
+    public static readonly Operation<StreamLocateRequest, StreamLocateReply> StreamLocate = new()
+    {
+        Name = "stream.locate",
+        Domain = "stream",
+        Type = 614,
+        ReadOnly = true,
+        Subject = request => request.Selector,
+        Check = text => Routes.Stream.ParseSelector(text),
+        Needs = request => Capability.OneRequest,
+        Request = new(Wire.StreamLocateRequest.Write, Wire.StreamLocateRequest.Read),
+        Reply = new(Wire.StreamLocateReply.Write, Wire.StreamLocateReply.Read),
     };
 }
 

@@ -64,6 +64,21 @@ public static class FitzTelemetry
     /// <summary>Run a read-write transaction.</summary>
     public const string KvUpdateOperation = "kv.update";
 
+    /// <summary>Read one key.</summary>
+    public const string KvGetOperation = "kv.get";
+
+    /// <summary>Set one key.</summary>
+    public const string KvPutOperation = "kv.put";
+
+    /// <summary>Set one key that is absent.</summary>
+    public const string KvInsertOperation = "kv.insert";
+
+    /// <summary>Remove one key.</summary>
+    public const string KvDeleteOperation = "kv.delete";
+
+    /// <summary>Change keys, streams and queues, all or nothing.</summary>
+    public const string CommitOperation = "commit";
+
     /// <summary>Subscribe to commit notifications.</summary>
     public const string KvSubscribeOperation = "kv.subscribe";
 
@@ -120,6 +135,12 @@ public static class FitzTelemetry
 
     /// <summary>Read the body of one message, in any state.</summary>
     public const string QueueReadBodyOperation = "queue.read_body";
+
+    /// <summary>Remove a resource with all its records.</summary>
+    public const string StreamDeleteOperation = "stream.delete";
+
+    /// <summary>Find the position of the end, or of a time.</summary>
+    public const string StreamLocateOperation = "stream.locate";
 
     /// <summary>Store a definition, in place of one with the same route.</summary>
     public const string ScheduleCreateOperation = "schedule.create";
@@ -228,4 +249,7 @@ public static class FitzTelemetry
 
     /// <summary>A consumer's request failed; any affected message is redelivered.</summary>
     public const string QueueRequestFailedEvent = "fitz.queue.request_failed";
+
+    /// <summary>A reader passed over records that were removed before it read them; the count is how many.</summary>
+    public const string StreamRecordsRemovedEvent = "fitz.stream.records_removed";
 }

@@ -261,9 +261,12 @@ SDK_SUB_BUFFER_MAX: Final = 1024
 """Notifications, per SDK subscription."""
 
 SDK_PUBLISH_WINDOW_BYTES: Final = 524288
-"""Bytes of publishes, calls and answers behind the last answered barrier, each counted with sdk_publish_overhead, per
-SDK session.
+"""Bytes of publishes, calls, answers and large requests behind the last answered barrier, each counted with
+sdk_publish_overhead, per SDK session.
 """
+
+SDK_SMALL_REQUEST_BYTES: Final = 1024
+"""Bytes, per SDK request."""
 
 SDK_PUBLISH_OVERHEAD: Final = 1024
 """Bytes, per publish, call or frame."""
@@ -550,11 +553,26 @@ QUEUE_CACHE_BODY_MAX: Final = 4096
 QUEUE_PARKED_RETRY_MS: Final = 50
 """Ms, per session whose parked requests were skipped."""
 
+WRITER_WAIT_MS_MAX: Final = 300000
+"""Ms, per 113, 114, 610, 613, 800."""
+
+WRITERS_WAITING_PER_SESSION_MAX: Final = 2048
+"""Parked writes of one domain, per session."""
+
+WRITERS_WAITING_BYTES_MAX: Final = 134217728
+"""Bytes of the parked writes of one domain, each counted with 256 more, per family."""
+
+COMMIT_PARTS_MAX: Final = 256
+"""Parts, per 800."""
+
+KV_TTL_MS_MAX: Final = 315360000000
+"""Ms, per 113."""
+
 KV_KEY_BYTES_MAX: Final = 16384
 """Bytes, per key fields."""
 
 KV_VALUE_BYTES_MAX: Final = 65515
-"""Bytes, per 104, 105."""
+"""Bytes, per 104, 105, 113."""
 
 KV_SCAN_PAGE_MAX: Final = 1024
 """Entries, per 108 reply."""
@@ -657,6 +675,18 @@ STREAM_READ_EXAMINED_MAX: Final = 10000
 
 STREAM_READ_SLICE_MS: Final = 5
 """Ms, per page."""
+
+STREAM_APPEND_RECORDS_MAX: Final = 1024
+"""Records, per 610."""
+
+STREAM_FETCH_WAIT_MS_MAX: Final = 30000
+"""Ms, per 611."""
+
+STREAM_FOLLOWERS_PER_SESSION_MAX: Final = 1024
+"""Parked FETCH requests, per session."""
+
+STREAM_FOLLOWERS_BYTES_MAX: Final = 134217728
+"""Bytes of parked FETCH requests, each counted with 256 more, per family."""
 
 STREAM_SESSIONS_PER_SESSION_MAX: Final = 64
 """Append sessions, per session."""

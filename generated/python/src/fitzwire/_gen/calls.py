@@ -6,10 +6,11 @@ from __future__ import annotations
 from typing import Any
 
 from .._client import Client
-from .._method import encode_instant
+from .._method import decode_instant, encode_instant
 from .lease_methods import LeaseInfo
 from .queue_methods import QueueEntry, QueueMessageInfo, QueueReceipt
 from .schedule_methods import ScheduleEntry, ScheduleInfo, ScheduleReceipt
+from .stream_methods import StreamLocation
 
 
 def show_lease_info(r: LeaseInfo) -> Any:
@@ -54,6 +55,13 @@ def show_queue_message_info(r: QueueMessageInfo) -> Any:
         "size": str(r.size),
         "ready_at": None if r.ready_at is None else str(encode_instant("ready_at", r.ready_at)),
         "body": r.body.decode(),
+    }
+
+
+def show_stream_location(r: StreamLocation) -> Any:
+    return {
+        "position": str(r.position),
+        "data_id": str(r.data_id),
     }
 
 
@@ -116,6 +124,10 @@ async def call_named(client: Client, name: str, v: dict[str, Any]) -> Any:
         return await call_queue_cancel(client, v)
     if name == "queue.read_body":
         return await call_queue_read_body(client, v)
+    if name == "stream.delete":
+        return await call_stream_delete(client, v)
+    if name == "stream.locate":
+        return await call_stream_locate(client, v)
     if name == "schedule.create":
         return await call_schedule_create(client, v)
     if name == "schedule.cancel":
@@ -201,6 +213,22 @@ async def call_queue_read_body(client: Client, v: dict[str, Any]) -> Any:
         given["message_id"] = int(v["message_id"])
     r = await client.queue.read_body(**given)
     return r.decode()
+
+
+async def call_stream_delete(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "route" in v:
+        given["route"] = v["route"]
+    await client.stream.delete(**given)
+
+
+async def call_stream_locate(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "selector" in v:
+        given["selector"] = v["selector"]
+    if "since" in v:
+        given["since"] = decode_instant(int(v["since"]))
+    return show_stream_location(await client.stream.locate(**given))
 
 
 async def call_schedule_create(client: Client, v: dict[str, Any]) -> Any:

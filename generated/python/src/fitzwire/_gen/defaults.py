@@ -8,7 +8,7 @@ from typing import Final
 from .._operation import Backoff
 
 SPEC_VERSION: Final = "0.1.0"
-SPEC_FINGERPRINT: Final = 0x948AC9CC0D661CB6
+SPEC_FINGERPRINT: Final = 0x1125334B270A7666
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191

@@ -34,6 +34,9 @@ __all__ = [
     "QueueError",
     "RpcError",
     "ScheduleError",
+    "CommitError",
+    "KvVersionConflict",
+    "StorageCorrupt",
     "SelectorInvalid",
     "SubscriptionLimit",
     "CursorInvalid",
@@ -130,6 +133,18 @@ class ScheduleError(ServerError):
     """An error from the schedule domain."""
 
 
+class CommitError(ServerError):
+    """An error of a commit as a whole."""
+
+
+class KvVersionConflict(KvError):
+    """A key does not have the expected version."""
+
+
+class StorageCorrupt(ServerError):
+    """The broker's stored data is damaged."""
+
+
 class SelectorInvalid(ServerError):
     """A selector is invalid."""
 
@@ -197,6 +212,7 @@ REFUSALS: Final[Mapping[int, Meaning]] = {
     1012: Meaning("kv.invalid_subscription_pattern", SelectorInvalid, "never", "rejected"),
     1013: Meaning("kv.subscription_limit", SubscriptionLimit, "never", "rejected"),
     1014: Meaning("kv.busy", BrokerUnavailable, "backoff", "rejected"),
+    1015: Meaning("kv.version_conflict", KvVersionConflict, "never", "rejected"),
     2001: Meaning("stream.concurrency_conflict", StreamError, "never", "rejected"),
     2002: Meaning("stream.session_already_active", StreamError, "never", "rejected"),
     2003: Meaning("stream.session_not_found", StreamError, "never", "rejected"),
@@ -210,6 +226,8 @@ REFUSALS: Final[Mapping[int, Meaning]] = {
     2012: Meaning("stream.backend_error", StreamError, "never", "unknown"),
     2013: Meaning("stream.record_too_large", StreamError, "never", "rejected"),
     2014: Meaning("stream.busy", BrokerUnavailable, "backoff", "rejected"),
+    2015: Meaning("stream.log_replaced", StreamError, "never", "rejected"),
+    2016: Meaning("stream.records_removed", StreamError, "never", "rejected"),
     3001: Meaning("notice.invalid_route", NoticeError, "never", "rejected"),
     3002: Meaning("notice.invalid_pattern", SelectorInvalid, "never", "rejected"),
     3003: Meaning("notice.subscription_limit", SubscriptionLimit, "never", "rejected"),
@@ -265,7 +283,13 @@ REFUSALS: Final[Mapping[int, Meaning]] = {
     7009: Meaning("schedule.unauthorized", Unauthorized, "never", "rejected"),
     7010: Meaning("schedule.backend_error", BrokerUnavailable, "backoff", "rejected"),
     7011: Meaning("schedule.timeout", ScheduleError, "never", "unknown"),
+    8001: Meaning("commit.bad_request", CommitError, "never", "rejected"),
+    8002: Meaning("commit.busy", BrokerUnavailable, "backoff", "rejected"),
+    8003: Meaning("commit.backend_error", CommitError, "never", "unknown"),
+    8004: Meaning("commit.fenced", LeaseFenced, "never", "rejected"),
+    8009: Meaning("commit.unauthorized", Unauthorized, "never", "rejected"),
     9001: Meaning("request.cancelled", RequestCancelled, "never", "rejected"),
+    9002: Meaning("storage.corrupt", StorageCorrupt, "never", "rejected"),
     9101: Meaning("sub.slow_consumer", SubscriptionLost, "immediate", ""),
     9102: Meaning("sub.broker_error", SubscriptionLost, "backoff", ""),
     9201: Meaning("goaway.shutdown", ConnectionDraining, "reconnect", ""),
@@ -304,5 +328,6 @@ DOMAIN_ERRORS: Final[Mapping[str, type[FitzError]]] = {
     "lease": LeaseError,
     "rpc": RpcError,
     "schedule": ScheduleError,
+    "commit": CommitError,
 }
 """Classes of refusals without a code, by domain (E-05)."""

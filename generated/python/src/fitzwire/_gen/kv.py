@@ -13,12 +13,14 @@ from .._pattern import parse_route, parse_selector
 from .bounds import (
     KV_KEY_BYTES_MAX,
     KV_SCAN_PAGE_MAX,
+    KV_TTL_MS_MAX,
     KV_VALUE_BYTES_MAX,
     RECORD_VALUE_MAX,
     REPLY_VALUE_MAX,
     ROUTE_BYTES_MAX,
 )
 from .routes import KV_ROUTES
+from .session import Capability
 
 
 class KvTxMode(IntEnum):
@@ -37,6 +39,38 @@ class KvPersistence(IntEnum):
     """Reply before the fsync."""
     SYNC = 1
     """Reply after the fsync."""
+
+
+class KvVerb(IntEnum):
+    """What a WRITE does."""
+
+    PUT = 0
+    """Set the value."""
+    INSERT = 1
+    """Set the value of a key that is absent."""
+    REMOVE = 2
+    """Remove the key."""
+
+
+@dataclass(slots=True, kw_only=True)
+class KvRow:
+    """A value with its version."""
+
+    version: int
+    """The version; not 0."""
+    value: bytes
+    """The value; at most record_value_max bytes."""
+
+
+def write_kv_row(w: Writer, v: KvRow) -> None:
+    w.field("version", "").u64(w.non_zero(v.version))
+    w.field("value", "record_value_max").blob(v.value, RECORD_VALUE_MAX)
+
+
+def read_kv_row(r: Reader) -> KvRow:
+    version = r.non_zero(r.u64())
+    value = r.blob(RECORD_VALUE_MAX)
+    return KvRow(version=version, value=value)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -604,8 +638,184 @@ def read_kv_unsubscribe_reply(r: Reader) -> KvUnsubscribeReply:
 
 
 @dataclass(slots=True, kw_only=True)
+class KvReadRequest:
+    """Read one key without a transaction.
+    Rules: K-20.
+    """
+
+    route: str
+    """The keyspace; at most route_bytes_max bytes."""
+    key: bytes
+    """The key; at most kv_key_bytes_max bytes."""
+
+
+def write_kv_read_request(w: Writer, v: KvReadRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("key", "kv_key_bytes_max").blob(v.key, KV_KEY_BYTES_MAX)
+
+
+def read_kv_read_request(r: Reader) -> KvReadRequest:
+    route = r.route(ROUTE_BYTES_MAX)
+    key = r.blob(KV_KEY_BYTES_MAX)
+    return KvReadRequest(route=route, key=key)
+
+
+@dataclass(slots=True, kw_only=True)
+class KvReadReply:
+    """Read one key without a transaction.
+    Rules: K-20.
+    """
+
+    row: KvRow | None = None
+    """Of a key that is present."""
+    expires_at: int | None = None
+    """When the key expires, or 0 if it does not."""
+
+
+def write_kv_read_reply(w: Writer, v: KvReadReply) -> None:
+    w.u8(0)
+    w.flag(v.row is not None)
+    if v.row is not None:
+        write_kv_row(w, v.row)
+    if v.expires_at is not None:
+        w.field("expires_at", "").u64(v.expires_at)
+
+
+def read_kv_read_reply(r: Reader) -> KvReadReply:
+    r.constant(r.u8(), 0)
+    row = read_kv_row(r) if r.flag() else None
+    expires_at = r.u64() if r.more else None
+    return KvReadReply(row=row, expires_at=expires_at)
+
+
+@dataclass(slots=True, kw_only=True)
+class KvWriteRequest:
+    """Put, insert or delete one key without a transaction.
+    Rules: K-07, K-18, K-19.
+    """
+
+    route: str
+    """The keyspace; at most route_bytes_max bytes."""
+    key: bytes
+    """The key; at most kv_key_bytes_max bytes."""
+    value: bytes
+    """The value, within kv_value_bytes_max. It is empty for a delete; at most record_value_max bytes."""
+    verb: KvVerb
+    """What to do."""
+    sync: bool
+    """Reply after the fsync."""
+    wait: int
+    """How long to wait for the keyspace; in milliseconds, more than writer_wait_ms_max counts as that."""
+    ttl: int | None = None
+    """How long the key lives. Not for a delete; in milliseconds, 1 to kv_ttl_ms_max."""
+    if_version: int | None = None
+    """The version that the key must have, or 0 if it must be absent. Not for an insert."""
+
+
+def write_kv_write_request(w: Writer, v: KvWriteRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("key", "kv_key_bytes_max").blob(v.key, KV_KEY_BYTES_MAX)
+    w.field("value", "record_value_max").blob(v.value, RECORD_VALUE_MAX)
+    w.field("verb", "").u8(w.known(v.verb, KvVerb))
+    w.flag(v.sync)
+    w.field("wait", "writer_wait_ms_max").u32(v.wait)
+    w.flag(v.ttl is not None)
+    if v.ttl is not None:
+        w.field("ttl", "kv_ttl_ms_max").u64(w.within(v.ttl, 1, KV_TTL_MS_MAX))
+    w.flag(v.if_version is not None)
+    if v.if_version is not None:
+        w.field("if_version", "").u64(v.if_version)
+
+
+def read_kv_write_request(r: Reader) -> KvWriteRequest:
+    route = r.route(ROUTE_BYTES_MAX)
+    key = r.blob(KV_KEY_BYTES_MAX)
+    value = r.blob(RECORD_VALUE_MAX)
+    verb = r.known(r.u8(), KvVerb)
+    sync = r.flag()
+    wait = r.u32()
+    ttl = r.within(r.u64(), 1, KV_TTL_MS_MAX) if r.flag() else None
+    if_version = r.u64() if r.flag() else None
+    return KvWriteRequest(
+        route=route,
+        key=key,
+        value=value,
+        verb=verb,
+        sync=sync,
+        wait=wait,
+        ttl=ttl,
+        if_version=if_version,
+    )
+
+
+@dataclass(slots=True, kw_only=True)
+class KvWriteReply:
+    """Put, insert or delete one key without a transaction.
+    Rules: K-07, K-18, K-19.
+    """
+
+    version: int
+    """The key's new version, or 0 after a delete."""
+
+
+def write_kv_write_reply(w: Writer, v: KvWriteReply) -> None:
+    w.u8(0)
+    w.field("version", "").u64(v.version)
+
+
+def read_kv_write_reply(r: Reader) -> KvWriteReply:
+    r.constant(r.u8(), 0)
+    version = r.u64()
+    return KvWriteReply(version=version)
+
+
+@dataclass(slots=True, kw_only=True)
+class KvBeginWaitRequest:
+    """Open a read-write transaction, and wait for the keyspace if it has a writer.
+    Rules: K-15, K-21.
+    """
+
+    route: str
+    """The keyspace; at most route_bytes_max bytes."""
+    wait: int
+    """How long to wait for the keyspace; in milliseconds, more than writer_wait_ms_max counts as that."""
+
+
+def write_kv_begin_wait_request(w: Writer, v: KvBeginWaitRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("wait", "writer_wait_ms_max").u32(v.wait)
+
+
+def read_kv_begin_wait_request(r: Reader) -> KvBeginWaitRequest:
+    route = r.route(ROUTE_BYTES_MAX)
+    wait = r.u32()
+    return KvBeginWaitRequest(route=route, wait=wait)
+
+
+@dataclass(slots=True, kw_only=True)
+class KvBeginWaitReply:
+    """Open a read-write transaction, and wait for the keyspace if it has a writer.
+    Rules: K-15, K-21.
+    """
+
+    tx: int
+    """The transaction."""
+
+
+def write_kv_begin_wait_reply(w: Writer, v: KvBeginWaitReply) -> None:
+    w.u8(0)
+    w.field("tx", "").u64(v.tx)
+
+
+def read_kv_begin_wait_reply(r: Reader) -> KvBeginWaitReply:
+    r.constant(r.u8(), 0)
+    tx = r.u64()
+    return KvBeginWaitReply(tx=tx)
+
+
+@dataclass(slots=True, kw_only=True)
 class KvNotify:
-    """A transaction has changed a keyspace.
+    """A commit or an expiry has changed a keyspace.
     Rules: K-19.
     """
 
@@ -614,7 +824,7 @@ class KvNotify:
     concrete_route: str
     """The keyspace; at most route_bytes_max bytes."""
     mutation_count: int
-    """Number of write operations in the transaction."""
+    """Number of write operations or expired keys."""
 
 
 def write_kv_notify(w: Writer, v: KvNotify) -> None:
@@ -655,7 +865,8 @@ KV_COMMIT: Final[Operation[KvCommitRequest, KvCommitReply]] = Operation(
     reply=Codec(write=write_kv_commit_reply, read=read_kv_commit_reply),
 )
 """Commit a transaction.
-The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.invalid_mode, kv.backend_error.
+The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.invalid_mode, kv.backend_error,
+storage.corrupt.
 Rules: K-01, K-17, K-18, K-22.
 """
 
@@ -685,7 +896,7 @@ KV_GET: Final[Operation[KvGetRequest, KvGetReply]] = Operation(
     reply=Codec(write=write_kv_get_reply, read=read_kv_get_reply),
 )
 """Read the value of a key.
-The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy.
+The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, storage.corrupt.
 Rules: K-03, K-04, K-08.
 """
 
@@ -717,7 +928,7 @@ KV_INSERT: Final[Operation[KvInsertRequest, KvInsertReply]] = Operation(
 )
 """Set the value of a key that is absent.
 The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
-kv.transaction_aborted, kv.key_exists.
+kv.transaction_aborted, kv.key_exists, storage.corrupt.
 Rules: K-08, K-23.
 """
 
@@ -764,7 +975,7 @@ KV_SCAN: Final[Operation[KvScanRequest, KvScanReply]] = Operation(
     reply=Codec(write=write_kv_scan_reply, read=read_kv_scan_reply),
 )
 """Read one page of keys.
-The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy.
+The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, storage.corrupt.
 Rules: K-10, K-11, K-12, K-13.
 """
 
@@ -798,6 +1009,55 @@ The broker may reject it with kv.invalid_subscription_pattern, kv.unauthorized, 
 Rules: W-95.
 """
 
+KV_READ: Final[Operation[KvReadRequest, KvReadReply]] = Operation(
+    name="kv.read",
+    domain="kv",
+    type=112,
+    read_only=True,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(KV_ROUTES, text),
+    needs=lambda request: Capability.ONE_REQUEST,
+    request=Codec(write=write_kv_read_request, read=read_kv_read_request),
+    reply=Codec(write=write_kv_read_reply, read=read_kv_read_reply),
+)
+"""Read one key without a transaction.
+The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, storage.corrupt.
+Rules: K-20.
+"""
+
+KV_WRITE: Final[Operation[KvWriteRequest, KvWriteReply]] = Operation(
+    name="kv.write",
+    domain="kv",
+    type=113,
+    read_only=False,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(KV_ROUTES, text),
+    needs=lambda request: Capability.ONE_REQUEST,
+    request=Codec(write=write_kv_write_request, read=read_kv_write_request),
+    reply=Codec(write=write_kv_write_reply, read=read_kv_write_reply),
+)
+"""Put, insert or delete one key without a transaction.
+The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.key_exists,
+kv.version_conflict, kv.backend_error, request.cancelled, storage.corrupt.
+Rules: K-07, K-18, K-19.
+"""
+
+KV_BEGIN_WAIT: Final[Operation[KvBeginWaitRequest, KvBeginWaitReply]] = Operation(
+    name="kv.begin_wait",
+    domain="kv",
+    type=114,
+    read_only=False,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(KV_ROUTES, text),
+    needs=lambda request: Capability.ONE_REQUEST,
+    request=Codec(write=write_kv_begin_wait_request, read=read_kv_begin_wait_request),
+    reply=Codec(write=write_kv_begin_wait_reply, read=read_kv_begin_wait_reply),
+)
+"""Open a read-write transaction, and wait for the keyspace if it has a writer.
+The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, request.cancelled.
+Rules: K-15, K-21.
+"""
+
 KV_FEED: Final[Feed[KvSubscribeRequest, KvSubscribeReply, KvUnsubscribeRequest]] = Feed(
     domain=1,
     subscribe=KV_SUBSCRIBE,
@@ -810,6 +1070,6 @@ KV_FEED: Final[Feed[KvSubscribeRequest, KvSubscribeReply, KvUnsubscribeRequest]]
 """Makes and ends the registrations of the domain."""
 
 KV_NOTIFY: Final[Message[KvNotify]] = Message(type=111, write=write_kv_notify, read=read_kv_notify)
-"""A transaction has changed a keyspace.
+"""A commit or an expiry has changed a keyspace.
 Rules: K-19.
 """

@@ -7,8 +7,10 @@ from collections.abc import Sequence
 from typing import Final
 
 from .._operation import RecordCodec
+from .commit import COMMIT_APPLY
 from .kv import (
     KV_BEGIN,
+    KV_BEGIN_WAIT,
     KV_COMMIT,
     KV_DELETE,
     KV_DELETE_RANGE,
@@ -16,10 +18,12 @@ from .kv import (
     KV_INSERT,
     KV_NOTIFY,
     KV_PUT,
+    KV_READ,
     KV_ROLLBACK,
     KV_SCAN,
     KV_SUBSCRIBE,
     KV_UNSUBSCRIBE,
+    KV_WRITE,
 )
 from .lease import (
     LEASE_ACQUIRE,
@@ -86,6 +90,7 @@ from .session import (
     CORRELATE,
     CORRELATED,
     GOAWAY,
+    PARKED,
     PING,
     PONG,
     SERVER_HELLO,
@@ -94,10 +99,15 @@ from .session import (
 )
 from .stream import (
     STREAM_APPEND,
+    STREAM_APPEND_BATCH,
     STREAM_BEGIN,
+    STREAM_BEGIN_WAIT,
     STREAM_COMMIT,
+    STREAM_DELETE,
+    STREAM_FETCH,
     STREAM_GET_METADATA,
     STREAM_LAST,
+    STREAM_LOCATE,
     STREAM_NOTIFY,
     STREAM_READ,
     STREAM_ROLLBACK,
@@ -120,6 +130,7 @@ MESSAGES: Final[Sequence[RecordCodec]] = (
     RecordCodec("session.sub_ended", 244, "down", "push", SUB_ENDED),
     RecordCodec("session.cancel", 245, "up", "control", CANCEL),
     RecordCodec("session.cancelled", 246, "down", "control", CANCELLED),
+    RecordCodec("session.parked", 247, "down", "control", PARKED),
     RecordCodec("lease.acquire", 400, "up", "request", LEASE_ACQUIRE.request),
     RecordCodec("lease.acquire", 400, "down", "reply", LEASE_ACQUIRE.reply),
     RecordCodec("lease.renew", 401, "up", "request", LEASE_RENEW.request),
@@ -177,6 +188,12 @@ MESSAGES: Final[Sequence[RecordCodec]] = (
     RecordCodec("kv.subscribe", 109, "down", "reply", KV_SUBSCRIBE.reply),
     RecordCodec("kv.unsubscribe", 110, "up", "request", KV_UNSUBSCRIBE.request),
     RecordCodec("kv.unsubscribe", 110, "down", "reply", KV_UNSUBSCRIBE.reply),
+    RecordCodec("kv.read", 112, "up", "request", KV_READ.request),
+    RecordCodec("kv.read", 112, "down", "reply", KV_READ.reply),
+    RecordCodec("kv.write", 113, "up", "request", KV_WRITE.request),
+    RecordCodec("kv.write", 113, "down", "reply", KV_WRITE.reply),
+    RecordCodec("kv.begin_wait", 114, "up", "request", KV_BEGIN_WAIT.request),
+    RecordCodec("kv.begin_wait", 114, "down", "reply", KV_BEGIN_WAIT.reply),
     RecordCodec("kv.notify", 111, "down", "push", KV_NOTIFY),
     RecordCodec("queue.enqueue", 200, "up", "request", QUEUE_ENQUEUE.request),
     RecordCodec("queue.enqueue", 200, "down", "reply", QUEUE_ENQUEUE.reply),
@@ -223,6 +240,16 @@ MESSAGES: Final[Sequence[RecordCodec]] = (
     RecordCodec("stream.subscribe", 607, "down", "reply", STREAM_SUBSCRIBE.reply),
     RecordCodec("stream.unsubscribe", 608, "up", "request", STREAM_UNSUBSCRIBE.request),
     RecordCodec("stream.unsubscribe", 608, "down", "reply", STREAM_UNSUBSCRIBE.reply),
+    RecordCodec("stream.append_batch", 610, "up", "request", STREAM_APPEND_BATCH.request),
+    RecordCodec("stream.append_batch", 610, "down", "reply", STREAM_APPEND_BATCH.reply),
+    RecordCodec("stream.fetch", 611, "up", "request", STREAM_FETCH.request),
+    RecordCodec("stream.fetch", 611, "down", "reply", STREAM_FETCH.reply),
+    RecordCodec("stream.delete", 612, "up", "request", STREAM_DELETE.request),
+    RecordCodec("stream.delete", 612, "down", "reply", STREAM_DELETE.reply),
+    RecordCodec("stream.begin_wait", 613, "up", "request", STREAM_BEGIN_WAIT.request),
+    RecordCodec("stream.begin_wait", 613, "down", "reply", STREAM_BEGIN_WAIT.reply),
+    RecordCodec("stream.locate", 614, "up", "request", STREAM_LOCATE.request),
+    RecordCodec("stream.locate", 614, "down", "reply", STREAM_LOCATE.reply),
     RecordCodec("stream.notify", 609, "down", "push", STREAM_NOTIFY),
     RecordCodec("schedule.create", 700, "up", "request", SCHEDULE_CREATE.request),
     RecordCodec("schedule.create", 700, "down", "reply", SCHEDULE_CREATE.reply),
@@ -244,4 +271,6 @@ MESSAGES: Final[Sequence[RecordCodec]] = (
     RecordCodec("schedule.describe", 709, "down", "reply", SCHEDULE_DESCRIBE.reply),
     RecordCodec("schedule.notify", 705, "down", "push", SCHEDULE_NOTIFY),
     RecordCodec("schedule.due", 710, "down", "push", SCHEDULE_DUE),
+    RecordCodec("commit.apply", 800, "up", "request", COMMIT_APPLY.request),
+    RecordCodec("commit.apply", 800, "down", "reply", COMMIT_APPLY.reply),
 )

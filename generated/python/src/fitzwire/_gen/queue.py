@@ -1216,7 +1216,7 @@ QUEUE_RESERVE: Final[Operation[QueueReserveRequest, QueueReserveReply]] = Operat
     reply=Codec(write=write_queue_reserve_reply, read=read_queue_reserve_reply),
 )
 """Reserve messages for a time, optionally waiting for them.
-The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
 Rules: Q-04, Q-05, Q-06, Q-13.
 """
 
@@ -1231,7 +1231,7 @@ QUEUE_RESERVE_ROUTED: Final[Operation[QueueReserveRoutedRequest, QueueReserveRou
     reply=Codec(write=write_queue_reserve_routed_reply, read=read_queue_reserve_routed_reply),
 )
 """The reply to a RESERVE whose selector has a wildcard.
-The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
 Rules: Q-04, Q-05, Q-06, Q-13.
 """
 
@@ -1327,7 +1327,7 @@ QUEUE_TAKE: Final[Operation[QueueTakeRequest, QueueTakeReply]] = Operation(
     reply=Codec(write=write_queue_take_reply, read=read_queue_take_reply),
 )
 """Reserve messages as RESERVE does, and return each with its history.
-The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
 Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50.
 """
 

@@ -26,6 +26,9 @@ RECORD_CLASSES: Final[Mapping[int, RecordClass]] = {
     109: "request",
     110: "request",
     111: "push",
+    112: "request",
+    113: "request",
+    114: "request",
     200: "request",
     202: "request",
     203: "request",
@@ -47,6 +50,7 @@ RECORD_CLASSES: Final[Mapping[int, RecordClass]] = {
     244: "push",
     245: "control",
     246: "control",
+    247: "control",
     300: "request",
     301: "request",
     302: "push",
@@ -78,6 +82,11 @@ RECORD_CLASSES: Final[Mapping[int, RecordClass]] = {
     607: "request",
     608: "request",
     609: "push",
+    610: "request",
+    611: "request",
+    612: "request",
+    613: "request",
+    614: "request",
     700: "request",
     701: "request",
     702: "request",
@@ -89,6 +98,7 @@ RECORD_CLASSES: Final[Mapping[int, RecordClass]] = {
     708: "request",
     709: "request",
     710: "push",
+    800: "request",
 }
 """The class of each type of records. Others are unknown or reserved."""
 
@@ -105,4 +115,6 @@ QUEUE_DOMAIN: Final = 2
 STREAM_DOMAIN: Final = 6
 """Number by which SUB_ENDED names the domain."""
 SCHEDULE_DOMAIN: Final = 7
+"""Number by which SUB_ENDED names the domain."""
+COMMIT_DOMAIN: Final = 8
 """Number by which SUB_ENDED names the domain."""

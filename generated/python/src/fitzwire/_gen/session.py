@@ -54,6 +54,10 @@ class Capability(IntFlag):
     """Schedules with a queue, and occurrences with their due time."""
     SLOW_HANDLERS = 0x200000
     """A cancelled RPC handler that runs on keeps its credit and does not cost its session."""
+    ONE_REQUEST = 0x400000
+    """KV and stream operations in one request, with versions, expiry and waiting."""
+    COMMITS = 0x800000
+    """One commit across keyspaces, streams and queues."""
 
 
 CODED_STATUS: Final = 1
@@ -386,6 +390,25 @@ def read_cancelled(r: Reader) -> Cancelled:
     outcome = r.known(r.u8(), CancelOutcome)
     return Cancelled(correlation_id=correlation_id, outcome=outcome)
 
+
+@dataclass(slots=True, kw_only=True)
+class Parked:
+    """A write waits for another writer of its route. Its reply follows later.
+    Rules: W-57.
+    """
+
+    correlation_id: int
+    """The request's correlation ID."""
+
+
+def write_parked(w: Writer, v: Parked) -> None:
+    w.field("correlation_id", "").u64(v.correlation_id)
+
+
+def read_parked(r: Reader) -> Parked:
+    correlation_id = r.u64()
+    return Parked(correlation_id=correlation_id)
+
 CONNECT: Final[Message[Connect]] = Message(type=1, write=write_connect, read=read_connect)
 """Opens a session. An empty token means anonymous.
 Rules: A-01, A-02, A-03, W-31, W-32.
@@ -444,4 +467,9 @@ Rules: W-70, W-71, W-73, W-74, W-75, W-76.
 CANCELLED: Final[Message[Cancelled]] = Message(type=246, write=write_cancelled, read=read_cancelled)
 """Answers a CANCEL. No frame with that correlation ID follows.
 Rules: W-77, W-78.
+"""
+
+PARKED: Final[Message[Parked]] = Message(type=247, write=write_parked, read=read_parked)
+"""A write waits for another writer of its route. Its reply follows later.
+Rules: W-57.
 """

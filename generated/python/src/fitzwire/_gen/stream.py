@@ -14,6 +14,7 @@ from .bounds import (
     RECORD_VALUE_MAX,
     REPLY_VALUE_MAX,
     ROUTE_BYTES_MAX,
+    STREAM_APPEND_RECORDS_MAX,
     STREAM_DISCRIMINATOR_BYTES_MAX,
     STREAM_FILTER_BYTES_MAX,
     STREAM_FILTER_CLAUSES_MAX,
@@ -23,6 +24,7 @@ from .bounds import (
     STREAM_READ_ITEMS_MAX,
 )
 from .routes import STREAM_ROUTES
+from .session import Capability
 
 
 class StreamSkipReason(IntEnum):
@@ -396,6 +398,87 @@ def write_stream_choice(w: Writer, v: StreamChoice) -> None:
 def read_stream_choice(r: Reader) -> StreamChoice:
     text = r.text(STREAM_DISCRIMINATOR_BYTES_MAX)
     return StreamChoice(text=text)
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamNewRecord:
+    """One record to append."""
+
+    body: bytes
+    """The body; at most record_value_max bytes."""
+    metadata: bytes
+    """The metadata, or nothing; at most record_value_max bytes."""
+    discriminator: str
+    """What filters look at, or nothing; at most stream_discriminator_bytes_max bytes."""
+
+
+def write_stream_new_record(w: Writer, v: StreamNewRecord) -> None:
+    w.field("body", "record_value_max").blob(v.body, RECORD_VALUE_MAX)
+    w.field("metadata", "record_value_max").blob(v.metadata, RECORD_VALUE_MAX)
+    w.field("discriminator", "stream_discriminator_bytes_max").text(v.discriminator, STREAM_DISCRIMINATOR_BYTES_MAX)
+
+
+def read_stream_new_record(r: Reader) -> StreamNewRecord:
+    body = r.blob(RECORD_VALUE_MAX)
+    metadata = r.blob(RECORD_VALUE_MAX)
+    discriminator = r.text(STREAM_DISCRIMINATOR_BYTES_MAX)
+    return StreamNewRecord(body=body, metadata=metadata, discriminator=discriminator)
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamFetchedRecord:
+    """One record with all its offsets."""
+
+    concrete_route: str
+    """The resource; at most route_bytes_max bytes."""
+    resource_offset: int
+    """Offset in its resource."""
+    area_offset: int
+    """Offset in its area."""
+    realm_offset: int
+    """Offset in its realm."""
+    global_offset: int | None = None
+    """Offset in its family, if the scope is global."""
+    created_at: int
+    """Time of its commit."""
+    body: bytes
+    """The body; at most record_value_max bytes."""
+    metadata: bytes
+    """The metadata, or nothing; at most record_value_max bytes."""
+
+
+def write_stream_fetched_record(w: Writer, v: StreamFetchedRecord) -> None:
+    w.field("concrete_route", "route_bytes_max").text(v.concrete_route, ROUTE_BYTES_MAX)
+    w.field("resource_offset", "").u64(v.resource_offset)
+    w.field("area_offset", "").u64(v.area_offset)
+    w.field("realm_offset", "").u64(v.realm_offset)
+    w.flag(v.global_offset is not None)
+    if v.global_offset is not None:
+        w.field("global_offset", "").u64(v.global_offset)
+    w.field("created_at", "").u64(v.created_at)
+    w.field("body", "record_value_max").blob(v.body, RECORD_VALUE_MAX)
+    w.field("metadata", "record_value_max").blob(v.metadata, RECORD_VALUE_MAX)
+
+
+def read_stream_fetched_record(r: Reader) -> StreamFetchedRecord:
+    concrete_route = r.route(ROUTE_BYTES_MAX)
+    resource_offset = r.u64()
+    area_offset = r.u64()
+    realm_offset = r.u64()
+    global_offset = r.u64() if r.flag() else None
+    created_at = r.u64()
+    body = r.blob(RECORD_VALUE_MAX)
+    metadata = r.blob(RECORD_VALUE_MAX)
+    return StreamFetchedRecord(
+        concrete_route=concrete_route,
+        resource_offset=resource_offset,
+        area_offset=area_offset,
+        realm_offset=realm_offset,
+        global_offset=global_offset,
+        created_at=created_at,
+        body=body,
+        metadata=metadata,
+    )
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1205,6 +1288,307 @@ def read_stream_unsubscribe_reply(r: Reader) -> StreamUnsubscribeReply:
 
 
 @dataclass(slots=True, kw_only=True)
+class StreamAppendBatchRequest:
+    """Append records to one resource, all or none, without an append session.
+    Rules: S-12, S-17.
+    """
+
+    route: str
+    """The resource; at most route_bytes_max bytes."""
+    records: tuple[StreamNewRecord, ...]
+    """The records. With none, nothing is stored; at most stream_append_records_max items, at most record_value_max
+    bytes.
+    """
+    expected_offset: int | None = None
+    """What the next offset of the resource must be."""
+    sync: bool
+    """Reply after the fsync."""
+    wait: int
+    """How long to wait for an open append session to end; in milliseconds, more than writer_wait_ms_max counts as that."""
+
+
+def write_stream_append_batch_request(w: Writer, v: StreamAppendBatchRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("records", "stream_append_records_max", "record_value_max")
+    w.u32(len(v.records))
+    w.items(v.records, STREAM_APPEND_RECORDS_MAX, RECORD_VALUE_MAX, write_stream_new_record)
+    w.flag(v.expected_offset is not None)
+    if v.expected_offset is not None:
+        w.field("expected_offset", "").u64(v.expected_offset)
+    w.flag(v.sync)
+    w.field("wait", "writer_wait_ms_max").u32(v.wait)
+
+
+def read_stream_append_batch_request(r: Reader) -> StreamAppendBatchRequest:
+    route = r.route(ROUTE_BYTES_MAX)
+    records = r.items(r.u32(), 12, STREAM_APPEND_RECORDS_MAX, RECORD_VALUE_MAX, read_stream_new_record)
+    expected_offset = r.u64() if r.flag() else None
+    sync = r.flag()
+    wait = r.u32()
+    return StreamAppendBatchRequest(route=route, records=records, expected_offset=expected_offset, sync=sync, wait=wait)
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamAppendBatchReply:
+    """Append records to one resource, all or none, without an append session.
+    Rules: S-12, S-17.
+    """
+
+    first_offset: int
+    """Offset of the first record, or the next offset if there is none."""
+
+
+def write_stream_append_batch_reply(w: Writer, v: StreamAppendBatchReply) -> None:
+    w.u8(0)
+    w.field("first_offset", "").u64(v.first_offset)
+
+
+def read_stream_append_batch_reply(r: Reader) -> StreamAppendBatchReply:
+    r.constant(r.u8(), 0)
+    first_offset = r.u64()
+    return StreamAppendBatchReply(first_offset=first_offset)
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamFetchRequest:
+    """Read one page of the logs that match, and wait if there is nothing to read.
+    Rules: S-20, S-33.
+    """
+
+    selector: str
+    """Which logs; at most route_bytes_max bytes."""
+    position: int
+    """First offset to examine, in the selector's scope."""
+    until: int | None = None
+    """First offset not to examine."""
+    limit: int
+    """Most records; in items, more than stream_read_items_max counts as that."""
+    filter: bytes | None = None
+    """The record filter; at most stream_filter_bytes_max bytes."""
+    wait: int
+    """How long to wait for the first record; in milliseconds, more than stream_fetch_wait_ms_max counts as that."""
+    data_id: int | None = None
+    """The identity of the data that the position belongs to."""
+    known_end: int
+    """An end that the scope is known to have reached, or 0."""
+    fail_on_removed: bool
+    """Whether removed offsets are an error."""
+
+
+def write_stream_fetch_request(w: Writer, v: StreamFetchRequest) -> None:
+    w.field("selector", "route_bytes_max").text(v.selector, ROUTE_BYTES_MAX)
+    w.field("position", "").u64(v.position)
+    w.flag(v.until is not None)
+    if v.until is not None:
+        w.field("until", "").u64(v.until)
+    w.field("limit", "stream_read_items_max").u32(v.limit)
+    w.flag(v.filter is not None)
+    if v.filter is not None:
+        w.field("filter", "stream_filter_bytes_max").blob(v.filter, STREAM_FILTER_BYTES_MAX)
+    w.field("wait", "stream_fetch_wait_ms_max").u32(v.wait)
+    w.flag(v.data_id is not None)
+    if v.data_id is not None:
+        w.field("data_id", "").u64(v.data_id)
+    w.field("known_end", "").u64(v.known_end)
+    w.flag(v.fail_on_removed)
+
+
+def read_stream_fetch_request(r: Reader) -> StreamFetchRequest:
+    selector = r.route(ROUTE_BYTES_MAX)
+    position = r.u64()
+    until = r.u64() if r.flag() else None
+    limit = r.u32()
+    filter = r.blob(STREAM_FILTER_BYTES_MAX) if r.flag() else None
+    wait = r.u32()
+    data_id = r.u64() if r.flag() else None
+    known_end = r.u64()
+    fail_on_removed = r.flag()
+    return StreamFetchRequest(
+        selector=selector,
+        position=position,
+        until=until,
+        limit=limit,
+        filter=filter,
+        wait=wait,
+        data_id=data_id,
+        known_end=known_end,
+        fail_on_removed=fail_on_removed,
+    )
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamFetchReply:
+    """Read one page of the logs that match, and wait if there is nothing to read.
+    Rules: S-20, S-33.
+    """
+
+    data_id: int
+    """The identity of the broker's data; not 0."""
+    next: int
+    """The position after everything that was examined."""
+    end: int
+    """The position after the scope's last readable record."""
+    removed: int
+    """How many of the offsets before next were removed by retention or deletion."""
+    records: tuple[StreamFetchedRecord, ...]
+    """The records; at most stream_read_items_max items, at most reply_value_max bytes."""
+
+
+def write_stream_fetch_reply(w: Writer, v: StreamFetchReply) -> None:
+    w.u8(0)
+    w.field("data_id", "").u64(w.non_zero(v.data_id))
+    w.field("next", "").u64(v.next)
+    w.field("end", "").u64(v.end)
+    w.field("removed", "").u64(v.removed)
+    w.field("records", "stream_read_items_max", "reply_value_max")
+    w.u32(len(v.records))
+    w.items(v.records, STREAM_READ_ITEMS_MAX, REPLY_VALUE_MAX, write_stream_fetched_record)
+
+
+def read_stream_fetch_reply(r: Reader) -> StreamFetchReply:
+    r.constant(r.u8(), 0)
+    data_id = r.non_zero(r.u64())
+    next = r.u64()
+    end = r.u64()
+    removed = r.u64()
+    records = r.items(r.u32(), 45, STREAM_READ_ITEMS_MAX, REPLY_VALUE_MAX, read_stream_fetched_record)
+    return StreamFetchReply(data_id=data_id, next=next, end=end, removed=removed, records=records)
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamDeleteRequest:
+    """Remove a resource with all its records.
+    Rules: S-34.
+    """
+
+    route: str
+    """The stream; at most route_bytes_max bytes."""
+
+
+def write_stream_delete_request(w: Writer, v: StreamDeleteRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+
+
+def read_stream_delete_request(r: Reader) -> StreamDeleteRequest:
+    route = r.route(ROUTE_BYTES_MAX)
+    return StreamDeleteRequest(route=route)
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamDeleteReply:
+    """Remove a resource with all its records.
+    Rules: S-34.
+    """
+
+
+def write_stream_delete_reply(w: Writer, v: StreamDeleteReply) -> None:
+    w.u8(0)
+
+
+def read_stream_delete_reply(r: Reader) -> StreamDeleteReply:
+    r.constant(r.u8(), 0)
+    return StreamDeleteReply()
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamBeginWaitRequest:
+    """Open an append session, and wait for the resource if it has one.
+    Rules: S-10, S-19.
+    """
+
+    route: str
+    """The resource; at most route_bytes_max bytes."""
+    wait: int
+    """How long to wait for the resource; in milliseconds, more than writer_wait_ms_max counts as that."""
+
+
+def write_stream_begin_wait_request(w: Writer, v: StreamBeginWaitRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("wait", "writer_wait_ms_max").u32(v.wait)
+
+
+def read_stream_begin_wait_request(r: Reader) -> StreamBeginWaitRequest:
+    route = r.route(ROUTE_BYTES_MAX)
+    wait = r.u32()
+    return StreamBeginWaitRequest(route=route, wait=wait)
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamBeginWaitReply:
+    """Open an append session, and wait for the resource if it has one.
+    Rules: S-10, S-19.
+    """
+
+    append_session: int
+    """The append session."""
+    next_offset: int
+    """The next offset of the resource."""
+
+
+def write_stream_begin_wait_reply(w: Writer, v: StreamBeginWaitReply) -> None:
+    w.u8(0)
+    w.field("append_session", "").u64(v.append_session)
+    w.field("next_offset", "").u64(v.next_offset)
+
+
+def read_stream_begin_wait_reply(r: Reader) -> StreamBeginWaitReply:
+    r.constant(r.u8(), 0)
+    append_session = r.u64()
+    next_offset = r.u64()
+    return StreamBeginWaitReply(append_session=append_session, next_offset=next_offset)
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamLocateRequest:
+    """Find the position of the end, or of a time.
+    Rules: S-20.
+    """
+
+    selector: str
+    """The streams; at most route_bytes_max bytes."""
+    since: int | None = None
+    """Find the first record that was stored at or after this time."""
+
+
+def write_stream_locate_request(w: Writer, v: StreamLocateRequest) -> None:
+    w.field("selector", "route_bytes_max").text(v.selector, ROUTE_BYTES_MAX)
+    w.flag(v.since is not None)
+    if v.since is not None:
+        w.field("since", "").u64(v.since)
+
+
+def read_stream_locate_request(r: Reader) -> StreamLocateRequest:
+    selector = r.route(ROUTE_BYTES_MAX)
+    since = r.u64() if r.flag() else None
+    return StreamLocateRequest(selector=selector, since=since)
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamLocateReply:
+    """Find the position of the end, or of a time.
+    Rules: S-20.
+    """
+
+    position: int
+    """Where to start reading."""
+    data_id: int
+    """The identity of the broker's data, which a restore changes. The position is valid only with it; not 0."""
+
+
+def write_stream_locate_reply(w: Writer, v: StreamLocateReply) -> None:
+    w.u8(0)
+    w.field("position", "").u64(v.position)
+    w.field("data_id", "").u64(w.non_zero(v.data_id))
+
+
+def read_stream_locate_reply(r: Reader) -> StreamLocateReply:
+    r.constant(r.u8(), 0)
+    position = r.u64()
+    data_id = r.non_zero(r.u64())
+    return StreamLocateReply(position=position, data_id=data_id)
+
+
+@dataclass(slots=True, kw_only=True)
 class StreamNotify:
     """Records have become readable.
     Rules: S-50, S-51.
@@ -1242,7 +1626,7 @@ STREAM_BEGIN: Final[Operation[StreamBeginRequest, StreamBeginReply]] = Operation
 )
 """Open an append session on one resource.
 The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
-stream.session_already_active.
+stream.session_already_active, storage.corrupt.
 Rules: S-10, S-19, S-35.
 """
 
@@ -1304,7 +1688,7 @@ STREAM_READ: Final[Operation[StreamReadRequest, StreamReadReply]] = Operation(
 )
 """Read one page of the logs that match.
 The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_read_bound,
-stream.filter_unsupported_version, stream.filter_invalid_payload.
+stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt.
 Rules: S-20, S-21, S-32, S-33.
 """
 
@@ -1320,7 +1704,7 @@ STREAM_READ_GLOBAL: Final[Operation[StreamReadGlobalRequest, StreamReadGlobalRep
 )
 """READ with a selector whose realm is a wildcard.
 The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_read_bound,
-stream.filter_unsupported_version, stream.filter_invalid_payload.
+stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt.
 Rules: S-20, S-21, S-32, S-33.
 """
 
@@ -1335,7 +1719,7 @@ STREAM_LAST: Final[Operation[StreamLastRequest, StreamLastReply]] = Operation(
     reply=Codec(write=write_stream_last_reply, read=read_stream_last_reply),
 )
 """Read the latest record of a resource.
-The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized.
+The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
 Rules: S-40, S-41.
 """
 
@@ -1350,7 +1734,7 @@ STREAM_GET_METADATA: Final[Operation[StreamGetMetadataRequest, StreamGetMetadata
     reply=Codec(write=write_stream_get_metadata_reply, read=read_stream_get_metadata_reply),
 )
 """Describe a resource.
-The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized.
+The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
 Rules: S-40, S-41, S-42.
 """
 
@@ -1382,6 +1766,92 @@ STREAM_UNSUBSCRIBE: Final[Operation[StreamUnsubscribeRequest, StreamUnsubscribeR
 """Remove a registration of this session. Removing an unknown one succeeds.
 The broker may reject it with stream.invalid_selector, stream.unauthorized, stream.busy.
 Rules: W-95.
+"""
+
+STREAM_APPEND_BATCH: Final[Operation[StreamAppendBatchRequest, StreamAppendBatchReply]] = Operation(
+    name="stream.append_batch",
+    domain="stream",
+    type=610,
+    read_only=False,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(STREAM_ROUTES, text),
+    needs=lambda request: Capability.ONE_REQUEST,
+    request=Codec(write=write_stream_append_batch_request, read=read_stream_append_batch_request),
+    reply=Codec(write=write_stream_append_batch_reply, read=read_stream_append_batch_reply),
+)
+"""Append records to one resource, all or none, without an append session.
+The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+stream.session_already_active, stream.concurrency_conflict, stream.record_too_large, stream.backend_error,
+request.cancelled, storage.corrupt.
+Rules: S-12, S-17.
+"""
+
+STREAM_FETCH: Final[Operation[StreamFetchRequest, StreamFetchReply]] = Operation(
+    name="stream.fetch",
+    domain="stream",
+    type=611,
+    read_only=True,
+    subject=lambda request: request.selector,
+    check=lambda text: parse_selector(STREAM_ROUTES, text),
+    needs=lambda request: Capability.ONE_REQUEST,
+    request=Codec(write=write_stream_fetch_request, read=read_stream_fetch_request),
+    reply=Codec(write=write_stream_fetch_reply, read=read_stream_fetch_reply),
+)
+"""Read one page of the logs that match, and wait if there is nothing to read.
+The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+stream.filter_unsupported_version, stream.filter_invalid_payload, stream.log_replaced, stream.records_removed,
+request.cancelled, storage.corrupt.
+Rules: S-20, S-33.
+"""
+
+STREAM_DELETE: Final[Operation[StreamDeleteRequest, StreamDeleteReply]] = Operation(
+    name="stream.delete",
+    domain="stream",
+    type=612,
+    read_only=False,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(STREAM_ROUTES, text),
+    needs=lambda request: Capability.ONE_REQUEST,
+    request=Codec(write=write_stream_delete_request, read=read_stream_delete_request),
+    reply=Codec(write=write_stream_delete_reply, read=read_stream_delete_reply),
+)
+"""Remove a resource with all its records.
+The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+stream.session_already_active, stream.backend_error.
+Rules: S-34.
+"""
+
+STREAM_BEGIN_WAIT: Final[Operation[StreamBeginWaitRequest, StreamBeginWaitReply]] = Operation(
+    name="stream.begin_wait",
+    domain="stream",
+    type=613,
+    read_only=False,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(STREAM_ROUTES, text),
+    needs=lambda request: Capability.ONE_REQUEST,
+    request=Codec(write=write_stream_begin_wait_request, read=read_stream_begin_wait_request),
+    reply=Codec(write=write_stream_begin_wait_reply, read=read_stream_begin_wait_reply),
+)
+"""Open an append session, and wait for the resource if it has one.
+The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+stream.session_already_active, request.cancelled, storage.corrupt.
+Rules: S-10, S-19.
+"""
+
+STREAM_LOCATE: Final[Operation[StreamLocateRequest, StreamLocateReply]] = Operation(
+    name="stream.locate",
+    domain="stream",
+    type=614,
+    read_only=True,
+    subject=lambda request: request.selector,
+    check=lambda text: parse_selector(STREAM_ROUTES, text),
+    needs=lambda request: Capability.ONE_REQUEST,
+    request=Codec(write=write_stream_locate_request, read=read_stream_locate_request),
+    reply=Codec(write=write_stream_locate_reply, read=read_stream_locate_reply),
+)
+"""Find the position of the end, or of a time.
+The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
+Rules: S-20.
 """
 
 STREAM_FEED: Final[Feed[StreamSubscribeRequest, StreamSubscribeReply, StreamUnsubscribeRequest]] = Feed(

@@ -4,7 +4,30 @@
 from __future__ import annotations
 
 from ..sync._connection import Domain
+from .._method import Instant
+from .stream_methods import StreamLocation
 
 
 class BlockingStreamMethods(Domain):
     """The generated methods of the blocking stream client."""
+
+    def delete(self, route: str) -> None:
+        """Deletes a stream with all its records, and returns once that is durable. It needs a grant that ends in #*. An
+        unknown stream counts as deleted. A stream that is created again continues at its old offset. It fails with
+        conn.unsupported if the broker lacks the capability one_request.
+        The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+        stream.session_already_active, stream.backend_error.
+        route: The stream.
+        """
+        return self._connection.run(lambda _client: _client.stream.delete(route=route))
+
+    def locate(self, selector: str, *, since: Instant | None = None) -> StreamLocation:
+        """Returns the position after the last record of the streams that match a selector, or the position of a time. A
+        reader of the same selector can start there. It fails with conn.unsupported if the broker lacks the
+        capability one_request.
+        The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
+        selector: The streams.
+        since: Find the first record that was stored at or after this time. It is truncated to milliseconds. The
+        default is unset.
+        """
+        return self._connection.run(lambda _client: _client.stream.locate(selector=selector, since=since))

@@ -3,10 +3,38 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import TYPE_CHECKING
+
+from .._failures import naming
+from .._method import Instant, encode_instant
+from .stream import (
+    STREAM_DELETE,
+    STREAM_LOCATE,
+    StreamDeleteRequest,
+    StreamLocateReply as WireStreamLocateReply,
+    StreamLocateRequest,
+)
 
 if TYPE_CHECKING:
     from .._engine import Engine
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class StreamLocation:
+    """The result of stream.locate."""
+
+    position: int
+    """Where to start reading."""
+    data_id: int
+    """The identity of the broker's data, which a restore changes. The position is valid only with it."""
+
+
+def decode_stream_location(r: WireStreamLocateReply) -> StreamLocation:
+    return StreamLocation(
+        position=r.position,
+        data_id=r.data_id,
+    )
 
 
 class StreamMethods:
@@ -14,3 +42,33 @@ class StreamMethods:
 
     def __init__(self, engine: Engine) -> None:
         self._engine = engine
+
+    async def delete(self, route: str) -> None:
+        """Deletes a stream with all its records, and returns once that is durable. It needs a grant that ends in #*. An
+        unknown stream counts as deleted. A stream that is created again continues at its old offset. It fails with
+        conn.unsupported if the broker lacks the capability one_request.
+        The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+        stream.session_already_active, stream.backend_error.
+        route: The stream.
+        """
+        with naming(STREAM_DELETE, route):
+            request = StreamDeleteRequest(
+                route=route,
+            )
+        await self._engine.ask(STREAM_DELETE, request)
+
+    async def locate(self, selector: str, *, since: Instant | None = None) -> StreamLocation:
+        """Returns the position after the last record of the streams that match a selector, or the position of a time. A
+        reader of the same selector can start there. It fails with conn.unsupported if the broker lacks the
+        capability one_request.
+        The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
+        selector: The streams.
+        since: Find the first record that was stored at or after this time. It is truncated to milliseconds. The
+        default is unset.
+        """
+        with naming(STREAM_LOCATE, selector):
+            request = StreamLocateRequest(
+                selector=selector,
+                since=None if since is None else encode_instant("since", since),
+            )
+        return decode_stream_location(await self._engine.ask(STREAM_LOCATE, request))

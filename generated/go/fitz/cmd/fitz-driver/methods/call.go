@@ -99,6 +99,24 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		var out any
 		out = string(r)
 		return out, err
+	case "stream.delete":
+		argRoute := parseAs[string](p, v["route"])
+		o := &fitz.StreamDeleteOptions{}
+		if p.err != nil {
+			return nil, p.err
+		}
+		return nil, c.Stream().Delete(ctx, argRoute, o)
+	case "stream.locate":
+		argSelector := parseAs[string](p, v["selector"])
+		o := &fitz.LocateOptions{}
+		if x, ok := v["since"]; ok {
+			o.Since = time.UnixMilli(scan[int64](p, x))
+		}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := c.Stream().Locate(ctx, argSelector, o)
+		return showStreamLocation(r), err
 	case "schedule.create":
 		argEntry := parseScheduleEntry(p, v["entry"])
 		if p.err != nil {
@@ -212,6 +230,13 @@ func showQueueMessageInfo(r fitz.QueueMessageInfo) any {
 		out["ready_at"] = fmt.Sprint(r.ReadyAt.UnixMilli())
 	}
 	out["body"] = string(r.Body)
+	return out
+}
+
+func showStreamLocation(r fitz.StreamLocation) any {
+	out := map[string]any{}
+	out["position"] = fmt.Sprint(r.Position)
+	out["data_id"] = fmt.Sprint(r.DataID)
 	return out
 }
 
