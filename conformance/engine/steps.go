@@ -124,15 +124,17 @@ func encoding(err error) error {
 	return err
 }
 
-// argumentCursorOf is the argument of list.open that names another handle.
-const argumentCursorOf = "cursor_of"
+// handleArguments are the arguments that name another handle: of list.open and of commit.apply.
+var handleArguments = []string{"cursor_of", "lease"}
 
 func (x *exec) command(c driver.Command, args map[string]any) (running, error) {
 	if x.driver == nil {
 		return running{}, mistaken("%s needs a driver", c.Cmd)
 	}
-	if name, ok := args[argumentCursorOf].(string); ok {
-		args[argumentCursorOf] = x.handle(name)
+	for _, key := range handleArguments {
+		if name, ok := args[key].(string); ok {
+			args[key] = x.handle(name)
+		}
 	}
 	if len(args) > 0 {
 		c.Args, _ = told(args).(map[string]any)

@@ -44,7 +44,7 @@ func TestVectorsAreDeterministic(t *testing.T) {
 			t.Errorf("%s differs", name)
 		}
 	}
-	if len(first) != len(second) || len(first) != 10 {
+	if len(first) != len(second) || len(first) != 11 {
 		t.Errorf("%d and %d files", len(first), len(second))
 	}
 }

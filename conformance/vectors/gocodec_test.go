@@ -157,6 +157,9 @@ func goRoutes(grammar *pattern.Grammar, l *codec.Layout, fields reflect.Value, p
 		case codec.TypeSelector:
 			_, err = grammar.ParseSelector(string(inner.Bytes()))
 		case codec.TypeList:
+			if f.Elem.Type != codec.TypePart {
+				continue // the parts of a commit carry their routes as strings, which their own domains check
+			}
 			members := slices.Collect(inner.MethodByName("All").Call(nil)[0].Seq())
 			for i := 0; i < len(members) && err == nil; i++ {
 				path, err = goRoutes(grammar, f.Elem.Part, members[i], fmt.Sprintf("%s%s[%d].", prefix, f.Name, i))
