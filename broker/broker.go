@@ -202,6 +202,7 @@ func (b *Broker) unbind() {
 func (b *Broker) assemble() error {
 	limits := b.config.Limits
 	options := session.Options{Limits: limits, Clock: b.clock, Family: settings.AnonymousFamily, Log: b.log}
+	options.Families, options.Connections = b.families(), int64(b.connections)
 	var tokenSeed [32]byte
 	for _, secret := range [][]byte{options.Lifetime[:], options.IncarnationKey[:], tokenSeed[:]} {
 		if _, err := io.ReadFull(b.random, secret); err != nil {
@@ -213,17 +214,19 @@ func (b *Broker) assemble() error {
 	options.Metrics = b.observed.session
 	options.Auth = b.observed.auth
 	b.lease = lease.New(lease.Options{
-		Limits: limits, Clock: b.clock, Lifetime: options.Lifetime, Metrics: metrics.NewLease(b.observed.registry), Log: b.log})
+		Limits: limits, Families: b.families(), Clock: b.clock, Lifetime: options.Lifetime, Metrics: metrics.NewLease(b.observed.registry), Log: b.log})
 	b.notice = notice.New(limits, b.clock, metrics.NewNotice(b.observed.registry))
-	b.rpc = rpc.New(limits, b.clock, metrics.NewRPC(b.observed.registry))
+	b.rpc = rpc.New(limits, b.families(), b.clock, metrics.NewRPC(b.observed.registry))
 	b.assembleDurable(tokenSeed)
 	b.domains = domain.List{b.kv, b.notice, b.rpc, b.stream, b.schedule, b.lease, b.queue}
 	options.Domains = domains{dispatch.New(limits, dispatch.Handlers{
 		KV: b.kv, Notice: b.notice, RPC: b.rpc, Stream: b.stream, Schedule: b.schedule, Lease: b.lease, Queue: b.queue}), b.domains}
 	b.slots = transport.NewSlots(b.connections)
+	b.slots.Addresses = transport.NewAddresses(limits.ConnectionsPerAddressMax, b.observed.broker.AddressRefusalsTotal.Inc)
 	b.adminSlots = transport.NewSlots(bounds.AdminConnectionsMax)
 	b.hub = session.NewHub(options)
 	b.inbound = transport.NewInbound(limits.InboundTotalBytesMax, limits.FrameRecvMax, func(n int64) { options.Metrics.ReceiveBufferBytes.Set(float64(n)) })
+	b.inbound.Divide(b.families())
 	b.preauth = transport.NewPreauth(b.clock, int(limits.PreauthSessionsMax), int(limits.PreauthPerAddressMax), func(n int) { options.Metrics.SessionsPreauth.Set(float64(n)) })
 	b.watchAdmission()
 	return nil

@@ -94,6 +94,7 @@ func (b *Broker) sample() {
 	m.Connections.Set(float64(b.slots.Used()))
 	b.hub.Sample()
 	b.store.Sample()
+	b.sampleTenants()
 	for _, d := range b.domains {
 		d.Sample()
 	}

@@ -25,6 +25,7 @@ func (b *Broker) Status() adminapi.Status {
 		UptimeSeconds: b.clock.Now().Sub(b.started).Round(time.Millisecond).Seconds(),
 		State:         b.currentState(),
 		Storage:       b.store.Status(),
+		Tenants:       b.tenants(),
 		Sessions: adminapi.Sessions{
 			TCP: uint64(census.TCP), Websocket: uint64(census.WebSocket), Preauth: uint64(b.preauth.Len()), Paused: uint64(census.Paused)},
 		Listeners: make([]adminapi.Listener, 0, len(b.doors)),

@@ -40,8 +40,8 @@
   killed_by: [LC-07, LIST-EVICTION]
   edits:
   - file: broker/lease/snapshots.go
-    find: case now.Sub(s.usedAt) <= time.Duration(k.limits.LeaseSnapshotYieldMs)*time.Millisecond
-    put: case now.Sub(s.usedAt) <= time.Duration(k.limits.LeaseSnapshotYieldMs)*time.Millisecond && !fault("lease.list-evicts")
+    find: return now.Sub(s.usedAt) > time.Duration(k.limits.LeaseSnapshotYieldMs)*time.Millisecond
+    put: return now.Sub(s.usedAt) > time.Duration(k.limits.LeaseSnapshotYieldMs)*time.Millisecond || fault("lease.list-evicts")
 
 - id: lease.live-renewal-moves
   side: broker
@@ -2359,9 +2359,10 @@
   edits:
   - file: broker/rpc/domain.go
     find: |-
-      n < limit;
+      d.waiting, d.running = share.NewPool(
     put: |-
-      n < limit || n == limit && fault("rpc.one-place-more");
+      if fault("rpc.one-place-more") { limits.RPCPendingMax++; limits.RPCRunningMax++ }
+      d.waiting, d.running = share.NewPool(
 
 - id: rpc.frames-lost
   side: broker

@@ -70,6 +70,8 @@ paths:
           queue: {queues: 3, ready: 40, delayed: 2, reserved: 8, dead: 1, parked: 0, subscriptions: 0}
           stream: {resources: 6, append_sessions: 1, subscriptions: 2, retention: ["stream://acme/**=age=72h"]}
           schedule: {definitions: 4, subscriptions: 1}
+          tenants:
+            - {family: 1, connections: 15, storage_bytes: 31000000, storage_quota_bytes: 10737418240}
           bounds:
             - {name: connections_max, used: 16, limit: 10000}
             - {name: inbound_total_bytes_max, used: 4096, limit: 134217728}
@@ -319,6 +321,7 @@ types:
       - {name: queue, type: queue_status, doc: That domain's totals.}
       - {name: stream, type: stream_status, doc: That domain's totals.}
       - {name: schedule, type: schedule_status, doc: That domain's totals.}
+      - {name: tenants, type: list<tenant>, doc: "Every configured family, by its number."}
       - {name: bounds, type: list<bound_use>, doc: The process's limits and their current use.}
   listener:
     doc: One open address.
@@ -351,6 +354,14 @@ types:
       - {name: waiters, type: u64, doc: Requests waiting for a lease.}
       - {name: subscriptions, type: u64, doc: Registrations for notifications.}
       - {name: charged_bytes, type: u64, doc: Bytes that count for lease_family_bytes_max.}
+  tenant:
+    doc: What one family uses of the broker.
+    fields:
+      - {name: family, type: u32, doc: Its number.}
+      - {name: connections, type: u64, doc: "Its connections and retained sessions, which count for connections_max."}
+      - {name: storage_bytes, type: u64, doc: "Space that its data takes. On disk this is an estimate."}
+      - {name: storage_quota_bytes, type: u64, doc: "Its storage_quota, or 0 if it has none."}
+      - {name: storage_problem, type: string, optional: true, doc: "Why this family cannot add data: its quota, or space that is reserved for other families."}
   bound_use:
     doc: One limit of the process.
     fields:

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=schema/bounds.schema.json
 # Every limit of the protocol. generated/docs/limits.md is generated from this file.
 # Fields: unit and scope say what is counted, chosen_by whose value is compared, reaction and because what happens beyond it.
+# A limit of the whole broker (its scope starts with "broker") that a peer can fill has `share: true` (A-26) or `no_share` with the reason.
 bounds:
   record_value_max:
     {default: 65535, unit: "bytes", scope: "record", chosen_by: peer, reaction: refuse,
@@ -33,13 +34,14 @@ bounds:
   preauth_sessions_max:
     {default: 8192, unit: "sessions without a complete first record after preauth_grace_ms, TLS and HTTP upgrade included", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "the oldest of them is reset (`connect timeout`)",
+     no_share: {because: "these connections have no family yet, and new ones are never evicted"},
      because: "a silent connection cannot be sent an error, and the oldest is the least likely to send anything"}
   preauth_per_address_max:
     {default: 8192, unit: "the same, per remote address", scope: "address", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "the oldest of that address is reset (`connect timeout`)",
      because: "one address must not use up all slots; by default it may, because a whole fleet may connect through one proxy"}
   inbound_total_bytes_max:
-    {default: 268435456, unit: "receive buffer bytes", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: pause,
+    {default: 268435456, unit: "receive buffer bytes", scope: "broker", share: true, chosen_by: peer, operator_may_change: true, reaction: pause,
      beyond: "stop reading the sessions with the largest partial messages until usage drops",
      because: "per-session limits alone do not protect the broker's memory"}
   records_per_frame_max:
@@ -51,9 +53,13 @@ bounds:
      beyond: "431 and close",
      because: "an unauthenticated peer must not choose how much the broker buffers"}
   connections_max:
-    {default: 10000, unit: "connections, and sessions whose leases outlast theirs", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: pause,
+    {default: 10000, unit: "connections, and sessions whose leases outlast theirs", scope: "broker", share: true, chosen_by: peer, operator_may_change: true, reaction: pause,
      beyond: "stop accepting; new connections wait in the listen backlog",
      because: "closing after accepting would look like a rejected JWT (C-26)"}
+  connections_per_address_max:
+    {default: 0, least: 0, unit: "connections as for connections_max, 0 for no limit", scope: "address", chosen_by: peer, operator_may_change: true, reaction: close,
+     beyond: "the new connection is reset",
+     because: "one peer must not use up all slots; by default it may, because a whole fleet may connect through one proxy"}
   admin_connections_max:
     {default: 192, unit: "connections", scope: "admin interface", chosen_by: peer, reaction: evict,
      beyond: "the oldest of them is closed",
@@ -123,7 +129,7 @@ bounds:
      beyond: "as session_rpc_frames_max",
      because: "a slow worker or caller must not fill the broker's memory"}
   outbound_total_bytes_max:
-    {default: 1073741824, least: 131072, unit: "bytes", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: close,
+    {default: 1073741824, least: 131072, unit: "bytes", scope: "broker", share: true, chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "remove registrations and their queued NOTIFY frames, then close the session with the largest backlog",
      because: "a client can resubscribe, and a worker must not lose its leases because it also subscribes"}
   read_ahead_bytes:
@@ -133,6 +139,7 @@ bounds:
   read_ahead_buffers_max:
     {default: 256, unit: "buffers of read_ahead_bytes with bytes that are not taken yet", scope: "broker", chosen_by: peer, reaction: defer,
      beyond: "sockets use small reads",
+     no_share: {because: "a session without such a buffer is still read, with more system calls"},
      because: "paused sessions must not hold unlimited memory"}
   session_batch_records_max:
     {default: 64, unit: "records that are executed while frames wait to be written", scope: "session", chosen_by: local, reaction: defer,
@@ -463,7 +470,7 @@ bounds:
      beyond: "one that lease_snapshot_yield_ms allows is evicted (LC-07), else 5007",
      because: "only that request needs to fail"}
   lease_snapshots_max:
-    {default: 10000, unit: "retained snapshots", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse,
+    {default: 10000, unit: "retained snapshots", scope: "broker", share: true, chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "as lease_snapshots_per_session_max",
      because: "only that request needs to fail"}
   lease_snapshot_yield_ms:
@@ -475,7 +482,7 @@ bounds:
      beyond: "the session's oldest snapshot is evicted",
      because: "the oldest is the least useful, and its loss is reported or counted"}
   lease_snapshot_total_bytes_max:
-    {default: 134217728, unit: "pinned bytes (L-66)", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: evict,
+    {default: 134217728, unit: "pinned bytes (L-66)", scope: "broker", share: true, chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "the oldest snapshot that pins any bytes is evicted",
      because: "the oldest is the least useful, and its loss is reported or counted"}
   lease_snapshot_change_overhead:
@@ -493,6 +500,7 @@ bounds:
   lease_cursor_memory_max:
     {default: 1024, unit: "ended snapshots", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "oldest forgotten, LC-03",
+     no_share: {because: "a forgotten cursor fails like a remembered one, with a less specific reason"},
      because: "the oldest is the least useful, and its loss is reported or counted"}
   obs_view_items_max:
     {default: 100000, unit: "items", scope: "observer", chosen_by: peer, operator_may_change: true, reaction: refuse,
@@ -551,15 +559,15 @@ bounds:
      beyond: "ST-03",
      because: "The window of acknowledged but unsynced changes that a crash can lose."}
   storage_reserve_bytes:
-    {default: 1073741824, unit: "bytes free, at most a tenth of the file system", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse,
+    {default: 1073741824, unit: "bytes free, at most a tenth of the file system", scope: "broker", share: true, chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "writes that add data are rejected; below half of it, writes wait for compaction (ST-06)",
      because: "Compaction needs free space before it can reclaim any."}
   storage_memory_bytes_max:
-    {default: 1073741824, unit: "bytes", scope: "storage memory", chosen_by: peer, operator_may_change: true, reaction: refuse,
+    {default: 1073741824, unit: "bytes", scope: "broker with storage in memory", share: true, chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "as a file system of that size (ST-06)",
      because: "Without a disk nothing else limits the data."}
   storage_pending_bytes_max:
-    {default: 268435456, unit: "bytes accepted and not written", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse,
+    {default: 268435456, unit: "bytes accepted and not written", scope: "broker", share: true, chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "changes are not accepted",
      because: "A slow disk must not fill the memory."}
   storage_waiting_max:
@@ -787,7 +795,7 @@ bounds:
      beyond: "rolled back, later 1001",
      because: "only that request needs to fail"}
   kv_tx_total_bytes_max:
-    {default: 1073741824, unit: "bytes incl. overhead and routes", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY],
+    {default: 1073741824, unit: "bytes incl. overhead and routes", scope: "broker", share: true, chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY],
      beyond: "1014",
      because: "The per-transaction limits alone would allow a terabyte."}
   kv_tx_age_ms:
@@ -799,7 +807,7 @@ bounds:
      beyond: "6012",
      because: "only that request needs to fail"}
   rpc_pending_max:
-    {default: 4096, unit: "calls", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_BACKPRESSURE],
+    {default: 4096, unit: "calls", scope: "broker", share: true, chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [RPC_BACKPRESSURE],
      beyond: "6003",
      because: "only that request needs to fail"}
   rpc_pending_per_route_max:
@@ -811,7 +819,7 @@ bounds:
      beyond: "6003",
      because: "only that request needs to fail"}
   rpc_running_max:
-    {default: 65536, unit: "calls", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: defer,
+    {default: 65536, unit: "calls", scope: "broker", share: true, chosen_by: peer, operator_may_change: true, reaction: defer,
      beyond: "new calls wait, P-17",
      because: "a queued call has its own limits and deadline"}
   rpc_family_bytes_max:
@@ -947,7 +955,7 @@ bounds:
      beyond: "2014",
      because: "The route of every resource is kept in memory, and streams_per_family_max alone would allow 4 GB."}
   stream_batch_total_bytes_max:
-    {default: 1073741824, unit: "bytes incl. overhead and routes", scope: "broker", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
+    {default: 1073741824, unit: "bytes incl. overhead and routes", scope: "broker", share: true, chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
      beyond: "2014",
      because: "The per-session limits alone would allow 256 GiB."}
   stream_retention_bytes_per_sec:

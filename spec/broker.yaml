@@ -37,6 +37,7 @@ settings:
   websocket_origins:  {type: list, flag: websocket-origin, env: FITZ_WEBSOCKET_ORIGINS, aliases: [FITZ_WS_ALLOWED_ORIGINS], doc: Origins from which a browser may connect.}
   storage:            {type: enum, values: [local, memory], default: local, flag: storage, env: FITZ_STORAGE, aliases: [FITZ_STORAGE_MODE], doc: "Where KV data, queues, streams and schedules are stored: in data_dir (local) or only in memory."}
   data_dir:           {type: path, flag: data-dir, env: FITZ_DATA_DIR, aliases: [FITZ_STORAGE_PATH], doc: "Directory of the data. Without it, STATE_DIRECTORY of systemd, else ./fitz-data."}
+  storage_quota:      {type: text_map, flag: storage-quota, env: FITZ_STORAGE_QUOTA, doc: "Storage quota by family number, such as 2=10GiB. The name default applies to all other families, and the value off means no quota."}
   stream_retention:   {type: text_map, flag: stream-retention, env: FITZ_STREAM_RETENTION, doc: "Retention rules by selector, such as stream://acme/**=age=72h bytes=1000000. A stream without a rule keeps everything."}
   stream_error_form:  {type: enum, values: [auto, plain, coded], default: auto, flag: stream-error-form, env: FITZ_STREAM_ERROR_FORM, doc: "Format of stream errors for public clients. auto sends codes only for correlated requests."}
   log_level:          {type: enum, values: [debug, info, warn, error], default: info, flag: log-level, env: FITZ_LOG_LEVEL, doc: Minimum log level.}

@@ -94,6 +94,7 @@ invariants:
       - rule: BOUND_MISSING
       - rule: BOUND_UNKNOWN
       - rule: BOUND_REACTION
+      - rule: BOUND_SHARE
       - rule: SIZE_SENT
       - test: codegen/load FuzzLoad
       - test: codegen/golang/wiretest TestBounds

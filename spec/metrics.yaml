@@ -9,6 +9,11 @@ metrics:
     - {name: fitz_connections, type: gauge, doc: "Connections and retained sessions, which count for connections_max."}
     - {name: fitz_connections_limit, type: gauge, doc: "The setting connections_max, or less if the OS allows too few file descriptors. At the limit, new connections wait in the listen backlog."}
     - {name: fitz_accept_pauses_total, type: counter, doc: Times that connections_max was reached and accepting paused.}
+    - {name: fitz_address_refusals_total, type: counter, doc: Connections reset because their address had reached connections_per_address_max.}
+    - {name: fitz_family_connections, type: gauge, labels: [family], doc: "Connections and retained sessions of a family, which count for its share of connections_max."}
+    - {name: fitz_family_storage_bytes, type: gauge, labels: [family], doc: "Space that a family's data takes. On disk this is an estimate."}
+    - {name: fitz_family_storage_quota_bytes, type: gauge, labels: [family], doc: "A family's storage_quota, or 0 if it has none."}
+    - {name: fitz_family_storage_full, type: gauge, labels: [family], doc: "1 while a family cannot add data because of its quota, or because the remaining space is reserved for other families."}
     - {name: fitz_accept_failures_total, type: counter, labels: [listener], doc: "Failed accept calls, for example when file descriptors run out."}
     - {name: fitz_preauth_evictions_total, type: counter, labels: [bound], doc: "Connections evicted before their first complete record, by the limit reached."}
     - {name: fitz_unread_resets_total, type: counter, doc: "Closed connections that were reset because the peer did not read or close."}

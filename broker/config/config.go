@@ -13,6 +13,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/auth"
 	"github.com/fitzwire/fitz/broker/session"
+	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/stream"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/settings"
@@ -76,6 +77,7 @@ type Config struct {
 	LogJSON                    bool
 	// Storage is local or memory. DataDirFrom is where the directory was named; empty for the default.
 	Storage, DataDir, DataDirFrom string
+	StorageQuotas                 store.Quotas
 	StreamRetention               stream.Rules
 	StreamErrorForm               string
 	Backup                        string // the file of Restore
@@ -321,6 +323,7 @@ func (b *builder) build() {
 	b.storage()
 	b.limits()
 	b.tokens()
+	b.quotas()
 	b.adminToken()
 	standard := Listener{Hello: hello, TLS: b.defaultTLS()}
 	mode := b.defaultAuth()

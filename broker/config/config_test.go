@@ -88,6 +88,9 @@ func TestListFlagsSplitAsTheirVariables(t *testing.T) {
 		if tried[s.Type] = true; s.Name == settings.SettingStreamRetention.Name {
 			value = "stream://a/**=age=1h bytes=9, stream://**=age=2h"
 		}
+		if s.Name == settings.SettingStorageQuota.Name {
+			value = "default=1GiB, 2=off"
+		}
 		first, second, _ := strings.Cut(value, ", ")
 		var printed []string
 		for _, source := range []struct {

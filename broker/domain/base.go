@@ -25,12 +25,14 @@ type Turns interface {
 const TextStoreLate = "the store did not answer in time"
 
 // Base is embedded in the families of a Durable. It has their registrations, the events on the way to those, and the requests that wait for
-// the store. It belongs to the lock of the mailbox, except for Shared, Number and Do.
+// the store. It belongs to the lock of the mailbox, except for Shared, Number, Store and Do.
 type Base struct {
 	*Shared
 	Turns
 	Registrations
 	Number uint32
+	// Store hides that of Shared, so that the quota and the shares of this family apply.
+	Store store.Tenant
 
 	index   *subscription.Index[peer.Session]
 	events  Fanout[event]
@@ -67,6 +69,7 @@ func (b *Base) base() *Base { return b }
 
 func (b *Base) init(d *Shared, number uint32, turns Turns) {
 	b.Shared, b.Number, b.Turns, b.index = d, number, turns, subscription.New[peer.Session]()
+	b.Store = d.Store.For(number)
 	b.Registrations = NewRegistrations(&d.common, registrar{b})
 }
 

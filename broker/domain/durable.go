@@ -134,7 +134,7 @@ func NewDurable[F DurableFamily](env Env, t Traits, newFamily func() F) *Durable
 
 // Execute runs a command of that many bytes in the turn of its family, or refuses it as not accepted.
 func (d *Durable[F]) Execute(s peer.Session, call peer.Call, need store.Need, bytes int, command func(f F, now clock.Instant)) (accepted bool) {
-	if reason := d.Store.Refusal(need); reason != "" {
+	if reason := d.Store.For(s.Family()).Refusal(need); reason != "" {
 		d.Refuse(s, call, "", d.traits.NotAccepted, reason)
 		return false
 	}

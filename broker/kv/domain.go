@@ -9,11 +9,11 @@ import (
 	"context"
 	"fmt"
 	"sync"
-	"sync/atomic"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/share"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -28,12 +28,12 @@ import (
 type Domain struct {
 	*domain.Durable[*family]
 	metrics *metrics.KV
-	bytes   atomic.Int64 // K-24
+	bytes   *share.Pool // K-24
 }
 
 // New returns a domain without transactions.
 func New(env domain.Env, m *metrics.KV) *Domain {
-	d := &Domain{metrics: m}
+	d := &Domain{metrics: m, bytes: share.NewPool(env.Limits.KVTxTotalBytesMax, env.Store.Families())}
 	d.Durable = domain.NewDurable(env, domain.Traits{
 		Notify: wire.TypeKVNotify, Subscribed: func(id uint64) domain.Message { return &wire.KVSubscribeReply{SubscriptionID: id} },
 		Cap: wire.CodeKVSubscriptionLimit, NotAccepted: wire.CodeKVBusy, Lost: wire.CodeKVBackendError, DeadlineMs: env.Limits.CommandDeadlineKVMs,
@@ -115,12 +115,12 @@ func (d *Domain) Commit(s peer.Session, call peer.Call, req wire.KVCommitRequest
 		if req.HasExt {
 			t.persistence = req.Ext.Persistence
 		}
-		batch, reason := t.batch(), d.Store.Refusal(t.need)
-		if reason == "" && t.need == store.Removing && d.Store.Refusal(store.Adding) != "" {
+		batch, reason := t.batch(), t.family.Store.Refusal(t.need)
+		if reason == "" && t.need == store.Removing && t.family.Store.Refusal(store.Adding) != "" {
 			batch = t.narrowed(batch)
 		}
 		t.family.Do(func() {
-			if reason := cmp.Or(reason, d.Store.NoRoom(batch)); reason != "" {
+			if reason := cmp.Or(reason, t.family.Store.NoRoom(batch)); reason != "" {
 				t.family.rollBack(t, refused)
 				d.Decline(s, call, wire.CodeKVBusy, reason)
 				return
@@ -231,7 +231,7 @@ func (d *Domain) Sample() {
 	var s adminapi.Status
 	d.Status(&s)
 	d.metrics.Transactions.Set(float64(s.KV.Transactions))
-	d.metrics.TransactionBytes.Set(float64(d.bytes.Load()))
+	d.metrics.TransactionBytes.Set(float64(d.bytes.Used()))
 }
 
 // Routes lists keyspaces for the admin interface.

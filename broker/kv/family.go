@@ -120,7 +120,7 @@ func (f *family) end(t *transaction) {
 	}
 	f.wheel.Remove(t)
 	f.open--
-	f.domain.bytes.Add(-t.charged)
+	f.domain.bytes.Release(f.Number, t.charged)
 	if t.readOnly {
 		f.Then(t.snapshot.Close)
 	} else if !t.committing {

@@ -116,11 +116,10 @@ func (t *transaction) admit(verb store.Verb, size int64) (reason string) {
 	case store.DeleteRange:
 		charge += int64(len(t.route.Path()))
 	}
-	if reason := d.Store.Refusal(need); reason != "" {
+	if reason := t.family.Store.Refusal(need); reason != "" {
 		return reason
 	}
-	if d.bytes.Add(charge) > d.Limits.KVTxTotalBytesMax {
-		d.bytes.Add(-charge)
+	if !d.bytes.Take(t.family.Number, charge) {
 		return "open transactions have reached kv_tx_total_bytes_max"
 	}
 	t.need, t.mutations, t.bytes, t.charged = max(t.need, need), t.mutations+1, t.bytes+size, t.charged+charge

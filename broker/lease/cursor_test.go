@@ -373,7 +373,7 @@ func TestSnapshotBytesOfManyFamilies(t *testing.T) {
 	const budget = 20*change + 3
 	limits := bounds.Default()
 	limits.LeaseSnapshotTotalBytesMax = budget
-	k := newSnapshots(&limits, clock.NewManual(wallStart), newInstruments(metrics.NewLease(nil)), lifetime)
+	k := newSnapshots(&limits, 1, clock.NewManual(wallStart), newInstruments(metrics.NewLease(nil)), lifetime)
 	var group sync.WaitGroup
 	for i := range families {
 		group.Go(func() {

@@ -29,6 +29,7 @@ const (
 // Options are what a Domain needs.
 type Options struct {
 	Limits   bounds.Limits
+	Families uint32         // that have shares of the broker-wide limits
 	Clock    clock.Clock    // nil: the clock of the process
 	Lifetime [16]byte       // broker_lifetime_id; its first three bytes tag snapshot ids (L-62)
 	Metrics  *metrics.Lease // nil: collectors that are not read
@@ -67,7 +68,7 @@ func New(o Options) *Domain {
 	d := &Domain{clock: o.Clock, log: o.Log}
 	d.limits = o.Limits
 	d.metrics = newInstruments(o.Metrics)
-	d.snapshots = newSnapshots(&d.limits, o.Clock, d.metrics, o.Lifetime)
+	d.snapshots = newSnapshots(&d.limits, o.Families, o.Clock, d.metrics, o.Lifetime)
 	d.feed = &domain.Feed{
 		Domain: wire.TypeLeaseNotify.DomainNumber(), Cap: wire.CodeLeaseBadRequest, NotAccepted: wire.CodeLeaseQueueFull, Limits: &d.limits,
 		Requests: d.metrics.Requests, Kinds: domain.NewKinds(o.Metrics.Subscriptions), Dropped: o.Metrics.NotifyDroppedTotal, Ended: o.Metrics.SubEndedTotal,

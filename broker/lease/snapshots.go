@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/share"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -74,6 +75,9 @@ type snapshots struct {
 	metrics *instruments
 	tag     uint64 // upper bits of every id
 
+	slots       *share.Pool // of lease_snapshots_max
+	pinnedShare int64       // a family's share of lease_snapshot_total_bytes_max
+
 	clock clock.Clock
 
 	mu       sync.Mutex
@@ -90,9 +94,12 @@ type snapshots struct {
 	oldest   int      // where the ring starts once it is full
 }
 
-func newSnapshots(limits *bounds.Limits, c clock.Clock, m *instruments, lifetime [16]byte) *snapshots {
+func newSnapshots(limits *bounds.Limits, families uint32, c clock.Clock, m *instruments, lifetime [16]byte) *snapshots {
 	tag := uint64(lifetime[0])<<16 | uint64(lifetime[1])<<8 | uint64(lifetime[2])
-	return &snapshots{limits: limits, clock: c, metrics: m, tag: tag << counterBits}
+	return &snapshots{
+		limits: limits, clock: c, metrics: m, tag: tag << counterBits,
+		slots: share.NewPool(limits.LeaseSnapshotsMax, families), pinnedShare: share.Of(limits.LeaseSnapshotTotalBytesMax, families),
+	}
 }
 
 // keep stores a listing that has a next page and returns its cursor. Without a place for it, it returns the name of the bound (L-67).
@@ -102,7 +109,7 @@ func (k *snapshots) keep(s *snapshot, now clock.Instant) (next wire.LeaseCursor,
 	switch {
 	case !k.fits(k.sessions[s.session], k.limits.LeaseSnapshotsPerSessionMax, now):
 		return next, boundSessionSnapshots
-	case !k.fits(&k.used, k.limits.LeaseSnapshotsMax, now):
+	case !k.takeSlot(s.family, now):
 		return next, boundSnapshots
 	}
 	k.counter++
@@ -135,11 +142,31 @@ func (k *snapshots) fits(of *list.List, most int64, now clock.Instant) bool {
 		return most > 0
 	case int64(of.Len()) < most:
 		return true
-	case now.Sub(s.usedAt) <= time.Duration(k.limits.LeaseSnapshotYieldMs)*time.Millisecond:
+	case !k.yields(s, now):
 		return false
 	}
 	k.evict(s)
 	return true
+}
+
+// takeSlot counts one more snapshot of a family. Without a free slot it evicts the least recently used snapshot that
+// yields, but none of another family that is within its share.
+func (k *snapshots) takeSlot(family uint32, now clock.Instant) bool {
+	if k.slots.Take(family, 1) {
+		return true
+	}
+	for e := k.used.Front(); e != nil && k.yields(e.Value.(*snapshot), now); e = e.Next() {
+		if s := e.Value.(*snapshot); s.family == family || k.slots.Exceeds(s.family) {
+			k.evict(s)
+			return k.slots.Take(family, 1)
+		}
+	}
+	return false
+}
+
+// yields reports whether a snapshot has been idle for long enough to be evicted for a new one.
+func (k *snapshots) yields(s *snapshot, now clock.Instant) bool {
+	return now.Sub(s.usedAt) > time.Duration(k.limits.LeaseSnapshotYieldMs)*time.Millisecond
 }
 
 // first returns the first snapshot of a list, nil if there is none.
@@ -306,6 +333,7 @@ func (k *snapshots) tooOld(s *snapshot, now clock.Instant) bool {
 func (k *snapshots) end(s *snapshot, reason wire.LeaseCursorMisuse) {
 	delete(k.kept, s.id)
 	k.used.Remove(s.inUse)
+	k.slots.Release(s.family, 1)
 	pull(k.sessions, s.session, s.inSession)
 	if pull(k.families, s.churn, s.inFamily) {
 		s.churn.alarm.Store(noAlarm)
@@ -363,14 +391,14 @@ func (k *snapshots) evict(s *snapshot) {
 	k.end(s, wire.LeaseCursorMisuseEvicted)
 }
 
-// pinned returns the oldest snapshot that pins something and the pinned bytes of the broker: those of the oldest snapshot of every family
+// pinned returns the oldest snapshot that pins more than its family's share and the pinned bytes of the broker: those of the oldest snapshot of every family
 // (L-66). A family that does not change loses nothing to others.
 func (k *snapshots) pinned() (oldest *snapshot, total int64) {
 	for _, of := range k.families {
 		s := first(of)
 		bytes := s.pinned()
 		total += bytes
-		if bytes > 0 && (oldest == nil || s.id < oldest.id) {
+		if bytes > k.pinnedShare && (oldest == nil || s.id < oldest.id) {
 			oldest = s
 		}
 	}

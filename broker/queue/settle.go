@@ -42,7 +42,7 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 		bytes += wire.QueueSettlementMinSize + len(x.Reason)
 	}
 	changes := &settlements{
-		batch: make(store.Batch, 0, 2*n), completed: make([]*message, 0, n), dropReasons: d.Store.Refusal(store.Adding) != "",
+		batch: make(store.Batch, 0, 2*n), completed: make([]*message, 0, n), dropReasons: d.Store.For(s.Family()).Refusal(store.Adding) != "",
 	}
 	var counts [len(settlementLabels)]int
 	d.Execute(s, call, store.Removing, bytes, func(f *family, now clock.Instant) {

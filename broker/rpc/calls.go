@@ -28,6 +28,7 @@ type key struct {
 type family struct {
 	domain.Registrations
 	domain *Domain
+	number uint32
 	index  index
 	now    clock.Instant // of this turn
 
@@ -82,9 +83,9 @@ type call struct {
 func (c *call) Due() clock.Instant               { return c.deadline }
 func (c *call) Links() *domain.WheelLinks[*call] { return &c.WheelLinks }
 
-func newFamily(d *Domain) *family {
+func newFamily(d *Domain, number uint32) *family {
 	f := &family{
-		domain: d, index: index{limits: &d.limits, pools: map[string]*pool{}, workers: map[uint64]*worker{}},
+		domain: d, number: number, index: index{limits: &d.limits, pools: map[string]*pool{}, workers: map[uint64]*worker{}},
 		parties: map[uint64]*party{}, calls: map[key]*call{}, invocations: map[key]*call{}, lines: map[string]*line{}, retry: clock.Never,
 	}
 	f.Registrations = domain.NewRegistrations(d.feed, &f.index)
@@ -304,7 +305,7 @@ func (f *family) end(c *call) {
 	session := c.worker.session.Number()
 	unlist(&f.parties[session].serving, &c.serving)
 	delete(f.invocations, key{session, c.invocation})
-	f.domain.running.Add(-1)
+	f.domain.running.Release(f.number, 1)
 	f.index.returnCredit(c.worker)
 	if c.inTheWay {
 		for _, r := range f.Of(session) {

@@ -37,7 +37,7 @@ func (f *family) place(c *call, r pattern.Route, body []byte) (wire.Code, string
 		return 0, ""
 	}
 	if l != nil && int64(l.calls.Len()) >= limits.RPCPendingPerRouteMax || c.caller.waiting >= limits.RPCPendingPerSessionMax ||
-		!f.domain.waiting.take(limits.RPCPendingMax) {
+		!f.domain.waiting.Take(f.number, 1) {
 		return wire.CodeRPCBackpressure, "too many calls are waiting for a worker"
 	}
 	if l == nil {
@@ -94,14 +94,14 @@ func (f *family) leaveLine(c *call) {
 	}
 	c.line, c.body = nil, nil
 	c.caller.waiting--
-	f.domain.waiting.Add(-1)
+	f.domain.waiting.Release(f.number, 1)
 }
 
 // dispatchWaiting ends a turn: it gives waiting calls to the workers that have become ready. The pools stay woken, and take turns, while
 // rpc_running_max is reached or the turn has no steps left.
 func (f *family) dispatchWaiting() {
 	x, steps := &f.index, int(f.domain.limits.RPCMatchStepsMax)
-	for steps > 0 && x.woken.Len() > 0 && f.domain.running.Load() < f.domain.limits.RPCRunningMax {
+	for steps > 0 && x.woken.Len() > 0 && f.domain.running.Fits(f.number, 1) {
 		p := x.woken.Front().Value.(*pool)
 		unlist(&x.woken, &p.woken)
 		f.pass(p, &steps)
@@ -169,7 +169,7 @@ const (
 // dispatch gives a call to the next worker of these pools that takes it.
 func (f *family) dispatch(c *call, r pattern.Route, body []byte, pools ...*pool) attempt {
 	for w := f.choose(c, pools); w != nil; w = f.choose(c, pools) {
-		if !f.domain.running.take(f.domain.limits.RPCRunningMax) {
+		if !f.domain.running.Take(f.number, 1) {
 			return noPlace
 		}
 		m := wire.RPCInvoke{CallID: c.id, Route: r.Text(), Body: body}
@@ -183,7 +183,7 @@ func (f *family) dispatch(c *call, r pattern.Route, body []byte, pools ...*pool)
 			f.invocations[key{w.session.Number(), m.CallID}] = c
 			return dispatched
 		}
-		f.domain.running.Add(-1)
+		f.domain.running.Release(f.number, 1)
 		f.index.stall(w)
 	}
 	return noWorker

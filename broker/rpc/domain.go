@@ -9,12 +9,12 @@ package rpc
 import (
 	"context"
 	"fmt"
-	"sync/atomic"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/share"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/metrics"
@@ -38,26 +38,14 @@ type Domain struct {
 	metrics          *metrics.RPC
 	requests         *domain.Requests
 	feed             *domain.Feed
-	waiting, running places // P-17
-}
-
-// places counts calls of all families.
-type places struct{ atomic.Int64 }
-
-// take counts one more, unless there are that many.
-func (p *places) take(limit int64) bool {
-	for n := p.Load(); n < limit; n = p.Load() {
-		if p.CompareAndSwap(n, n+1) {
-			return true
-		}
-	}
-	return false
+	waiting, running *share.Pool // P-17
 }
 
 // New returns a domain without workers.
-func New(limits bounds.Limits, c clock.Clock, m *metrics.RPC) *Domain {
+func New(limits bounds.Limits, families uint32, c clock.Clock, m *metrics.RPC) *Domain {
 	number := wire.TypeRPCCall.DomainNumber()
 	d := &Domain{limits: limits, clock: c, metrics: m}
+	d.waiting, d.running = share.NewPool(limits.RPCPendingMax, families), share.NewPool(limits.RPCRunningMax, families)
 	d.requests = domain.NewRequests(number, m.RequestsTotal, m.FailuresTotal, m.LatencySeconds)
 	d.feed = &domain.Feed{
 		Domain: number, Cap: wire.CodeRPCSubscriptionLimit, NotAccepted: wire.CodeRPCBackpressure, Limits: &d.limits,
@@ -65,7 +53,7 @@ func New(limits bounds.Limits, c clock.Clock, m *metrics.RPC) *Domain {
 	}
 	d.Families = domain.NewFamilies(domain.Options[*family]{
 		Limits: &d.limits, Clock: c, Patience: milliseconds(limits.CommandDeadlineControlMs),
-		New:   func(uint32, *domain.Mailbox[*family]) *family { return newFamily(d) },
+		New:   func(number uint32, _ *domain.Mailbox[*family]) *family { return newFamily(d, number) },
 		Serve: func(b *domain.Mailbox[*family]) { b.Family.turn(c.Now(), (*family).serve) },
 	})
 	return d
@@ -204,7 +192,7 @@ func (d *Domain) Disconnect(s peer.Session) bool {
 
 // Status is part of domain.Domain.
 func (d *Domain) Status(s *adminapi.Status) {
-	s.RPC = adminapi.RPC{Waiting: uint64(d.waiting.Load()), Running: uint64(d.running.Load())}
+	s.RPC = adminapi.RPC{Waiting: uint64(d.waiting.Used()), Running: uint64(d.running.Used())}
 	for _, b := range d.All {
 		s.RPC.Workers += uint64(b.Family.Len())
 		s.RPC.FreeCredit += b.Family.index.free

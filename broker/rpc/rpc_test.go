@@ -53,7 +53,7 @@ func newHarness(change func(*bounds.Limits)) *harness {
 		change(&limits)
 	}
 	h := &harness{time: clock.NewManual(time.Time{}), told: map[report]int{}}
-	h.Domain = New(limits, h.time, unregistered)
+	h.Domain = New(limits, 1, h.time, unregistered)
 	h.table = dispatch.New(limits, dispatch.Handlers{RPC: h.Domain})
 	return h
 }
@@ -199,8 +199,8 @@ func TestWaitingCallsAreBounded(t *testing.T) {
 		if h.ServeTurn(); len(h.told) > 2+bounds.RPCDeadlinesPerTurnMax {
 			t.Errorf("%d frames in one turn", len(h.told))
 		}
-		if h.advance(0); h.waiting.Load() != 0 {
-			t.Errorf("%d calls wait behind their deadline", h.waiting.Load())
+		if h.advance(0); h.waiting.Used() != 0 {
+			t.Errorf("%d calls wait behind their deadline", h.waiting.Used())
 		}
 	}
 }

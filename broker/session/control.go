@@ -117,7 +117,7 @@ func (s *Session) authenticate(token []byte, negotiates bool) bool {
 	}
 	s.grant(access)
 	s.conn.SetMaxMessage(int(s.hub.limits.FrameRecvMax))
-	return true
+	return s.join()
 }
 
 // refuseToken ends the session, without a frame or, for a client that negotiates in its first message, with GOAWAY (W-34). The log has the

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
@@ -13,6 +14,7 @@ import (
 	"github.com/fitzwire/fitz/broker/auth"
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/peer"
+	fair "github.com/fitzwire/fitz/broker/share"
 	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/dispatch"
@@ -36,7 +38,7 @@ type Domains interface {
 	EndRegistrations(s peer.Session)
 }
 
-// Options are what a Hub needs. All fields are required except Log, Metrics and Auth.
+// Options are what a Hub needs. All fields are required except Families, Connections, Log, Metrics and Auth.
 type Options struct {
 	Limits   bounds.Limits
 	Clock    clock.Clock
@@ -45,6 +47,8 @@ type Options struct {
 	// IncarnationKey is random per process (L-13).
 	IncarnationKey [32]byte
 	Family         uint32 // of anonymous sessions
+	Families       uint32 // that have shares of the broker-wide limits
+	Connections    int64  // the slots that they share; 0 for connections_max
 	Metrics        *metrics.Session
 	Auth           *metrics.Auth
 	Log            *slog.Logger
@@ -69,7 +73,9 @@ type Hub struct {
 	writeTimeout time.Duration
 	idle         time.Duration
 
-	outbound atomic.Int64 // bytes in the queues of all sessions
+	families    uint32
+	connections *fair.Pool
+	outbound    atomic.Int64 // bytes in the queues of all sessions
 
 	otherWire otherWireLog
 
@@ -109,6 +115,8 @@ func NewHub(o Options) *Hub {
 		readTimeout:  milliseconds(o.Limits.SessionReadTimeoutMs),
 		writeTimeout: milliseconds(o.Limits.SessionWriteTimeoutMs),
 		idle:         milliseconds(o.Limits.SessionIdleMs),
+		families:     o.Families,
+		connections:  fair.NewPool(cmp.Or(o.Connections, o.Limits.ConnectionsMax), o.Families),
 		sessions:     make(map[uint64]*Session),
 		retained:     make(map[uint64]*retention),
 	}
@@ -364,23 +372,6 @@ func (h *Hub) shed() {
 		}
 		s.Close(wire.CloseSlowConsumer)
 	}
-}
-
-// largest returns the open session of which that measure is largest, nil when it is 0 for all.
-func (h *Hub) largest(measure func(*Session) int64) *Session {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	var found *Session
-	most := int64(0)
-	for _, s := range h.sessions {
-		if s.closing.Load() {
-			continue
-		}
-		if n := measure(s); n > most {
-			found, most = s, n
-		}
-	}
-	return found
 }
 
 func (h *Hub) sent(frames int64) { h.metrics.m.FramesSentTotal.Add(float64(frames)) }

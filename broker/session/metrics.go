@@ -41,7 +41,7 @@ func newInstruments(m *metrics.Session, limits *bounds.Limits) *instruments {
 
 // endings are the names of all reasons for which a session ends.
 func endings() []string {
-	names := []string{left.name, lost(nil).name}
+	names := []string{left.name, lost(nil).name, noSlot.name}
 	for _, reason := range wire.CloseReasons {
 		names = append(names, reason.Name)
 	}

@@ -338,6 +338,9 @@ func (s *Session) record(typ wire.MessageType, value, rest []byte) bool {
 	if first && typ != wire.TypeConnect && s.door.Authority != nil {
 		return s.refuse(wire.CloseConnectRequired) // W-31
 	}
+	if first && s.door.Authority == nil && !s.join() { // with a token, the family is known after CONNECT
+		return false
+	}
 	if typ == wire.TypeCorrelate {
 		return s.correlate(value, len(rest) == 0)
 	}

@@ -23,6 +23,10 @@ type Engine interface {
 	// Rest waits for a moment if work in the background may free space, and reports whether it has.
 	Rest() bool
 	Stats() Stats
+	// Usage returns the bytes that a family's data takes, including removed data whose space is not free yet.
+	Usage(family uint32) int64
+	// Shrink begins to free the space of a family's removed data, if that may exceed the room that the family has left.
+	Shrink(family uint32, room int64)
 }
 
 // Source is an engine or one moment of it.

@@ -12,7 +12,7 @@ import (
 // Memory returns an engine that keeps about size bytes in memory (ST-08).
 func Memory(size uint64) Engine {
 	less := func(a, b *pair) bool { return bytes.Compare(a.Key, b.Key) < 0 }
-	m := &memory{size: size, tree: btree.NewBTreeGOptions(less, btree.Options{NoLocks: true})}
+	m := &memory{size: size, usage: map[uint32]int64{}, tree: btree.NewBTreeGOptions(less, btree.Options{NoLocks: true})}
 	m.readable.Store(m.tree.Copy())
 	return m
 }
@@ -24,6 +24,7 @@ type memory struct {
 
 	mu        sync.Mutex
 	tree      *btree.BTreeG[*pair]
+	usage     map[uint32]int64 // used, by family
 	writes    uint64
 	snapshots []*memorySnapshot // the oldest first
 }
@@ -61,7 +62,7 @@ func (m *memory) apply(op Op) {
 	}
 	switch p := (&pair{op.Key, op.Value, m.writes}); op.Verb {
 	case Set:
-		m.used.Add(p.size())
+		m.count(p, p.size())
 		removed(m.tree.Set(p))
 	case Delete:
 		removed(m.tree.Delete(p))
@@ -81,9 +82,22 @@ func (m *memory) release(p *pair, snapshots []*memorySnapshot) {
 	if n := len(snapshots); n > 0 && p.write <= snapshots[n-1].writes {
 		snapshots[n-1].kept = append(snapshots[n-1].kept, p)
 	} else {
-		m.used.Add(-p.size())
+		m.count(p, -p.size())
 	}
 }
+
+func (m *memory) count(p *pair, bytes int64) {
+	m.used.Add(bytes)
+	m.usage[familyOf(p.Key)] += bytes
+}
+
+func (m *memory) Usage(family uint32) int64 {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.usage[family]
+}
+
+func (m *memory) Shrink(uint32, int64) {} // Apply has done it
 
 type memorySnapshot struct {
 	moment

@@ -57,6 +57,7 @@ type Store struct {
 	fail    func(error)
 	engine  Engine
 	cache   *cache
+	tenants tenants
 
 	closed        atomic.Pointer[string] // why nothing is accepted; nil while it serves
 	pending       atomic.Int64           // bytes
@@ -87,6 +88,7 @@ type Store struct {
 func New(limits *bounds.Limits, c clock.Clock, m *metrics.Storage, fail func(error)) *Store {
 	s := &Store{limits: limits, clock: c, metrics: m, fail: fail, writing: clock.Never, flushAt: clock.Never, snapshots: map[*Snapshot]clock.Instant{}}
 	s.work.L, s.copying, s.cache = &s.mu, make(chan struct{}, 1), newCache(limits.KVCacheBytes)
+	s.Divide(1, nil)
 	s.Refuse("the store is being opened")
 	return s
 }
@@ -126,11 +128,17 @@ func (s *Store) Fail(err error) {
 }
 
 // Refusal returns why a request is not accepted now, or the empty text. For Adding it may ask the file system, so the caller holds no lock.
+// It ignores quotas and shares; requests of a family ask Tenant.Refusal.
 func (s *Store) Refusal(need Need) string {
+	return s.refusal(need, s.pending.Load() > s.limits.StoragePendingBytesMax)
+}
+
+// refusal is Refusal; behind reports whether storage_pending_bytes_max leaves the caller no room.
+func (s *Store) refusal(need Need, behind bool) string {
 	switch reason := s.closed.Load(); {
 	case reason != nil:
 		return *reason
-	case need >= Removing && s.pending.Load() > s.limits.StoragePendingBytesMax:
+	case need >= Removing && behind:
 		return "storage behind: storage_pending_bytes_max is reached"
 	case need == Adding && s.full():
 		return "storage full: less than storage_reserve_bytes is free"
@@ -191,7 +199,9 @@ func reserveOf(limits *bounds.Limits, total uint64) uint64 {
 
 // Submit gives a change the next place in the one order (ST-02). It does not wait.
 func (s *Store) Submit(c Change) {
-	s.pending.Add(c.Batch.size())
+	size := c.Batch.size()
+	s.pending.Add(size)
+	s.tenants.queued.Add(c.Batch.Family(), size)
 	s.mu.Lock()
 	s.changes = append(s.changes, c)
 	s.submitted++
@@ -249,6 +259,7 @@ func (s *Store) write(group []Change, flush bool) {
 	s.apply(batches, flush || within == 0)
 	s.flushWithin(within)
 	s.account(bytes)
+	s.tenants.noteWritten(group)
 	for _, c := range group {
 		if c.Done != nil {
 			c.Done()

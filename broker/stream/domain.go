@@ -6,12 +6,12 @@ package stream
 
 import (
 	"context"
-	"sync/atomic"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/share"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/metrics"
@@ -24,12 +24,12 @@ type Domain struct {
 	*domain.Durable[*family]
 	metrics *metrics.Stream
 	rules   Rules
-	bytes   atomic.Int64 // S-36
+	bytes   *share.Pool // S-36
 }
 
 // New returns a domain without resources. errorForm is the setting stream_error_form.
 func New(env domain.Env, m *metrics.Stream, rules Rules, errorForm string) *Domain {
-	d := &Domain{metrics: m, rules: rules}
+	d := &Domain{metrics: m, rules: rules, bytes: share.NewPool(env.Limits.StreamBatchTotalBytesMax, env.Store.Families())}
 	d.Durable = domain.NewDurable(env, domain.Traits{
 		Notify: wire.TypeStreamNotify, Subscribed: func(id uint64) domain.Message { return &wire.StreamSubscribeReply{SubscriptionID: id} },
 		Cap: wire.CodeStreamSubscriptionLimit, NotAccepted: wire.CodeStreamBusy, Lost: wire.CodeStreamBackendError,

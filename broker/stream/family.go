@@ -160,8 +160,7 @@ func (f *family) append(a *appender, call peer.Call, expected uint64, rec record
 		f.Decline(s, call, wire.CodeStreamRecordTooLarge, "route, body and metadata exceed stream_record_bytes_max")
 	case int64(len(a.records)) >= f.Limits.StreamBatchEventsMax || int64(a.bytes+rec.size()) > f.Limits.StreamBatchBytesMax:
 		f.Decline(s, call, wire.CodeStreamRecordTooLarge, "the commit would exceed stream_batch_events_max or stream_batch_bytes_max")
-	case f.domain.bytes.Add(charge) > f.Limits.StreamBatchTotalBytesMax:
-		f.domain.bytes.Add(-charge)
+	case !f.domain.bytes.Take(f.Number, charge):
 		f.Decline(s, call, wire.CodeStreamBusy, "open append sessions have reached stream_batch_total_bytes_max")
 	default:
 		a.records.Set(store.StreamRecords.At(f.Number, a.route.Path(), a.next), rec)
@@ -278,7 +277,7 @@ func (f *family) announce(r *resource) {
 func (f *family) end(a *appender) {
 	delete(f.sessions[a.session.Number()], a.id)
 	f.idle.Remove(a)
-	f.domain.bytes.Add(-a.charged)
+	f.domain.bytes.Release(f.Number, a.charged)
 	if a.resource == nil {
 		f.fresh--
 		f.routeBytes -= int64(len(a.route.Text()))

@@ -26,6 +26,8 @@ type Slots struct {
 	// Unread, when set before the first connection, is called for each connection that is reset because its peer did not take what it
 	// was sent. It must not block.
 	Unread func()
+	// Addresses, when set before the first connection, limits the connections of each remote address.
+	Addresses *Addresses
 	// accepting holds the listeners that wait in Accept; they are called back when the last slot is taken.
 	accepting map[*Listener]struct{}
 	// unread holds the connections that are closed and whose peers may still take what they were sent, with the timers that reset them.
@@ -236,8 +238,9 @@ type Entry struct {
 	inOwn   *list.Element
 	evicted bool
 	evict   func()
-	slots   *Slots       // of the connection
-	holders atomic.Int32 // who needs the slot: the connection, and what outlasts it
+	slots   *Slots                 // of the connection
+	holders atomic.Int32           // who needs the slot: the connection, and what outlasts it
+	release atomic.Pointer[func()] // of OnRelease
 }
 
 // Keep makes the slot of the connection outlast it, until Release. It is called before the connection is closed.
@@ -246,7 +249,23 @@ func (e *Entry) Keep() { e.holders.Add(1) }
 // Release ends what Keep began. The last holder frees the slot.
 func (e *Entry) Release() {
 	if e.holders.Add(-1) == 0 {
+		e.released()
+		e.slots.Addresses.release(e.address)
 		e.slots.put()
+	}
+}
+
+// OnRelease has f called once, just before the slot is freed, or at once if it is free already.
+func (e *Entry) OnRelease(f func()) {
+	e.release.Store(&f)
+	if e.holders.Load() == 0 {
+		e.released()
+	}
+}
+
+func (e *Entry) released() {
+	if f := e.release.Swap(nil); f != nil {
+		(*f)()
 	}
 }
 
@@ -549,7 +568,12 @@ func (a *Accepted) once(closing func()) {
 // session. False: no slot is free, or the connection is closed; it then counts where it did.
 func (a *Accepted) Move(slots *Slots, preauth *Preauth) bool {
 	a.mu.Lock()
-	if a.closed || !slots.tryTake() {
+	if a.closed || !slots.Addresses.take(a.Entry.address) {
+		a.mu.Unlock()
+		return false
+	}
+	if !slots.tryTake() {
+		slots.Addresses.release(a.Entry.address)
 		a.mu.Unlock()
 		return false
 	}
@@ -651,6 +675,10 @@ func (l *Listener) Accept() (net.Conn, error) {
 		}
 		nc, err := l.Listener.Accept()
 		switch {
+		case err == nil && !l.slots.Addresses.take(addressOf(nc.RemoteAddr())):
+			l.slots.stopped(l)
+			_ = discard(nc) // a reset, so that the client reconnects later (C-26)
+			continue
 		case err == nil:
 			return l.admit(nc)
 		case errors.Is(err, net.ErrClosed):
@@ -675,6 +703,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 
 func (l *Listener) admit(nc net.Conn) (net.Conn, error) {
 	if !l.slots.take(l) {
+		l.slots.Addresses.release(addressOf(nc.RemoteAddr()))
 		_ = discard(nc) // W-37
 		return nil, net.ErrClosed
 	}

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"unsafe"
+
+	"github.com/fitzwire/fitz/broker/share"
 )
 
 // Size classes of pooled buffers. Each is four times the one before, so that a buffer is never larger than four times what
@@ -75,6 +77,8 @@ func PutBuffer(b []byte) {
 // Connections that wait keep what they hold, so all of them could wait for each other. Therefore a part of the budget is set
 // aside for one connection at a time, the one that asks for least: it always gets what it asks for until its message is
 // complete. A peer that has this place and does not send is ended by session_read_timeout_ms like every other.
+//
+// A family never waits within its share, and the unused shares of others count as taken.
 type Inbound struct {
 	ahead atomic.Int64 // buffers that count for read_ahead_buffers_max
 
@@ -82,6 +86,7 @@ type Inbound struct {
 	max      int64
 	reserved int64
 	used     int64
+	shares   *share.Pool // by claim.account
 	holder   *claim
 	waiting  []*claim
 	changed  func(bytes int64)
@@ -92,7 +97,15 @@ type Inbound struct {
 func NewInbound(maxBytes, message int64, changed func(bytes int64)) *Inbound {
 	// The connection that has the reserve holds its old and its new buffer while it grows.
 	reserved := min(2*message, maxBytes/2)
-	return &Inbound{max: maxBytes, reserved: reserved, changed: changed}
+	return &Inbound{max: maxBytes, reserved: reserved, shares: share.NewPool(maxBytes, 1), changed: changed}
+}
+
+// Divide gives each of several families a share, and one more to the connections without a family: a
+// CONNECT needs a buffer too. It is called before the first connection.
+func (in *Inbound) Divide(families uint32) {
+	if families > 1 {
+		in.shares = share.NewPool(in.max, families+1)
+	}
 }
 
 // Used returns the number of bytes in receive buffers.
@@ -108,7 +121,22 @@ type claim struct {
 	held    int64
 	asks    int64
 	granted chan struct{}
+	family  uint32 // 0 until it is known
 	aborted bool
+}
+
+// account is the number of the claim's share.
+func (c *claim) account() uint32 { return c.family + 1 }
+
+// setFamily moves the claim, with what it holds, to a family's share.
+func (c *claim) setFamily(family uint32) {
+	in := c.in
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.shares.Release(c.account(), c.held)
+	c.family = family
+	in.shares.Add(c.account(), c.held)
+	in.wake()
 }
 
 // take asks for n more bytes and waits until they are granted. False: the claim was aborted. pause and resume are called
@@ -140,16 +168,19 @@ func (c *claim) take(n int64, pause, resume func()) bool {
 
 // grant gives n bytes to c if it may have them now. The lock is held.
 func (in *Inbound) grant(c *claim, n int64) bool {
-	switch {
-	case in.holder == c && in.used+n <= in.max:
-	case in.used+2*n <= in.max-in.reserved:
-	case in.holder == nil && in.used+n <= in.max:
+	own, others := in.shares.Unused(c.account())
+	switch taken := in.used + others; {
+	case n <= own && in.used+n <= in.max:
+	case in.holder == c && taken+n <= in.max:
+	case taken+2*n <= in.max-in.reserved:
+	case in.holder == nil && taken+n <= in.max:
 		in.holder = c
 	default:
 		return false
 	}
 	in.used += n
 	c.held += n
+	in.shares.Add(c.account(), n)
 	in.tell()
 	return true
 }
@@ -168,6 +199,7 @@ func (c *claim) give(n int64, done bool) {
 	defer in.mu.Unlock()
 	in.used -= n
 	c.held -= n
+	in.shares.Release(c.account(), n)
 	if done && in.holder == c {
 		in.holder = nil
 	}
@@ -181,9 +213,13 @@ func (in *Inbound) wake() {
 		return
 	}
 	slices.SortStableFunc(in.waiting, func(a, b *claim) int { return int(a.asks - b.asks) })
-	for len(in.waiting) > 0 && in.grant(in.waiting[0], in.waiting[0].asks) {
-		in.leave(in.waiting[0])
-	}
+	in.waiting = slices.DeleteFunc(in.waiting, func(c *claim) bool { // a larger request may fit its family's share
+		granted := in.grant(c, c.asks)
+		if granted {
+			close(c.granted)
+		}
+		return granted
+	})
 }
 
 // leave takes a claim out of the line. The lock is held.

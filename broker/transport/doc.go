@@ -79,6 +79,8 @@ type Conn interface {
 	// have arrived already included. It is called before the first read, or by the reading goroutine between two calls of ReadMessage to
 	// raise the bound.
 	SetMaxMessage(n int)
+	// SetFamily charges the receive buffer to a family's share. The reading goroutine calls it.
+	SetFamily(family uint32)
 	// HeaderSize is the number of bytes that the transport puts before a payload of that length.
 	HeaderSize(payload int) int
 	// AppendHeader appends those bytes.

@@ -203,6 +203,9 @@ func (c *tcpConn) Transport() string { return TCP }
 // SetMaxMessage is part of Conn.
 func (c *tcpConn) SetMaxMessage(n int) { c.max = n }
 
+// SetFamily is part of Conn.
+func (c *tcpConn) SetFamily(family uint32) { c.buf.claim.setFamily(family) }
+
 func (c *tcpConn) HeaderSize(int) int { return prefixSize }
 
 func (c *tcpConn) AppendHeader(dst []byte, payload int) []byte {

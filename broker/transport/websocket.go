@@ -208,6 +208,9 @@ func (c *wsConn) Transport() string { return WebSocket }
 // SetMaxMessage is part of Conn.
 func (c *wsConn) SetMaxMessage(n int) { c.heads.max = n }
 
+// SetFamily is part of Conn.
+func (c *wsConn) SetFamily(family uint32) { c.buf.claim.setFamily(family) }
+
 // receive reads for the frame parser, up to a head that it must not see.
 func (c *wsConn) receive(p []byte) (int, error) {
 	if c.refused != nil {

@@ -79,6 +79,7 @@ func (g boundsGen) table() {
 		jen.Id("Minus").Index().String().Comment("fields whose byte length is taken off"),
 		jen.Id("Unit").String(),
 		jen.Id("Scope").String(),
+		jen.Id("Share").Bool().Comment("every family has a guaranteed share of it"),
 		jen.Id("ChosenBy").Id("Chooser"),
 		jen.Id("OperatorMayChange").Bool(),
 		jen.Id("Reaction").Id("Reaction"),
@@ -108,6 +109,7 @@ func (g boundsGen) row(b *model.Bound) *pairs {
 	}
 	p.text("Unit", b.Unit)
 	p.text("Scope", b.Scope)
+	p.flag("Share", b.Share)
 	p.add("ChosenBy", jen.Id("Chooser"+g.exported(b.ChosenBy)))
 	p.flag("OperatorMayChange", b.OperatorMayChange)
 	p.add("Reaction", jen.Id("Reaction"+g.exported(b.Reaction)))

@@ -122,6 +122,8 @@ func (l *loader) bounds() []*model.Bound {
 			Minus:             v.get("minus").strings(),
 			Unit:              v.get("unit").str(),
 			Scope:             v.get("scope").str(),
+			Share:             v.get("share").boolean(),
+			NoShare:           v.get("no_share").get("because").str(),
 			ChosenBy:          v.get("chosen_by").str(),
 			OperatorMayChange: v.get("operator_may_change").boolean(),
 			Reaction:          v.get("reaction").str(),

@@ -67,6 +67,8 @@ type Bound struct {
 	Least             int64    // that an operator may set
 	Minus             []string // fields whose byte length is taken off
 	Unit, Scope       string
+	Share             bool   // every family has a guaranteed share of it
+	NoShare           string // why a broker-wide limit needs no shares
 	ChosenBy          string // peer or local
 	OperatorMayChange bool
 	Reaction          string

@@ -561,7 +561,11 @@ func (g pages) presenceWords(f *descriptor.Field) string {
 type limitsDoc struct {
 	head
 	Bounds []boundDoc
+	Shares []shareDoc
 }
+
+// shareDoc is a broker-wide limit that a client can fill. Reason is empty if it has shares.
+type shareDoc struct{ Name, Reason string }
 
 type boundDoc struct {
 	Name, Default, Unit, Scope, ChosenBy, Beyond, Reaction, Because string
@@ -579,6 +583,9 @@ func (g pages) limits() limitsDoc {
 			def += ", from " + grouped(b.Least)
 		}
 		out.Bounds = append(out.Bounds, boundDoc{b.Name, def, b.Unit, b.Scope, b.ChosenBy, b.Beyond, strings.ReplaceAll(b.Reaction, "_", " "), b.Because, b.OperatorMayChange})
+		if b.Share || b.NoShare != "" {
+			out.Shares = append(out.Shares, shareDoc{b.Name, b.NoShare})
+		}
 	}
 	return out
 }

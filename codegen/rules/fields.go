@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/big"
 	"slices"
+	"strings"
 
 	"github.com/fitzwire/fitz/codegen/model"
 )
@@ -15,6 +16,7 @@ var fieldRules = []Rule{
 	{"BOUND_NEEDLESS", "Only what varies in size has a bound.", boundNeedless},
 	{"BOUND_UNKNOWN", "Every bound that is named exists.", boundUnknown},
 	{"BOUND_REACTION", "What a peer chooses has a reaction, and only a refusal has codes (invariant 13).", boundReactions},
+	{"BOUND_SHARE", "A broker-wide limit that a peer can fill has shares for families, or a reason why not (invariant 13).", boundShares},
 	{"BOUND_MINUS", "A bound that shrinks by other fields is used beside them.", boundMinus},
 	{"FIELD_ORDER", "Nothing follows a rest or an open list, and only further tails follow a tail.", fieldOrder},
 	{"FIELD_WHEN", "What decides whether a field is present was decoded before and is always there.", fieldWhen},
@@ -129,6 +131,20 @@ func boundReactions(c *checker) {
 		}
 		if len(b.Codes) > 0 && b.Reaction != "refuse" {
 			c.add(b.Where("codes"), fmt.Sprintf("the reaction of %s is %s, which answers no code", b.Name, b.Reaction), "remove the codes or refuse")
+		}
+	}
+}
+
+func boundShares(c *checker) {
+	for _, b := range c.spec.Bounds {
+		fillable := strings.HasPrefix(b.Scope, "broker") && b.ChosenBy == "peer"
+		switch {
+		case fillable && !b.Share && b.NoShare == "":
+			c.add(b.Where("scope"), fmt.Sprintf("one family can use all of %s", b.Name), "add share: true, or no_share with the reason")
+		case b.Share && b.NoShare != "":
+			c.add(b.Where("no_share"), fmt.Sprintf("%s has both shares and a reason against them", b.Name), "remove one")
+		case !fillable && (b.Share || b.NoShare != ""):
+			c.add(b.Where("scope"), fmt.Sprintf("%s is not a broker-wide limit that a peer fills", b.Name), "remove share and no_share")
 		}
 	}
 }

@@ -50,8 +50,8 @@ func metricNames(c *checker) {
 	})
 }
 
-// peerChosen is labels whose values a peer could make up without end.
-var peerChosen = []string{"route", "selector", "pattern", "owner", "owner_id", "session", "session_id", "incarnation", "key", "token", "address", "subscription", "subscription_id", "family", "service_name", "sdk_name", "client"}
+// peerChosen is labels whose values a peer could make up without end. A family is not one: the operator configures them.
+var peerChosen = []string{"route", "selector", "pattern", "owner", "owner_id", "session", "session_id", "incarnation", "key", "token", "address", "subscription", "subscription_id", "service_name", "sdk_name", "client"}
 
 func metricLabels(c *checker) {
 	c.eachMetric(func(m *model.Metric) {

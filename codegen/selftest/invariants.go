@@ -115,6 +115,7 @@ var breakers = map[string]breaker{
 	"BOUND_MISSING":     {"domains", `(type: string), bound: \w+`, `${1}`},
 	"BOUND_UNKNOWN":     {"domains", `(type: string, bound: \w+)`, `${1}_gone`},
 	"BOUND_REACTION":    {"bounds", `(chosen_by: peer,(?: operator_may_change: true,)?) reaction: \w+`, `${1} reaction: none`},
+	"BOUND_SHARE":       {"bounds", ` share: true,`, ``},
 	"CAPABILITY_LEAK":   {"domains", `role: registration`, `role: capability`},
 	"FIELD_ORDER":       {"domains", `(?m)^(.*presence: tail.*)$`, "${1}\n      - {name: behind_the_tail, type: u8, doc: Not possible.}"},
 	"SIZE_SENT":         {"bounds", `(?s)(list_page_bytes_max:\s+\{default: )\d+`, `${1}9999999`},

@@ -523,6 +523,15 @@ var RpcError = class extends ServerError {
 var ScheduleError = class extends ServerError {
   static class = "ScheduleError";
 };
+var CommitError = class extends ServerError {
+  static class = "CommitError";
+};
+var KvVersionConflictError = class extends KvError {
+  static class = "KvVersionConflict";
+};
+var StorageCorruptError = class extends ServerError {
+  static class = "StorageCorrupt";
+};
 var SelectorInvalidError = class extends ServerError {
   static class = "SelectorInvalid";
 };
@@ -577,6 +586,7 @@ var refusals = {
   1012: { code: "kv.invalid_subscription_pattern", type: SelectorInvalidError, retry: "never", outcome: "rejected" },
   1013: { code: "kv.subscription_limit", type: SubscriptionLimitError, retry: "never", outcome: "rejected" },
   1014: { code: "kv.busy", type: BrokerUnavailableError, retry: "backoff", outcome: "rejected" },
+  1015: { code: "kv.version_conflict", type: KvVersionConflictError, retry: "never", outcome: "rejected" },
   2001: { code: "stream.concurrency_conflict", type: StreamError, retry: "never", outcome: "rejected" },
   2002: { code: "stream.session_already_active", type: StreamError, retry: "never", outcome: "rejected" },
   2003: { code: "stream.session_not_found", type: StreamError, retry: "never", outcome: "rejected" },
@@ -590,6 +600,8 @@ var refusals = {
   2012: { code: "stream.backend_error", type: StreamError, retry: "never", outcome: "unknown" },
   2013: { code: "stream.record_too_large", type: StreamError, retry: "never", outcome: "rejected" },
   2014: { code: "stream.busy", type: BrokerUnavailableError, retry: "backoff", outcome: "rejected" },
+  2015: { code: "stream.log_replaced", type: StreamError, retry: "never", outcome: "rejected" },
+  2016: { code: "stream.records_removed", type: StreamError, retry: "never", outcome: "rejected" },
   3001: { code: "notice.invalid_route", type: NoticeError, retry: "never", outcome: "rejected" },
   3002: { code: "notice.invalid_pattern", type: SelectorInvalidError, retry: "never", outcome: "rejected" },
   3003: { code: "notice.subscription_limit", type: SubscriptionLimitError, retry: "never", outcome: "rejected" },
@@ -645,7 +657,13 @@ var refusals = {
   7009: { code: "schedule.unauthorized", type: UnauthorizedError, retry: "never", outcome: "rejected" },
   7010: { code: "schedule.backend_error", type: BrokerUnavailableError, retry: "backoff", outcome: "rejected" },
   7011: { code: "schedule.timeout", type: ScheduleError, retry: "never", outcome: "unknown" },
+  8001: { code: "commit.bad_request", type: CommitError, retry: "never", outcome: "rejected" },
+  8002: { code: "commit.busy", type: BrokerUnavailableError, retry: "backoff", outcome: "rejected" },
+  8003: { code: "commit.backend_error", type: CommitError, retry: "never", outcome: "unknown" },
+  8004: { code: "commit.fenced", type: LeaseFencedError, retry: "never", outcome: "rejected" },
+  8009: { code: "commit.unauthorized", type: UnauthorizedError, retry: "never", outcome: "rejected" },
   9001: { code: "request.cancelled", type: RequestCancelledError, retry: "never", outcome: "rejected" },
+  9002: { code: "storage.corrupt", type: StorageCorruptError, retry: "never", outcome: "rejected" },
   9101: { code: "sub.slow_consumer", type: SubscriptionLostError, retry: "immediate", outcome: "" },
   9102: { code: "sub.broker_error", type: SubscriptionLostError, retry: "backoff", outcome: "" },
   9201: { code: "goaway.shutdown", type: ConnectionDrainingError, retry: "reconnect", outcome: "" },
@@ -679,7 +697,8 @@ var domainErrors = {
   queue: QueueError,
   lease: LeaseError,
   rpc: RpcError,
-  schedule: ScheduleError
+  schedule: ScheduleError,
+  commit: CommitError
 };
 
 // ../../generated/typescript/src/operation.ts
@@ -1250,7 +1269,11 @@ var Capability = {
   /** Schedules with a queue, and occurrences with their due time. */
   scheduleJobs: 1048576,
   /** A cancelled RPC handler that runs on keeps its credit and does not cost its session. */
-  slowHandlers: 2097152
+  slowHandlers: 2097152,
+  /** KV and stream operations in one request, with versions, expiry and waiting. */
+  oneRequest: 4194304,
+  /** One commit across keyspaces, streams and queues. */
+  commits: 8388608
 };
 function decodeRefusal(value) {
   return readRefusal(value, [[1, true], [1, false], [2, true]], errorMessageMax);
@@ -1463,7 +1486,7 @@ function textOf(problem) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.1.0";
-var specFingerprint = 0x948ac9cc0d661cb6n;
+var specFingerprint = 0x934e508243e61eaan;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -3273,6 +3296,9 @@ var classes = {
   109: "request",
   110: "request",
   111: "push",
+  112: "request",
+  113: "request",
+  114: "request",
   200: "request",
   202: "request",
   203: "request",
@@ -3294,6 +3320,7 @@ var classes = {
   244: "push",
   245: "control",
   246: "control",
+  247: "control",
   300: "request",
   301: "request",
   302: "push",
@@ -3325,6 +3352,11 @@ var classes = {
   607: "request",
   608: "request",
   609: "push",
+  610: "request",
+  611: "request",
+  612: "request",
+  613: "request",
+  614: "request",
   700: "request",
   701: "request",
   702: "request",
@@ -3335,7 +3367,8 @@ var classes = {
   707: "request",
   708: "request",
   709: "request",
-  710: "push"
+  710: "push",
+  800: "request"
 };
 function recordClass(type) {
   return classes[type];

@@ -44,6 +44,9 @@ type engine struct {
 	manifestBytes atomic.Uint64
 	running       atomic.Bool // errors are not returned by the start any more
 
+	meter    meter
+	shrinker shrinker
+
 	aio      aio
 	shared   atomic.Bool // the last write has several changes
 	blocking atomic.Bool // the last flush of such a write was made without aio
@@ -59,6 +62,9 @@ func (e *engine) Apply(batches []store.Batch, flush bool) error {
 	err := errors.Join(b.Merge(tallyKey, tally{1, e.writes}.encode(), nil), e.add(b, batches))
 	if err == nil {
 		err = e.commit(b, flush)
+	}
+	if err == nil && e.meter.count(batches) {
+		e.startShrinking()
 	}
 	if err == nil && flush && e.witness != nil {
 		err = e.witness.write(e.format, e.writes)
@@ -165,6 +171,7 @@ func (e *engine) Close() (err error) {
 	if e.reclaim != nil && !e.reclaim.Stop() {
 		e.reclaiming.Lock()
 	}
+	e.shrinker.close()
 	e.aio.close()
 	if e.db != nil {
 		err = e.db.Close()

@@ -255,6 +255,9 @@ func (e *engine) tuning(readOnly bool) *pebble.Options {
 		FlushDelayDeleteRange: reclaimDelay, MaxOpenFiles: bounds.StorageOpenFilesMax, DisableTableStats: readOnly,
 		EventListener: &pebble.EventListener{
 			WriteStallBegin: func(pebble.WriteStallBeginInfo) { e.stalls.Add(1) },
+			FlushBegin:      func(pebble.FlushInfo) { e.meter.flushBegins() },
+			FlushEnd:        func(pebble.FlushInfo) { e.meter.flushEnds() },
+			CompactionEnd:   func(pebble.CompactionInfo) { e.meter.filesChanged() },
 			BackgroundError: e.backgroundError,
 			DataCorruption: func(info pebble.DataCorruptionInfo) {
 				if e.running.Load() {

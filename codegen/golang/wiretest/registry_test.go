@@ -54,7 +54,7 @@ func TestSetLimits(t *testing.T) {
 		if err := limits.Set(b.Name, b.Least); b.OperatorMayChange && err != nil {
 			t.Error(err)
 		}
-		if b.Least == 0 && b.OperatorMayChange && !slices.Contains([]string{"heartbeat_ms", "queue_loss_window_ms", "queue_attempts_max"}, b.Name) { // W-66, Q-17, Q-18
+		if b.Least == 0 && b.OperatorMayChange && !slices.Contains([]string{"heartbeat_ms", "queue_loss_window_ms", "queue_attempts_max", "connections_per_address_max"}, b.Name) { // W-66, Q-17, Q-18, A-28
 			t.Errorf("%s can be 0", b.Name)
 		}
 	}

@@ -43,6 +43,8 @@ type Status struct {
 	Stream StreamStatus `json:"stream"`
 	// That domain's totals.
 	Schedule ScheduleStatus `json:"schedule"`
+	// Every configured family, by its number.
+	Tenants []Tenant `json:"tenants"`
 	// The process's limits and their current use.
 	Bounds []BoundUse `json:"bounds"`
 }
@@ -119,6 +121,20 @@ type Family struct {
 	Subscriptions uint64 `json:"subscriptions"`
 	// Bytes that count for lease_family_bytes_max.
 	ChargedBytes uint64 `json:"charged_bytes"`
+}
+
+// Tenant is an object: what one family uses of the broker.
+type Tenant struct {
+	// Its number.
+	Family uint32 `json:"family"`
+	// Its connections and retained sessions, which count for connections_max.
+	Connections uint64 `json:"connections"`
+	// Space that its data takes. On disk this is an estimate.
+	StorageBytes uint64 `json:"storage_bytes"`
+	// Its storage_quota, or 0 if it has none.
+	StorageQuotaBytes uint64 `json:"storage_quota_bytes"`
+	// Why this family cannot add data: its quota, or space that is reserved for other families.
+	StorageProblem string `json:"storage_problem,omitempty"`
 }
 
 // BoundUse is an object: one limit of the process.

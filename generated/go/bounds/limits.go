@@ -16,6 +16,7 @@ type Limits struct {
 	InboundTotalBytesMax           int64 // receive buffer bytes
 	HTTPHeaderBytesMax             int64 // bytes
 	ConnectionsMax                 int64 // connections, and sessions whose leases outlast theirs
+	ConnectionsPerAddressMax       int64 // connections as for connections_max, 0 for no limit
 	ConnectWaitMs                  int64 // ms
 	SessionInFlightMax             int64 // executing requests
 	SessionMalformedMax            int64 // malformed requests
@@ -166,6 +167,7 @@ func Default() Limits {
 		InboundTotalBytesMax:           InboundTotalBytesMax,
 		HTTPHeaderBytesMax:             HTTPHeaderBytesMax,
 		ConnectionsMax:                 ConnectionsMax,
+		ConnectionsPerAddressMax:       ConnectionsPerAddressMax,
 		ConnectWaitMs:                  ConnectWaitMs,
 		SessionInFlightMax:             SessionInFlightMax,
 		SessionMalformedMax:            SessionMalformedMax,
@@ -356,6 +358,8 @@ func (l *Limits) field(name string) *int64 {
 		return &l.HTTPHeaderBytesMax
 	case "connections_max":
 		return &l.ConnectionsMax
+	case "connections_per_address_max":
+		return &l.ConnectionsPerAddressMax
 	case "connect_wait_ms":
 		return &l.ConnectWaitMs
 	case "session_in_flight_max":

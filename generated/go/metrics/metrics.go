@@ -23,6 +23,21 @@ type Broker struct {
 	ConnectionsLimit prometheus.Gauge
 	// AcceptPausesTotal is fitz_accept_pauses_total: times that connections_max was reached and accepting paused.
 	AcceptPausesTotal prometheus.Counter
+	// AddressRefusalsTotal is fitz_address_refusals_total: connections reset because their address had reached
+	// connections_per_address_max.
+	AddressRefusalsTotal prometheus.Counter
+	// FamilyConnections is fitz_family_connections: connections and retained sessions of a family, which count for its
+	// share of connections_max; labels: family.
+	FamilyConnections *prometheus.GaugeVec
+	// FamilyStorageBytes is fitz_family_storage_bytes: space that a family's data takes. On disk this is an estimate;
+	// labels: family.
+	FamilyStorageBytes *prometheus.GaugeVec
+	// FamilyStorageQuotaBytes is fitz_family_storage_quota_bytes: a family's storage_quota, or 0 if it has none; labels:
+	// family.
+	FamilyStorageQuotaBytes *prometheus.GaugeVec
+	// FamilyStorageFull is fitz_family_storage_full: 1 while a family cannot add data because of its quota, or because the
+	// remaining space is reserved for other families; labels: family.
+	FamilyStorageFull *prometheus.GaugeVec
 	// AcceptFailuresTotal is fitz_accept_failures_total: failed accept calls, for example when file descriptors run out;
 	// labels: listener.
 	AcceptFailuresTotal *prometheus.CounterVec
@@ -47,18 +62,23 @@ type Broker struct {
 func NewBroker(reg prometheus.Registerer) *Broker {
 	factory := promauto.With(reg)
 	return &Broker{
-		BuildInfo:             factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_build_info", Help: "Build information as labels; the value is always 1."}, []string{"version", "commit", "spec"}),
-		StartTimeSeconds:      factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_start_time_seconds", Help: "Unix time at which the broker started."}),
-		Ready:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_ready", Help: "1 while the broker accepts new sessions, and 0 during startup and shutdown."}),
-		Connections:           factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_connections", Help: "Connections and retained sessions, which count for connections_max."}),
-		ConnectionsLimit:      factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_connections_limit", Help: "The setting connections_max, or less if the OS allows too few file descriptors. At the limit, new connections wait in the listen backlog."}),
-		AcceptPausesTotal:     factory.NewCounter(prometheus.CounterOpts{Name: "fitz_accept_pauses_total", Help: "Times that connections_max was reached and accepting paused."}),
-		AcceptFailuresTotal:   factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_accept_failures_total", Help: "Failed accept calls, for example when file descriptors run out."}, []string{"listener"}),
-		PreauthEvictionsTotal: factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_preauth_evictions_total", Help: "Connections evicted before their first complete record, by the limit reached."}, []string{"bound"}),
-		UnreadResetsTotal:     factory.NewCounter(prometheus.CounterOpts{Name: "fitz_unread_resets_total", Help: "Closed connections that were reset because the peer did not read or close."}),
-		LogDroppedLinesTotal:  factory.NewCounter(prometheus.CounterOpts{Name: "fitz_log_dropped_lines_total", Help: "Log lines dropped because the reader was gone or too slow."}),
-		UpgradeRefusalsTotal:  factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_upgrade_refusals_total", Help: "Rejected WebSocket upgrades, by reason origin or handshake."}, []string{"reason"}),
-		AdminRefusalsTotal:    factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_admin_refusals_total", Help: "Admin requests rejected before routing, by reason host, origin or token."}, []string{"reason"}),
+		BuildInfo:               factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_build_info", Help: "Build information as labels; the value is always 1."}, []string{"version", "commit", "spec"}),
+		StartTimeSeconds:        factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_start_time_seconds", Help: "Unix time at which the broker started."}),
+		Ready:                   factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_ready", Help: "1 while the broker accepts new sessions, and 0 during startup and shutdown."}),
+		Connections:             factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_connections", Help: "Connections and retained sessions, which count for connections_max."}),
+		ConnectionsLimit:        factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_connections_limit", Help: "The setting connections_max, or less if the OS allows too few file descriptors. At the limit, new connections wait in the listen backlog."}),
+		AcceptPausesTotal:       factory.NewCounter(prometheus.CounterOpts{Name: "fitz_accept_pauses_total", Help: "Times that connections_max was reached and accepting paused."}),
+		AddressRefusalsTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_address_refusals_total", Help: "Connections reset because their address had reached connections_per_address_max."}),
+		FamilyConnections:       factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_connections", Help: "Connections and retained sessions of a family, which count for its share of connections_max."}, []string{"family"}),
+		FamilyStorageBytes:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_storage_bytes", Help: "Space that a family's data takes. On disk this is an estimate."}, []string{"family"}),
+		FamilyStorageQuotaBytes: factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_storage_quota_bytes", Help: "A family's storage_quota, or 0 if it has none."}, []string{"family"}),
+		FamilyStorageFull:       factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_storage_full", Help: "1 while a family cannot add data because of its quota, or because the remaining space is reserved for other families."}, []string{"family"}),
+		AcceptFailuresTotal:     factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_accept_failures_total", Help: "Failed accept calls, for example when file descriptors run out."}, []string{"listener"}),
+		PreauthEvictionsTotal:   factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_preauth_evictions_total", Help: "Connections evicted before their first complete record, by the limit reached."}, []string{"bound"}),
+		UnreadResetsTotal:       factory.NewCounter(prometheus.CounterOpts{Name: "fitz_unread_resets_total", Help: "Closed connections that were reset because the peer did not read or close."}),
+		LogDroppedLinesTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_log_dropped_lines_total", Help: "Log lines dropped because the reader was gone or too slow."}),
+		UpgradeRefusalsTotal:    factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_upgrade_refusals_total", Help: "Rejected WebSocket upgrades, by reason origin or handshake."}, []string{"reason"}),
+		AdminRefusalsTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_admin_refusals_total", Help: "Admin requests rejected before routing, by reason host, origin or token."}, []string{"reason"}),
 	}
 }
 

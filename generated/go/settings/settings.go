@@ -374,6 +374,13 @@ var (
 		Doc:     "Directory of the data. Without it, STATE_DIRECTORY of systemd, else ./fitz-data.",
 		Aliases: []string{"FITZ_STORAGE_PATH"},
 	}
+	SettingStorageQuota = Setting{
+		Name: "storage_quota",
+		Type: "text_map",
+		Flag: "storage-quota",
+		Env:  "FITZ_STORAGE_QUOTA",
+		Doc:  "Storage quota by family number, such as 2=10GiB. The name default applies to all other families, and the value off means no quota.",
+	}
 	SettingStreamRetention = Setting{
 		Name: "stream_retention",
 		Type: "text_map",
@@ -447,6 +454,7 @@ var All = []Setting{
 	SettingWebsocketOrigins,
 	SettingStorage,
 	SettingDataDir,
+	SettingStorageQuota,
 	SettingStreamRetention,
 	SettingStreamErrorForm,
 	SettingLogLevel,

@@ -2,6 +2,7 @@
 package overview
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -45,6 +46,7 @@ func Lines(s *adminapi.Status) []string {
 		}
 		lines = append(lines, append(display.Table(rows), "")...)
 	}
+	lines = append(lines, tenants(s.Tenants)...)
 	rows = [][]string{{"BOUND", "USED", "LIMIT", "SHARE"}}
 	for _, b := range s.Bounds {
 		used, limit := number(b.Used), number(b.Limit)
@@ -54,6 +56,23 @@ func Lines(s *adminapi.Status) []string {
 		rows = append(rows, []string{display.Text(b.Name), used, limit, share(b.Used, b.Limit)})
 	}
 	return append(lines, display.Table(rows)...)
+}
+
+// tenants shows what each family uses. A single family without a quota would only repeat the totals.
+func tenants(all []adminapi.Tenant) []string {
+	if len(all) == 0 || len(all) == 1 && all[0].StorageQuotaBytes == 0 {
+		return nil
+	}
+	rows := [][]string{{"FAMILY", "CONNECTIONS", "STORED", "QUOTA", "PROBLEM"}}
+	for _, t := range all {
+		quota := "-"
+		if t.StorageQuotaBytes > 0 {
+			quota = display.Size(t.StorageQuotaBytes)
+		}
+		problem := cmp.Or(display.Text(t.StorageProblem), "-")
+		rows = append(rows, []string{number(uint64(t.Family)), number(t.Connections), display.Size(t.StorageBytes), quota, problem})
+	}
+	return append(display.Table(rows), "")
 }
 
 // store describes the store. One without files has no file system to speak of.

@@ -40,6 +40,9 @@ pub const HTTP_HEADER_BYTES_MAX: u64 = 16384;
 /// Connections, and sessions whose leases outlast theirs, per broker.
 pub const CONNECTIONS_MAX: u64 = 10000;
 
+/// Connections as for connections_max, 0 for no limit, per address.
+pub const CONNECTIONS_PER_ADDRESS_MAX: u64 = 0;
+
 /// Connections, per admin interface.
 pub const ADMIN_CONNECTIONS_MAX: u64 = 192;
 
@@ -416,7 +419,7 @@ pub const STORAGE_FLUSH_MS: u64 = 100;
 /// Bytes free, at most a tenth of the file system, per broker.
 pub const STORAGE_RESERVE_BYTES: u64 = 1073741824;
 
-/// Bytes, per storage memory.
+/// Bytes, per broker with storage in memory.
 pub const STORAGE_MEMORY_BYTES_MAX: u64 = 1073741824;
 
 /// Bytes accepted and not written, per broker.

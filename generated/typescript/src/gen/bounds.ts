@@ -39,6 +39,9 @@ export const httpHeaderBytesMax = 16384;
 /** Connections, and sessions whose leases outlast theirs, per broker. */
 export const connectionsMax = 10000;
 
+/** Connections as for connections_max, 0 for no limit, per address. */
+export const connectionsPerAddressMax = 0;
+
 /** Connections, per admin interface. */
 export const adminConnectionsMax = 192;
 
@@ -417,7 +420,7 @@ export const storageFlushMs = 100;
 /** Bytes free, at most a tenth of the file system, per broker. */
 export const storageReserveBytes = 1073741824;
 
-/** Bytes, per storage memory. */
+/** Bytes, per broker with storage in memory. */
 export const storageMemoryBytesMax = 1073741824;
 
 /** Bytes accepted and not written, per broker. */

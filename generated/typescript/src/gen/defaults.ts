@@ -3,7 +3,7 @@
 import type { Backoff } from '../operation.js';
 
 export const specVersion = '0.1.0';
-export const specFingerprint = 0x1125334b270a7666n;
+export const specFingerprint = 0x934e508243e61eaan;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

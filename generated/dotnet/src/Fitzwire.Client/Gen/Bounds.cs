@@ -44,6 +44,9 @@ internal static class Bounds
     /// <summary>Connections, and sessions whose leases outlast theirs, per broker.</summary>
     public const int ConnectionsMax = 10000;
 
+    /// <summary>Connections as for connections_max, 0 for no limit, per address.</summary>
+    public const int ConnectionsPerAddressMax = 0;
+
     /// <summary>Connections, per admin interface.</summary>
     public const int AdminConnectionsMax = 192;
 
@@ -424,7 +427,7 @@ internal static class Bounds
     /// <summary>Bytes free, at most a tenth of the file system, per broker.</summary>
     public const int StorageReserveBytes = 1073741824;
 
-    /// <summary>Bytes, per storage memory.</summary>
+    /// <summary>Bytes, per broker with storage in memory.</summary>
     public const int StorageMemoryBytesMax = 1073741824;
 
     /// <summary>Bytes accepted and not written, per broker.</summary>

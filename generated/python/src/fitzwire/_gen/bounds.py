@@ -44,6 +44,9 @@ HTTP_HEADER_BYTES_MAX: Final = 16384
 CONNECTIONS_MAX: Final = 10000
 """Connections, and sessions whose leases outlast theirs, per broker."""
 
+CONNECTIONS_PER_ADDRESS_MAX: Final = 0
+"""Connections as for connections_max, 0 for no limit, per address."""
+
 ADMIN_CONNECTIONS_MAX: Final = 192
 """Connections, per admin interface."""
 
@@ -422,7 +425,7 @@ STORAGE_RESERVE_BYTES: Final = 1073741824
 """Bytes free, at most a tenth of the file system, per broker."""
 
 STORAGE_MEMORY_BYTES_MAX: Final = 1073741824
-"""Bytes, per storage memory."""
+"""Bytes, per broker with storage in memory."""
 
 STORAGE_PENDING_BYTES_MAX: Final = 268435456
 """Bytes accepted and not written, per broker."""
