@@ -50,14 +50,15 @@ func New(env domain.Env, m *metrics.Queue, seed [32]byte) *Domain {
 const idBlock = 1 << 16
 
 // nextIDs returns the first of n consecutive ids that no crash brings back: the change that has them is done after the flush of
-// their block.
+// their block. After a restore they begin above the ids that were issued since the backup (ST-31).
 func (d *Domain) nextIDs(n int) uint64 {
 	d.ids.Lock()
 	defer d.ids.Unlock()
-	first := d.lastID + 1
-	d.lastID += uint64(n)
+	floor := d.Store.CounterFloor()
+	first := max(d.lastID, floor) + 1
+	d.lastID = first + uint64(n) - 1
 	if d.lastID > d.idLimit {
-		d.idLimit += idBlock
+		d.idLimit = max(d.idLimit, floor) + idBlock
 		var batch store.Batch
 		batch.Set(store.QueueIDs.Key(1, "", nil), store.AppendNumbers(nil, d.idLimit))
 		d.Store.Submit(store.Change{Batch: batch})

@@ -43,6 +43,7 @@ type Stats struct {
 	Kind                 string // value of the setting storage
 	Bytes, Files, Stalls uint64
 	FlushBlocking        bool // a thread has waited for the last flush of several changes
+	ReadOnly             bool // it is open only to be checked
 }
 
 // Verb is what an Op does.
@@ -88,7 +89,7 @@ func (b Batch) size() int64 {
 // new table or layout needs a new entry in Formats.
 type Table byte
 
-// The tables. The byte 0 belongs to the engine and to migrations.
+// The tables. The byte 0 belongs to the engine, migrations and the identity of the data.
 const (
 	KVPairs         Table = 'k' // path, key: value of version 1; only formats 1 and 2 wrote it
 	KVRows          Table = 'v' // path, key: version, expiry, value

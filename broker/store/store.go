@@ -57,7 +57,9 @@ type Store struct {
 	fail    func(error)
 	engine  Engine
 	cache   *cache
-	tenants tenants
+
+	identity identity
+	tenants  tenants
 
 	closed        atomic.Pointer[string] // why nothing is accepted; nil while it serves
 	pending       atomic.Int64           // bytes
@@ -108,6 +110,9 @@ type Loader interface {
 // Open takes over an engine, and accepts requests when the domains are loaded. Close must follow either way.
 func (s *Store) Open(e Engine, domains ...Loader) error {
 	s.engine, s.Reader = e, Reader{e, s, present}
+	if err := s.loadIdentity(); err != nil {
+		return err
+	}
 	s.measure()
 	s.flusher.Go(s.run)
 	for _, d := range domains {

@@ -295,6 +295,7 @@ func TestWriteWaitsForRoom(t *testing.T) {
 		s.Submit(store.Change{Batch: store.Batch{{Key: keyOf(0), Value: make([]byte, size)}}, Within: store.Buffered, Done: func() { close(done) }})
 		<-done
 	}
+	m.calls = nil // Open has stored the identity
 	m.rests.Store(2)
 	write(1 << 20) // after so much the store looks at the space
 	write(1)

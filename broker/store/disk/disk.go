@@ -40,6 +40,7 @@ type engine struct {
 	format        int    // that the file VERSION names
 	writes        uint64 // calls of Apply in the life of the directory
 	ranges        int
+	readOnly      bool
 	stalls        atomic.Uint64
 	manifestBytes atomic.Uint64
 	running       atomic.Bool // errors are not returned by the start any more
@@ -163,7 +164,7 @@ func (e *engine) Stats() store.Stats {
 	m := e.db.Metrics()
 	return store.Stats{
 		Kind: "local", Bytes: m.DiskSpaceUsage(), Files: uint64(m.Total().TablesCount + m.WAL.Files), Stalls: e.stalls.Load(),
-		FlushBlocking: e.blocking.Load(),
+		FlushBlocking: e.blocking.Load(), ReadOnly: e.readOnly,
 	}
 }
 

@@ -226,7 +226,7 @@ func damaged(file string, cause error) error {
 func (e *engine) open(readOnly bool) (err error) {
 	defer recovered(&err)
 	e.db, err = pebble.Open(e.dbDir(), e.tuning(readOnly))
-	e.source = source{e.db}
+	e.source, e.readOnly = source{e.db}, readOnly
 	return err
 }
 

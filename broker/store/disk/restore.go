@@ -5,13 +5,15 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/internal/backup"
 )
 
-// Restore makes a data directory of a backup, in the latest format. The directory holds no data before, and none after an error.
+// Restore makes a data directory of a backup, in the latest format and with a new identity. The directory holds no data before, and
+// none after an error.
 func Restore(o Options, from io.Reader) error {
 	fresh := false
 	e, err := own(o, true, func(e *engine) error {
@@ -49,6 +51,9 @@ func (e *engine) fill(from io.Reader) error {
 		return err
 	}
 	if err := e.migration().Run(r.Format, func() error { return nil }); err != nil {
+		return err
+	}
+	if err := e.Apply([]store.Batch{store.Restored(time.Now())}, true); err != nil {
 		return err
 	}
 	return e.createWitness()
