@@ -166,6 +166,14 @@ func (f *Field) Optional() bool {
 	return f.Presence.Kind != model.Always && f.Presence.Kind != model.Rest
 }
 
+// Ceiling returns the limit above which a number is rejected. It is nil if there is none, or if larger numbers are clamped.
+func (f *Field) Ceiling() *Limit {
+	if f.Above == "clamp" {
+		return nil
+	}
+	return f.Max
+}
+
 // Limit is a number: a literal, or the default of a bound.
 type Limit struct {
 	Value uint64

@@ -203,14 +203,14 @@ func (g printer) checkNumber(b *jen.Group, rw string, ref jen.Code, f *descripto
 	if f.Nonzero {
 		b.Id(rw).Dot("NonZero").Call(ref, wide)
 	}
-	if f.Above == "clamp" || f.Min == nil && f.Max == nil {
+	if f.Min == nil && f.Ceiling() == nil {
 		return
 	}
 	least, most := jen.Code(jen.Lit(0)), jen.Code(jen.Qual("math", "MaxUint64"))
 	if f.Min != nil {
 		least = g.limitWide(f.Min)
 	}
-	if f.Max != nil {
+	if f.Ceiling() != nil {
 		most = g.limitWide(f.Max)
 	}
 	b.Id(rw).Dot("Range").Call(ref, wide, least, most)

@@ -165,13 +165,13 @@ func (g printer) layoutNumber(p *pairs, f *descriptor.Field) {
 		p.add("Const", g.constant(f))
 	}
 	p.flag("NonZero", f.Nonzero)
-	if f.Above != "clamp" && (f.Min != nil || f.Max != nil) {
+	if f.Min != nil || f.Ceiling() != nil {
 		p.flag("Ranged", true)
 		if f.Min != nil {
 			p.add("Least", g.limitValue(f.Min))
 		}
 		p.add("Most", jen.Qual("math", "MaxUint64"))
-		if f.Max != nil {
+		if f.Ceiling() != nil {
 			p.list[len(p.list)-1] = jen.Id("Most").Op(":").Add(g.limitValue(f.Max))
 		}
 	}

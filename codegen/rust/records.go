@@ -362,14 +362,14 @@ func (f *file) checks(field *descriptor.Field) (method string, arguments []strin
 		return "known", nil
 	case field.Nonzero:
 		return "non_zero", nil
-	case field.Above == "clamp" || field.Min == nil && field.Max == nil:
+	case field.Min == nil && field.Ceiling() == nil:
 		return fmt.Sprintf("u%d", field.Bits), nil
 	}
 	least, most := "0", "u64::MAX"
 	if field.Min != nil {
 		least = f.limit(field.Min)
 	}
-	if field.Max != nil {
+	if field.Ceiling() != nil {
 		most = f.limit(field.Max)
 	}
 	return "ranged", []string{least, most}

@@ -430,14 +430,14 @@ func (f *file) checked(field *descriptor.Field, rw, number string) string {
 	if field.Nonzero {
 		number = fmt.Sprintf("%s.nonZero(%s)", rw, number)
 	}
-	if field.Above == "clamp" || field.Min == nil && field.Max == nil {
+	if field.Min == nil && field.Ceiling() == nil {
 		return number
 	}
 	least, most := "0", "Infinity"
 	if field.Min != nil {
 		least = f.limit(field.Min)
 	}
-	if field.Max != nil {
+	if field.Ceiling() != nil {
 		most = f.limit(field.Max)
 	}
 	return fmt.Sprintf("%s.range(%s, %s, %s)", rw, number, least, most)

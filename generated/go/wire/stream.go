@@ -4,6 +4,7 @@ package wire
 
 import (
 	"iter"
+	"math"
 	"strconv"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -3797,6 +3798,7 @@ func (m *StreamFetchRequest) write(w *codec.Writer) {
 		w.U64(m.Until)
 	}
 	w.U32(m.Limit)
+	w.Range(&fieldStreamFetchRequestLimit, uint64(m.Limit), 1, math.MaxUint64)
 	w.Bool(m.HasFilter)
 	if m.HasFilter {
 		w.Bytes(&fieldStreamFetchRequestFilter, m.Filter, bounds.StreamFilterBytesMax)
@@ -3860,6 +3862,7 @@ func (v *StreamFetchRequestView) read(r *codec.Reader) {
 		v.Until = r.U64(&fieldStreamFetchRequestUntil)
 	}
 	v.Limit = r.U32(&fieldStreamFetchRequestLimit)
+	r.Range(&fieldStreamFetchRequestLimit, uint64(v.Limit), 1, math.MaxUint64)
 	if v.HasFilter = r.Bool(&fieldStreamFetchRequestFilter); v.HasFilter {
 		v.Filter = r.Bytes(&fieldStreamFetchRequestFilter, bounds.StreamFilterBytesMax)
 	}

@@ -3,6 +3,8 @@
 package wire
 
 import (
+	"math"
+
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/codec"
 )
@@ -1274,11 +1276,14 @@ var layoutStreamFetchRequest = codec.Layout{
 			Presence: codec.Flagged,
 		},
 		{
-			Name:  "limit",
-			Field: &fieldStreamFetchRequestLimit,
-			Type:  codec.TypeU32,
-			Doc:   "Most records.",
-			Unit:  "items",
+			Name:   "limit",
+			Field:  &fieldStreamFetchRequestLimit,
+			Type:   codec.TypeU32,
+			Doc:    "Most records.",
+			Unit:   "items",
+			Ranged: true,
+			Least:  1,
+			Most:   math.MaxUint64,
 		},
 		{
 			Name:     "filter",

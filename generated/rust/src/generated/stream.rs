@@ -1396,7 +1396,7 @@ impl Record for StreamFetchRequest {
         if let Some(v) = &self.until {
             w.field("until", "").u64(*v);
         }
-        w.field("limit", "stream_read_items_max").u32(self.limit);
+        w.field("limit", "stream_read_items_max").ranged(self.limit, 1, u64::MAX);
         w.flag(self.filter.is_some());
         if let Some(v) = &self.filter {
             w.field("filter", "stream_filter_bytes_max").blob(v, bounds::STREAM_FILTER_BYTES_MAX, false);
@@ -1414,7 +1414,7 @@ impl Record for StreamFetchRequest {
         let selector = r.route(bounds::ROUTE_BYTES_MAX)?;
         let position = r.u64()?;
         let until = if r.flag()? { Some(r.u64()?) } else { None };
-        let limit = r.u32()?;
+        let limit = r.ranged(1, u64::MAX)?;
         let filter = if r.flag()? { Some(r.blob(bounds::STREAM_FILTER_BYTES_MAX, false)?) } else { None };
         let wait = r.u32()?;
         let data_id = if r.flag()? { Some(r.u64()?) } else { None };

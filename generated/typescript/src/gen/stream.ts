@@ -1264,7 +1264,7 @@ function writeStreamFetchRequest(w: Writer, v: StreamFetchRequest): void {
   if (w.flag(v.until)) {
     w.field('until', '').u64(v.until);
   }
-  w.field('limit', 'stream_read_items_max').u32(v.limit);
+  w.field('limit', 'stream_read_items_max').u32(w.range(v.limit, 1, Infinity));
   if (w.flag(v.filter)) {
     w.field('filter', 'stream_filter_bytes_max').bytes(v.filter, streamFilterBytesMax);
   }
@@ -1280,7 +1280,7 @@ function readStreamFetchRequest(r: Reader): StreamFetchRequest {
   const selector = r.route(routeBytesMax);
   const position = r.u64();
   const until = r.bool() ? r.u64() : undefined;
-  const limit = r.u32();
+  const limit = r.range(r.u32(), 1, Infinity);
   const filter = r.bool() ? r.bytes(streamFilterBytesMax) : undefined;
   const wait = r.u32();
   const dataId = r.bool() ? r.u64() : undefined;

@@ -1518,7 +1518,7 @@ internal sealed record StreamFetchRequest
         {
             w.Field("until", "").U64(until);
         }
-        w.Field("limit", "stream_read_items_max").U32(v.Limit);
+        w.Field("limit", "stream_read_items_max").U32(w.Within(v.Limit, 1, ulong.MaxValue));
         w.Flag(v.Filter is not null);
         if (v.Filter is { } filter)
         {
@@ -1539,7 +1539,7 @@ internal sealed record StreamFetchRequest
         string selector = r.Route(Bounds.RouteBytesMax);
         ulong position = r.U64();
         ulong? until = r.Flag() ? r.U64() : null;
-        uint limit = r.U32();
+        uint limit = r.Within(r.U32(), 1, ulong.MaxValue);
         byte[]? filter = r.Flag() ? r.Blob(Bounds.StreamFilterBytesMax) : null;
         uint wait = r.U32();
         ulong? dataId = r.Flag() ? r.U64() : null;

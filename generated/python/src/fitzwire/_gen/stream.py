@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from enum import IntEnum
+from math import inf
 from typing import Final, TypeAlias
 
 from .._codec import Codec, Reader, Writer
@@ -1381,7 +1382,7 @@ def write_stream_fetch_request(w: Writer, v: StreamFetchRequest) -> None:
     w.flag(v.until is not None)
     if v.until is not None:
         w.field("until", "").u64(v.until)
-    w.field("limit", "stream_read_items_max").u32(v.limit)
+    w.field("limit", "stream_read_items_max").u32(w.within(v.limit, 1, inf))
     w.flag(v.filter is not None)
     if v.filter is not None:
         w.field("filter", "stream_filter_bytes_max").blob(v.filter, STREAM_FILTER_BYTES_MAX)
@@ -1397,7 +1398,7 @@ def read_stream_fetch_request(r: Reader) -> StreamFetchRequest:
     selector = r.route(ROUTE_BYTES_MAX)
     position = r.u64()
     until = r.u64() if r.flag() else None
-    limit = r.u32()
+    limit = r.within(r.u32(), 1, inf)
     filter = r.blob(STREAM_FILTER_BYTES_MAX) if r.flag() else None
     wait = r.u32()
     data_id = r.u64() if r.flag() else None
