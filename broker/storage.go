@@ -35,6 +35,7 @@ func (b *Broker) assembleDurable(tokenSeed [32]byte) {
 	c, registry := b.config, b.observed.registry
 	b.store = store.New(&c.Limits, b.clock, metrics.NewStorage(registry), b.storageFailed)
 	b.store.Divide(b.families(), c.StorageQuotas)
+	b.store.Log = b.log
 	env := domain.NewEnv(&c.Limits, b.clock, b.store, b.log)
 	b.kv = kv.New(env, metrics.NewKV(registry))
 	b.queue = queue.New(env, metrics.NewQueue(registry), tokenSeed)

@@ -130,7 +130,7 @@ paths:
     doc: One consistent copy of all durable data, for fitzd restore.
     answers:
       - {status: 200, type: binary, example: "fitz backup 1\n", doc: "The backup, followed by its checksum."}
-      - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+      - {status: 503, type: failure, doc: "The store is not open or is not accepting writes, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   kv_routes:
     path: /v1/kv/routes
     doc: "A family's keyspaces with their sizes. This reads every matching keyspace. One listing runs at a time; others wait for it."
@@ -144,7 +144,7 @@ paths:
         doc: "The items, ordered by route. Truncated JSON means that the listing is incomplete."
         example: {routes: [{route: "kv://acme/config/web", keys: 12, bytes: 3400}], truncated: false}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
-      - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+      - {status: 503, type: failure, doc: "The store is not open or is not accepting writes, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queues:
     path: /v1/queues
     doc: "Queues of a family with their backlog. One listing runs at a time; others wait for it."
@@ -239,7 +239,7 @@ paths:
     answers:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
-      - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+      - {status: 503, type: failure, doc: "The store is not open or is not accepting writes, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   schedules:
     path: /v1/schedules
     doc: "A family's schedules with their next and last run times. One listing runs at a time; others wait for it."
@@ -477,6 +477,7 @@ types:
       - {name: reason, type: string, doc: "Why it was rejected, why its last attempt failed, or expired. It is a worker's text, and may be empty."}
       - {name: sent_at, type: string, doc: "When the broker accepted it, RFC 3339."}
       - {name: headers, type: list<message_header>, doc: "The headers that it was sent with."}
+      - {name: corrupt, type: bool, optional: true, doc: "True if the stored message cannot be read. Its body and headers are then empty."}
   message_header:
     doc: One header of a message.
     fields:
@@ -512,9 +513,10 @@ types:
     fields:
       - {name: kind, type: string, doc: "local, memory, or none while it is not open."}
       - {name: problem, type: string, optional: true, doc: "Why data cannot be added now."}
+      - {name: corruption, type: string, optional: true, doc: "The first corruption that was found since the start, with the remedy."}
       - {name: bytes, type: u64, doc: "Its size in bytes."}
       - {name: files, type: u64, doc: "Its files."}
-      - {name: free_bytes, type: u64, doc: "Free space on the file system, less the space reserved for the engine's manifest."}
+      - {name: free_bytes, type: u64, doc: "Free space on the file system, less the space reserved for the engine's manifest. It and the reserve are 0 if the file system reports no size."}
       - {name: reserve_bytes, type: u64, doc: "Free space below which writes that add data are rejected."}
   kv_status:
     doc: KV totals.

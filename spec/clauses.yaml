@@ -331,7 +331,7 @@ clauses:
   Q-17: {proof: [{test: broker/queue TestOutcomeIsSeenAfterItsFsync}, {test: broker/queue TestModel}, {test: broker/queue TestSuccessFollowsTheFlush}, {test: broker/queue TestLossWindow}, {scenario: queue/QUEUE-RESTART}]}
   Q-18: {proof: [{test: broker/queue TestAttemptsAreCountedWithoutALimit}, {test: broker/queue TestDeadLettersAreLoggedAndCounted}, {test: broker/queue TestDeadLetters}, {test: broker/queue TestEndOfTheBrokerIsNoAttempt}, {test: broker TestOperatorChangesAQueue}, {scenario: queue/QUEUE-DEAD}]}
   Q-19: {proof: [{test: broker/queue TestNotify}, {test: broker TestBurstOfEnqueueAndReserve}, {scenario: queue/QUEUE-NOTIFY}]}
-  Q-20: {proof: [{test: broker/queue TestUnavailableStore}, {test: broker/queue TestMissingBodyEndsTheProcess}]}
+  Q-20: {proof: [{test: broker/queue TestUnavailableStore}, {test: broker/queue TestMissingBodyFailsTheRequest}]}
   Q-21: {proof: [{test: broker/queue TestCodesOfExtendAndComplete}, {scenario: queue/QUEUE-EXPIRY}]}
   Q-22: {proof: [{test: broker/queue TestIdsAndTokens}, {test: broker/queue TestIdOfALostMessageIsNotUsedAgain}, {test: broker/queue TestModel}, {scenario: queue/QUEUE-RESTART}]}
   Q-23: {proof: [{test: broker/queue TestIdleQueueIsForgotten}, {scenario: queue/QUEUE-BOUNDS}]}
@@ -455,7 +455,7 @@ clauses:
   ST-02: {proof: [{scenario: storage/STORAGE-KILL}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}]}
   ST-03: {proof: [{scenario: queue/QUEUE-RESTART}, {scenario: stream/STREAM-RESTART}, {scenario: storage/STORAGE-KILL}, {test: broker/store TestPowerCut}, {test: broker/store TestBufferedChangesAreFlushedInTime}, {test: broker/cmd/fitzd TestKilled}]}
   ST-04: {proof: [{scenario: storage/STORAGE-PIPELINE}, {test: broker/store TestLinearizable}, {test: broker/kv TestBeginWaitsForTheCommit}]}
-  ST-05: {proof: [{test: broker/cmd/fitzd TestFailingDisk}, {test: broker/store TestFlippedBit}]}
+  ST-05: {proof: [{test: broker/cmd/fitzd TestFailingDisk}]}
   ST-06: {proof: [{scenario: storage/STORAGE-FULL}, {test: broker/store TestReserve}, {test: broker/store TestRemovalsLeaveTheReserve}, {test: broker/cmd/fitzd TestDiskFillsAndRecovers}]}
   ST-07: {proof: [{test: broker/cmd/fitzd TestOneOwner}, {test: broker/store TestFlippedBit}, {test: broker/store TestMissingFile}, {test: broker/store TestOtherVersion}]}
   ST-08: {proof: [{scenario: storage/STORAGE-MEMORY}, {test: broker/store TestModelInMemory}, {test: broker/cmd/fitzd TestNoWritableDirectory}, {test: broker/config TestStorageSettings}]}
@@ -463,6 +463,7 @@ clauses:
   ST-10: {proof: [{test: broker/store TestPowerCutDuringMigration}, {test: broker/store TestMigrationTouchesOnlyWhatChanges}, {test: broker/store TestMigrationResumesWhenThereIsRoom}, {test: broker/store TestCheckPreviewsTheMigration}, {test: broker/cmd/fitzd TestKilledDuringMigration}]}
   ST-11: {proof: [{test: broker/store TestPowerCutDuringMigratingRestore}, {test: broker/store TestBackupWithUnknownTableOrFormat}, {test: broker/internal/datafixture TestFixturesSurviveAMigration}]}
   ST-12: {proof: [{test: broker/internal/datafixture TestFixturesOpenWhole}]}
+  ST-13: {proof: [{test: broker/store TestFlippedBit}, {test: broker/kv TestCorruptPairFailsOnlyItsReads}, {test: broker/queue TestCorruptMessageDoesNotBlockItsQueue}, {test: broker/stream TestReadEndsAtCorruption}, {test: broker/stream TestRetentionStopsAtCorruption}]}
   # stream.md
   S-01: {proof: [{scenario: stream/STREAM-SCOPES}, {test: broker/stream TestSelectorsOfTheReference}, {test: broker/stream TestSelectorsThatAreRefused}]}
   S-02: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-GLOBAL}, {scenario: stream/STREAM-NOTIFY}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestAliases}, {test: broker TestStreamPermissions}]}

@@ -80,12 +80,13 @@ metrics:
     - {name: fitz_storage_pending_bytes, type: gauge, doc: "Bytes that count for storage_pending_bytes_max."}
     - {name: fitz_storage_bytes, type: gauge, doc: "The store's size on disk, or in memory with the setting storage memory."}
     - {name: fitz_storage_files, type: gauge, doc: "Files of the store."}
-    - {name: fitz_storage_free_bytes, type: gauge, doc: "Free space on the file system, less the space reserved for the engine's manifest."}
+    - {name: fitz_storage_free_bytes, type: gauge, doc: "Free space on the file system, less the space reserved for the engine's manifest. It and the reserve are 0 if the file system reports no size."}
     - {name: fitz_storage_reserve_bytes, type: gauge, doc: "Free space below which writes that add data are rejected."}
     - {name: fitz_storage_flush_blocking, type: gauge, doc: "1 if the last group commit used a blocking fsync because the kernel offers no asynchronous one. That is equally safe but uses more CPU."}
     - {name: fitz_storage_kv_cache_hits_total, type: counter, doc: "Reads of a KV key that were answered from the cache."}
     - {name: fitz_storage_kv_cache_misses_total, type: counter, doc: "Reads of a KV key that is present and was not in the cache: the first after a start or a write, and those for which kv_cache_bytes is too small."}
     - {name: fitz_storage_write_stalls_total, type: counter, doc: "Times that the engine made writes wait for its background work."}
+    - {name: fitz_storage_corruptions_total, type: counter, doc: "Times that a request, retention, a backup or a compaction found corrupt data. The log names the file."}
     - {name: fitz_storage_oldest_snapshot_seconds, type: gauge, doc: "Age of the oldest read-only transaction or backup, which keeps old data from being freed."}
   kv:
     - {name: fitz_kv_requests_total, type: counter, labels: [operation], doc: "KV requests, including rejected ones."}
@@ -114,7 +115,7 @@ metrics:
     - {name: fitz_queue_examined_total, type: counter, doc: "Messages examined for RESERVE and TAKE."}
     - {name: fitz_queue_settled_total, type: counter, labels: [outcome], doc: "Settlements by outcome complete, retry, reject, snooze or release, or stale if nothing changed."}
     - {name: fitz_queue_lost_total, type: counter, doc: "Reservations lost with their worker: its session ended, or a consumer let them expire."}
-    - {name: fitz_queue_dead_letters_total, type: counter, labels: [cause], doc: "Messages that became dead letters, by cause attempts, rejected or expired."}
+    - {name: fitz_queue_dead_letters_total, type: counter, labels: [cause], doc: "Messages that became dead letters, by cause attempts, rejected, expired or corrupt."}
     - {name: fitz_queue_duplicates_total, type: counter, doc: "Requests that stored nothing because their idempotency key and sequence were already used."}
     - {name: fitz_queue_keys, type: gauge, doc: "Idempotency keys that are remembered."}
     - {name: fitz_queue_kept, type: gauge, doc: "Stored reservations, which outlast their session and a restart."}

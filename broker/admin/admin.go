@@ -184,11 +184,11 @@ func (p listPage[T]) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if err := p.list(r.Context(), family, selector, func(item T) bool { return stream.add(item) }); err != nil && !stream.begun {
-		text := "inventory unavailable"
+		code, text := p.failure, "inventory unavailable"
 		if p.failure == storageUnavailable {
-			text = err.Error()
+			code, text = storageCode(err), err.Error()
 		}
-		refuse(w, http.StatusServiceUnavailable, p.failure, "", text)
+		refuse(w, http.StatusServiceUnavailable, code, "", text)
 		return
 	} else if err != nil {
 		panic(http.ErrAbortHandler) // the way of net/http to show the client that the body is not complete

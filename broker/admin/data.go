@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/route"
@@ -39,6 +40,14 @@ type DeadChange func(ctx context.Context, family uint32, queue pattern.Route, ch
 
 // storageUnavailable is the code of what the store does not take.
 const storageUnavailable = "storage.unavailable"
+
+// storageCode returns the code of an error of the store.
+func storageCode(err error) string {
+	if store.IsCorruption(err) {
+		return "storage.corrupt"
+	}
+	return storageUnavailable
+}
 
 func (o Options) dataPages() map[string]http.Handler {
 	return map[string]http.Handler{
@@ -107,7 +116,7 @@ func (p changePage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	p.log.Info("admin change", "path", r.URL.Path, "query", query.Encode(), "count", changed.Count, "complete", err == nil, "remote", r.RemoteAddr)
 	if err != nil {
-		refuse(w, http.StatusServiceUnavailable, storageUnavailable, "", err.Error())
+		refuse(w, http.StatusServiceUnavailable, storageCode(err), "", err.Error())
 		return
 	}
 	answerJSON(w, http.StatusOK, changed)
@@ -161,7 +170,7 @@ func (o Options) backup(w http.ResponseWriter, r *http.Request) {
 	out := &steadyWriter{w: w}
 	err := o.Backup(r.Context(), out)
 	if err != nil && out.bytes == 0 {
-		refuse(w, http.StatusServiceUnavailable, storageUnavailable, "", err.Error())
+		refuse(w, http.StatusServiceUnavailable, storageCode(err), "", err.Error())
 		return
 	}
 	o.Log.Info("backup", "bytes", out.bytes, "complete", err == nil, "remote", r.RemoteAddr)

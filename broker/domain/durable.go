@@ -166,6 +166,12 @@ func (d *Shared) Decline(s peer.Session, call peer.Call, code wire.Code, text st
 	d.common.Requests.Refuse(s, call, code, text)
 }
 
+// DeclineCorrupt answers a request whose read has failed (ST-13). what names the data in the client's terms: the error of the read is
+// for the operator, and is in the log. It needs no lock.
+func (d *Shared) DeclineCorrupt(s peer.Session, call peer.Call, what string) {
+	d.Decline(s, call, wire.CodeStorageCorrupt, "storage corrupt: "+what+" cannot be read; the broker's log has the remedy")
+}
+
 // Reject is Decline in place of Execute, for a mistake that needs no state to be found. Its form is not that of Refuse (errors.md section 5).
 func (d *Shared) Reject(s peer.Session, call peer.Call, code wire.Code, text string) {
 	d.common.Requests.Requested(call.Type)

@@ -147,7 +147,11 @@ func (d *Domain) Get(s peer.Session, call peer.Call, req wire.KVGetRequestView, 
 		}
 		g := gets.Get().(*get)
 		g.bytes = store.KVPairs.AppendKey(g.bytes[:0], t.family.Number, t.route.Path(), req.Key)
-		g.reply.Value, g.reply.HasValue = t.get(g.bytes)
+		var err error
+		if g.reply.Value, g.reply.HasValue, err = t.get(g.bytes); err != nil {
+			d.DeclineCorrupt(s, call, "the key")
+			return
+		}
 		g.bytes = domain.Append(g.bytes[:0], &g.reply)
 		s.Reply(call, g.bytes)
 		g.reply.Value = nil
@@ -170,7 +174,11 @@ func (d *Domain) Scan(s peer.Session, call peer.Call, req wire.KVScanRequestView
 			d.DeclineBound(s, call, beyondBound)
 			return
 		}
-		s.Reply(call, domain.Encode(t.page(&req)))
+		if page, err := t.page(&req); err != nil {
+			d.DeclineCorrupt(s, call, "the next key of the range")
+		} else {
+			s.Reply(call, domain.Encode(page))
+		}
 	})
 }
 
@@ -246,29 +254,29 @@ func (d *Domain) Routes(ctx context.Context, number uint32, sel pattern.Selector
 	defer end()
 	snapshot := d.Store.FlushedSnapshot()
 	defer snapshot.Close()
-	for path := nextPath(snapshot, number, ""); path != "" && ctx.Err() == nil; path = nextPath(snapshot, number, path) {
+	for path := nextPath(snapshot, number, "", &err); path != "" && ctx.Err() == nil; path = nextPath(snapshot, number, path, &err) {
 		r, _ := domain.RouteOf(&route.KV, path)
 		if !sel.Matches(r) {
 			continue
 		}
 		item, prefix := adminapi.KVRoute{Route: r.Text()}, store.KVPairs.Key(number, path, nil)
-		for key, value := range snapshot.Scan(prefix, store.KVPairs.End(number, path), false) {
+		for key, value := range snapshot.Scan(prefix, store.KVPairs.End(number, path), false, &err) {
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
 			item.Keys++
 			item.Bytes += uint64(len(key) - len(prefix) + len(value))
 		}
-		if !yield(item) {
+		if err != nil || !yield(item) {
 			break
 		}
 	}
-	return ctx.Err()
+	return cmp.Or(err, ctx.Err())
 }
 
 // nextPath returns the path of the keyspace behind another, or the empty text.
-func nextPath(snapshot *store.Snapshot, family uint32, after string) string {
-	for key := range snapshot.Scan(store.KVPairs.End(family, after), store.KVPairs.End(family, "\xff"), false) {
+func nextPath(snapshot *store.Snapshot, family uint32, after string, failed *error) string {
+	for key := range snapshot.Scan(store.KVPairs.End(family, after), store.KVPairs.End(family, "\xff"), false, failed) {
 		return store.Split(key).Name
 	}
 	return ""

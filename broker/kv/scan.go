@@ -20,15 +20,15 @@ var (
 	pairFrame = len(domain.Encode(&wire.KVPair{}))
 )
 
-// page is K-11.
-func (t *transaction) page(req *wire.KVScanRequestView) *wire.KVScanReply {
+// page is K-11. A page ends in front of corruption, and fails only if it begins there.
+func (t *transaction) page(req *wire.KVScanRequestView) (*wire.KVScanReply, error) {
 	limit := bounds.KVScanPageMax
 	if req.Limit > 0 {
 		limit = int(min(req.Limit, bounds.KVScanPageMax))
 	}
 	page, room, prefix := &wire.KVScanReply{}, bounds.ReplyValueMax-pageFrame, len(t.key(nil))
 	low, high := t.rangeOf(req)
-	t.scan(low, high, req.Reverse, func(key, value []byte) bool {
+	err := t.scan(low, high, req.Reverse, func(key, value []byte) bool {
 		key = key[prefix:]
 		room -= pairFrame + len(key) + len(value)
 		if page.HasMore = room < 0 || len(page.Pairs) == limit; !page.HasMore {
@@ -37,7 +37,11 @@ func (t *transaction) page(req *wire.KVScanRequestView) *wire.KVScanReply {
 		}
 		return !page.HasMore
 	})
-	return page
+	if err != nil && len(page.Pairs) == 0 {
+		return nil, err
+	}
+	page.HasMore = page.HasMore || err != nil
+	return page, nil
 }
 
 // rangeOf returns the keys of K-10 as low <= key < high.
@@ -58,7 +62,7 @@ func (t *transaction) rangeOf(req *wire.KVScanRequestView) (low, high []byte) {
 }
 
 // scan yields the writes of the transaction over the committed pairs (K-04).
-func (t *transaction) scan(low, high []byte, reverse bool, yield func(key, value []byte) bool) {
+func (t *transaction) scan(low, high []byte, reverse bool, yield func(key, value []byte) bool) (err error) {
 	own := t.writes.Iter()
 	more, next, later := false, own.Next, 1
 	if !reverse {
@@ -81,20 +85,23 @@ func (t *transaction) scan(low, high []byte, reverse bool, yield func(key, value
 		}
 		return replaced, true
 	}
-	for key, value := range t.uncleared(low, high, reverse) {
+	for key, value := range t.uncleared(low, high, reverse, &err) {
 		if replaced, wanted := upTo(key); !wanted || !replaced && !yield(key, value) {
-			return
+			return nil
 		}
 	}
-	upTo(nil)
+	if err == nil {
+		upTo(nil)
+	}
+	return err
 }
 
 // uncleared yields the committed pairs outside the deleted ranges, and jumps over those.
-func (t *transaction) uncleared(low, high []byte, reverse bool) iter.Seq2[[]byte, []byte] {
+func (t *transaction) uncleared(low, high []byte, reverse bool, failed *error) iter.Seq2[[]byte, []byte] {
 	return func(yield func(key, value []byte) bool) {
 	jump:
 		for {
-			for key, value := range t.committed.Scan(low, high, reverse) {
+			for key, value := range t.committed.Scan(low, high, reverse, failed) {
 				switch start, end, inside := t.clearedAround(key); {
 				case inside && reverse:
 					high = []byte(start)

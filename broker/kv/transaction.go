@@ -53,19 +53,25 @@ func (t *transaction) key(key []byte) []byte {
 	return store.KVPairs.Key(t.family.Number, t.route.Path(), key)
 }
 
-func (t *transaction) get(key []byte) (value []byte, found bool) {
+func (t *transaction) get(key []byte) (value []byte, found bool, err error) {
 	if op, written := t.writes.Get(codec.Alias(key)); written {
-		return op.Value, op.Verb == store.Set
+		return op.Value, op.Verb == store.Set, nil
 	}
 	if _, _, inside := t.clearedAround(key); inside {
-		return nil, false
+		return nil, false, nil
 	}
 	return t.committed.Get(key)
 }
 
-func (t *transaction) has(key []byte) bool {
-	_, found := t.get(t.key(key))
-	return found
+// declineInsert answers an INSERT whose key exists or cannot be read, and reports whether it has.
+func (t *transaction) declineInsert(call peer.Call, key []byte) bool {
+	_, found, err := t.get(t.key(key))
+	if err != nil {
+		t.family.DeclineCorrupt(t.session, call, "the key")
+	} else if found {
+		t.family.Decline(t.session, call, wire.CodeKVKeyExists, "the key already exists")
+	}
+	return found || err != nil
 }
 
 // clearedAround returns the deleted range that contains a key.
@@ -88,8 +94,7 @@ func (t *transaction) mutate(call peer.Call, verb store.Verb, key, value []byte,
 		f.DeclineBound(s, call, beyondBound)
 	case verb == store.DeleteRange && bytes.Compare(key, value) >= 0:
 		f.Decline(s, call, wire.CodeKVInvalidRoute, wire.TextRangeOrder)
-	case call.Type == wire.TypeKVInsert && t.has(key):
-		f.Decline(s, call, wire.CodeKVKeyExists, "the key already exists")
+	case call.Type == wire.TypeKVInsert && t.declineInsert(call, key):
 	case t.mutations >= f.Limits.KVTxMutationsMax || t.bytes+size > f.Limits.KVTxBytesMax:
 		f.Do(func() { f.rollBack(t, overBudget) })
 		f.Decline(s, call, wire.CodeKVTransactionAborted, "the transaction exceeds kv_tx_mutations_max or kv_tx_bytes_max and is rolled back")
@@ -157,23 +162,29 @@ func (t *transaction) batch() store.Batch {
 }
 
 // narrowed returns what a batch of removals does to the committed keys. The store writes a removal like a pair and keeps it as long as an
-// older snapshot, so that those of absent keys could use up the reserve (ST-06).
+// older snapshot, so that those of absent keys could use up the reserve (ST-06). A removal of keys that cannot be read stays as it is.
 func (t *transaction) narrowed(removals store.Batch) (batch store.Batch) {
 	for _, op := range removals {
 		if op.Verb == store.Delete {
-			if _, found := t.committed.Get(op.Key); found {
+			if _, found, err := t.committed.Get(op.Key); found || err != nil {
 				batch.Delete(op.Key)
 			}
-		} else if first := t.firstKey(op.Key, op.Value, false); first != nil {
-			batch.DeleteRange(first, append(t.firstKey(op.Key, op.Value, true), 0))
+			continue
+		}
+		var err error
+		first, last := t.firstKey(op.Key, op.Value, false, &err), t.firstKey(op.Key, op.Value, true, &err)
+		if err != nil {
+			batch = append(batch, op)
+		} else if first != nil {
+			batch.DeleteRange(first, append(last, 0))
 		}
 	}
 	return batch
 }
 
 // firstKey returns the committed key with which a scan begins, or nil.
-func (t *transaction) firstKey(low, high []byte, reverse bool) []byte {
-	for key := range t.committed.Scan(low, high, reverse) {
+func (t *transaction) firstKey(low, high []byte, reverse bool, failed *error) []byte {
+	for key := range t.committed.Scan(low, high, reverse, failed) {
 		return bytes.Clone(key)
 	}
 	return nil

@@ -71,7 +71,7 @@ func (d *Domain) exportLabels() {
 	for _, label := range settlementLabels {
 		d.metrics.SettledTotal.WithLabelValues(label)
 	}
-	for _, label := range []string{deadOfAttempts, deadOfRejection, deadOfExpiry} {
+	for _, label := range []string{deadOfAttempts, deadOfRejection, deadOfExpiry, deadOfCorruption} {
 		d.metrics.DeadLettersTotal.WithLabelValues(label)
 	}
 }
@@ -85,12 +85,16 @@ func (d *Domain) Queues(ctx context.Context, number uint32, sel pattern.Selector
 	})
 }
 
-// DeadLetters lists dead letters for the admin interface.
+// DeadLetters lists dead letters for the admin interface. One that cannot be read is marked as corrupt, so that it can be found and dropped.
 func (d *Domain) DeadLetters(ctx context.Context, number uint32, sel pattern.Selector, yield func(adminapi.DeadLetter) bool) error {
 	each := func(q *queue) bool {
 		for m, history := q.deadFrom(0); m != nil; m, history = q.deadFrom(m.id + 1) {
-			c, found := m.read(history, false)
-			if ctx.Err() != nil || found && !yield(deadLetter(m, history, c)) {
+			c, found, err := m.read(history, false)
+			item := deadLetter(m, history, c)
+			if err != nil {
+				item.Corrupt, item.Reason = true, unreadable.String()
+			}
+			if ctx.Err() != nil || (found || item.Corrupt) && !yield(item) {
 				return false
 			}
 		}

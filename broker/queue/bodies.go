@@ -47,22 +47,25 @@ func (m *message) leadsBacklog() bool {
 }
 
 // body reads the body without the lock, followed by the headers. False: the message was removed meanwhile. Any other body that is missing
-// is damage (ST-05).
-func (m *message) body(ahead bool) (body []byte, found bool) {
+// is corruption (ST-13).
+func (m *message) body(ahead bool) (body []byte, found bool, err error) {
 	f := m.queue.family
 	if body, found = f.domain.bodies.get(m.id); !found && ahead {
 		f.readFrom(m)
 		body, found = f.domain.bodies.get(m.id)
 	}
 	if !found {
-		body, found = f.Store.Get(m.bodyKey())
+		body, found, err = f.Store.Get(m.bodyKey())
 	}
-	if erased := false; !found {
+	if erased := false; !found && err == nil {
 		if f.Do(func() { erased = m.erased }); !erased {
-			f.Store.Fail(store.Damage(m.bodyKey()))
+			err = f.Store.Corrupt(m.bodyKey())
 		}
 	}
-	return body, found
+	if found && len(body) < int(m.size) {
+		return nil, false, f.Store.Corrupt(m.bodyKey())
+	}
+	return body, found, err
 }
 
 // content is what the store has of a message besides its row.
@@ -74,34 +77,38 @@ type content struct {
 
 // read is body with the headers, and the reason of the given details. If a later failure has
 // replaced those meanwhile, the reason may be that failure's, or empty.
-func (m *message) read(d *details, ahead bool) (c content, found bool) {
+func (m *message) read(d *details, ahead bool) (c content, found bool, err error) {
 	f := m.queue.family
-	value, found := m.body(ahead)
+	value, found, err := m.body(ahead)
 	if !found {
-		return c, false
+		return c, false, err
 	}
 	body, headers, ok := splitBody(value, m.size, d.headerBytes)
 	if !ok {
-		f.Store.Fail(store.Damage(m.bodyKey()))
+		return c, false, f.Store.Corrupt(m.bodyKey())
 	}
 	c = content{body, headers, d.cause.String()}
 	if d.reasonBytes == 0 {
-		return c, true
+		return c, true, nil
 	}
-	reason, stored := f.Store.Get(m.reasonKey())
+	reason, stored, err := f.Store.Get(m.reasonKey())
+	if err != nil {
+		return content{}, false, err
+	}
 	if replaced := false; !stored {
 		f.Do(func() { replaced = m.erased || m.state == settling || m.details != d })
 		if !replaced {
-			f.Store.Fail(store.Damage(m.reasonKey()))
+			return content{}, false, f.Store.Corrupt(m.reasonKey())
 		}
 	}
 	c.reason = string(reason)
-	return c, true
+	return c, true, nil
 }
 
-// readFrom fills the cache, until a body is too large for it.
+// readFrom fills the cache, until a body is too large for it or corrupt. That fails no request before one needs the body.
 func (f *family) readFrom(m *message) {
-	for key, body := range f.Store.Scan(m.bodyKey(), store.QueueBodies.At(f.Number, "", m.id+readAhead), false) {
+	var corrupt error
+	for key, body := range f.Store.Scan(m.bodyKey(), store.QueueBodies.At(f.Number, "", m.id+readAhead), false, &corrupt) {
 		id, ok := store.Split(key).Number()
 		if !ok || len(body) > bounds.QueueCacheBodyMax {
 			return

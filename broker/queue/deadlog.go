@@ -9,9 +9,10 @@ import (
 
 // Why a message is dead, in the log and the metric.
 const (
-	deadOfAttempts  = "attempts"
-	deadOfRejection = "rejected"
-	deadOfExpiry    = "expired"
+	deadOfAttempts   = "attempts"
+	deadOfRejection  = "rejected"
+	deadOfExpiry     = "expired"
+	deadOfCorruption = "corrupt"
 )
 
 // deadLog limits the lines about a family's dead letters to queue_dead_logged_max in a second.

@@ -86,14 +86,22 @@ type delivery struct {
 var deliveries = sync.Pool{New: func() any { return new(delivery) }}
 
 // deliver reads the messages and answers, without the lock. It leaves out those that were removed, or
-// have expired and failed again elsewhere, while the disk was slow.
+// have expired and failed again elsewhere, while the disk was slow. Corrupt messages become dead
+// letters, and fail the request if it gets no other (ST-13).
 func (f *family) deliver(r *request, taken []reservation, waited time.Duration) {
 	d := deliveries.Get().(*delivery)
+	var corrupt []reservation
 	for _, x := range taken {
-		if r.detailed() {
-			d.addDetailed(r, x)
-		} else {
-			d.add(r, x)
+		if err := d.add(r, x); err != nil {
+			corrupt = append(corrupt, x)
+		}
+	}
+	if len(corrupt) > 0 {
+		f.Do(func() { f.buryCorrupt(corrupt) })
+		if len(corrupt) == len(taken) {
+			f.DeclineCorrupt(r.client.session, r.call, corrupt[0].message.name()+", which became a dead letter,")
+			deliveries.Put(d)
+			return
 		}
 	}
 	var reply domain.Message = &d.plain
@@ -110,9 +118,13 @@ func (f *family) deliver(r *request, taken []reservation, waited time.Duration) 
 	deliveries.Put(d)
 }
 
-func (d *delivery) add(r *request, x reservation) {
+func (d *delivery) add(r *request, x reservation) error {
+	if r.detailed() {
+		return d.addDetailed(r, x)
+	}
 	m := x.message
-	switch value, found := m.body(x.ahead); {
+	value, found, err := m.body(x.ahead)
+	switch {
 	case !found:
 	case r.routed():
 		d.routed.Messages = append(d.routed.Messages,
@@ -120,13 +132,14 @@ func (d *delivery) add(r *request, x reservation) {
 	default:
 		d.plain.Messages = append(d.plain.Messages, wire.QueueReservedMessage{MessageID: m.id, Token: x.token, Body: value[:m.size]})
 	}
+	return err
 }
 
-func (d *delivery) addDetailed(r *request, x reservation) {
+func (d *delivery) addDetailed(r *request, x reservation) error {
 	m := x.message
-	c, found := m.read(x.details, x.ahead)
+	c, found, err := m.read(x.details, x.ahead)
 	if !found || len(c.reason) != x.details.lastErrorBytes() {
-		return
+		return err
 	}
 	item := wire.QueueDelivery{
 		ConcreteRoute: m.queue.route.Text(), HasConcreteRoute: r.routed(), MessageID: m.id, Token: x.token,
@@ -137,10 +150,24 @@ func (d *delivery) addDetailed(r *request, x reservation) {
 		item.Body, item.HasBody = c.body, true
 	}
 	d.detailed.Deliveries = append(d.detailed.Deliveries, item)
+	return nil
 }
 
 // emptied keeps the memory of a slice, and none of the bodies to which it points.
 func emptied[T any](s []T) []T { return slices.Delete(s, 0, len(s)) }
+
+// buryCorrupt makes dead letters of reserved messages that cannot be read, so that they do not block
+// their queue. They use no attempt, and can be retried if the disk recovers.
+func (f *family) buryCorrupt(corrupt []reservation) {
+	for _, x := range corrupt {
+		if m := x.message; m.state == reserved && m.token == x.token {
+			d := *m.details
+			d.cause, d.reasonBytes = unreadable, 0
+			f.decide(m, fate{to: dead, details: &d, deadOf: deadOfCorruption})
+		}
+	}
+	f.announce()
+}
 
 // undo returns the reservations of a reply that was not taken.
 func (f *family) undo(taken []reservation) {

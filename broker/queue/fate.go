@@ -19,6 +19,7 @@ const (
 	lifetimeEnded
 	notCompleted // format 1 counted attempts without a reason
 	reasonDropped
+	unreadable // from format 3 on
 )
 
 var causeTexts = [...]string{
@@ -27,6 +28,7 @@ var causeTexts = [...]string{
 	lifetimeEnded:      "expired",
 	notCompleted:       "the reservation ended without completion",
 	reasonDropped:      "the reason was not stored because storage was full",
+	unreadable:         "the stored message is corrupt",
 }
 
 func (c cause) String() string { return causeTexts[c] }

@@ -1,6 +1,8 @@
 package queue
 
 import (
+	"fmt"
+
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
@@ -77,6 +79,9 @@ func (m *message) lastDueMs() int64 {
 	}
 	return m.dueMs
 }
+
+// name identifies the message in an error.
+func (m *message) name() string { return fmt.Sprintf("message %d", m.id) }
 
 func (m *message) charge() int64 {
 	return int64(m.size) + int64(m.headerBytes) + bounds.QueueMessageOverhead

@@ -470,7 +470,7 @@ func (m *model) stored() map[*job]bool {
 	there := map[*job]bool{}
 	equal(m.t, m.Store.Each(store.QueueMessages, func(k store.Key, value []byte) bool {
 		id, _ := k.Number()
-		body, _ := m.Store.Get(store.QueueBodies.At(1, "", id))
+		body, _, _ := m.Store.Get(store.QueueBodies.At(1, "", id))
 		at := slices.IndexFunc(m.jobs, func(j *job) bool { return j.body == string(body) && j.route == "queue://"+k.Name })
 		if at < 0 || there[m.jobs[at]] || m.jobs[at].visible && m.jobs[at].id != id {
 			return false

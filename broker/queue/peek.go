@@ -30,7 +30,11 @@ func (d *Domain) Peek(s peer.Session, call peer.Call, r pattern.Route, req wire.
 		answer := func(call peer.Call) {
 			var p page
 			f.Do(func() { p = q.page(&req) })
-			s.Reply(call, p.read())
+			if reply, corrupt := p.read(); corrupt != nil {
+				f.DeclineCorrupt(s, call, corrupt.name())
+			} else {
+				s.Reply(call, reply)
+			}
 		}
 		if q.counts[storing]+q.counts[settling]+q.counts[completing] > 0 { // they may be this session's (ST-04)
 			f.AfterFlush(s, call, answer)
@@ -93,12 +97,22 @@ func (m *message) info() wire.QueueMessageInfo {
 }
 
 // read returns the reply, without the lock. A body that fits no reply is left out and fills its page,
-// so that a page never reads much more than it returns.
-func (p page) read() []byte {
+// so that a page never reads much more than it returns. A corrupt dead letter is listed without
+// body and headers. A page ends in front of any other corrupt message, or fails if it begins there.
+func (p page) read() (value []byte, corrupt *message) {
 	reply, room := wire.QueuePeekReply{Next: p.next}, pageRoom
 	for i, item := range p.items {
-		c, found := item.message.read(item.details, false)
-		if !found {
+		c, found, err := item.message.read(item.details, false)
+		if err != nil && item.info.State != wire.QueueMessageStateDead {
+			if i == 0 {
+				return nil, item.message
+			}
+			reply.Next = p.items[i-1].info.ID
+			break
+		}
+		if err != nil {
+			c.reason = unreadable.String()
+		} else if !found {
 			continue
 		}
 		info := item.info
@@ -107,7 +121,7 @@ func (p page) read() []byte {
 		if info.HasReadyAt {
 			size += 8
 		}
-		if size <= pageRoom {
+		if size <= pageRoom && found {
 			info.Body, info.HasBody = c.body, true
 		}
 		room -= min(size, pageRoom)
@@ -118,7 +132,7 @@ func (p page) read() []byte {
 		reply.Messages = append(reply.Messages, info)
 	}
 	reply.HasNext = reply.Next != 0
-	return domain.Encode(&reply)
+	return domain.Encode(&reply), nil
 }
 
 // ReadBody replies with the body of a message in any state.
@@ -129,9 +143,12 @@ func (d *Domain) ReadBody(s peer.Session, call peer.Call, r pattern.Route, req w
 			return
 		}
 		f.Then(func() {
-			if value, found := m.body(false); found {
+			switch value, found, err := m.body(false); {
+			case err != nil:
+				f.DeclineCorrupt(s, call, m.name())
+			case found:
 				s.Reply(call, domain.Encode(&wire.QueueReadBodyReply{Body: value[:m.size]}))
-			} else {
+			default:
 				f.notFound(s, call)
 			}
 		})

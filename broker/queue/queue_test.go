@@ -461,8 +461,8 @@ func TestUnavailableStore(t *testing.T) {
 	equal(t, s.reserve(mail, 1, 0).Result(nil), wire.CodeQueueFull)
 }
 
-// Q-20, ST-05: a message is never passed over in silence.
-func TestMissingBodyEndsTheProcess(t *testing.T) {
+// Q-20, ST-13: a message is never passed over in silence.
+func TestMissingBodyFailsTheRequest(t *testing.T) {
 	w := inMemory(t, nil)
 	s := w.session()
 	key := store.QueueBodies.At(1, "", s.enqueue(jobs, "a"))
@@ -471,8 +471,8 @@ func TestMissingBodyEndsTheProcess(t *testing.T) {
 	_, err := w.Queue.Check()
 	equal(t, fmt.Sprint(err), store.Damage(key).Error())
 	w.Queue.Evict()
-	defer func() { equal(t, fmt.Sprint(recover()), store.Damage(key).Error()) }()
-	s.reserve(jobs, 1, 0)
+	equal(t, s.reserve(jobs, 1, 0).Result(nil), wire.CodeStorageCorrupt)
+	equal(t, w.Metric("fitz_storage_corruptions_total"), 1)
 }
 
 // ST-07

@@ -214,13 +214,13 @@ func TestPlainMessageCostsNothingExtra(t *testing.T) {
 	id := s.enqueue(jobs, "body")
 	d := s.take(1, "body")[0]
 	rows := 0
-	for range w.Store.Scan([]byte{1}, []byte{0xff}, false) {
+	for range w.Store.Scan([]byte{1}, []byte{0xff}, false, new(error)) {
 		rows++
 	}
 	equal(t, rows, 1+2*2)
-	row, _ := w.Store.Get(store.QueueMessages.At(1, "r/a/jobs", id))
+	row, _, _ := w.Store.Get(store.QueueMessages.At(1, "r/a/jobs", id))
 	equal(t, string(row), string(store.AppendNumbers(nil, uint64(storetest.Start.UnixMilli()), 4, 0, 0, 0)))
-	body, _ := w.Store.Get(store.QueueBodies.At(1, "", id))
+	body, _, _ := w.Store.Get(store.QueueBodies.At(1, "", id))
 	equal(t, string(body), "body")
 	s.settle(outcome(d, complete, ""))
 	equal(t, w.changes(), before+2)

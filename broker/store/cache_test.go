@@ -80,7 +80,7 @@ func (c *cached) write(ops ...store.Op) {
 func (c *cached) reads(r store.Reader, n uint64, want string) {
 	c.Helper()
 	for range 2 {
-		if got, found := r.Get(keyOf(n)); string(got) != want || found != (want != "") {
+		if got, found, err := r.Get(keyOf(n)); err != nil || string(got) != want || found != (want != "") {
 			c.Errorf("key %d has %q, %t; want %q", n, got, found, want)
 		}
 	}
@@ -214,7 +214,7 @@ func TestCacheBesideAWriter(t *testing.T) {
 		readers.Go(func() {
 			for !over.Load() && !t.Failed() {
 				s, want := c.Snapshot(), ""
-				for _, value := range s.Scan(keyOf(n), keyOf(n+1), false) {
+				for _, value := range s.Scan(keyOf(n), keyOf(n+1), false, new(error)) {
 					want = string(value)
 				}
 				c.reads(s.Reader, n, want)

@@ -227,9 +227,7 @@ func TestFlippedBit(t *testing.T) {
 // openDamaged returns the error of the start or of a read. Without one, nothing is missing.
 func openDamaged(tb testing.TB, files vfs.FS, want pairs) error {
 	before := contents(files)
-	var fatal atomic.Pointer[error]
 	o := directory(files)
-	o.Fail = func(err error) { fatal.CompareAndSwap(nil, &err) }
 	e, checked := disk.Check(o)
 	if checked == nil {
 		checked = e.Close()
@@ -242,9 +240,6 @@ func openDamaged(tb testing.TB, files vfs.FS, want pairs) error {
 		var got pairs
 		if got, err = readAll(e); err == nil && !maps.Equal(got, want) {
 			tb.Fatalf("%d of %d pairs are read without an error", len(got), len(want))
-		}
-		if first := fatal.Load(); first != nil {
-			err = *first
 		}
 	}
 	if err != nil && checked == nil {

@@ -9,7 +9,8 @@ import (
 // ErrUnwritable is the error of a directory that holds no data and cannot be created.
 var ErrUnwritable = errors.New("the data directory cannot be created")
 
-// Engine keeps ordered keys. It is safe for concurrent use, but Apply is called by one goroutine. Every error is final (ST-05).
+// Engine keeps ordered keys. It is safe for concurrent use, but Apply is called by one goroutine. A read can fail with a *Corruption
+// (ST-13); every other error is final (ST-05).
 type Engine interface {
 	Source
 	// Apply makes the batches readable, all or none. With flush it returns when they and all before them survive a loss of power.
@@ -22,6 +23,8 @@ type Engine interface {
 	Reclaim()
 	// Rest waits for a moment if work in the background may free space, and reports whether it has.
 	Rest() bool
+	// OnCorruption sets what gets the corruption that work in the background finds. report must not use the engine.
+	OnCorruption(report func(*Corruption))
 	Stats() Stats
 	// Usage returns the bytes that a family's data takes, including removed data whose space is not free yet.
 	Usage(family uint32) int64

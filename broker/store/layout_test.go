@@ -71,7 +71,7 @@ func layouts(t *testing.T) string {
 	var out strings.Builder
 	formats := store.Formats()
 	missing := formats.Tables(formats.Latest())
-	for key, value := range w.Store.Scan([]byte{1}, []byte{0xff}, false) {
+	for key, value := range w.Store.Scan([]byte{1}, []byte{0xff}, false, new(error)) {
 		fmt.Fprintf(&out, "%c %x = %x\n", key[0], key[1:], value)
 		missing = slices.DeleteFunc(missing, func(t store.Table) bool { return t == store.Table(key[0]) })
 	}

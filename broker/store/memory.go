@@ -135,6 +135,8 @@ func (m *memory) Reclaim() {} // Apply has done it
 
 func (m *memory) Rest() bool { return false }
 
+func (m *memory) OnCorruption(func(*Corruption)) {}
+
 func (m *memory) Stats() Stats { return Stats{Kind: "memory", Bytes: uint64(m.used.Load())} }
 
 func (m *moment) Get(key []byte) ([]byte, bool, error) {

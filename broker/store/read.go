@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"iter"
 	"math"
@@ -14,6 +13,9 @@ import (
 
 // Reader reads the store or one moment of it. It may wait for the disk, so its caller holds no lock. It can show a change before the Done
 // of that: a domain keeps readers away from such keys (ST-04).
+//
+// The only error of a read is a *Corruption, which is already logged and counted. The caller fails its request with it, and must not take
+// the data for absent (ST-13).
 type Reader struct {
 	source Source
 	store  *Store
@@ -23,45 +25,46 @@ type Reader struct {
 const present = math.MaxUint64
 
 // Get returns the value of a key, which must not be changed.
-func (r Reader) Get(key []byte) (value []byte, found bool) {
+func (r Reader) Get(key []byte) (value []byte, found bool, err error) {
 	cache := r.store.cache
 	cached, sees := cacheable(key), min(r.sees, cache.written.Load())
 	if cached {
 		if value, found = cache.get(key, sees); found {
 			r.store.metrics.KVCacheHitsTotal.Inc()
-			return value, true
+			return value, true, nil
 		}
 	}
-	value, found, err := r.source.Get(key)
-	if r.store.Fail(err); found && cached {
+	if value, found, err = r.source.Get(key); err != nil {
+		return nil, false, r.store.checked(err)
+	}
+	if found && cached {
 		r.store.metrics.KVCacheMissesTotal.Inc()
 		cache.add(key, value, sees)
 	}
-	return value, found
+	return value, found, nil
 }
 
-// Scan yields the pairs with low <= key < high, each valid until the next.
-func (r Reader) Scan(low, high []byte, reverse bool) iter.Seq2[[]byte, []byte] {
+// Scan yields the pairs with low <= key < high, each valid until the next. If corruption ends it early, it sets *failed, which the caller
+// checks after the loop. The pairs until then are right.
+func (r Reader) Scan(low, high []byte, reverse bool, failed *error) iter.Seq2[[]byte, []byte] {
 	return func(yield func(key, value []byte) bool) {
-		if bytes.Compare(low, high) < 0 {
-			r.store.Fail(r.source.Scan(low, high, reverse, yield))
+		if bytes.Compare(low, high) >= 0 {
+			return
+		}
+		if err := r.source.Scan(low, high, reverse, yield); err != nil {
+			*failed = r.store.checked(err)
 		}
 	}
 }
 
 // Each calls take for the pairs of a table. The error names the first that take finds wrong.
-func (r Reader) Each(t Table, take func(k Key, value []byte) (right bool)) error {
-	for key, value := range r.Scan([]byte{byte(t)}, []byte{byte(t) + 1}, false) {
+func (r Reader) Each(t Table, take func(k Key, value []byte) (right bool)) (err error) {
+	for key, value := range r.Scan([]byte{byte(t)}, []byte{byte(t) + 1}, false, &err) {
 		if k := Split(key); k.Family == 0 || !take(k, value) {
 			return Damage(key)
 		}
 	}
-	return nil
-}
-
-// Damage is the error of a pair that breaks an invariant of its domain.
-func Damage(key []byte) error {
-	return fmt.Errorf("the entry %.200q is missing or contradicts others; restore a backup with fitzd restore", key)
+	return err
 }
 
 // Snapshot is one moment of the store. It keeps the data that changes until it is closed.
@@ -105,5 +108,20 @@ func (s *Store) Backup(ctx context.Context, w io.Writer) error {
 	}
 	snapshot := s.FlushedSnapshot()
 	defer snapshot.Close()
-	return backup.Write(w, Formats().Latest(), snapshot.Scan([]byte{1}, []byte{lastByte}, false))
+	var corrupt error
+	out := &untilError{w, &corrupt} // a backup that lacks data must not get the checksum of a whole one
+	return backup.Write(out, Formats().Latest(), snapshot.Scan([]byte{1}, []byte{lastByte}, false, &corrupt))
+}
+
+// untilError is a writer that fails once *err is set.
+type untilError struct {
+	w   io.Writer
+	err *error
+}
+
+func (u *untilError) Write(p []byte) (int, error) {
+	if *u.err != nil {
+		return 0, *u.err
+	}
+	return u.w.Write(p)
 }

@@ -5,6 +5,7 @@
 package store
 
 import (
+	"log/slog"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -51,6 +52,10 @@ const (
 // Store is safe for concurrent use. Nothing may be read or submitted unless Refusal allows it.
 type Store struct {
 	Reader
+	// Log gets the corruption that is found. It may be replaced before Open; by default it discards.
+	Log      *slog.Logger
+	findings findings
+
 	limits  *bounds.Limits
 	clock   clock.Clock
 	metrics *metrics.Storage
@@ -86,11 +91,12 @@ type Store struct {
 	flushAt    clock.Instant
 }
 
-// New returns a store that is not open. fail gets every error of the engine and must not return (ST-05).
+// New returns a store that is not open. fail gets every error of the engine but corruption, and must not return (ST-05).
 func New(limits *bounds.Limits, c clock.Clock, m *metrics.Storage, fail func(error)) *Store {
 	s := &Store{limits: limits, clock: c, metrics: m, fail: fail, writing: clock.Never, flushAt: clock.Never, snapshots: map[*Snapshot]clock.Instant{}}
 	s.work.L, s.copying, s.cache = &s.mu, make(chan struct{}, 1), newCache(limits.KVCacheBytes)
 	s.Divide(1, nil)
+	s.Log = slog.New(slog.DiscardHandler)
 	s.Refuse("the store is being opened")
 	return s
 }
@@ -113,6 +119,7 @@ func (s *Store) Open(e Engine, domains ...Loader) error {
 	if err := s.loadIdentity(); err != nil {
 		return err
 	}
+	e.OnCorruption(func(c *Corruption) { _ = s.checked(c) }) // no request waits for it
 	s.measure()
 	s.flusher.Go(s.run)
 	for _, d := range domains {
@@ -359,7 +366,10 @@ func (s *Store) Status() adminapi.Storage {
 		return adminapi.Storage{Kind: "none", Problem: reason}
 	}
 	stats, problem := s.engine.Stats(), s.Refusal(Adding)
-	return adminapi.Storage{Kind: stats.Kind, Problem: problem, Bytes: stats.Bytes, Files: stats.Files, FreeBytes: s.free.Load(), ReserveBytes: s.reserve.Load()}
+	return adminapi.Storage{
+		Kind: stats.Kind, Problem: problem, Corruption: s.findings.text(),
+		Bytes: stats.Bytes, Files: stats.Files, FreeBytes: s.free.Load(), ReserveBytes: s.reserve.Load(),
+	}
 }
 
 // Sample brings the metrics up to date.

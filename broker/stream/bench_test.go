@@ -180,7 +180,7 @@ func BenchmarkRead(b *testing.B) {
 			b.Run("area", func(b *testing.B) { rate(b, total, func() { reader.readAll(b, "stream://r/a/*", total) }) })
 			b.Run("floor", func(b *testing.B) {
 				rate(b, total, func() {
-					for _, value := range x.store.Scan([]byte{byte(store.StreamRecords)}, []byte{byte(store.StreamRecords) + 1}, false) {
+					for _, value := range x.store.Scan([]byte{byte(store.StreamRecords)}, []byte{byte(store.StreamRecords) + 1}, false, new(error)) {
 						reader.reply = append(reader.reply[:0], value...)
 					}
 				})

@@ -42,10 +42,10 @@ func (d *Domain) keeps(k store.Key, _ []byte) bool {
 }
 
 // check walks the records of a resource.
-func (f *family) check(r *resource) error {
+func (f *family) check(r *resource) (err error) {
 	want, ms := offsets{inResource: r.first}, r.oldestMs // of the next record: exactly within a commit, else at least
 	var size, open uint64
-	for key, value := range f.Store.Scan(r.key(f, r.first), r.key(f, r.readable), false) {
+	for key, value := range f.Store.Scan(r.key(f, r.first), r.key(f, r.readable), false, &err) {
 		rec := record(value)
 		if !rec.whole() || rec.before(ms) {
 			return store.Damage(key)
@@ -62,6 +62,9 @@ func (f *family) check(r *resource) error {
 			return err
 		}
 		open = 0
+	}
+	if err != nil {
+		return err
 	}
 	if want[inResource] != r.readable {
 		return store.Damage(r.key(f, want[inResource]))
@@ -81,7 +84,11 @@ func (f *family) checkCommit(r *resource, last offsets, kept uint64) error {
 	for a := range inResource {
 		var c reference
 		key := reference{last: last, path: r.route.Path()}.key(f.Number, a)
-		if value, _ := f.Store.Get(key); !c.decode(value) || c.last != last || c.path != r.route.Path() || c.count < kept || c.count > most {
+		value, _, err := f.Store.Get(key)
+		if err != nil {
+			return err
+		}
+		if !c.decode(value) || c.last != last || c.path != r.route.Path() || c.count < kept || c.count > most {
 			return store.Damage(key)
 		}
 	}
@@ -103,7 +110,7 @@ func (d *Domain) checkReferences() error {
 		}
 		next = last + 1
 		key := store.StreamRecords.At(k.Family, c.path, c.last[inResource])
-		rec, found := d.Store.Get(key)
+		rec, found, _ := d.Store.Get(key) // Check has read every record before
 		if !found || rec[endsCommit] == 0 || record(rec).offsets(key) != c.last {
 			return false
 		}

@@ -59,8 +59,8 @@ func (c *cut) nextDated(f *family, from uint64) (offset, agesFromMs uint64) {
 	agesFromMs = unixMs(now)
 	n := sort.Search(int(c.end-from), func(i int) bool {
 		key := c.resource.key(f, from+uint64(i))
-		rec, found := f.Store.Get(key) // another cut may have removed it
-		if !found || c.horizon.undated(f.stored(key, rec)) {
+		rec, found, _ := f.record(key) // another cut may have removed it; a corrupt one has no time either
+		if !found || c.horizon.undated(rec) {
 			return false
 		}
 		agesFromMs = c.horizon.agesFrom(rec)

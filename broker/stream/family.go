@@ -63,6 +63,7 @@ type resource struct {
 
 	expiry    int64 // Unix second under which it is in aging, or 0
 	inBacklog bool
+	corrupt   bool // retention has met corruption, and leaves it alone until the next start
 }
 
 func (r *resource) key(f *family, offset uint64) []byte {

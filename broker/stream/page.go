@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"fmt"
 	"sync"
 
 	"github.com/fitzwire/fitz/broker/clock"
@@ -35,6 +36,7 @@ type page struct {
 	next     uint64  // on the axis
 	bytes    uint64  // that the items take at most
 	examined int64
+	corrupt  error // that has ended the page
 
 	records, recordBytes uint64 // that are returned
 }
@@ -57,13 +59,17 @@ var (
 	rangeFrame = len(domain.Encode(&wire.StreamGlobalPageItem{Content: wire.StreamGlobalItemContent{Kind: wire.StreamGlobalItemContentKindSkippedRange}}))
 )
 
-// answer runs without the lock.
+// answer runs without the lock. A page ends in front of corruption, and fails only if it begins there (ST-13).
 func (p *page) answer(s peer.Session, call peer.Call) {
 	p.buffers = spare.Get().(*buffers)
 	defer spare.Put(p.buffers)
 	p.items, p.narrowed, p.copies = p.items[:0], p.narrowed[:0], p.copies[:0]
 	if p.limit > 0 && p.from < p.frontier {
 		p.read()
+	}
+	if p.corrupt != nil && p.next == p.from {
+		p.family.DeclineCorrupt(s, call, fmt.Sprint("the first record from offset ", p.from, " on"))
+		return
 	}
 	m := p.family.domain.metrics
 	m.ExaminedTotal.Add(float64(p.examined))
@@ -85,7 +91,7 @@ func (p *page) read() {
 	} else {
 		room = p.readCommits()
 	}
-	if room {
+	if room && p.corrupt == nil {
 		p.next = p.frontier // what lies between is gone
 	}
 }
@@ -108,7 +114,8 @@ func (p *page) readCommits() bool {
 		if c.path != p.route.Path() {
 			var valid bool
 			if p.route, valid = domain.RouteOf(&route.Stream, c.path); !valid {
-				p.family.Store.Fail(store.Damage(store.StreamHeads.Key(p.family.Number, c.path, nil)))
+				p.corrupt = p.family.Store.Corrupt(store.StreamHeads.Key(p.family.Number, c.path, nil))
+				return false
 			}
 		}
 		if run = c; !p.mask.Matches(p.route) {
@@ -127,9 +134,10 @@ func (p *page) references(yield func(reference) bool) {
 	f, name, floor := p.family, p.axis.name(p.mask.String()), p.scope.floor.Load()
 	front := p.from <= floor && floor < p.frontier
 	var c reference
-	for key, value := range f.Store.Scan(store.StreamCommits.At(f.Number, name, max(p.from, floor)), store.StreamCommits.At(f.Number, name, p.frontier), false) {
+	for key, value := range f.Store.Scan(store.StreamCommits.At(f.Number, name, max(p.from, floor)), store.StreamCommits.At(f.Number, name, p.frontier), false, &p.corrupt) {
 		if !c.decode(value) {
-			f.Store.Fail(store.Damage(key))
+			p.corrupt = f.Store.Corrupt(key)
+			return
 		}
 		if front {
 			p.scope.floor.Store(c.last[p.axis])
@@ -139,7 +147,7 @@ func (p *page) references(yield func(reference) bool) {
 			return
 		}
 	}
-	if front {
+	if front && p.corrupt == nil {
 		p.scope.floor.Store(p.frontier)
 	}
 }
@@ -149,21 +157,25 @@ func (p *page) readRun(run reference) bool {
 	return run.count == 0 || p.readRecords(end-run.count, end)
 }
 
-// readRecords reads the records of the route at hand with low <= offset < high. False: the page is full.
+// readRecords reads the records of the route at hand with low <= offset < high. False: the page is full, or has met corruption.
 func (p *page) readRecords(low, high uint64) bool {
 	f, path := p.family, p.route.Path()
 	p.horizon = f.domain.horizon(p.route)
 	lowKey := store.StreamRecords.At(f.Number, path, low)
 	if low+1 == high {
-		value, found := f.Store.Get(lowKey)
-		return !found || p.add(lowKey, f.stored(lowKey, value))
+		rec, found, err := f.record(lowKey)
+		if err != nil {
+			p.corrupt = err
+			return false
+		}
+		return !found || p.add(lowKey, rec)
 	}
-	for key, value := range f.Store.Scan(lowKey, store.StreamRecords.At(f.Number, path, high), false) {
-		if !p.add(key, f.stored(key, value)) {
+	for key, rec := range f.records(lowKey, store.StreamRecords.At(f.Number, path, high), &p.corrupt) {
+		if !p.add(key, rec) {
 			return false
 		}
 	}
-	return true
+	return p.corrupt == nil
 }
 
 // clockStride is how many offsets are examined between two looks at the clock.

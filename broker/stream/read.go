@@ -2,6 +2,7 @@ package stream
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"slices"
@@ -119,8 +120,8 @@ func (f *filter) holds(discriminator string) bool {
 }
 
 // inspect answers LAST and GET_METADATA (S-40, S-41). answer looks at the resource in this turn, and returns what makes the
-// reply without the lock.
-func (d *Domain) inspect(s peer.Session, call peer.Call, sel pattern.Selector, answer func(*family, *resource) func() domain.Message) {
+// reply without the lock, or finds corruption.
+func (d *Domain) inspect(s peer.Session, call peer.Call, sel pattern.Selector, answer func(*family, *resource) func() (domain.Message, error)) {
 	if sel.Masks()[0].Wild&1 != 0 {
 		d.Refuse(s, call, "", wire.CodeStreamInvalidSelector, pattern.WildcardNotAllowed.String()+": the realm must not be a wildcard")
 		return
@@ -128,7 +129,13 @@ func (d *Domain) inspect(s peer.Session, call peer.Call, sel pattern.Selector, a
 	d.Execute(s, call, store.Reading, len(sel.Text()), func(f *family, _ clock.Instant) {
 		if r, known := f.resources.Get(sel.Path()); known {
 			reply := answer(f, r)
-			f.whenFlushed(s, call, r.next[inResource] > r.readable, func(call peer.Call) { s.Reply(call, domain.Encode(reply())) })
+			f.whenFlushed(s, call, r.next[inResource] > r.readable, func(call peer.Call) {
+				if m, err := reply(); err != nil {
+					f.DeclineCorrupt(s, call, "a record of the stream")
+				} else {
+					s.Reply(call, domain.Encode(m))
+				}
+			})
 		} else {
 			s.Reply(call, domain.Success)
 		}
@@ -136,39 +143,40 @@ func (d *Domain) inspect(s peer.Session, call peer.Call, sel pattern.Selector, a
 }
 
 // readable returns a record unless it is gone or expired (S-29). It runs without the lock.
-func (f *family) readable(r *resource, offset uint64) (rec record, at offsets, ok bool) {
+func (f *family) readable(r *resource, offset uint64) (rec record, at offsets, ok bool, err error) {
 	key := r.key(f, offset)
-	rec, found := f.Store.Get(key)
-	if !found || f.domain.horizon(r.route).hides(f.stored(key, rec)) {
-		return nil, at, false
+	rec, found, err := f.record(key)
+	if !found || f.domain.horizon(r.route).hides(rec) {
+		return nil, at, false, err
 	}
-	return rec, rec.offsets(key), true
+	return rec, rec.offsets(key), true, nil
 }
 
 // Last is S-40 and S-41.
 func (d *Domain) Last(s peer.Session, call peer.Call, sel pattern.Selector, _ wire.StreamLastRequestView) {
-	d.inspect(s, call, sel, func(f *family, r *resource) func() domain.Message {
+	d.inspect(s, call, sel, func(f *family, r *resource) func() (domain.Message, error) {
 		first, last := r.first, r.next[inResource]-1
-		return func() domain.Message {
-			rec, at, ok := f.readable(r, last)
+		return func() (domain.Message, error) {
+			rec, at, ok, err := f.readable(r, last)
 			if !ok || last < first {
-				return &wire.StreamLastReply{}
+				return &wire.StreamLastReply{}, err
 			}
-			return &wire.StreamLastReply{HasEntry: true, Entry: narrow(entry(at, rec))}
+			return &wire.StreamLastReply{HasEntry: true, Entry: narrow(entry(at, rec))}, nil
 		}
 	})
 }
 
 // GetMetadata is S-40 to S-42.
 func (d *Domain) GetMetadata(s peer.Session, call peer.Call, sel pattern.Selector, _ wire.StreamGetMetadataRequestView) {
-	d.inspect(s, call, sel, func(f *family, r *resource) func() domain.Message {
+	d.inspect(s, call, sel, func(f *family, r *resource) func() (domain.Message, error) {
 		h, age := r.head, d.rules.of(r.route).Age
 		area, realm := max(r.scopes[inArea].readable, h.next[inArea]), max(r.scopes[inRealm].readable, h.next[inRealm])
-		return func() domain.Message {
+		return func() (_ domain.Message, corrupt error) {
 			first, next := h.first, h.next[inResource]
 			if h.oldestMs < d.horizon(r.route).expired { // retention has yet to remove what no READ returns any more
 				first += uint64(sort.Search(int(next-first), func(i int) bool {
-					_, _, ok := f.readable(r, h.first+uint64(i))
+					_, _, ok, err := f.readable(r, h.first+uint64(i))
+					corrupt = cmp.Or(corrupt, err)
 					return ok
 				}))
 			}
@@ -176,7 +184,7 @@ func (d *Domain) GetMetadata(s peer.Session, call peer.Call, sel pattern.Selecto
 				First: first, HasFirst: first < next, Last: next - 1, HasLast: true, RecordCount: next - first,
 				MaxBatchEvents: uint64(d.Limits.StreamBatchEventsMax), MaxBatchBytes: uint64(d.Limits.StreamBatchBytesMax),
 				TTLSeconds: uint64(age / time.Second), HasTTLSeconds: age > 0, AreaWatermark: area, RealmWatermark: realm,
-			}}
+			}}, corrupt
 		}
 	})
 }

@@ -2,6 +2,7 @@ package stream
 
 import (
 	"encoding/binary"
+	"iter"
 	"math/bits"
 	"strings"
 
@@ -113,12 +114,27 @@ func (r record) whole() bool {
 	return body <= len(r)
 }
 
-// stored returns a value of the store as a record. Damage ends the process (ST-05).
-func (f *family) stored(key []byte, rec record) record {
-	if !rec.whole() {
-		f.Store.Fail(store.Damage(key))
+// record reads one record, without the lock. An error is corruption (ST-13).
+func (f *family) record(key []byte) (rec record, found bool, err error) {
+	if rec, found, err = f.Store.Get(key); found && !rec.whole() {
+		return nil, false, f.Store.Corrupt(key)
 	}
-	return rec
+	return rec, found, err
+}
+
+// records is store.Reader.Scan for records.
+func (f *family) records(low, high []byte, failed *error) iter.Seq2[[]byte, record] {
+	return func(yield func([]byte, record) bool) {
+		for key, value := range f.Store.Scan(low, high, false, failed) {
+			if !record(value).whole() {
+				*failed = f.Store.Corrupt(key)
+				return
+			}
+			if !yield(key, value) {
+				return
+			}
+		}
+	}
 }
 
 // reference is a value of store.StreamCommits. Its key has the offset of the last record, so that the first key from an offset on is that of

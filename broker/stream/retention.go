@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -118,7 +119,7 @@ func (r *resource) excess(rule Rule) uint64 {
 // plan puts a resource into the backlog, or files it under the second in which its first record expires. Whole seconds let one cut remove
 // many records, and no reader sees those that wait for it (S-29).
 func (f *family) plan(r *resource) {
-	if r.inBacklog {
+	if r.inBacklog || r.corrupt {
 		return
 	}
 	rule := f.domain.rules.of(r.route)
@@ -191,7 +192,8 @@ func (f *family) retained(c *cut, began clock.Instant) {
 	f.cutAt = began.Add(time.Duration(work) * time.Second / time.Duration(f.Limits.StreamRetentionBytesPerSec))
 	f.cutting += work
 	f.apply(c, func() { f.cutting -= work })
-	if r.inBacklog = c.more; c.more {
+	r.corrupt = c.corrupt != nil
+	if r.inBacklog = c.more && !r.corrupt; r.inBacklog {
 		f.backlog.Push(r)
 	}
 	f.plan(r)
@@ -207,6 +209,7 @@ type cut struct {
 
 	to, bytes, oldestMs uint64 // what read has found
 	more                bool   // the slice has ended before the cut
+	corrupt             error  // that has ended it
 	batch               store.Batch
 }
 
@@ -221,8 +224,7 @@ func (c *cut) read(f *family) {
 	r := c.resource
 	c.to = c.from
 	var dated, datedMs uint64 // undated records before this offset age from that time
-	for key, value := range f.Store.Scan(r.key(f, c.from), r.key(f, c.end), false) {
-		rec := f.stored(key, value)
+	for key, rec := range f.records(r.key(f, c.from), r.key(f, c.end), &c.corrupt) {
 		at := rec.offsets(key)
 		c.oldestMs = c.horizon.agesFrom(rec)
 		goes := at[c.axis] < c.before || c.horizon.hides(rec) || c.bytes < c.excess
@@ -269,6 +271,7 @@ func (f *family) apply(c *cut, done func()) {
 // Drop removes the flushed records in front of an offset or a time from the resources that match, for the admin interface. The offset is on
 // the axis of the selector (S-20), so that the position of a consumer removes nothing that it has not read. With dry it only counts.
 func (d *Domain) Drop(ctx context.Context, number uint32, sel pattern.Selector, offset uint64, at time.Time, dry bool) (total adminapi.Changed, err error) {
+	var corrupt error // the other resources are served
 	each := func(r *resource) bool {
 		f := d.Find(number).Family
 		for from, more := uint64(0), true; more && ctx.Err() == nil; {
@@ -281,6 +284,7 @@ func (d *Domain) Drop(ctx context.Context, number uint32, sel pattern.Selector, 
 				<-written
 			}
 			total.Count, total.Bytes, from, more = total.Count+c.to-c.from, total.Bytes+c.bytes, c.to, c.more
+			corrupt = cmp.Or(corrupt, c.corrupt)
 		}
 		return true
 	}
@@ -290,5 +294,5 @@ func (d *Domain) Drop(ctx context.Context, number uint32, sel pattern.Selector, 
 	d.Store.Flush() // what was answered before counts
 	err = domain.ListTable(ctx, d.Durable, number, each, resourcesOf, func(r *resource) (*resource, bool) { return r, sel.Matches(r.route) })
 	d.Store.Flush()
-	return total, err
+	return total, cmp.Or(err, corrupt)
 }

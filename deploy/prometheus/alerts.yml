@@ -228,6 +228,15 @@ groups:
             It has found no directory that it can write, or is still reading its data. /v1/status has the reason. A broker that is meant for leases, notices and calls
             alone runs with --storage memory.
 
+      - alert: FitzStorageCorrupt
+        expr: fitz_storage_corruptions_total > 0
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has found corrupt data"
+          description: >-
+            Requests that need this data fail, and so do backups. Everything else is served. The log and /v1/status name the file. Check the disk, stop the broker,
+            and copy what is intact with fitzd salvage or restore a backup.
+
       - alert: FitzStorageReserveReached
         expr: fitz_storage_free_bytes < fitz_storage_reserve_bytes
         for: 1m

@@ -32,6 +32,19 @@ tests:
         exp_samples:
           - {labels: '{alertname="FitzDown"}', value: 1}
 
+  - name: one finding of corruption pages until the broker is restarted
+    interval: 1m
+    input_series:
+      - {series: 'fitz_storage_corruptions_total{job="brokers", instance="a"}', values: 0x5 1x60 0x5}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 60m
+        exp_samples:
+          - {labels: '{alertname="FitzStorageCorrupt"}', value: 1}
+      - expr: *firing
+        eval_time: 70m
+        exp_samples: []
+
   - name: a broker that never started pages if its job is named for Fitz
     interval: 1m
     input_series:

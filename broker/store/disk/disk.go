@@ -6,6 +6,7 @@ package disk
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -43,7 +44,9 @@ type engine struct {
 	readOnly      bool
 	stalls        atomic.Uint64
 	manifestBytes atomic.Uint64
-	running       atomic.Bool // errors are not returned by the start any more
+	deeper        atomic.Bool // level 0 has grown since the last write
+	watch         watch
+	closing       chan struct{}
 
 	meter    meter
 	shrinker shrinker
@@ -57,6 +60,9 @@ type engine struct {
 }
 
 func (e *engine) Apply(batches []store.Batch, flush bool) error {
+	if e.deeper.Swap(false) {
+		e.awaitCompactions()
+	}
 	b := e.db.NewBatch()
 	e.writes++
 	e.shared.Store(len(batches) > 1)
@@ -151,7 +157,7 @@ func (e *engine) Reclaim() {
 // Rest polls, because the events of Pebble come before its work has ended.
 func (e *engine) Rest() bool {
 	m := e.db.Metrics()
-	busy := m.Flush.NumInProgress > 0 || m.Compact.NumInProgress > 0
+	busy := m.Flush.NumInProgress > 0 || m.Compact.NumInProgress > e.watch.parked.Load()
 	if busy {
 		time.Sleep(restTime)
 	}
@@ -169,6 +175,7 @@ func (e *engine) Stats() store.Stats {
 }
 
 func (e *engine) Close() (err error) {
+	close(e.closing)
 	if e.reclaim != nil && !e.reclaim.Stop() {
 		e.reclaiming.Lock()
 	}
@@ -191,7 +198,7 @@ func (s source) Get(key []byte) ([]byte, bool, error) {
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, false, nil
 	} else if err != nil {
-		return nil, false, err
+		return nil, false, readError(err)
 	}
 	value = bytes.Clone(value)
 	return value, true, closer.Close()
@@ -200,7 +207,7 @@ func (s source) Get(key []byte) ([]byte, bool, error) {
 func (s source) Scan(low, high []byte, reverse bool, yield func(key, value []byte) bool) error {
 	it, err := s.NewIter(&pebble.IterOptions{LowerBound: low, UpperBound: high})
 	if err != nil {
-		return err
+		return readError(err)
 	}
 	first, next := it.First, it.Next
 	if reverse {
@@ -212,5 +219,6 @@ func (s source) Scan(low, high []byte, reverse bool, yield func(key, value []byt
 			break
 		}
 	}
-	return errors.Join(err, it.Close())
+	closed := it.Close() // it repeats the error of the last step
+	return readError(cmp.Or(err, closed))
 }

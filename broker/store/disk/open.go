@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -23,7 +24,7 @@ type Options struct {
 	Dir    string
 	Limits *bounds.Limits
 	FS     vfs.FS // nil: that of the machine
-	// Fail gets the errors of background work and must not return (ST-05).
+	// Fail gets the errors of background work, except corruption, and must not return (ST-05).
 	Fail func(error)
 	// Log gets the progress of a migration. Nil discards it.
 	Log *slog.Logger
@@ -114,7 +115,7 @@ func own(o Options, create bool, start func(*engine) error) (_ store.Engine, err
 	if o.Formats == nil {
 		o.Formats = store.Formats()
 	}
-	e := &engine{Options: o, format: o.Formats.Latest()}
+	e := &engine{Options: o, format: o.Formats.Latest(), closing: make(chan struct{})}
 	if _, err := o.FS.Stat(o.dbDir()); err != nil && !create {
 		return nil, fmt.Errorf("%s is not a data directory: %w", o.Dir, err)
 	}
@@ -130,7 +131,6 @@ func own(o Options, create bool, start func(*engine) error) (_ store.Engine, err
 		_ = e.Close() // the first error is the cause
 		return nil, err
 	}
-	e.running.Store(true)
 	return e, nil
 }
 
@@ -215,14 +215,6 @@ func refused(cause error) error {
 	return fmt.Errorf("%w; run fitzd as the owner of the data directory, on a writable disk with free space", cause)
 }
 
-// damaged returns the error of a file that is not as it was written. One that cannot be read may be whole, and needs no backup.
-func damaged(file string, cause error) error {
-	if errors.As(cause, new(*fs.PathError)) && !errors.Is(cause, fs.ErrNotExist) {
-		return refused(cause)
-	}
-	return fmt.Errorf("%s is corrupt: %s; move the data directory away and restore a backup with fitzd restore", file, strings.Join(strings.Fields(cause.Error()), " "))
-}
-
 func (e *engine) open(readOnly bool) (err error) {
 	defer recovered(&err)
 	e.db, err = pebble.Open(e.dbDir(), e.tuning(readOnly))
@@ -251,18 +243,18 @@ func (e *engine) tuning(readOnly bool) *pebble.Options {
 		FormatMajorVersion: pebble.FormatTableFormatV6,              // with a checksum of the footer
 		CacheSize:          e.Limits.StorageCacheBytes + 2*memtable, // memtables are charged to it
 		MemTableSize:       uint64(memtable), MemTableStopWritesThreshold: memtables,
-		L0CompactionThreshold: 2, L0StopWritesThreshold: 24, // one flush is enough to free what it deletes
+		L0CompactionThreshold: 2, // one flush is enough to free what it deletes
+		L0StopWritesThreshold: math.MaxInt32, CompactionConcurrencyRange: e.compactions,
 		FlushDelayDeleteRange: reclaimDelay, MaxOpenFiles: bounds.StorageOpenFilesMax, DisableTableStats: readOnly,
 		EventListener: &pebble.EventListener{
 			WriteStallBegin: func(pebble.WriteStallBeginInfo) { e.stalls.Add(1) },
 			FlushBegin:      func(pebble.FlushInfo) { e.meter.flushBegins() },
-			FlushEnd:        func(pebble.FlushInfo) { e.meter.flushEnds() },
 			CompactionEnd:   func(pebble.CompactionInfo) { e.meter.filesChanged() },
 			BackgroundError: e.backgroundError,
-			DataCorruption: func(info pebble.DataCorruptionInfo) {
-				if e.running.Load() {
-					e.Fail(damaged(info.Path, info.Details))
-				}
+			DataCorruption:  e.dataCorruption,
+			FlushEnd: func(pebble.FlushInfo) {
+				e.meter.flushEnds()
+				e.deeper.Store(true)
 			},
 		},
 	}
@@ -273,13 +265,6 @@ func (e *engine) tuning(readOnly bool) *pebble.Options {
 	o.LBaseMaxBytes, o.MaxManifestFileSize = min(2*unit, 64<<20), min(unit, 16<<20)
 	o.EnsureDefaults()
 	return o
-}
-
-func (e *engine) backgroundError(err error) {
-	if info := pebble.ExtractDataCorruptionInfo(err); info != nil {
-		err = damaged(info.Path, info.Details)
-	}
-	e.Fail(err)
 }
 
 // logger implements pebble.Logger. What matters of the other messages also comes as an event or an error.

@@ -91,7 +91,8 @@ func (w *World) open(files *vfs.MemFS, wall time.Time) {
 	}
 	w.Clock, w.registry = clock.NewManual(wall), prometheus.NewRegistry()
 	w.Store = store.New(&w.Limits, w.Clock, metrics.NewStorage(w.registry), fail)
-	env := domain.NewEnv(&w.Limits, w.Clock, w.Store, cmp.Or(w.options.Log, slog.New(slog.DiscardHandler)))
+	w.Store.Log = cmp.Or(w.options.Log, w.Store.Log)
+	env := domain.NewEnv(&w.Limits, w.Clock, w.Store, w.Store.Log)
 	w.KV = kv.New(env, metrics.NewKV(w.registry))
 	w.Queue = queue.New(env, metrics.NewQueue(w.registry), [32]byte{byte(w.random.Uint32())})
 	w.Stream = stream.New(env, metrics.NewStream(w.registry), w.options.Retention, "auto")
@@ -243,6 +244,7 @@ type gate struct {
 	stalled, holding bool
 	used             atomic.Uint64
 	onRead           atomic.Pointer[func(key []byte)]
+	corrupt          sync.Map // keys, as strings
 }
 
 // diskBytes is the size of a large disk.

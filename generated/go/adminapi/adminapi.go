@@ -329,6 +329,8 @@ type DeadLetter struct {
 	SentAt string `json:"sent_at"`
 	// The headers that it was sent with.
 	Headers []MessageHeader `json:"headers"`
+	// True if the stored message cannot be read. Its body and headers are then empty.
+	Corrupt bool `json:"corrupt,omitempty"`
 }
 
 // MessageHeader is an object: one header of a message.
@@ -389,11 +391,14 @@ type Storage struct {
 	Kind string `json:"kind"`
 	// Why data cannot be added now.
 	Problem string `json:"problem,omitempty"`
+	// The first corruption that was found since the start, with the remedy.
+	Corruption string `json:"corruption,omitempty"`
 	// Its size in bytes.
 	Bytes uint64 `json:"bytes"`
 	// Its files.
 	Files uint64 `json:"files"`
-	// Free space on the file system, less the space reserved for the engine's manifest.
+	// Free space on the file system, less the space reserved for the engine's manifest. It and the reserve are 0 if the
+	// file system reports no size.
 	FreeBytes uint64 `json:"free_bytes"`
 	// Free space below which writes that add data are rejected.
 	ReserveBytes uint64 `json:"reserve_bytes"`

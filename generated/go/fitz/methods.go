@@ -408,7 +408,7 @@ type PeekOptions struct {
 // iteration reaches it, and stops at the first error. It fails with conn.unsupported if the broker lacks the
 // capability jobs.
 //
-// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
 //
 // route: The queue.
 func (c *QueueClient) Peek(ctx context.Context, route string, o *PeekOptions) iter.Seq2[QueueMessageInfo, error] {
@@ -463,7 +463,8 @@ type QueueReadBodyOptions struct {
 // ReadBody returns the body of a message without reserving it. Use it for a large body that peeking left out. It
 // fails with conn.unsupported if the broker lacks the capability jobs.
 //
-// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found.
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+// storage.corrupt.
 //
 // route: The queue.
 //

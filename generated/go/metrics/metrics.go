@@ -293,7 +293,7 @@ type Storage struct {
 	// Files is fitz_storage_files: files of the store.
 	Files prometheus.Gauge
 	// FreeBytes is fitz_storage_free_bytes: free space on the file system, less the space reserved for the engine's
-	// manifest.
+	// manifest. It and the reserve are 0 if the file system reports no size.
 	FreeBytes prometheus.Gauge
 	// ReserveBytes is fitz_storage_reserve_bytes: free space below which writes that add data are rejected.
 	ReserveBytes prometheus.Gauge
@@ -307,6 +307,9 @@ type Storage struct {
 	KVCacheMissesTotal prometheus.Counter
 	// WriteStallsTotal is fitz_storage_write_stalls_total: times that the engine made writes wait for its background work.
 	WriteStallsTotal prometheus.Counter
+	// CorruptionsTotal is fitz_storage_corruptions_total: times that a request, retention, a backup or a compaction found
+	// corrupt data. The log names the file.
+	CorruptionsTotal prometheus.Counter
 	// OldestSnapshotSeconds is fitz_storage_oldest_snapshot_seconds: age of the oldest read-only transaction or backup,
 	// which keeps old data from being freed.
 	OldestSnapshotSeconds prometheus.Gauge
@@ -324,12 +327,13 @@ func NewStorage(reg prometheus.Registerer) *Storage {
 		PendingBytes:          factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_pending_bytes", Help: "Bytes that count for storage_pending_bytes_max."}),
 		Bytes:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_bytes", Help: "The store's size on disk, or in memory with the setting storage memory."}),
 		Files:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_files", Help: "Files of the store."}),
-		FreeBytes:             factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_free_bytes", Help: "Free space on the file system, less the space reserved for the engine's manifest."}),
+		FreeBytes:             factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_free_bytes", Help: "Free space on the file system, less the space reserved for the engine's manifest. It and the reserve are 0 if the file system reports no size."}),
 		ReserveBytes:          factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_reserve_bytes", Help: "Free space below which writes that add data are rejected."}),
 		FlushBlocking:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_flush_blocking", Help: "1 if the last group commit used a blocking fsync because the kernel offers no asynchronous one. That is equally safe but uses more CPU."}),
 		KVCacheHitsTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_kv_cache_hits_total", Help: "Reads of a KV key that were answered from the cache."}),
 		KVCacheMissesTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_kv_cache_misses_total", Help: "Reads of a KV key that is present and was not in the cache: the first after a start or a write, and those for which kv_cache_bytes is too small."}),
 		WriteStallsTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_write_stalls_total", Help: "Times that the engine made writes wait for its background work."}),
+		CorruptionsTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_corruptions_total", Help: "Times that a request, retention, a backup or a compaction found corrupt data. The log names the file."}),
 		OldestSnapshotSeconds: factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_oldest_snapshot_seconds", Help: "Age of the oldest read-only transaction or backup, which keeps old data from being freed."}),
 	}
 }
@@ -414,8 +418,8 @@ type Queue struct {
 	// LostTotal is fitz_queue_lost_total: reservations lost with their worker: its session ended, or a consumer let them
 	// expire.
 	LostTotal prometheus.Counter
-	// DeadLettersTotal is fitz_queue_dead_letters_total: messages that became dead letters, by cause attempts, rejected or
-	// expired; labels: cause.
+	// DeadLettersTotal is fitz_queue_dead_letters_total: messages that became dead letters, by cause attempts, rejected,
+	// expired or corrupt; labels: cause.
 	DeadLettersTotal *prometheus.CounterVec
 	// DuplicatesTotal is fitz_queue_duplicates_total: requests that stored nothing because their idempotency key and
 	// sequence were already used.
@@ -445,7 +449,7 @@ func NewQueue(reg prometheus.Registerer) *Queue {
 		ExaminedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_examined_total", Help: "Messages examined for RESERVE and TAKE."}),
 		SettledTotal:       factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_settled_total", Help: "Settlements by outcome complete, retry, reject, snooze or release, or stale if nothing changed."}, []string{"outcome"}),
 		LostTotal:          factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_lost_total", Help: "Reservations lost with their worker: its session ended, or a consumer let them expire."}),
-		DeadLettersTotal:   factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_dead_letters_total", Help: "Messages that became dead letters, by cause attempts, rejected or expired."}, []string{"cause"}),
+		DeadLettersTotal:   factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_dead_letters_total", Help: "Messages that became dead letters, by cause attempts, rejected, expired or corrupt."}, []string{"cause"}),
 		DuplicatesTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_duplicates_total", Help: "Requests that stored nothing because their idempotency key and sequence were already used."}),
 		Keys:               factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_keys", Help: "Idempotency keys that are remembered."}),
 		Kept:               factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_kept", Help: "Stored reservations, which outlast their session and a restart."}),

@@ -224,7 +224,7 @@ var QueuePeekOperation = Operation{
 }
 
 // QueuePeek: read one page of a queue's messages without reserving them. The broker may reject it with
-// queue.bad_request, queue.unauthorized, queue.full.
+// queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
 func QueuePeek(ctx context.Context, c Caller, request *wire.QueuePeekRequest) (reply wire.QueuePeekReply, err error) {
 	err = c.Exchange(ctx, &QueuePeekOperation, request.Route, request, &reply)
 	return reply, err
@@ -263,7 +263,7 @@ var QueueReadBodyOperation = Operation{
 }
 
 // QueueReadBody: read the body of one message, in any state. The broker may reject it with queue.bad_request,
-// queue.unauthorized, queue.full, queue.message_not_found.
+// queue.unauthorized, queue.full, queue.message_not_found, storage.corrupt.
 func QueueReadBody(ctx context.Context, c Caller, request *wire.QueueReadBodyRequest) (reply wire.QueueReadBodyReply, err error) {
 	err = c.Exchange(ctx, &QueueReadBodyOperation, request.Route, request, &reply)
 	return reply, err

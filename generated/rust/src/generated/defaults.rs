@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.1.0";
-pub const SPEC_FINGERPRINT: u64 = 0x934e508243e61eaa;
+pub const SPEC_FINGERPRINT: u64 = 0xebb3452dee518206;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;

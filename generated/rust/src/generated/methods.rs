@@ -567,7 +567,7 @@ impl crate::QueueClient {
     /// # Errors
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
-    /// queue.bad_request, queue.unauthorized, queue.full.
+    /// queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
     #[must_use]
     pub fn peek(&self, route: impl AsRef<str>, options: PeekOptions) -> crate::Updates<Result<QueueMessageInfo, Error>> {
         let request = crate::method::checked(names::operation::QUEUE_PEEK, route.as_ref(), || {
@@ -634,7 +634,7 @@ impl crate::QueueClient {
     /// # Errors
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
-    /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found.
+    /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, storage.corrupt.
     pub async fn read_body(&self, route: impl AsRef<str>, message_id: u64, _options: QueueReadBodyOptions) -> Result<Vec<u8>, Error> {
         let request = crate::method::checked(names::operation::QUEUE_READ_BODY, route.as_ref(), || {
             Ok(super::queue::QueueReadBodyRequest {

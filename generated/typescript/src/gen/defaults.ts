@@ -3,7 +3,7 @@
 import type { Backoff } from '../operation.js';
 
 export const specVersion = '0.1.0';
-export const specFingerprint = 0x934e508243e61eaan;
+export const specFingerprint = 0xebb3452dee518206n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

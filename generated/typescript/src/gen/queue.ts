@@ -1307,7 +1307,7 @@ export const queueSettle: Operation<QueueSettleRequest, QueueSettleReply> = {
 
 /**
  * Read one page of a queue's messages without reserving them.
- * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
  * Rules: Q-51.
  */
 export const queuePeek: Operation<QueuePeekRequest, QueuePeekReply> = {
@@ -1342,7 +1342,8 @@ export const queueRemove: Operation<QueueRemoveRequest, QueueRemoveReply> = {
 
 /**
  * Read the body of one message, in any state.
- * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+ * storage.corrupt.
  * Rules: Q-51.
  */
 export const queueReadBody: Operation<QueueReadBodyRequest, QueueReadBodyReply> = {

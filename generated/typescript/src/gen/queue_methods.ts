@@ -262,7 +262,7 @@ export class QueueMethods {
    * moment. It needs write access, as receiving does. An unknown queue is empty. It requests each page when the
    * iteration reaches it, and stops at the first error. It fails with conn.unsupported if the broker lacks the
    * capability jobs.
-   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
    * route: The queue.
    */
   peek(route: string, options: PeekOptions = {}): AsyncIterableIterator<Required<QueueMessageInfo<Uint8Array>>> {
@@ -298,7 +298,8 @@ export class QueueMethods {
   /**
    * Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails with
    * conn.unsupported if the broker lacks the capability jobs.
-   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found.
+   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+   * storage.corrupt.
    * route: The queue.
    * messageId: The ID of the message.
    */

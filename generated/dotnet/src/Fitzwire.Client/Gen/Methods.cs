@@ -343,7 +343,7 @@ public partial class QueueClient
     /// moment. It needs write access, as receiving does. An unknown queue is empty. It requests each page when the
     /// iteration reaches it, and stops at the first error. It fails with conn.unsupported if the broker lacks the
     /// capability jobs.
-    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
     /// </summary>
     /// <param name="route">The queue.</param>
     /// <param name="options">The options, or null for the defaults.</param>
@@ -414,7 +414,8 @@ public partial class QueueClient
     /// <summary>
     /// Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails with
     /// conn.unsupported if the broker lacks the capability jobs.
-    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+    /// storage.corrupt.
     /// </summary>
     /// <param name="route">The queue.</param>
     /// <param name="messageId">The ID of the message.</param>

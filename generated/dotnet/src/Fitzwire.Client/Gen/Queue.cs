@@ -1543,7 +1543,7 @@ internal static partial class Operations
 
     /// <summary>
     /// Read one page of a queue's messages without reserving them.
-    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
     /// Rules: Q-51.
     /// </summary>
     public static readonly Operation<QueuePeekRequest, QueuePeekReply> QueuePeek = new()
@@ -1580,7 +1580,8 @@ internal static partial class Operations
 
     /// <summary>
     /// Read the body of one message, in any state.
-    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+    /// storage.corrupt.
     /// Rules: Q-51.
     /// </summary>
     public static readonly Operation<QueueReadBodyRequest, QueueReadBodyReply> QueueReadBody = new()

@@ -1376,7 +1376,7 @@ QUEUE_PEEK: Final[Operation[QueuePeekRequest, QueuePeekReply]] = Operation(
     reply=Codec(write=write_queue_peek_reply, read=read_queue_peek_reply),
 )
 """Read one page of a queue's messages without reserving them.
-The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
 Rules: Q-51.
 """
 
@@ -1409,7 +1409,8 @@ QUEUE_READ_BODY: Final[Operation[QueueReadBodyRequest, QueueReadBodyReply]] = Op
     reply=Codec(write=write_queue_read_body_reply, read=read_queue_read_body_reply),
 )
 """Read the body of one message, in any state.
-The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+storage.corrupt.
 Rules: Q-51.
 """
 

@@ -223,7 +223,7 @@ class QueueMethods:
         moment. It needs write access, as receiving does. An unknown queue is empty. It requests each page when the
         iteration reaches it, and stops at the first error. It fails with conn.unsupported if the broker lacks the
         capability jobs.
-        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
         route: The queue.
         state: Only messages in this state. The default is unset.
         page_size: How many messages one request reads at most. The range is 1 to 1024 (queue_batch_max). The default
@@ -265,7 +265,8 @@ class QueueMethods:
     async def read_body(self, route: str, message_id: int) -> bytes:
         """Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails
         with conn.unsupported if the broker lacks the capability jobs.
-        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+        storage.corrupt.
         route: The queue.
         message_id: The ID of the message.
         """
