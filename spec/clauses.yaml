@@ -54,6 +54,12 @@ clauses:
   A-42: {proof: [{test: broker TestCrossRealmGrant}]}
   A-43: {proof: [{test: broker TestFamiliesNeverMeet}, {test: broker/auth TestClauseA23}]}
   A-44: {proof: [{test: internal/doctest TestDisclosure}, {test: internal/doctest TestSharedText}]}
+  # commit.md
+  X-20: {proof: [{scenario: commit/COMMIT-SDK-PARTS}, {scenario: commit/COMMIT-SDK-INVALID}]}
+  X-21: {proof: [{scenario: commit/COMMIT-SDK-PARTS}, {scenario: commit/COMMIT-SDK-OUTCOMES}, {scenario: kv/KV-SDK-OLD-BROKER}]}
+  X-22: {proof: [{scenario: commit/COMMIT-SDK-REJECTED}]}
+  X-23: {proof: [{scenario: commit/COMMIT-SDK-FENCE}]}
+  X-24: {proof: [{scenario: commit/COMMIT-SDK-HANDLER}, {scenario: commit/COMMIT-SDK-RECEIVED}, {scenario: commit/COMMIT-SDK-KEEP}]}
   # compat.md
   C-01: {proof: [{scenario: kv/KV-CHECKS}]}
   C-02: {proof: [{scenario: kv/KV-SCAN}]}
@@ -140,10 +146,12 @@ clauses:
   K-24: {proof: [{scenario: kv/KV-BOUNDS}, {test: broker/kv TestTotalBytes}]}
   K-25: {proof: [{scenario: kv/KV-ENDS}, {test: broker/kv TestIdleAndAge}, {test: broker/kv TestAgePassesDuringAnOperation}]}
   K-30: {proof: [{scenario: kv/KV-SDK-GIVEN-UP}, {scenario: kv/KV-SDK-LEAVING}, {scenario: kv/KV-SDK-PLAIN}, {scenario: kv/KV-SDK-TRANSACTION}, {test: sdk-templates/go/package/tests TestUpdateThatPanics}]}
-  K-31: {proof: [{scenario: kv/KV-SDK-CONTENTION}, {scenario: kv/KV-SDK-LINE}, {scenario: kv/KV-SDK-GIVEN-UP}, {scenario: kv/KV-SDK-OUTCOMES}, {test: sdk-templates/go/package/tests TestUpdatesUnderContention}]}
+  K-31: {proof: [{scenario: kv/KV-SDK-CONTENTION}, {scenario: kv/KV-SDK-GIVEN-UP}, {scenario: kv/KV-SDK-OUTCOMES}, {test: sdk-templates/go/package/tests TestUpdatesUnderContention}]}
   K-32: {proof: [{scenario: kv/KV-SDK-TRANSACTION}, {scenario: kv/KV-SDK-WRITES}]}
   K-33: {proof: [{scenario: kv/KV-SDK-PAGES}, {scenario: kv/KV-SDK-SCAN}, {test: sdk-templates/go/package/tests TestUpdatesUnderContention}]}
   K-34: {proof: [{scenario: kv/KV-SDK-WATCH-PREFIX}, {scenario: kv/KV-SDK-WATCH}, {test: sdk-templates/go/package/tests TestWatchedPrefixIsBounded}]}
+  K-35: {proof: [{scenario: kv/KV-SDK-PLAIN}, {scenario: kv/KV-SDK-VERSIONS}, {scenario: kv/KV-SDK-TTL}, {scenario: kv/KV-SDK-SIZES}, {scenario: kv/KV-SDK-OLD-BROKER}]}
+  K-36: {proof: [{scenario: kv/KV-SDK-LINE}, {scenario: kv/KV-SDK-CONTENTION}, {scenario: kv/KV-SDK-CANCEL}, {scenario: kv/KV-SDK-LEAVING}]}
   # lease.md
   L-01: {proof: [{test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-GRANT}]}
   L-02: {proof: [{test: broker TestRestartIsAnEmptyUniverse}, {test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-TWO-BROKERS}]}
@@ -547,7 +555,7 @@ clauses:
   W-54: {proof: [{test: broker/session TestLabelsInFlight}, {test: broker/session TestLabelsOnControlRecordsAreDropped}]}
   W-55: {proof: [{test: broker/session TestLabelsInFlight}]}
   W-56: {proof: [{test: broker/session TestTooManyLabels}, {test: broker/lease TestUndeliverableQueuedAndSubscribe}]}
-  W-57: {proof: [{test: sdk-templates/go/package/tests TestNoCrosstalk}, {test: sdk-templates/go/package/tests TestAway}, {test: sdk-templates/go/package/tests TestStatusMissed}, {scenario: client/WIRE-IN-FLIGHT}, {scenario: queue/QUEUE-SDK-CROWDED}]}
+  W-57: {proof: [{test: sdk-templates/go/package/tests TestNoCrosstalk}, {test: sdk-templates/go/package/tests TestAway}, {test: sdk-templates/go/package/tests TestStatusMissed}, {scenario: client/WIRE-IN-FLIGHT}, {scenario: queue/QUEUE-SDK-CROWDED}, {scenario: kv/KV-SDK-LINE}]}
   W-58: {proof: [{test: sdk-templates/go/package/tests TestNoCrosstalk}, {scenario: client/WIRE-REPLIES-MIXED}, {scenario: client/WIRE-GIVEN-UP}, {test: sdk-templates/go/package/tests TestHostileBroker}]}
   W-60: {proof: [{test: broker/session TestClosingRules}, {test: broker/session TestClientHelloTakesEffectBehindIt}, {test: broker/session TestFirstMessageNegotiates}, {test: broker/session TestHelloElsewhereIsNoFirstMessage}]}
   W-61: {proof: [{test: broker/session TestClientHelloForms}, {test: broker/session TestClientHelloWithoutLifecycle}, {test: broker/session TestFirstMessageWithoutLifecycle}]}

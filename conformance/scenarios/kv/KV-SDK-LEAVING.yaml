@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 id: KV-SDK-LEAVING
-title: a client that leaves its session or drains waits for its open transactions
-proves: [K-30, W-67]
+title: a client that leaves its session or drains waits for its open transactions and parked writes
+proves: [K-30, K-36, W-67]
 subject: client
 time: virtual
 needs: [kv]
@@ -31,3 +31,17 @@ steps:
   - {do: kv.finish, of: t2}
   - join: second
   - join: drain
+  - connect: c2
+  - connect: c3
+  - {start: kv.run, on: c2, as: t3, call: third, args: {route: $R}}
+  - event: {of: t3, ev: kv.body}
+  - {start: kv.put, on: c3, call: parked, args: {route: $R, key: "0b"}}
+  - await: {link: c3, dir: down, message: session.parked}
+  - settle: all
+  - {start: client.drain, on: c3, call: patient}
+  - settle: all
+  - pending: patient
+  - {do: kv.finish, of: t3}
+  - join: third
+  - join: parked
+  - join: patient

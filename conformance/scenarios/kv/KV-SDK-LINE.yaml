@@ -1,37 +1,53 @@
 # yaml-language-server: $schema=../schema.json
 id: KV-SDK-LINE
-title: of the updates of a client that wait for one route only the first repeats its BEGIN
-proves: [K-31]
-codes: [KV_ISOLATION_CONFLICT]
+title: parked writers leave the request window to the transaction that they wait for, and are served in order
+proves: [K-36, W-57]
+refuses: [K-36]
 subject: client
 time: virtual
-budget_ms: 30000
 needs: [kv]
 vars: {R: "kv://$REALM/a/b"}
 steps:
-  - {connect: c1, args: {request_timeout_ms: 100}}
+  - {connect: c1, args: {in_flight: 2}}
   - {start: kv.run, on: c1, as: writer, call: holding, args: {route: $R}}
   - event: {of: writer, ev: kv.body}
-  - mark: waiting
   - each:
-      in: [first, second, third, fourth, fifth]
+      in: ["01", "02", "03"]
+      var: n
+      steps: [{start: kv.put, on: c1, call: "put$n", args: {route: $R, key: "0a", bytes: $n}}, {settle: all}]
+  - each:
+      in: [second, third]
       var: name
-      steps: [{start: kv.put, on: c1, call: $name, args: {route: $R, key: "0a"}}, {settle: all}]
-  - advance: {ms: 30}
-  # One of each, and those of the first after delays of 1 to 2 ms, which double.
-  - count: {link: c1, dir: up, message: kv.begin, since: waiting, min: 9, max: 10}
+      steps: [{start: kv.run, on: c1, as: $name, call: $name, args: {route: $R}}, {settle: all}]
+  - each:
+      in: ["04", "05"]
+      var: n
+      steps:
+        - {start: commit.apply, on: c1, call: "commit$n", args: {parts: [{kind: put, route: $R, key: $n}]}}
+        - settle: all
+  - count: {link: c1, dir: down, message: session.parked, is: 7}
   - {do: kv.put, on: c1, args: {route: "kv://$REALM/a/other", key: "0a"}}
-  - each: {in: [third, first], var: name, steps: [{cancel: $name}, {join: $name, cancelled: true}]}
+  - {do: kv.put, of: writer, args: {key: "0a", bytes: "00"}}
+  - {do: kv.get, of: writer, args: {key: "0a"}, ok: {bytes: "00"}}
   - {do: kv.finish, of: writer}
-  - join: holding
-  - advance: {ms: 40}
-  - each: {in: [second, fourth, fifth], var: name, steps: [{join: $name}]}
-  # The time in line counts.
-  - {start: kv.run, on: c1, as: stuck, call: sticking, args: {route: $R}}
-  - event: {of: stuck, ev: kv.body}
-  - each: {in: [sixth, seventh], var: name, steps: [{start: kv.put, on: c1, call: $name, args: {route: $R, key: "0a"}}]}
-  - settle: all
-  - advance: {ms: 200}
-  - each: {in: [sixth, seventh], var: name, steps: [{join: $name, err: {code: KV_ISOLATION_CONFLICT, outcome: rejected}}]}
-  - {do: kv.finish, of: stuck}
-  - join: sticking
+  - each: {in: [holding, put01, put02, put03], var: name, steps: [{join: $name}]}
+  - each:
+      in: [second, third]
+      var: name
+      steps:
+        - event: {of: $name, ev: kv.body}
+        - {do: kv.get, of: $name, args: {key: "0a"}, ok: {bytes: "03"}}
+        - {do: kv.finish, of: $name}
+        - join: $name
+  - each: {in: [commit04, commit05], var: name, steps: [{join: $name}]}
+  - count: {link: c1, dir: up, message: kv.write, is: 4}
+  # A writer that is not parked counts until its reply, and the parked ones have freed their slots only once.
+  - mark: counted
+  - hold_alone: {link: c1, dir: down, message: kv.write, times: 0, as: replies}
+  - each:
+      in: ["06", "07", "08"]
+      var: n
+      steps: [{start: kv.put, on: c1, call: "put$n", args: {route: "kv://$REALM/a/r$n", key: "0a"}}, {settle: all}]
+  - count: {link: c1, dir: up, message: kv.write, since: counted, is: 2}
+  - lift: replies
+  - each: {in: [put06, put07, put08], var: name, steps: [{join: $name}]}

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 id: KV-SDK-OUTCOMES
-title: a lost BEGIN is sent again, a loss in front of COMMIT is rejected, and a lost COMMIT is unknown and never repeated
+title: a lost BEGIN_WAIT is sent again, a loss in front of COMMIT is rejected, and a lost COMMIT or WRITE is unknown and never repeated
 proves: [K-31]
 refuses: [K-31]
 codes: [KV_BACKEND_ERROR]
@@ -10,8 +10,8 @@ budget_ms: 30000
 needs: [kv]
 vars: {R: "kv://$REALM/a/b"}
 steps:
-  - connect: c1
-  - drop: {link: c1, dir: down, message: kv.begin}
+  - {connect: c1, args: {request_timeout_ms: 5000}}
+  - drop: {link: c1, dir: down, message: kv.begin_wait}
   - {start: kv.run, on: c1, as: t1, call: first, args: {route: $R}}
   - settle: all
   - cut: c1
@@ -46,21 +46,29 @@ steps:
   - {join: second, err: {code: conn.lost, outcome: rejected}}
   - count: {link: c1, dir: up, message: kv.commit, is: 0}
   - drop: {link: c1, dir: down, message: kv.commit}
-  - {start: kv.put, on: c1, call: lost, args: {route: $R, key: "0b"}}
+  - {start: kv.run, on: c1, as: t3, call: third, args: {route: $R}}
+  - event: {of: t3, ev: kv.body}
+  - {do: kv.put, of: t3, args: {key: "0b"}}
+  - {do: kv.finish, of: t3}
   - await: {link: c1, dir: down, message: kv.commit, at: read}
+  - drop: {link: c1, dir: down, message: kv.write}
+  - {start: kv.put, on: c1, call: lost, args: {route: $R, key: "0e"}}
+  - await: {link: c1, dir: down, message: kv.write, at: read}
   - restart_broker: b1
-  - {join: lost, err: {code: conn.lost, outcome: unknown}}
+  - each: {in: [third, lost], var: name, steps: [{join: $name, err: {code: conn.lost, outcome: unknown}}]}
   - event: {of: c1, ev: client.state, where: {state: reconnecting}}
   - settle: all
   - advance: {ms: 2000}
   - event: {of: c1, ev: client.state, where: {state: ready, sessions: 5}}
   - settle: all
-  - answer: {link: c1, dir: up, message: kv.commit, form: refusal, value: {code: KV_BACKEND_ERROR, message: lost}}
+  - answer: {link: c1, dir: up, message: kv.write, form: refusal, value: {code: KV_BACKEND_ERROR, message: lost}}
   - {do: kv.put, on: c1, args: {route: $R, key: "0c"}, err: {code: KV_BACKEND_ERROR, outcome: unknown}}
-  - drop: {link: c1, dir: down, message: kv.commit}
+  - drop: {link: c1, dir: down, message: kv.write}
   - {start: kv.put, on: c1, call: overdue, args: {route: $R, key: "0d"}}
-  - await: {link: c1, dir: down, message: kv.commit, form: reply, at: read, n: 2}
-  - advance: {ms: $bound.sdk_request_timeout_ms}
+  - await: {link: c1, dir: down, message: kv.write, form: reply, at: read, n: 2}
+  # A client may allow the reply the wait plus the request timeout.
+  - advance: {ms: 10000}
   - {join: overdue, err: {code: request.timeout, outcome: unknown}}
-  - {do: kv.scan, on: c1, args: {route: $R}, ok: {items: [{key: "0b"}, {key: "0d"}]}}
-  - count: {link: c1, dir: up, message: kv.commit, at: read, is: 3}
+  - {do: kv.scan, on: c1, args: {route: $R}, ok: {items: [{key: "0b"}, {key: "0d"}, {key: "0e"}]}}
+  - count: {link: c1, dir: up, message: kv.commit, at: read, is: 1}
+  - count: {link: c1, dir: up, message: kv.write, at: read, is: 3}

@@ -1,0 +1,39 @@
+# yaml-language-server: $schema=../schema.json
+id: COMMIT-SDK-INVALID
+title: a commit that cannot be sent is config.invalid, with the part that is at fault
+proves: [X-20]
+refuses: [X-20]
+transports: [tcp]
+subject: client
+time: virtual
+needs: [kv]
+vars: {K: "kv://$REALM/a/b", S: "stream://$REALM/a/b", Q: "queue://$REALM/a/b"}
+steps:
+  - connect: c1
+  - {do: commit.apply, on: c1, args: {parts: []}, err: {code: config.invalid, part: {$absent: true}}}
+  - do: commit.apply
+    on: c1
+    args: {parts: {$list: {times: {$sum: [$bound.commit_parts_max, 1]}, var: i, value: {kind: append, route: $S}}}}
+    err: config.invalid
+  # Each part would fit a request of its own.
+  - do: commit.apply
+    on: c1
+    args: {parts: {$list: {times: 2, var: i, value: {kind: append, route: $S, bytes: {$repeat: {text: "00", times: 40000}}}}}}
+    err: config.invalid
+  - each:
+      in:
+        - {kind: put, route: "kv://$REALM/a/*", key: "0a"}
+        - {kind: append, route: $K}
+        - {kind: send, route: $S}
+        - {kind: send, route: $Q, delay_ms: 1500}
+      var: part
+      steps:
+        - do: commit.apply
+          on: c1
+          args: {parts: [{kind: put, route: $K, key: "0b"}, $part]}
+          err: {code: config.invalid, outcome: rejected, part: 1}
+  - count: {link: c1, dir: up, message: commit.apply, is: 0}
+  - do: commit.apply
+    on: c1
+    args: {parts: {$list: {times: $bound.commit_parts_max, var: i, value: {kind: append, route: $S}}}}
+    ok: {results: {$len: $bound.commit_parts_max}}
