@@ -2858,9 +2858,9 @@
   edits:
   - file: broker/stream/family.go
     find: |-
-      case writer != nil:
+      case !f.taken(r):
     put: |-
-      case writer != nil && !fault("stream.two-writers"):
+      case !f.taken(r) || fault("stream.two-writers"):
 
 - id: stream.any-offset
   side: broker
@@ -2880,11 +2880,12 @@
   what: answers a COMMIT with sync before its flush
   killed_by: [STREAM-RESTART]
   edits:
-  - file: broker/stream/family.go
+  - file: broker/stream/append.go
     find: |-
-      if sync {
+      sequence := f.accepted
     put: |-
-      if sync && !fault("stream.sync-buffered") {
+      sequence := f.accepted
+      sync = sync && !fault("stream.sync-buffered")
 
 - id: stream.reads-unflushed
   side: broker
@@ -2894,9 +2895,9 @@
   edits:
   - file: broker/stream/read.go
     find: |-
-      if unflushed {
+      if unflushed ||
     put: |-
-      if unflushed && !fault("stream.reads-unflushed") {
+      if unflushed && !fault("stream.reads-unflushed") ||
 
 - id: stream.gaps
   side: broker
@@ -2906,9 +2907,9 @@
   edits:
   - file: broker/stream/family.go
     find: |-
-      s.next += uint64(len(a.records))
+      s.next += uint64(len(records))
     put: |-
-      s.next += uint64(len(a.records))
+      s.next += uint64(len(records))
       if fault("stream.gaps") { s.next++ }
 
 - id: stream.any-continuation
@@ -2933,7 +2934,7 @@
     find: |-
       f.whenFlushed(s, call, p.frontier > readable,
     put: |-
-      if fault("stream.watermark-moves") { p.frontier = max(p.frontier, readable) }
+      if fault("stream.watermark-moves") { p.frontier, p.end = max(p.frontier, readable), max(p.end, readable) }
       f.whenFlushed(s, call, p.frontier > readable,
 
 - id: schedule.minute-again

@@ -94,21 +94,23 @@ type Table byte
 
 // The tables. The byte 0 belongs to the engine, migrations and the identity of the data.
 const (
-	KVPairs         Table = 'k' // path, key: value of version 1; only formats 1 and 2 wrote it
-	KVRows          Table = 'v' // path, key: version, expiry, value
-	KVExpiries      Table = 'w' // expiry, version: path, key
-	KVVersions      Table = 'u' // the largest version that may be in use
-	QueueBodies     Table = 'b' // id: body, headers
-	QueueMessages   Table = 'q' // path, id: due, size, attempts, state, delay, and optional details
-	QueueReasons    Table = 'e' // id: why its last attempt failed
-	QueueKeys       Table = 'y' // path, idempotency key: sequence, first id, time
-	QueueIDs        Table = 'i' // the largest id that may be in use
-	StreamHeads     Table = 'h' // path: next, first, bytes, oldest, newest
-	StreamRecords   Table = 'r' // path, offset: record
-	StreamCommits   Table = 'x' // scope, its offset of the last record: where the records are
-	Schedules       Table = 's' // path: the value of CREATE
-	ScheduleClaims  Table = 'c' // the last minute
-	ScheduleTargets Table = 't' // path: claim, misses, policy, path of the queue
+	KVPairs          Table = 'k' // path, key: value of version 1; only formats 1 and 2 wrote it
+	KVRows           Table = 'v' // path, key: version, expiry, value
+	KVExpiries       Table = 'w' // expiry, version: path, key
+	KVVersions       Table = 'u' // the largest version that may be in use
+	QueueBodies      Table = 'b' // id: body, headers
+	QueueMessages    Table = 'q' // path, id: due, size, attempts, state, delay, and optional details
+	QueueReasons     Table = 'e' // id: why its last attempt failed
+	QueueKeys        Table = 'y' // path, idempotency key: sequence, first id, time
+	QueueIDs         Table = 'i' // the largest id that may be in use
+	StreamHeads      Table = 'h' // path: next, first, bytes, oldest, newest, and an unfinished deletion
+	StreamRecords    Table = 'r' // path, offset: record
+	StreamCommits    Table = 'x' // scope, its offset of the last record: where the records are
+	StreamTombstones Table = 'd' // path: the last head of a resource that is not loaded
+	StreamScopes     Table = 'n' // scope: its next offset when a resource last got a tombstone
+	Schedules        Table = 's' // path: the value of CREATE
+	ScheduleClaims   Table = 'c' // the last minute
+	ScheduleTargets  Table = 't' // path: claim, misses, policy, path of the queue
 )
 
 const nameOffset = 5 // behind table and family

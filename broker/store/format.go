@@ -26,7 +26,7 @@ func Formats() History {
 			ScheduleClaims,
 		}},
 		{Adds: []Table{QueueReasons, QueueKeys, ScheduleTargets}}, // 2, which also appends fields to QueueMessages and QueueBodies
-		{Adds: []Table{KVRows, KVExpiries, KVVersions}},           // 3
+		{Adds: []Table{KVRows, KVExpiries, KVVersions, StreamTombstones, StreamScopes}},           // 3
 	}
 }
 

@@ -45,7 +45,7 @@ func TestBoundsOfAppendSessions(t *testing.T) {
 	other.begin("r/a/4")
 }
 
-// S-10: a resource counts from its BEGIN on, also when its records are gone, and after a restart.
+// S-10: a resource counts from its BEGIN on, and after a restart.
 func TestBoundsOfResources(t *testing.T) {
 	path := func(n int) string {
 		return fmt.Sprint("r/a/", n, strings.Repeat("x", bounds.RouteBytesMax-len(scheme+"r/a/1")))
@@ -62,7 +62,6 @@ func TestBoundsOfResources(t *testing.T) {
 			w.must(a.rollBack())
 			w.write(path(3))
 			w.write(path(4), "b")
-			w.drop("**", everything)
 			for range 2 {
 				equal(t, "third", w.tryBegin(log), wire.CodeStreamBusy)
 				w.write(path(1), "c")

@@ -3,35 +3,80 @@ package stream
 import (
 	"fmt"
 
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/route"
 )
 
 // Check is part of domain.Stored. It proves S-18: every scope has as many offsets as its resources have, its commits do not overlap, and
 // each commit has consecutive records and its three references.
 func (d *Domain) Check() (string, error) {
 	var resources, records uint64
+	given, err := d.buriedOffsets()
+	if err != nil {
+		return "", err
+	}
 	for number, b := range d.All {
-		given := map[*scope]uint64{}
-		for _, r := range b.Family.resources.Scan {
+		for path, r := range b.Family.resources.All {
 			if err := b.Family.check(r); err != nil {
 				return "", err
 			}
-			resources, records = resources+1, records+r.readable-r.first
-			for _, s := range r.scopes {
-				given[s] += r.readable
-			}
+			records += r.readable - r.start()
+			given.add(number, path, r.readable)
 		}
-		for name, s := range b.Family.scopes {
-			if given[s] != s.next {
-				return "", store.Damage(store.StreamCommits.Key(number, name, nil))
-			}
-		}
+		resources += uint64(b.Family.existing)
+	}
+	if err := d.checkScopes(given); err != nil {
+		return "", err
 	}
 	// What the walks above have not met belongs to no resource.
 	if err := d.Store.Each(store.StreamRecords, d.keeps); err != nil {
 		return "", err
 	}
 	return fmt.Sprintf("stream: %d records in %d resources", records, resources), d.checkReferences()
+}
+
+// offsetCounts are the offsets that resources have used, by family and scope.
+type offsetCounts map[store.Key]uint64
+
+func (given offsetCounts) add(family uint32, path string, n uint64) {
+	for a := range inResource {
+		given[store.Key{Family: family, Name: a.name(path)}] += n
+	}
+}
+
+// buriedOffsets checks the tombstones, and counts the offsets of those that no resource in memory overrides.
+func (d *Domain) buriedOffsets() (offsetCounts, error) {
+	given := offsetCounts{}
+	return given, d.Store.Each(store.StreamTombstones, func(k store.Key, value []byte) bool {
+		var h head
+		if _, valid := domain.RouteOf(&route.Stream, k.Name); !valid || k.Suffix != "" || !h.decodeTombstone(value) {
+			return false
+		}
+		if r, known := d.Mailbox(k.Family).Family.resources.Get(k.Name); known {
+			return h.first <= r.first
+		}
+		given.add(k.Family, k.Name, h.first)
+		return true
+	})
+}
+
+// checkScopes compares the next offset of every scope, in memory or stored, with the offsets that its resources have used.
+func (d *Domain) checkScopes(given offsetCounts) error {
+	for k, used := range given {
+		f := d.Mailbox(k.Family).Family
+		next, err := f.readCounter(k.Name)
+		if err != nil {
+			return err
+		}
+		if s := f.scopes[k.Name]; s != nil {
+			next = s.next
+		}
+		if next != used {
+			return store.Damage(store.StreamCommits.Key(k.Family, k.Name, nil))
+		}
+	}
+	return d.Store.Each(store.StreamScopes, func(k store.Key, _ []byte) bool { return given[k] > 0 })
 }
 
 // keeps reports whether a key is that of a record between the ends of its resource.
@@ -44,7 +89,7 @@ func (d *Domain) keeps(k store.Key, _ []byte) bool {
 // check walks the records of a resource.
 func (f *family) check(r *resource) (err error) {
 	want, ms := offsets{inResource: r.first}, r.oldestMs // of the next record: exactly within a commit, else at least
-	var size, open uint64
+	var size, deletedSize, open uint64
 	for key, value := range f.Store.Scan(r.key(f, r.first), r.key(f, r.readable), false, &err) {
 		rec := record(value)
 		if !rec.whole() || rec.before(ms) {
@@ -55,6 +100,9 @@ func (f *family) check(r *resource) (err error) {
 			return store.Damage(r.key(f, want[inResource]))
 		}
 		want, ms, size, open = at.plus(1), rec.agesFromMs(), size+rec.size(), open+1
+		if at[inResource] < r.deleted {
+			deletedSize = size
+		}
 		if rec[endsCommit] == 0 {
 			continue
 		}
@@ -69,7 +117,7 @@ func (f *family) check(r *resource) (err error) {
 	if want[inResource] != r.readable {
 		return store.Damage(r.key(f, want[inResource]))
 	}
-	if open > 0 || size != r.bytes || r.first < r.readable && (want != r.next || ms != r.newestMs) {
+	if open > 0 || size != r.bytes || deletedSize != r.deletedBytes || r.first < r.readable && (want != r.next || ms != r.newestMs) {
 		return store.Damage(store.StreamHeads.Key(f.Number, r.route.Path(), nil))
 	}
 	return nil

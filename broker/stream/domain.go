@@ -33,6 +33,7 @@ func New(env domain.Env, m *metrics.Stream, rules Rules, errorForm string) *Doma
 	d.Durable = domain.NewDurable(env, domain.Traits{
 		Notify: wire.TypeStreamNotify, Subscribed: func(id uint64) domain.Message { return &wire.StreamSubscribeReply{SubscriptionID: id} },
 		Cap: wire.CodeStreamSubscriptionLimit, NotAccepted: wire.CodeStreamBusy, Lost: wire.CodeStreamBackendError,
+		Occupied: wire.CodeStreamSessionAlreadyActive, OccupiedText: textOccupied,
 		DeadlineMs: env.Limits.CommandDeadlineStreamMs, StreamErrorForm: errorForm,
 		RequestsTotal: m.RequestsTotal, FailuresTotal: m.FailuresTotal, Latency: m.LatencySeconds,
 		Subscriptions: m.Subscriptions, Dropped: m.NotifyDroppedTotal, Ended: m.SubEndedTotal,
@@ -42,8 +43,16 @@ func New(env domain.Env, m *metrics.Stream, rules Rules, errorForm string) *Doma
 
 // Begin is S-10, S-19 and S-35.
 func (d *Domain) Begin(s peer.Session, call peer.Call, r pattern.Route, req wire.StreamBeginRequestView) {
-	a := &appender{session: s, route: r.Clone()}
-	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, _ clock.Instant) { f.begin(a, call) })
+	r = r.Clone()
+	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) { f.begin(s, call, r, now) })
+}
+
+// BeginWait is Begin that waits its turn if the resource has an append session (S-72).
+func (d *Domain) BeginWait(s peer.Session, call peer.Call, r pattern.Route, req wire.StreamBeginWaitRequestView) {
+	r = r.Clone()
+	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
+		f.begin(s, call, r, now.Add(domain.Ms(int64(req.Wait))))
+	})
 }
 
 // use runs an operation of an append session in its turn (S-15).
@@ -95,7 +104,7 @@ func (d *Domain) Status(s *adminapi.Status) {
 		s.Stream.Retention[i] = rule.String()
 	}
 	for _, b := range d.All {
-		s.Stream.Resources += uint64(b.Family.resources.Len())
+		s.Stream.Resources += uint64(b.Family.existing)
 		s.Stream.AppendSessions += uint64(b.Family.idle.Len())
 		s.Stream.Subscriptions += uint64(b.Family.Len())
 	}
@@ -103,26 +112,30 @@ func (d *Domain) Status(s *adminapi.Status) {
 
 // Sample is part of domain.Domain.
 func (d *Domain) Sample() {
-	var resources, sessions, readers, backlog int
+	var resources, sessions, readers, backlog, writers, followers int
 	for _, b := range d.All {
 		f := b.Family
-		resources, sessions, readers, backlog = resources+f.resources.Len(), sessions+f.idle.Len(), readers+f.Readers(), backlog+f.backlog.Len()
+		resources, sessions, readers, backlog = resources+f.existing, sessions+f.idle.Len(), readers+f.Readers(), backlog+f.backlog.Len()
+		writers, followers = writers+f.WritersWaiting(), followers+f.followers.wheel.Len()
 	}
 	d.metrics.Resources.Set(float64(resources))
 	d.metrics.AppendSessions.Set(float64(sessions))
 	d.metrics.WaitingReaders.Set(float64(readers))
 	d.metrics.RetentionBacklog.Set(float64(backlog))
+	d.metrics.WritersWaiting.Set(float64(writers))
+	d.metrics.FollowersWaiting.Set(float64(followers))
 }
 
-func resourcesOf(f *family) domain.Ordered[*resource] { return &f.resources }
+func resourcesOf(f *family) domain.Ordered[*resource] { return f.resources }
 
 // Streams lists resources for the admin interface.
 func (d *Domain) Streams(ctx context.Context, number uint32, sel pattern.Selector, yield func(adminapi.Stream) bool) error {
 	return domain.ListTable(ctx, d.Durable, number, yield, resourcesOf, func(r *resource) (adminapi.Stream, bool) {
-		item := adminapi.Stream{Route: r.route.Text(), First: r.first, Next: r.readable, Bytes: r.bytes - r.unflushed}
-		if r.first < r.readable {
+		item := adminapi.Stream{Route: r.route.Text(), First: r.start(), Next: r.readable}
+		if r.start() < r.readable {
+			item.Bytes = r.bytes - r.unflushed - r.deletedBytes
 			item.OldestSeconds = max(d.Clock.Wall().Sub(time.UnixMilli(int64(r.oldestMs))), 0).Round(time.Millisecond).Seconds()
 		}
-		return item, r.readable > 0 && sel.Matches(r.route)
+		return item, r.readable > r.deleted && sel.Matches(r.route)
 	})
 }

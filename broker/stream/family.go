@@ -1,11 +1,11 @@
 package stream
 
 import (
+	"container/list"
 	"encoding/binary"
 	"fmt"
 	"slices"
-	"sync/atomic"
-	"time"
+	"sync"
 
 	"github.com/tidwall/btree"
 
@@ -22,17 +22,25 @@ import (
 type family struct {
 	domain.Base
 	domain    *Domain
-	resources btree.Map[string, *resource] // by path
-	scopes    map[string]*scope            // by axis.name
+	resources *domain.Table[*resource] // by path
+	scopes    map[string]*scope        // by axis.name
+	existing  int                      // resources that have been written and not deleted
+	usage     [classes]usage
+	empty     list.List // the vacant resources, oldest first
+	evictions evictions
 
 	sessions   map[uint64]map[uint64]*appender // by number of the session, and id
-	writers    map[string]*appender            // by path, until their COMMIT is done
 	idle       domain.Wheel[*appender]         // the open ones
 	lastID     uint64
-	fresh      int   // open ones whose resource does not exist yet
-	routeBytes int64 // of the resources and of those sessions
+	admissions domain.Queue[*resource] // with more writers to start
 
-	merging domain.Queue[*resource] // by the end of their time of S-50
+	accepted    uint64               // commits so far
+	unpublished domain.Queue[commit] // the last of them, until they are flushed
+	followers   followers
+	merging     domain.Queue[*resource] // by the end of their time of S-50
+
+	deleting int      // deletions that are not flushed
+	hidden   sync.Map // resource.hidden by path, for readers without the lock
 
 	aging   *btree.BTreeG[*resource] // by when their first record expires
 	lookAt  clock.Instant            // when that is compared with the time of day
@@ -43,128 +51,109 @@ type family struct {
 
 func newFamily(d *Domain) *family {
 	return &family{
-		domain: d, scopes: map[string]*scope{}, sessions: map[uint64]map[uint64]*appender{}, writers: map[string]*appender{},
+		domain: d, resources: domain.NewTable[*resource](), scopes: map[string]*scope{global.name(""): {}},
+		evictions: evictions{byName: map[string]*eviction{}}, sessions: map[uint64]map[uint64]*appender{},
 		aging: btree.NewBTreeGOptions(expiresFirst, btree.Options{NoLocks: true}), lookAt: clock.Never,
 	}
-}
-
-// scope is an area, a realm or the family.
-type scope struct {
-	next, readable uint64        // behind the last accepted and the last flushed record
-	floor          atomic.Uint64 // no reference is in front of it, as readers have found
-}
-
-type resource struct {
-	head                       // of what is accepted
-	readable, unflushed uint64 // offset behind the last flushed record, and the bytes from there on
-	route               pattern.Route
-	scopes              [inResource]*scope
-	hint                *hint // nil in a quiet time
-
-	expiry    int64 // Unix second under which it is in aging, or 0
-	inBacklog bool
-	corrupt   bool // retention has met corruption, and leaves it alone until the next start
-}
-
-func (r *resource) key(f *family, offset uint64) []byte {
-	return store.StreamRecords.At(f.Number, r.route.Path(), offset)
-}
-
-func (r *resource) save(f *family, batch *store.Batch) {
-	batch.Set(store.StreamHeads.Key(f.Number, r.route.Path(), nil), r.encode())
-}
-
-func (f *family) create(route pattern.Route) *resource {
-	r := &resource{route: route}
-	for a := range inResource {
-		name := a.name(route.Path())
-		if f.scopes[name] == nil {
-			f.scopes[name] = &scope{}
-		}
-		r.scopes[a] = f.scopes[name]
-	}
-	f.resources.Set(route.Path(), r)
-	f.routeBytes += int64(len(route.Text()))
-	return r
 }
 
 // appender is an append session.
 type appender struct {
 	session  peer.Session
 	id       uint64
-	route    pattern.Route
-	resource *resource // nil until its first commit
+	resource *resource
 	next     uint64
 	records  store.Batch
 	bytes    uint64 // S-13
 	charged  int64  // S-36
 
-	links      domain.WheelLinks[*appender]
-	idleAt     clock.Instant
-	committing bool
-	behind     domain.Line // BEGIN requests that wait for its COMMIT
+	links   domain.WheelLinks[*appender]
+	idleAt  clock.Instant
+	opening bool        // its reply waits for earlier writes
+	behind  domain.Line // BEGIN requests that wait for that too, since its client may be gone by then
 }
 
 func (a *appender) Links() *domain.WheelLinks[*appender] { return &a.links }
 func (a *appender) Due() clock.Instant                   { return a.idleAt }
 
-func (f *family) begin(a *appender, call peer.Call) {
-	s := a.session
-	a.resource, _ = f.resources.Get(a.route.Path())
-	switch writer := f.writers[a.route.Path()]; {
-	case writer != nil && writer.committing:
-		writer.behind.Add(f.Postpone(s, call), func(call peer.Call) { f.begin(a, call) })
-	case writer != nil:
-		f.Decline(s, call, wire.CodeStreamSessionAlreadyActive, "another append session holds the resource")
-	case int64(len(f.sessions[s.Number()])) >= f.Limits.StreamSessionsPerSessionMax, int64(f.idle.Len()) >= f.Limits.StreamSessionsPerFamilyMax:
-		f.Decline(s, call, wire.CodeStreamBusy, "too many open append sessions")
-	case a.resource == nil && int64(f.resources.Len()+f.fresh) >= f.Limits.StreamsPerFamilyMax:
-		f.Decline(s, call, wire.CodeStreamBusy, "streams_per_family_max is reached")
-	case a.resource == nil && f.routeBytes+int64(len(a.route.Text())) > f.Limits.StreamFamilyBytesMax:
-		f.Decline(s, call, wire.CodeStreamBusy, "stream_family_bytes_max is reached")
-	default:
-		f.open(a, call)
-	}
+// begin executes BEGIN, and BEGIN_WAIT with a deadline that may be in the future.
+func (f *family) begin(s peer.Session, call peer.Call, route pattern.Route, deadline clock.Instant) {
+	f.lookUp(s, call, inResource, route.Path(), func(p past) {
+		switch r, _ := f.resources.Get(route.Path()); {
+		case !f.taken(r):
+			f.open(s, call, route, r, p)
+		case call.Type == wire.TypeStreamBegin && r.session != nil && r.session.opening:
+			r.session.behind.Add(f.Postpone(s, call), func(call peer.Call) { f.begin(s, call, route, deadline) })
+		default:
+			f.await(r, s, call, deadline, len(route.Text()), func(call peer.Call) { f.open(s, call, route, r, p) })
+		}
+	})
 }
 
-func (f *family) open(a *appender, call peer.Call) {
-	s := a.session
+// open starts an append session on a resource without a writer, which is nil if it is not in memory.
+func (f *family) open(s peer.Session, call peer.Call, route pattern.Route, r *resource, p past) {
+	var reason string
+	if int64(len(f.sessions[s.Number()])) >= f.Limits.StreamSessionsPerSessionMax || int64(f.idle.Len()) >= f.Limits.StreamSessionsPerFamilyMax {
+		reason = "too many open append sessions"
+	} else if !r.hasSlot() {
+		reason = f.noSlot(usageOf(route))
+	}
+	if reason != "" {
+		f.Decline(s, call, wire.CodeStreamBusy, reason)
+		return
+	}
+	if r == nil {
+		r = f.create(route, p)
+	}
 	f.lastID++
-	a.id, a.idleAt = f.lastID, f.Clock.Now().Add(domain.Ms(f.Limits.StreamSessionIdleMs))
-	if a.resource == nil {
-		f.fresh++
-		f.routeBytes += int64(len(a.route.Text()))
-	} else {
-		a.next = a.resource.next[inResource]
-	}
-	reply := wire.StreamBeginReply{AppendSession: a.id}
-	if s.Negotiated() {
-		reply.Data = binary.BigEndian.AppendUint64(nil, a.next)
-	}
+	a := &appender{session: s, id: f.lastID, resource: r, next: r.next[inResource], idleAt: f.Clock.Now().Add(domain.Ms(f.Limits.StreamSessionIdleMs))}
 	if f.sessions[s.Number()] == nil {
 		f.sessions[s.Number()] = map[uint64]*appender{}
 	}
-	f.sessions[s.Number()][a.id], f.writers[a.route.Path()] = a, a
+	f.sessions[s.Number()][a.id], r.session = a, a
 	f.idle.Add(a)
-	if !s.Reply(call, domain.Encode(&reply)) {
-		f.Drop(s.Number()) // the session ends, and may have been dropped while this request waited
+	f.review(r)
+	f.evictVacant()
+	reply := domain.Encode(a.opened(call.Type))
+	a.opening = true
+	f.afterWrites(r, s, call, func(call peer.Call) {
+		a.opening = false
+		if !s.Reply(call, reply) {
+			f.Drop(s.Number()) // the session ends, and may have been dropped while this request waited
+		}
+		a.behind.Start()
+	}, func() {
+		f.end(a)
+		a.behind.Start()
+	})
+}
+
+// opened returns the reply of BEGIN or BEGIN_WAIT (S-19).
+func (a *appender) opened(request wire.MessageType) domain.Message {
+	if request == wire.TypeStreamBeginWait {
+		return &wire.StreamBeginWaitReply{AppendSession: a.id, NextOffset: a.next}
 	}
+	reply := &wire.StreamBeginReply{AppendSession: a.id}
+	if a.session.Negotiated() {
+		reply.Data = binary.BigEndian.AppendUint64(nil, a.next)
+	}
+	return reply
 }
 
 func (f *family) append(a *appender, call peer.Call, expected uint64, rec record) {
-	_, metadata, body := rec.parts()
-	charge := int64(len(rec) + len(a.route.Path()) + store.Overhead)
+	route := a.resource.route
+	charge := int64(len(rec) + len(route.Path()) + store.Overhead)
 	switch s := a.session; {
 	case expected != a.next:
-		f.Decline(s, call, wire.CodeStreamConcurrencyConflict, fmt.Sprintf("concurrency conflict: the next offset is %d, not %d", a.next, expected))
-	case len(a.route.Text())+len(metadata)+len(body) > bounds.StreamRecordBytesMax:
-		f.Decline(s, call, wire.CodeStreamRecordTooLarge, "route, body and metadata exceed stream_record_bytes_max")
+		f.Decline(s, call, wire.CodeStreamConcurrencyConflict, textConflict(a.next, expected))
+	case !rec.fitsReply(route):
+		f.Decline(s, call, wire.CodeStreamRecordTooLarge, textRecordTooLarge)
 	case int64(len(a.records)) >= f.Limits.StreamBatchEventsMax || int64(a.bytes+rec.size()) > f.Limits.StreamBatchBytesMax:
-		f.Decline(s, call, wire.CodeStreamRecordTooLarge, "the commit would exceed stream_batch_events_max or stream_batch_bytes_max")
+		f.Decline(s, call, wire.CodeStreamRecordTooLarge, textCommitTooLarge)
 	case !f.domain.bytes.Take(f.Number, charge):
 		f.Decline(s, call, wire.CodeStreamBusy, "open append sessions have reached stream_batch_total_bytes_max")
 	default:
-		a.records.Set(store.StreamRecords.At(f.Number, a.route.Path(), a.next), rec)
+		a.records.Set(store.StreamRecords.At(f.Number, route.Path(), a.next), rec)
 		a.next, a.bytes, a.charged = a.next+1, a.bytes+rec.size(), a.charged+charge
 		s.Reply(call, domain.Encode(&wire.StreamAppendReply{AssignedOffset: expected}))
 	}
@@ -177,57 +166,69 @@ func (f *family) commit(a *appender, call peer.Call, sync bool) {
 		f.Decline(a.session, call, wire.CodeStreamBusy, reason)
 		return
 	}
-	a.committing = len(a.records) > 0
-	if f.end(a); !a.committing {
+	if len(a.records) == 0 {
 		a.session.Reply(call, committed)
-		return
+	} else {
+		batch := slices.Grow(a.records, commitOps)
+		f.accept(a.resource, &batch, len(batch), a.bytes)
+		f.submitCommit(a.resource, batch, f.Hold(a.session, call), committed, sync)
 	}
-	r := a.resource
-	if r == nil {
-		r = f.create(a.route)
-	}
-	c, batch := f.number(r, a), slices.Grow(a.records, int(inResource)+1) // references and head
-	a.records = nil
+	f.end(a)
+}
+
+// commit is records of one resource that have their offsets.
+type commit struct {
+	reference
+	resource *resource
+	bytes    uint64
+}
+
+// commitOps is what accept adds to a batch: the references and the head.
+const commitOps = int(inResource) + 1
+
+// accept makes one commit of the last records in a batch. The caller submits the batch before it releases the lock, lowers
+// resource.writing when that is done, and publishes the commit when it is flushed.
+func (f *family) accept(r *resource, batch *store.Batch, count int, bytes uint64) {
+	c := f.number(r, (*batch)[len(*batch)-count:], bytes)
 	value := c.encode()
 	for axis := range inResource {
 		batch.Set(c.key(f.Number, axis), value)
 	}
-	r.save(f, &batch)
-	request, within := f.Hold(a.session, call), store.Buffered
-	if sync {
-		within = time.Duration(0)
-	}
-	f.Store.Submit(store.Change{Batch: batch, Within: within,
-		Done: func() {
-			f.Do(func() {
-				delete(f.writers, a.route.Path())
-				request.Reply(committed)
-				a.behind.Start()
-			})
-		},
-		Flushed: func() { f.Do(func() { f.publish(r, c, a.bytes) }) },
-	})
+	r.save(f, batch)
+	r.writing++
+	f.accepted++
+	f.unpublished.Push(commit{c, r, bytes})
+	f.review(r)
 }
 
-// number gives the records of an append session their offsets and their time.
-func (f *family) number(r *resource, a *appender) reference {
+// number gives records their offsets and their time.
+func (f *family) number(r *resource, records store.Batch, bytes uint64) reference {
 	at, ms := r.next, uint64(max(f.Clock.Wall().UnixMilli(), 0))
 	for axis, s := range r.scopes {
 		at[axis] = s.next
-		s.next += uint64(len(a.records))
+		s.next += uint64(len(records))
 	}
 	if r.first == at[inResource] {
 		r.oldestMs, r.newestMs = ms, ms
 	}
 	r.newestMs = max(r.newestMs, ms)
-	c := reference{count: uint64(len(a.records)), path: r.route.Path()}
-	for i, op := range a.records {
+	c := reference{count: uint64(len(records)), path: r.route.Path()}
+	for i, op := range records {
 		c.last = at.plus(uint64(i))
 		record(op.Value).stamp(c.last, ms, r.newestMs)
 	}
-	a.records[c.count-1].Value[endsCommit] = 1
-	r.next, r.bytes, r.unflushed = c.last.plus(1), r.bytes+a.bytes, r.unflushed+a.bytes
+	records[c.count-1].Value[endsCommit] = 1
+	r.next, r.bytes, r.unflushed = c.last.plus(1), r.bytes+bytes, r.unflushed+bytes
 	return c
+}
+
+// publishUpTo publishes the family's commits in order, up to a flushed one. The earlier ones are flushed too, even if the store has yet
+// to say so (ST-02).
+func (f *family) publishUpTo(sequence uint64) {
+	for f.accepted-uint64(f.unpublished.Len()) < sequence {
+		c := f.unpublished.Pop()
+		f.publish(c.resource, c.reference, c.bytes)
+	}
 }
 
 // publish makes a flushed commit readable (S-33).
@@ -239,7 +240,9 @@ func (f *family) publish(r *resource, c reference, bytes uint64) {
 	f.domain.metrics.RecordsInTotal.Add(float64(c.count))
 	f.domain.metrics.BytesInTotal.Add(float64(bytes))
 	f.plan(r)
-	switch first := c.last.plus(1 - c.count); {
+	first := c.last.plus(1 - c.count)
+	f.tellFollowers(r, first)
+	switch {
 	case r.hint == nil && f.Len() > 0:
 		r.hint = &hint{first: first, last: c.last, count: c.count}
 		f.announce(r)
@@ -274,23 +277,25 @@ func (f *family) announce(r *resource) {
 	f.merging.Push(r)
 }
 
-// end closes an append session. The resource is free unless it commits.
+// end closes an append session, unless it is closed, and passes its resource on.
 func (f *family) end(a *appender) {
+	r := a.resource
+	if r.session != a {
+		return
+	}
 	delete(f.sessions[a.session.Number()], a.id)
 	f.idle.Remove(a)
 	f.domain.bytes.Release(f.Number, a.charged)
-	if a.resource == nil {
-		f.fresh--
-		f.routeBytes -= int64(len(a.route.Text()))
-	}
-	if !a.committing {
-		delete(f.writers, a.route.Path())
-	}
+	r.session = nil
+	f.admit(r)
 }
 
 // Due is part of domain.Family.
 func (f *family) Due() clock.Instant {
-	due := min(f.Base.Due(), f.idle.Next(), f.lookAt)
+	if f.admissions.Len() > 0 {
+		return 0
+	}
+	due := min(f.Base.Due(), f.idle.Next(), f.followers.due(), f.lookAt)
 	if f.merging.Len() > 0 {
 		due = min(due, (*f.merging.First()).hint.due)
 	}
@@ -308,6 +313,8 @@ func (f *family) Serve(now clock.Instant) {
 	for n := 0; n < bounds.StorageSliceMax && !f.Paused() && f.merging.Len() > 0 && (*f.merging.First()).hint.due <= now; n++ {
 		f.announce(f.merging.Pop())
 	}
+	f.continueAdmitting()
+	f.serveFollowers(now)
 	f.age(now)
 	f.retain(now)
 }
@@ -318,4 +325,5 @@ func (f *family) Drop(session uint64) {
 		f.end(a)
 	}
 	delete(f.sessions, session)
+	f.followers.drop(session)
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// page is one READ. It is gathered in the form of the global scope, which has every field.
+// page is one READ or FETCH. It is gathered in the form of the global scope, which has every field.
 type page struct {
 	family          *family
 	mask            pattern.Mask
@@ -23,7 +23,8 @@ type page struct {
 	scope           *scope // nil on the axis of a resource
 	filterBytes     []byte // nil without clauses; a page that waits does not keep the larger decoded form
 	from, frontier  uint64
-	first           uint64 // of the resource
+	first, end      uint64 // no record is before first; end is that of a commit, at or after the frontier
+	fetch           *fetch // nil for a READ
 	limit, maxBytes uint64
 
 	filter  filter
@@ -36,7 +37,8 @@ type page struct {
 	next     uint64  // on the axis
 	bytes    uint64  // that the items take at most
 	examined int64
-	corrupt  error // that has ended the page
+	removed  uint64 // offsets before next; only a FETCH counts them
+	corrupt  error  // that has ended the page
 
 	records, recordBytes uint64 // that are returned
 }
@@ -45,6 +47,7 @@ type page struct {
 type buffers struct {
 	items         []wire.StreamGlobalPageItem
 	narrowed      []wire.StreamPageItem
+	fetched       []wire.StreamFetchedRecord
 	copies, value []byte // the records of the items, and the reply
 }
 
@@ -59,24 +62,39 @@ var (
 	rangeFrame = len(domain.Encode(&wire.StreamGlobalPageItem{Content: wire.StreamGlobalItemContent{Kind: wire.StreamGlobalItemContentKindSkippedRange}}))
 )
 
-// answer runs without the lock. A page ends in front of corruption, and fails only if it begins there (ST-13).
+// answer replies to a READ, without the lock.
 func (p *page) answer(s peer.Session, call peer.Call) {
+	defer p.release()
+	if p.fill(s, call) {
+		p.value = domain.Append(p.value[:0], p.reply())
+		s.Reply(call, p.value)
+	}
+}
+
+// gather reads the page into buffers, which release gives back.
+func (p *page) gather() {
 	p.buffers = spare.Get().(*buffers)
-	defer spare.Put(p.buffers)
 	p.items, p.narrowed, p.copies = p.items[:0], p.narrowed[:0], p.copies[:0]
 	if p.limit > 0 && p.from < p.frontier {
 		p.read()
 	}
+}
+
+func (p *page) release() { spare.Put(p.buffers) }
+
+// fill gathers a page for a client. A page ends in front of corruption, and fails only if it begins there (ST-13): fill then rejects the
+// request and returns false.
+func (p *page) fill(s peer.Session, call peer.Call) bool {
+	p.gather()
 	if p.corrupt != nil && p.next == p.from {
 		p.family.DeclineCorrupt(s, call, fmt.Sprint("the first record from offset ", p.from, " on"))
-		return
+		return false
 	}
 	m := p.family.domain.metrics
 	m.ExaminedTotal.Add(float64(p.examined))
 	m.RecordsOutTotal.Add(float64(p.records))
 	m.BytesOutTotal.Add(float64(p.recordBytes))
-	p.value = domain.Append(p.value[:0], p.reply())
-	s.Reply(call, p.value)
+	return true
 }
 
 // read is S-21.
@@ -86,12 +104,15 @@ func (p *page) read() {
 		_ = p.filter.DecodeValue(p.filterBytes) // checkFilter has accepted it
 	}
 	var room bool
-	if p.axis == inResource {
+	switch {
+	case p.first >= p.frontier:
+		room = true
+	case p.axis == inResource:
 		room = p.readRecords(max(p.from, p.first), p.frontier)
-	} else {
+	default:
 		room = p.readCommits()
 	}
-	if room && p.corrupt == nil {
+	if room && p.corrupt == nil && p.passRemoved(p.frontier) {
 		p.next = p.frontier // what lies between is gone
 	}
 }
@@ -104,6 +125,11 @@ func (p *page) readCommits() bool {
 	var run reference // commits of one resource in a row, which one scan reads
 	for c := range p.references {
 		c.count = min(c.count, c.last[p.axis]+1-p.from)
+		if end := c.last[p.axis] + 1; end-c.count >= p.frontier {
+			break
+		} else if end > p.frontier {
+			c.last, c.count = c.last.plus(p.frontier-end), c.count-(end-p.frontier)
+		}
 		if run.count > 0 && run.count < min(runMax, p.limit) && c.path == run.path {
 			run.last, run.count = c.last, run.count+c.count
 			continue
@@ -119,7 +145,7 @@ func (p *page) readCommits() bool {
 			}
 		}
 		if run = c; !p.mask.Matches(p.route) {
-			if run.count = 0; !p.examine() {
+			if run.count = 0; !p.examine() || !p.reach(c.last[p.axis]+1-c.count) {
 				return false
 			}
 			p.pass(c.last)
@@ -128,13 +154,13 @@ func (p *page) readCommits() bool {
 	return p.readRun(run)
 }
 
-// references yields the commits of the scope between from and the frontier. The engine steps over removed ones one by one, so it notes
+// references yields the commits of the scope between from and the end. The engine steps over removed ones one by one, so it notes
 // for later readers where the first is.
 func (p *page) references(yield func(reference) bool) {
 	f, name, floor := p.family, p.axis.name(p.mask.String()), p.scope.floor.Load()
-	front := p.from <= floor && floor < p.frontier
+	front := p.from <= floor && floor < p.end
 	var c reference
-	for key, value := range f.Store.Scan(store.StreamCommits.At(f.Number, name, max(p.from, floor)), store.StreamCommits.At(f.Number, name, p.frontier), false, &p.corrupt) {
+	for key, value := range f.Store.Scan(store.StreamCommits.At(f.Number, name, max(p.from, floor)), store.StreamCommits.At(f.Number, name, p.end), false, &p.corrupt) {
 		if !c.decode(value) {
 			p.corrupt = f.Store.Corrupt(key)
 			return
@@ -148,13 +174,23 @@ func (p *page) references(yield func(reference) bool) {
 		}
 	}
 	if front && p.corrupt == nil {
-		p.scope.floor.Store(p.frontier)
+		p.scope.floor.Store(p.end)
 	}
 }
 
 func (p *page) readRun(run reference) bool {
+	if run.count == 0 {
+		return true
+	}
 	end := run.last[inResource] + 1
-	return run.count == 0 || p.readRecords(end-run.count, end)
+	if low := max(end-run.count, p.family.hiddenBefore(run.path)); low < end {
+		return p.readRecords(low, end)
+	}
+	if !p.examine() || !p.passRemoved(run.last[p.axis]+1) { // all are deleted
+		return false
+	}
+	p.pass(run.last)
+	return true
 }
 
 // readRecords reads the records of the route at hand with low <= offset < high. False: the page is full, or has met corruption.
@@ -211,8 +247,13 @@ func (p *page) add(key []byte, rec record) bool {
 	at := rec.offsets(key)
 	switch discriminator, metadata, body := rec.parts(); {
 	case p.horizon.hides(rec): // S-29
+		if !p.passRemoved(at[p.axis] + 1) {
+			return false
+		}
+	case !p.reach(at[p.axis]):
+		return false
 	case !p.filter.holds(codec.Alias(discriminator)):
-		if !p.skip(at[p.axis]) {
+		if p.fetch == nil && !p.skip(at[p.axis]) {
 			return false
 		}
 	case !p.fits(recordFrame + len(metadata) + len(body)):

@@ -20,9 +20,10 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// whenFlushed runs a read without the lock, after a flush if it has seen records that are not flushed (S-33).
+// whenFlushed runs a read without the lock, after a flush if it has seen records that are not flushed (S-33), or a
+// deletion is on its way.
 func (f *family) whenFlushed(s peer.Session, call peer.Call, unflushed bool, read func(call peer.Call)) {
-	if unflushed {
+	if unflushed || f.deleting > 0 {
 		f.AfterFlush(s, call, read)
 	} else {
 		f.Then(func() { read(call) })
@@ -31,46 +32,58 @@ func (f *family) whenFlushed(s peer.Session, call peer.Call, unflushed bool, rea
 
 // Read is S-20 to S-33.
 func (d *Domain) Read(s peer.Session, call peer.Call, sel pattern.Selector, req wire.StreamReadRequestView) {
-	p := &page{mask: sel.Clone().Masks()[0], from: req.FromOffset, next: req.FromOffset, maxBytes: req.MaxBytes}
+	sel = sel.Clone()
+	a, name := scopeOf(sel)
+	p := &page{mask: sel.Masks()[0], axis: a, from: req.FromOffset, next: req.FromOffset, maxBytes: req.MaxBytes}
 	p.limit = min(req.Limit, bounds.StreamReadItemsMax)
-	p.axis = axisFor(sel)
 	if !req.HasMaxBytes {
 		p.maxBytes = ^uint64(0)
 	}
-	if req.HasFilter {
-		clauses, code, text := checkFilter(req.Filter)
-		if code != 0 {
-			d.Refuse(s, call, "", code, text)
-			return
-		}
-		if clauses > 0 {
-			p.filterBytes = slices.Clone(req.Filter)
-		}
+	var valid bool
+	if p.filterBytes, valid = d.keepFilter(s, call, req.HasFilter, req.Filter); !valid {
+		return
 	}
 	d.Execute(s, call, store.Reading, len(req.Selector)+len(req.Filter), func(f *family, _ clock.Instant) {
-		readable := p.locate(f)
-		if p.axis == global && (req.HasFingerprint || req.HasWatermark) {
-			p.frontier = req.Watermark
-			if !req.HasFingerprint || !req.HasWatermark || p.frontier > readable || req.Fingerprint != p.fingerprint() {
-				f.Decline(s, call, wire.CodeStreamInvalidReadBound, "the continuation does not match this family, selector, filter and offset")
-				return
+		f.lookUp(s, call, a, name, func(known past) {
+			readable := p.locate(f, known)
+			if p.axis == global && (req.HasFingerprint || req.HasWatermark) {
+				p.frontier, p.end = req.Watermark, req.Watermark
+				if !req.HasFingerprint || !req.HasWatermark || p.frontier > readable || req.Fingerprint != p.fingerprint() {
+					f.Decline(s, call, wire.CodeStreamInvalidReadBound, "the continuation does not match this family, selector, filter and offset")
+					return
+				}
 			}
-		}
-		f.whenFlushed(s, call, p.frontier > readable, func(call peer.Call) { p.answer(s, call) })
+			f.whenFlushed(s, call, p.frontier > readable, func(call peer.Call) { p.answer(s, call) })
+		})
 	})
 }
 
-// locate notes the ends of the scope as they are accepted now, and returns the offset up to which it is flushed.
-func (p *page) locate(f *family) (readable uint64) {
-	p.family = f
-	name := strings.Join(p.mask.Segments[:p.axis], "/")
-	if p.axis != inResource {
-		if p.scope = f.scopes[name]; p.scope != nil {
-			p.frontier, readable = p.scope.next, p.scope.readable
-		}
-	} else if r, known := f.resources.Get(name); known {
-		p.route, p.first, p.frontier, readable = r.route, r.first, r.next[inResource], r.readable
+// keepFilter returns a copy of a request's filter, or nil if it has no clauses. False: the request is rejected.
+func (d *Domain) keepFilter(s peer.Session, call peer.Call, present bool, value []byte) (kept []byte, valid bool) {
+	if !present {
+		return nil, true
 	}
+	clauses, code, text := checkFilter(value)
+	if code != 0 {
+		d.Refuse(s, call, "", code, text)
+	} else if clauses > 0 {
+		kept = slices.Clone(value)
+	}
+	return kept, code == 0
+}
+
+// locate notes the ends of the scope as they are accepted now, and returns the offset up to which it is flushed.
+func (p *page) locate(f *family, known past) (readable uint64) {
+	p.family = f
+	p.first, p.end, readable = known.end(), known.end(), known.end() // what is not in memory has no records
+	if p.axis != inResource {
+		if p.scope = f.scopes[known.name]; p.scope != nil {
+			p.first, p.end, readable = 0, p.scope.next, p.scope.readable
+		}
+	} else if r, found := f.resources.Get(known.name); found {
+		p.route, p.first, p.end, readable = r.route, r.start(), r.next[inResource], r.readable
+	}
+	p.frontier = p.end
 	return readable
 }
 
@@ -126,9 +139,21 @@ func (d *Domain) inspect(s peer.Session, call peer.Call, sel pattern.Selector, a
 		d.Refuse(s, call, "", wire.CodeStreamInvalidSelector, pattern.WildcardNotAllowed.String()+": the realm must not be a wildcard")
 		return
 	}
+	sel = sel.Clone()
 	d.Execute(s, call, store.Reading, len(sel.Text()), func(f *family, _ clock.Instant) {
-		if r, known := f.resources.Get(sel.Path()); known {
-			reply := answer(f, r)
+		if sel.Wildcard() {
+			s.Reply(call, domain.Success)
+			return
+		}
+		f.lookUp(s, call, inResource, sel.Path(), func(known past) {
+			r, found := f.resources.Get(sel.Path())
+			if !found {
+				r = f.evicted(sel, known)
+			}
+			reply := func() (domain.Message, error) { return &wire.StreamLastReply{}, nil } // only the status byte
+			if r.exists() {
+				reply = answer(f, r)
+			}
 			f.whenFlushed(s, call, r.next[inResource] > r.readable, func(call peer.Call) {
 				if m, err := reply(); err != nil {
 					f.DeclineCorrupt(s, call, "a record of the stream")
@@ -136,10 +161,18 @@ func (d *Domain) inspect(s peer.Session, call peer.Call, sel pattern.Selector, a
 					s.Reply(call, domain.Encode(m))
 				}
 			})
-		} else {
-			s.Reply(call, domain.Success)
-		}
+		})
 	})
+}
+
+// evicted describes a resource that is not in memory. An empty one that has yielded its slot still exists for its clients (S-77).
+func (f *family) evicted(sel pattern.Selector, known past) *resource {
+	r := &resource{head: known.head, readable: known.end()}
+	r.route, _ = sel.Point()
+	for a := range inResource {
+		r.scopes[a] = cmp.Or(f.scopes[a.name(known.name)], &scope{readable: known.scopes[a]})
+	}
+	return r
 }
 
 // readable returns a record unless it is gone or expired (S-29). It runs without the lock.
@@ -155,7 +188,7 @@ func (f *family) readable(r *resource, offset uint64) (rec record, at offsets, o
 // Last is S-40 and S-41.
 func (d *Domain) Last(s peer.Session, call peer.Call, sel pattern.Selector, _ wire.StreamLastRequestView) {
 	d.inspect(s, call, sel, func(f *family, r *resource) func() (domain.Message, error) {
-		first, last := r.first, r.next[inResource]-1
+		first, last := r.start(), r.next[inResource]-1
 		return func() (domain.Message, error) {
 			rec, at, ok, err := f.readable(r, last)
 			if !ok || last < first {
@@ -172,10 +205,10 @@ func (d *Domain) GetMetadata(s peer.Session, call peer.Call, sel pattern.Selecto
 		h, age := r.head, d.rules.of(r.route).Age
 		area, realm := max(r.scopes[inArea].readable, h.next[inArea]), max(r.scopes[inRealm].readable, h.next[inRealm])
 		return func() (_ domain.Message, corrupt error) {
-			first, next := h.first, h.next[inResource]
+			first, next := h.start(), h.next[inResource]
 			if h.oldestMs < d.horizon(r.route).expired { // retention has yet to remove what no READ returns any more
 				first += uint64(sort.Search(int(next-first), func(i int) bool {
-					_, _, ok, err := f.readable(r, h.first+uint64(i))
+					_, _, ok, err := f.readable(r, h.start()+uint64(i))
 					corrupt = cmp.Or(corrupt, err)
 					return ok
 				}))

@@ -6,10 +6,8 @@ import (
 	"math/bits"
 	"strings"
 
-	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/pattern"
-	"github.com/fitzwire/fitz/generated/go/route"
 )
 
 // axis is an order of records. Its number is that of the segments which the routes on it share.
@@ -25,6 +23,15 @@ const (
 // axisFor returns the axis on which the offsets of a selector count.
 func axisFor(sel pattern.Selector) axis {
 	return min(axis(bits.TrailingZeros8(sel.Masks()[0].Wild)), inResource)
+}
+
+// scopeOf returns the axis of a selector and the name of its scope or resource.
+func scopeOf(sel pattern.Selector) (axis, string) {
+	a := axisFor(sel)
+	if a == inResource {
+		return a, sel.Path()
+	}
+	return a, strings.Join(sel.Masks()[0].Segments[:a], "/")
 }
 
 // offsets are those of one record, by axis.
@@ -161,42 +168,38 @@ func (c *reference) decode(value []byte) bool {
 	return ok && c.count > 0
 }
 
-// head is a value of store.StreamHeads. It stays when all records are gone, so that no offset is used again (S-18, S-34).
+// head is a value of store.StreamHeads and store.StreamTombstones. It outlasts all records, so that no offset is used again (S-18, S-34).
 type head struct {
 	next               offsets // behind its last record
-	first, bytes       uint64  // of the records that are kept
+	first, bytes       uint64  // of the records that are stored
 	oldestMs, newestMs uint64  // from which the first and the last of them age; oldestMs may be too early
+
+	deleted, deletedBytes uint64 // the offset at which the last DELETE ends, and the part of bytes that is before it
 }
 
+// exists reports whether the resource has been written since it was last deleted.
+func (h *head) exists() bool { return h.deleted < h.next[inResource] }
+
+// start returns the first offset that is neither removed nor deleted.
+func (h *head) start() uint64 { return max(h.first, h.deleted) }
+
 func (h *head) encode() []byte {
-	return store.AppendNumbers(store.AppendNumbers(make([]byte, 0, 48), h.next[:]...), h.first, h.bytes, h.oldestMs, h.newestMs)
+	value := store.AppendNumbers(store.AppendNumbers(make([]byte, 0, 48), h.next[:]...), h.first, h.bytes, h.oldestMs, h.newestMs)
+	if h.deleted > h.first || !h.exists() {
+		value = store.AppendNumbers(value, h.deleted, h.deletedBytes)
+	}
+	return value
 }
 
 func (h *head) decode(value []byte) bool {
 	rest, ok := store.ReadNumbers(value, &h.next[global], &h.next[inRealm], &h.next[inArea], &h.next[inResource], &h.first, &h.bytes, &h.oldestMs, &h.newestMs)
-	return ok && len(rest) == 0 && h.next[inResource] > 0 && h.first <= h.next[inResource]
-}
-
-// Load is part of domain.Stored.
-func (d *Domain) Load() error {
-	return d.Store.Each(store.StreamHeads, func(k store.Key, value []byte) bool {
-		var h head
-		r, valid := domain.RouteOf(&route.Stream, k.Name)
-		if !valid || k.Suffix != "" || !h.decode(value) {
-			return false
-		}
-		b := d.Mailbox(k.Family)
-		b.Do(func() { b.Family.load(r, h) })
-		return true
-	})
-}
-
-func (f *family) load(r pattern.Route, h head) {
-	res := f.create(r)
-	res.head, res.readable = h, h.next[inResource]
-	for a, s := range res.scopes {
-		s.next = max(s.next, h.next[a])
-		s.readable = s.next
+	if len(rest) > 0 {
+		rest, ok = store.ReadNumbers(rest, &h.deleted, &h.deletedBytes)
+		ok = ok && h.deleted >= max(h.first, 1) && h.deletedBytes <= h.bytes
 	}
-	f.plan(res)
+	return ok && len(rest) == 0 && h.next[inResource] > 0 && h.start() <= h.next[inResource]
+}
+
+func (h *head) decodeTombstone(value []byte) bool {
+	return h.decode(value) && h.first == h.next[inResource]
 }

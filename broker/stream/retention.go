@@ -123,7 +123,7 @@ func (f *family) plan(r *resource) {
 		return
 	}
 	rule := f.domain.rules.of(r.route)
-	if r.excess(rule) > 0 {
+	if r.hidden > 0 || r.excess(rule) > 0 {
 		f.enlist(r)
 		return
 	}
@@ -149,6 +149,7 @@ func (f *family) enlist(r *resource) {
 	f.aging.Delete(r)
 	r.expiry, r.inBacklog = 0, true
 	f.backlog.Push(r)
+	f.classify(r)
 }
 
 // stepNoticedAfter is the longest time for which a family trusts that the time of day has not stepped.
@@ -178,6 +179,7 @@ func (f *family) retain(now clock.Instant) {
 	}
 	r := *f.backlog.First()
 	c := &cut{resource: r, from: r.first, end: r.readable, horizon: f.domain.horizon(r.route), excess: r.excess(f.domain.rules.of(r.route))}
+	c.axis, c.before = inResource, r.hidden
 	f.cutAt = clock.Never
 	f.Then(func() {
 		c.read(f)
@@ -191,12 +193,20 @@ func (f *family) retained(c *cut, began clock.Instant) {
 	work := c.bytes + (c.to-c.from+1)*uint64(store.Overhead+len(r.route.Path()))
 	f.cutAt = began.Add(time.Duration(work) * time.Second / time.Duration(f.Limits.StreamRetentionBytesPerSec))
 	f.cutting += work
-	f.apply(c, func() { f.cutting -= work })
+	var finished uint64 // the deletion whose last records this cut removes
+	f.apply(c, func() {
+		f.cutting -= work
+		f.hidden.CompareAndDelete(r.route.Path(), finished)
+	})
+	if r.hidden <= r.first {
+		finished, r.hidden = r.hidden, 0
+	}
 	r.corrupt = c.corrupt != nil
 	if r.inBacklog = c.more && !r.corrupt; r.inBacklog {
 		f.backlog.Push(r)
 	}
 	f.plan(r)
+	f.review(r)
 }
 
 // cut removes records from the front of a resource: those in front of an offset or a time, and enough for a number of bytes.
@@ -260,10 +270,12 @@ func (f *family) apply(c *cut, done func()) {
 		c.to, c.bytes, c.more, c.batch = c.from, 0, true, nil
 	case c.from < c.end:
 		r.first, r.bytes, r.oldestMs = c.to, r.bytes-c.bytes, c.oldestMs
+		r.deletedBytes -= min(r.deletedBytes, c.bytes)
 		f.domain.metrics.RemovedTotal.Add(float64(c.to - c.from))
 		if len(c.batch) > 0 {
 			r.save(f, &c.batch)
 		}
+		f.classify(r) // no eviction: its tombstone must follow this batch
 	}
 	f.Submit(c.batch, store.Buffered, done)
 }
@@ -292,7 +304,7 @@ func (d *Domain) Drop(ctx context.Context, number uint32, sel pattern.Selector, 
 		return total, err
 	}
 	d.Store.Flush() // what was answered before counts
-	err = domain.ListTable(ctx, d.Durable, number, each, resourcesOf, func(r *resource) (*resource, bool) { return r, sel.Matches(r.route) })
+	err = domain.ListTable(ctx, d.Durable, number, each, resourcesOf, func(r *resource) (*resource, bool) { return r, r.exists() && sel.Matches(r.route) })
 	d.Store.Flush()
 	return total, cmp.Or(err, corrupt)
 }

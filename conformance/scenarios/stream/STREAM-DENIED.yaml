@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../schema.json
 id: STREAM-DENIED
 title: a writer needs no permission to read, a reader needs it for all that its selector matches, and families share no stream
-proves: [S-02, S-19, S-41, A-24]
-refuses: [S-41, A-37]
+proves: [S-02, S-19, S-41, S-76, A-24]
+refuses: [S-41, S-76, A-37]
 codes: [STREAM_UNAUTHORIZED]
 auth: [token]
 auth_reason: it is about tokens
@@ -32,3 +32,11 @@ steps:
   - {do: stream.read, on: reader, args: {selector: "stream://$REALM/**", from_offset: 0, limit: 1}, ok: {page: {items: {$len: 1}}}}
   - {do: stream.read, on: stranger, args: {selector: "stream://$REALM/**", from_offset: 0, limit: 1}, ok: {page: {items: []}}}
   - count: {peer: stranger, dir: down, message: stream.notify, is: 0}
+  - {do: stream.append_batch, on: reader, args: {route: $R, records: [], sync: true, wait: 0}, err: $denied}
+  - {do: stream.begin_wait, on: reader, args: {route: $R, wait: 0}, err: $denied}
+  - {do: stream.fetch, on: writer, args: {selector: $R, position: 0, limit: 1, wait: 0, known_end: 0, fail_on_removed: false}, err: $denied}
+  - {do: stream.locate, on: writer, args: {selector: $R}, err: $denied}
+  - {do: stream.delete, on: writer, args: {route: $R}, err: $denied}
+  - {mint: owns, permissions: ["$R#*"]}
+  - {peer: owner, token: $owns}
+  - {do: stream.delete, on: owner, args: {route: $R}}

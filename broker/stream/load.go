@@ -1,0 +1,71 @@
+package stream
+
+import (
+	"math"
+
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/route"
+)
+
+// Load is part of domain.Stored. It writes nothing.
+func (d *Domain) Load() error {
+	err := d.Store.Each(store.StreamHeads, func(k store.Key, value []byte) bool {
+		var h head
+		r, valid := domain.RouteOf(&route.Stream, k.Name)
+		if !valid || k.Suffix != "" || !h.decode(value) {
+			return false
+		}
+		b := d.Mailbox(k.Family)
+		b.Do(func() { b.Family.load(r, h) })
+		return true
+	})
+	for from := uint32(0); err == nil && from < math.MaxUint32; {
+		if from, err = d.nextWithTombstones(from); from == 0 {
+			break
+		}
+		b := d.Mailbox(from)
+		b.Do(func() { err = b.Family.loadCounters() })
+	}
+	return err
+}
+
+func (f *family) load(r pattern.Route, h head) {
+	res := f.create(r, past{head: h})
+	res.hasHead = true
+	for a, s := range res.scopes {
+		s.next = max(s.next, h.next[a])
+		s.readable = s.next
+	}
+	if h.deleted > 0 { // the deletion was not finished
+		f.hide(res, h.deleted)
+	}
+	f.classify(res)
+	f.plan(res)
+}
+
+// nextWithTombstones returns the first family after a number that has counters, or 0. It reads one row.
+func (d *Domain) nextWithTombstones(after uint32) (number uint32, err error) {
+	for key := range d.Store.Scan(store.StreamScopes.Key(after+1, "", nil), []byte{byte(store.StreamScopes) + 1}, false, &err) {
+		if number = store.Split(key).Family; number == 0 {
+			return 0, store.Damage(key)
+		}
+		break
+	}
+	return number, err
+}
+
+// loadCounters raises the scopes in memory to the offsets that their evicted resources have reached.
+func (f *family) loadCounters() error {
+	f.evictions.stored = true
+	for name, s := range f.scopes {
+		next, err := f.readCounter(name)
+		if err != nil {
+			return err
+		}
+		s.next = max(s.next, next)
+		s.readable = s.next
+	}
+	return nil
+}
