@@ -28,7 +28,7 @@ func TestCorruptMessageDoesNotBlockItsQueue(t *testing.T) {
 	equal(t, page.Next, first+1)
 	equal(t, s.Call(wire.TypeQueueReadBody, &wire.QueueReadBodyRequest{Route: jobs, MessageID: first}, nil), wire.CodeStorageCorrupt)
 
-	equal(t, s.Call(wire.TypeQueueTake, taking(1, 0), nil), wire.CodeStorageCorrupt)
+	s.take(1, "") // an error would stop a worker
 	s.reserve(jobs, 3, 0).gets("a b")
 	page, _ = peek(0)
 	equal(t, len(page.Messages), 4)

@@ -87,7 +87,7 @@ var deliveries = sync.Pool{New: func() any { return new(delivery) }}
 
 // deliver reads the messages and answers, without the lock. It leaves out those that were removed, or
 // have expired and failed again elsewhere, while the disk was slow. Corrupt messages become dead
-// letters, and fail the request if it gets no other (ST-13).
+// letters, and fail the request if it gets no other, unless it is a worker's: an error would stop that (ST-13).
 func (f *family) deliver(r *request, taken []reservation, waited time.Duration) {
 	d := deliveries.Get().(*delivery)
 	var corrupt []reservation
@@ -98,7 +98,7 @@ func (f *family) deliver(r *request, taken []reservation, waited time.Duration) 
 	}
 	if len(corrupt) > 0 {
 		f.Do(func() { f.buryCorrupt(corrupt) })
-		if len(corrupt) == len(taken) {
+		if len(corrupt) == len(taken) && !r.settles {
 			f.DeclineCorrupt(r.client.session, r.call, corrupt[0].message.name()+", which became a dead letter,")
 			deliveries.Put(d)
 			return

@@ -25,8 +25,8 @@ func Formats() History {
 			KVPairs, QueueBodies, QueueMessages, QueueIDs, StreamHeads, StreamRecords, StreamCommits, Schedules,
 			ScheduleClaims,
 		}},
-		{Adds: []Table{QueueReasons, QueueKeys, ScheduleTargets}}, // 2, which also appends fields to QueueMessages and QueueBodies
-		{Adds: []Table{KVRows, KVExpiries, KVVersions, StreamTombstones, StreamScopes}},           // 3
+		{Adds: []Table{QueueReasons, QueueKeys, ScheduleTargets}},                       // 2, which also appends fields to QueueMessages and QueueBodies
+		{Adds: []Table{KVRows, KVExpiries, KVVersions, StreamTombstones, StreamScopes}}, // 3
 	}
 }
 

@@ -60,9 +60,11 @@ func (e *engine) dataCorruption(info pebble.DataCorruptionInfo) {
 	if !calledBy("compactAndWrite") {
 		return
 	}
-	e.watch.parked.Add(1)
 	e.watch.found(corruption(info.Path, info.Details))
-	<-e.closing
+	if e.writable.Load() { // pebble.Open waits for the compactions that it starts
+		e.watch.parked.Add(1)
+		<-e.closing
+	}
 }
 
 // compactions returns how many compactions may run at once.

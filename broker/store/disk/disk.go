@@ -44,6 +44,7 @@ type engine struct {
 	readOnly      bool
 	stalls        atomic.Uint64
 	manifestBytes atomic.Uint64
+	writable      atomic.Bool // Pebble has been opened for writing
 	deeper        atomic.Bool // level 0 has grown since the last write
 	watch         watch
 	closing       chan struct{}

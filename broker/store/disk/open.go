@@ -219,6 +219,7 @@ func (e *engine) open(readOnly bool) (err error) {
 	defer recovered(&err)
 	e.db, err = pebble.Open(e.dbDir(), e.tuning(readOnly))
 	e.source, e.readOnly = source{e.db}, readOnly
+	e.writable.Store(err == nil && !readOnly)
 	return err
 }
 
