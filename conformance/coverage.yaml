@@ -109,6 +109,8 @@ inside:
     reason: "a wrong setting ends the start, and the runner names a directory for every broker"
   - clauses: [ST-09, ST-10, ST-11, ST-12]
     reason: "needs a data directory or a backup in another format, which no peer can write"
+  - clauses: [A-26, A-27, A-28, ST-20, ST-21]
+    reason: "how this broker divides its resources; a client sees only the errors and resets of other rules, and a test in the broker fills each limit"
   - clauses: [Q-39]
     reason: "logs and telemetry hooks are not visible through a driver"
   - clauses: [conn.goaway]

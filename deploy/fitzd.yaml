@@ -21,6 +21,7 @@ log_format: json
 # KV, queues, streams and schedules are kept in /var/lib/fitz, which the service gets from systemd. A stream keeps everything unless a rule matches it.
 #
 # storage: local
+# storage_quota: {default: 10GiB}
 # stream_retention: {"stream://acme/**": age=72h bytes=1000000000}
 
 # Metrics for other machines need a token. So do backups, dead letters and whatever changes data, also on this machine.

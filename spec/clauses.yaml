@@ -39,6 +39,9 @@ clauses:
   A-23: {proof: [{test: broker/auth TestClauseA23}, {test: broker TestCrossRealmGrant}]}
   A-24: {proof: [{scenario: auth/A-24-APART}, {test: broker TestFamiliesNeverMeet}, {test: broker TestCursorsBelongToTheirFamily}, {test: broker/lease TestMostFamilies}, {test: broker/lease TestBoundsAreThoseOfOneFamily}]}
   A-25: {proof: [{scenario: auth/A-25-NESTED}, {test: broker/auth TestNestedClaims}]}
+  A-26: {proof: [{test: broker TestFamilyWorksWhileAnotherFillsALimit}, {test: broker/share TestPoolAgreesWithItsDefinition}]}
+  A-27: {proof: [{test: broker TestFamilyWorksWhileAnotherFillsALimit}]}
+  A-28: {proof: [{test: broker TestConnectionsOfOnePeerAreLimited}]}
   A-30: {proof: [{test: broker/auth TestEntriesOfOtherServicesGrantNothing}, {scenario: auth/A-30-SOURCES}, {test: broker/auth TestClauseA30}, {test: broker/auth TestClauseA30Forms}]}
   A-31: {proof: [{test: broker/auth TestClauseA31}]}
   A-32: {proof: [{test: broker/auth TestClausesA32AndA34}, {test: broker/auth FuzzPermission}]}
@@ -472,6 +475,8 @@ clauses:
   ST-11: {proof: [{test: broker/store TestPowerCutDuringMigratingRestore}, {test: broker/store TestBackupWithUnknownTableOrFormat}, {test: broker/internal/datafixture TestFixturesSurviveAMigration}]}
   ST-12: {proof: [{test: broker/internal/datafixture TestFixturesOpenWhole}]}
   ST-13: {proof: [{test: broker/store TestFlippedBit}, {test: broker/kv TestCorruptPairFailsOnlyItsReads}, {test: broker/queue TestCorruptMessageDoesNotBlockItsQueue}, {test: broker/stream TestReadEndsAtCorruption}, {test: broker/stream TestRetentionStopsAtCorruption}]}
+  ST-20: {proof: [{test: broker TestFamilyDeletesItsWayOutOfItsQuota}, {test: broker TestOverwritesDoNotUseUpAQuota}, {test: broker/config TestStorageQuotas}]}
+  ST-21: {proof: [{test: broker TestFamilyWorksWhileAnotherFillsALimit}, {test: broker TestLargestFamilyIsRejectedFirst}]}
   # stream.md
   S-01: {proof: [{scenario: stream/STREAM-SCOPES}, {test: broker/stream TestSelectorsOfTheReference}, {test: broker/stream TestSelectorsThatAreRefused}]}
   S-02: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-GLOBAL}, {scenario: stream/STREAM-NOTIFY}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestAliases}, {test: broker TestStreamPermissions}]}

@@ -106,6 +106,7 @@ invariants:
       - test: broker/notice TestJobsAreBounded
       - test: broker/rpc TestWaitingCallsAreBounded
       - test: broker/rpc TestRunningCallsAreBounded
+      - test: broker TestFamilyWorksWhileAnotherFillsALimit
   # The weakest of the three decides.
   - number: 14
     name: connector_honesty

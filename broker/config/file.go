@@ -201,7 +201,11 @@ func (r *reader) setting(s settings.Setting, n *yaml.Node) {
 			}
 		})
 	case typeTextMap:
-		r.pairs(s.Name, n, tagText, "text")
+		if s.Name == settings.SettingStorageQuota.Name { // a size may be a bare number
+			r.pairs(s.Name, n, tagAny, "a size or off")
+		} else {
+			r.pairs(s.Name, n, tagText, "text")
+		}
 	case typeNumberMap:
 		r.pairs(s.Name, n, "!!int", "a whole number")
 	case typeList:

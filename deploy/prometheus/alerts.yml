@@ -256,6 +256,16 @@ groups:
           description: >-
             At storage_reserve_bytes it refuses whatever adds data. Look for streams without retention, queues without consumers and other users of the file system.
 
+      - alert: FitzFamilyStorageFull
+        expr: fitz_family_storage_full == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Family {{ $labels.family }} at {{ $labels.instance }} cannot add data"
+          description: >-
+            It has reached its storage_quota, or the remaining space is reserved for other families; /v1/status says which. It can still read and delete.
+            Have it delete data, raise its quota or enlarge the file system.
+
       - alert: FitzFlushSlow
         expr: histogram_quantile(0.99, sum by (le, job, instance) (rate(fitz_storage_flush_seconds_bucket[5m]))) > 0.1
         for: 5m

@@ -55,6 +55,19 @@ tests:
         exp_samples:
           - {labels: '{alertname="FitzDown"}', value: 1}
 
+  - name: only a family that stays full is reported
+    interval: 1m
+    input_series:
+      - {series: 'fitz_family_storage_full{job="fitz", instance="a", family="1"}', values: 0x7 1x3}
+      - {series: 'fitz_family_storage_full{job="fitz", instance="a", family="2"}', values: 1x10}
+      - {series: 'up{job="fitz", instance="a"}', values: 1x10}
+      - {series: 'fitz_ready{job="fitz", instance="a"}', values: 1x10}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="FitzFamilyStorageFull"}', value: 1}
+
   - name: a job without targets pages
     interval: 1m
     input_series:

@@ -60,3 +60,18 @@ none             0     0        -`
 		t.Errorf("a table without rows:\n%s", got)
 	}
 }
+
+func TestTenantsAreShownIfThereAreSeveralOrAQuota(t *testing.T) {
+	full := adminapi.Tenant{Family: 2, Connections: 7, StorageBytes: 2048, StorageQuotaBytes: 1024, StorageProblem: "full\x1b"}
+	want := `FAMILY  CONNECTIONS  STORED   QUOTA    PROBLEM
+1       0            0 B      -        -
+2       7            2.0 KiB  1.0 KiB  full\u001b
+`
+	shown := func(all ...adminapi.Tenant) string { return strings.Join(Lines(&adminapi.Status{Tenants: all}), "\n") }
+	if got := shown(adminapi.Tenant{Family: 1}, full); !strings.Contains(got, want) {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+	if !strings.Contains(shown(full), "QUOTA") || strings.Contains(shown(adminapi.Tenant{Family: 1}), "QUOTA") {
+		t.Error("a single family is shown only with a quota")
+	}
+}
