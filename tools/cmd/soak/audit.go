@@ -72,6 +72,9 @@ func tidy(ctx context.Context, s *session) error {
 				return nil
 			}
 		}
+		if failed = s.removeFloodData(ctx); failed != nil {
+			return nil
+		}
 		m, err := s.broker.read(ctx)
 		if err == nil && m[queued] > 0 {
 			return fmt.Errorf("%.0f messages are not delivered", m[queued])

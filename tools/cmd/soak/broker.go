@@ -45,7 +45,12 @@ func startBroker(ctx context.Context, folder string) (_ *broker, err error) {
 	file := filepath.Join(folder, "addresses.json")
 	defer os.Remove(file)
 	b := &broker{data: dataDir(folder)}
-	b.cmd, err = program("fitzd-slow", "--tcp", anyPort, "--http", anyPort, "--admin", anyPort, "--addresses-file", file, "--log-level", "error",
+	config := filepath.Join(folder, "fitzd.yaml")
+	if err := os.WriteFile(config, []byte(floodConfig), 0o600); err != nil {
+		return nil, err
+	}
+	b.cmd, err = program("fitzd-slow", "--config", config,
+		"--tcp", anyPort, "--http", anyPort, "--admin", anyPort, "--addresses-file", file, "--log-level", "error",
 		"--data-dir", b.data, "--stream-retention", fmt.Sprint("stream://soak/**=bytes=", 2*kept*bodyBytes),
 		// With the defaults the store would still be filling its buffers when the run ends, and would hardly compact.
 		"--limit", "storage_memtable_bytes=1048576", "--limit", "storage_cache_bytes=2097152",
@@ -54,6 +59,7 @@ func startBroker(ctx context.Context, folder string) (_ *broker, err error) {
 	if err != nil {
 		return nil, err
 	}
+	b.cmd.Env = append(b.cmd.Env, settings.SettingHmacSecret.Env+"="+floodSecret)
 	if b.delays, err = b.cmd.StdinPipe(); err != nil {
 		return nil, err
 	}

@@ -28,6 +28,7 @@ type client struct {
 	web      *websocket.Conn   // nil on TCP
 	replies  chan codec.Record // closed when nothing more is read
 	readErr  error             // why
+	token    string            // empty: anonymous
 	cutAfter int               // requests, after the last of which send returns errCut; 0: never
 
 	writing sync.Mutex
@@ -91,7 +92,7 @@ func (c *client) listen(ctx context.Context, pushed func(codec.Record) bool) {
 }
 
 func (c *client) greet() error {
-	if err := c.send(wire.TypeConnect, &wire.Connect{}); err != nil {
+	if err := c.send(wire.TypeConnect, &wire.Connect{Token: c.token}); err != nil {
 		return err
 	}
 	if _, err := c.next(wire.TypeServerHello); err != nil {

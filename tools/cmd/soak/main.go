@@ -16,6 +16,12 @@
 // every domain. The broker is fitzd-slow: fitzd on a file system that adds delays on command, with a 1 MiB memtable so
 // that it compacts constantly.
 //
+// # The second family
+//
+// Meanwhile another family floods each domain in turn until it is rejected, and keeps what it has for a second: open
+// listings, subscriptions with bursts of notices, calls that are never answered, open transactions, messages up to its
+// storage quota, open append sessions, and schedules up to the quota. A flood excuses no error of the first family.
+//
 // # Faults
 //
 // One fault is injected every 3 s:
@@ -34,6 +40,7 @@
 //
 //   - every error is one that excuses.go allows for the request and situation, and no healthy session was closed except
 //     by a kill;
+//   - every flood has reached its limit at least once;
 //   - nothing acknowledged was lost, as checked by each request and by an audit after each start and at the end: commits
 //     are atomic, streams have no gaps or repeats, schedules exist until cancelled, and every message was delivered with
 //     its body and one id, and never after its completion;
@@ -119,6 +126,7 @@ type soak struct {
 	numbers       atomic.Uint64 // of sessions, messages and routes
 	done, excused tally
 	disturbed     int
+	flooded       int
 }
 
 // A tally counts by name.
@@ -168,7 +176,7 @@ func run(p plan) error {
 		}
 	}
 	if err == nil {
-		err = errors.Join(s.live(ctx, (*lifetime).long), checkData(folder))
+		err = errors.Join(s.live(ctx, (*lifetime).long), checkData(folder), judgeFloods(s.done.read()))
 	}
 	excused := s.excused.read()
 	for _, what := range slices.Sorted(maps.Keys(excused)) {
@@ -255,7 +263,7 @@ func (l *lifetime) long(ctx context.Context) error {
 	}))
 }
 
-// load runs the sessions, and beside them f once they have their leases. It returns when the last one has disconnected. The first
+// load runs the sessions, and beside them f and the floods once they have their leases. It returns when the last one has disconnected. The first
 // error ends all.
 func (l *lifetime) load(ctx context.Context, f func(context.Context) error) error {
 	var running sync.WaitGroup
@@ -273,6 +281,11 @@ func (l *lifetime) load(ctx context.Context, f func(context.Context) error) erro
 	err := l.await(ctx, held, func(n float64) bool { return n >= float64(l.leases) })
 	l.strain.end()
 	if err == nil {
+		running.Go(func() {
+			if err := l.flood(ctx); !errors.Is(err, errGone) || !l.killed.Load() {
+				l.fail(fmt.Errorf("the second family: %w", err))
+			}
+		})
 		err = f(ctx)
 	}
 	return cmp.Or(context.Cause(ctx), err)

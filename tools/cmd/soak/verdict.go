@@ -34,7 +34,7 @@ const (
 
 // holdings are zero in a broker without clients, messages and schedules.
 var holdings = []string{
-	sessions, connections, "fitz_sessions_preauth", "fitz_sessions_paused", "fitz_sessions_retained",
+	sessions, connections, "fitz_sessions_preauth", "fitz_sessions_paused", "fitz_sessions_retained", "fitz_family_connections",
 	"fitz_outbound_queue_bytes", "fitz_receive_buffer_bytes",
 	held, "fitz_lease_waiters", "fitz_lease_subscriptions", "fitz_lease_list_snapshots", "fitz_lease_charged_bytes",
 	"fitz_lease_fanout_jobs", "fitz_lease_mailbox_commands", "fitz_lease_mailbox_bytes",
