@@ -514,9 +514,12 @@ clauses:
   S-51: {proof: [{scenario: stream/STREAM-NOTIFY}, {test: broker/stream TestHintsAreMerged}, {test: broker/stream TestHintsAcrossARegistration}]}
   S-52: {proof: [{scenario: stream/STREAM-NOTIFY}, {test: broker/stream TestHintsAreMerged}]}
   S-53: {proof: [{scenario: stream/STREAM-NOTIFY}, {test: broker TestStreamOfAnExistingClient}]}
-  S-60: {proof: [{scenario: stream/STREAM-SDK-APPEND}, {scenario: stream/STREAM-SDK-ROLLBACK}, {scenario: stream/STREAM-SDK-WRITER}]}
+  S-60: {proof: [{scenario: stream/STREAM-SDK-APPEND}, {scenario: stream/STREAM-SDK-ROLLBACK}, {scenario: stream/STREAM-SDK-SESSION}, {scenario: stream/STREAM-SDK-WAIT}, {scenario: stream/STREAM-SDK-WRITER}]}
   S-61: {proof: [{scenario: stream/STREAM-SDK-FILTER}, {scenario: stream/STREAM-SDK-PAGES}, {scenario: stream/STREAM-SDK-READ}]}
   S-62: {proof: [{scenario: stream/STREAM-SDK-FOLLOW}, {scenario: stream/STREAM-SDK-GAPS}, {test: sdk-templates/go/package/tests TestFollowersUnderCuts}]}
+  S-63: {proof: [{scenario: stream/STREAM-SDK-START}]}
+  S-64: {proof: [{scenario: stream/STREAM-SDK-REPLACED}]}
+  S-65: {proof: [{scenario: stream/STREAM-SDK-REMOVED}]}
   # wire.md
   W-01: {proof: [{test: sdk-templates/go/runtime/codec TestRecordHeader}, {test: sdk-templates/go/runtime/codec TestCheckRecords}, {test: broker/session TestClosingRules}]}
   W-02: {proof: [{test: sdk-templates/go/runtime/codec TestRecordHeader}, {test: sdk-templates/go/runtime/codec TestRecordHeaderRefusesLongValues}, {test: broker TestLargestMessage}]}

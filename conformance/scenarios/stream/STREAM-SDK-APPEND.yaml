@@ -1,45 +1,41 @@
 # yaml-language-server: $schema=../schema.json
 id: STREAM-SDK-APPEND
-title: the records of an append are sent without waiting for each other, and committed when all have succeeded
+title: an append is one request, which is sent again only after it was rejected as busy
 proves: [S-60]
-codes: [STREAM_SESSION_ALREADY_ACTIVE, STREAM_BUSY]
+refuses: [S-60]
+codes: [STREAM_BUSY, STREAM_RECORD_TOO_LARGE]
 subject: client
 time: virtual
 needs: [stream]
 vars: {R: "stream://$REALM/a/b"}
 steps:
-  - {connect: c1, args: {in_flight: 6}}
+  - connect: c1
   - {do: stream.last, on: c1, args: {route: $R}, ok: {offset: {$absent: true}}}
   - {do: stream.info, on: c1, args: {route: $R}, ok: {first: 0, next: 0}}
   - {do: stream.append, on: c1, args: {route: "stream://$REALM/other/a", entries: [{bytes: "00"}, {bytes: "00"}]}, ok: {offset: 0}}
   - {do: stream.append, on: c1, args: {route: "stream://$REALM/a/c", entries: [{bytes: "00"}]}, ok: {offset: 0}}
-  - mark: batch
-  - hold: {link: c1, dir: down, message: stream.append, as: replies}
-  - {start: stream.append, on: c1, call: batch, args: {route: $R, entries: {$list: {times: 9, var: i, value: {bytes: "0$i"}}}}}
+  - {do: stream.append, on: c1, args: {route: $R, entries: {$list: {times: 9, var: i, value: {bytes: "0$i"}}}}, ok: {offset: 0}}
+  - count: {link: c1, dir: up, message: stream.append_batch, where: {sync: true, expected_offset: {$absent: true}}, is: 3}
+  - answer: {link: c1, dir: up, message: stream.append_batch, times: 4, form: refusal, value: {code: STREAM_BUSY, message: full}}
+  - {start: stream.append, on: c1, call: busy, args: {route: $R, buffered: true, entries: [{bytes: "0a", metadata: "0b", type: t}]}}
   - settle: all
-  - count: {link: c1, dir: up, message: stream.append, since: batch, is: 3}
-  - count: {link: c1, dir: up, message: stream.commit, since: batch, is: 0}
-  - release: replies
-  - {join: batch, ok: {offset: 0}}
-  - count: {link: c1, dir: up, message: stream.commit, where: {sync: true}, is: 3}
-  # It waits for its turn.
-  - peer: p
-  - {do: stream.begin, on: p, args: {route: $R}, save: {held: append_session}}
-  - answer: {link: c1, dir: up, message: stream.begin, form: refusal, value: {code: STREAM_BUSY, message: full}}
-  - {start: stream.append, on: c1, call: second, args: {route: $R, buffered: true, entries: [{bytes: "0a", metadata: "0b", type: t}]}}
-  - settle: all
-  - advance: {ms: 2}
-  - await: {link: c1, dir: down, message: stream.begin, where: {code: STREAM_SESSION_ALREADY_ACTIVE}}
-  - {do: stream.rollback, on: p, args: {append_session: $held}}
-  - advance: {ms: 8}
-  - {join: second, ok: {offset: 9}}
-  - count: {link: c1, dir: up, message: stream.commit, where: {sync: false}, is: 1}
+  - advance: {s: 2}
+  - {join: busy, ok: {offset: 9}}
+  - count: {link: c1, dir: up, message: stream.append_batch, at: read, where: {sync: false}, is: 5}
+  - do: stream.append
+    on: c1
+    args: {route: $R, entries: [{bytes: "0a"}, {bytes: {$repeat: {text: "00", times: $bound.stream_record_bytes_max}}}]}
+    err: {code: STREAM_RECORD_TOO_LARGE, outcome: rejected}
+  - do: stream.append
+    on: c1
+    args: {route: $R, entries: [{bytes: "0a"}, {type: {$repeat: {text: ab, times: $bound.stream_discriminator_bytes_max}}}]}
+    err: config.invalid
   - {do: stream.append, on: c1, args: {route: $R}, ok: {offset: 10}}
   - do: stream.last
     on: c1
     args: {route: $R}
     ok: {route: $R, offset: 9, area_offset: 10, realm_offset: 12, global_offset: {$absent: true}, position: 10, bytes: "0a", metadata: "0b",
-         created_at_ms: {$min: 1893456000000, $max: 1893456001000}}
+         created_at_ms: {$min: 1893456000000, $max: 1893456002000}}
   - do: stream.info
     on: c1
     args: {route: $R}
@@ -48,3 +44,6 @@ steps:
   - {do: stream.append, on: c1, args: {route: "stream://$REALM/a/*"}, err: config.invalid}
   - {do: stream.last, on: c1, args: {route: "stream://$REALM/a/*"}, err: config.invalid}
   - {do: stream.info, on: c1, args: {route: "stream://$REALM/a/*"}, err: config.invalid}
+always:
+  - count: {link: c1, dir: up, message: stream.begin, is: 0}
+  - count: {link: c1, dir: up, message: stream.begin_wait, is: 0}

@@ -1,31 +1,35 @@
 # yaml-language-server: $schema=../schema.json
 id: STREAM-SDK-ROLLBACK
-title: an append that fails or is given up stores nothing and frees its log
+title: an append session that fails or is abandoned stores nothing and frees its log
 proves: [S-60]
 refuses: [S-60]
 codes: [STREAM_RECORD_TOO_LARGE, STREAM_BUSY]
 subject: client
 time: virtual
 needs: [stream]
-vars: {R: "stream://$REALM/a/b"}
+vars:
+  R: "stream://$REALM/a/b"
+  big: {bytes: {$repeat: {text: "0b", times: 33000}}} # two of them do not fit one request
 steps:
   - connect: c1
-  # The first refusal is reported, not the conflict of the record behind it.
+  # The first error is reported, not the conflict of the record after it.
   - do: stream.append
     on: c1
-    args: {route: $R, entries: [{bytes: "0a"}, {bytes: {$repeat: {text: "00", times: $bound.stream_record_bytes_max}}}, {bytes: "0c"}]}
+    args: {route: $R, entries: [$big, {bytes: {$repeat: {text: "00", times: $bound.stream_record_bytes_max}}}, {bytes: "0c"}]}
     err: {code: STREAM_RECORD_TOO_LARGE, outcome: rejected}
   - do: stream.append
     on: c1
-    args: {route: $R, entries: [{bytes: "0a"}, {type: {$repeat: {text: ab, times: $bound.stream_discriminator_bytes_max}}}]}
+    args: {route: $R, entries: [$big, $big, {type: {$repeat: {text: ab, times: $bound.stream_discriminator_bytes_max}}}]}
     err: config.invalid
   - each:
-      in: [{message: stream.begin, rule: begun}, {message: stream.append, rule: appended}]
+      in: [{message: stream.begin_wait, rule: begun}, {message: stream.append, rule: appended}]
       var: row
       steps:
         - settle: all
+        - mark: leaving
         - hold: {link: c1, dir: down, message: $row.message, as: $row.rule}
-        - {start: stream.append, on: c1, call: left, args: {route: $R, entries: [{bytes: "0a"}]}}
+        - {start: stream.append, on: c1, call: left, args: {route: $R, entries: [$big, $big]}}
+        - await: {link: c1, dir: down, message: $row.message, at: read, since: leaving}
         - settle: all
         - cancel: left
         - {join: left, cancelled: true}
@@ -34,13 +38,13 @@ steps:
         - {broker_stats: b1, is: {append_sessions: 0}}
   - count: {link: c1, dir: up, message: stream.commit, is: 0}
   - answer: {link: c1, dir: up, message: stream.commit, form: refusal, value: {code: STREAM_BUSY, message: full}}
-  - {do: stream.append, on: c1, args: {route: $R, entries: [{bytes: "0a"}]}, err: {code: STREAM_BUSY, outcome: rejected}}
-  - edit: {link: c1, dir: down, message: stream.begin, form: reply, set: {data: ""}}
-  - {do: stream.append, on: c1, args: {route: $R, entries: [{bytes: "0a"}]}, err: {code: protocol.violation, outcome: rejected}}
+  - {do: stream.append, on: c1, args: {route: $R, entries: [$big, $big]}, err: {code: STREAM_BUSY, outcome: rejected}}
   - settle: all
   - {broker_stats: b1, is: {append_sessions: 0}}
+  - mark: losing
   - drop: {link: c1, dir: down, message: stream.append}
-  - {start: stream.append, on: c1, call: lost, args: {route: $R, entries: [{bytes: "0a"}]}}
+  - {start: stream.append, on: c1, call: lost, args: {route: $R, entries: [$big, $big]}}
+  - await: {link: c1, dir: down, message: stream.append, at: read, since: losing}
   - settle: all
   - cut: c1
   - {join: lost, err: {code: conn.lost, outcome: rejected}}
