@@ -167,7 +167,11 @@ func (f *file) pages(pager *descriptor.Pager, operation, subject string) {
 // needs writes which capabilities a request of an operation needs, if it can need any.
 func (f *file) needs(op *descriptor.Operation) {
 	parameter, terms := "", []string{}
-	for _, need := range op.Requirements() {
+	needs := op.Requirements()
+	if op.API == nil && op.Needs != "" {
+		needs = []descriptor.Need{{Capability: op.Needs}}
+	}
+	for _, need := range needs {
 		term := f.use("./session.js", "Capability") + "." + source.Camel(need.Capability)
 		if need.Field != nil {
 			parameter = "request"

@@ -138,7 +138,8 @@ func (f *file) encoder(t *descriptor.Type) {
 		open, end = fmt.Sprintf("%s(operation, v.%s, () => ({", f.use("../method.js", "checked"), publicName(subject)), "}))"
 	}
 	f.P("")
-	f.P("function encode%s(%s): %s {", source.Pascal(t.Name), parameters, f.wire(t.Record))
+	f.P("/** @internal */") // exported for hand-written code that embeds the type, as a commit does
+	f.P("export function encode%s(%s): %s {", source.Pascal(t.Name), parameters, f.wire(t.Record))
 	f.P("  return %s", open)
 	for _, v := range t.Fields {
 		f.P("    %s: %s,", source.Camel(v.Field.Name), f.encodeField(v, "v."+publicName(v), "operation"))

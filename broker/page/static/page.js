@@ -376,6 +376,8 @@ var FitzError = class extends Error {
   operation;
   /** Route or selector of the operation. */
   route;
+  /** The index, from 0, of the part that has failed a commit. It is undefined for any other error. */
+  part;
   constructor(details) {
     const { code, number, operation, route, text } = details;
     const where = operation === void 0 ? "" : `${operation} ${JSON.stringify(route ?? "")}: `;
@@ -390,6 +392,7 @@ var FitzError = class extends Error {
     this.fromBroker = details.fromBroker ?? false;
     this.operation = operation;
     this.route = route;
+    this.part = details.part;
   }
   /** Name of the class of this error in every SDK, for example `LeaseHeld`. */
   get class() {
@@ -448,6 +451,7 @@ var sdkQueueBytesMax = 8388608;
 var sdkCancelledMax = 4096;
 var sdkStatusEvents = 64;
 var sdkPublishWindowBytes = 524288;
+var sdkSmallRequestBytes = 1024;
 var sdkPublishOverhead = 1024;
 var sdkRefusalsMax = 256;
 var leaseOwnerBytesMax = 512;
@@ -1396,6 +1400,13 @@ function readCancelled(r) {
   const outcome = r.known(r.u8(), CancelOutcome);
   return { correlationId, outcome };
 }
+function writeParked(w, v) {
+  w.field("correlation_id", "").u64(v.correlationId);
+}
+function readParked(r) {
+  const correlationId = r.u64();
+  return { correlationId };
+}
 var connect = /* @__PURE__ */ message(1, writeConnect, readConnect);
 var correlate = /* @__PURE__ */ message(2, writeCorrelate, readCorrelate);
 var correlated = /* @__PURE__ */ message(3, writeCorrelated, readCorrelated);
@@ -1407,6 +1418,7 @@ var goaway = /* @__PURE__ */ message(243, writeGoaway, readGoaway, true);
 var subEnded = /* @__PURE__ */ message(244, writeSubEnded, readSubEnded, true);
 var cancel = /* @__PURE__ */ message(245, writeCancel, readCancel);
 var cancelled = /* @__PURE__ */ message(246, writeCancelled, readCancelled);
+var parked = /* @__PURE__ */ message(247, writeParked, readParked);
 
 // ../../generated/typescript/src/failures.ts
 function failure(code, text, cause, outcome) {
@@ -2296,7 +2308,7 @@ var Window = class {
   /** Sessions that have ended with unconfirmed publishes. */
   losses = 0;
   #client;
-  #line = /* @__PURE__ */ new Map();
+  #line = /* @__PURE__ */ new Set();
   #counts;
   #turn;
   constructor(client) {
@@ -2311,17 +2323,37 @@ var Window = class {
   }
   hasRoom(session) {
     const counts = this.#of(session);
-    if (counts.sent - counts.confirmed < sdkPublishWindowBytes) return true;
+    if (counts.sent - counts.received < sdkPublishWindowBytes) return true;
     void this.#barrier(counts);
     return false;
   }
   /** Sends a message and counts it, with or without room. */
   charge(session, message2, publish = false) {
     session.tell(message2);
-    const counts = this.#of(session);
-    counts.sent += message2.length + sdkPublishOverhead;
+    const counts = this.#count(session, message2.length);
+    counts.told = counts.sent;
     if (publish) counts.published = counts.sent;
-    if (counts.sent - counts.confirmed >= sdkPublishWindowBytes / 2) void this.#barrier(counts);
+  }
+  /** Counts a request that was sent. Returns what to call when the broker has shown that it has it. */
+  chargeRequest(session, bytes) {
+    const counts = this.#count(session, bytes);
+    const { sent } = counts;
+    return () => {
+      if (sent <= counts.received) return;
+      counts.received = sent;
+      this.wake();
+    };
+  }
+  #count(session, bytes) {
+    const counts = this.#of(session);
+    counts.sent += bytes + sdkPublishOverhead;
+    if (counts.sent - counts.received >= sdkPublishWindowBytes / 2) void this.#barrier(counts);
+    return counts;
+  }
+  /** Repeats an attempt at every `wake` until it returns true. Returns what withdraws it. */
+  join(attempt) {
+    this.#line.add(attempt);
+    return () => void this.#line.delete(attempt);
   }
   /**
    * Repeats an attempt to send until it returns true or throws. Nothing new overtakes it, because it is made as soon as
@@ -2331,11 +2363,19 @@ var Window = class {
     const client = this.#client;
     const leave = client.enqueue(bytes);
     const sent = new Deferred();
+    const withdraw = this.join(() => {
+      try {
+        if (!attempt()) return false;
+        sent.resolve();
+      } catch (error) {
+        sent.reject(error);
+      }
+      return true;
+    });
     const giveUp = (reason) => {
-      this.#line.delete(sent);
+      withdraw();
       sent.reject(reason);
     };
-    this.#line.set(sent, attempt);
     const stopSignal = onAbort(signal, () => giveUp(signal?.reason));
     const stopTimer = client.clock.setTimer(Math.min(mostMs, client.limits.requestTimeoutMs), () => {
       const why = client.usable === void 0 ? "no session" : "earlier messages are not confirmed";
@@ -2351,15 +2391,7 @@ var Window = class {
   }
   /** Makes all attempts: a frame for a session that is being left must not stay behind what waits for the next. */
   wake() {
-    for (const [sent, attempt] of this.#line) {
-      try {
-        if (!attempt()) continue;
-        sent.resolve();
-      } catch (error) {
-        sent.reject(error);
-      }
-      this.#line.delete(sent);
-    }
+    for (const attempt of this.#line) if (attempt()) this.#line.delete(attempt);
   }
   /** A loop that awaits only fulfilled promises would keep renewals and reading from running. */
   pace() {
@@ -2375,7 +2407,7 @@ var Window = class {
   }
   #of(session) {
     if (this.#counts?.session === session) return this.#counts;
-    const counts = { session, sent: 0, published: 0, confirmed: 0 };
+    const counts = { session, sent: 0, told: 0, published: 0, confirmed: 0, received: 0 };
     void session.ended.promise.then(() => {
       if (counts.confirmed < counts.published) this.losses++;
       counts.barrier?.resolve();
@@ -2391,6 +2423,7 @@ var Window = class {
     counts.barrier = barrier;
     const arrived = () => {
       counts.confirmed = sent;
+      counts.received = Math.max(counts.received, sent);
       counts.barrier = void 0;
       barrier.resolve();
       this.wake();
@@ -3542,6 +3575,7 @@ function idOf2(push) {
 
 // ../../generated/typescript/src/session.ts
 var wanted = [Capability.correlation, Capability.lifecycle, Capability.liveInventory];
+var optional = Capability.scheduleJobs | Capability.slowHandlers | Capability.oneRequest | Capability.commits;
 var silence = sdkPeerTimeoutMs / heartbeatMs;
 var Lane = class {
   inFlight = 0;
@@ -3553,6 +3587,11 @@ var Call = class {
   /** Leaves the queue of what waits to be sent. */
   leave = () => {
   };
+  /** Moves the timeout to so long after the request was made. */
+  extend = () => {
+  };
+  /** Tells the byte window that the broker has received a large request. */
+  confirm;
   label = 0;
   // 0: it waits to be sent
   sent = 0;
@@ -3560,6 +3599,8 @@ var Call = class {
   lane;
   /** A first reply has announced another one. */
   waiting = false;
+  /** It waits in the broker for another writer. */
+  parked = false;
   late = false;
   constructor(request, settle) {
     this.request = request;
@@ -3594,6 +3635,8 @@ var Session = class {
   #lane = new Lane();
   #keeping = new Lane();
   // of what keeps and frees leases, which waits for no other request (W-57)
+  #held = /* @__PURE__ */ new Set();
+  // they have a slot, and wait in order for the byte window (N-12)
   #givenUp = 0;
   #quiet;
   #heartbeat = 0;
@@ -3625,7 +3668,7 @@ var Session = class {
     this.#transport = transport;
     const greeted = this.#greeted;
     const stop = onAbort(signal, () => this.end(signal.reason));
-    const capabilities = wanted.reduce((all, one) => all | one) | Capability.scheduleJobs | Capability.slowHandlers;
+    const capabilities = wanted.reduce((all, one) => all | one) | optional;
     transport.send([
       concat([
         record(connect, { token: this.#token }),
@@ -3655,10 +3698,13 @@ var Session = class {
         if (reply === void 0) reject(error);
         else resolve(reply);
       });
-      const stopTimer = clock.setTimer(
-        (request.waitMs ?? 0) + limits2.requestTimeoutMs,
-        () => this.#giveUp(call, failure("request.timeout", "no reply in time"))
-      );
+      const madeAt = clock.now();
+      const timeOut = () => this.#giveUp(call, failure("request.timeout", "no reply in time"));
+      let stopTimer = clock.setTimer((request.waitMs ?? 0) + limits2.requestTimeoutMs, timeOut);
+      call.extend = (ms) => {
+        stopTimer();
+        stopTimer = clock.setTimer(Math.max(madeAt + ms - clock.now(), 0), timeOut);
+      };
       const stopSignal = onAbort(signal, () => this.#giveUp(call, signal?.reason));
       try {
         if (request.labelled !== void 0) return this.#send(call);
@@ -3666,7 +3712,7 @@ var Session = class {
         const keeps = request.keeps || type === leaseRenew.type || type === leaseRelease.type;
         const lane = keeps ? this.#keeping : this.#lane;
         call.lane = lane;
-        if (this.over !== void 0 || lane.inFlight < limits2.inFlight) return this.#send(call);
+        if (this.over !== void 0 || lane.inFlight < limits2.inFlight) return this.#admit(call, lane);
         if (lane === this.#lane) call.leave = this.client.enqueue(value.length);
         lane.line.add(call);
       } catch (error) {
@@ -3693,26 +3739,53 @@ var Session = class {
     const text = `request: ${message2.length} bytes, but at most ${max} bytes fit (the broker's frame_recv_max)`;
     return failure("config.invalid", text);
   }
+  /** Gives a request a slot of its lane, and sends it as soon as the byte window allows. */
+  #admit(call, lane) {
+    if (lane.line.delete(call)) call.leave();
+    lane.inFlight++;
+    if (this.over !== void 0 || lane !== this.#lane || this.#mayGo(call)) return this.#send(call);
+    this.#held.add(call);
+    call.leave = windowOf(this.client).join(() => {
+      if (!this.#mayGo(call)) return false;
+      this.#held.delete(call);
+      this.#send(call);
+      return true;
+    });
+  }
+  /** Reports whether a request overtakes none that is held, and is small or finds room in the byte window. */
+  #mayGo(call) {
+    if (this.#held.size > 0 && this.#held.values().next().value !== call) return false;
+    return call.request.value.length <= sdkSmallRequestBytes || windowOf(this.client).hasRoom(this);
+  }
   #send(call) {
-    if (call.lane?.line.delete(call)) call.leave();
     const { type, value } = call.request;
     const label = ++this.#labels;
     const message2 = concat([record(correlate, { id: BigInt(label) }), encodeRecord(type, value)]);
     const obstacle = this.#obstacle(message2);
-    if (obstacle !== void 0) return call.settle(obstacle);
+    if (obstacle !== void 0) {
+      this.#vacate(call);
+      return call.settle(obstacle);
+    }
     call.label = label;
     call.sent = this.client.clock.now();
-    if (call.request.parked) call.lane = void 0;
-    if (call.lane !== void 0) call.lane.inFlight++;
     this.#pending.set(label, call);
     call.request.labelled?.(label);
     call.request.sent?.();
     this.#write(message2);
+    if (call.lane === this.#lane && value.length > sdkSmallRequestBytes) {
+      call.confirm = windowOf(this.client).chargeRequest(this, message2.length);
+    }
+    if (call.request.parked) this.#vacate(call);
   }
   /** Leaves a request to its last reply, if it was sent. */
   #giveUp(call, reason) {
     if (call.label === 0) {
       if (call.lane?.line.delete(call)) call.leave();
+      if (this.#held.delete(call)) {
+        call.leave();
+        this.#vacate(call);
+        windowOf(this.client).wake();
+      }
       const late = reason instanceof FitzError;
       return call.settle(late ? changed(reason, { outcome: "rejected" }) : reason);
     }
@@ -3720,20 +3793,39 @@ var Session = class {
     this.#givenUp++;
     this.#vacate(call);
     call.settle(reason);
-    if (call.request.queued !== void 0) this.#write(record(cancel, { correlationId: BigInt(call.label) }));
+    if (call.request.queued !== void 0 || call.request.writerWaitMs !== void 0) {
+      this.#write(record(cancel, { correlationId: BigInt(call.label) }));
+    }
     if (this.#givenUp > sdkCancelledMax) this.end(failure("conn.lost", "too many cancelled requests await a reply"));
   }
   /** Lets another request in flight. */
   #vacate(call) {
     const { lane } = call;
-    if (lane === void 0) return;
+    if (lane === void 0 && !call.parked) return;
     call.lane = void 0;
+    call.parked = false;
+    if (lane !== void 0) this.#free(lane);
+    this.settle();
+  }
+  /** Hands a slot to the next request of its lane. */
+  #free(lane) {
     lane.inFlight--;
     for (const next2 of lane.line) {
       if (lane.inFlight >= this.client.limits.inFlight) break;
-      this.#send(next2);
+      this.#admit(next2, lane);
     }
-    this.settle();
+  }
+  /** Frees the slot of a write that waits for another writer, which may need that slot to finish. */
+  #parked(label) {
+    const call = this.#pending.get(label);
+    const waitMs = call?.request.writerWaitMs;
+    if (call?.lane === void 0 || waitMs === void 0) return;
+    const { lane } = call;
+    call.lane = void 0;
+    call.parked = true;
+    call.extend(waitMs + this.client.limits.requestTimeoutMs);
+    call.confirm?.();
+    this.#free(lane);
   }
   #replied(label, type, value) {
     const call = this.#pending.get(label);
@@ -3744,6 +3836,7 @@ var Session = class {
     const { request } = call;
     if (request.type !== type) throw violation("a reply to another request");
     this.#answered = Math.max(this.#answered, call.sent);
+    call.confirm?.();
     this.#vacate(call);
     if (request.queued?.(value)) {
       if (call.waiting) throw violation("a third reply");
@@ -3760,7 +3853,7 @@ var Session = class {
   }
   /**
    * Fulfilled as soon as no transaction is open and no call waits for an answer, renewals, acquires in line and parked
-   * TAKEs left out.
+   * TAKEs and FETCHes left out.
    */
   quiet() {
     this.#quiet ??= new Deferred();
@@ -3770,9 +3863,9 @@ var Session = class {
   }
   /** Looks whether the session has become quiet. */
   settle() {
-    if (this.#quiet === void 0 || this.calls?.busy || this.transactions > 0) return;
+    if (this.#quiet === void 0 || this.calls?.busy || this.transactions > 0 || this.#held.size > 0) return;
     for (const call of this.#pending.values())
-      if (call.lane !== void 0 && call.request.type !== leaseRenew.type) return;
+      if (call.parked || call.lane !== void 0 && call.request.type !== leaseRenew.type) return;
     this.#quiet.resolve();
     this.#quiet = void 0;
   }
@@ -3864,6 +3957,8 @@ var Session = class {
           this.#answered = Math.max(this.#answered, this.#pinged);
         }
         return;
+      case parked.type:
+        return this.#parked(Number(decode(parked, value, "parked").correlationId));
       case cancelled.type:
         return;
       case goaway.type: {
@@ -3947,7 +4042,8 @@ var Session = class {
     for (const lease of [...this.leases]) lease.lose(why, reason);
     this.registrations.end(code === "conn.closed" ? "client_closed" : "disconnected", reason);
     const pending = [...this.#pending.values()];
-    const line = [...this.#lane.line, ...this.#keeping.line];
+    const line = [...this.#held, ...this.#lane.line, ...this.#keeping.line];
+    this.#held.clear();
     this.#pending.clear();
     this.#lane.line.clear();
     this.#keeping.line.clear();
@@ -3963,6 +4059,10 @@ var Session = class {
     }
     this.ended.resolve(reason);
     return true;
+  }
+  /** How many requests wait for the byte window. */
+  get held() {
+    return this.#held.size;
   }
   /** What the session is at work on. */
   get work() {
@@ -4045,8 +4145,6 @@ var Client = class {
   observers = /* @__PURE__ */ new Set();
   /** Until their last handler has ended. @internal */
   workers = /* @__PURE__ */ new Set();
-  /** The end of the line of those who wait for a route (K-31). @internal */
-  writers = /* @__PURE__ */ new Map();
   /** Made by the first domain that needs it. @internal */
   window;
   /** By the type of their requests. @internal */
@@ -4164,7 +4262,7 @@ var Client = class {
   }
   /** Has the broker confirm what it does not answer, before a session is left (N-12). */
   async #confirm() {
-    await this.window?.confirm("sent");
+    await this.window?.confirm("told");
   }
   /** Waits until something has happened, at most for so long and as long as the session lives. */
   #until(session, ms, happened) {
@@ -4283,6 +4381,16 @@ var Client = class {
     }
   }
   // Calls.
+  /**
+   * Applies all parts of a commit or none, and returns after the fsync with one result for each part: a version, an
+   * offset or a message ID. It waits for other writers of its keyspaces and streams, at most for the request timeout.
+   *
+   * A rejected part fails the commit with the error of its own request, whose `part` is its index. After an error with
+   * the outcome `unknown`, and after the reason of the signal, the commit may have been applied.
+   */
+  async commit(commit, { signal } = {}) {
+    return await checkCommit(commit).applyIn(this, signal);
+  }
   /** Host and port of the broker. @internal */
   get server() {
     const { host, port } = this.#address;
@@ -4354,11 +4462,11 @@ var Client = class {
    * Carries out an operation in whatever session there is. One that changes nothing is tried again when it fails for a
    * reason that passes (errors.md section 2). @internal
    */
-  async exchange(op, request, signal) {
+  async exchange(op, request, signal, more) {
     for (let attempt = 1; ; ) {
       try {
         const session = await this.ready(signal, () => encode(op, request).length);
-        return await session.exchange(op, request, signal);
+        return await session.exchange(op, request, signal, more);
       } catch (error) {
         signal?.throwIfAborted();
         if (isUnsent(error)) continue;
@@ -4428,7 +4536,7 @@ var Client = class {
     const idle = { pending: 0, givenUp: 0, registrations: 0, buffered: 0 };
     return {
       ...session === void 0 || session.over !== void 0 ? idle : session.work,
-      queued: this.#queued,
+      queued: this.#queued + (session?.held ?? 0),
       leases: session?.leases.size ?? 0,
       acquiring: this.lease.acquiring,
       sessions: this.#status.sessions,
@@ -4502,6 +4610,10 @@ var Client = class {
     return this.close();
   }
 };
+function checkCommit(commit) {
+  if (typeof commit?.applyIn === "function") return commit;
+  throw named("commit", "", invalid("commit must be a Commit"));
+}
 function callHook(hook) {
   try {
     return hook();

@@ -13,6 +13,7 @@ export interface ErrorDetails {
   readonly fromBroker?: boolean | undefined;
   readonly operation?: string | undefined;
   readonly route?: string | undefined;
+  readonly part?: number | undefined;
   readonly cause?: unknown;
 }
 
@@ -40,6 +41,8 @@ export class FitzError extends Error {
   readonly operation: string | undefined;
   /** Route or selector of the operation. */
   readonly route: string | undefined;
+  /** The index, from 0, of the part that has failed a commit. It is undefined for any other error. */
+  readonly part: number | undefined;
 
   constructor(details: ErrorDetails) {
     const { code, number, operation, route, text } = details;
@@ -55,6 +58,7 @@ export class FitzError extends Error {
     this.fromBroker = details.fromBroker ?? false;
     this.operation = operation;
     this.route = route;
+    this.part = details.part;
   }
 
   /** Name of the class of this error in every SDK, for example `LeaseHeld`. */

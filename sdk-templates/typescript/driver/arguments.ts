@@ -76,6 +76,22 @@ const known = {
   reservationMs: number,
   prefetch: number,
   reason: text,
+  kind: text,
+  version: text,
+  ifVersion: text,
+  expectedOffset: text,
+  dataId: text,
+  lease: text,
+  fencingToken: text,
+  lifetime: text,
+  fromEnd: flag,
+  failOnRemoved: flag,
+  sinceMs: number,
+  maxAttempts: number,
+  expiresAfterMs: number,
+  headers: {} as Record<string, string>,
+  fence: {} as Record<string, unknown>,
+  parts: [] as Record<string, unknown>[],
   types: [] as string[],
   exceptTypes: [] as string[],
   entries: [] as Record<string, unknown>[],
@@ -100,6 +116,11 @@ export function argumentsOf(args: Record<string, unknown>): Arguments {
 /** Returns the body that a command has in hex. */
 export function bodyOf({ bytes }: Arguments): Uint8Array {
   return unhex(bytes);
+}
+
+/** Reads an optional number of 64 bits. */
+export function big(decimal: string | undefined): bigint | undefined {
+  return decimal === undefined ? undefined : BigInt(decimal);
 }
 
 export function unhex(bytes = ''): Uint8Array {

@@ -15,6 +15,7 @@ import { notice } from '@fitzwire/client/notice';
 import { rpc } from '@fitzwire/client/rpc';
 import { callNamed } from '@fitzwire/client/testing';
 import { bodyOf, given, hex } from './arguments.js';
+import { commitCommands } from './commit.js';
 import { type Call, type Commands, describe, Failure, type Result } from './driver.js';
 import { kvCommands } from './kv.js';
 import { queueCommands } from './queue.js';
@@ -135,6 +136,7 @@ export const commands: Commands = {
   'rpc.close': (call) => call.handle('worker').close(),
 
   ...kvCommands,
+  ...commitCommands,
   'kv.finish': finish,
   ...queueCommands,
   ...streamCommands,

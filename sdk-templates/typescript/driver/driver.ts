@@ -198,5 +198,5 @@ export function describe(error: unknown): Result {
   const out: Result = { class: error.class, code, message, retry, outcome, wire };
   if (error instanceof LeaseLostError) return { ...out, reason: error.reason, route };
   if (error instanceof SubscriptionLostError) return { ...out, reason: error.reason, dropped: error.dropped };
-  return { ...out, operation, text, number };
+  return { ...out, operation, text, number, part: error.part };
 }

@@ -1,5 +1,5 @@
 import { type KvChange, type KvPair, type KvTransaction, kv } from '@fitzwire/client/kv';
-import { bodyOf, hex, unhex } from './arguments.js';
+import { big, bodyOf, hex, unhex } from './arguments.js';
 import type { Call, Commands, Result } from './driver.js';
 import { gather, readAtOnce, subscribeToNotices } from './streams.js';
 
@@ -9,6 +9,20 @@ export const kvCommands: Commands = {
     const { client, tx, route, key, options } = terms(call);
     const value = await (tx?.get(key, options) ?? client().get(route, key, options));
     return { bytes: value && hex(value) };
+  },
+  'kv.get_entry': async (call) => {
+    const { client, route, key, options } = terms(call);
+    const entry = await client().getEntry(route, key, options);
+    return entry && { bytes: hex(entry.value), version: entry.version, expires_at_ms: entry.expiresAt?.getTime() };
+  },
+  'kv.set': async (call) => {
+    const { client, route, key, value, options } = terms(call);
+    const { ttlMs, ifVersion } = call.args;
+    return { version: await client().set(route, key, value, { ...options, ttlMs, ifVersion: big(ifVersion) }) };
+  },
+  'kv.delete_if': (call) => {
+    const { client, route, key, options } = terms(call);
+    return client().deleteIf(route, key, BigInt(call.args.version ?? 0), options);
   },
   'kv.put': (call) => {
     const { client, tx, route, key, value, options } = terms(call);

@@ -41,7 +41,7 @@ function keep({ driver }: Call, message: QueueMessage): Result {
   return { message: id, route, bytes: hex(body), ...history };
 }
 
-function messageOf({ driver, args }: Call): QueueMessage {
+export function messageOf({ driver, args }: Call): QueueMessage {
   const message = driver.messages.get(args.message ?? '');
   if (message === undefined) throw new Failure(`there is no such message: ${args.message}`);
   return message;

@@ -1,14 +1,12 @@
-import { type StreamRecord, stream } from '@fitzwire/client/stream';
-import { argumentsOf, bodyOf, hex, unhex } from './arguments.js';
+import { type StreamEntry, type StreamRecord, stream } from '@fitzwire/client/stream';
+import { type Arguments, argumentsOf, big, bodyOf, hex, unhex } from './arguments.js';
 import type { Commands, Result } from './driver.js';
 import { readAtOnce } from './streams.js';
 
 export const streamCommands: Commands = {
   'stream.append': async (call) => {
     const { route = '', entries = [], buffered } = call.args;
-    const records = entries
-      .map(argumentsOf)
-      .map((entry) => ({ body: bodyOf(entry), metadata: unhex(entry.metadata), type: entry.type }));
+    const records = entries.map(argumentsOf).map(entryOf);
     const writer = call.driver.handles.get(call.handleName)?.writer;
     if (writer !== undefined) return { offset: await writer.append(records, call), next: writer.offset };
     return { offset: await stream(call.handle('client')).append(route, records, { buffered, signal: call.signal }) };
@@ -19,11 +17,14 @@ export const streamCommands: Commands = {
   },
   'stream.read': (call) => {
     const { selector = '', follow, from = 0, types, exceptTypes, typePrefix, pageSize } = call.args;
-    const options = { from: BigInt(from), types, exceptTypes, typePrefix, pageSize };
+    const { fromEnd, sinceMs, dataId, failOnRemoved } = call.args;
+    const since = sinceMs === undefined ? undefined : new Date(sinceMs);
+    const start = { from: BigInt(from), fromEnd, since, dataId: big(dataId) };
+    const options = { ...start, types, exceptTypes, typePrefix, pageSize, failOnRemoved };
     const reader = stream(call.handle('client'))[follow ? 'follow' : 'read'](selector, options);
     call.keep({ reader, stream: readAtOnce(call, reader, record) });
   },
-  'stream.position': (call) => ({ position: call.handle('reader').position }),
+  'stream.position': (call) => ({ position: call.handle('reader').position, data_id: call.handle('reader').dataId }),
   'stream.last': async (call) => {
     const last = await stream(call.handle('client')).last(call.args.route ?? '', call);
     return last && record(last);
@@ -41,6 +42,10 @@ export const streamCommands: Commands = {
     };
   },
 };
+
+export function entryOf(entry: Arguments): StreamEntry {
+  return { body: bodyOf(entry), metadata: unhex(entry.metadata), type: entry.type };
+}
 
 function record(item: StreamRecord): Result {
   return {

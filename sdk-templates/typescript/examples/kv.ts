@@ -1,5 +1,5 @@
 // The patterns of docs/guides/kv.md.
-import { connect } from '@fitzwire/client';
+import { connect, KvVersionConflictError } from '@fitzwire/client';
 import { kv } from '@fitzwire/client/kv';
 
 const text = new TextDecoder();
@@ -17,13 +17,16 @@ async function configure(route: string): Promise<void> {
   }
 }
 
-function compareAndSet(route: string, key: string, from: string, to: string): Promise<boolean> {
-  return store.update(route, async (tx) => {
-    const value = await tx.get(key);
-    if (value === undefined || text.decode(value) !== from) return false;
-    await tx.put(key, to);
+async function compareAndSet(route: string, key: string, from: string, to: string): Promise<boolean> {
+  const entry = await store.getEntry(route, key);
+  if (entry === undefined || text.decode(entry.value) !== from) return false;
+  try {
+    await store.set(route, key, to, { ifVersion: entry.version });
     return true;
-  });
+  } catch (error) {
+    if (error instanceof KvVersionConflictError) return false; // another writer was faster
+    throw error;
+  }
 }
 
 function increment(route: string, key: string): Promise<number> {

@@ -1,5 +1,6 @@
 // The patterns of docs/guides/streams.md.
 import { connect } from '@fitzwire/client';
+import { Commit } from '@fitzwire/client/commit';
 import { kv } from '@fitzwire/client/kv';
 import { queue } from '@fitzwire/client/queue';
 import { stream } from '@fitzwire/client/stream';
@@ -14,29 +15,11 @@ function counter(value: Uint8Array | undefined): bigint {
   return value === undefined ? 0n : BigInt(text.decode(value));
 }
 
-function outbox(offset: bigint): string {
-  return `outbox/${String(offset).padStart(20, '0')}`;
-}
-
-/** Changes the state and notes the event in one transaction. Events are numbered like the offsets of their log. */
-function order(item: string): Promise<void> {
-  return kv(client).update(state, async (tx) => {
-    const n = counter(await tx.get('events'));
-    await tx.put(`order/${item}`, 'open');
-    await tx.put(outbox(n), item);
-    await tx.put('events', String(n + 1n));
-  });
-}
-
-/** Moves the outbox into the log. After a crash at any place it runs again, and no event is there twice. */
-async function relay(): Promise<void> {
-  const { next } = await stream(client).info(events);
-  const writer = stream(client).writer(events, next);
-  for await (const { value } of kv(client).scan(state, { prefix: 'outbox/', start: outbox(next) })) {
-    const offset = await writer.append([{ type: 'ordered', body: value }]);
-    console.log(`relayed ${text.decode(value)} to offset ${offset}`);
-  }
-  await kv(client).update(state, (tx) => tx.deleteRange('outbox/', outbox(writer.offset)));
+/** Changes the state and appends the event, both or neither. */
+async function order(item: string): Promise<void> {
+  const commit = new Commit().put(state, `order/${item}`, 'open').append(events, { type: 'ordered', body: item });
+  const [, offset] = await client.commit(commit);
+  console.log(`ordered ${item} at offset ${offset}`);
 }
 
 /** Applies so many further records to a view. A service would not count, and follow for ever. */
@@ -44,14 +27,7 @@ async function project(records: number): Promise<void> {
   const view = 'kv://acme/shop/view';
   const from = counter(await kv(client).get(view, 'position'));
   for await (const { body, position } of stream(client).follow('stream://acme/shop/*', { from })) {
-    await kv(client).update(
-      view,
-      async (tx) => {
-        await tx.put('latest', body);
-        await tx.put('position', String(position));
-      },
-      { buffered: true },
-    );
+    await client.commit(new Commit().put(view, 'latest', body).put(view, 'position', String(position)));
     console.log(`projected ${text.decode(body)}, position ${position}`);
     if (--records === 0) break;
   }
@@ -66,8 +42,6 @@ async function replay(): Promise<void> {
 
 await order('tea');
 await order('milk');
-await relay();
-await relay(); // finds nothing to do
 await project(1);
 await project(1); // goes on where the first has ended
 await replay();

@@ -1,7 +1,8 @@
 import { type Address, parseAddress } from './address.js';
 import { atMost, type Clock, Deferred, onAbort, orAbort, sleep, underBoth } from './clock.js';
+import type { Commit } from './commit.js';
 import { FitzError } from './error.js';
-import { codeOf, failure, hide, isUnsent, named } from './failures.js';
+import { codeOf, failure, hide, invalid, isUnsent, named } from './failures.js';
 import { sdkListParallelMax } from './gen/bounds.js';
 import {
   defaultUrl,
@@ -17,7 +18,7 @@ import { listen, type Stream } from './iteration.js';
 import { LeaseClient } from './lease.js';
 import type { Backoff, Named, Operation } from './operation.js';
 import { type ConnectOptions, checkOwner, checkToken, type Limits, limitsOf } from './options.js';
-import { encode, Session } from './session.js';
+import { encode, type Follow, Session } from './session.js';
 import type { FitzEvent, Hooks, OperationInfo } from './telemetry.js';
 import type { Dial } from './transport.js';
 import type { Window } from './window.js';
@@ -151,8 +152,6 @@ export class Client implements AsyncDisposable {
   /** Of observers (OB-29). @internal */ readonly listings: Places = new Places(sdkListParallelMax);
   /** @internal */ readonly observers: Set<{ close(): void }> = new Set();
   /** Until their last handler has ended. @internal */ readonly workers: Set<Serving> = new Set();
-  /** The end of the line of those who wait for a route (K-31). @internal */
-  readonly writers: Map<string, Promise<unknown>> = new Map();
   /** Made by the first domain that needs it. @internal */ window: Window | undefined;
   /** By the type of their requests. @internal */ readonly senders: Map<number, Sender> = new Map();
   /** The operations of domains that are imports of their own, by name. @internal */
@@ -267,7 +266,7 @@ export class Client implements AsyncDisposable {
 
   /** Has the broker confirm what it does not answer, before a session is left (N-12). */
   async #confirm(): Promise<void> {
-    await this.window?.confirm('sent');
+    await this.window?.confirm('told');
   }
 
   /** Waits until something has happened, at most for so long and as long as the session lives. */
@@ -399,6 +398,17 @@ export class Client implements AsyncDisposable {
 
   // Calls.
 
+  /**
+   * Applies all parts of a commit or none, and returns after the fsync with one result for each part: a version, an
+   * offset or a message ID. It waits for other writers of its keyspaces and streams, at most for the request timeout.
+   *
+   * A rejected part fails the commit with the error of its own request, whose `part` is its index. After an error with
+   * the outcome `unknown`, and after the reason of the signal, the commit may have been applied.
+   */
+  async commit(commit: Commit, { signal }: CallOptions = {}): Promise<bigint[]> {
+    return await checkCommit(commit).applyIn(this, signal);
+  }
+
   /** Host and port of the broker. @internal */
   get server(): string {
     const { host, port } = this.#address;
@@ -478,11 +488,11 @@ export class Client implements AsyncDisposable {
    * Carries out an operation in whatever session there is. One that changes nothing is tried again when it fails for a
    * reason that passes (errors.md section 2). @internal
    */
-  async exchange<Q, A>(op: Operation<Q, A>, request: Q, signal?: AbortSignal): Promise<A> {
+  async exchange<Q, A>(op: Operation<Q, A>, request: Q, signal?: AbortSignal, more?: Follow): Promise<A> {
     for (let attempt = 1; ; ) {
       try {
         const session = await this.ready(signal, () => encode(op, request).length);
-        return await session.exchange(op, request, signal);
+        return await session.exchange(op, request, signal, more);
       } catch (error) {
         signal?.throwIfAborted(); // its reason may look like a failure that passes
         if (isUnsent(error)) continue;
@@ -560,7 +570,7 @@ export class Client implements AsyncDisposable {
     const idle = { pending: 0, givenUp: 0, registrations: 0, buffered: 0 };
     return {
       ...(session === undefined || session.over !== undefined ? idle : session.work),
-      queued: this.#queued,
+      queued: this.#queued + (session?.held ?? 0),
       leases: session?.leases.size ?? 0,
       acquiring: this.lease.acquiring,
       sessions: this.#status.sessions,
@@ -637,6 +647,12 @@ export class Client implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
+}
+
+/** Checks an argument without importing the class, which would put it into every bundle. @internal */
+export function checkCommit(commit: Commit): Commit {
+  if (typeof commit?.applyIn === 'function') return commit;
+  throw named('commit', '', invalid('commit must be a Commit'));
 }
 
 /** Calls a hook. What it throws is reported like an exception that nobody catches, and changes no result. */

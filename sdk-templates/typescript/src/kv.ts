@@ -8,24 +8,31 @@ import type { CallOptions, Client } from './client.js';
 import { insist, persist, readOnHints } from './durable/requests.js';
 import { Sequence } from './durable/sequence.js';
 import { type Terms, transact, type WriteOptions } from './durable/transaction.js';
+import { waitOf, writeOnce } from './durable/waiting.js';
 import { checkSubject, failure } from './failures.js';
 import { obsViewItemsMax } from './gen/bounds.js';
 import {
   type KvBeginReply,
-  type KvBeginRequest,
   KvPersistence,
   KvTxMode,
+  KvVerb,
+  type KvWriteRequest,
   kvBegin,
+  kvBeginWait,
   kvCommit,
   kvFeed,
   kvNotify,
+  kvRead,
   kvRollback,
+  kvWrite,
 } from './gen/kv.js';
 import { KvMethods } from './gen/kv_methods.js';
+import type { OperationName } from './gen/names.js';
 import { kvRoutes } from './gen/routes.js';
 import { compare, type KvPair, KvTransaction, type Scan, type ScanOptions, scanOf } from './kv/transaction.js';
+import { ttlOf } from './kv/ttl.js';
 import type { SubscribeOptions } from './lease.js';
-import { checked, copyOf } from './method.js';
+import { ask, bigintOf, checked, copyOf, decodeInstant, optionalBigint } from './method.js';
 import { type NoticeSubscription, notices, subscribe } from './notice/subscription.js';
 
 export type * from './gen/kv_methods.js';
@@ -38,6 +45,31 @@ export interface KvChange {
   readonly value: Uint8Array;
   readonly deleted: boolean;
 }
+
+/** The value of a key with its version. */
+export interface KvEntry {
+  readonly value: Uint8Array;
+  /** It changes with every write of the key and never repeats, also after a delete. It is never 0. */
+  readonly version: bigint;
+  /** When the key expires, by the broker's clock. It is undefined for a key without a time to live. */
+  readonly expiresAt: Date | undefined;
+}
+
+/** Options of `set`. */
+export interface SetOptions extends WriteOptions {
+  /** How long the key lives, rounded up to milliseconds. The default, which zero also selects, is for ever. */
+  readonly ttlMs?: number | undefined;
+  /** The version that the key must have, or `0n` if it must be absent. By default there is no condition. */
+  readonly ifVersion?: bigint | undefined;
+}
+
+/** What a WRITE does to its key. */
+type Change = Pick<KvWriteRequest, 'verb' | 'value' | 'ttl' | 'ifVersion'>;
+
+const removal: Change = { verb: KvVerb.remove, value: new Uint8Array() };
+
+/** READ under the name that errors and spans have for it. */
+const read: typeof kvRead = { ...kvRead, name: 'kv.get' satisfies OperationName };
 
 const hints = { feed: kvFeed, decoders: notices(kvNotify, kvRoutes) };
 
@@ -61,7 +93,8 @@ class KvClient extends KvMethods {
 
   /** Runs fn in a read-only transaction, which sees the keyspace as it was at one moment, and settles as fn does. */
   view<T>(route: string, fn: (tx: KvTransaction) => Promise<T> | T, options: CallOptions = {}): Promise<T> {
-    return this.#transact(KvTxMode.readOnly, route, fn, options);
+    const request = { route, mode: KvTxMode.readOnly };
+    return this.#transact({ name: 'kv.view', begin: kvBegin, request }, route, fn, options);
   }
 
   /**
@@ -73,64 +106,108 @@ class KvClient extends KvMethods {
    * committed. After any other it was not.
    */
   update<T>(route: string, fn: (tx: KvTransaction) => Promise<T> | T, options: WriteOptions = {}): Promise<T> {
-    return this.#transact(KvTxMode.readWrite, route, fn, options);
+    const wait = waitOf(this.#client);
+    const opening = { name: 'kv.update', begin: kvBeginWait, request: { route, wait }, writerWaitMs: wait } as const;
+    return this.#transact(opening, route, fn, options);
   }
 
-  #transact<T>(
-    mode: KvTxMode,
+  #transact<Q, T>(
+    opening: Omit<Terms<Q, KvBeginReply>, 'rollback'>,
     route: string,
     fn: (tx: KvTransaction) => Promise<T> | T,
     { buffered, signal }: WriteOptions,
   ): Promise<T> {
-    const terms: Terms<KvBeginRequest, KvBeginReply> = {
-      name: mode === KvTxMode.readOnly ? 'kv.view' : 'kv.update',
-      begin: kvBegin,
-      request: { route, mode },
+    const terms: Terms<Q, KvBeginReply> = {
+      ...opening,
       rollback: (session, { tx }) => insist(session, kvRollback, { tx, route }),
     };
     const ext = { persistence: buffered ? KvPersistence.buffered : KvPersistence.sync };
     return this.#client.operation({ name: terms.name, domain: kvBegin.domain }, route, () =>
       transact(this.#client, terms, signal, async (transaction, { tx }) => {
         const result = await fn(new KvTransaction(transaction, tx));
-        if (mode === KvTxMode.readOnly) await transaction.confirm();
+        if (terms.name === 'kv.view') await transaction.confirm();
         else await transaction.commit(kvCommit, { tx, route, ext });
         return result;
       }),
     );
   }
 
-  /** Is `get` of a transaction in a `view` of its own. */
+  /** Returns the value of a key, or undefined when the key is absent or has expired. */
   async get(route: string, key: Uint8Array | string, options: CallOptions = {}): Promise<Uint8Array | undefined> {
-    const own = checked('kv.view', route, () => copyOf(key, 'key'));
-    return await this.view(route, (tx) => tx.get(own), options);
+    return (await this.getEntry(route, key, options))?.value;
   }
 
-  /** Is `put` of a transaction in an `update` of its own. */
+  /** Is `get` with the key's version and expiry. */
+  async getEntry(route: string, key: Uint8Array | string, { signal }: CallOptions = {}): Promise<KvEntry | undefined> {
+    const { row, expiresAt } = await ask(this.#client, read, route, () => ({ route, key: copyOf(key, 'key') }), signal);
+    return row && { ...row, expiresAt: expiresAt ? decodeInstant(expiresAt) : undefined };
+  }
+
+  /**
+   * Sets the value of a key, and clears its time to live. Like every write, it waits for an open `update` of the route,
+   * at most for the request timeout.
+   *
+   * After an error with the outcome `unknown`, and after the reason of the signal, the write may have been applied.
+   */
   async put(
     route: string,
     key: Uint8Array | string,
     value: Uint8Array | string,
     options: WriteOptions = {},
   ): Promise<void> {
-    const pair = pairOf(route, key, value);
-    await this.update(route, (tx) => tx.put(...pair), options);
+    await this.#write('kv.put', route, key, options, () => ({ verb: KvVerb.put, value: copyOf(value, 'value') }));
   }
 
-  /** Is `insert` of a transaction in an `update` of its own. */
+  /**
+   * Is `put` with a time to live or a condition, and returns the key's new version. It rejects with
+   * `kv.version_conflict` if the condition does not hold.
+   */
+  set(route: string, key: Uint8Array | string, value: Uint8Array | string, options: SetOptions = {}): Promise<bigint> {
+    return this.#write('kv.put', route, key, options, () => ({
+      verb: KvVerb.put,
+      value: copyOf(value, 'value'),
+      ttl: ttlOf(options.ttlMs),
+      ifVersion: optionalBigint('ifVersion', options.ifVersion),
+    }));
+  }
+
+  /** Is `put` for a key that is absent. Otherwise it rejects with `kv.key_exists`. */
   async insert(
     route: string,
     key: Uint8Array | string,
     value: Uint8Array | string,
     options: WriteOptions = {},
   ): Promise<void> {
-    const pair = pairOf(route, key, value);
-    await this.update(route, (tx) => tx.insert(...pair), options);
+    await this.#write('kv.insert', route, key, options, () => ({ verb: KvVerb.insert, value: copyOf(value, 'value') }));
   }
 
-  /** Is `delete` of a transaction in an `update` of its own. */
+  /** Removes a key, if it is present. */
   async delete(route: string, key: Uint8Array | string, options: WriteOptions = {}): Promise<void> {
-    const own = checked('kv.update', route, () => copyOf(key, 'key'));
-    await this.update(route, (tx) => tx.delete(own), options);
+    await this.#write('kv.delete', route, key, options, () => removal);
+  }
+
+  /** Removes a key if it has a version. Otherwise it rejects with `kv.version_conflict`. */
+  async deleteIf(route: string, key: Uint8Array | string, version: bigint, options: WriteOptions = {}): Promise<void> {
+    await this.#write('kv.delete', route, key, options, () => ({
+      ...removal,
+      ifVersion: bigintOf('version', version),
+    }));
+  }
+
+  /** Sends one WRITE, and returns the key's new version. */
+  #write(
+    name: OperationName,
+    route: string,
+    key: Uint8Array | string,
+    { buffered, signal }: WriteOptions,
+    change: () => Change,
+  ): Promise<bigint> {
+    const client = this.#client;
+    const op = { ...kvWrite, name };
+    return client.operation(op, route, () => {
+      const request = { route, key: copyOf(key, 'key'), sync: !buffered, wait: waitOf(client), ...change() };
+      return writeOnce(client, op, request, signal, (reply) => reply.version);
+    });
   }
 
   /**
@@ -189,10 +266,6 @@ class KvClient extends KvMethods {
     await this.view(route, (tx) => tx.each(scan, keep), { signal });
     return pairs;
   }
-}
-
-function pairOf(route: string, key: Uint8Array | string, value: Uint8Array | string): [Uint8Array, Uint8Array] {
-  return checked('kv.update', route, () => [copyOf(key, 'key'), copyOf(value, 'value')]);
 }
 
 /** Compares two lists in the order of keys. What it returns shares no memory with the later one. */

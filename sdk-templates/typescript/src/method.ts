@@ -39,6 +39,17 @@ export function unlessZero<T extends number | bigint | boolean | { readonly leng
   return zero ? undefined : value;
 }
 
+/** Checks a version, offset or identity. A number is rejected, because it can have lost digits. */
+export function bigintOf(name: string, value: bigint): bigint {
+  if (typeof value === 'bigint' && BigInt.asUintN(64, value) === value) return value;
+  throw invalid(`${name} must be a bigint from 0 to 2^64 - 1`);
+}
+
+/** Is `bigintOf` for an option that may be unset. */
+export function optionalBigint(name: string, value: bigint | undefined): bigint | undefined {
+  return value === undefined ? undefined : bigintOf(name, value);
+}
+
 /** Checks a route or selector that the connection core does not check. */
 export function encodeRoute<G>(parse: (grammar: G, text: string) => unknown, grammar: G, text: string): string {
   checkSubject({ check: () => void parse(grammar, text) }, text);

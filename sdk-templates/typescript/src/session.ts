@@ -10,6 +10,7 @@ import {
   sdkCancelledMax,
   sdkPeerTimeoutMs,
   sdkPublishWindowBytes,
+  sdkSmallRequestBytes,
 } from './gen/bounds.js';
 import { scheme, specFingerprint, specVersion } from './gen/defaults.js';
 import { refusals } from './gen/errors.js';
@@ -27,6 +28,7 @@ import {
   decodeRefusal,
   type Goaway,
   goaway,
+  parked,
   ping,
   pong,
   type ServerHello,
@@ -38,9 +40,13 @@ import type { Message, OneWay, Operation } from './operation.js';
 import { Registrations } from './registration.js';
 import type { Calls } from './rpc/calls.js';
 import type { Receiver, Transport } from './transport.js';
+import { windowOf } from './window.js';
 
 /** The capabilities that the SDK needs. */
 const wanted: readonly number[] = [Capability.correlation, Capability.lifecycle, Capability.liveInventory];
+
+/** The capabilities that only some calls need. */
+const optional = Capability.scheduleJobs | Capability.slowHandlers | Capability.oneRequest | Capability.commits;
 
 /** How many heartbeats may pass without an answer. */
 const silence = sdkPeerTimeoutMs / heartbeatMs;
@@ -57,6 +63,11 @@ export interface Follow {
   readonly keeps?: boolean;
   /** How long the broker may hold the last reply back, besides the request timeout. */
   readonly waitMs?: number;
+  /**
+   * How long a write may wait for its route. After PARKED its reply may take that much longer, and it does not count as
+   * in flight (W-57). A request with it is cancelled when it is given up.
+   */
+  readonly writerWaitMs?: number | undefined;
   /** Whether another reply follows this one. A request with it is cancelled when it is given up. */
   readonly queued?: (reply: Uint8Array) => boolean;
   /** Takes the last reply before anything that came later is looked at. Late means that the request was given up. */
@@ -81,12 +92,18 @@ class Call {
   readonly settle: (error: unknown, reply?: Uint8Array) => void;
   /** Leaves the queue of what waits to be sent. */
   leave: () => void = () => {};
+  /** Moves the timeout to so long after the request was made. */
+  extend: (ms: number) => void = () => {};
+  /** Tells the byte window that the broker has received a large request. */
+  confirm: (() => void) | undefined;
   label = 0; // 0: it waits to be sent
   sent = 0;
   /** Where it counts as in flight. */
   lane: Lane | undefined;
   /** A first reply has announced another one. */
   waiting = false;
+  /** It waits in the broker for another writer. */
+  parked = false;
   late = false;
 
   constructor(request: Request, settle: (error: unknown, reply?: Uint8Array) => void) {
@@ -125,6 +142,7 @@ export class Session implements Receiver {
   readonly #pending: Map<number, Call> = new Map(); // by label, until the last reply
   readonly #lane: Lane = new Lane();
   readonly #keeping: Lane = new Lane(); // of what keeps and frees leases, which waits for no other request (W-57)
+  readonly #held: Set<Call> = new Set(); // they have a slot, and wait in order for the byte window (N-12)
   #givenUp = 0;
   #quiet: Deferred<void> | undefined;
   #heartbeat = 0; // 0: no silence ends the session
@@ -154,7 +172,7 @@ export class Session implements Receiver {
     this.#transport = transport;
     const greeted = this.#greeted as Deferred<void>;
     const stop = onAbort(signal, () => this.end(signal.reason));
-    const capabilities = wanted.reduce((all, one) => all | one) | Capability.scheduleJobs | Capability.slowHandlers;
+    const capabilities = wanted.reduce((all, one) => all | one) | optional;
     transport.send([
       concat([
         record(connect, { token: this.#token }),
@@ -186,9 +204,13 @@ export class Session implements Receiver {
         if (reply === undefined) reject(error);
         else resolve(reply);
       });
-      const stopTimer = clock.setTimer((request.waitMs ?? 0) + limits.requestTimeoutMs, () =>
-        this.#giveUp(call, failure('request.timeout', 'no reply in time')),
-      );
+      const madeAt = clock.now();
+      const timeOut = (): void => this.#giveUp(call, failure('request.timeout', 'no reply in time'));
+      let stopTimer = clock.setTimer((request.waitMs ?? 0) + limits.requestTimeoutMs, timeOut);
+      call.extend = (ms) => {
+        stopTimer();
+        stopTimer = clock.setTimer(Math.max(madeAt + ms - clock.now(), 0), timeOut);
+      };
       const stopSignal = onAbort(signal, () => this.#giveUp(call, signal?.reason));
       try {
         if (request.labelled !== undefined) return this.#send(call);
@@ -196,7 +218,7 @@ export class Session implements Receiver {
         const keeps = request.keeps || type === leaseRenew.type || type === leaseRelease.type;
         const lane = keeps ? this.#keeping : this.#lane;
         call.lane = lane;
-        if (this.over !== undefined || lane.inFlight < limits.inFlight) return this.#send(call);
+        if (this.over !== undefined || lane.inFlight < limits.inFlight) return this.#admit(call, lane);
         // The queue is bounded but for the requests that keep and free something: they are no more than what is held.
         if (lane === this.#lane) call.leave = this.client.enqueue(value.length);
         lane.line.add(call);
@@ -227,27 +249,56 @@ export class Session implements Receiver {
     return failure('config.invalid', text);
   }
 
+  /** Gives a request a slot of its lane, and sends it as soon as the byte window allows. */
+  #admit(call: Call, lane: Lane): void {
+    if (lane.line.delete(call)) call.leave();
+    lane.inFlight++;
+    if (this.over !== undefined || lane !== this.#lane || this.#mayGo(call)) return this.#send(call);
+    this.#held.add(call);
+    call.leave = windowOf(this.client).join(() => {
+      if (!this.#mayGo(call)) return false;
+      this.#held.delete(call);
+      this.#send(call);
+      return true;
+    });
+  }
+
+  /** Reports whether a request overtakes none that is held, and is small or finds room in the byte window. */
+  #mayGo(call: Call): boolean {
+    if (this.#held.size > 0 && this.#held.values().next().value !== call) return false;
+    return call.request.value.length <= sdkSmallRequestBytes || windowOf(this.client).hasRoom(this);
+  }
+
   #send(call: Call): void {
-    if (call.lane?.line.delete(call)) call.leave();
     const { type, value } = call.request;
     const label = ++this.#labels;
     const message = concat([record(correlate, { id: BigInt(label) }), encodeRecord(type, value)]);
     const obstacle = this.#obstacle(message);
-    if (obstacle !== undefined) return call.settle(obstacle);
+    if (obstacle !== undefined) {
+      this.#vacate(call);
+      return call.settle(obstacle);
+    }
     call.label = label;
     call.sent = this.client.clock.now();
-    if (call.request.parked) call.lane = undefined;
-    if (call.lane !== undefined) call.lane.inFlight++;
     this.#pending.set(label, call);
     call.request.labelled?.(label);
     call.request.sent?.();
     this.#write(message);
+    if (call.lane === this.#lane && value.length > sdkSmallRequestBytes) {
+      call.confirm = windowOf(this.client).chargeRequest(this, message.length);
+    }
+    if (call.request.parked) this.#vacate(call);
   }
 
   /** Leaves a request to its last reply, if it was sent. */
   #giveUp(call: Call, reason: unknown): void {
     if (call.label === 0) {
       if (call.lane?.line.delete(call)) call.leave();
+      if (this.#held.delete(call)) {
+        call.leave();
+        this.#vacate(call);
+        windowOf(this.client).wake(); // small requests may have waited behind it
+      }
       const late = reason instanceof FitzError;
       return call.settle(late ? changed(reason, { outcome: 'rejected' }) : reason);
     }
@@ -255,21 +306,42 @@ export class Session implements Receiver {
     this.#givenUp++;
     this.#vacate(call);
     call.settle(reason);
-    if (call.request.queued !== undefined) this.#write(record(cancel, { correlationId: BigInt(call.label) }));
+    if (call.request.queued !== undefined || call.request.writerWaitMs !== undefined) {
+      this.#write(record(cancel, { correlationId: BigInt(call.label) }));
+    }
     if (this.#givenUp > sdkCancelledMax) this.end(failure('conn.lost', 'too many cancelled requests await a reply'));
   }
 
   /** Lets another request in flight. */
   #vacate(call: Call): void {
     const { lane } = call;
-    if (lane === undefined) return;
+    if (lane === undefined && !call.parked) return;
     call.lane = undefined;
+    call.parked = false;
+    if (lane !== undefined) this.#free(lane);
+    this.settle();
+  }
+
+  /** Hands a slot to the next request of its lane. */
+  #free(lane: Lane): void {
     lane.inFlight--;
     for (const next of lane.line) {
       if (lane.inFlight >= this.client.limits.inFlight) break;
-      this.#send(next);
+      this.#admit(next, lane);
     }
-    this.settle();
+  }
+
+  /** Frees the slot of a write that waits for another writer, which may need that slot to finish. */
+  #parked(label: number): void {
+    const call = this.#pending.get(label);
+    const waitMs = call?.request.writerWaitMs;
+    if (call?.lane === undefined || waitMs === undefined) return;
+    const { lane } = call;
+    call.lane = undefined;
+    call.parked = true;
+    call.extend(waitMs + this.client.limits.requestTimeoutMs);
+    call.confirm?.();
+    this.#free(lane);
   }
 
   #replied(label: number, type: number, value: Uint8Array): void {
@@ -281,6 +353,7 @@ export class Session implements Receiver {
     const { request } = call;
     if (request.type !== type) throw violation('a reply to another request');
     this.#answered = Math.max(this.#answered, call.sent);
+    call.confirm?.();
     this.#vacate(call);
     if (request.queued?.(value)) {
       if (call.waiting) throw violation('a third reply');
@@ -298,7 +371,7 @@ export class Session implements Receiver {
 
   /**
    * Fulfilled as soon as no transaction is open and no call waits for an answer, renewals, acquires in line and parked
-   * TAKEs left out.
+   * TAKEs and FETCHes left out.
    */
   quiet(): Promise<void> {
     this.#quiet ??= new Deferred();
@@ -309,9 +382,9 @@ export class Session implements Receiver {
 
   /** Looks whether the session has become quiet. */
   settle(): void {
-    if (this.#quiet === undefined || this.calls?.busy || this.transactions > 0) return;
+    if (this.#quiet === undefined || this.calls?.busy || this.transactions > 0 || this.#held.size > 0) return;
     for (const call of this.#pending.values())
-      if (call.lane !== undefined && call.request.type !== leaseRenew.type) return;
+      if (call.parked || (call.lane !== undefined && call.request.type !== leaseRenew.type)) return;
     this.#quiet.resolve();
     this.#quiet = undefined;
   }
@@ -410,6 +483,8 @@ export class Session implements Receiver {
           this.#answered = Math.max(this.#answered, this.#pinged);
         }
         return;
+      case parked.type:
+        return this.#parked(Number(decode(parked, value, 'parked').correlationId));
       case cancelled.type: // what became of the request is in its reply
         return;
       case goaway.type: {
@@ -503,7 +578,8 @@ export class Session implements Receiver {
     for (const lease of [...this.leases]) lease.lose(why, reason);
     this.registrations.end(code === 'conn.closed' ? 'client_closed' : 'disconnected', reason);
     const pending = [...this.#pending.values()];
-    const line = [...this.#lane.line, ...this.#keeping.line];
+    const line = [...this.#held, ...this.#lane.line, ...this.#keeping.line];
+    this.#held.clear();
     this.#pending.clear();
     this.#lane.line.clear();
     this.#keeping.line.clear();
@@ -519,6 +595,11 @@ export class Session implements Receiver {
     }
     this.ended.resolve(reason);
     return true;
+  }
+
+  /** How many requests wait for the byte window. */
+  get held(): number {
+    return this.#held.size;
   }
 
   /** What the session is at work on. */

@@ -5,35 +5,17 @@
  */
 
 import type { CallOptions, Client } from './client.js';
-import { Reader } from './codec.js';
-import { insist } from './durable/requests.js';
-import { type Terms, transact, type WriteOptions } from './durable/transaction.js';
-import { invalid, named, numberOf, refused, violation } from './failures.js';
-import {
-  type StreamBeginReply,
-  type StreamBeginRequest,
-  streamAppend,
-  streamBegin,
-  streamCommit,
-  streamGetMetadata,
-  streamLast,
-  streamRollback,
-} from './gen/stream.js';
+import type { WriteOptions } from './durable/transaction.js';
+import { invalid, named } from './failures.js';
+import { streamBegin, streamGetMetadata, streamLast } from './gen/stream.js';
 import { StreamMethods } from './gen/stream_methods.js';
-import { ask, copyOf } from './method.js';
+import { ask } from './method.js';
 import type { Operation } from './operation.js';
+import { append, type StreamEntry } from './stream/append.js';
 import { type ReadOptions, recordOf, StreamReader, type StreamRecord } from './stream/reader.js';
 
 export type * from './gen/stream_methods.js';
-export type { ReadOptions, StreamClient, StreamReader, StreamRecord, StreamWriter, WriteOptions };
-
-/** A record that is to be appended. It is copied at once, a text as UTF-8. */
-export interface StreamEntry {
-  readonly body: Uint8Array | string;
-  readonly metadata?: Uint8Array | string | undefined;
-  /** What the conditions of a read look at. It is not returned with the record. */
-  readonly type?: string | undefined;
-}
+export type { ReadOptions, StreamClient, StreamEntry, StreamReader, StreamRecord, StreamWriter, WriteOptions };
 
 /** Describes a log. Of one that was never written every field is 0. */
 export interface StreamInfo {
@@ -68,7 +50,7 @@ class StreamClient extends StreamMethods {
 
   /**
    * Stores records at the end of a log, all or none, and returns the offset of the first. Without records it returns
-   * the next offset. A log has one writer at a time: `append` waits for its turn, at most for the request timeout.
+   * the next offset. It waits for an open append session of the log, at most for the request timeout.
    *
    * After an error with the outcome `unknown`, and after the reason of the signal, the records may have been stored.
    * After any other they were not.
@@ -94,7 +76,8 @@ class StreamClient extends StreamMethods {
 
   /**
    * Is `read` with a reader that waits for further records. It misses and repeats none, also over reconnects and
-   * restarts of the broker, and ends only with an error or when it is left.
+   * restarts of the broker, and ends only with an error or when it is left. If the broker's data was restored or
+   * replaced, that error is `stream.log_replaced`.
    */
   follow(selector: string, options: ReadOptions = {}): StreamReader {
     return new StreamReader(this.#client, selector, options, true);
@@ -158,43 +141,4 @@ class StreamWriter {
     if (this.#offset === first) this.#offset += count;
     return first;
   }
-}
-
-/** Stores records in one commit (S-60). */
-function append(
-  client: Client,
-  route: string,
-  entries: readonly StreamEntry[],
-  { buffered, signal }: WriteOptions,
-  expected?: bigint,
-): Promise<bigint> {
-  const terms: Terms<StreamBeginRequest, StreamBeginReply> = {
-    name: 'stream.append',
-    begin: streamBegin,
-    request: { route },
-    rollback: (session, { appendSession }) => insist(session, streamRollback, { appendSession }),
-  };
-  return client.operation(streamAppend, route, () => {
-    const records = entries.map(({ body, metadata = '', type }) => ({
-      body: copyOf(body, 'body'),
-      metadata: metadata.length === 0 ? undefined : copyOf(metadata, 'metadata'),
-      discriminator: type || undefined,
-    }));
-    return transact(client, terms, signal, async (transaction, { appendSession, data }) => {
-      if (data.length !== BigUint64Array.BYTES_PER_ELEMENT) {
-        throw transaction.rejected(violation('an append session without the next offset'));
-      }
-      const first = new Reader(data).u64();
-      if (expected !== undefined && expected !== first) {
-        const message = `the next offset is ${first}, not ${expected}`;
-        const code = numberOf('stream.concurrency_conflict');
-        throw refused(streamAppend.type, streamAppend.domain, { code, message }, false);
-      }
-      for (const [i, record] of records.entries()) {
-        await transaction.write(streamAppend, () => ({ appendSession, expectedOffset: first + BigInt(i), ...record }));
-      }
-      await transaction.commit(streamCommit, { appendSession, sync: !buffered });
-      return first;
-    });
-  });
 }

@@ -28,7 +28,7 @@ export interface Hooks {
   begin?(operation: OperationInfo): ((error?: unknown) => void) | undefined;
   /**
    * Called for what happens in the background, after the client has acted on it. Without this hook, a queue handler
-   * that fails is logged with `console.error`.
+   * that fails is logged with `console.error`, and stream records that were removed unread with `console.warn`.
    */
   event?(event: FitzEvent): void;
   /**

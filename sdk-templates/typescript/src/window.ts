@@ -9,13 +9,18 @@ import type { Session } from './session.js';
 const turnMessages = 256;
 const turnMs = 5;
 
-/** The bytes that a session has sent without a label. */
+/** The bytes that a session has sent without a label, or in large requests. */
 interface Counts {
   readonly session: Session;
   sent: number;
+  /** What was sent up to the last message without a label. */
+  told: number;
   /** What was sent up to the last publish. */
   published: number;
+  /** What was sent before the last answered barrier. */
   confirmed: number;
+  /** What has surely arrived, by a barrier or by the reply to a large request. Only the rest takes room. */
+  received: number;
   /** Fulfilled when the barrier under way is answered, or the session has ended. */
   barrier?: Deferred<void> | undefined;
 }
@@ -26,12 +31,12 @@ export function windowOf(client: Client): Window {
   return client.window;
 }
 
-/** Bounds the publishes, calls and frames of a client that the broker has not confirmed (N-12). */
+/** Bounds the publishes, calls, frames and large requests of a client that the broker has not confirmed (N-12). */
 export class Window {
   /** Sessions that have ended with unconfirmed publishes. */
   losses = 0;
   readonly #client: Client;
-  readonly #line: Map<Deferred<void>, () => boolean> = new Map();
+  readonly #line: Set<() => boolean> = new Set();
   #counts: Counts | undefined;
   #turn:
     | { readonly began: number; readonly over: Deferred<void>; readonly stop: () => void; count: number }
@@ -51,7 +56,7 @@ export class Window {
 
   hasRoom(session: Session): boolean {
     const counts = this.#of(session);
-    if (counts.sent - counts.confirmed < sdkPublishWindowBytes) return true;
+    if (counts.sent - counts.received < sdkPublishWindowBytes) return true;
     void this.#barrier(counts);
     return false;
   }
@@ -59,10 +64,33 @@ export class Window {
   /** Sends a message and counts it, with or without room. */
   charge(session: Session, message: Uint8Array, publish = false): void {
     session.tell(message);
-    const counts = this.#of(session);
-    counts.sent += message.length + sdkPublishOverhead;
+    const counts = this.#count(session, message.length);
+    counts.told = counts.sent;
     if (publish) counts.published = counts.sent;
-    if (counts.sent - counts.confirmed >= sdkPublishWindowBytes / 2) void this.#barrier(counts);
+  }
+
+  /** Counts a request that was sent. Returns what to call when the broker has shown that it has it. */
+  chargeRequest(session: Session, bytes: number): () => void {
+    const counts = this.#count(session, bytes);
+    const { sent } = counts;
+    return () => {
+      if (sent <= counts.received) return;
+      counts.received = sent;
+      this.wake();
+    };
+  }
+
+  #count(session: Session, bytes: number): Counts {
+    const counts = this.#of(session);
+    counts.sent += bytes + sdkPublishOverhead;
+    if (counts.sent - counts.received >= sdkPublishWindowBytes / 2) void this.#barrier(counts);
+    return counts;
+  }
+
+  /** Repeats an attempt at every `wake` until it returns true. Returns what withdraws it. */
+  join(attempt: () => boolean): () => void {
+    this.#line.add(attempt);
+    return () => void this.#line.delete(attempt);
   }
 
   /**
@@ -73,11 +101,19 @@ export class Window {
     const client = this.#client;
     const leave = client.enqueue(bytes);
     const sent = new Deferred<void>();
+    const withdraw = this.join(() => {
+      try {
+        if (!attempt()) return false;
+        sent.resolve();
+      } catch (error) {
+        sent.reject(error);
+      }
+      return true;
+    });
     const giveUp = (reason: unknown): void => {
-      this.#line.delete(sent);
+      withdraw();
       sent.reject(reason);
     };
-    this.#line.set(sent, attempt);
     const stopSignal = onAbort(signal, () => giveUp(signal?.reason));
     const stopTimer = client.clock.setTimer(Math.min(mostMs, client.limits.requestTimeoutMs), () => {
       const why = client.usable === undefined ? 'no session' : 'earlier messages are not confirmed';
@@ -94,15 +130,7 @@ export class Window {
 
   /** Makes all attempts: a frame for a session that is being left must not stay behind what waits for the next. */
   wake(): void {
-    for (const [sent, attempt] of this.#line) {
-      try {
-        if (!attempt()) continue;
-        sent.resolve();
-      } catch (error) {
-        sent.reject(error);
-      }
-      this.#line.delete(sent);
-    }
+    for (const attempt of this.#line) if (attempt()) this.#line.delete(attempt);
   }
 
   /** A loop that awaits only fulfilled promises would keep renewals and reading from running. */
@@ -121,7 +149,7 @@ export class Window {
 
   #of(session: Session): Counts {
     if (this.#counts?.session === session) return this.#counts;
-    const counts: Counts = { session, sent: 0, published: 0, confirmed: 0 };
+    const counts: Counts = { session, sent: 0, told: 0, published: 0, confirmed: 0, received: 0 };
     void session.ended.promise.then(() => {
       if (counts.confirmed < counts.published) this.losses++;
       counts.barrier?.resolve();
@@ -138,6 +166,7 @@ export class Window {
     counts.barrier = barrier;
     const arrived = (): void => {
       counts.confirmed = sent;
+      counts.received = Math.max(counts.received, sent);
       counts.barrier = undefined;
       barrier.resolve();
       this.wake();
@@ -148,7 +177,7 @@ export class Window {
   }
 
   /** Waits until all is confirmed up to where a mark is now, or the session has ended. */
-  async confirm(mark: 'sent' | 'published'): Promise<void> {
+  async confirm(mark: 'told' | 'published'): Promise<void> {
     const counts = this.#counts;
     if (counts === undefined) return;
     const sent = counts[mark];

@@ -1,87 +1,23 @@
 // What the scenarios cannot see of KV, queues and streams: every turn of a cancellation, what is left, and the limits.
 import assert from 'node:assert/strict';
 import { getEventListeners } from 'node:events';
-import { type TestContext, test } from 'node:test';
-import { type ConnectOptions, connect, type Dial } from '@fitzwire/client';
+import { test } from 'node:test';
 import { kv } from '@fitzwire/client/kv';
 import { queue } from '@fitzwire/client/queue';
 import { stream } from '@fitzwire/client/stream';
-import { ManualClock, TestBroker } from '@fitzwire/client/testing';
 import { Deferred } from '../src/clock.js';
-import { concat, encodeRecord, splitRecords } from '../src/codec.js';
-import { coded } from '../src/failures.js';
-import { obsViewItemsMax, queueReasonBytesMax, recordsPerFrameMax, sdkQueueUnsettledMax } from '../src/gen/bounds.js';
+import { obsViewItemsMax, queueReasonBytesMax, sdkQueueUnsettledMax } from '../src/gen/bounds.js';
 import { queueReservationMs } from '../src/gen/defaults.js';
-import type { ErrorCode } from '../src/gen/errors.js';
-import { kvBegin, kvCommit, kvGet, kvPut, kvRollback, kvScan, kvSubscribe, kvUnsubscribe } from '../src/gen/kv.js';
+import { kvBeginWait, kvPut, kvScan } from '../src/gen/kv.js';
 import { queueSettle, queueTake } from '../src/gen/queue.js';
-import { Capability, correlate, correlated, serverHello } from '../src/gen/session.js';
-import { streamRead, streamSubscribe, streamUnsubscribe } from '../src/gen/stream.js';
-import type { Operation } from '../src/operation.js';
+import { streamFetch } from '../src/gen/stream.js';
+import { page, reserved, world } from './scripted.js';
 
 const [keyspace, jobs, log] = ['kv://a/b/c', 'queue://a/b/c', 'stream://a/b/c'];
 const empty = new Uint8Array();
 
-/** A client of the broker in memory, in front of which the test answers the requests of the durable domains. */
-async function world(t: TestContext, options: ConnectOptions = {}) {
-  const clock = new ManualClock();
-  const broker = new TestBroker({ clock });
-  const sent: string[] = [];
-  const answers = new Map<number, (request: Uint8Array) => Uint8Array | undefined>();
-  /** Answers with a success, a refusal, or not at all. */
-  const on = <Q, A extends object>(op: Operation<Q, A>, answer: (request: Q) => A | ErrorCode | undefined): void => {
-    answers.set(op.type, (request) => {
-      sent.push(op.name);
-      const reply = answer(op.request.decode(request));
-      return typeof reply === 'string' ? coded(reply, '') : reply && op.reply.encode(reply);
-    });
-  };
-  const dial: Dial = async (address, receiver, dialling) => {
-    const received = (message: Uint8Array): void => {
-      const [first] = splitRecords(message, recordsPerFrameMax);
-      if (first?.type !== serverHello.type) return receiver.received(message);
-      const hello = serverHello.decode(first.value);
-      const capabilities = hello.capabilities | Capability.kvScanExclusive;
-      receiver.received(encodeRecord(first.type, serverHello.encode({ ...hello, capabilities })));
-    };
-    const transport = await broker.dial(address, { received, closed: (cause) => receiver.closed(cause) }, dialling);
-    const send = (message: Uint8Array): void => {
-      const [label, request] = splitRecords(message, recordsPerFrameMax);
-      if (label?.type !== correlate.type || !request || !answers.has(request.type)) return transport.send([message]);
-      const reply = answers.get(request.type)?.(request.value);
-      if (reply === undefined) return;
-      const records = [encodeRecord(correlated.type, label.value), encodeRecord(request.type, reply)];
-      queueMicrotask(() => receiver.received(concat(records)));
-    };
-    return { ...transport, send: (messages) => messages.forEach(send) };
-  };
-  on(kvBegin, () => ({ tx: 1n }));
-  for (const op of [kvCommit, kvRollback]) on(op, () => ({}));
-  on(kvPut, () => ({}));
-  on(kvGet, () => ({}));
-  on(kvSubscribe, () => ({ subscriptionId: 1n }));
-  on(kvUnsubscribe, () => ({}));
-  on(streamSubscribe, () => ({ subscriptionId: 1n }));
-  on(streamUnsubscribe, () => ({}));
-  on(queueSettle, () => ({ stale: [] }));
-  const client = await connect(broker.url, { dial, clock, ...options });
-  t.after(async () => {
-    await client.drain(); // which never ends while a transaction is counted
-    assert.equal(clock.pending, 0);
-  });
-  return { clock, client, on, sent };
-}
-
 async function turns(count: number): Promise<void> {
   for (let i = 0; i < count; i++) await undefined;
-}
-
-function reserved(count: number) {
-  const delivery = { token: 1n, attempt: 1, sentAt: 0n, body: empty };
-  return {
-    waited: 0n,
-    deliveries: Array.from({ length: count }, (_, i) => ({ ...delivery, messageId: BigInt(i + 1) })),
-  };
 }
 
 test('an update that is cancelled in any turn rejects with the reason and leaves no transaction', async (t) => {
@@ -100,7 +36,7 @@ test('an update that is cancelled in any turn rejects with the reason and leaves
     ways.add(sent.splice(0).join(' ').replaceAll('kv.', ''));
     assert.equal(getEventListeners(cancel.signal, 'abort').length + client.stats().pending, 0);
   }
-  const whole = ['begin', 'put', 'put', 'get', 'commit'];
+  const whole = ['begin_wait', 'put', 'put', 'get', 'commit'];
   const cut = whole.map((_, i) => [...whole.slice(0, i + 1), 'rollback'].join(' '));
   assert.deepEqual([...ways], ['', ...cut, whole.join(' ')]);
 });
@@ -118,7 +54,7 @@ test('writes that are not awaited are copied at once and keep their order; one t
   const update = kv(client).update(keyspace, (tx) => Promise.allSettled([tx.put('\ud800', ''), tx.put('b', '')]));
   await assert.rejects(update, { code: 'config.invalid', operation: 'kv.update' });
   await clock.pass(0);
-  assert.deepEqual(sent, ['kv.begin', 'kv.rollback']);
+  assert.deepEqual(sent, ['kv.begin_wait', 'kv.rollback']);
 });
 
 test('a scan ends its view when it is left, and when its signal aborts between two reads', async (t) => {
@@ -137,10 +73,9 @@ test('a scan ends its view when it is left, and when its signal aborts between t
   await assert.rejects(pairs.next(), (error) => error === cancel.signal.reason);
 });
 
-test('a follower that is left in any turn of a read unsubscribes, and passes no record that it has not yielded', async (t) => {
-  const { clock, client, on, sent } = await world(t);
-  const content = { kind: 'stored', entry: { resourceOffset: 0n, body: empty, createdAt: 0n } } as const;
-  on(streamRead, () => ({ page: { items: [{ concreteRoute: log, content }], lastResource: 0n, hasMore: false } }));
+test('a follower that is left in any turn of a read leaves nothing pending, and passes no record that it has not yielded', async (t) => {
+  const { clock, client, on } = await world(t);
+  on(streamFetch, () => page(log, 0n));
   for (let turn = 0, done = true; done; turn++) {
     const reader = stream(client).follow(log);
     const records = reader[Symbol.asyncIterator]();
@@ -150,7 +85,7 @@ test('a follower that is left in any turn of a read unsubscribes, and passes no 
     done = (await first).done ?? false;
     await clock.pass(0);
     assert.equal(reader.position, done ? 0n : 1n);
-    assert.equal(sent.splice(0).at(-1), 'stream.unsubscribe');
+    assert.equal(client.stats().pending, 0);
   }
 });
 
@@ -266,17 +201,16 @@ test('a handler that has chosen its outcome is not cancelled when its reservatio
 test('close leaves no timer of a stuck handler, of a BEGIN that is to be repeated, or of a follower', async (t) => {
   const { clock, client, on } = await world(t);
   on(queueTake, () => reserved(1));
-  on(kvBegin, () => 'kv.busy');
-  on(streamRead, () => 'stream.busy');
+  on(kvBeginWait, () => 'kv.busy');
+  on(streamFetch, () => 'stream.busy');
   const began = new Deferred<AbortSignal>();
   const consumer = await queue(client).consume(jobs, (_, signal) => new Promise(() => began.resolve(signal)));
   const signal = await began.promise;
-  const waiting = [
-    consumer.wait(),
-    kv(client).get(keyspace, 'a'),
-    stream(client).follow(log)[Symbol.asyncIterator]().next(),
+  const ended = [
+    assert.rejects(consumer.wait(), { code: 'conn.closed' }),
+    assert.rejects(kv(client).update(keyspace, assert.fail as () => never), { code: 'conn.closed' }),
+    assert.rejects(stream(client).follow(log)[Symbol.asyncIterator]().next(), { reason: 'client_closed' }),
   ];
-  const ended = waiting.map((promise) => assert.rejects(promise, { code: 'conn.closed' }));
   await clock.pass(0);
   await client.close();
   assert.equal(clock.pending, 0);

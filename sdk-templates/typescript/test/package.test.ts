@@ -110,6 +110,7 @@ test('the package, installed into an empty folder, does what its README and its 
   assert(outputs.includes('notice://acme/builds/42 passed\n'));
   assert(outputs.includes('hello world\nhello \nagain\n'));
   assert(outputs.includes('packing tea\n'));
+  assert(outputs.includes('part 0 has changed\n'));
   assert(outputs.includes('mailing in en at attempt 1\n'));
   assert(outputs.some((output) => output.includes('the worker handles a job')));
   assert.match(outputs[0] ?? '', /^holding lease:\/\/acme\/renderers\/1 as .+\nlease:\/\/acme\/renderers\/1 /);
@@ -152,6 +153,11 @@ test('the package, installed into an empty folder, does what its README and its 
       const without = bundle('@fitzwire/client', ...others.map((name) => `@fitzwire/client/${name}`));
       assert(bundle(`@fitzwire/client/${domain}`).includes(mark) && !without.includes(mark), mark);
     }
+  });
+
+  await t.test('only a bundle that imports commits has their code', () => {
+    const without = bundle(...['', '/kv', '/queue', '/stream'].map((entry) => `@fitzwire/client${entry}`));
+    assert(bundle('@fitzwire/client/commit').includes('commit_parts_max') && !without.includes('commit_parts_max'));
   });
 
   await t.test('the example of telemetry runs', () => {

@@ -44,7 +44,7 @@ export async function persist<T>(client: Client, signal: AbortSignal, read: () =
   }
 }
 
-/** Subscribes, reads, and reads again after each hint or gap, until `read` returns false (K-34, S-62). */
+/** Subscribes, reads, and reads again after each hint or gap, until `read` returns false (K-34). */
 export async function readOnHints(
   client: Client,
   source: Source<NoticeEvent>,

@@ -4,12 +4,12 @@ import type { CallOptions, Client } from '../client.js';
 import { Deferred, onAbort, orAbort, underBoth } from '../clock.js';
 import { FitzError } from '../error.js';
 import { changed, codeOf, failure, isUnsent } from '../failures.js';
-import { contentionBackoff } from '../gen/defaults.js';
 import type { ErrorCode } from '../gen/errors.js';
 import type { OperationName } from '../gen/names.js';
 import type { Operation } from '../operation.js';
 import { encode, type Follow, type Session } from '../session.js';
 import { whenLate } from './requests.js';
+import { busy, retrying } from './waiting.js';
 
 /** How a commit is stored. By default its success follows the flush, and no crash takes it back. */
 export interface WriteOptions extends CallOptions {
@@ -25,14 +25,13 @@ export interface Terms<Q, Begun> {
   readonly name: OperationName;
   readonly begin: Operation<Q, Begun>;
   readonly request: Q;
+  /** How long the request waits for other writers, if it does. */
+  readonly writerWaitMs?: number;
   readonly rollback: (session: Session, begun: Begun) => void;
 }
 
-/** A BEGIN fails with one of these when its route has another writer. */
-const taken: readonly (ErrorCode | undefined)[] = ['kv.isolation_conflict', 'stream.session_already_active'];
-
-/** A BEGIN that fails with one of these is sent again (K-31). */
-const contended: typeof taken = [...taken, 'kv.busy', 'stream.busy', 'conn.lost', 'conn.goaway'];
+/** A BEGIN that fails with one of these is sent again: a transaction ends with its session (K-31). */
+const repeatable: readonly ErrorCode[] = [...busy, 'conn.lost', 'conn.goaway'];
 
 /** Runs a function in a transaction, which is rolled back unless the function commits it (K-30, S-60). */
 export async function transact<Q, Begun, T>(
@@ -51,50 +50,24 @@ export async function transact<Q, Begun, T>(
   }
 }
 
-/** Sends BEGIN until it is the turn of the caller, at most for the request timeout (K-31). */
-async function open<Q, Begun>(
+/** Begins a transaction. One that is granted after the caller has left is rolled back. */
+function open<Q, Begun>(
   client: Client,
-  { name, begin, request, rollback }: Terms<Q, Begun>,
+  { name, begin, request, writerWaitMs, rollback }: Terms<Q, Begun>,
   signal: AbortSignal | undefined,
 ): Promise<{ transaction: Transaction; begun: Begun }> {
   const { length } = encode(begin, request);
-  const route = begin.subject(request);
-  const until = client.clock.now() + client.limits.requestTimeoutMs;
-  let left: Deferred<void> | undefined; // while it is in line
-  try {
-    for (let attempt = 0; ; attempt++) {
-      const session = await client.ready(signal, () => length);
-      const transaction = new Transaction(session, name, route, signal);
-      const arrived = whenLate(begin, (begun) => rollback(session, begun));
-      try {
-        return { transaction, begun: await transaction.read(begin, () => request, undefined, { arrived }) };
-      } catch (error) {
-        transaction.end();
-        if (left === undefined && taken.includes(codeOf(error))) {
-          left = new Deferred();
-          await orAbort(lineUp(client, route, left.promise), signal);
-        }
-        if (!contended.includes(codeOf(error)) || client.clock.now() >= until) throw error;
-      }
-      await client.pause(client.delay(contentionBackoff, attempt), signal);
+  const send = async (session: Session) => {
+    const transaction = new Transaction(session, name, begin.subject(request), signal);
+    const arrived = whenLate(begin, (begun) => rollback(session, begun));
+    try {
+      return { transaction, begun: await transaction.read(begin, () => request, undefined, { arrived, writerWaitMs }) };
+    } catch (error) {
+      transaction.end();
+      throw error;
     }
-  } finally {
-    left?.resolve();
-  }
-}
-
-/**
- * Waits until those have left who have waited longer for a route. Only the first repeats its BEGIN: the requests of the
- * writer would wait behind those of all the others.
- */
-function lineUp({ writers }: Client, route: string, left: Promise<void>): Promise<unknown> {
-  const before = writers.get(route) ?? Promise.resolve();
-  const last: Promise<void> = before.then(async () => {
-    await left;
-    if (writers.get(route) === last) writers.delete(route);
-  });
-  writers.set(route, last);
-  return before;
+  };
+  return retrying(client, repeatable, signal, () => length, send);
 }
 
 /**
@@ -238,7 +211,7 @@ export class Transaction {
 type Step<T> = (signal: AbortSignal) => Promise<T>;
 
 /** Calls a function now, and returns what has its result, or throws its error, later. */
-function early<T>(make: () => T): () => T {
+export function early<T>(make: () => T): () => T {
   try {
     const result = make();
     return () => result;

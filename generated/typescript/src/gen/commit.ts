@@ -13,6 +13,7 @@ import {
   routeBytesMax,
   streamDiscriminatorBytesMax,
 } from './bounds.js';
+import { Capability } from './session.js';
 
 /** A grant of a lease. */
 export interface CommitFence {
@@ -457,6 +458,7 @@ export const commitApply: Operation<CommitApplyRequest, CommitApplyReply> = {
   readOnly: false,
   subject: () => '',
   check: () => {},
+  needs: () => Capability.commits,
   request: /* @__PURE__ */ codec(writeCommitApplyRequest, readCommitApplyRequest),
   reply: /* @__PURE__ */ codec(writeCommitApplyReply, readCommitApplyReply),
 };

@@ -13,6 +13,7 @@ import {
   routeBytesMax,
 } from './bounds.js';
 import { kvRoutes } from './routes.js';
+import { Capability } from './session.js';
 
 /** A transaction's mode. */
 export const KvTxMode = {
@@ -983,6 +984,7 @@ export const kvRead: Operation<KvReadRequest, KvReadReply> = {
   readOnly: true,
   subject: (request) => request.route,
   check: (text) => void parseRoute(kvRoutes, text),
+  needs: () => Capability.oneRequest,
   request: /* @__PURE__ */ codec(writeKvReadRequest, readKvReadRequest),
   reply: /* @__PURE__ */ codec(writeKvReadReply, readKvReadReply),
 };
@@ -1000,6 +1002,7 @@ export const kvWrite: Operation<KvWriteRequest, KvWriteReply> = {
   readOnly: false,
   subject: (request) => request.route,
   check: (text) => void parseRoute(kvRoutes, text),
+  needs: () => Capability.oneRequest,
   request: /* @__PURE__ */ codec(writeKvWriteRequest, readKvWriteRequest),
   reply: /* @__PURE__ */ codec(writeKvWriteReply, readKvWriteReply),
 };
@@ -1016,6 +1019,7 @@ export const kvBeginWait: Operation<KvBeginWaitRequest, KvBeginWaitReply> = {
   readOnly: false,
   subject: (request) => request.route,
   check: (text) => void parseRoute(kvRoutes, text),
+  needs: () => Capability.oneRequest,
   request: /* @__PURE__ */ codec(writeKvBeginWaitRequest, readKvBeginWaitRequest),
   reply: /* @__PURE__ */ codec(writeKvBeginWaitReply, readKvBeginWaitReply),
 };

@@ -1268,6 +1268,7 @@ export const queueTake: Operation<QueueTakeRequest, QueueTakeReply> = {
   readOnly: false,
   subject: (request) => request.selector,
   check: (text) => void parseSelector(queueRoutes, text),
+  needs: () => Capability.jobs,
   request: /* @__PURE__ */ codec(writeQueueTakeRequest, readQueueTakeRequest),
   reply: /* @__PURE__ */ codec(writeQueueTakeReply, readQueueTakeReply),
 };
@@ -1285,6 +1286,7 @@ export const queueKeep: Operation<QueueKeepRequest, QueueKeepReply> = {
   readOnly: false,
   subject: (request) => request.route,
   check: (text) => void parseRoute(queueRoutes, text),
+  needs: () => Capability.jobs,
   request: /* @__PURE__ */ codec(writeQueueKeepRequest, readQueueKeepRequest),
   reply: /* @__PURE__ */ codec(writeQueueKeepReply, readQueueKeepReply),
 };
@@ -1301,6 +1303,7 @@ export const queueSettle: Operation<QueueSettleRequest, QueueSettleReply> = {
   readOnly: false,
   subject: (request) => request.route,
   check: (text) => void parseRoute(queueRoutes, text),
+  needs: () => Capability.jobs,
   request: /* @__PURE__ */ codec(writeQueueSettleRequest, readQueueSettleRequest),
   reply: /* @__PURE__ */ codec(writeQueueSettleReply, readQueueSettleReply),
 };

@@ -72,7 +72,8 @@ export interface QueueEntry<Payload = Uint8Array | string> {
   readonly expiresAfterMs?: number;
 }
 
-function encodeQueueEntry(v: QueueEntry): WireQueueEntry {
+/** @internal */
+export function encodeQueueEntry(v: QueueEntry): WireQueueEntry {
   return {
     body: copyOf(v.body, 'body'),
     delay: v.delayMs === undefined ? undefined : unlessZero(BigInt(encodeSeconds('delayMs', v.delayMs, queueDelaySecsMax))),

@@ -40,7 +40,8 @@ export interface ScheduleEntry<Payload = Uint8Array | string> {
   readonly single?: boolean;
 }
 
-function encodeScheduleEntry(v: ScheduleEntry, operation: OperationName): WireScheduleEntry {
+/** @internal */
+export function encodeScheduleEntry(v: ScheduleEntry, operation: OperationName): WireScheduleEntry {
   return checked(operation, v.route, () => ({
     route: encodeRoute(parseRoute, scheduleRoutes, v.route),
     cron: v.cron,

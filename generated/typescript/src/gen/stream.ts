@@ -1659,6 +1659,7 @@ export const streamAppendBatch: Operation<StreamAppendBatchRequest, StreamAppend
   readOnly: false,
   subject: (request) => request.route,
   check: (text) => void parseRoute(streamRoutes, text),
+  needs: () => Capability.oneRequest,
   request: /* @__PURE__ */ codec(writeStreamAppendBatchRequest, readStreamAppendBatchRequest),
   reply: /* @__PURE__ */ codec(writeStreamAppendBatchReply, readStreamAppendBatchReply),
 };
@@ -1677,6 +1678,7 @@ export const streamFetch: Operation<StreamFetchRequest, StreamFetchReply> = {
   readOnly: true,
   subject: (request) => request.selector,
   check: (text) => void parseSelector(streamRoutes, text),
+  needs: () => Capability.oneRequest,
   request: /* @__PURE__ */ codec(writeStreamFetchRequest, readStreamFetchRequest),
   reply: /* @__PURE__ */ codec(writeStreamFetchReply, readStreamFetchReply),
 };
@@ -1712,6 +1714,7 @@ export const streamBeginWait: Operation<StreamBeginWaitRequest, StreamBeginWaitR
   readOnly: false,
   subject: (request) => request.route,
   check: (text) => void parseRoute(streamRoutes, text),
+  needs: () => Capability.oneRequest,
   request: /* @__PURE__ */ codec(writeStreamBeginWaitRequest, readStreamBeginWaitRequest),
   reply: /* @__PURE__ */ codec(writeStreamBeginWaitReply, readStreamBeginWaitReply),
 };

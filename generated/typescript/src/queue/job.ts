@@ -72,6 +72,7 @@ export class Job implements Handling {
   #expired = false; // the reservation's deadline has passed, or no longer matters
   #closed = false;
   #settledBy: 'handler' | 'consumer' | undefined;
+  #commit: Promise<unknown> | undefined; // in flight; it never rejects
 
   constructor(shop: Workshop, { session, message, reservedAt }: Reserved, now: number) {
     this.startedAt = now;
@@ -90,6 +91,7 @@ export class Job implements Handling {
       const result = this.#call();
       this.look(this.startedAt);
       await result;
+      if (this.#commit !== undefined) await this.#commit; // a completion that overtook it would make it fail
       if (this.#settledBy !== 'handler') this.#send(QueueOutcome.complete);
     } catch (error) {
       if (this.#state === 'running') this.#fail(error, reasonOf(error));
@@ -146,11 +148,27 @@ export class Job implements Handling {
   }
 
   async settle(settlement: QueueSettlement): Promise<void> {
-    if (this.#settledBy !== undefined) throw reservationEnded();
+    if (this.#settledBy !== undefined || this.#commit !== undefined) throw reservationEnded();
+    this.#settleByHandler();
+    await this.#shop.settler.settle(this.#session, this.#message.route, settlement);
+  }
+
+  async commit<T>(apply: (settled: () => void) => Promise<T>): Promise<T> {
+    if (this.#settledBy !== undefined || this.#commit !== undefined) throw reservationEnded();
+    const ended = (): void => {
+      this.#commit = undefined;
+      this.#keeper.committing = false;
+    };
+    this.#keeper.committing = true;
+    const result = apply(() => this.#settleByHandler());
+    this.#commit = result.then(ended, ended);
+    return await result;
+  }
+
+  #settleByHandler(): void {
     this.#settledBy = 'handler';
     this.#expired = true; // the rest of the handler needs no reservation
     this.#keeper.stop();
-    await this.#shop.settler.settle(this.#session, this.#message.route, settlement);
   }
 
   /** Cancels the handler if its time limit or its reservation is over. */

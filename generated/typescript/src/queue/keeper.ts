@@ -21,6 +21,8 @@ export class Keeper {
   deadline: number;
   /** When the next KEEP is due. */
   dueAt: number;
+  /** Whether a commit that completes the message is in flight, which may be why a KEEP is rejected. */
+  committing = false;
   readonly #message: QueueMessage;
   readonly #reservationMs: number;
   #session: Session; // of the TAKE, then of the latest KEEP
@@ -72,8 +74,9 @@ export class Keeper {
       this.#schedule(number, sentAt + Math.min(grantedMs, this.#reservationMs) / renewFraction);
     } catch (error) {
       if (this.#stopped || isUnsent(error) || session.over !== undefined) return;
-      reportRequest(client, route, error);
-      if (!isTransient(error)) this.deadline = past;
+      // If the commit fails, the next KEEP is rejected too.
+      if (!this.committing) reportRequest(client, route, error);
+      if (!this.committing && !isTransient(error)) this.deadline = past;
       this.#schedule(number, client.clock.now() + client.delay(retryBackoff, this.#failures));
       this.#failures++;
     }

@@ -7,17 +7,12 @@ import { codeOf, violation } from '../failures.js';
 import { queueWaitSecsMax } from '../gen/bounds.js';
 import type { OperationName } from '../gen/names.js';
 import { type QueueDelivery, queueReadBody, queueTake } from '../gen/queue.js';
-import { Capability } from '../gen/session.js';
 import type { Follow, Session } from '../session.js';
 import { QueueMessage, reservationOf, secondMs, type Wanted } from './message.js';
 import { releaseUnseen } from './settle.js';
 
 /** TAKE under the name that errors and spans have for it. */
-export const queueReceive: typeof queueTake = {
-  ...queueTake,
-  name: 'queue.receive' satisfies OperationName,
-  needs: () => Capability.jobs,
-};
+export const queueReceive: typeof queueTake = { ...queueTake, name: 'queue.receive' satisfies OperationName };
 
 /** How long one TAKE can wait. */
 export const longestWaitMs: number = queueWaitSecsMax * secondMs;

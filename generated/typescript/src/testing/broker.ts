@@ -37,7 +37,10 @@ const capabilities =
   Capability.lifecycle |
   Capability.liveInventory |
   Capability.rpcCancellation |
-  Capability.jobs; // not served: it lets `receive` and `consume` get the same error as other queue operations
+  // Not served: they let all operations of the durable domains get the same error.
+  Capability.jobs |
+  Capability.oneRequest |
+  Capability.commits;
 
 /**
  * A broker in memory for tests of programs. It serves leases, notices and calls as the real one does, but

@@ -1,5 +1,7 @@
-import type { CallOptions } from '../client.js';
+import { type CallOptions, checkCommit } from '../client.js';
 import { orAbort } from '../clock.js';
+import type { Commit } from '../commit.js';
+import { FitzError } from '../error.js';
 import { codeOf, invalid, named } from '../failures.js';
 import { queueReservationSecsMax, queueRetryDelayMsMax } from '../gen/bounds.js';
 import { queueReservationMs } from '../gen/defaults.js';
@@ -47,6 +49,8 @@ export interface RetryOptions extends CallOptions {
 export interface Handling {
   /** Delivers an outcome that the handler chose, and returns once it is durable. */
   settle(settlement: QueueSettlement): Promise<void>;
+  /** Runs a commit that completes the message. `apply` calls `settled` when the message is known to be gone. */
+  commit<T>(apply: (settled: () => void) => Promise<T>): Promise<T>;
 }
 
 const noHeaders: Readonly<Record<string, string>> = Object.freeze({});
@@ -75,6 +79,7 @@ export class QueueMessage {
   readonly #delivery: QueueDelivery;
   #handling: Handling | undefined;
   #settled = false;
+  #committing = false;
 
   /** @internal */
   constructor(session: Session, route: string, delivery: QueueDelivery, body: Uint8Array) {
@@ -141,6 +146,46 @@ export class QueueMessage {
     return this.#settle(signal, () => settlementOf(this.#delivery, QueueOutcome.snooze, '', delayOf(delayMs)));
   }
 
+  /**
+   * Applies a commit and completes the message, all or nothing, and returns the results of the commit's parts. The
+   * commit may be empty, and is not changed. Only one delivery of a message can succeed, in whatever session: the others
+   * reject with `queue.message_not_found`, so the commit takes effect once.
+   *
+   * A success, or that error, is the delivery's outcome and replaces a handler's own result. After any other error the
+   * delivery has no outcome yet, and the commit can be tried again.
+   */
+  async commit(commit: Commit, { signal }: CallOptions = {}): Promise<bigint[]> {
+    const { size } = checkCommit(commit);
+    const last = { kind: 'complete', route: this.route, messageId: this.id, sentAt: this.#delivery.sentAt } as const;
+    const apply = async (settled: () => void): Promise<bigint[]> => {
+      try {
+        const results = await commit.applyIn(this.#session.client, signal, last);
+        settled();
+        return results.slice(0, size);
+      } catch (error) {
+        if (error instanceof FitzError && error.part === size && error.code === 'queue.message_not_found') settled();
+        throw error;
+      }
+    };
+    try {
+      return await (this.#handling?.commit(apply) ?? this.#commitReceived(apply));
+    } catch (error) {
+      throw error === signal?.reason ? error : named('commit', this.route, error);
+    }
+  }
+
+  async #commitReceived<T>(apply: (settled: () => void) => Promise<T>): Promise<T> {
+    if (this.#settled || this.#committing) throw reservationEnded();
+    this.#committing = true;
+    try {
+      return await apply(() => {
+        this.#settled = true;
+      });
+    } finally {
+      this.#committing = false;
+    }
+  }
+
   get #key(): { route: string; messageId: bigint; token: bigint } {
     return { route: this.route, messageId: this.id, token: this.#delivery.token };
   }
@@ -157,7 +202,7 @@ export class QueueMessage {
   }
 
   async #settleReceived(settlement: QueueSettlement, signal: AbortSignal | undefined): Promise<void> {
-    if (this.#settled) throw reservationEnded();
+    if (this.#settled || this.#committing) throw reservationEnded();
     this.#settled = true;
     try {
       await this.#session.client.operation(queueSettle, this.route, async () => {

@@ -2,6 +2,7 @@
 
 import type { Client } from '../client.js';
 import { FitzError } from '../error.js';
+import { printable, quote } from '../log.js';
 import type { QueueMessage } from './message.js';
 
 /** How many errors of a chain of causes are logged. A chain can be a cycle. */
@@ -46,13 +47,4 @@ function framesOf({ stack, message }: Error): string[] {
   const head = typeof message === 'string' ? stack.indexOf(`${message}\n`) : -1;
   const frames = head < 0 ? stack : stack.slice(head + message.length);
   return frames.split('\n').filter((line) => line.trim() !== '');
-}
-
-function quote(text: string): string {
-  return printable(JSON.stringify(text));
-}
-
-/** Escapes whatever could begin a line or control a terminal. */
-function printable(text: string): string {
-  return text.replace(/[\p{Cc}\p{Zl}\p{Zp}]/gu, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }

@@ -103,7 +103,7 @@ export class RpcWorker implements AsyncDisposable {
    * the handlers go on until `close`.
    */
   drain({ signal }: CallOptions = {}): Promise<void> {
-    const confirmed = this.#drain().then(() => this.#client.window?.confirm('sent')); // the process may end now
+    const confirmed = this.#drain().then(() => this.#client.window?.confirm('told')); // the process may end now
     return orAbort(confirmed, signal);
   }
 

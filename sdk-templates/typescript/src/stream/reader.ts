@@ -1,25 +1,23 @@
 import type { CallOptions, Client } from '../client.js';
 import { codec } from '../codec.js';
-import { persist, readOnHints } from '../durable/requests.js';
+import { persist } from '../durable/requests.js';
 import { type Emit, Sequence } from '../durable/sequence.js';
-import { checkSubject, invalid, named, violation } from '../failures.js';
-import { streamReadItemsMax } from '../gen/bounds.js';
-import { streamRoutes } from '../gen/routes.js';
+import { checkSubject, codeOf, invalid, named, subscriptionLost, violation } from '../failures.js';
+import { streamFetchWaitMsMax, streamReadItemsMax } from '../gen/bounds.js';
+import type { OperationName } from '../gen/names.js';
 import {
   readStreamConditions,
   type StreamCondition,
+  type StreamFetchRequest,
   type StreamGlobalEntry,
-  type StreamGlobalPage,
-  type StreamReadRequest,
-  streamFeed,
-  streamNotify,
-  streamRead,
-  streamReadGlobal,
+  streamFetch,
+  streamLocate,
   writeStreamConditions,
 } from '../gen/stream.js';
-import { ask, checked } from '../method.js';
-import { notices } from '../notice/subscription.js';
+import { ask, bigintOf, checked, encodeInstant, optionalBigint } from '../method.js';
 import { checkNumber } from '../options.js';
+import type { Follow } from '../session.js';
+import { Removals } from './removals.js';
 
 /** A record that was read. */
 export interface StreamRecord {
@@ -44,6 +42,20 @@ export interface StreamRecord {
 export interface ReadOptions extends CallOptions {
   /** A position of the same selector; for one log, the offset of the first record. */
   readonly from?: bigint | undefined;
+  /** Starts after the last record that exists when the first loop begins. It excludes `from` and `since`. */
+  readonly fromEnd?: boolean | undefined;
+  /** Starts at the first record that was stored at or after this time. It excludes `from` and `fromEnd`. */
+  readonly since?: Date | undefined;
+  /**
+   * The reader's `dataId` that was stored with `from`. Reading fails with `stream.log_replaced` if the broker's data was
+   * restored or replaced since. The default, which zero also selects, trusts `from`.
+   */
+  readonly dataId?: bigint | undefined;
+  /**
+   * Fails with `stream.records_removed` at records that retention or a delete has removed. By default the reader passes
+   * over them, and reports that as the event `fitz.stream.records_removed`, or without an `event` hook as a warning.
+   */
+  readonly failOnRemoved?: boolean | undefined;
   /** The type is one of these. An empty list is no condition. */
   readonly types?: readonly string[] | undefined;
   /** The type is none of these. */
@@ -55,12 +67,7 @@ export interface ReadOptions extends CallOptions {
 }
 
 /** The offsets by which a selector is read, by the number of its segments in front of the first wildcard. */
-const axes = [
-  { offset: 'globalOffset', last: 'lastGlobal' },
-  { offset: 'realmOffset', last: 'lastRealm' },
-  { offset: 'areaOffset', last: 'lastArea' },
-  { offset: 'resourceOffset', last: 'lastResource' },
-] as const;
+const axes = ['globalOffset', 'realmOffset', 'areaOffset', 'resourceOffset'] as const;
 
 type Axis = (typeof axes)[number];
 
@@ -77,7 +84,7 @@ export function recordOf(selector: string, route: string, entry: StreamGlobalEnt
     areaOffset: entry.areaOffset ?? 0n,
     realmOffset: entry.realmOffset ?? 0n,
     globalOffset: entry.globalOffset,
-    position: (entry[axisOf(selector).offset] ?? 0n) + 1n,
+    position: (entry[axisOf(selector)] ?? 0n) + 1n,
     body: entry.body,
     metadata: entry.metadata ?? new Uint8Array(),
     createdAt: new Date(Number(entry.createdAt)),
@@ -97,12 +104,21 @@ function filterOf({ types = [], exceptTypes = [], typePrefix = '' }: ReadOptions
   }
 }
 
-const hints = { feed: streamFeed, decoders: notices(streamNotify, streamRoutes) };
+/** FETCH under the name that errors and spans have for it. */
+const fetchPage: typeof streamFetch = { ...streamFetch, name: 'stream.read' satisfies OperationName };
 
-/** A page of any scope. */
-interface Page extends Pick<StreamGlobalPage, 'hasMore' | 'fingerprint' | 'watermark'> {
+/** How a follower's FETCH is sent. There is no second reply, but it is cancelled like a request that has one. */
+const waiting: Follow = { waitMs: streamFetchWaitMsMax, parked: true, queued: () => false };
+
+/** What all FETCH requests of one loop share. */
+type Query = Omit<StreamFetchRequest, 'position' | 'until' | 'dataId' | 'knownEnd'>;
+
+/** The reply to a FETCH. */
+interface Page {
   readonly records: readonly StreamRecord[];
-  /** The position behind it. */
+  /** The position after it. */
+  readonly next: bigint;
+  /** The position at which a read ends. */
   readonly end: bigint;
 }
 
@@ -112,7 +128,11 @@ export class StreamReader implements AsyncIterable<StreamRecord> {
   readonly #selector: string;
   readonly #options: ReadOptions;
   readonly #follow: boolean;
+  readonly #removals: Removals;
   #position: bigint;
+  #located: boolean; // whether the position is where to read
+  #dataId: bigint | undefined;
+  #knownEnd: bigint;
 
   /** @internal */
   constructor(client: Client, selector: string, options: ReadOptions, follow: boolean) {
@@ -120,73 +140,108 @@ export class StreamReader implements AsyncIterable<StreamRecord> {
     this.#selector = selector;
     this.#options = { ...options };
     this.#follow = follow;
+    this.#removals = new Removals(client, selector);
     this.#position = options.from ?? 0n;
+    this.#located = !options.fromEnd && options.since === undefined;
+    this.#dataId = options.dataId || undefined;
+    this.#knownEnd = this.#dataId === undefined ? 0n : this.#position;
   }
 
   /**
    * Where the reader goes on: behind the last record that it has yielded, and behind what it has passed over since. It
-   * stays valid for ever as `from` of the same selector.
+   * stays valid as `from` of the same selector until the broker's data is restored.
    */
   get position(): bigint {
     return this.#position;
   }
 
+  /** The identity of the data that `position` belongs to. Store the two together. It is undefined until it is known. */
+  get dataId(): bigint | undefined {
+    return this.#dataId;
+  }
+
   [Symbol.asyncIterator](): AsyncIterableIterator<StreamRecord> {
     const selector = this.#selector;
     return new Sequence(this.#options.signal, async (emit, signal) => {
-      const request = checked('stream.read', selector, () => this.#request());
-      const read = (): Promise<boolean> => this.#read(request, emit, signal);
-      await (this.#follow ? readOnHints(this.#client, hints, selector, signal, read) : read());
+      const query = checked('stream.read', selector, () => this.#query());
+      const subscribed = this.#follow && this.#client.closed === undefined;
+      try {
+        if (!this.#located) await this.#attempt(signal, () => this.#locate(signal));
+        await this.#read(query, emit, signal);
+      } catch (error) {
+        if (!subscribed || codeOf(error) !== 'conn.closed' || error === signal.reason) throw error;
+        throw subscriptionLost(selector, 'client_closed', 0, error); // as every subscription ends
+      } finally {
+        this.#removals.flush();
+      }
     });
   }
 
-  #request(): StreamReadRequest {
-    const { pageSize = 0 } = this.#options;
-    const fromOffset = this.#position;
-    checkSubject(streamRead, this.#selector);
-    if (typeof fromOffset !== 'bigint') throw invalid('from must be a bigint');
-    const limit = BigInt(checkNumber('pageSize', pageSize, 0, streamReadItemsMax) || streamReadItemsMax);
-    return { selector: this.#selector, fromOffset, limit, filter: filterOf(this.#options) };
+  #query(): Query {
+    const { pageSize = 0, from, fromEnd, since, dataId, failOnRemoved } = this.#options;
+    checkSubject(streamFetch, this.#selector);
+    optionalBigint('dataId', dataId);
+    if (since !== undefined) encodeInstant('since', since);
+    if ([bigintOf('from', from ?? 0n), fromEnd, since].filter(Boolean).length > 1) {
+      throw invalid('only one of from, fromEnd and since may be set');
+    }
+    return {
+      selector: this.#selector,
+      limit: checkNumber('pageSize', pageSize, 0, streamReadItemsMax) || streamReadItemsMax,
+      filter: filterOf(this.#options),
+      wait: this.#follow ? streamFetchWaitMsMax : 0,
+      failOnRemoved: Boolean(failOnRemoved),
+    };
   }
 
-  /** Emits the records of all pages that there are (S-61). False: the reader has left. */
-  async #read(request: StreamReadRequest, emit: Emit<StreamRecord>, signal: AbortSignal): Promise<boolean> {
-    for (let page: Page | undefined; page?.hasMore ?? true; ) {
-      const next = {
-        ...request,
-        fromOffset: this.#position,
-        fingerprint: page?.fingerprint,
-        watermark: page?.watermark,
-      };
-      const fetch = (): Promise<Page> => this.#fetch(next, signal);
-      page = await (this.#follow ? persist(this.#client, signal, fetch) : fetch());
-      for (const record of page.records) {
+  /** Makes a request. A follower retries it after every transient error (S-62). */
+  #attempt<T>(signal: AbortSignal, request: () => Promise<T>): Promise<T> {
+    return this.#follow ? persist(this.#client, signal, request) : request();
+  }
+
+  /** Asks for the position of the end, or of a time (S-63). */
+  async #locate(signal: AbortSignal): Promise<void> {
+    const selector = this.#selector;
+    const { since } = this.#options;
+    const request = () => ({ selector, since: since && encodeInstant('since', since) });
+    const { position, dataId } = await ask(this.#client, streamLocate, selector, request, signal);
+    this.#position = position;
+    this.#dataId ??= dataId;
+    this.#located = true;
+  }
+
+  /** Emits the records of page after page, until the end or until the loop is left (S-61). */
+  async #read(query: Query, emit: Emit<StreamRecord>, signal: AbortSignal): Promise<void> {
+    const oneMoment = !this.#follow && axisOf(query.selector) === 'globalOffset';
+    for (let until: bigint | undefined; ; ) {
+      const { records, next, end } = await this.#attempt(signal, () => this.#fetch(query, until, signal));
+      for (const record of records) {
         signal.throwIfAborted(); // a record that is not handed out must not move the position
         this.#position = record.position;
-        if (!(await emit(record))) return false;
+        if (!(await emit(record))) return;
       }
-      this.#position = page.end;
+      this.#position = next;
+      if (!this.#follow && next >= end) return;
+      if (oneMoment) until = end;
     }
-    return true;
   }
 
-  /** Asks for one page, and checks that it leads on. */
-  async #fetch(request: StreamReadRequest, signal: AbortSignal): Promise<Page> {
-    const { selector, fromOffset } = request;
-    const axis = axisOf(selector);
-    const op: typeof streamReadGlobal = axis.last === 'lastGlobal' ? streamReadGlobal : streamRead;
-    const { page } = await ask(this.#client, op, selector, () => request, signal);
-    const records = page.items.flatMap(({ concreteRoute, content }) =>
-      content.kind === 'stored' ? [recordOf(selector, concreteRoute, content.entry)] : [],
-    );
-    // The offset in one log is always there, and of an empty log it is 0 (S-22).
-    const last = axis.last === 'lastResource' && page.items.length === 0 && !page.hasMore ? undefined : page[axis.last];
-    const ordered = records.every(({ position }, i) => position > (records[i - 1]?.position ?? fromOffset));
-    const reached = records.at(-1)?.position ?? fromOffset;
-    const end = last === undefined ? reached : last + 1n;
-    if (!ordered || end < reached || (page.hasMore && end === fromOffset)) {
+  /** Reads the page at the position, and checks that it leads on. */
+  async #fetch(query: Query, until: bigint | undefined, signal: AbortSignal): Promise<Page> {
+    const [client, selector, position] = [this.#client, this.#selector, this.#position];
+    const request = { ...query, position, until, dataId: this.#dataId, knownEnd: this.#knownEnd };
+    const more = this.#follow ? waiting : undefined;
+    const reply = await client.operation(fetchPage, selector, () => client.exchange(fetchPage, request, signal, more));
+    const { next } = reply;
+    const end = until !== undefined && until < reply.end ? until : reply.end;
+    const records = reply.records.map((record) => recordOf(selector, record.concreteRoute, record));
+    const ordered = records.every((record, i) => record.position > (records[i - 1]?.position ?? position));
+    if (!ordered || next < (records.at(-1)?.position ?? position) || (next === position && next < end)) {
       throw named('stream.read', selector, violation('the page cursor does not advance'));
     }
-    return { ...page, records, end };
+    this.#dataId ??= reply.dataId;
+    if (reply.end > this.#knownEnd) this.#knownEnd = reply.end;
+    this.#removals.add(Number(reply.removed));
+    return { records, next, end };
   }
 }

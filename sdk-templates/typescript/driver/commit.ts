@@ -1,0 +1,39 @@
+import { Commit } from '@fitzwire/client/commit';
+import { type Arguments, argumentsOf, big, bodyOf, given, unhex } from './arguments.js';
+import { type Commands, Failure } from './driver.js';
+import { messageOf } from './queue.js';
+import { entryOf } from './stream.js';
+
+export const commitCommands: Commands = {
+  'commit.apply': async (call) => {
+    const { parts = [], lease, fence, message } = call.args;
+    const commit = new Commit();
+    for (const part of parts) add(commit, argumentsOf(part));
+    if (lease !== undefined) commit.fence(call.handle('lease', lease));
+    if (fence !== undefined) {
+      const { route = '', fencingToken = 0, lifetime = '' } = argumentsOf(fence);
+      commit.fenceToken(route, BigInt(fencingToken), lifetime);
+    }
+    return { results: await (message === undefined ? call.handle('client') : messageOf(call)).commit(commit, call) };
+  },
+};
+
+function add(commit: Commit, part: Arguments): Commit {
+  const { kind, route = '', ttlMs, delayMs, headers, maxAttempts, expiresAfterMs } = part;
+  const [key, body, ifVersion] = [unhex(part.key), bodyOf(part), big(part.ifVersion)];
+  switch (kind) {
+    case 'put':
+      return commit.put(route, key, body, { ttlMs, ifVersion });
+    case 'insert':
+      return commit.insert(route, key, body, { ttlMs });
+    case 'delete':
+      return commit.delete(route, key, { ifVersion });
+    case 'check':
+      return commit.check(route, key, BigInt(part.version ?? 0));
+    case 'append':
+      return commit.append(route, entryOf(part), { expectedOffset: big(part.expectedOffset) });
+    case 'send':
+      return commit.send(route, { body, ...given({ delayMs, headers, maxAttempts, expiresAfterMs }) });
+  }
+  throw new Failure(`there is no such kind of part: ${kind}`);
+}

@@ -1,0 +1,93 @@
+// A client whose requests to the durable domains are answered by the test.
+import assert from 'node:assert/strict';
+import type { TestContext } from 'node:test';
+import { type ConnectOptions, connect, type Dial } from '@fitzwire/client';
+import { ManualClock, TestBroker } from '@fitzwire/client/testing';
+import { concat, encodeRecord, splitRecords } from '../src/codec.js';
+import { coded } from '../src/failures.js';
+import { recordsPerFrameMax } from '../src/gen/bounds.js';
+import type { ErrorCode } from '../src/gen/errors.js';
+import { kvBegin, kvBeginWait, kvCommit, kvGet, kvPut, kvRollback, kvSubscribe, kvUnsubscribe } from '../src/gen/kv.js';
+import { queueSettle } from '../src/gen/queue.js';
+import { Capability, correlate, correlated, parked, serverHello } from '../src/gen/session.js';
+import type { StreamFetchReply } from '../src/gen/stream.js';
+import type { Operation } from '../src/operation.js';
+
+const empty = new Uint8Array();
+
+/** What a test can do later with a request that it has not answered. */
+export interface Unanswered<A> {
+  reply(answer: A | ErrorCode): void;
+  park(): void;
+}
+
+/** A client of the broker in memory, in front of which the test answers the requests of the durable domains. */
+export async function world(t: TestContext, options: ConnectOptions = {}) {
+  const clock = new ManualClock();
+  const broker = new TestBroker({ clock });
+  const sent: string[] = [];
+  const answers = new Map<number, (request: Uint8Array, label: Uint8Array, send: (m: Uint8Array) => void) => void>();
+  /** Answers with a success, a refusal, or not at once. */
+  const on = <Q, A extends object>(
+    op: Operation<Q, A>,
+    answer: (request: Q, later: Unanswered<A>) => A | ErrorCode | undefined,
+  ): void => {
+    answers.set(op.type, (request, label, send) => {
+      sent.push(op.name);
+      const reply = (result: A | ErrorCode): void => {
+        const value = typeof result === 'string' ? coded(result, '') : op.reply.encode(result);
+        send(concat([encodeRecord(correlated.type, label), encodeRecord(op.type, value)]));
+      };
+      const result = answer(op.request.decode(request), { reply, park: () => send(encodeRecord(parked.type, label)) });
+      if (result !== undefined) reply(result);
+    });
+  };
+  const dial: Dial = async (address, receiver, dialling) => {
+    const received = (message: Uint8Array): void => {
+      const [first] = splitRecords(message, recordsPerFrameMax);
+      if (first?.type !== serverHello.type) return receiver.received(message);
+      const hello = serverHello.decode(first.value);
+      const capabilities = hello.capabilities | Capability.kvScanExclusive;
+      receiver.received(encodeRecord(first.type, serverHello.encode({ ...hello, capabilities })));
+    };
+    const transport = await broker.dial(address, { received, closed: (cause) => receiver.closed(cause) }, dialling);
+    const send = (message: Uint8Array): void => {
+      const [label, request] = splitRecords(message, recordsPerFrameMax);
+      if (label?.type !== correlate.type || !request || !answers.has(request.type)) return transport.send([message]);
+      answers.get(request.type)?.(request.value, label.value, (reply) =>
+        queueMicrotask(() => receiver.received(reply)),
+      );
+    };
+    return { ...transport, send: (messages) => messages.forEach(send) };
+  };
+  on(kvBegin, () => ({ tx: 1n }));
+  on(kvBeginWait, () => ({ tx: 1n }));
+  for (const op of [kvCommit, kvRollback]) on(op, () => ({}));
+  on(kvPut, () => ({}));
+  on(kvGet, () => ({}));
+  on(kvSubscribe, () => ({ subscriptionId: 1n }));
+  on(kvUnsubscribe, () => ({}));
+  on(queueSettle, () => ({ stale: [] }));
+  const client = await connect(broker.url, { dial, clock, ...options });
+  t.after(async () => {
+    await client.drain(); // which never ends while a transaction is counted
+    assert.equal(clock.pending, 0);
+  });
+  return { clock, client, on, sent };
+}
+
+/** The reply to a TAKE with so many messages. */
+export function reserved(count: number) {
+  const delivery = { token: 1n, attempt: 1, sentAt: 0n, body: empty };
+  return {
+    waited: 0n,
+    deliveries: Array.from({ length: count }, (_, i) => ({ ...delivery, messageId: BigInt(i + 1) })),
+  };
+}
+
+/** The reply to a FETCH with the last record of a log, after so many removed ones. */
+export function page(concreteRoute: string, offset: bigint, removed = 0n): StreamFetchReply {
+  const offsets = { resourceOffset: offset, areaOffset: offset, realmOffset: offset };
+  const records = [{ concreteRoute, ...offsets, createdAt: 0n, body: empty, metadata: empty }];
+  return { dataId: 7n, next: offset + 1n, end: offset + 1n, removed, records };
+}
