@@ -32,6 +32,9 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 	add("errors.ts", (*file).errors)
 	add("messages.ts", (*file).messages)
 	for _, d := range p.ClientDomains() {
+		if d.Scheme == "" && len(d.Methods()) == 0 {
+			continue // a domain without routes, such as commit, has no client of its own
+		}
 		add(d.Name+"_methods.ts", func(f *file) error { return f.methods(d) })
 	}
 	add("calls.ts", (*file).calls)
