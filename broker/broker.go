@@ -218,9 +218,9 @@ func (b *Broker) assemble() error {
 	b.notice = notice.New(limits, b.clock, metrics.NewNotice(b.observed.registry))
 	b.rpc = rpc.New(limits, b.families(), b.clock, metrics.NewRPC(b.observed.registry))
 	b.assembleDurable(tokenSeed)
-	b.domains = domain.List{b.kv, b.notice, b.rpc, b.stream, b.schedule, b.lease, b.queue}
+	b.domains = domain.List{b.kv, b.notice, b.rpc, b.stream, b.schedule, b.lease, b.queue, b.commit}
 	options.Domains = domains{dispatch.New(limits, dispatch.Handlers{
-		KV: b.kv, Notice: b.notice, RPC: b.rpc, Stream: b.stream, Schedule: b.schedule, Lease: b.lease, Queue: b.queue}), b.domains}
+		KV: b.kv, Notice: b.notice, RPC: b.rpc, Stream: b.stream, Schedule: b.schedule, Lease: b.lease, Queue: b.queue, Commit: b.commit}), b.domains}
 	b.slots = transport.NewSlots(b.connections)
 	b.slots.Addresses = transport.NewAddresses(limits.ConnectionsPerAddressMax, b.observed.broker.AddressRefusalsTotal.Inc)
 	b.adminSlots = transport.NewSlots(bounds.AdminConnectionsMax)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 
+	"github.com/fitzwire/fitz/broker/commit"
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/kv"
@@ -28,6 +29,7 @@ type durable struct {
 	queue    *queue.Domain
 	stream   *stream.Domain
 	schedule *schedule.Domain
+	commit   *commit.Domain
 }
 
 // assembleDurable makes domains that refuse every request until openStore has succeeded.
@@ -41,6 +43,7 @@ func (b *Broker) assembleDurable(tokenSeed [32]byte) {
 	b.queue = queue.New(env, metrics.NewQueue(registry), tokenSeed)
 	b.stream = stream.New(env, metrics.NewStream(registry), c.StreamRetention, c.StreamErrorForm)
 	b.schedule = schedule.New(env, metrics.NewSchedule(registry), b.queue)
+	b.commit = commit.New(env, metrics.NewCommit(registry), commit.Domains{KV: b.kv, Stream: b.stream, Queue: b.queue, Lease: b.lease})
 }
 
 func (d *durable) open(e store.Engine) error {

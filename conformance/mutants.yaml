@@ -2529,9 +2529,9 @@
   edits:
   - file: broker/kv/family.go
     find: |-
-      writer != nil && !t.readOnly
+      case k == nil || k.writer == nil:
     put: |-
-      writer != nil && !t.readOnly && !fault("kv.two-writers")
+      case k == nil || k.writer == nil || fault("kv.two-writers"):
 
 - id: kv.reader-sees-later
   side: broker
@@ -2541,10 +2541,10 @@
   edits:
   - file: broker/kv/family.go
     find: |-
-      t.committed = t.snapshot.Reader
+      t.committed.reader = t.snapshot.Reader
     put: |-
-      t.committed = t.snapshot.Reader
-      if fault("kv.reader-sees-later") { t.committed = f.Store.Reader }
+      t.committed.reader = t.snapshot.Reader
+      if fault("kv.reader-sees-later") { t.committed = f.rows }
 
 - id: kv.foreign-transaction
   side: broker
@@ -2579,9 +2579,9 @@
   edits:
   - file: broker/kv/transaction.go
     find: |-
-      batch.DeleteRange([]byte(low), []byte(high))
+      t.committed.change(&batch, store.Op{Verb: store.DeleteRange, Key: []byte(low), Value: []byte(high)})
     put: |-
-      if !fault("kv.range-undone") { batch.DeleteRange([]byte(low), []byte(high)) }
+      if !fault("kv.range-undone") { t.committed.change(&batch, store.Op{Verb: store.DeleteRange, Key: []byte(low), Value: []byte(high)}) }
 
 - id: kv.sync-buffered
   side: broker
@@ -2603,10 +2603,10 @@
   edits:
   - file: broker/kv/transaction.go
     find: |-
-      return store.KVPairs.Key(t.family.Number, t.route.Path(), key)
+      return store.KVRows.Key(t.family.Number, t.route.Path(), key)
     put: |-
-      if fault("kv.one-keyspace") { return store.KVPairs.Key(1, t.route.Path(), key) }
-      return store.KVPairs.Key(t.family.Number, t.route.Path(), key)
+      if fault("kv.one-keyspace") { return store.KVRows.Key(1, t.route.Path(), key) }
+      return store.KVRows.Key(t.family.Number, t.route.Path(), key)
 
 - id: queue.any-token
   side: broker

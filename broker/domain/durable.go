@@ -1,6 +1,7 @@
 package domain
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -46,6 +47,7 @@ func NewEnv(limits *bounds.Limits, c clock.Clock, s *store.Store, log *slog.Logg
 // Traits are what distinguishes those domains in the code that they share.
 type Traits struct {
 	Notify                 wire.MessageType
+	Request                wire.MessageType        // any one, in a domain without subscriptions
 	Subscribed             func(id uint64) Message // the reply of SUBSCRIBE
 	Cap, NotAccepted, Lost wire.Code
 	Occupied               wire.Code // for a writer whose wait ends before its turn
@@ -110,11 +112,14 @@ type Shared struct {
 
 // NewDurable returns a domain without families. newFamily leaves the Base of a family empty.
 func NewDurable[F DurableFamily](env Env, t Traits, newFamily func() F) *Durable[F] {
-	number := t.Notify.DomainNumber()
+	number := cmp.Or(t.Notify, t.Request).DomainNumber()
 	d := &Durable[F]{Shared: &Shared{Env: env, traits: t, common: Feed{
-		Domain: number, Cap: t.Cap, NotAccepted: t.NotAccepted, Limits: env.Limits, Kinds: NewKinds(t.Subscriptions), Dropped: t.Dropped, Ended: t.Ended,
+		Domain: number, Cap: t.Cap, NotAccepted: t.NotAccepted, Limits: env.Limits, Dropped: t.Dropped, Ended: t.Ended,
 		Requests: NewRequests(number, t.RequestsTotal, t.FailuresTotal, t.Latency),
 	}}}
+	if t.Subscriptions != nil {
+		d.common.Kinds = NewKinds(t.Subscriptions)
+	}
 	d.common.Requests.streamForm = t.StreamErrorForm
 	d.Families = NewFamilies(Options[F]{
 		Limits: env.Limits, Clock: env.Clock, Patience: Ms(t.DeadlineMs),
@@ -155,6 +160,9 @@ func (d *Durable[F]) Execute(s peer.Session, call peer.Call, need store.Need, by
 	return true
 }
 
+// Requests returns the metrics of requests, for a domain that does without Execute.
+func (d *Shared) Requests() *Requests { return d.common.Requests }
+
 // Refuse implements dispatch.Refuser: it answers a request in place of Execute.
 func (d *Shared) Refuse(s peer.Session, call peer.Call, _ string, code wire.Code, text string) {
 	d.common.Requests.Requested(call.Type)
@@ -169,7 +177,12 @@ func (d *Shared) Decline(s peer.Session, call peer.Call, code wire.Code, text st
 // DeclineCorrupt answers a request whose read has failed (ST-13). what names the data in the client's terms: the error of the read is
 // for the operator, and is in the log. It needs no lock.
 func (d *Shared) DeclineCorrupt(s peer.Session, call peer.Call, what string) {
-	d.Decline(s, call, wire.CodeStorageCorrupt, "storage corrupt: "+what+" cannot be read; the broker's log has the remedy")
+	d.Decline(s, call, wire.CodeStorageCorrupt, TextCorrupt(what))
+}
+
+// TextCorrupt returns the message of DeclineCorrupt.
+func TextCorrupt(what string) string {
+	return "storage corrupt: " + what + " cannot be read; the broker's log has the remedy"
 }
 
 // Reject is Decline in place of Execute, for a mistake that needs no state to be found. Its form is not that of Refuse (errors.md section 5).
@@ -208,7 +221,7 @@ func (d *Durable[F]) CloseSession(s peer.Session) {
 	if b := d.Find(s.Family()); b != nil {
 		b.Do(func() {
 			b.Family.base().RemoveAll(s.Number())
-			b.Family.base().writers.drop(s.Number())
+			b.Family.base().dropWriters(s.Number())
 			b.Family.Drop(s.Number())
 		})
 	}

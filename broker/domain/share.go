@@ -36,6 +36,8 @@ type Lock interface {
 	Lock()
 	// Accepting reports whether the family takes commands now.
 	Accepting() bool
+	// Then runs a function after the lock, which the caller holds, is released.
+	Then(func())
 	// Release unlocks, and returns what must run once the caller holds no lock at all.
 	Release() (then func())
 }

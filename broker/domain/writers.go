@@ -17,7 +17,7 @@ type Writer struct {
 	Bytes    int // that it keeps while it waits
 	// Start is for the domain to call on what NextWriter returns.
 	Start func()
-	// Fail ends the wait with an error. If it is nil, the error is the reply.
+	// Fail ends the wait with an error, also when the session ends. If it is nil, the error is the reply.
 	Fail func(code wire.Code, text string)
 
 	path  string
@@ -120,9 +120,11 @@ func (b *Base) expireWriters(now clock.Instant) {
 	}
 }
 
-func (t *writers) drop(session uint64) {
-	for w := range t.sessions[session] {
-		t.remove(w)
+func (b *Base) dropWriters(session uint64) {
+	for w := range b.writers.sessions[session] {
+		if b.writers.remove(w); w.Fail != nil {
+			w.Fail(wire.CodeRequestCancelled, wire.TextCancelled)
+		}
 	}
 }
 

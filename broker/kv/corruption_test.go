@@ -16,7 +16,7 @@ func TestCorruptPairFailsOnlyItsReads(t *testing.T) {
 	for _, key := range []string{"a", "b", "c"} {
 		c.write(key, "value")
 	}
-	w.Corrupt(store.KVPairs.Key(1, "r/a/k", []byte("b")))
+	w.Corrupt(store.KVRows.Key(1, "r/a/k", []byte("b")))
 	for _, mode := range []wire.KVTxMode{readOnly, readWrite} {
 		x := c.begin(mode)
 		if mode == readWrite {

@@ -1,14 +1,12 @@
-// Package kv is the KV domain of the broker: transactions over ordered keys, with one writer for each route (kv.md).
+// Package kv is the KV domain of the broker: ordered keys with versions and expiry, written by single requests, by the parts
+// of a commit, or by one transaction at a time for each route (kv.md).
 //
-// The family knows which transactions are open. The content of a transaction belongs to the goroutine of its session, which reads the store
-// without the lock of the family.
+// The family knows which transactions are open and which writes are in flight. The content of a transaction belongs to the goroutine
+// of its session. The store is always read without the lock of the family.
 package kv
 
 import (
 	"cmp"
-	"context"
-	"fmt"
-	"sync"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
@@ -27,8 +25,9 @@ import (
 // Domain implements domain.Stored and dispatch.KVHandler.
 type Domain struct {
 	*domain.Durable[*family]
-	metrics *metrics.KV
-	bytes   *share.Pool // K-24
+	metrics  *metrics.KV
+	bytes    *share.Pool // K-24
+	versions versions
 }
 
 // New returns a domain without transactions.
@@ -40,9 +39,7 @@ func New(env domain.Env, m *metrics.KV) *Domain {
 		Occupied: wire.CodeKVIsolationConflict, OccupiedText: textOccupied,
 		RequestsTotal: m.RequestsTotal, FailuresTotal: m.FailuresTotal, Latency: m.LatencySeconds,
 		Subscriptions: m.Subscriptions, Dropped: m.NotifyDroppedTotal, Ended: m.SubEndedTotal,
-	}, func() *family {
-		return &family{domain: d, sessions: map[uint64][]*transaction{}, writers: map[string]*transaction{}}
-	})
+	}, func() *family { return newFamily(d) })
 	for _, reason := range []string{requested, idle, aged, overBudget, refused, sessionEnded} {
 		m.RollbacksTotal.WithLabelValues(reason)
 	}
@@ -61,12 +58,32 @@ func (d *Domain) Begin(s peer.Session, call peer.Call, req wire.KVBeginRequestVi
 		d.Refuse(s, call, "", wire.CodeKVInvalidRoute, err.Error())
 	case !s.AuthorizeRoute(level, r):
 		d.Refuse(s, call, "", wire.CodeKVUnauthorized, wire.TextPermissionDenied)
-	case len(r.Canonical()) > bounds.RouteBytesMax: // NOTIFY has the scheme
-		d.Refuse(s, call, "", wire.CodeKVInvalidRoute, "too_long: with its scheme the route exceeds route_bytes_max")
+	case len(r.Canonical()) > bounds.RouteBytesMax:
+		d.Refuse(s, call, "", wire.CodeKVInvalidRoute, textRouteTooLong)
 	default:
 		t := &transaction{session: s, route: r, readOnly: level == wire.AccessRead, persistence: req.Persistence}
 		d.Execute(s, call, store.Reading, len(req.Route), func(f *family, _ clock.Instant) { f.begin(t, call) })
 	}
+}
+
+// BeginWait opens a read-write transaction when its turn comes.
+func (d *Domain) BeginWait(s peer.Session, call peer.Call, r pattern.Route, req wire.KVBeginWaitRequestView) {
+	if len(r.Canonical()) > bounds.RouteBytesMax {
+		d.Refuse(s, call, "", wire.CodeKVInvalidRoute, textRouteTooLong)
+		return
+	}
+	t := &transaction{session: s, route: r.Clone(), waits: true}
+	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
+		f.beginWait(t, call, now.Add(domain.Ms(int64(req.Wait))))
+	})
+}
+
+// Cancel fails a request that waits for its keyspace.
+func (d *Domain) Cancel(s peer.Session, call peer.Call) (cancelled bool) {
+	if b := d.Find(s.Family()); b != nil {
+		b.Do(func() { cancelled = b.Family.CancelWriter(s, call) })
+	}
+	return cancelled
 }
 
 // use makes the first two checks of K-23, and calls operation without the lock. The transaction does not expire meanwhile.
@@ -145,27 +162,19 @@ func (d *Domain) Get(s peer.Session, call peer.Call, req wire.KVGetRequestView, 
 			d.DeclineBound(s, call, beyondBound)
 			return
 		}
-		g := gets.Get().(*get)
-		g.bytes = store.KVPairs.AppendKey(g.bytes[:0], t.family.Number, t.route.Path(), req.Key)
+		g := lookups.Get().(*lookup)
+		g.bytes = store.KVRows.AppendKey(g.bytes[:0], t.family.Number, t.route.Path(), req.Key)
 		var err error
-		if g.reply.Value, g.reply.HasValue, err = t.get(g.bytes); err != nil {
+		if g.get.Value, g.get.HasValue, err = t.get(g.bytes); err != nil {
 			d.DeclineCorrupt(s, call, "the key")
 			return
 		}
-		g.bytes = domain.Append(g.bytes[:0], &g.reply)
+		g.bytes = domain.Append(g.bytes[:0], &g.get)
 		s.Reply(call, g.bytes)
-		g.reply.Value = nil
-		gets.Put(g)
+		g.get.Value = nil
+		lookups.Put(g)
 	})
 }
-
-// get is the memory of a GET. It is reused, because one whose pair is in the cache has little else to do.
-type get struct {
-	bytes []byte // the key, then the encoded reply
-	reply wire.KVGetReply
-}
-
-var gets = sync.Pool{New: func() any { return new(get) }}
 
 // Scan is K-10 to K-12.
 func (d *Domain) Scan(s peer.Session, call peer.Call, req wire.KVScanRequestView, beyondBound error) {
@@ -212,20 +221,6 @@ func (d *Domain) Unsubscribe(s peer.Session, call peer.Call, sel pattern.Selecto
 	d.Unregister(s, call, sel)
 }
 
-// Load is part of domain.Stored. Nothing is kept in memory.
-func (d *Domain) Load() error { return nil }
-
-// Check is part of domain.Stored.
-func (d *Domain) Check() (string, error) {
-	keys := 0
-	err := d.Store.Each(store.KVPairs, func(k store.Key, value []byte) bool {
-		keys++
-		_, valid := domain.RouteOf(&route.KV, k.Name)
-		return valid && len(k.Name)+len(k.Suffix)+len(value) <= bounds.KVValueBytesMax
-	})
-	return fmt.Sprintf("kv: %d keys", keys), err
-}
-
 // Status is part of domain.Domain.
 func (d *Domain) Status(s *adminapi.Status) {
 	for _, b := range d.All {
@@ -238,46 +233,11 @@ func (d *Domain) Status(s *adminapi.Status) {
 func (d *Domain) Sample() {
 	var s adminapi.Status
 	d.Status(&s)
+	waiting := 0
+	for _, b := range d.All {
+		waiting += b.Family.WritersWaiting()
+	}
+	d.metrics.WritersWaiting.Set(float64(waiting))
 	d.metrics.Transactions.Set(float64(s.KV.Transactions))
 	d.metrics.TransactionBytes.Set(float64(d.bytes.Used()))
-}
-
-// Routes lists keyspaces for the admin interface.
-func (d *Domain) Routes(ctx context.Context, number uint32, sel pattern.Selector, yield func(adminapi.KVRoute) bool) error {
-	if err := d.Available(store.Reading); err != nil {
-		return err
-	}
-	end, err := d.BeginListing(ctx)
-	if err != nil {
-		return err
-	}
-	defer end()
-	snapshot := d.Store.FlushedSnapshot()
-	defer snapshot.Close()
-	for path := nextPath(snapshot, number, "", &err); path != "" && ctx.Err() == nil; path = nextPath(snapshot, number, path, &err) {
-		r, _ := domain.RouteOf(&route.KV, path)
-		if !sel.Matches(r) {
-			continue
-		}
-		item, prefix := adminapi.KVRoute{Route: r.Text()}, store.KVPairs.Key(number, path, nil)
-		for key, value := range snapshot.Scan(prefix, store.KVPairs.End(number, path), false, &err) {
-			if ctx.Err() != nil {
-				return ctx.Err()
-			}
-			item.Keys++
-			item.Bytes += uint64(len(key) - len(prefix) + len(value))
-		}
-		if err != nil || !yield(item) {
-			break
-		}
-	}
-	return cmp.Or(err, ctx.Err())
-}
-
-// nextPath returns the path of the keyspace behind another, or the empty text.
-func nextPath(snapshot *store.Snapshot, family uint32, after string, failed *error) string {
-	for key := range snapshot.Scan(store.KVPairs.End(family, after), store.KVPairs.End(family, "\xff"), false, failed) {
-		return store.Split(key).Name
-	}
-	return ""
 }

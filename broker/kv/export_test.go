@@ -3,7 +3,7 @@ package kv
 // Remembered returns the number of sessions and routes of which the domain keeps something.
 func (d *Domain) Remembered() (n int) {
 	for _, b := range d.All {
-		n += len(b.Family.sessions) + len(b.Family.writers)
+		n += len(b.Family.sessions) + len(b.Family.keyspaces)
 	}
 	return n
 }

@@ -3,6 +3,7 @@ package kv
 import (
 	"cmp"
 	"slices"
+	"sync/atomic"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
@@ -22,49 +23,133 @@ const (
 	sessionEnded = "session"
 )
 
-const textOccupied = "another read-write transaction holds the route"
+const (
+	textOccupied     = "another read-write transaction holds the route"
+	textKeyExists    = "the key already exists"
+	textRouteTooLong = "too_long: with its scheme the route exceeds route_bytes_max" // NOTIFY has the scheme
+)
 
-// family has the open transactions of one family. It belongs to the lock of its mailbox.
+// family has the transactions and the writes in flight of one family. It belongs to the lock of its mailbox, except for rows and
+// doneVersion.
 type family struct {
 	domain.Base
-	domain   *Domain
+	domain      *Domain
+	rows        rows
+	doneVersion atomic.Uint64 // no write with this version or a lower one is in flight
+
+	keyspaces map[string]*keyspace // by path
+	pauses    domain.Wheel[*keyspace]
+	barrier   *domain.Line // of afterWrites, until the next write
+	sweeper   sweeper
+
 	sessions map[uint64][]*transaction // by number of the session, in the order of their ids
-	writers  map[string]*transaction   // by path, until their COMMIT is done
 	wheel    domain.Wheel[*transaction]
 	lastID   uint64
 	open     int64
 }
 
-// begin is K-02, K-15 and K-21. Because it waits for a commit of its route, no transaction sees what is not flushed yet (ST-04).
+func newFamily(d *Domain) *family {
+	f := &family{
+		domain: d, rows: rows{reader: d.Store.Reader}, keyspaces: map[string]*keyspace{}, sweeper: sweeper{earliest: noExpiry},
+		sessions: map[uint64][]*transaction{},
+	}
+	f.doneVersion.Store(d.versions.highest())
+	return f
+}
+
+func (f *family) versionDone(version uint64) { f.doneVersion.Store(max(f.doneVersion.Load(), version)) }
+
+// afterWrites continues a request when the writes in flight are done, because a crash could still undo them (ST-04). At that
+// moment the store shows nothing that is not done. Requests share one marker in the commit order until the next write, so a
+// stalled store cannot pile markers up.
+func (f *family) afterWrites(s peer.Session, call peer.Call, next func(peer.Call)) {
+	if f.barrier == nil {
+		line := &domain.Line{}
+		f.barrier = line
+		f.whenSettled(func() {
+			if f.barrier == line {
+				f.barrier = nil
+			}
+			line.Start()
+		})
+	}
+	f.barrier.Add(f.Postpone(s, call), next)
+}
+
+func (f *family) whenSettled(work func()) {
+	f.Store.Submit(store.Change{Within: store.Buffered, Settled: func() { f.Do(work) }})
+}
+
+// begin executes BEGIN (K-02, K-21). It waits for the writes in flight on its route, so no transaction sees what is not flushed
+// yet (ST-04).
 func (f *family) begin(t *transaction, call peer.Call) {
-	switch writer := f.writers[t.route.Path()]; {
-	case writer != nil && writer.committing:
-		writer.behind.Add(f.Postpone(t.session, call), func(call peer.Call) { f.begin(t, call) })
-	case writer != nil && !t.readOnly:
-		f.Decline(t.session, call, wire.CodeKVIsolationConflict, textOccupied)
-	case int64(len(f.sessions[t.session.Number()])) >= f.Limits.KVTxPerSessionMax, f.open >= f.Limits.KVTxPerFamilyMax:
-		f.Decline(t.session, call, wire.CodeKVBusy, "too many open transactions")
+	switch k := f.keyspaces[t.route.Path()]; {
+	case t.readOnly && k != nil && k.unfinished > 0:
+		f.afterWrites(t.session, call, func(call peer.Call) { f.add(t, call) })
+	case t.readOnly:
+		f.add(t, call)
+	case k == nil || k.writer == nil:
+		f.take(t, call)
+	case k.writer.id == 0: // whether that one opens is not decided yet
+		k.writer.behind.Add(f.Postpone(t.session, call), func(call peer.Call) { f.begin(t, call) })
 	default:
-		f.add(t)
-		if !t.session.Reply(call, domain.Encode(&wire.KVBeginReply{Tx: t.id})) {
-			f.rollBack(t, sessionEnded)
-		}
+		k.rejected = true
+		f.Decline(t.session, call, wire.CodeKVIsolationConflict, textOccupied)
 	}
 }
 
-func (f *family) add(t *transaction) {
+// beginWait executes BEGIN_WAIT (K-46).
+func (f *family) beginWait(t *transaction, call peer.Call, deadline clock.Instant) {
+	if !f.occupied(t.route.Path()) {
+		f.take(t, call)
+		return
+	}
+	w := &domain.Writer{Session: t.session, Call: call, Deadline: deadline, Bytes: len(t.route.Text())}
+	w.Start = func() { f.take(t, w.Call) }
+	f.WaitFor(t.route.Path(), w)
+}
+
+// take gives a keyspace without a writer to a transaction, which opens when the writes in flight are done.
+func (f *family) take(t *transaction, call peer.Call) {
+	k := f.keyspace(t.route.Path())
+	f.unpause(k)
+	if k.writer, t.keyspace = t, k; k.unfinished == 0 {
+		f.add(t, call)
+		return
+	}
+	pending := f.Postpone(t.session, call)
+	f.whenSettled(func() {
+		if pending.Take() {
+			f.add(t, pending.Call)
+		} else {
+			f.release(k)
+		}
+		t.behind.Start()
+	})
+}
+
+// add opens a transaction and replies (K-15).
+func (f *family) add(t *transaction, call peer.Call) {
+	if int64(len(f.sessions[t.session.Number()])) >= f.Limits.KVTxPerSessionMax || f.open >= f.Limits.KVTxPerFamilyMax {
+		f.Decline(t.session, call, wire.CodeKVBusy, "too many open transactions")
+		if !t.readOnly {
+			f.release(t.keyspace)
+		}
+		return
+	}
 	now := f.Clock.Now()
 	f.lastID++
 	f.open++
 	t.family, t.id, t.idleAt, t.agedAt = f, f.lastID, now.Add(domain.Ms(f.Limits.KVTxIdleMs)), clock.Never
-	if t.readOnly {
+	if t.committed = f.rows; t.readOnly { // the only writer needs no snapshot
 		t.snapshot, t.agedAt = f.Store.Snapshot(), now.Add(domain.Ms(f.Limits.KVTxAgeMs))
-		t.committed = t.snapshot.Reader
-	} else {
-		t.committed, f.writers[t.route.Path()] = f.Store.Reader, t // the only writer needs no snapshot
+		t.committed.reader = t.snapshot.Reader
 	}
 	f.sessions[t.session.Number()] = append(f.sessions[t.session.Number()], t)
 	f.wheel.Add(t)
+	if !t.session.Reply(call, domain.Encode(&wire.KVBeginReply{Tx: t.id})) { // BEGIN_WAIT has the same reply
+		f.rollBack(t, sessionEnded)
+	}
 }
 
 func byID(t *transaction, id uint64) int { return cmp.Compare(t.id, id) }
@@ -84,25 +169,34 @@ func (f *family) find(session, id uint64, now clock.Instant) *transaction {
 	return t
 }
 
-// commit ends a transaction and submits its changes (K-18, K-19).
+// commit submits the changes of a transaction and ends it (K-18, K-19). The next writer need not wait for the fsync.
 func (f *family) commit(t *transaction, call peer.Call, batch store.Batch) {
-	t.committing = t.mutations > 0
-	if f.end(t); !t.committing {
+	if t.mutations == 0 {
+		f.end(t)
 		t.session.Reply(call, domain.Success)
 		return
 	}
-	request, within := f.Hold(t.session, call), store.Buffered
-	if t.persistence == wire.KVPersistenceSync {
-		within = 0
+	k, version := t.keyspace, f.domain.versions.next(f.domain.Store)
+	for _, op := range batch {
+		if op.Verb == store.Set {
+			stamp(op.Value, version)
+		}
 	}
-	f.Submit(batch, within, func() {
-		delete(f.writers, t.route.Path())
+	k.committing, f.barrier = t, nil
+	k.unfinished++
+	for _, c := range k.cells {
+		c.follow(t)
+	}
+	request := f.Hold(t.session, call)
+	f.Submit(batch, within(t.persistence == wire.KVPersistenceSync), func() {
+		k.committing = nil
+		k.unfinished--
+		f.versionDone(version)
+		f.tidy(k)
 		request.Reply(domain.Success)
-		f.Notify(t.route, func() domain.Message {
-			return &wire.KVNotify{ConcreteRoute: t.route.Canonical(), MutationCount: uint64(t.mutations)}
-		})
-		t.behind.Start()
+		f.notify(t.route, uint64(t.mutations))
 	})
+	f.end(t)
 }
 
 func (f *family) rollBack(t *transaction, reason string) {
@@ -123,8 +217,8 @@ func (f *family) end(t *transaction) {
 	f.domain.bytes.Release(f.Number, t.charged)
 	if t.readOnly {
 		f.Then(t.snapshot.Close)
-	} else if !t.committing {
-		delete(f.writers, t.route.Path())
+	} else {
+		f.release(t.keyspace)
 	}
 }
 
@@ -138,7 +232,13 @@ func (f *family) expire(t *transaction) {
 }
 
 // Due is part of domain.Family.
-func (f *family) Due() clock.Instant { return min(f.Base.Due(), f.wheel.Next()) }
+func (f *family) Due() clock.Instant {
+	due := min(f.Base.Due(), f.wheel.Next(), f.pauses.Next())
+	if f.Paused() { // a sweep would add to the notifications that wait
+		return due
+	}
+	return min(due, f.sweeper.due())
+}
 
 // Serve is part of domain.DurableFamily.
 func (f *family) Serve(now clock.Instant) {
@@ -149,6 +249,13 @@ func (f *family) Serve(now clock.Instant) {
 		} else {
 			f.expire(t)
 		}
+	}
+	for k := range f.pauses.Expired(now, bounds.StorageSliceMax) {
+		f.unpause(k)
+		f.serveLine(k)
+	}
+	if f.sweeper.due() <= now && !f.Paused() {
+		f.startSweep(now)
 	}
 }
 

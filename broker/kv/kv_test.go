@@ -129,6 +129,8 @@ func TestPersistence(t *testing.T) {
 		flushes       float64
 	}{{"", "", 0}, {"\x00", "", 0}, {"\x01", "", 1}, {"", "\x00", 0}, {"", "\x01", 1}, {"\x01", "\x00", 0}, {"\x00", "\x01", 1}} {
 		w, c := start(t, nil)
+		c.set("first", "x") // it reserves a block of versions, which takes a flush
+		before := w.Metric("fitz_storage_flush_seconds")
 		begin := append(codec.AppendU32(nil, uint32(len(route))), route+"\x01"...)
 		c.expect(wire.CodeKVInvalidMode, c.SendValue(wire.TypeKVBegin, slices.Concat(begin, []byte{2})), nil)
 		x := c.begun(c.SendValue(wire.TypeKVBegin, append(begin, row.begin...)))
@@ -136,7 +138,7 @@ func TestPersistence(t *testing.T) {
 		commit := domain.Encode(&wire.KVCommitRequest{Tx: x.id, Route: route})
 		c.expect(wire.CodeKVInvalidMode, c.SendValue(wire.TypeKVCommit, slices.Concat(commit, []byte{2})), nil)
 		c.expect(0, c.SendValue(wire.TypeKVCommit, append(commit, row.commit...)), nil)
-		expectMetric(t, w, "fitz_storage_flush_seconds", row.flushes)
+		expectMetric(t, w, "fitz_storage_flush_seconds", before+row.flushes)
 	}
 }
 

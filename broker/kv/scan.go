@@ -54,7 +54,7 @@ func (t *transaction) rangeOf(req *wire.KVScanRequestView) (low, high []byte) {
 		}
 		return t.key(key)
 	}
-	low, high = t.key(nil), store.KVPairs.End(t.family.Number, t.route.Path())
+	low, high = t.key(nil), store.KVRows.End(t.family.Number, t.route.Path())
 	if req.Reverse {
 		return bound(req.HasEnd, req.End, true, low), bound(req.HasStart, req.Start, !req.StartExclusive, high)
 	}
@@ -79,7 +79,7 @@ func (t *transaction) scan(low, high []byte, reverse bool, yield func(key, value
 			if key != nil && bytes.Compare(op.Key, key) == later {
 				break
 			}
-			if replaced = bytes.Equal(op.Key, key); op.Verb == store.Set && !yield(op.Key, op.Value) {
+			if replaced = bytes.Equal(op.Key, key); op.Verb == store.Set && !yield(op.Key, decodeRow(op.Value).value) {
 				return false, false
 			}
 		}
@@ -96,12 +96,12 @@ func (t *transaction) scan(low, high []byte, reverse bool, yield func(key, value
 	return err
 }
 
-// uncleared yields the committed pairs outside the deleted ranges, and jumps over those.
+// uncleared yields the committed pairs that have not expired and are outside the deleted ranges, and jumps over those.
 func (t *transaction) uncleared(low, high []byte, reverse bool, failed *error) iter.Seq2[[]byte, []byte] {
 	return func(yield func(key, value []byte) bool) {
 	jump:
 		for {
-			for key, value := range t.committed.Scan(low, high, reverse, failed) {
+			for key, found := range t.committed.scan(low, high, reverse, failed) {
 				switch start, end, inside := t.clearedAround(key); {
 				case inside && reverse:
 					high = []byte(start)
@@ -109,7 +109,7 @@ func (t *transaction) uncleared(low, high []byte, reverse bool, failed *error) i
 				case inside:
 					low = []byte(end)
 					continue jump
-				case !yield(key, value):
+				case t.family.domain.live(found).present() && !yield(key, found.value):
 					return
 				}
 			}

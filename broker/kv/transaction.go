@@ -23,13 +23,14 @@ type transaction struct {
 	route     pattern.Route
 	readOnly  bool
 	snapshot  *store.Snapshot // of a read-only one
-	committed store.Reader
+	committed rows
+	keyspace  *keyspace // of a read-write one
+	waits     bool      // it came with BEGIN_WAIT
 
 	// Under the lock of the family.
 	links                    domain.WheelLinks[*transaction]
 	idleAt, agedAt, sparedTo clock.Instant
-	committing               bool
-	behind                   domain.Line // BEGIN requests that wait for its COMMIT
+	behind                   domain.Line // BEGIN requests that wait until it opens
 
 	// Of the session while inUse is set. Keys are those of the store.
 	inUse            atomic.Bool
@@ -50,17 +51,25 @@ func (t *transaction) hasRoute(text string) bool {
 }
 
 func (t *transaction) key(key []byte) []byte {
-	return store.KVPairs.Key(t.family.Number, t.route.Path(), key)
+	return store.KVRows.Key(t.family.Number, t.route.Path(), key)
+}
+
+// outcome returns what the transaction makes of a key, if it changes the key. The version is known once it commits.
+func (t *transaction) outcome(key []byte) (r row, changed bool) {
+	if op, written := t.writes.Get(codec.Alias(key)); written {
+		return decodeRow(op.Value), true
+	}
+	_, _, changed = t.clearedAround(key)
+	return row{}, changed
 }
 
 func (t *transaction) get(key []byte) (value []byte, found bool, err error) {
-	if op, written := t.writes.Get(codec.Alias(key)); written {
-		return op.Value, op.Verb == store.Set, nil
+	r, changed := t.outcome(key)
+	if !changed {
+		r, err = t.committed.get(key)
+		r = t.family.domain.live(r)
 	}
-	if _, _, inside := t.clearedAround(key); inside {
-		return nil, false, nil
-	}
-	return t.committed.Get(key)
+	return r.value, r.present(), err
 }
 
 // declineInsert answers an INSERT whose key exists or cannot be read, and reports whether it has.
@@ -69,7 +78,7 @@ func (t *transaction) declineInsert(call peer.Call, key []byte) bool {
 	if err != nil {
 		t.family.DeclineCorrupt(t.session, call, "the key")
 	} else if found {
-		t.family.Decline(t.session, call, wire.CodeKVKeyExists, "the key already exists")
+		t.family.Decline(t.session, call, wire.CodeKVKeyExists, textKeyExists)
 	}
 	return found || err != nil
 }
@@ -103,10 +112,13 @@ func (t *transaction) mutate(call peer.Call, verb store.Verb, key, value []byte,
 			f.Decline(s, call, wire.CodeKVBusy, reason)
 			return
 		}
-		if key = t.key(key); verb == store.DeleteRange {
+		switch key = t.key(key); verb {
+		case store.DeleteRange:
 			t.clear(string(key), string(t.key(value)))
-		} else {
-			t.writes.Set(codec.Alias(key), store.Op{Verb: verb, Key: key, Value: bytes.Clone(value)})
+		case store.Set:
+			t.writes.Set(codec.Alias(key), store.Op{Verb: verb, Key: key, Value: encodeRow(0, value)})
+		default:
+			t.writes.Set(codec.Alias(key), store.Op{Verb: verb, Key: key})
 		}
 		s.Reply(call, domain.Success)
 	}
@@ -153,10 +165,10 @@ func (t *transaction) clear(low, high string) {
 func (t *transaction) batch() store.Batch {
 	batch := make(store.Batch, 0, t.cleared.Len()+t.writes.Len())
 	for low, high := range t.cleared.Scan {
-		batch.DeleteRange([]byte(low), []byte(high))
+		t.committed.change(&batch, store.Op{Verb: store.DeleteRange, Key: []byte(low), Value: []byte(high)})
 	}
 	for _, op := range t.writes.Scan {
-		batch = append(batch, op)
+		t.committed.change(&batch, op)
 	}
 	return batch
 }
@@ -166,7 +178,7 @@ func (t *transaction) batch() store.Batch {
 func (t *transaction) narrowed(removals store.Batch) (batch store.Batch) {
 	for _, op := range removals {
 		if op.Verb == store.Delete {
-			if _, found, err := t.committed.Get(op.Key); found || err != nil {
+			if _, found, err := t.committed.reader.Get(op.Key); found || err != nil {
 				batch.Delete(op.Key)
 			}
 			continue
@@ -184,7 +196,7 @@ func (t *transaction) narrowed(removals store.Batch) (batch store.Batch) {
 
 // firstKey returns the committed key with which a scan begins, or nil.
 func (t *transaction) firstKey(low, high []byte, reverse bool, failed *error) []byte {
-	for key := range t.committed.Scan(low, high, reverse, failed) {
+	for key := range t.committed.reader.Scan(low, high, reverse, failed) {
 		return bytes.Clone(key)
 	}
 	return nil

@@ -44,8 +44,9 @@ var ErrStopped = errors.New("the lease domain was stopped")
 type Domain struct {
 	*domain.Families[*family]
 	shared
-	clock clock.Clock
-	log   *slog.Logger
+	clock    clock.Clock
+	log      *slog.Logger
+	lifetime [16]byte
 
 	pages sync.Pool // *[]byte, memory of LIST replies
 }
@@ -65,7 +66,7 @@ func New(o Options) *Domain {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	d := &Domain{clock: o.Clock, log: o.Log}
+	d := &Domain{clock: o.Clock, log: o.Log, lifetime: o.Lifetime}
 	d.limits = o.Limits
 	d.metrics = newInstruments(o.Metrics)
 	d.snapshots = newSnapshots(&d.limits, o.Families, o.Clock, d.metrics, o.Lifetime)

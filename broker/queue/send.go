@@ -125,26 +125,36 @@ func (f *family) check(r pattern.Route, jobs []Job, key keyUse) verdict {
 	if v != (verdict{}) {
 		return v
 	}
-	if limit := f.full(r, jobs, keyBytes); limit != "" {
+	g := f.growthBy(r, jobs, true)
+	g.index += keyBytes
+	if limit := f.full(r, g); limit != "" {
 		return verdict{code: wire.CodeQueueFull, text: limit + " is reached"}
 	}
 	return verdict{}
 }
 
-// full returns the limit that leaves no room for the jobs and their key, or the empty string.
-func (f *family) full(r pattern.Route, jobs []Job, keyBytes int64) (limit string) {
-	depth := int64(len(jobs))
-	bytes := depth*bounds.QueueMessageOverhead + int64(valueBytes(jobs))
-	index := f.indexBytes + depth*bounds.QueueMessageOverhead + keyBytes
-	q, known := f.queues.Get(r.Path())
-	if known {
+// growth is what a request adds to a queue (depth, bytes) and to its family (index, queues).
+type growth struct{ depth, bytes, index, queues int64 }
+
+// growthBy returns the growth by jobs. With first, it includes the queue itself if that is new.
+func (f *family) growthBy(r pattern.Route, jobs []Job, first bool) growth {
+	overhead := int64(len(jobs)) * bounds.QueueMessageOverhead
+	g := growth{depth: int64(len(jobs)), bytes: overhead + int64(valueBytes(jobs)), index: overhead}
+	if _, known := f.queues.Get(r.Path()); first && !known {
+		g.index, g.queues = g.index+queueCharge(r), 1
+	}
+	return g
+}
+
+// full returns the limit that leaves no room for a growth, or the empty string.
+func (f *family) full(r pattern.Route, g growth) (limit string) {
+	depth, bytes, index := g.depth, g.bytes, f.indexBytes+g.index
+	if q, known := f.queues.Get(r.Path()); known {
 		depth += int64(q.messages.Len()) - int64(q.counts[completing])
 		bytes += q.bytes
-	} else {
-		index += queueCharge(r)
 	}
 	switch {
-	case !known && int64(f.queues.Len()) >= f.Limits.QueuesPerFamilyMax:
+	case g.queues > 0 && int64(f.queues.Len())+g.queues > f.Limits.QueuesPerFamilyMax:
 		return "queues_per_family_max"
 	case depth > f.Limits.QueueDepthMax:
 		return "queue_depth_max"

@@ -45,7 +45,9 @@ func newCache(limit int64) *cache {
 	return &cache{limit: limit, seed: maphash.MakeSeed(), entries: map[uint64]entry{}}
 }
 
-func cacheable(key []byte) bool { return len(key) > nameOffset && Table(key[0]) == KVPairs }
+func cacheable(key []byte) bool {
+	return len(key) > nameOffset && (Table(key[0]) == KVRows || Table(key[0]) == KVPairs)
+}
 
 // routeOf returns what all keys of the route of a key begin with.
 func routeOf(key []byte) []byte { return key[:nameOffset+bytes.IndexByte(key[nameOffset:], 0)+1] }

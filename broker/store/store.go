@@ -24,6 +24,7 @@ type Change struct {
 	// Within is the time in which it is flushed after Done, at most storage_flush_ms. With 0, Done follows the flush.
 	Within  time.Duration
 	Done    func() // it can be read
+	Settled func() // after the Done of every change that can be read
 	Flushed func() // after Done
 }
 
@@ -275,6 +276,11 @@ func (s *Store) write(group []Change, flush bool) {
 	for _, c := range group {
 		if c.Done != nil {
 			c.Done()
+		}
+	}
+	for _, c := range group {
+		if c.Settled != nil {
+			c.Settled()
 		}
 	}
 	if s.unflushed == 0 {

@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/commit"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/kv"
 	"github.com/fitzwire/fitz/broker/queue"
@@ -57,6 +58,7 @@ type World struct {
 	registry *prometheus.Registry
 	table    *dispatch.Table
 	gate     *gate
+	commit   *commit.Domain // without leases, so it takes no fence
 	power    *power
 	sessions atomic.Uint64
 }
@@ -97,7 +99,8 @@ func (w *World) open(files *vfs.MemFS, wall time.Time) {
 	w.Queue = queue.New(env, metrics.NewQueue(w.registry), [32]byte{byte(w.random.Uint32())})
 	w.Stream = stream.New(env, metrics.NewStream(w.registry), w.options.Retention, "auto")
 	w.Schedule = schedule.New(env, metrics.NewSchedule(w.registry), w.Queue)
-	w.table = dispatch.New(w.Limits, dispatch.Handlers{KV: w.KV, Queue: w.Queue, Stream: w.Stream, Schedule: w.Schedule})
+	w.commit = commit.New(env, metrics.NewCommit(w.registry), commit.Domains{KV: w.KV, Stream: w.Stream, Queue: w.Queue})
+	w.table = dispatch.New(w.Limits, dispatch.Handlers{KV: w.KV, Queue: w.Queue, Stream: w.Stream, Schedule: w.Schedule, Commit: w.commit})
 	if err := w.Store.Open(w.gate, w.domains()...); err != nil {
 		w.tb.Fatalf("seed %d: %v", w.options.Seed, err)
 	}
@@ -183,6 +186,9 @@ func (w *World) Settle() {
 			for d.(served).ServeTurn() {
 				quiet = false
 			}
+		}
+		for w.commit.ServeTurn() {
+			quiet = false
 		}
 		if after, _ := w.Store.Idle(); quiet && after == before {
 			return

@@ -1,0 +1,89 @@
+package kv
+
+import "github.com/fitzwire/fitz/generated/go/codec"
+
+// cell is the latest state of a key in the commit order, which is ahead of the store while a write is in flight.
+//
+// A request with a condition pins the cell, reads the store without the family lock, and loads the result unless a write has
+// loaded the cell meanwhile. Every write updates a pinned cell, so the condition can be decided under the lock at any later
+// time. That lets one keyspace take many writes per fsync.
+type cell struct {
+	keyspace *keyspace
+	key      []byte // in store.KVRows
+	row      row    // has the value only while writes > 0
+	loaded   bool
+	pins     int
+	writes   int // that are submitted and not done; each is a pin too
+}
+
+// pin returns the cell of a key, which it may keep. unpin must follow.
+func (f *family) pin(path string, key []byte) *cell {
+	k := f.keyspace(path)
+	c := k.cells[string(key)]
+	if c == nil {
+		c = &cell{keyspace: k, key: key}
+		if k.committing != nil {
+			c.follow(k.committing)
+		}
+		k.cells[codec.Alias(key)] = c
+	}
+	c.pins++
+	return c
+}
+
+func (f *family) unpin(c *cell) {
+	if c.pins--; c.pins == 0 {
+		delete(c.keyspace.cells, codec.Alias(c.key))
+		f.tidy(c.keyspace)
+	}
+}
+
+// load takes what was read from the store after the cell was pinned.
+func (c *cell) load(stored row) {
+	if !c.loaded {
+		stored.value = nil
+		c.row, c.loaded = stored, true
+	}
+}
+
+// follow takes over what a transaction that commits does to the key.
+func (c *cell) follow(t *transaction) {
+	if r, changed := t.outcome(c.key); changed {
+		if c.writes == 0 {
+			r.value = nil
+		}
+		c.row, c.loaded = r, true
+	}
+}
+
+// written records a write that is about to be submitted. finish must follow when that is done.
+func (f *family) written(c *cell, r row) {
+	f.barrier = nil
+	c.row, c.loaded = r, true
+	c.writes++
+	c.pins++
+	c.keyspace.unfinished++
+}
+
+func (f *family) finish(c *cell) {
+	c.keyspace.unfinished--
+	if c.writes--; c.writes == 0 {
+		c.row.value = nil
+	}
+	f.unpin(c)
+}
+
+// inFlight returns the state that a key gets from a write which is submitted and not done.
+func (f *family) inFlight(path string, key []byte) (r row, found bool) {
+	k := f.keyspaces[path]
+	if k == nil {
+		return row{}, false
+	}
+	if c := k.cells[string(key)]; c != nil && c.writes > 0 {
+		return c.row, true
+	}
+	if k.committing != nil {
+		return k.committing.outcome(key)
+	}
+	return row{}, false
+}

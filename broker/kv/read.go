@@ -1,0 +1,70 @@
+package kv
+
+import (
+	"sync"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// lookup is the memory of a GET or READ. It is reused, because one whose key is in the cache has little else to do.
+type lookup struct {
+	bytes []byte // the key, then the encoded reply
+	get   wire.KVGetReply
+	read  wire.KVReadReply
+}
+
+var lookups = sync.Pool{New: func() any { return new(lookup) }}
+
+// Read returns one key with its version (K-40).
+func (d *Domain) Read(s peer.Session, call peer.Call, r pattern.Route, req wire.KVReadRequestView) {
+	l := lookups.Get().(*lookup)
+	defer lookups.Put(l)
+	l.bytes = store.KVRows.AppendKey(l.bytes[:0], s.Family(), r.Path(), req.Key)
+	var f *family
+	d.Execute(s, call, store.Reading, len(l.bytes), func(entered *family, _ clock.Instant) {
+		if !entered.readInFlight(s, call, r.Path(), l.bytes) {
+			f = entered
+		}
+	})
+	if f == nil {
+		return
+	}
+	done := f.doneVersion.Load()
+	found, err := f.rows.get(l.bytes)
+	if err != nil {
+		d.DeclineCorrupt(s, call, "the key")
+		return
+	}
+	if !found.present() || found.version > done { // the store may show a write that began meanwhile and is not durable yet
+		answered := false
+		f.Do(func() { answered = f.readInFlight(s, call, r.Path(), l.bytes) })
+		if answered {
+			return
+		}
+	}
+	l.read = readReply(d.live(found))
+	l.bytes = domain.Append(l.bytes[:0], &l.read)
+	l.read.Row.Value = nil
+	s.Reply(call, l.bytes)
+}
+
+// readInFlight answers a READ with the result of the key's latest write once that is done, and reports whether there is one.
+func (f *family) readInFlight(s peer.Session, call peer.Call, path string, key []byte) bool {
+	latest, found := f.inFlight(path, key)
+	if found {
+		f.afterWrites(s, call, func(call peer.Call) {
+			reply := readReply(f.domain.live(latest))
+			s.Reply(call, domain.Encode(&reply))
+		})
+	}
+	return found
+}
+
+func readReply(r row) wire.KVReadReply {
+	return wire.KVReadReply{Row: wire.KVRow{Version: r.version, Value: r.value}, HasRow: r.present(), ExpiresAt: r.expiresMs}
+}

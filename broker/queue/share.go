@@ -1,0 +1,117 @@
+package queue
+
+import (
+	"slices"
+
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// Share is the sends and completions of a commit. It implements domain.Share.
+type Share struct {
+	mailbox     *domain.Mailbox[*family]
+	domain      *Domain
+	sends       []sendPart
+	completions []completePart
+	completed   settlements
+}
+
+type sendPart struct {
+	index int
+	route pattern.Route
+	job   Job
+	sent  sent
+}
+
+type completePart struct {
+	index      int
+	route      pattern.Route
+	settlement wire.QueueSettlementView
+	message    *message // that Check has found
+}
+
+// NewShare returns a share without parts.
+func (d *Domain) NewShare(family uint32) *Share { return &Share{mailbox: d.Mailbox(family), domain: d} }
+
+// AddSend validates and copies a message.
+func (s *Share) AddSend(index int, r pattern.Route, e wire.QueueEntry) *domain.Rejection {
+	if max(e.Delay, e.ExpiresAfter) > uint64(s.domain.Limits.QueueDelaySecsMax) {
+		return &domain.Rejection{Part: index, Code: wire.CodeQueueBadRequest, Text: "delay or expires_after exceeds queue_delay_secs_max"}
+	}
+	job, err := NewJob(r, e)
+	if err != nil {
+		return &domain.Rejection{Part: index, Code: wire.CodeQueueBadRequest, Text: err.Error()}
+	}
+	s.sends = append(s.sends, sendPart{index: index, route: r, job: job})
+	return nil
+}
+
+// AddComplete adds the completion of a message.
+func (s *Share) AddComplete(index int, r pattern.Route, id, sentAt uint64) *domain.Rejection {
+	if slices.ContainsFunc(s.completions, func(p completePart) bool { return p.settlement.MessageID == id }) {
+		return &domain.Rejection{Part: index, Code: wire.CodeQueueBadRequest, Text: "an earlier part completes the same message"}
+	}
+	settlement := wire.QueueSettlementView{MessageID: id, SentAt: sentAt, Outcome: wire.QueueOutcomeComplete}
+	s.completions = append(s.completions, completePart{index: index, route: r, settlement: settlement})
+	return nil
+}
+
+// Lock is part of domain.Share.
+func (s *Share) Lock() domain.Lock { return s.mailbox }
+
+// Prepare is part of domain.Share. Queues are in memory.
+func (s *Share) Prepare() *domain.Rejection { return nil }
+
+// Check is part of domain.Share. Completions make room for the sends, so that a worker can go on in a full queue.
+func (s *Share) Check() *domain.Rejection {
+	f := s.mailbox.Family
+	var total growth
+	queues := map[string]growth{}
+	for i := range s.completions {
+		p := &s.completions[i]
+		if p.message = f.find(p.route, p.settlement.MessageID); p.message == nil || !p.message.accepts(nil, &p.settlement, 0) {
+			return &domain.Rejection{Part: p.index, Code: wire.CodeQueueMessageNotFound, Text: "the message is already completed or removed"}
+		}
+		g := queues[p.route.Path()]
+		queues[p.route.Path()] = growth{depth: g.depth - 1, bytes: g.bytes - p.message.charge()}
+		total.index -= bounds.QueueMessageOverhead
+	}
+	for _, p := range s.sends {
+		g, counted := queues[p.route.Path()]
+		own := f.growthBy(p.route, []Job{p.job}, !counted)
+		total.index, total.queues = total.index+own.index, total.queues+own.queues
+		g = growth{depth: g.depth + own.depth, bytes: g.bytes + own.bytes, index: total.index, queues: total.queues}
+		if limit := f.full(p.route, g); limit != "" {
+			return &domain.Rejection{Part: p.index, Code: wire.CodeQueueFull, Text: limit + " is reached"}
+		}
+		queues[p.route.Path()] = g
+	}
+	return nil
+}
+
+// Apply is part of domain.Share.
+func (s *Share) Apply(batch *store.Batch, results []uint64) {
+	f := s.mailbox.Family
+	for i := range s.completions {
+		f.applySettlement(&s.completed, s.completions[i].message, &s.completions[i].settlement)
+	}
+	*batch = append(*batch, s.completed.batch...)
+	for i := range s.sends {
+		p := &s.sends[i]
+		p.sent = f.apply(batch, p.route, []Job{p.job}, keyUse{})
+		results[p.index] = p.sent.firstID
+	}
+}
+
+// Publish is part of domain.Share.
+func (s *Share) Publish() {
+	f := s.mailbox.Family
+	for _, p := range s.sends {
+		f.publish(p.sent)
+	}
+	f.publishSettlements(&s.completed)
+	s.domain.metrics.SettledTotal.WithLabelValues(settlementLabels[wire.QueueOutcomeComplete]).Add(float64(len(s.completions)))
+}
