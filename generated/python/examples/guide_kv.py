@@ -23,10 +23,13 @@ async def configure(kv: fitzwire.KvClient) -> None:
 
 
 async def compare_and_set(kv: fitzwire.KvClient, route: str, key: str, old: bytes, new: bytes) -> bool:
-    async with kv.update(route) as tx:
-        if await tx.get(key) != old:
-            return False
-        await tx.put(key, new)
+    entry = await kv.get_entry(route, key)
+    if entry is None or entry.value != old:
+        return False
+    try:
+        await kv.set(route, key, new, if_version=entry.version)
+    except fitzwire.KvVersionConflict:  # another writer was faster
+        return False
     return True
 
 

@@ -7,7 +7,7 @@ import asyncio
 import os
 import sys
 
-import durable  # noqa: F401  # pyright: ignore[reportUnusedImport]  # it adds its commands
+import commits  # noqa: F401  # pyright: ignore[reportUnusedImport]  # it and `durable` add their commands
 
 from driver import Driver
 

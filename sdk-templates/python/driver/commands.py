@@ -46,6 +46,7 @@ ARGUMENTS = set(
     reconcile_max_ms wall_shift_ms to_ms method values timeout_ms concurrency request crash
     read_only buffered key start end prefix reverse delay_ms count reservation_ms message stuck prefetch reason
     offset entries follow from types except_types type_prefix cron single
+    if_version version from_end since_ms data_id fail_on_removed parts lease fence
     """.split()
 )
 """The arguments of all commands."""

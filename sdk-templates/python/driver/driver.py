@@ -236,4 +236,4 @@ def describe(error: BaseException) -> Result:
         return {**out, "reason": error.reason, "route": error.route}
     if isinstance(error, SubscriptionLost):
         return {**out, "reason": error.reason, "dropped": error.dropped}
-    return {**out, "operation": error.operation, "text": error.text, "number": error.number}
+    return {**out, "operation": error.operation, "text": error.text, "number": error.number, "part": error.part}

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import dataclasses
 from collections.abc import AsyncIterator, Callable
+from datetime import UTC, datetime, timedelta
 from functools import partial
 from typing import Any
 
@@ -17,6 +18,15 @@ from fitzwire import KvChange, QueueMessage, ScheduleEntry, StreamEntry, StreamR
 
 def binary(args: Result, name: str) -> bytes:
     return bytes.fromhex(args.get(name) or "")
+
+
+def integers(args: Result, *names: str) -> Result:
+    """Returns the arguments that are given as numbers. Large ones arrive as strings."""
+    return {name: int(args[name]) for name in names if args.get(name) is not None}
+
+
+def stream_entry(args: Result) -> StreamEntry:
+    return StreamEntry(body_of(args), binary(args, "metadata"), args.get("type") or "")
 
 
 def read_at_once(call: Call, items: AsyncIterator[Any], write: Callable[[Any], Result]) -> Handle:
@@ -66,6 +76,26 @@ async def kv_insert(call: Call) -> None:
 @command("kv.delete")
 async def kv_delete(call: Call) -> None:
     await kv_method(call, "delete")(binary(call.args, "key"))
+
+
+@command("kv.get_entry")
+async def kv_get_entry(call: Call) -> Result:
+    entry = await kv_method(call, "get_entry")(binary(call.args, "key"))
+    if entry is None:
+        return {}
+    expires_at = entry.expires_at and round(entry.expires_at.timestamp() * 1000)
+    return {"bytes": entry.value.hex(), "version": str(entry.version), "expires_at_ms": expires_at}
+
+
+@command("kv.set")
+async def kv_set(call: Call) -> Result:
+    options = call.given("ttl_ms") | integers(call.args, "if_version")
+    return {"version": str(await kv_method(call, "set")(binary(call.args, "key"), body_of(call.args), **options))}
+
+
+@command("kv.delete_if")
+async def kv_delete_if(call: Call) -> None:
+    await kv_method(call, "delete_if")(binary(call.args, "key"), int(call.args.get("version") or 0))
 
 
 @command("kv.delete_range")
@@ -223,7 +253,7 @@ async def stream_writer(call: Call) -> None:
 @command("stream.append")
 async def stream_append(call: Call) -> Result:
     given: list[Result] = call.args.get("entries") or []
-    entries = [StreamEntry(body_of(one), binary(one, "metadata"), one.get("type") or "") for one in given]
+    entries = [stream_entry(one) for one in given]
     if call.has("writer"):
         writer = call.handle("writer")
         return {"offset": str(await writer.append(*entries)), "next": str(writer.offset)}
@@ -245,14 +275,18 @@ def stream_record(record: StreamRecord) -> Result:
 @command("stream.read")
 async def stream_read(call: Call) -> None:
     read = call.client.stream.follow if call.args.get("follow") else call.client.stream.read
-    options = call.given("selector", "types", "except_types", "type_prefix", "page_size")
+    options = call.given("selector", "types", "except_types", "type_prefix", "page_size", "from_end", "fail_on_removed")
+    options |= integers(call.args, "data_id")
+    if call.args.get("since_ms") is not None:
+        options["since"] = datetime.fromtimestamp(0, UTC) + timedelta(milliseconds=int(call.args["since_ms"]))
     reader = read(from_=int(call.args.get("from") or 0), **options)
     read_at_once(call, aiter(reader), stream_record).reader = reader
 
 
 @command("stream.position")
 async def stream_position(call: Call) -> Result:
-    return {"position": str(call.handle("reader").position)}
+    reader = call.handle("reader")
+    return {"position": str(reader.position), "data_id": reader.data_id and str(reader.data_id)}
 
 
 @command("stream.last")

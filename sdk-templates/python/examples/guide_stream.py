@@ -12,33 +12,21 @@ EVENTS = "stream://acme/shop/events"
 INVOICES = "queue://acme/shop/invoices"
 
 
-async def order(kv: fitzwire.KvClient, item: str) -> None:
-    """Changes the state and notes the event in one transaction. Events are numbered like the offsets of their log."""
-    async with kv.update(STATE) as tx:
-        number = int(await tx.get("events") or 0)
-        await tx.put(f"order/{item}", "open")
-        await tx.put(f"outbox/{number:020}", item)
-        await tx.put("events", str(number + 1))
-
-
-async def relay(client: fitzwire.Client) -> None:
-    """Moves the outbox into the log. After a crash at any place it runs again, and no event is there twice."""
-    info = await client.stream.info(EVENTS)
-    writer = client.stream.writer(EVENTS, info.next)
-    async for pair in client.kv.scan(STATE, prefix="outbox/", start=f"outbox/{info.next:020}"):
-        offset = await writer.append(fitzwire.StreamEntry(pair.value, type="ordered"))
-        print("relayed", pair.value.decode(), "to offset", offset)
-    async with client.kv.update(STATE) as tx:
-        await tx.delete_range("outbox/", f"outbox/{writer.offset:020}")
+async def order(client: fitzwire.Client, item: str) -> None:
+    """Changes the state and appends the event, both or neither."""
+    commit = fitzwire.Commit()
+    commit.put(STATE, f"order/{item}", "open")
+    commit.append(EVENTS, fitzwire.StreamEntry(item, type="ordered"))
+    _, offset = await client.commit(commit)
+    print("ordered", item, "at offset", offset)
 
 
 async def project(client: fitzwire.Client) -> None:
     """Applies one further record to a view."""
     position = int(await client.kv.get(VIEW, "position") or 0)
     async for record in client.stream.follow("stream://acme/shop/*", from_=position):
-        async with client.kv.update(VIEW, buffered=True) as tx:
-            await tx.put("latest", record.body)
-            await tx.put("position", str(record.position))
+        commit = fitzwire.Commit().put(VIEW, "latest", record.body).put(VIEW, "position", str(record.position))
+        await client.commit(commit)
         print(f"projected {record.body.decode()}, position {record.position}")
         break  # a service would follow for ever
 
@@ -54,9 +42,7 @@ async def replay(client: fitzwire.Client) -> None:
 async def main() -> None:
     async with fitzwire.connect() as client:
         for item in ("tea", "milk"):
-            await order(client.kv, item)
-        for _ in range(2):  # the second time finds nothing to do
-            await relay(client)
+            await order(client, item)
         for _ in range(2):  # the second time goes on where the first has ended
             await project(client)
         await replay(client)

@@ -7,6 +7,7 @@ import warnings
 from collections.abc import AsyncIterator
 from dataclasses import dataclass
 
+from ._commit import Commit, apply, contents
 from ._engine import ConnStatus, Engine, follow
 from ._handle import Opening
 from ._kv import KvClient
@@ -100,12 +101,21 @@ class Client:
             late_replies=engine.late_replies,
         )
 
+    async def commit(self, commit: Commit) -> list[int]:
+        """Stores all parts of a commit or none, and returns one result for each part once they are durable.
+
+        If the broker rejects a part, the error is the one that the part would get alone, and its `part` is the index.
+        The commit waits for open transactions on its routes, at most for the request timeout. After an error with the
+        outcome `unknown`, or a cancellation, it may have been stored. In a queue handler, use `QueueMessage.commit`.
+        """
+        return await apply(self._engine, *contents(commit))
+
     async def drain(self) -> None:
         """Closes the client in order.
 
         Its workers and consumers are drained; then nothing new begins, which fails with `conn.closed`; what is running
-        is waited for, transactions too, but no acquire in line and no receive that waits. When the call is cancelled,
-        what is still running is given up.
+        is waited for, transactions too, but no acquire in line and no receive or follower that waits. When the call is
+        cancelled, what is still running is given up.
         """
         await self._engine.drain()
 

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Generator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
-from weakref import WeakSet, WeakValueDictionary
+from weakref import WeakSet
 
 from ._address import Address, parse_address
 from ._calls import Calls
@@ -92,8 +92,6 @@ class Engine:
         self.listings: asyncio.Semaphore = asyncio.Semaphore(SDK_LIST_PARALLEL_MAX)
         """Places of the listings of observers (OB-29)."""
         self.keys: Keys = Keys(self)
-        self.writers: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
-        """The lines of those who wait for a route (K-31)."""
         self.workers: set[Worker] = set()
         """Until their last handler has ended."""
         self.consumers: set[Consumer] = set()
@@ -349,8 +347,8 @@ class Engine:
 
         return leave
 
-    async def exchange(self, op: Operation[Q, A], request: Q) -> A:
-        """Carries out an operation in whatever session there is.
+    async def exchange(self, op: Operation[Q, A], request: Q, wait: Seconds = 0) -> A:
+        """Carries out an operation in whatever session there is. wait is for how long the broker may park it.
 
         One that changes nothing is tried again when it fails for a reason that passes (errors.md section 2).
         """
@@ -358,7 +356,7 @@ class Engine:
         while True:
             try:
                 session = self.usable or await self.ready(len(encode(op, request)))
-                return await session.exchange(op, request)
+                return await session.exchange(op, request, wait + self.request_timeout, parks=wait > 0)
             except FitzError as error:
                 if is_unsent(error):
                     continue

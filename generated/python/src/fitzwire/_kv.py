@@ -5,8 +5,11 @@ from __future__ import annotations
 from collections.abc import AsyncGenerator
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, replace
+from datetime import timedelta
 from typing import Final
 
+from ._clock import Seconds
+from ._entry import WRITES, KvEntry, read_key, write_key
 from ._failures import failure, naming, violation
 from ._gen import kv as wire
 from ._gen.bounds import KV_SCAN_PAGE_MAX, OBS_VIEW_ITEMS_MAX
@@ -142,13 +145,19 @@ def limits(prefix: bytes, start: bytes, end: bytes) -> tuple[bytes, bytes | None
 
 
 async def begin(transaction: Transaction, mode: wire.KvTxMode) -> int:
-    """Returns the id that the broker gives a transaction."""
+    """Returns the id that the broker gives a transaction. One that writes waits in the broker for its keyspace."""
+    route = transaction.route
 
-    def undo(begun: wire.KvBeginReply) -> wire.KvRollbackRequest:
-        return wire.KvRollbackRequest(tx=begun.tx, route=transaction.route)
+    def undo(begun: wire.KvBeginReply | wire.KvBeginWaitReply) -> wire.KvRollbackRequest:
+        return wire.KvRollbackRequest(tx=begun.tx, route=route)
 
-    request = wire.KvBeginRequest(route=transaction.route, mode=mode)
-    return (await transaction.begin(wire.KV_BEGIN, request, wire.KV_ROLLBACK, undo)).tx
+    if mode is wire.KvTxMode.READ_ONLY:
+        request = wire.KvBeginRequest(route=route, mode=mode)
+        return (await transaction.begin(wire.KV_BEGIN, lambda _: request, wire.KV_ROLLBACK, undo)).tx
+    begun = await transaction.begin(
+        wire.KV_BEGIN_WAIT, lambda wait: wire.KvBeginWaitRequest(route=route, wait=wait), wire.KV_ROLLBACK, undo
+    )
+    return begun.tx
 
 
 class KvClient(KvMethods):
@@ -168,9 +177,9 @@ class KvClient(KvMethods):
     async def update(self, route: str, *, buffered: bool = False) -> AsyncGenerator[KvTransaction, None]:
         """Runs the block of an `async with` in a read-write transaction, and commits it unless the block raises.
 
-        A route has one such transaction at a time: it waits for its turn, at most for the request timeout. After an
-        error with the outcome `unknown`, and after a cancellation at the end of the block, the transaction may have
-        been committed. After any other error it was not.
+        A route has one writer at a time. The others wait in the broker, first come, first served, at most for the
+        request timeout. After an error with the outcome `unknown`, and after a cancellation at the end of the block,
+        the transaction may have been committed. After any other error it was not.
 
         The success follows the flush, so that no crash takes the commit back. With buffered it comes before; a crash
         may then take back the commits of the last storage_flush_ms, each as a whole.
@@ -182,24 +191,54 @@ class KvClient(KvMethods):
             await transaction.commit(wire.KV_COMMIT, wire.KvCommitRequest(tx=id, route=route, ext=ext))
 
     async def get(self, route: str, key: Data) -> bytes | None:
-        """Is `KvTransaction.get` in a view of its own."""
-        async with self.view(route) as tx:
-            return await tx.get(key)
+        """Returns the value of a key, or None if it is absent or has expired."""
+        entry = await read_key(self._engine, route, key)
+        return None if entry is None else entry.value
+
+    async def get_entry(self, route: str, key: Data) -> KvEntry | None:
+        """Returns the value of a key with its version and expiry, or None if it is absent or has expired."""
+        return await read_key(self._engine, route, key)
 
     async def put(self, route: str, key: Data, value: Data, *, buffered: bool = False) -> None:
-        """Is `KvTransaction.put` in an update of its own."""
-        async with self.update(route, buffered=buffered) as tx:
-            await tx.put(key, value)
+        """Sets the value of a key, and clears its time to live.
+
+        It waits for an open `update` of the route, and has the outcomes and the option buffered of `update`.
+        """
+        await write_key(self._engine, wire.KvVerb.PUT, route, key, value, buffered=buffered)
+
+    async def set(
+        self,
+        route: str,
+        key: Data,
+        value: Data,
+        *,
+        ttl: Seconds | timedelta | None = None,
+        if_version: int | None = None,
+        buffered: bool = False,
+    ) -> int:
+        """Sets the value of a key like `put`, and returns its new version.
+
+        ttl: How long the key lives, rounded up to milliseconds. With None or zero it does not expire.
+        if_version: The version that the key must have, or 0 if it must be absent. Otherwise nothing changes, and the
+        call raises `KvVersionConflict`. None sets no condition.
+        """
+        return await write_key(
+            self._engine, wire.KvVerb.PUT, route, key, value, buffered=buffered, ttl=ttl, if_version=if_version
+        )
 
     async def insert(self, route: str, key: Data, value: Data, *, buffered: bool = False) -> None:
-        """Is `KvTransaction.insert` in an update of its own."""
-        async with self.update(route, buffered=buffered) as tx:
-            await tx.insert(key, value)
+        """Sets the value of an absent key like `put`. If the key is present, it raises `kv.key_exists`."""
+        await write_key(self._engine, wire.KvVerb.INSERT, route, key, value, buffered=buffered)
 
     async def delete(self, route: str, key: Data, *, buffered: bool = False) -> None:
-        """Is `KvTransaction.delete` in an update of its own."""
-        async with self.update(route, buffered=buffered) as tx:
-            await tx.delete(key)
+        """Removes a key, if it is present. It waits and commits like `put`."""
+        await write_key(self._engine, wire.KvVerb.REMOVE, route, key, b"", buffered=buffered)
+
+    async def delete_if(self, route: str, key: Data, version: int, *, buffered: bool = False) -> None:
+        """Removes a key that has a version. Otherwise nothing changes, and it raises `KvVersionConflict`."""
+        with naming(WRITES[wire.KvVerb.REMOVE], route):
+            check_number("version", version, 0, None)  # None must not turn into an unconditional delete
+        await write_key(self._engine, wire.KvVerb.REMOVE, route, key, b"", buffered=buffered, if_version=version)
 
     async def scan(
         self,

@@ -20,13 +20,16 @@ CONTROL: Final = re.compile("[\x00-\x1f\x7f-\x9f\u2028\u2029\ud800-\udfff]")
 def log_event(event: FitzEvent, detail: str, hooked: bool) -> None:
     """Logs an event. hooked says whether the program receives it through a hook.
 
-    A program that has not set up logging hears only of failing queue handlers, through the handler of last resort.
+    A program that has not set up logging hears only of failing queue handlers and of stream records that a reader has
+    missed, through the handler of last resort.
     """
     error, job_failed = event.error, event.name == "fitz.queue.handler_failed"
-    level = logging.DEBUG if error is None else logging.WARNING
-    if not log.isEnabledFor(level) or not (log.hasHandlers() or (job_failed and not hooked)):
+    missed = event.name == "fitz.stream.records_removed"
+    level = logging.WARNING if error is not None or missed else logging.DEBUG
+    if not log.isEnabledFor(level) or not (log.hasHandlers() or ((job_failed or missed) and not hooked)):
         return
-    arguments = (event.name, event.route, detail, one_line(describe(error)))
+    text = f"{event.count} records were removed before they were read" if missed else describe(error)
+    arguments = (event.name, event.route, detail, one_line(text))
     record = log.makeRecord(log.name, level, __file__, 0, "%s %r%s: %s", arguments, None, extra={"event": event})
     if error is not None and (job_failed or not isinstance(error, FitzError)):
         record.exc_info = (type(error), error, error.__traceback__)

@@ -8,18 +8,19 @@ import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from datetime import datetime, timedelta
-from math import ceil
 from typing import TYPE_CHECKING, Final
 
 from ._clock import Seconds
 from ._codec import cut_text
+from ._commit import COMMIT, Commit, apply, contents
 from ._error import FitzError
 from ._failures import failure, invalid, naming
 from ._gen import queue as wire
 from ._gen.bounds import QUEUE_REASON_BYTES_MAX, QUEUE_RETRY_DELAY_MS_MAX
+from ._gen.commit import CommitPartComplete
 from ._gen.queue import QueueOutcome, QueueSettlement
-from ._method import SECOND_MS, decode_instant
-from ._options import check_seconds, check_span, check_type
+from ._method import SECOND_MS, decode_instant, encode_rounded_ms
+from ._options import check_seconds, check_type
 from ._session import Session
 
 if TYPE_CHECKING:
@@ -73,6 +74,21 @@ class Reserved:
             await self.session.exchange(wire.QUEUE_COMPLETE, request)
             self.outcome = QueueOutcome.COMPLETE
 
+    async def commit(self, commit: Commit) -> list[int]:
+        """Sends a commit whose last part completes the message, in whatever session there is (X-24)."""
+        parts, fence = contents(commit)
+        complete = CommitPartComplete(
+            route=self.route, message_id=self.delivery.message_id, sent_at=self.delivery.sent_at
+        )
+        try:
+            results = await apply(self.session.engine, (*parts, complete), fence)
+        except FitzError as error:
+            if error.part == len(parts) and error.code == "queue.message_not_found":
+                self.outcome = QueueOutcome.COMPLETE  # by another worker, or by an attempt whose outcome was unknown
+            raise
+        self.outcome = QueueOutcome.COMPLETE
+        return results[:-1]
+
     async def settle(self, settlement: QueueSettlement) -> None:
         """Sends one outcome in the message's own session. After a failed request the program may send another."""
         with self.session.engine.operating(wire.QUEUE_SETTLE, self.route):
@@ -92,8 +108,7 @@ def reservation_ended() -> FitzError:
 
 def delay_ms(delay: Seconds | timedelta) -> int:
     """Rounds a delay up to milliseconds."""
-    seconds = check_span("delay", delay, QUEUE_RETRY_DELAY_MS_MAX // SECOND_MS)
-    return max(ceil(round(seconds * SECOND_MS, 6)), int(seconds > 0))  # rounded first: 0.1 + 0.2 is 300 ms
+    return encode_rounded_ms("delay", delay, QUEUE_RETRY_DELAY_MS_MAX // SECOND_MS)
 
 
 class QueueMessage:
@@ -133,6 +148,19 @@ class QueueMessage:
         """Removes the message for good. In a later session it fails with `handle.stale`."""
         with naming(wire.QUEUE_COMPLETE, self.route):
             await self._own().complete()
+
+    async def commit(self, commit: Commit) -> list[int]:
+        """Stores the parts of a commit and completes the message, all or nothing, so that the job takes effect once.
+
+        It returns the results of the parts, like `Client.commit`. The builder may be empty, and is not changed. It also
+        works after a reconnect. If the message is already gone, nothing is stored and it raises
+        `queue.message_not_found`. After that error or a success, a handler's result settles nothing. After any other
+        error the delivery has no outcome yet, and you can commit again.
+        """
+        with naming(COMMIT, self.route):
+            self._reserved.session.engine.check_process()
+            self._reserved.check_open()
+        return await (self._job or self._reserved).commit(commit)
 
     async def retry(self, reason: str, *, delay: Seconds | timedelta = 0) -> None:
         """Ends this attempt as failed, and returns once that is durable.

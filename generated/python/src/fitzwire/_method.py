@@ -8,13 +8,14 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from enum import IntEnum
+from math import ceil
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Final, Generic, Self, TypeAlias, TypeVar, cast
 
 from ._clock import Seconds
 from ._failures import invalid, naming, violation
 from ._operation import Operation
-from ._options import check_seconds, check_type, whole_units
+from ._options import check_seconds, check_span, check_type, whole_units
 
 if TYPE_CHECKING:
     from ._engine import Engine
@@ -40,6 +41,12 @@ def encode_duration(name: str, value: Seconds | timedelta, unit_ms: int) -> int:
     if value == 0:  # the default, for every entry of a batch
         return 0
     return check_seconds(name, value, 0, None) if unit_ms == SECOND_MS else whole_units(name, value, unit_ms)
+
+
+def encode_rounded_ms(name: str, value: Seconds | timedelta, most: Seconds) -> int:
+    """Rounds a duration up to milliseconds."""
+    seconds = check_span(name, value, most)
+    return max(ceil(round(seconds * SECOND_MS, 6)), int(seconds > 0))  # rounded first: 0.1 + 0.2 is 300 ms
 
 
 def encode_instant(name: str, value: datetime) -> int:

@@ -2,30 +2,32 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator, Sequence
-from dataclasses import dataclass, replace
-from datetime import UTC, datetime, timedelta
+from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
+from dataclasses import dataclass, field, replace
+from datetime import datetime, timedelta
 from enum import IntEnum
 from functools import partial
 from itertools import pairwise, takewhile
-from typing import Any, Final
+from typing import Final, TypeVar
 
 from ._codec import Codec
 from ._engine import Engine
-from ._failures import invalid, naming, violation
+from ._error import FitzError, changed
+from ._failures import invalid, naming, subscription_lost, violation
 from ._gen import stream as wire
-from ._gen.bounds import STREAM_READ_ITEMS_MAX
-from ._gen.routes import STREAM_ROUTES
-from ._notice import decoders, subscribe
-from ._operation import Operation
+from ._gen.bounds import STREAM_FETCH_WAIT_MS_MAX, STREAM_READ_ITEMS_MAX
+from ._method import EPOCH, SECOND_MS, encode_instant
 from ._options import check_number
 from ._pattern import WILDCARDS
-from ._registration import Source
+from ._removals import Removals
 from ._session import encode
 
-HINTS: Final = Source(wire.STREAM_FEED, decoders(wire.STREAM_NOTIFY, STREAM_ROUTES))
+T = TypeVar("T")
+
+FETCH: Final = replace(wire.STREAM_FETCH, name=wire.STREAM_READ.name)
+"""FETCH under the name by which errors and hooks know it."""
+
 CONDITIONS: Final = Codec(write=wire.write_stream_conditions, read=wire.read_stream_conditions)
-EPOCH: Final = datetime.fromtimestamp(0, UTC)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -63,47 +65,94 @@ def axis_of(selector: str) -> Axis:
     return Axis(len(list(takewhile(lambda segment: segment not in WILDCARDS, segments))))
 
 
-def stream_record(route: str, entry: wire.StreamEntry | wire.StreamGlobalEntry, axis: Axis) -> StreamRecord:
-    global_offset = entry.global_offset if isinstance(entry, wire.StreamGlobalEntry) else None
-    offsets = (global_offset or 0, entry.realm_offset or 0, entry.area_offset or 0, entry.resource_offset)
+def creation_time(unix_ms: int) -> datetime:
     try:
-        created_at = EPOCH + timedelta(milliseconds=entry.created_at)
+        return EPOCH + timedelta(milliseconds=unix_ms)
     except OverflowError:
         raise violation("created_at is not a time") from None
+
+
+def stream_record(fetched: wire.StreamFetchedRecord, axis: Axis) -> StreamRecord:
+    offsets = (fetched.global_offset, fetched.realm_offset, fetched.area_offset, fetched.resource_offset)
+    if (offset := offsets[axis]) is None:
+        raise violation("a record of a global read without its global offset")
     return StreamRecord(
-        route=route,
-        offset=offsets[Axis.RESOURCE],
-        area_offset=offsets[Axis.AREA],
-        realm_offset=offsets[Axis.REALM],
-        global_offset=global_offset,
-        position=offsets[axis] + 1,
-        body=entry.body,
-        metadata=entry.metadata or b"",
-        created_at=created_at,
+        route=fetched.concrete_route,
+        offset=fetched.resource_offset,
+        area_offset=fetched.area_offset,
+        realm_offset=fetched.realm_offset,
+        global_offset=fetched.global_offset,
+        position=offset + 1,
+        body=fetched.body,
+        metadata=fetched.metadata,
+        created_at=creation_time(fetched.created_at),
     )
 
 
-@dataclass(frozen=True, slots=True)
+def last_record(route: str, entry: wire.StreamEntry) -> StreamRecord:
+    """Returns the record of a LAST reply."""
+    fetched = wire.StreamFetchedRecord(
+        concrete_route=route,
+        resource_offset=entry.resource_offset,
+        area_offset=entry.area_offset or 0,
+        realm_offset=entry.realm_offset or 0,
+        created_at=entry.created_at,
+        body=entry.body,
+        metadata=entry.metadata or b"",
+    )
+    return stream_record(fetched, Axis.RESOURCE)
+
+
+@dataclass(slots=True, kw_only=True)
 class Reading:
-    """What a reader was asked for."""
+    """What a reader was asked for, and what its loops have learned of the broker's data."""
 
     selector: str
+    from_: int
     types: Sequence[str] | None
     except_types: Sequence[str] | None
     type_prefix: str | None
     page_size: int | None
+    from_end: bool
+    since: datetime | None
+    data_id: int | None
+    fail_on_removed: bool
     follow: bool
 
-    def request(self, position: int) -> wire.StreamReadRequest:
-        """Returns the first READ, or raises what is wrong with the selector or the options."""
-        check_number("from_", position, 0, None)
+    start: int | None = None
+    """The position that from_end or since has turned out to be."""
+    known_end: int = 0
+    """The largest end that the broker has reported."""
+    removals: Removals = field(default_factory=Removals)
+
+    def not_before_start(self, position: int) -> int:
+        return position if self.start is None else max(position, self.start)
+
+    def request(self) -> wire.StreamFetchRequest:
+        """Returns a FETCH without its position, or raises what is wrong with the selector or the options."""
+        check_number("from_", self.from_, 0, None)
+        if (self.from_ > 0) + bool(self.from_end) + (self.since is not None) > 1:
+            raise invalid("give only one of from_, from_end and since")
         limit = STREAM_READ_ITEMS_MAX if self.page_size is None else self.page_size
-        check_number("page_size", limit, 1, STREAM_READ_ITEMS_MAX)
-        request = wire.StreamReadRequest(
-            selector=self.selector, from_offset=position, limit=limit, filter=self._filter()
+        request = wire.StreamFetchRequest(
+            selector=self.selector,
+            position=self.from_,
+            limit=check_number("page_size", limit, 1, STREAM_READ_ITEMS_MAX),
+            filter=self._filter(),
+            wait=STREAM_FETCH_WAIT_MS_MAX if self.follow else 0,
+            data_id=check_number("data_id", self.data_id or 0, 0, None) or None,
+            known_end=self.from_ if self.data_id else 0,
+            fail_on_removed=bool(self.fail_on_removed),
         )
-        encode(wire.STREAM_READ, request)
+        encode(FETCH, request)
         return request
+
+    def locating(self) -> wire.StreamLocateRequest | None:
+        """Returns the LOCATE that must come before the first FETCH, if any."""
+        if self.start is not None or not (self.from_end or self.since is not None):
+            return None
+        since = None if self.since is None else encode_instant("since", self.since)
+        return wire.StreamLocateRequest(selector=self.selector, since=since)
 
     def _filter(self) -> bytes | None:
         if isinstance(self.types, str) or isinstance(self.except_types, str):
@@ -118,16 +167,6 @@ class Reading:
             return CONDITIONS.encode(wire.StreamConditions(clauses=tuple(clauses))) if clauses else None
         except ValueError as error:
             raise invalid(error) from None
-
-
-@dataclass(frozen=True, slots=True)
-class RecordPage:
-    """A page of any axis."""
-
-    records: list[StreamRecord]
-    has_more: bool
-    following: wire.StreamReadRequest
-    """What goes on behind it."""
 
 
 class StreamReader:
@@ -145,60 +184,69 @@ class StreamReader:
     def position(self) -> int:
         """Where the reader goes on: behind the last record that it has yielded, and what it has passed over since.
 
-        It stays valid for ever as `from_` of the same selector.
+        Store it with `data_id`. As `from_` of the same selector it stays valid until the broker's data is restored.
         """
-        return self._position
+        return self._reading.not_before_start(self._position)
+
+    @property
+    def data_id(self) -> int | None:
+        """The identity of the data that the position belongs to, or None until it is known. A restore changes it."""
+        return self._reading.data_id or None
 
     async def __aiter__(self) -> AsyncGenerator[StreamRecord, None]:
-        engine, selector = self._engine, self._reading.selector
-        with naming(wire.STREAM_READ, selector):
-            request = self._reading.request(self._position)
-        hints = await subscribe(engine, HINTS, selector, merged=True) if self._reading.follow else None
+        reading = self._reading
+        with naming(FETCH, reading.selector):
+            request, locate = reading.request(), reading.locating()
+            if self._engine.closed is not None:
+                raise changed(self._engine.closed)
+        if locate is not None:
+            location = await self._retrying(partial(self._engine.ask, wire.STREAM_LOCATE, locate))
+            reading.data_id = reading.data_id or location.data_id
+            reading.start = location.position
+        axis = axis_of(reading.selector)
+        while True:
+            request.position = self.position
+            request.data_id = self.data_id
+            request.known_end = max(request.known_end, reading.known_end)
+            page, records = await self._retrying(partial(self._fetch, request, axis))
+            reading.data_id = page.data_id
+            reading.known_end = max(request.known_end, page.end)
+            reading.removals.add(self._engine, reading.selector, page.removed)
+            for record in records:
+                self._position = record.position
+                yield record
+            self._position = page.next
+            if reading.follow:
+                continue
+            if not has_more(request, page):
+                return
+            if axis == Axis.GLOBAL and request.until is None:  # or a busy broker could keep it reading forever
+                request.until = page.end
+
+    async def _retrying(self, ask: Callable[[], Awaitable[T]]) -> T:
+        """A follower repeats a request after every transient error, and ends like a subscription (S-62)."""
+        if not self._reading.follow:
+            return await ask()
         try:
-            while True:
-                fetch = partial(self._fetch, request)
-                page = await (fetch() if hints is None else engine.persist(wire.STREAM_READ, selector, fetch))
-                for record in page.records:
-                    self._position = record.position
-                    yield record
-                request = page.following
-                self._position = request.from_offset
-                if not page.has_more:
-                    if hints is None:
-                        return
-                    await anext(hints)
-        finally:
-            if hints is not None:
-                await hints.aclose()
+            return await self._engine.persist(FETCH, self._reading.selector, ask)
+        except FitzError as error:
+            if error.code == "conn.closed":
+                raise subscription_lost(self._reading.selector, "client_closed", 0, error) from error
+            raise
 
-    async def _fetch(self, request: wire.StreamReadRequest) -> RecordPage:
+    async def _fetch(
+        self, request: wire.StreamFetchRequest, axis: Axis
+    ) -> tuple[wire.StreamFetchReply, list[StreamRecord]]:
         """Asks for one page, and checks that it leads on (S-61)."""
-        axis = axis_of(request.selector)
-        # The requests are the same bytes; the layout of the reply follows the axis.
-        op: Operation[Any, Any] = wire.STREAM_READ_GLOBAL if axis == Axis.GLOBAL else wire.STREAM_READ
-        with self._engine.operating(op, request.selector):
-            page: wire.StreamPage | wire.StreamGlobalPage = (await self._engine.exchange(op, request)).page
-            records = [
-                stream_record(item.concrete_route, item.content.entry, axis)
-                for item in page.items
-                if isinstance(item.content, wire.StreamItemContentStored | wire.StreamGlobalItemContentStored)
-            ]
-            positions = [request.from_offset, *(record.position for record in records)]
-            last = last_examined(page, axis)
-            end = positions[-1] if last is None else last + 1
-            ordered = all(before < after for before, after in pairwise(positions)) and end >= positions[-1]
-            if not ordered or (page.has_more and end == request.from_offset):
+        with self._engine.operating(FETCH, request.selector):
+            page = await self._engine.exchange(FETCH, request, request.wait / SECOND_MS)
+            records = [stream_record(one, axis) for one in page.records]
+            positions = [request.position, *(record.position for record in records)]
+            ordered = all(before < after for before, after in pairwise(positions)) and page.next >= positions[-1]
+            if not ordered or (has_more(request, page) and page.next == request.position):
                 raise violation("the page cursor does not advance")
-        following = replace(request, from_offset=end, fingerprint=None, watermark=None)
-        if isinstance(page, wire.StreamGlobalPage) and page.has_more and None not in (page.fingerprint, page.watermark):
-            following = replace(following, fingerprint=page.fingerprint, watermark=page.watermark)
-        return RecordPage(records, page.has_more, following)
+        return page, records
 
 
-def last_examined(page: wire.StreamPage | wire.StreamGlobalPage, axis: Axis) -> int | None:
-    """Returns the offset on the axis that the broker has examined last for a page, if any."""
-    if isinstance(page, wire.StreamGlobalPage):
-        return page.last_global
-    if axis == Axis.RESOURCE:  # the offset is always there, and of an empty log it is 0 (S-22)
-        return page.last_resource if page.items or page.has_more else None
-    return page.last_realm if axis == Axis.REALM else page.last_area
+def has_more(request: wire.StreamFetchRequest, page: wire.StreamFetchReply) -> bool:
+    return page.next < (page.end if request.until is None else min(page.end, request.until))

@@ -3,8 +3,10 @@
 from ._address import Address
 from ._client import Client, ClientStats, connect
 from ._clock import Clock, Seconds
+from ._commit import Commit
 from ._consumer import QueueConsumer, QueueHandler
 from ._engine import ConnStatus
+from ._entry import KvEntry
 from ._error import FitzError, LeaseLost, SubscriptionLost
 from ._gen import errors as _errors
 from ._gen import methods as _methods
@@ -64,6 +66,7 @@ __all__ = [
     "Client",
     "ClientStats",
     "Clock",
+    "Commit",
     "ConnState",
     "ConnStatus",
     "Cursor",
@@ -80,6 +83,7 @@ __all__ = [
     "InventoryObserver",
     "KvChange",
     "KvClient",
+    "KvEntry",
     "KvPair",
     "KvTransaction",
     "Lease",

@@ -28,6 +28,8 @@ class FitzError(Exception):
     """Operation that failed, for example `lease.acquire`."""
     route: str | None
     """Route or selector of the operation."""
+    part: int | None
+    """Index, from 0, of the part of a commit that is invalid or was rejected. None for any other error."""
 
     def __init__(
         self,
@@ -40,6 +42,7 @@ class FitzError(Exception):
         from_broker: bool = False,
         operation: str | None = None,
         route: str | None = None,
+        part: int | None = None,
     ) -> None:
         where = "" if operation is None else f"{operation} {route or ''!r}: "
         what = code if number is None else f"{code} ({number})"
@@ -52,6 +55,7 @@ class FitzError(Exception):
         self.from_broker = from_broker
         self.operation = operation
         self.route = route
+        self.part = part
 
     def _details(self) -> dict[str, Any]:
         """Returns the arguments that the error was made with."""

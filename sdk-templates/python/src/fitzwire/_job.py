@@ -8,6 +8,7 @@ from math import inf
 from typing import TYPE_CHECKING
 
 from ._clock import Seconds
+from ._commit import Commit
 from ._engine import call_hook
 from ._gen.defaults import QUEUE_KEEP_AFTER, QUEUE_TIMEOUT_GRACE
 from ._gen.queue import QueueOutcome, QueueSettlement
@@ -117,6 +118,16 @@ class Job:
         self._chose = True
         self._deliver(settlement, answered)
         await answered
+
+    async def commit(self, commit: Commit) -> list[int]:
+        """Sends the handler's commit. If that completes the message, the renewals end and nothing else is sent."""
+        with self.keeper.postponing_rejections():
+            try:
+                return await self._message.commit(commit)
+            finally:
+                if self._message.outcome is QueueOutcome.COMPLETE:
+                    self._chose = True
+                    self.keeper.stop()
 
     def abandon(self) -> None:
         """Ends the reservation of a cancelled handler that has not returned. A later success still counts."""

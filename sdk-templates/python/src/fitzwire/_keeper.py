@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Generator
+from contextlib import contextmanager
 from math import inf
 
 from ._clock import Alarm, Seconds
@@ -37,6 +38,8 @@ class Keeper:
         self._sent = 0  # requests so far
         self._confirmed = 0  # the number of the latest successful one
         self._failures = 0  # in a row
+        self._commits = 0  # of the handler, in flight
+        self._rejection: tuple[int, FitzError] | None = None  # of a KEEP, during a commit
 
     @property
     def active(self) -> bool:
@@ -62,6 +65,21 @@ class Keeper:
 
     def stop(self) -> None:
         self._renew_at = self._deadline = inf
+
+    @contextmanager
+    def postponing_rejections(self) -> Generator[None]:
+        """Runs a commit that completes the message, which makes the broker reject a later KEEP (X-24).
+
+        Such a rejection counts only if the keeper has not been stopped by the end of the block.
+        """
+        self._commits += 1
+        try:
+            yield
+        finally:
+            self._commits -= 1
+            rejection, self._rejection = self._rejection, None
+            if rejection is not None and self.active:
+                self._failed(*rejection)
 
     def _lose(self) -> None:
         self.stop()
@@ -98,6 +116,9 @@ class Keeper:
 
     def _failed(self, number: int, error: FitzError) -> None:
         engine = self._engine
+        if self._commits > 0 and not is_transient(error):
+            self._rejection = (number, error)
+            return
         engine.event(FitzEvent(name="fitz.queue.request_failed", route=self._message.route, error=error))
         if not is_transient(error):
             self._lose()

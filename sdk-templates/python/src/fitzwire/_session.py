@@ -17,9 +17,12 @@ from ._gen.bounds import (
     SDK_CANCELLED_MAX,
     SDK_PEER_TIMEOUT_MS,
     SDK_PUBLISH_WINDOW_BYTES,
+    SDK_SMALL_REQUEST_BYTES,
 )
+from ._gen.commit import COMMIT_APPLY
 from ._gen.defaults import RETRY_BACKOFF, SCHEME, SPEC_FINGERPRINT, SPEC_VERSION
 from ._gen.errors import REFUSALS
+from ._gen.kv import KV_BEGIN_WAIT, KV_WRITE
 from ._gen.lease import LEASE_RELEASE, LEASE_RENEW
 from ._gen.names import LeaseLostReason, OperationName
 from ._gen.notice import NOTICE_PUBLISH
@@ -33,6 +36,7 @@ from ._gen.session import (
     CORRELATE,
     CORRELATED,
     GOAWAY,
+    PARKED,
     PING,
     PONG,
     SERVER_HELLO,
@@ -48,6 +52,7 @@ from ._gen.session import (
     ServerHello,
     decode_refusal,
 )
+from ._gen.stream import STREAM_APPEND_BATCH, STREAM_BEGIN_WAIT
 from ._operation import Message, OneWay, Operation
 from ._registration import Registrations
 from ._transport import Transport
@@ -64,6 +69,9 @@ A = TypeVar("A")
 WANTED: Final = Capability.CORRELATION | Capability.LIFECYCLE | Capability.LIVE_INVENTORY
 """The capabilities that the SDK needs."""
 
+WELCOME: Final = Capability.SCHEDULE_JOBS | Capability.SLOW_HANDLERS | Capability.ONE_REQUEST | Capability.COMMITS
+"""The capabilities that it also asks for, but connects without."""
+
 SILENCE: Final = SDK_PEER_TIMEOUT_MS / HEARTBEAT_MS
 """How many heartbeats may pass without an answer."""
 
@@ -75,6 +83,11 @@ of those, so that they need no place in a queue (W-57).
 """
 
 RENEWALS: Final = (LEASE_RENEW.type, QUEUE_KEEP.type)
+
+WRITERS: Final = frozenset(
+    op.type for op in (KV_WRITE, KV_BEGIN_WAIT, STREAM_APPEND_BATCH, STREAM_BEGIN_WAIT, COMMIT_APPLY)
+)
+"""The requests that wait in the broker while their route has another writer (K-36)."""
 
 
 @dataclass(eq=False, slots=True)
@@ -101,11 +114,25 @@ class Call:
     in_flight: bool = False
     waiting: bool = False
     """A first reply has announced another one."""
+    parked: bool = False
+    """The broker has announced that this writer waits for its route."""
+    bulk_mark: int = 0
+    """How many bytes of large requests its reply confirms, counted from the start of the session."""
     late: bool = False
     leave: Callable[[], None] = lambda: None
     """Gives back its place among the requests that wait to be sent."""
     left: asyncio.Future[None] | None = None
     """Done when it is sent, if somebody waits for that."""
+
+    @property
+    def large(self) -> bool:
+        """Whether it passes through the byte window, so that it cannot delay renewals for long (N-12)."""
+        return len(self.value) > SDK_SMALL_REQUEST_BYTES and self.type not in KEEPING
+
+    @property
+    def cancellable(self) -> bool:
+        """Whether the broker may be keeping it waiting, which a CANCEL ends."""
+        return self.queued is not None or self.parks or self.type == QUEUE_TAKE.type or self.type in WRITERS
 
     def fail(self, error: FitzError) -> None:
         self.leave()
@@ -152,6 +179,7 @@ class Session:
         self._labels = 0
         self._pending: dict[int, Call] = {}  # by label, until the last reply
         self._lanes = (Lane(), Lane())  # of most requests, and of KEEPING
+        self._deferred: set[Call] = set()  # large requests that have a slot and wait for the byte window
         self._given_up = 0
         self._quiet: asyncio.Future[None] | None = None
         self._heartbeat = 0.0  # 0: no silence ends the session
@@ -176,7 +204,7 @@ class Session:
         """Sends the first message, which holds CONNECT and directly behind it CLIENT_HELLO, and awaits the answer."""
         self._transport = transport
         hello = ClientHello(
-            capabilities=WANTED | Capability.SCHEDULE_JOBS | Capability.SLOW_HANDLERS,
+            capabilities=WANTED | WELCOME,
             sdk_name=f"{SCHEME}/python",
             sdk_version=SPEC_VERSION,
             spec_fingerprint=SPEC_FINGERPRINT,
@@ -197,9 +225,9 @@ class Session:
         """Sends a request as soon as it may be in flight, behind those that were submitted before."""
         lane = self._lane(call)
         if call.labelled is not None:
-            self._send(call, counts=False)
-        elif self.over is not None or lane.in_flight < self.engine.options.in_flight:
             self._send(call)
+        elif self.over is not None or lane.in_flight < self.engine.options.in_flight:
+            self._admit(call)
         else:
             if call.type not in KEEPING:
                 call.leave = self.engine.enqueue(len(call.value), begun=True)
@@ -216,9 +244,15 @@ class Session:
 
     async def answer(self, call: Call, timeout: Seconds) -> bytes:
         """Returns the value of the last reply of a request that was submitted, or gives the request up."""
-        stop = self.engine.clock.call_later(
-            timeout, lambda: self.give_up(call, failure("request.timeout", "no reply in time"))
-        )
+
+        def overdue(extended: bool = False) -> None:
+            nonlocal stop
+            if call.parked and not extended:  # the broker ends the wait, and its reply says what has happened
+                stop = self.engine.clock.call_later(timeout, lambda: overdue(extended=True))
+            else:
+                self.give_up(call, failure("request.timeout", "no reply in time"))
+
+        stop = self.engine.clock.call_later(timeout, overdue)
         try:
             return await call.reply
         except asyncio.CancelledError:
@@ -238,7 +272,7 @@ class Session:
         if self.over is None:
             call = Call(type, value, arrived=arrived)
             call.reply.add_done_callback(lambda reply: reply.exception())  # nobody waits for it
-            self._send(call, counts=False)
+            self._send(call)
 
     def insist(self, op: OneWay[Q], request: Q, attempt: int = 0) -> None:
         """Posts a request that frees something, again after a delay when the broker could not execute it."""
@@ -265,24 +299,50 @@ class Session:
             return failure("config.invalid", f"request: {len(message)} bytes, but {fit}")
         return None
 
-    def _send(self, call: Call, counts: bool = True) -> None:
-        lane = self._lane(call)
+    def _admit(self, call: Call) -> None:
+        """Gives a request a slot among those in flight, and sends it once the byte window has room for it."""
+        lane, window = self._lane(call), self.engine.window
         lane.line.pop(call, None)
+        call.leave()
+        call.in_flight = True
+        lane.in_flight += 1
+        if not call.large or self.over is not None or window.has_room():
+            return self._send(call)
+        # It keeps its slot, which limits how many wait here, and needs no room in the queue.
+        withdraw = window.defer(lambda: self._resume(call))
+        self._deferred.add(call)
+
+        def leave() -> None:
+            withdraw()
+            self._deferred.discard(call)
+
+        call.leave = leave
+
+    def _resume(self, call: Call) -> None:
+        """Sends a request that has waited for the byte window. If that frees its slot, the next request takes it."""
+        self._send(call)
+        if not call.in_flight:
+            self._vacate(call)
+
+    def _send(self, call: Call) -> None:
         call.leave()
         label = self._labels + 1
         message = record(CORRELATE, Correlate(id=label)) + encode_record(call.type, call.value)
         if (obstacle := self._obstacle(message)) is not None:
-            return call.fail(obstacle)
+            call.fail(obstacle)
+            return self._free_slot(call)
         self._labels = call.label = label
         call.sent = self.engine.clock.now()
-        call.in_flight = counts and not call.parks
-        lane.in_flight += call.in_flight
         self._pending[label] = call
         if call.labelled is not None:
             call.labelled(label)
         if call.left is not None:
             call.left.set_result(None)
         self._write(message)
+        window = self.engine.window
+        call.bulk_mark = window.charge_request(self, len(message)) if call.large else window.bulk_sent
+        if call.parks:
+            self._free_slot(call)
 
     def give_up(self, call: Call, error: FitzError | None = None) -> None:
         """Leaves a request to its last reply, if it was sent."""
@@ -291,29 +351,45 @@ class Session:
             call.leave()
             if error is not None:
                 call.fail(changed(error, outcome="rejected"))
-            return
+            return self._vacate(call)
         if call.late or call.label not in self._pending:
             return
         call.late = True
         self._given_up += 1
         if error is not None:
             call.fail(error)
-        if call.queued is not None or call.type == QUEUE_TAKE.type:
+        if call.cancellable:
             self._write(record(CANCEL, Cancel(correlation_id=call.label)))
+        call.parked = False
         self._vacate(call)
         if self._given_up > SDK_CANCELLED_MAX:
             self.end(failure("conn.lost", "too many cancelled requests await a reply"))
 
-    def _vacate(self, call: Call) -> None:
-        """Lets another request in flight."""
-        if not call.in_flight:
-            return
+    def _free_slot(self, call: Call) -> None:
+        self._lane(call).in_flight -= call.in_flight
         call.in_flight = False
+
+    def _vacate(self, call: Call) -> None:
+        """Lets other requests in flight."""
+        self._free_slot(call)
         lane = self._lane(call)
-        lane.in_flight -= 1
         while lane.line and lane.in_flight < self.engine.options.in_flight:
-            self._send(next(iter(lane.line)))
+            self._admit(next(iter(lane.line)))
         self.settle()
+
+    def _arrived(self, call: Call) -> None:
+        """Notes that the broker has read a request, and frees what the request held."""
+        self._answered = max(self._answered, call.sent)
+        if call.type not in KEEPING:  # the broker may execute a renewal ahead of earlier requests
+            self.engine.window.confirm_requests(call.bulk_mark)
+        self._vacate(call)
+
+    def _parked(self, label: int) -> None:
+        """Takes a writer out of the window, which the transaction that it waits for may need (W-57)."""
+        call = self._pending.get(label)
+        if call is not None and call.type in WRITERS and not call.late:
+            call.parked = True
+            self._arrived(call)
 
     def _replied(self, label: int, type: int, value: bytes) -> None:
         call = self._pending.get(label)
@@ -322,8 +398,8 @@ class Session:
             return
         if call.type != type:
             raise violation("a reply to another request")
-        self._answered = max(self._answered, call.sent)
-        self._vacate(call)
+        call.parked = False
+        self._arrived(call)
         if call.queued is not None and call.queued(value):
             if call.waiting:
                 raise violation("a third reply")
@@ -347,7 +423,7 @@ class Session:
     def quiet(self) -> asyncio.Future[None]:
         """Returns what is done as soon as no transaction is open and no call waits.
 
-        Renewals, acquires in line and TAKEs that wait are left out.
+        Renewals, acquires in line, and TAKEs and FETCHes that wait are left out.
         """
         quiet = self._quiet = self._quiet or asyncio.get_running_loop().create_future()
         self.settle()
@@ -361,9 +437,9 @@ class Session:
 
     def settle(self) -> None:
         """Looks whether the session has become quiet."""
-        if self._quiet is None or self.calls.busy or self.transactions > 0:
+        if self._quiet is None or self.calls.busy or self.transactions > 0 or self._deferred:
             return
-        if any(call.in_flight and call.type not in RENEWALS for call in self._pending.values()):
+        if any(call.parked or (call.in_flight and call.type not in RENEWALS) for call in self._pending.values()):
             return
         self._quiet.set_result(None)
         self._quiet = None
@@ -377,15 +453,15 @@ class Session:
             timeout = self.engine.request_timeout
         subject = op.subject(request)
         try:
-            if op.needs is not None:
-                self._require(op.needs(request))
+            self.require(op, request)
             return self.success(op, await self.call(Call(op.type, encode(op, request), **callbacks), timeout))
         except FitzError as error:
             raise named(cast(OperationName, op.name), subject, error) from error.__cause__
 
-    def _require(self, capabilities: int) -> None:
-        if missing := Capability(capabilities & ~int(self.hello.capabilities)):
-            names = ", ".join(str(one.name).lower() for one in missing)
+    def require(self, op: OneWay[Q], request: Q) -> None:
+        """Fails unless the broker has the capabilities that a request needs."""
+        if op.needs is not None and (missing := int(op.needs(request)) & ~int(self.hello.capabilities)):
+            names = ", ".join(str(one.name).lower() for one in Capability(missing))
             raise failure("conn.unsupported", f"the broker lacks the capability {names}")
 
     def success(self, op: Operation[Q, A], value: bytes) -> A:
@@ -454,6 +530,8 @@ class Session:
         elif type == PONG.type:
             if decode(PONG, value, "pong").nonce == self._nonce:  # others are ignored (W-65)
                 self._answered = max(self._answered, self._pinged)
+        elif type == PARKED.type:
+            self._parked(decode(PARKED, value, "parked").correlation_id)
         elif type == CANCELLED.type:
             pass  # what became of the request is in its reply
         elif type == GOAWAY.type:
@@ -545,17 +623,18 @@ class Session:
             lease.lose(why, reason)
         self.registrations.end("client_closed" if closed else "disconnected", reason)
         pending, line = list(self._pending.values()), [call for lane in self._lanes for call in lane.line]
+        line += self._deferred
         self._pending.clear()
         self._given_up = 0
         self.calls.end(changed(reason, outcome="unknown"))
         if self is self.engine.latest:
             for consumer in self.engine.consumers:
                 consumer.session_ended(self)
-        self.settle()
         for call in pending:
             call.fail(changed(reason, outcome="unknown"))
         for call in line:
             call.fail(failure("handle.stale", "the session has ended"))
+        self.settle()
         self.engine.window.ended(self)
         self.ended.set_result(None)
         return True

@@ -3,26 +3,19 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from collections.abc import Callable, Generator
-from contextlib import ExitStack, contextmanager, suppress
-from typing import Any, Final, TypeVar
+from contextlib import contextmanager, suppress
+from typing import Any, TypeVar
 
 from ._engine import Engine
 from ._error import FitzError, changed
 from ._failures import code_of, failure, is_unsent, naming
-from ._gen.defaults import CONTENTION_BACKOFF
-from ._gen.names import ErrorCode
 from ._operation import Named, OneWay, Operation
 from ._session import Call, Session, encode
+from ._writing import BUSY_OR_LOST, resending
 
 Q = TypeVar("Q")
 A = TypeVar("A")
 R = TypeVar("R")
-
-TAKEN: Final[tuple[ErrorCode, ...]] = ("kv.isolation_conflict", "stream.session_already_active")
-"""A BEGIN fails with these when its route has another writer."""
-
-CONTENDED: Final[tuple[ErrorCode, ...]] = (*TAKEN, "kv.busy", "stream.busy", "conn.lost", "conn.goaway")
-"""After these a BEGIN is sent again (K-31)."""
 
 
 @contextmanager
@@ -54,26 +47,19 @@ class Transaction:
         self._roll_back: Callable[[], None] | None = None  # None: it has not begun
         self._committed = False
 
-    async def begin(self, op: Operation[Q, A], request: Q, rollback: OneWay[R], undo: Callable[[A], R]) -> A:
-        """Sends BEGIN until it has its turn. undo makes the ROLLBACK of a reply."""
-        engine, attempt, in_line = self._engine, 0, False
-        late = engine.clock.now() + engine.request_timeout
-        with naming(self.op, self.route), ExitStack() as leaving:
+    async def begin(
+        self, op: Operation[Q, A], request_for: Callable[[int], Q], rollback: OneWay[R], undo: Callable[[A], R]
+    ) -> A:
+        """Opens the transaction. request_for gets the wait in milliseconds, and undo makes the ROLLBACK of a reply."""
+
+        async def send(session: Session, request: Q) -> A:
+            self.session = session
             value = encode(op, request)
-            while True:
-                self.session = await engine.ready(len(value))
-                try:
-                    return await self._begin(op, value, lambda begun: self.session.insist(rollback, undo(begun)))
-                except FitzError as error:
-                    if error.code in TAKEN and not in_line:
-                        # Only the first repeats its BEGIN: the requests of the writer would wait behind all others.
-                        line = engine.writers.setdefault(self.route, asyncio.Lock())
-                        in_line = await line.acquire()
-                        leaving.callback(line.release)
-                    if error.code not in CONTENDED or engine.clock.reached(late):
-                        raise
-                await engine.pause(engine.delay(CONTENTION_BACKOFF, attempt))
-                attempt += 1
+            session.require(op, request)
+            return await self._begin(op, value, lambda begun: session.insist(rollback, undo(begun)))
+
+        with naming(self.op, self.route):
+            return await resending(self._engine, op, request_for, send, BUSY_OR_LOST)
 
     async def _begin(self, op: Operation[Q, A], value: bytes, roll_back: Callable[[A], None]) -> A:
         def unwanted(reply: bytes) -> None:

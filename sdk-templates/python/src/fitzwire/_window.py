@@ -26,19 +26,26 @@ TURN_TIME: Final = 0.005
 
 @dataclass(eq=False, slots=True)
 class Counts:
-    """The bytes that a session has sent without a label."""
+    """The bytes that a session has sent without a label, and those of its large requests."""
 
     session: Session
     sent: int = 0
     published: int = 0
     """What was sent up to the last publish."""
     confirmed: int = 0
+    bulk_sent: int = 0
+    bulk_confirmed: int = 0
+    """Counted apart, because any later reply confirms a request, but only a barrier confirms a publish (N-10)."""
     barrier: asyncio.Future[None] | None = None
     """Done when the barrier under way is answered."""
 
+    @property
+    def unconfirmed(self) -> int:
+        return self.sent - self.confirmed + self.bulk_sent - self.bulk_confirmed
+
 
 class Window:
-    """Bounds the publishes, calls and frames of a client that the broker has not confirmed (N-12)."""
+    """Limits the publishes, calls, frames and large requests that the broker has not confirmed (N-12)."""
 
     def __init__(self, engine: Engine) -> None:
         self.losses: int = 0
@@ -59,7 +66,7 @@ class Window:
 
     def has_room(self) -> bool:
         counts = self._counts
-        if counts is None or counts.sent - counts.confirmed < SDK_PUBLISH_WINDOW_BYTES:
+        if counts is None or counts.unconfirmed < SDK_PUBLISH_WINDOW_BYTES:
             return True
         self._barrier(counts)
         return False
@@ -71,8 +78,38 @@ class Window:
         counts.sent += len(message) + SDK_PUBLISH_OVERHEAD
         if publish:
             counts.published = counts.sent
-        if counts.sent - counts.confirmed >= SDK_PUBLISH_WINDOW_BYTES / 2:
+        if counts.unconfirmed >= SDK_PUBLISH_WINDOW_BYTES / 2:
             self._barrier(counts)
+
+    @property
+    def bulk_sent(self) -> int:
+        """The bytes of the large requests that the session has sent."""
+        return 0 if self._counts is None else self._counts.bulk_sent
+
+    def charge_request(self, session: Session, size: int) -> int:
+        """Counts a large request that was sent, and returns `bulk_sent`."""
+        counts = self._counts = self._counts or Counts(session)
+        counts.bulk_sent += size + SDK_PUBLISH_OVERHEAD
+        if counts.unconfirmed >= SDK_PUBLISH_WINDOW_BYTES / 2:
+            self._barrier(counts)
+        return counts.bulk_sent
+
+    def confirm_requests(self, mark: int) -> None:
+        """Notes that the broker has read the large requests up to an earlier value of `bulk_sent`."""
+        if self._counts is not None and mark > self._counts.bulk_confirmed:
+            self._counts.bulk_confirmed = mark
+            self.wake()
+
+    def defer(self, send: Callable[[], None]) -> Callable[[], object]:
+        """Calls send when there is room, in turn with the other attempts. Returns what withdraws it."""
+
+        def attempt() -> bool:
+            if room := self.has_room():
+                send()
+            return room
+
+        self.line[attempt] = asyncio.get_running_loop().create_future()
+        return lambda: self.line.pop(attempt, None)
 
     async def pace(self) -> None:
         """A loop that never suspends would starve renewals and reading. It pauses after sending, so none overtakes."""
@@ -106,9 +143,9 @@ class Window:
 
     def wake(self) -> None:
         """Makes all attempts: a frame for a session that is being left must not stay behind what waits for the next."""
-        for attempt, sent in self.line.items():
+        for attempt, sent in list(self.line.items()):
             try:
-                if not sent.done() and attempt():
+                if not sent.done() and attempt in self.line and attempt():
                     sent.set_result(None)
             except FitzError as error:
                 sent.set_exception(error)

@@ -12,6 +12,7 @@ import fitzwire
 
 from .._client import ClientStats
 from .._clock import Seconds
+from .._commit import Commit
 from .._engine import ConnStatus
 from .._options import Options
 from ._connection import Connection
@@ -57,6 +58,10 @@ class Client:
     def stats(self) -> ClientStats:
         """Returns the counts of requests, leases and subscriptions in this process."""
         return self._connection.get(lambda client: client.stats())
+
+    def commit(self, commit: Commit) -> list[int]:
+        """Stores all parts of a commit or none, and returns one result for each part once they are durable."""
+        return self._connection.run(lambda client: client.commit(commit))
 
     def drain(self, timeout: Seconds | timedelta | None = None) -> None:
         """Lets handlers and running calls finish, then closes. A timeout or Ctrl-C closes the client at once."""

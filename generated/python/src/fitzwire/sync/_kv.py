@@ -5,10 +5,13 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Generator
 from contextlib import AbstractAsyncContextManager, contextmanager
+from datetime import timedelta
 from functools import partial
 
 import fitzwire
 
+from .._clock import Seconds
+from .._entry import KvEntry
 from .._gen.defaults import SUBSCRIPTION_BUFFER
 from .._gen.kv_blocking import BlockingKvMethods
 from .._kv import KvChange, KvPair
@@ -94,17 +97,40 @@ class KvClient(BlockingKvMethods):
         """Returns the value of a key, or None if it is absent."""
         return self._connection.run(lambda client: client.kv.get(route, key))
 
+    def get_entry(self, route: str, key: Data) -> KvEntry | None:
+        """Returns the value of a key with its version and expiry, or None if it is absent."""
+        return self._connection.run(lambda client: client.kv.get_entry(route, key))
+
     def put(self, route: str, key: Data, value: Data, *, buffered: bool = False) -> None:
-        """Sets the value of a key, in a transaction of its own."""
+        """Sets the value of a key, and clears its time to live."""
         self._connection.run(lambda client: client.kv.put(route, key, value, buffered=buffered))
 
+    def set(
+        self,
+        route: str,
+        key: Data,
+        value: Data,
+        *,
+        ttl: Seconds | timedelta | None = None,
+        if_version: int | None = None,
+        buffered: bool = False,
+    ) -> int:
+        """Sets the value of a key and returns its new version. `fitzwire.KvClient.set` describes the options."""
+        return self._connection.run(
+            lambda client: client.kv.set(route, key, value, ttl=ttl, if_version=if_version, buffered=buffered)
+        )
+
     def insert(self, route: str, key: Data, value: Data, *, buffered: bool = False) -> None:
-        """Sets the value of an absent key, in a transaction of its own. Otherwise it raises `kv.key_exists`."""
+        """Sets the value of an absent key. Otherwise it raises `kv.key_exists`."""
         self._connection.run(lambda client: client.kv.insert(route, key, value, buffered=buffered))
 
     def delete(self, route: str, key: Data, *, buffered: bool = False) -> None:
-        """Removes a key, in a transaction of its own."""
+        """Removes a key, if it is present."""
         self._connection.run(lambda client: client.kv.delete(route, key, buffered=buffered))
+
+    def delete_if(self, route: str, key: Data, version: int, *, buffered: bool = False) -> None:
+        """Removes a key that has a version. Otherwise it raises `KvVersionConflict`."""
+        self._connection.run(lambda client: client.kv.delete_if(route, key, version, buffered=buffered))
 
     def scan(
         self,

@@ -10,6 +10,7 @@ from typing import Self, TypeAlias
 import fitzwire
 
 from .._clock import Seconds
+from .._commit import Commit
 from .._gen.defaults import QUEUE_CONCURRENCY, QUEUE_RESERVATION, SUBSCRIPTION_BUFFER
 from .._gen.queue_blocking import BlockingQueueMethods
 from .._message import reservations
@@ -48,6 +49,10 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
     def complete(self) -> None:
         """Removes the message for good. In a later session it fails with `handle.stale`."""
         self._loop.run(self._inner.complete)
+
+    def commit(self, commit: Commit) -> list[int]:
+        """Stores the parts of a commit and completes the message, all or nothing. Returns the parts' results."""
+        return self._loop.run(lambda: self._inner.commit(commit))
 
     def retry(self, reason: str, *, delay: Seconds | timedelta = 0) -> None:
         """Ends this attempt as failed. The message is redelivered after the delay; zero selects the backoff."""

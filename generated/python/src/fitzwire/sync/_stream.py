@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
+from datetime import datetime
 
 import fitzwire
 
 from .._gen.stream_blocking import BlockingStreamMethods
 from .._logs import StreamEntry, StreamInfo
-from .._reader import StreamRecord
+from .._reader import Reading, StreamRecord
 from ._connection import Connection, Handle
 from ._items import Items
 from ._loop import Background
@@ -30,20 +31,25 @@ class StreamWriter(Handle[fitzwire.StreamWriter]):
 class StreamReader:
     """Reads the logs of a selector in one order, one loop at a time. Every loop continues from the position."""
 
-    def __init__(
-        self, connection: Connection, read: Callable[[fitzwire.Client, int], fitzwire.StreamReader], position: int
-    ) -> None:
+    def __init__(self, connection: Connection, reading: Reading) -> None:
         self._connection = connection
-        self._read = read
-        self._position = position
+        self._reading = reading
+        self._position = reading.from_
 
     @property
     def position(self) -> int:
-        """Where the reader continues. It stays valid forever as `from_` of the same selector."""
-        return self._position
+        """Where the reader continues. Store it with `data_id`, and pass it as `from_` of the same selector."""
+        return self._reading.not_before_start(self._position)
+
+    @property
+    def data_id(self) -> int | None:
+        """The identity of the data that the position belongs to, or None until it is known."""
+        return self._reading.data_id or None
 
     def __iter__(self) -> Items[StreamRecord]:
-        inner = self._connection.get(lambda client: self._read(client, self._position))
+        inner = self._connection.get(
+            lambda client: fitzwire.StreamReader(client._engine, self._reading, self._position)  # pyright: ignore[reportPrivateUsage]
+        )
 
         def taken() -> None:  # after a timeout the inner reader can be one record ahead of the program
             self._position = inner.position
@@ -71,15 +77,26 @@ class StreamClient(BlockingStreamMethods):
         except_types: Sequence[str] | None = None,
         type_prefix: str | None = None,
         page_size: int | None = None,
+        from_end: bool = False,
+        since: datetime | None = None,
+        data_id: int | None = None,
+        fail_on_removed: bool = False,
     ) -> StreamReader:
         """Returns a reader that starts at the position from_ and ends after the last record of the matching logs."""
-
-        def read(client: fitzwire.Client, at: int) -> fitzwire.StreamReader:
-            return client.stream.read(
-                selector, from_=at, types=types, except_types=except_types, type_prefix=type_prefix, page_size=page_size
-            )
-
-        return StreamReader(self._connection, read, from_)
+        reading = Reading(
+            selector=selector,
+            from_=from_,
+            types=types,
+            except_types=except_types,
+            type_prefix=type_prefix,
+            page_size=page_size,
+            from_end=from_end,
+            since=since,
+            data_id=data_id,
+            fail_on_removed=fail_on_removed,
+            follow=False,
+        )
+        return StreamReader(self._connection, reading)
 
     def follow(
         self,
@@ -90,15 +107,26 @@ class StreamClient(BlockingStreamMethods):
         except_types: Sequence[str] | None = None,
         type_prefix: str | None = None,
         page_size: int | None = None,
+        from_end: bool = False,
+        since: datetime | None = None,
+        data_id: int | None = None,
+        fail_on_removed: bool = False,
     ) -> StreamReader:
         """Returns a reader that also waits for further records. It misses and repeats none, even across reconnects."""
-
-        def follow(client: fitzwire.Client, at: int) -> fitzwire.StreamReader:
-            return client.stream.follow(
-                selector, from_=at, types=types, except_types=except_types, type_prefix=type_prefix, page_size=page_size
-            )
-
-        return StreamReader(self._connection, follow, from_)
+        reading = Reading(
+            selector=selector,
+            from_=from_,
+            types=types,
+            except_types=except_types,
+            type_prefix=type_prefix,
+            page_size=page_size,
+            from_end=from_end,
+            since=since,
+            data_id=data_id,
+            fail_on_removed=fail_on_removed,
+            follow=True,
+        )
+        return StreamReader(self._connection, reading)
 
     def last(self, route: str) -> StreamRecord | None:
         """Returns the latest record of a log, or None if it has none."""

@@ -262,8 +262,9 @@ class Link:
             heartbeat_ms=HEARTBEAT_MS,
             spec_fingerprint=SPEC_FINGERPRINT,
         )
-        # JOBS is not served. It lets `receive` and `consume` get the same error as other queue operations.
-        hello = ServerHello(version=1, capabilities=CAPABILITIES | Capability.JOBS, lifecycle=lifecycle)
+        # These are not served. They let every queue, KV and stream operation get the error that says so.
+        unserved = Capability.JOBS | Capability.ONE_REQUEST | Capability.COMMITS
+        hello = ServerHello(version=1, capabilities=CAPABILITIES | unserved, lifecycle=lifecycle)
         self.send(record(SERVER_HELLO, hello))
 
 
