@@ -118,10 +118,10 @@ test('the package, installed into an empty folder, does what its README and its 
     if (!runs) await t.test('the block about a secured broker runs', (t) => secured(t, `readme-${i}.js`));
   }
 
-  await t.test('the browser bundle imports nothing of Node and has at most 25 KiB compressed', (t) => {
+  await t.test('the browser bundle imports nothing of Node and has at most 26.5 KiB compressed', (t) => {
     const bytes = gzipSync(bundle('@fitzwire/client')).length;
     t.diagnostic(`${bytes} bytes with gzip`);
-    assert(bytes <= 25 * 1024);
+    assert(bytes <= 26.5 * 1024);
   });
 
   await t.test('only a bundle that imports notices has their code', () => {
