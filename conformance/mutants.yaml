@@ -2608,6 +2608,78 @@
       if fault("kv.one-keyspace") { return store.KVRows.Key(1, t.route.Path(), key) }
       return store.KVRows.Key(t.family.Number, t.route.Path(), key)
 
+- id: kv.version-ignored
+  side: broker
+  breaks: [K-40, K-41, K-42, K-43]
+  what: lets a write pass whatever version it expects
+  killed_by: [KV-ONE-REQUEST]
+  edits:
+  - file: broker/kv/write.go
+    find: |-
+      !w.Conditional || found == w.IfVersion:
+    put: |-
+      !w.Conditional || found == w.IfVersion || fault("kv.version-ignored"):
+
+- id: kv.ttl-ignored
+  side: broker
+  breaks: [K-44]
+  what: stores a key without its time to live
+  killed_by: [KV-ONE-REQUEST]
+  edits:
+  - file: broker/kv/write.go
+    find: |-
+      if w.TTLMs > 0 {
+    put: |-
+      if w.TTLMs > 0 && !fault("kv.ttl-ignored") {
+
+- id: kv.last-come-first-served
+  side: broker
+  breaks: [K-45, K-46, X-04]
+  what: serves the newest waiting writer first
+  killed_by: [KV-WAITING]
+  edits:
+  - file: broker/domain/writers.go
+    find: |-
+      w := line.Front().Value.(*Writer)
+    put: |-
+      w := line.Front().Value.(*Writer); if fault("kv.last-come-first-served") { w = line.Back().Value.(*Writer) }
+
+- id: kv.parked-unasked
+  side: broker
+  breaks: [W-59]
+  what: sends PARKED to a session that has not asked for it
+  killed_by: [KV-WAITING]
+  edits:
+  - file: broker/session/held.go
+    find: |-
+      call.Label != 0 && s.Wants(wire.CapOneRequest)
+    put: |-
+      call.Label != 0 && (s.Wants(wire.CapOneRequest) || fault("kv.parked-unasked"))
+
+- id: commit.refusal-ignored
+  side: broker
+  breaks: [X-01, X-02, X-03, X-05]
+  what: applies a commit whose condition fails
+  killed_by: [COMMIT-PARTS]
+  edits:
+  - file: broker/kv/share.go
+    find: |-
+      check(p.write); code != 0 {
+    put: |-
+      check(p.write); code != 0 && !fault("commit.refusal-ignored") {
+
+- id: commit.any-token
+  side: broker
+  breaks: [X-06]
+  what: accepts the fencing token of an earlier grant
+  killed_by: [COMMIT-FENCE]
+  edits:
+  - file: broker/lease/fence.go
+    find: |-
+      l.token != x.token ||
+    put: |-
+      l.token != x.token && !fault("commit.any-token") ||
+
 - id: queue.any-token
   side: broker
   breaks: [Q-08]

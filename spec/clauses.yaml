@@ -58,6 +58,12 @@ clauses:
   A-43: {proof: [{test: broker TestFamiliesNeverMeet}, {test: broker/auth TestClauseA23}]}
   A-44: {proof: [{test: internal/doctest TestDisclosure}, {test: internal/doctest TestSharedText}]}
   # commit.md
+  X-01: {proof: [{scenario: commit/COMMIT-PARTS}, {test: broker/commit TestAllOrNothing}, {test: broker/commit TestPowerCutLeavesEachCommitWholeOrAbsent}, {test: broker/commit TestFullDiskLetsACommitRemove}]}
+  X-02: {proof: [{scenario: commit/COMMIT-PARTS}, {scenario: commit/COMMIT-DENIED}, {test: broker/commit TestAllOrNothing}]}
+  X-03: {proof: [{scenario: commit/COMMIT-PARTS}, {test: broker/commit TestAllOrNothing}]}
+  X-04: {proof: [{scenario: kv/KV-WAITING}, {test: broker/commit TestWaitsHoldingNothing}, {test: broker/commit TestKeepsItsTurn}]}
+  X-05: {proof: [{scenario: commit/COMMIT-PARTS}, {test: broker/commit TestAJobTakesEffectOnce}]}
+  X-06: {proof: [{scenario: commit/COMMIT-FENCE}, {scenario: commit/COMMIT-DENIED}]}
   X-20: {proof: [{scenario: commit/COMMIT-SDK-PARTS}, {scenario: commit/COMMIT-SDK-INVALID}]}
   X-21: {proof: [{scenario: commit/COMMIT-SDK-PARTS}, {scenario: commit/COMMIT-SDK-OUTCOMES}, {scenario: kv/KV-SDK-OLD-BROKER}]}
   X-22: {proof: [{scenario: commit/COMMIT-SDK-REJECTED}]}
@@ -148,6 +154,13 @@ clauses:
   K-23: {proof: [{scenario: kv/KV-BOUNDS}, {scenario: kv/KV-CHECKS}, {test: broker/kv TestOrderOfChecks}]}
   K-24: {proof: [{scenario: kv/KV-BOUNDS}, {test: broker/kv TestTotalBytes}]}
   K-25: {proof: [{scenario: kv/KV-ENDS}, {test: broker/kv TestIdleAndAge}, {test: broker/kv TestAgePassesDuringAnOperation}]}
+  K-40: {proof: [{scenario: kv/KV-ONE-REQUEST}, {test: broker/kv TestWritesShareAFlushAndShowNothingEarly}, {test: broker/store TestVersionsAreLinearizable}]}
+  K-41: {proof: [{scenario: kv/KV-ONE-REQUEST}, {test: broker/kv TestWriteLimits}, {test: broker/kv TestWritesShareAFlushAndShowNothingEarly}]}
+  K-42: {proof: [{scenario: kv/KV-ONE-REQUEST}, {test: broker/kv TestVersionsAndConditions}, {test: broker/kv TestLegacyKeys}, {test: broker/store TestVersionsAreLinearizable}]}
+  K-43: {proof: [{scenario: kv/KV-ONE-REQUEST}, {test: broker/kv TestConditionSeesAWriteDuringItsRead}, {test: broker/store TestVersionsAreLinearizable}]}
+  K-44: {proof: [{scenario: kv/KV-ONE-REQUEST}, {test: broker/kv TestExpiry}, {test: broker/kv TestSweepSparesAKeyThatIsWrittenMeanwhile}]}
+  K-45: {proof: [{scenario: kv/KV-WAITING}, {test: broker/kv TestWritersAreServedInTurn}, {test: broker/kv TestWaitingWritersAreBounded}]}
+  K-46: {proof: [{scenario: kv/KV-WAITING}, {test: broker/kv TestBeginIsNotStarvedByTheLine}]}
   K-30: {proof: [{scenario: kv/KV-SDK-GIVEN-UP}, {scenario: kv/KV-SDK-LEAVING}, {scenario: kv/KV-SDK-PLAIN}, {scenario: kv/KV-SDK-TRANSACTION}, {test: sdk-templates/go/package/tests TestUpdateThatPanics}]}
   K-31: {proof: [{scenario: kv/KV-SDK-CONTENTION}, {scenario: kv/KV-SDK-GIVEN-UP}, {scenario: kv/KV-SDK-OUTCOMES}, {test: sdk-templates/go/package/tests TestUpdatesUnderContention}]}
   K-32: {proof: [{scenario: kv/KV-SDK-TRANSACTION}, {scenario: kv/KV-SDK-WRITES}]}
@@ -565,6 +578,7 @@ clauses:
   W-56: {proof: [{test: broker/session TestTooManyLabels}, {test: broker/lease TestUndeliverableQueuedAndSubscribe}]}
   W-57: {proof: [{test: sdk-templates/go/package/tests TestNoCrosstalk}, {test: sdk-templates/go/package/tests TestAway}, {test: sdk-templates/go/package/tests TestStatusMissed}, {scenario: client/WIRE-IN-FLIGHT}, {scenario: queue/QUEUE-SDK-CROWDED}, {scenario: kv/KV-SDK-LINE}]}
   W-58: {proof: [{test: sdk-templates/go/package/tests TestNoCrosstalk}, {scenario: client/WIRE-REPLIES-MIXED}, {scenario: client/WIRE-GIVEN-UP}, {test: sdk-templates/go/package/tests TestHostileBroker}]}
+  W-59: {proof: [{scenario: kv/KV-WAITING}]}
   W-60: {proof: [{test: broker/session TestClosingRules}, {test: broker/session TestClientHelloTakesEffectBehindIt}, {test: broker/session TestFirstMessageNegotiates}, {test: broker/session TestHelloElsewhereIsNoFirstMessage}]}
   W-61: {proof: [{test: broker/session TestClientHelloForms}, {test: broker/session TestClientHelloWithoutLifecycle}, {test: broker/session TestFirstMessageWithoutLifecycle}]}
   W-62: {proof: [{test: broker/session TestClosingRules}, {test: broker/session TestFeaturesNeedTheHello}, {test: broker/session TestNoSubEndedWithoutNegotiation}]}

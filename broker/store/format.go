@@ -10,6 +10,7 @@ import (
 type Format struct {
 	Adds    []Table // new tables
 	Steps   []Step  // convert data of the previous format, in this order
+	Freezes []Table // tables that are still read, and get no new rows
 	Removes []Table // tables that the steps leave empty
 }
 
@@ -25,8 +26,8 @@ func Formats() History {
 			KVPairs, QueueBodies, QueueMessages, QueueIDs, StreamHeads, StreamRecords, StreamCommits, Schedules,
 			ScheduleClaims,
 		}},
-		{Adds: []Table{QueueReasons, QueueKeys, ScheduleTargets}},                       // 2, which also appends fields to QueueMessages and QueueBodies
-		{Adds: []Table{KVRows, KVExpiries, KVVersions, StreamTombstones, StreamScopes}}, // 3
+		{Adds: []Table{QueueReasons, QueueKeys, ScheduleTargets}},                                                  // 2, which also appends fields to QueueMessages and QueueBodies
+		{Adds: []Table{KVRows, KVExpiries, KVVersions, StreamTombstones, StreamScopes}, Freezes: []Table{KVPairs}}, // 3
 	}
 }
 
@@ -40,6 +41,13 @@ func (h History) Tables(format int) (tables []Table) {
 		tables = slices.DeleteFunc(tables, func(t Table) bool { return slices.Contains(f.Removes, t) })
 	}
 	return tables
+}
+
+// Written returns the tables in which a format stores new rows.
+func (h History) Written(format int) []Table {
+	return slices.DeleteFunc(h.Tables(format), func(t Table) bool {
+		return slices.ContainsFunc(h[:format], func(f Format) bool { return slices.Contains(f.Freezes, t) })
+	})
 }
 
 // CheckTables returns an error if data has a row outside the tables of the latest format. It reads

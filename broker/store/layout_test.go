@@ -70,7 +70,7 @@ func layouts(t *testing.T) string {
 	w.Check()
 	var out strings.Builder
 	formats := store.Formats()
-	missing := formats.Tables(formats.Latest())
+	missing := formats.Written(formats.Latest())
 	for key, value := range w.Store.Scan([]byte{1}, []byte{0xff}, false, new(error)) {
 		fmt.Fprintf(&out, "%c %x = %x\n", key[0], key[1:], value)
 		missing = slices.DeleteFunc(missing, func(t store.Table) bool { return t == store.Table(key[0]) })
@@ -129,6 +129,7 @@ func writeEveryLayout(t *testing.T, w *storetest.World) {
 	call(wire.TypeKVBegin, &wire.KVBeginRequest{Route: "kv://r/a/k", Mode: wire.KVTxModeReadWrite, Persistence: wire.KVPersistenceSync}, &tx)
 	call(wire.TypeKVPut, &wire.KVPutRequest{Tx: tx.Tx, Route: "kv://r/a/k", Key: []byte("key"), Value: []byte("value")}, nil)
 	call(wire.TypeKVCommit, &wire.KVCommitRequest{Tx: tx.Tx, Route: "kv://r/a/k"}, nil)
+	call(wire.TypeKVWrite, &wire.KVWriteRequest{Route: "kv://r/a/k", Key: []byte("expiring"), Value: []byte("soon"), TTL: 86400000, HasTTL: true}, nil)
 
 	call(wire.TypeQueueEnqueue, &wire.QueueEnqueueRequest{Route: "queue://r/a/dead", Body: []byte("poison")}, nil)
 	for range w.Limits.QueueAttemptsMax {

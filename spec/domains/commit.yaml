@@ -112,4 +112,4 @@ operations:
     parks: true
     errors: [COMMIT_BAD_REQUEST, COMMIT_BUSY, COMMIT_BACKEND_ERROR, COMMIT_FENCED, COMMIT_UNAUTHORIZED, REQUEST_CANCELLED]
     envelope: coded
-    clauses: [K-20]
+    clauses: [X-01, X-02, X-03, X-04, X-05, X-06]

@@ -226,7 +226,7 @@ operations:
     read_only: true
     errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, STORAGE_CORRUPT]
     envelope: coded
-    clauses: [K-20]
+    clauses: [K-40, K-42, K-44]
 
   write:
     message: 113
@@ -247,7 +247,7 @@ operations:
     parks: true
     errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, KV_ISOLATION_CONFLICT, KV_KEY_EXISTS, KV_VERSION_CONFLICT, KV_BACKEND_ERROR, REQUEST_CANCELLED, STORAGE_CORRUPT]
     envelope: coded
-    clauses: [K-07, K-18, K-19]
+    clauses: [K-41, K-42, K-43, K-44, K-45]
 
   begin_wait:
     message: 114
@@ -262,7 +262,7 @@ operations:
     parks: true
     errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, KV_ISOLATION_CONFLICT, REQUEST_CANCELLED]
     envelope: coded
-    clauses: [K-15, K-21]
+    clauses: [K-15, K-21, K-45, K-46]
 
 messages:
   notify:

@@ -163,7 +163,7 @@ messages:
     doc: A write waits for another writer of its route. Its reply follows later.
     fields:
       - {name: correlation_id, type: u64, role: correlation, doc: The request's correlation ID.}
-    clauses: [W-57]
+    clauses: [W-57, W-59]
 
 enums:
   cancel_outcome:

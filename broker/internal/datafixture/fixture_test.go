@@ -99,7 +99,7 @@ func expectFormat(t *testing.T, dir string, format int) {
 
 func expectEveryTable(t *testing.T, content []byte, format int) {
 	t.Helper()
-	r, missing := must(backup.NewReader(bytes.NewReader(content))), store.Formats().Tables(format)
+	r, missing := must(backup.NewReader(bytes.NewReader(content))), store.Formats().Written(format)
 	check(r.Each(func(key, _ []byte) error {
 		missing = slices.DeleteFunc(missing, func(t store.Table) bool { return t == store.Table(key[0]) })
 		return nil

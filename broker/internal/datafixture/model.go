@@ -11,6 +11,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/internal/rawclient"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -145,6 +146,14 @@ func (f *family) put(route, key string, value []byte) {
 	f.transact(route, wire.TypeKVPut, func(tx uint64) rawclient.Encoder {
 		return &wire.KVPutRequest{Tx: tx, Route: route, Key: []byte(key), Value: value}
 	})
+	f.pairs[[2]string{route, key}] = value
+}
+
+// putExpiring stores a key that outlives every probe.
+func (f *family) putExpiring(route, key string, value []byte) {
+	f.call(wire.TypeKVWrite, &wire.KVWriteRequest{
+		Route: route, Key: []byte(key), Value: value, Sync: true, TTL: bounds.KVTTLMsMax, HasTTL: true,
+	}, nil)
 	f.pairs[[2]string{route, key}] = value
 }
 

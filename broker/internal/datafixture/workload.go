@@ -78,6 +78,7 @@ func (f *family) writeSecond() {
 	f.delete(kv, "deleted")
 	f.delete("kv://acme/app/emptied", "deleted")
 	f.deleteRange(kv, "range 1", "range 3")
+	f.putExpiring(kv, "expiring", f.text("has a time to live"))
 
 	f.complete("queue://acme/app/completed")
 	f.send("queue://acme/app/main", f.text("after the restart"), 0)

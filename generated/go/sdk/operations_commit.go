@@ -20,7 +20,7 @@ var CommitApplyOperation = Operation{
 
 // CommitApply: apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
 // The broker may reject it with commit.bad_request, commit.busy, commit.backend_error, commit.fenced,
-// commit.unauthorized, request.cancelled. (K-20)
+// commit.unauthorized, request.cancelled.
 func CommitApply(ctx context.Context, c Caller, request *wire.CommitApplyRequest) (reply wire.CommitApplyReply, err error) {
 	err = c.Exchange(ctx, &CommitApplyOperation, "", request, &reply)
 	return reply, err

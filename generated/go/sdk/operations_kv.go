@@ -197,7 +197,7 @@ var KVReadOperation = Operation{
 }
 
 // KVRead: read one key without a transaction. The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy,
-// storage.corrupt. (K-20)
+// storage.corrupt. (K-40, K-42, K-44)
 func KVRead(ctx context.Context, c Caller, request *wire.KVReadRequest) (reply wire.KVReadReply, err error) {
 	err = c.Exchange(ctx, &KVReadOperation, request.Route, request, &reply)
 	return reply, err
@@ -213,7 +213,7 @@ var KVWriteOperation = Operation{
 
 // KVWrite: put, insert or delete one key without a transaction. The broker may reject it with kv.invalid_route,
 // kv.unauthorized, kv.busy, kv.isolation_conflict, kv.key_exists, kv.version_conflict, kv.backend_error,
-// request.cancelled, storage.corrupt. (K-07, K-18, K-19)
+// request.cancelled, storage.corrupt. (K-41, K-42, K-43, K-44, K-45)
 func KVWrite(ctx context.Context, c Caller, request *wire.KVWriteRequest) (reply wire.KVWriteReply, err error) {
 	err = c.Exchange(ctx, &KVWriteOperation, request.Route, request, &reply)
 	return reply, err
@@ -228,7 +228,7 @@ var KVBeginWaitOperation = Operation{
 }
 
 // KVBeginWait: open a read-write transaction, and wait for the keyspace if it has a writer. The broker may reject it
-// with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, request.cancelled. (K-15, K-21)
+// with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, request.cancelled. (K-15, K-21, K-45, K-46)
 func KVBeginWait(ctx context.Context, c Caller, request *wire.KVBeginWaitRequest) (reply wire.KVBeginWaitReply, err error) {
 	err = c.Exchange(ctx, &KVBeginWaitOperation, request.Route, request, &reply)
 	return reply, err

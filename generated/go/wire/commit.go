@@ -1169,7 +1169,7 @@ func (v *CommitVerdictView) read(r *codec.Reader) {
 // CommitApplyRequest asks for commit.apply (message 800). Apply all parts or none, and reply after the fsync. Each part
 // needs the permission of its own request.
 //
-// Rules: K-20.
+// Rules.
 type CommitApplyRequest struct {
 	// The parts, at least one; at most commit_parts_max items, at most record_value_max bytes.
 	Parts []CommitPart
@@ -1260,7 +1260,7 @@ func (m *CommitApplyRequestView) EffectiveWait() uint32 {
 
 // CommitApplyReply is the success of commit.apply (message 800).
 //
-// Rules: K-20.
+// Rules.
 type CommitApplyReply struct {
 	// The results or the refused part.
 	Verdict CommitVerdict

@@ -107,7 +107,7 @@ var (
 	valueCommitVerdict = codec.Field{Name: "commit.verdict"}
 )
 
-const rulesCommitApplyRequest = "K-20"
+const rulesCommitApplyRequest = "X-01, X-02, X-03, X-04, X-05, X-06"
 
 // Fields of CommitApplyRequest as errors name them.
 var (
@@ -117,7 +117,7 @@ var (
 	fieldCommitApplyRequestWait  = codec.Field{Name: "commit.apply.wait", Bound: "writer_wait_ms_max", Clause: rulesCommitApplyRequest}
 )
 
-const rulesCommitApplyReply = "K-20"
+const rulesCommitApplyReply = "X-01, X-02, X-03, X-04, X-05, X-06"
 
 // Fields of CommitApplyReply as errors name them.
 var (

@@ -1873,7 +1873,7 @@ func (*KVUnsubscribeReplyView) read(r *codec.Reader) {
 
 // KVReadRequest asks for kv.read (message 112). Read one key without a transaction.
 //
-// Rules: K-20.
+// Rules: K-40, K-42, K-44.
 type KVReadRequest struct {
 	// The keyspace; at most route_bytes_max bytes.
 	Route string
@@ -1956,7 +1956,7 @@ func (v *KVReadRequestView) read(r *codec.Reader, limits *bounds.Limits) {
 
 // KVReadReply is the success of kv.read (message 112).
 //
-// Rules: K-20.
+// Rules: K-40, K-42, K-44.
 type KVReadReply struct {
 	// Of a key that is present; on the wire only with HasRow.
 	Row    KVRow
@@ -2036,7 +2036,7 @@ func (v *KVReadReplyView) read(r *codec.Reader) {
 
 // KVWriteRequest asks for kv.write (message 113). Put, insert or delete one key without a transaction.
 //
-// Rules: K-07, K-18, K-19.
+// Rules: K-41, K-42, K-43, K-44, K-45.
 type KVWriteRequest struct {
 	// The keyspace; at most route_bytes_max bytes.
 	Route string
@@ -2185,7 +2185,7 @@ func (m *KVWriteRequestView) EffectiveWait() uint32 {
 
 // KVWriteReply is the success of kv.write (message 113).
 //
-// Rules: K-07, K-18, K-19.
+// Rules: K-41, K-42, K-43, K-44, K-45.
 type KVWriteReply struct {
 	// The key's new version, or 0 after a delete.
 	Version uint64
@@ -2248,7 +2248,7 @@ func (v *KVWriteReplyView) read(r *codec.Reader) {
 // KVBeginWaitRequest asks for kv.begin_wait (message 114). Open a read-write transaction, and wait for the keyspace if
 // it has a writer.
 //
-// Rules: K-15, K-21.
+// Rules: K-15, K-21, K-45, K-46.
 type KVBeginWaitRequest struct {
 	// The keyspace; at most route_bytes_max bytes.
 	Route string
@@ -2324,7 +2324,7 @@ func (m *KVBeginWaitRequestView) EffectiveWait() uint32 {
 
 // KVBeginWaitReply is the success of kv.begin_wait (message 114).
 //
-// Rules: K-15, K-21.
+// Rules: K-15, K-21, K-45, K-46.
 type KVBeginWaitReply struct {
 	// The transaction.
 	Tx uint64

@@ -229,7 +229,7 @@ var (
 	statusKVUnsubscribeReply = codec.Field{Name: "kv.unsubscribe.reply.status", Clause: rulesKVUnsubscribeReply}
 )
 
-const rulesKVReadRequest = "K-20"
+const rulesKVReadRequest = "K-40, K-42, K-44"
 
 // Fields of KVReadRequest as errors name them.
 var (
@@ -238,7 +238,7 @@ var (
 	fieldKVReadRequestKey   = codec.Field{Name: "kv.read.key", Bound: "kv_key_bytes_max", Clause: rulesKVReadRequest}
 )
 
-const rulesKVReadReply = "K-20"
+const rulesKVReadReply = "K-40, K-42, K-44"
 
 // Fields of KVReadReply as errors name them.
 var (
@@ -248,7 +248,7 @@ var (
 	fieldKVReadReplyExpiresAt = codec.Field{Name: "kv.read.reply.expires_at", Clause: rulesKVReadReply}
 )
 
-const rulesKVWriteRequest = "K-07, K-18, K-19"
+const rulesKVWriteRequest = "K-41, K-42, K-43, K-44, K-45"
 
 // Fields of KVWriteRequest as errors name them.
 var (
@@ -263,7 +263,7 @@ var (
 	fieldKVWriteRequestIfVersion = codec.Field{Name: "kv.write.if_version", Clause: rulesKVWriteRequest}
 )
 
-const rulesKVWriteReply = "K-07, K-18, K-19"
+const rulesKVWriteReply = "K-41, K-42, K-43, K-44, K-45"
 
 // Fields of KVWriteReply as errors name them.
 var (
@@ -272,7 +272,7 @@ var (
 	fieldKVWriteReplyVersion = codec.Field{Name: "kv.write.reply.version", Clause: rulesKVWriteReply}
 )
 
-const rulesKVBeginWaitRequest = "K-15, K-21"
+const rulesKVBeginWaitRequest = "K-15, K-21, K-45, K-46"
 
 // Fields of KVBeginWaitRequest as errors name them.
 var (
@@ -281,7 +281,7 @@ var (
 	fieldKVBeginWaitRequestWait  = codec.Field{Name: "kv.begin_wait.wait", Bound: "writer_wait_ms_max", Clause: rulesKVBeginWaitRequest}
 )
 
-const rulesKVBeginWaitReply = "K-15, K-21"
+const rulesKVBeginWaitReply = "K-15, K-21, K-45, K-46"
 
 // Fields of KVBeginWaitReply as errors name them.
 var (

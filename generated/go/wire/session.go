@@ -983,7 +983,7 @@ func (v *CancelledView) read(r *codec.Reader) {
 //
 // Sent by the broker.
 //
-// Rules: W-57.
+// Rules: W-57, W-59.
 type Parked struct {
 	// The request's correlation ID.
 	CorrelationID uint64

@@ -122,7 +122,7 @@ var (
 	fieldCancelledOutcome       = codec.Field{Name: "session.cancelled.outcome", Clause: rulesCancelled}
 )
 
-const rulesParked = "W-57"
+const rulesParked = "W-57, W-59"
 
 // Fields of Parked as errors name them.
 var (

@@ -439,7 +439,7 @@ impl Record for CommitVerdict {
 }
 
 /// Apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
-/// Rules: K-20.
+/// Rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommitApplyRequest {
     /// The parts, at least one; at most commit_parts_max items, at most record_value_max bytes.
@@ -470,7 +470,7 @@ impl Record for CommitApplyRequest {
 }
 
 /// Apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
-/// Rules: K-20.
+/// Rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommitApplyReply {
     /// The results or the refused part.

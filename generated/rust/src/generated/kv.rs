@@ -680,7 +680,7 @@ impl Record for KvUnsubscribeReply {
 }
 
 /// Read one key without a transaction.
-/// Rules: K-20.
+/// Rules: K-40, K-42, K-44.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KvReadRequest {
     /// The keyspace; at most route_bytes_max bytes.
@@ -703,7 +703,7 @@ impl Record for KvReadRequest {
 }
 
 /// Read one key without a transaction.
-/// Rules: K-20.
+/// Rules: K-40, K-42, K-44.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KvReadReply {
     /// Of a key that is present.
@@ -733,7 +733,7 @@ impl Record for KvReadReply {
 }
 
 /// Put, insert or delete one key without a transaction.
-/// Rules: K-07, K-18, K-19.
+/// Rules: K-41, K-42, K-43, K-44, K-45.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KvWriteRequest {
     /// The keyspace; at most route_bytes_max bytes.
@@ -786,7 +786,7 @@ impl Record for KvWriteRequest {
 }
 
 /// Put, insert or delete one key without a transaction.
-/// Rules: K-07, K-18, K-19.
+/// Rules: K-41, K-42, K-43, K-44, K-45.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KvWriteReply {
     /// The key's new version, or 0 after a delete.
@@ -807,7 +807,7 @@ impl Record for KvWriteReply {
 }
 
 /// Open a read-write transaction, and wait for the keyspace if it has a writer.
-/// Rules: K-15, K-21.
+/// Rules: K-15, K-21, K-45, K-46.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KvBeginWaitRequest {
     /// The keyspace; at most route_bytes_max bytes.
@@ -830,7 +830,7 @@ impl Record for KvBeginWaitRequest {
 }
 
 /// Open a read-write transaction, and wait for the keyspace if it has a writer.
-/// Rules: K-15, K-21.
+/// Rules: K-15, K-21, K-45, K-46.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KvBeginWaitReply {
     /// The transaction.

@@ -440,7 +440,7 @@ impl Message for Cancelled {
 }
 
 /// A write waits for another writer of its route. Its reply follows later.
-/// Rules: W-57.
+/// Rules: W-57, W-59.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Parked {
     /// The request's correlation ID.

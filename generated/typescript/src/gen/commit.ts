@@ -394,7 +394,7 @@ export function readCommitVerdict(r: Reader): CommitVerdict {
 
 /**
  * Apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
- * Rules: K-20.
+ * Rules: X-01, X-02, X-03, X-04, X-05, X-06.
  */
 export interface CommitApplyRequest {
   /** The parts, at least one; at most commit_parts_max items, at most record_value_max bytes. */
@@ -427,7 +427,7 @@ function readCommitApplyRequest(r: Reader): CommitApplyRequest {
 
 /**
  * Apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
- * Rules: K-20.
+ * Rules: X-01, X-02, X-03, X-04, X-05, X-06.
  */
 export interface CommitApplyReply {
   /** The results or the refused part. */
@@ -449,7 +449,7 @@ function readCommitApplyReply(r: Reader): CommitApplyReply {
  * Apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
  * The broker may reject it with commit.bad_request, commit.busy, commit.backend_error, commit.fenced,
  * commit.unauthorized, request.cancelled.
- * Rules: K-20.
+ * Rules: X-01, X-02, X-03, X-04, X-05, X-06.
  */
 export const commitApply: Operation<CommitApplyRequest, CommitApplyReply> = {
   name: 'commit.apply',

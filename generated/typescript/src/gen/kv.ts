@@ -605,7 +605,7 @@ function readKvUnsubscribeReply(r: Reader): KvUnsubscribeReply {
 
 /**
  * Read one key without a transaction.
- * Rules: K-20.
+ * Rules: K-40, K-42, K-44.
  */
 export interface KvReadRequest {
   /** The keyspace; at most route_bytes_max bytes. */
@@ -627,7 +627,7 @@ function readKvReadRequest(r: Reader): KvReadRequest {
 
 /**
  * Read one key without a transaction.
- * Rules: K-20.
+ * Rules: K-40, K-42, K-44.
  */
 export interface KvReadReply {
   /** Of a key that is present. */
@@ -655,7 +655,7 @@ function readKvReadReply(r: Reader): KvReadReply {
 
 /**
  * Put, insert or delete one key without a transaction.
- * Rules: K-07, K-18, K-19.
+ * Rules: K-41, K-42, K-43, K-44, K-45.
  */
 export interface KvWriteRequest {
   /** The keyspace; at most route_bytes_max bytes. */
@@ -705,7 +705,7 @@ function readKvWriteRequest(r: Reader): KvWriteRequest {
 
 /**
  * Put, insert or delete one key without a transaction.
- * Rules: K-07, K-18, K-19.
+ * Rules: K-41, K-42, K-43, K-44, K-45.
  */
 export interface KvWriteReply {
   /** The key's new version, or 0 after a delete. */
@@ -725,7 +725,7 @@ function readKvWriteReply(r: Reader): KvWriteReply {
 
 /**
  * Open a read-write transaction, and wait for the keyspace if it has a writer.
- * Rules: K-15, K-21.
+ * Rules: K-15, K-21, K-45, K-46.
  */
 export interface KvBeginWaitRequest {
   /** The keyspace; at most route_bytes_max bytes. */
@@ -747,7 +747,7 @@ function readKvBeginWaitRequest(r: Reader): KvBeginWaitRequest {
 
 /**
  * Open a read-write transaction, and wait for the keyspace if it has a writer.
- * Rules: K-15, K-21.
+ * Rules: K-15, K-21, K-45, K-46.
  */
 export interface KvBeginWaitReply {
   /** The transaction. */
@@ -975,7 +975,7 @@ export const kvUnsubscribe: Operation<KvUnsubscribeRequest, KvUnsubscribeReply> 
 /**
  * Read one key without a transaction.
  * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, storage.corrupt.
- * Rules: K-20.
+ * Rules: K-40, K-42, K-44.
  */
 export const kvRead: Operation<KvReadRequest, KvReadReply> = {
   name: 'kv.read',
@@ -993,7 +993,7 @@ export const kvRead: Operation<KvReadRequest, KvReadReply> = {
  * Put, insert or delete one key without a transaction.
  * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.key_exists,
  * kv.version_conflict, kv.backend_error, request.cancelled, storage.corrupt.
- * Rules: K-07, K-18, K-19.
+ * Rules: K-41, K-42, K-43, K-44, K-45.
  */
 export const kvWrite: Operation<KvWriteRequest, KvWriteReply> = {
   name: 'kv.write',
@@ -1010,7 +1010,7 @@ export const kvWrite: Operation<KvWriteRequest, KvWriteReply> = {
 /**
  * Open a read-write transaction, and wait for the keyspace if it has a writer.
  * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, request.cancelled.
- * Rules: K-15, K-21.
+ * Rules: K-15, K-21, K-45, K-46.
  */
 export const kvBeginWait: Operation<KvBeginWaitRequest, KvBeginWaitReply> = {
   name: 'kv.begin_wait',

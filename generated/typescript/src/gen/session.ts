@@ -360,7 +360,7 @@ function readCancelled(r: Reader): Cancelled {
 
 /**
  * A write waits for another writer of its route. Its reply follows later.
- * Rules: W-57.
+ * Rules: W-57, W-59.
  */
 export interface Parked {
   /** The request's correlation ID. */
@@ -450,6 +450,6 @@ export const cancelled: Message<Cancelled> = /* @__PURE__ */ message(246, writeC
 
 /**
  * A write waits for another writer of its route. Its reply follows later.
- * Rules: W-57.
+ * Rules: W-57, W-59.
  */
 export const parked: Message<Parked> = /* @__PURE__ */ message(247, writeParked, readParked);

@@ -457,7 +457,7 @@ internal abstract record CommitVerdict
 
 /// <summary>
 /// Apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
-/// Rules: K-20.
+/// Rules.
 /// </summary>
 internal sealed record CommitApplyRequest
 {
@@ -497,7 +497,7 @@ internal sealed record CommitApplyRequest
 
 /// <summary>
 /// Apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
-/// Rules: K-20.
+/// Rules.
 /// </summary>
 internal sealed record CommitApplyReply
 {
@@ -524,7 +524,7 @@ internal static partial class Operations
     /// Apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
     /// The broker may reject it with commit.bad_request, commit.busy, commit.backend_error, commit.fenced,
     /// commit.unauthorized, request.cancelled.
-    /// Rules: K-20.
+    /// Rules.
     /// </summary>
     public static readonly Operation<CommitApplyRequest, CommitApplyReply> CommitApply = new()
     {

@@ -701,7 +701,7 @@ internal sealed record KvUnsubscribeReply
 
 /// <summary>
 /// Read one key without a transaction.
-/// Rules: K-20.
+/// Rules: K-40, K-42, K-44.
 /// </summary>
 internal sealed record KvReadRequest
 {
@@ -727,7 +727,7 @@ internal sealed record KvReadRequest
 
 /// <summary>
 /// Read one key without a transaction.
-/// Rules: K-20.
+/// Rules: K-40, K-42, K-44.
 /// </summary>
 internal sealed record KvReadReply
 {
@@ -762,7 +762,7 @@ internal sealed record KvReadReply
 
 /// <summary>
 /// Put, insert or delete one key without a transaction.
-/// Rules: K-07, K-18, K-19.
+/// Rules: K-41, K-42, K-43, K-44, K-45.
 /// </summary>
 internal sealed record KvWriteRequest
 {
@@ -830,7 +830,7 @@ internal sealed record KvWriteRequest
 
 /// <summary>
 /// Put, insert or delete one key without a transaction.
-/// Rules: K-07, K-18, K-19.
+/// Rules: K-41, K-42, K-43, K-44, K-45.
 /// </summary>
 internal sealed record KvWriteReply
 {
@@ -853,7 +853,7 @@ internal sealed record KvWriteReply
 
 /// <summary>
 /// Open a read-write transaction, and wait for the keyspace if it has a writer.
-/// Rules: K-15, K-21.
+/// Rules: K-15, K-21, K-45, K-46.
 /// </summary>
 internal sealed record KvBeginWaitRequest
 {
@@ -881,7 +881,7 @@ internal sealed record KvBeginWaitRequest
 
 /// <summary>
 /// Open a read-write transaction, and wait for the keyspace if it has a writer.
-/// Rules: K-15, K-21.
+/// Rules: K-15, K-21, K-45, K-46.
 /// </summary>
 internal sealed record KvBeginWaitReply
 {
@@ -1131,7 +1131,7 @@ internal static partial class Operations
     /// <summary>
     /// Read one key without a transaction.
     /// The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, storage.corrupt.
-    /// Rules: K-20.
+    /// Rules: K-40, K-42, K-44.
     /// </summary>
     public static readonly Operation<KvReadRequest, KvReadReply> KvRead = new()
     {
@@ -1149,7 +1149,7 @@ internal static partial class Operations
     /// Put, insert or delete one key without a transaction.
     /// The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.key_exists,
     /// kv.version_conflict, kv.backend_error, request.cancelled, storage.corrupt.
-    /// Rules: K-07, K-18, K-19.
+    /// Rules: K-41, K-42, K-43, K-44, K-45.
     /// </summary>
     public static readonly Operation<KvWriteRequest, KvWriteReply> KvWrite = new()
     {
@@ -1167,7 +1167,7 @@ internal static partial class Operations
     /// Open a read-write transaction, and wait for the keyspace if it has a writer.
     /// The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict,
     /// request.cancelled.
-    /// Rules: K-15, K-21.
+    /// Rules: K-15, K-21, K-45, K-46.
     /// </summary>
     public static readonly Operation<KvBeginWaitRequest, KvBeginWaitReply> KvBeginWait = new()
     {

@@ -425,7 +425,7 @@ internal sealed record Cancelled
 
 /// <summary>
 /// A write waits for another writer of its route. Its reply follows later.
-/// Rules: W-57.
+/// Rules: W-57, W-59.
 /// </summary>
 internal sealed record Parked
 {
@@ -525,7 +525,7 @@ internal static partial class Messages
 
     /// <summary>
     /// A write waits for another writer of its route. Its reply follows later.
-    /// Rules: W-57.
+    /// Rules: W-57, W-59.
     /// </summary>
     public static readonly Message<Parked> Parked = new(247, Wire.Parked.Write, Wire.Parked.Read);
 }

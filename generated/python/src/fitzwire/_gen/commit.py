@@ -425,7 +425,7 @@ def read_commit_verdict(r: Reader) -> CommitVerdict:
 @dataclass(slots=True, kw_only=True)
 class CommitApplyRequest:
     """Apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
-    Rules: K-20.
+    Rules: X-01, X-02, X-03, X-04, X-05, X-06.
     """
 
     parts: tuple[CommitPart, ...]
@@ -458,7 +458,7 @@ def read_commit_apply_request(r: Reader) -> CommitApplyRequest:
 @dataclass(slots=True, kw_only=True)
 class CommitApplyReply:
     """Apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
-    Rules: K-20.
+    Rules: X-01, X-02, X-03, X-04, X-05, X-06.
     """
 
     verdict: CommitVerdict
@@ -489,5 +489,5 @@ COMMIT_APPLY: Final[Operation[CommitApplyRequest, CommitApplyReply]] = Operation
 """Apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
 The broker may reject it with commit.bad_request, commit.busy, commit.backend_error, commit.fenced,
 commit.unauthorized, request.cancelled.
-Rules: K-20.
+Rules: X-01, X-02, X-03, X-04, X-05, X-06.
 """

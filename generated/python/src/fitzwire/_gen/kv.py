@@ -640,7 +640,7 @@ def read_kv_unsubscribe_reply(r: Reader) -> KvUnsubscribeReply:
 @dataclass(slots=True, kw_only=True)
 class KvReadRequest:
     """Read one key without a transaction.
-    Rules: K-20.
+    Rules: K-40, K-42, K-44.
     """
 
     route: str
@@ -663,7 +663,7 @@ def read_kv_read_request(r: Reader) -> KvReadRequest:
 @dataclass(slots=True, kw_only=True)
 class KvReadReply:
     """Read one key without a transaction.
-    Rules: K-20.
+    Rules: K-40, K-42, K-44.
     """
 
     row: KvRow | None = None
@@ -691,7 +691,7 @@ def read_kv_read_reply(r: Reader) -> KvReadReply:
 @dataclass(slots=True, kw_only=True)
 class KvWriteRequest:
     """Put, insert or delete one key without a transaction.
-    Rules: K-07, K-18, K-19.
+    Rules: K-41, K-42, K-43, K-44, K-45.
     """
 
     route: str
@@ -751,7 +751,7 @@ def read_kv_write_request(r: Reader) -> KvWriteRequest:
 @dataclass(slots=True, kw_only=True)
 class KvWriteReply:
     """Put, insert or delete one key without a transaction.
-    Rules: K-07, K-18, K-19.
+    Rules: K-41, K-42, K-43, K-44, K-45.
     """
 
     version: int
@@ -772,7 +772,7 @@ def read_kv_write_reply(r: Reader) -> KvWriteReply:
 @dataclass(slots=True, kw_only=True)
 class KvBeginWaitRequest:
     """Open a read-write transaction, and wait for the keyspace if it has a writer.
-    Rules: K-15, K-21.
+    Rules: K-15, K-21, K-45, K-46.
     """
 
     route: str
@@ -795,7 +795,7 @@ def read_kv_begin_wait_request(r: Reader) -> KvBeginWaitRequest:
 @dataclass(slots=True, kw_only=True)
 class KvBeginWaitReply:
     """Open a read-write transaction, and wait for the keyspace if it has a writer.
-    Rules: K-15, K-21.
+    Rules: K-15, K-21, K-45, K-46.
     """
 
     tx: int
@@ -1022,7 +1022,7 @@ KV_READ: Final[Operation[KvReadRequest, KvReadReply]] = Operation(
 )
 """Read one key without a transaction.
 The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, storage.corrupt.
-Rules: K-20.
+Rules: K-40, K-42, K-44.
 """
 
 KV_WRITE: Final[Operation[KvWriteRequest, KvWriteReply]] = Operation(
@@ -1039,7 +1039,7 @@ KV_WRITE: Final[Operation[KvWriteRequest, KvWriteReply]] = Operation(
 """Put, insert or delete one key without a transaction.
 The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.key_exists,
 kv.version_conflict, kv.backend_error, request.cancelled, storage.corrupt.
-Rules: K-07, K-18, K-19.
+Rules: K-41, K-42, K-43, K-44, K-45.
 """
 
 KV_BEGIN_WAIT: Final[Operation[KvBeginWaitRequest, KvBeginWaitReply]] = Operation(
@@ -1055,7 +1055,7 @@ KV_BEGIN_WAIT: Final[Operation[KvBeginWaitRequest, KvBeginWaitReply]] = Operatio
 )
 """Open a read-write transaction, and wait for the keyspace if it has a writer.
 The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, request.cancelled.
-Rules: K-15, K-21.
+Rules: K-15, K-21, K-45, K-46.
 """
 
 KV_FEED: Final[Feed[KvSubscribeRequest, KvSubscribeReply, KvUnsubscribeRequest]] = Feed(

@@ -394,7 +394,7 @@ def read_cancelled(r: Reader) -> Cancelled:
 @dataclass(slots=True, kw_only=True)
 class Parked:
     """A write waits for another writer of its route. Its reply follows later.
-    Rules: W-57.
+    Rules: W-57, W-59.
     """
 
     correlation_id: int
@@ -471,5 +471,5 @@ Rules: W-77, W-78.
 
 PARKED: Final[Message[Parked]] = Message(type=247, write=write_parked, read=read_parked)
 """A write waits for another writer of its route. Its reply follows later.
-Rules: W-57.
+Rules: W-57, W-59.
 """
