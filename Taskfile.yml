@@ -248,10 +248,10 @@ tasks:
     cmds:
       - go test -count 1 -timeout 60m -run '^TestLinearizable$' ./broker/lease -histories {{.HISTORIES | default "100000"}}
       - go test -count 1 -timeout 60m -run '^TestModel$' ./broker/rpc -histories {{.HISTORIES | default "100000"}}
-      - go test -count 1 -timeout 60m -run '^(TestLinearizable|TestModelInMemory|TestFlippedBit)$' -v ./broker/store -seeds {{.SEEDS | default "20000"}}
+      - go test -count 1 -timeout 60m -run '^(TestLinearizable|TestVersionsAreLinearizable|TestModelInMemory|TestFlippedBit)$' -v ./broker/store -seeds {{.SEEDS | default "20000"}}
       - go test -count 1 -timeout 60m -run 'PowerCuts?During' ./broker/store -seeds 1000
       - go test -count 1 -timeout 60m -run '^TestScanWhileOthersWrite$' ./broker/kv -keys 1000000
-      - go test -count 1 -timeout 120m -run '^TestKilled$' -v ./broker/cmd/fitzd -kills {{.KILLS | default "1000"}}
+      - go test -count 1 -timeout 120m -run '^(TestKilled|TestBankUnderKills)$' -v ./broker/cmd/fitzd -kills {{.KILLS | default "1000"}}
       - go test -count 1 -timeout 120m -run '^(TestModel|TestLongFilteredRead)$' -v ./broker/stream -crashes {{.CRASHES | default "100000"}} -records 10000000
       - go test -count 1 -timeout 60m -run '^TestVerdictAgreesWithCodecs$' ./codegen/internal/breaking -edits {{.EDITS | default "450"}}
       - go test -count 1 -timeout 60m ./broker/queue ./broker/schedule ./internal/cron -full

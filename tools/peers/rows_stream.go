@@ -17,29 +17,34 @@ const (
 	asyncWindow   = 4000 // publishes without an acknowledgement, as nats.go allows them
 	pullBatch     = 500  // messages, as nats.go asks for them
 	commitPause   = time.Millisecond
-	appendTerms   = "Both flush before the success. Fitz needs three requests in two round trips, and also numbers each record in its area, realm and family; "
-	followTerms   = "From the sending of COMMIT, or of the publish, until the follower has the record; a millisecond later the next. " +
-		"Fitz flushes, notifies, and is asked for the record; JetStream, as it comes, pushes it without a flush. "
+	appendTerms   = "Both flush before the success. Fitz also numbers each record in its area, realm and family; "
+	followTerms   = "From the sending of the append, or of the publish, until the follower has the record; a millisecond later the next. " +
+		"Both flush first. Fitz then answers a FETCH that waits, and JetStream pushes the record. "
 )
 
 func streamRows() []row {
 	commit := func(c claim, kind string, peer writerDialer) row {
 		c.Work, c.Operation = "commit of one record, 64 writers", "record"
-		return row{claim: c, ours: on(fitzServer, writing(appendFitz, crowd, 1)), peer: on(kind, writing(peer, crowd, 1))}
+		return row{claim: c, ours: on(fitzServer, compacting(writing(appendFitz, crowd, 1))), peer: on(kind, compacting(writing(peer, crowd, 1)))}
 	}
 	follow := func(c claim, resources int) row {
-		c.Peer, c.Operation, c.Timed, c.Tail, c.Target = "JetStream", "record", true, true, 3
-		return row{claim: c, ours: on(fitzServer, followFitz(resources)), peer: on(jetStreamServer, followJetStream)}
+		c.Peer, c.Operation, c.Timed, c.Tail, c.Target = "JetStream, fsync", "record", true, true, 1.5
+		return row{claim: c, ours: on(fitzServer, followFitz(resources)), peer: on(flushing+jetStreamServer, followJetStream)}
 	}
 	return []row{
-		commit(claim{Name: "stream-64", Peer: "JetStream, fsync", Target: 5,
-			Guarantees: appendTerms + "JetStream, with `sync_always`, needs one, and has a stream for each writer."}, flushing+jetStreamServer, publishJetStream),
+		commit(claim{Name: "stream-64", Peer: "JetStream, fsync", Target: 4,
+			Guarantees: appendTerms + "JetStream, with `sync_always`, has a stream for each writer."}, flushing+jetStreamServer, publishJetStream),
 		commit(claim{Name: "stream-xadd-64", Peer: "Redis, fsync", Target: 0.5,
-			Guarantees: appendTerms + "Redis needs one `XADD`, with `appendfsync always`, and keeps all data in memory."}, flushing+redisServer, addRedis),
+			Guarantees: appendTerms + "Redis gets an `XADD`, with `appendfsync always`, and keeps all data in memory."}, flushing+redisServer, addRedis),
+		{
+			claim: claim{Name: "stream-one-log", Work: "64 writers of one stream, through the Go SDK", Peer: "go-redis, fsync", Operation: "record", Target: 0.9,
+				Guarantees: appendTerms + "Redis gets an `XADD`. " + sharedTerms},
+			sdk: true, ours: on(fitzServer, compacting(appendSDK)), peer: on(flushing+redisServer, compacting(addGoRedis)),
+		},
 		threeRequests("stream-three", "BEGIN, APPEND, COMMIT, 64 writers", streamTransaction),
 		{
 			claim: claim{Name: "stream-batch", Work: "commits of 100 records, 1 writer", Peer: "JetStream", Operation: "record", Target: 0.5,
-				Guarantees: "A commit is atomic and flushed, and takes three round trips. JetStream, as it comes, gets 4,000 publishes at a time, and acknowledges each without a flush."},
+				Guarantees: "A commit is atomic and flushed, and takes one round trip. JetStream, as it comes, gets 4,000 publishes at a time, and acknowledges each without a flush."},
 			ours: on(fitzServer, writing(appendFitz, 1, commitRecords)), peer: on(jetStreamServer, writing(publishJetStream, 1, asyncWindow)),
 		},
 		{
@@ -49,9 +54,9 @@ func streamRows() []row {
 			ours: on(fitzServer, readFitz), peer: on(jetStreamServer, readJetStream),
 		},
 		follow(claim{Name: "follow", Work: "commit to follower, quiet logs, p99",
-			Guarantees: followTerms + "The commits go round 64 resources, so that each is notified at once (S-50)."}, crowd),
+			Guarantees: followTerms + "The commits go round 64 resources."}, crowd),
 		follow(claim{Name: "follow-busy", Work: "commit to follower, one busy log, p99",
-			Guarantees: followTerms + "All commits go to one resource, whose notifications Fitz merges (S-50)."}, 1),
+			Guarantees: followTerms + "All commits go to one resource."}, 1),
 	}
 }
 
@@ -147,23 +152,20 @@ func followFitz(resources int) func(*bench, *server) (*load, error) {
 		if err := errors.Join(writerErr, err); err != nil {
 			return nil, err
 		}
-		r, opened := logReader{fitzConn: c, selector: streamRoute("*")}, new(wire.StreamBeginReplyView)
-		_, err = r.call(wire.TypeStreamSubscribe, &wire.StreamSubscribeRequest{Selector: r.selector})
+		page := new(wire.StreamFetchReplyView)
 		prepare := func(number int) error {
-			w.ask(wire.TypeStreamBegin, &wire.StreamBeginRequest{Route: streamRoute(clientName(number % resources))}, opened)
-			err := w.settle()
-			w.append(opened.AppendSession, number/resources, record(number))
-			return errors.Join(err, w.settle())
+			c.ask(wire.TypeStreamFetch, &wire.StreamFetchRequest{
+				Selector: streamRoute("*"), Position: uint64(number), Limit: bounds.StreamReadItemsMax, Wait: bounds.StreamFetchWaitMsMax,
+			}, page)
+			w.appendBatch(streamRoute(clientName(number%resources)), number/resources, number, 1)
+			return c.flush()
 		}
 		deliver := func(number int) error {
-			w.commit(opened.AppendSession)
-			if err := w.flush(); err != nil {
-				return err
+			err := errors.Join(w.flush(), c.settle())
+			for r := range page.Records.All() {
+				err = errors.Join(err, expectRecord(r.Body, number))
 			}
-			if _, err := r.next(wire.TypeStreamNotify); err != nil {
-				return err
-			}
-			return r.readTo(number + 1)
+			return errors.Join(err, expectCount("records", page.Records.Len(), 1))
 		}
 		return b.following(s, prepare, deliver, w.settle), err
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strconv"
+	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 	etcd "go.etcd.io/etcd/client/v3"
@@ -52,6 +53,20 @@ func writing(dial writerDialer, clients, n int) func(*bench, *server) (*load, er
 			return repeated(write, n), err
 		})
 		return &load{server: s, steps: steps}, err
+	}
+}
+
+// durableRound is the least time of a round of writes to KV or streams, so that compaction counts.
+const durableRound = 7.5 // times the usual round
+
+// compacting lengthens the rounds of a setup to durableRound.
+func compacting(prepare func(*bench, *server) (*load, error)) func(*bench, *server) (*load, error) {
+	return func(b *bench, s *server) (*load, error) {
+		l, err := prepare(b, s)
+		if err == nil {
+			l.least = time.Duration(durableRound * float64(b.round))
+		}
+		return l, err
 	}
 }
 
@@ -147,13 +162,6 @@ func (t transaction) write(first, n int) error {
 	return t.settle()
 }
 
-func transacting(of func(*fitzConn, string) transaction) writerDialer {
-	return func(b *bench, s *server, name string) (writer, error) {
-		c, err := b.dialFitz(s)
-		return of(c, name).write, err
-	}
-}
-
 // beginningAhead is for one record at a time. It sends the next BEGIN behind each COMMIT (K-21, S-19), and so always holds its route.
 func beginningAhead(of func(*fitzConn, string) transaction) writerDialer {
 	return func(b *bench, s *server, name string) (writer, error) {
@@ -171,10 +179,40 @@ func beginningAhead(of func(*fitzConn, string) transaction) writerDialer {
 	}
 }
 
-var (
-	putFitz    = transacting(kvTransaction)
-	appendFitz = transacting(streamTransaction)
-)
+// putFitz writes a single key with WRITE, and several in a transaction.
+func putFitz(b *bench, s *server, name string) (writer, error) {
+	c, err := b.dialFitz(s)
+	route, several := kvRoute(name), kvTransaction(c, name)
+	return func(first, n int) error {
+		if n > 1 {
+			return several.write(first, n)
+		}
+		c.ask(wire.TypeKVWrite, &wire.KVWriteRequest{Route: route, Key: []byte(keyOf(first)), Value: record(first), Sync: true}, nil)
+		return c.settle()
+	}, err
+}
+
+// appendFitz writes what fits one request with APPEND_BATCH, and more in an append session.
+func appendFitz(b *bench, s *server, name string) (writer, error) {
+	c, err := b.dialFitz(s)
+	route, several := streamRoute(name), streamTransaction(c, name)
+	return func(first, n int) error {
+		if n > commitRecords {
+			return several.write(first, n)
+		}
+		c.appendBatch(route, first, first, n)
+		return c.settle()
+	}, err
+}
+
+// appendBatch asks to append n records from first on at an offset.
+func (c *fitzConn) appendBatch(route string, offset, first, n int) {
+	request := &wire.StreamAppendBatchRequest{Route: route, ExpectedOffset: uint64(offset), HasExpectedOffset: true, Sync: true}
+	for i := range n {
+		request.Records = append(request.Records, wire.StreamNewRecord{Body: record(first + i)})
+	}
+	c.ask(wire.TypeStreamAppendBatch, request, nil)
+}
 
 func (c *fitzConn) enqueue(route string, number int) {
 	c.ask(wire.TypeQueueEnqueue, &wire.QueueEnqueueRequest{Route: route, Body: record(number)}, nil)

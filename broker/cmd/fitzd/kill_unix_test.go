@@ -21,7 +21,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-var kills = flag.Int("kills", 3, "how often TestKilled kills the broker")
+var kills = flag.Int("kills", 3, "how often TestKilled and TestBankUnderKills kill the broker")
 
 // parts is how many keys, records or definitions one change has.
 const parts = 3
