@@ -487,7 +487,9 @@ clauses:
   ST-10: {proof: [{test: broker/store TestPowerCutDuringMigration}, {test: broker/store TestMigrationTouchesOnlyWhatChanges}, {test: broker/store TestMigrationResumesWhenThereIsRoom}, {test: broker/store TestCheckPreviewsTheMigration}, {test: broker/cmd/fitzd TestKilledDuringMigration}]}
   ST-11: {proof: [{test: broker/store TestPowerCutDuringMigratingRestore}, {test: broker/store TestBackupWithUnknownTableOrFormat}, {test: broker/internal/datafixture TestFixturesSurviveAMigration}]}
   ST-12: {proof: [{test: broker/internal/datafixture TestFixturesOpenWhole}]}
-  ST-13: {proof: [{test: broker/store TestFlippedBit}, {test: broker/kv TestCorruptPairFailsOnlyItsReads}, {test: broker/queue TestCorruptMessageDoesNotBlockItsQueue}, {test: broker/stream TestReadEndsAtCorruption}, {test: broker/stream TestRetentionStopsAtCorruption}]}
+  ST-13: {proof: [{test: broker/store TestFlippedBit}, {test: broker/kv TestCorruptPairFailsOnlyItsReads}, {test: broker/queue TestCorruptMessageDoesNotBlockItsQueue}, {test: broker/stream TestReadEndsAtCorruption}, {test: broker/stream TestRetentionStopsAtCorruption}, {test: broker/store TestWritesOutlastACorruptTable}]}
+  ST-14: {proof: [{test: broker/store TestSpaceComesBackWhenIdle}]}
+  ST-15: {proof: [{test: broker/store TestAnotherProgramFillsTheDisk}, {test: broker/store TestStartOnAFullDisk}, {test: broker/store TestFileSystemWithoutASize}]}
   ST-20: {proof: [{test: broker TestFamilyDeletesItsWayOutOfItsQuota}, {test: broker TestOverwritesDoNotUseUpAQuota}, {test: broker/config TestStorageQuotas}]}
   ST-21: {proof: [{test: broker TestFamilyWorksWhileAnotherFillsALimit}, {test: broker TestLargestFamilyIsRejectedFirst}]}
   # stream.md

@@ -155,6 +155,9 @@ func (d *Domain) Purge(ctx context.Context, number uint32, r pattern.Route) (adm
 
 // change applies an operation to the messages that a queue has now, in slices with a flush behind each. One runs at a time.
 func (d *Domain) change(ctx context.Context, number uint32, r pattern.Route, o operation) (total adminapi.Changed, err error) {
+	if err := d.Available(store.Removing); err != nil {
+		return total, err
+	}
 	var from, last uint64
 	count := func(slice []*message) bool {
 		d.Store.Flush()

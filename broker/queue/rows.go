@@ -45,7 +45,7 @@ func (m *message) save(batch *store.Batch, s state, d *details) {
 func (m *message) erase(batch *store.Batch) {
 	m.erased = true
 	batch.Delete(m.key())
-	batch.Delete(m.bodyKey())
+	batch.DeleteSized(m.bodyKey(), int(m.size)+int(m.headerBytes))
 	if m.reasonBytes > 0 || m.state == settling { // whose reason is not in its details yet
 		batch.Delete(m.reasonKey())
 	}

@@ -3,11 +3,15 @@ package store
 import (
 	"encoding/binary"
 	"errors"
+	"math"
 	"strings"
 )
 
 // ErrUnwritable is the error of a directory that holds no data and cannot be created.
 var ErrUnwritable = errors.New("the data directory cannot be created")
+
+// Unlimited is the free and total space of a file system that does not report its size.
+const Unlimited = math.MaxUint64
 
 // Engine keeps ordered keys. It is safe for concurrent use, but Apply is called by one goroutine. A read can fail with a *Corruption
 // (ST-13); every other error is final (ST-05).
@@ -19,6 +23,10 @@ type Engine interface {
 	Snapshot() Source
 	// Space returns the bytes that are free for further data, and the size of what holds the data.
 	Space() (free, total uint64)
+	// Exhausted reports whether there is no space even for a delete. It does not wait.
+	Exhausted() bool
+	// StopWaiting lets writes fail that wait for space, now or later.
+	StopWaiting()
 	// Reclaim begins to free the space of what was deleted.
 	Reclaim()
 	// Rest waits for a moment if work in the background may free space, and reports whether it has.
@@ -46,7 +54,7 @@ type Stats struct {
 	Kind                 string // value of the setting storage
 	Bytes, Files, Stalls uint64
 	FlushBlocking        bool // a thread has waited for the last flush of several changes
-	ReadOnly             bool // it is open only to be checked
+	ReadOnly             bool // it is open only to be checked, or the disk is full
 }
 
 // Verb is what an Op does.
@@ -62,6 +70,7 @@ const (
 // Op is one step of a batch.
 type Op struct {
 	Verb       Verb
+	Frees      uint32 // about the bytes of the value that a Delete removes; 0 if they are not known
 	Key, Value []byte
 }
 
@@ -69,13 +78,20 @@ type Op struct {
 type Batch []Op
 
 // Set sets the value of a key.
-func (b *Batch) Set(key, value []byte) { *b = append(*b, Op{Set, key, value}) }
+func (b *Batch) Set(key, value []byte) { *b = append(*b, Op{Verb: Set, Key: key, Value: value}) }
 
 // Delete removes a key.
-func (b *Batch) Delete(key []byte) { *b = append(*b, Op{Delete, key, nil}) }
+func (b *Batch) Delete(key []byte) { b.DeleteSized(key, 0) }
+
+// DeleteSized is Delete for a value of about that many bytes, which tells the engine whether freeing them soon is worth the work (ST-14).
+func (b *Batch) DeleteSized(key []byte, bytes int) {
+	*b = append(*b, Op{Verb: Delete, Key: key, Frees: uint32(bytes)})
+}
 
 // DeleteRange removes the keys with low <= key < high.
-func (b *Batch) DeleteRange(low, high []byte) { *b = append(*b, Op{DeleteRange, low, high}) }
+func (b *Batch) DeleteRange(low, high []byte) {
+	*b = append(*b, Op{Verb: DeleteRange, Key: low, Value: high})
+}
 
 // Overhead is about the memory that a pair takes beside its bytes.
 const Overhead = 96

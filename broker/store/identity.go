@@ -16,7 +16,9 @@ type identity struct{ id, floor uint64 }
 
 func newIdentity(floor uint64) identity { return identity{1 + rand.Uint64N(dataIDLimit-1), floor} }
 
-func (i identity) batch() Batch { return Batch{{Set, identityKey, AppendNumbers(nil, i.id, i.floor)}} }
+func (i identity) batch() Batch {
+	return Batch{{Verb: Set, Key: identityKey, Value: AppendNumbers(nil, i.id, i.floor)}}
+}
 
 // Restored returns the change that gives a copy of the data a new identity, and makes its message ids and KV versions continue
 // above a time in Unix microseconds.

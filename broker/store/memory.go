@@ -133,6 +133,10 @@ func (m *memory) Space() (free, total uint64) {
 
 func (m *memory) Reclaim() {} // Apply has done it
 
+func (m *memory) Exhausted() bool { return false } // a delete takes no space
+
+func (m *memory) StopWaiting() {}
+
 func (m *memory) Rest() bool { return false }
 
 func (m *memory) OnCorruption(func(*Corruption)) {}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"log/slog"
-	"math"
 	"slices"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -82,6 +81,12 @@ func (m Migration) Run(marked int, mark func() error) error {
 	return nil
 }
 
+// Pending reports whether Run may have work to do.
+func (m Migration) Pending(marked int) bool {
+	_, resumed, err := m.position(marked)
+	return err != nil || resumed || marked != m.History.Latest()
+}
+
 // position returns where to start, and whether an earlier run stored that position.
 func (m Migration) position(marked int) (at position, stored bool, err error) {
 	value, stored, err := m.Engine.Get(positionKey)
@@ -146,7 +151,7 @@ func (m Migration) awaitRoom(size int) error {
 	for {
 		free, total := m.Engine.Space()
 		needed := reserveOf(m.Limits, total)/2 + writeRoom*uint64(size)
-		if free >= needed || total == math.MaxUint64 { // a file system that reports no size is not known to be full
+		if free >= needed || total == Unlimited {
 			return nil
 		}
 		if !m.Engine.Rest() {
@@ -181,10 +186,12 @@ func (e *Edit) Get(key []byte) (value []byte, found bool) {
 
 // Set sets the value of a key. In the step's own table the key must not be after the current row,
 // or the step would convert its own output.
-func (e *Edit) Set(key, value []byte) { e.add(Op{Set, bytes.Clone(key), bytes.Clone(value)}) }
+func (e *Edit) Set(key, value []byte) {
+	e.add(Op{Verb: Set, Key: bytes.Clone(key), Value: bytes.Clone(value)})
+}
 
 // Delete removes a key, with the same restriction as Set.
-func (e *Edit) Delete(key []byte) { e.add(Op{Delete, bytes.Clone(key), nil}) }
+func (e *Edit) Delete(key []byte) { e.add(Op{Verb: Delete, Key: bytes.Clone(key)}) }
 
 func (e *Edit) add(op Op) {
 	switch {

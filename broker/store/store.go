@@ -155,6 +155,8 @@ func (s *Store) refusal(need Need, behind bool) string {
 		return "storage behind: storage_pending_bytes_max is reached"
 	case need == Adding && s.full():
 		return "storage full: less than storage_reserve_bytes is free"
+	case need >= Removing && s.engine.Exhausted():
+		return "storage full: there is no space even for deletes; free some on the file system"
 	case need >= Removing && s.exceedsRoom(s.pending.Load()):
 		return textBehind
 	case need == Removing && s.free.Load() < s.reserve.Load()/2 && s.hasSnapshots():
@@ -207,6 +209,9 @@ func (s *Store) measure() {
 
 // reserveOf returns the reserve of a file system with a total size.
 func reserveOf(limits *bounds.Limits, total uint64) uint64 {
+	if total == Unlimited {
+		return 0
+	}
 	return min(uint64(limits.StorageReserveBytes), total/ReserveShare)
 }
 
@@ -353,6 +358,9 @@ func (s *Store) Idle() (mark uint64, idle bool) {
 // Close flushes and closes the engine. Nothing reads any more.
 func (s *Store) Close() {
 	s.Refuse("the broker is shutting down")
+	if s.engine != nil {
+		s.engine.StopWaiting()
+	}
 	s.mu.Lock()
 	s.ending = true
 	s.mu.Unlock()
@@ -372,9 +380,13 @@ func (s *Store) Status() adminapi.Storage {
 		return adminapi.Storage{Kind: "none", Problem: reason}
 	}
 	stats, problem := s.engine.Stats(), s.Refusal(Adding)
+	free := s.free.Load()
+	if free == Unlimited {
+		free = 0
+	}
 	return adminapi.Storage{
 		Kind: stats.Kind, Problem: problem, Corruption: s.findings.text(),
-		Bytes: stats.Bytes, Files: stats.Files, FreeBytes: s.free.Load(), ReserveBytes: s.reserve.Load(),
+		Bytes: stats.Bytes, Files: stats.Files, FreeBytes: free, ReserveBytes: s.reserve.Load(),
 	}
 }
 

@@ -258,7 +258,7 @@ func (c *cut) read(f *family) {
 		return
 	}
 	for offset := c.from; offset < c.to; offset++ {
-		c.batch.Delete(r.key(f, offset))
+		c.batch.DeleteSized(r.key(f, offset), headerSize+int(c.bytes/(c.to-c.from)))
 	}
 }
 

@@ -84,18 +84,22 @@ func (e *engine) backgroundError(err error) {
 		case <-e.closing:
 		case <-time.After(statsPause):
 		}
+	case noSpace(err): // a compaction, which Pebble repeats
 	case pebble.ExtractDataCorruptionInfo(err) == nil: // others have been through dataCorruption
 		e.Fail(err)
 	}
 }
 
-// Writes wait for compactions while level 0 is sublevelsMax tables deep. Pebble's own limit is off, because it would also wait for a parked
-// compaction.
+// Writes wait for compactions while level 0 is sublevelsMax tables deep. Pebble's own limit is off, because it would also wait for a
+// compaction that is parked or has no space.
 const sublevelsMax = 24
 
 // awaitCompactions is called after a memtable was written out.
 func (e *engine) awaitCompactions() {
-	deep := func() bool { return e.watch.parked.Load() == 0 && e.db.Metrics().Levels[0].Sublevels >= sublevelsMax }
+	deep := func() bool {
+		stuck := e.watch.parked.Load() > 0 || e.space.sinceCompactionFailed() < 2*compactionPause
+		return !stuck && e.db.Metrics().Levels[0].Sublevels >= sublevelsMax
+	}
 	if !deep() {
 		return
 	}

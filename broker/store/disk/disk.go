@@ -9,7 +9,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -49,6 +48,12 @@ type engine struct {
 	watch         watch
 	closing       chan struct{}
 
+	serving    atomic.Bool // a broker has finished opening it
+	space      space
+	deleted    atomic.Int64 // bytes that the deletes in the present memtable free
+	stats      atomic.Pointer[store.Stats]
+	background sync.WaitGroup
+
 	meter    meter
 	shrinker shrinker
 
@@ -71,11 +76,12 @@ func (e *engine) Apply(batches []store.Batch, flush bool) error {
 	if err == nil {
 		err = e.commit(b, flush)
 	}
+	e.noteDeletes(batches)
 	if err == nil && e.meter.count(batches) {
 		e.startShrinking()
 	}
 	if err == nil && flush && e.witness != nil {
-		err = e.witness.write(e.format, e.writes)
+		err = e.withSpace(func() error { return e.witness.write(e.format, e.writes) })
 	}
 	if err == nil && e.ranges >= rangesMax {
 		e.ranges = 0
@@ -92,7 +98,11 @@ func (e *engine) add(b *pebble.Batch, batches []store.Batch) (err error) {
 			case store.Set:
 				err = errors.Join(err, b.Set(op.Key, op.Value, nil))
 			case store.Delete:
-				err = errors.Join(err, b.Delete(op.Key, nil))
+				if op.Frees > 0 {
+					err = errors.Join(err, b.DeleteSized(op.Key, op.Frees, nil))
+				} else {
+					err = errors.Join(err, b.Delete(op.Key, nil))
+				}
 			case store.DeleteRange:
 				e.ranges++
 				err = errors.Join(err, b.DeleteRange(op.Key, op.Value, nil))
@@ -131,18 +141,6 @@ func recovered(err *error) {
 
 func (e *engine) Snapshot() store.Source { return source{e.db.NewSnapshot()} }
 
-// Space reports no free bytes for a file system that does not answer: that is no failed write, and ends no lease.
-//
-// It leaves out what the list of files may yet take. That has the first and the last key of every table, so with long keys it can be
-// larger than the reserve (ST-06).
-func (e *engine) Space() (free, total uint64) {
-	usage, err := e.FS.GetDiskUsage(e.Dir)
-	if err != nil {
-		return 0, math.MaxUint64
-	}
-	return usage.AvailBytes - min(usage.AvailBytes, manifestRoom*e.manifestBytes.Load()), usage.TotalBytes
-}
-
 func (e *engine) Reclaim() {
 	if !e.reclaiming.TryLock() {
 		return
@@ -158,7 +156,8 @@ func (e *engine) Reclaim() {
 // Rest polls, because the events of Pebble come before its work has ended.
 func (e *engine) Rest() bool {
 	m := e.db.Metrics()
-	busy := m.Flush.NumInProgress > 0 || m.Compact.NumInProgress > e.watch.parked.Load()
+	stuck := e.space.sinceCompactionFailed() < 2*compactionPause
+	busy := m.Flush.NumInProgress > 0 || m.Compact.NumInProgress > e.watch.parked.Load() && !stuck
 	if busy {
 		time.Sleep(restTime)
 	}
@@ -167,16 +166,24 @@ func (e *engine) Rest() bool {
 
 const restTime = 5 * time.Millisecond
 
+// Stats repeats its last answer while a write waits for space, because Pebble's metrics may wait for that write.
 func (e *engine) Stats() store.Stats {
+	if last := e.stats.Load(); last != nil && e.space.waiting.Load() > 0 {
+		return *last
+	}
 	m := e.db.Metrics()
-	return store.Stats{
+	stats := store.Stats{
 		Kind: "local", Bytes: m.DiskSpaceUsage(), Files: uint64(m.Total().TablesCount + m.WAL.Files), Stalls: e.stalls.Load(),
 		FlushBlocking: e.blocking.Load(), ReadOnly: e.readOnly,
 	}
+	e.stats.Store(&stats)
+	return stats
 }
 
 func (e *engine) Close() (err error) {
+	e.StopWaiting()
 	close(e.closing)
+	e.background.Wait()
 	if e.reclaim != nil && !e.reclaim.Stop() {
 		e.reclaiming.Lock()
 	}

@@ -10,13 +10,15 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// guarded is the file system that Pebble gets. A write or flush that fails ends the process before Pebble sees it (ST-05): Pebble reports
+// guarded is the file system that Pebble gets. A write or flush that fails, unless for lack of space, ends the process before Pebble sees it (ST-05): Pebble reports
 // some only with a later write, and dies of others in a way that cannot be recovered, with the exit status of a wrong configuration.
 type guarded struct {
 	vfs.FS
-	fail func(error)
-	dir  string
-	step int64 // in which logs and tables grow
+	engine     *engine
+	compacting bool // the file is the output of a compaction
+	fail       func(error)
+	dir        string
+	step       int64 // in which logs and tables grow
 
 	flushAsync    func(log vfs.File) (begun bool, err error)
 	manifestBytes *atomic.Uint64
@@ -29,8 +31,13 @@ func (g guarded) check(err error) error {
 	return err
 }
 
-func (g guarded) file(f vfs.File, err error) (vfs.File, error) {
-	if g.check(err) != nil {
+func (g guarded) file(open func() (vfs.File, error)) (vfs.File, error) {
+	var f vfs.File
+	err := g.write(func() (err error) {
+		f, err = open()
+		return err
+	})
+	if err != nil {
 		return nil, err
 	}
 	return guardedFile{f, g}, nil
@@ -44,7 +51,10 @@ func (g guarded) Create(name string, category vfs.DiskWriteCategory) (vfs.File, 
 			return nil, err
 		}
 	}
-	f, err := g.file(g.FS.Create(name, category))
+	if g.compacting = category == "pebble-compaction"; g.compacting && g.engine.space.sinceCompactionFailed() < compactionPause {
+		g.engine.space.pause(compactionPause)
+	}
+	f, err := g.file(func() (vfs.File, error) { return g.FS.Create(name, category) })
 	switch {
 	case err != nil:
 		return nil, err
@@ -59,7 +69,7 @@ func (g guarded) Create(name string, category vfs.DiskWriteCategory) (vfs.File, 
 }
 
 func (g guarded) ReuseForWrite(from, to string, category vfs.DiskWriteCategory) (vfs.File, error) {
-	f, err := g.file(g.FS.ReuseForWrite(from, to, category))
+	f, err := g.file(func() (vfs.File, error) { return g.FS.ReuseForWrite(from, to, category) })
 	if err != nil {
 		return nil, err
 	}
@@ -84,14 +94,21 @@ type guardedFile struct {
 	fs guarded
 }
 
-func (f guardedFile) Write(p []byte) (int, error) {
-	n, err := f.File.Write(p)
-	return n, f.fs.check(err)
+func (f guardedFile) Write(p []byte) (written int, err error) {
+	err = f.fs.write(func() error {
+		n, err := f.File.Write(p[written:])
+		written += max(n, 0)
+		return err
+	})
+	return written, err
 }
 
-func (f guardedFile) WriteAt(p []byte, offset int64) (int, error) {
-	n, err := f.File.WriteAt(p, offset)
-	return n, f.fs.check(err)
+func (f guardedFile) WriteAt(p []byte, offset int64) (n int, err error) {
+	err = f.fs.write(func() (err error) {
+		n, err = f.File.WriteAt(p, offset)
+		return err
+	})
+	return n, err
 }
 
 func (f guardedFile) Sync() error     { return f.fs.check(f.File.Sync()) }
@@ -123,7 +140,7 @@ func (f *logFile) Write(p []byte) (int, error) {
 // take room that removals and the next start need (ST-06).
 func (f *logFile) SyncData() error {
 	if step := f.fs.step; f.written > f.size && f.written-f.flushed < step/2 {
-		if usage, unknown := f.fs.GetDiskUsage(f.fs.dir); unknown != nil || usage.AvailBytes > uint64(reserveUnits*step) {
+		if usage, unknown := f.fs.GetDiskUsage(f.fs.dir); unknown != nil || usage.TotalBytes == 0 || usage.AvailBytes > uint64(reserveUnits*step) {
 			if _, err := f.WriteAt(make([]byte, step), f.written); err != nil {
 				return err
 			}

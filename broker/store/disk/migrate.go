@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -74,7 +73,7 @@ func (p *preview) Apply(batches []store.Batch, _ bool) (err error) {
 }
 
 // Space is unlimited, because a preview takes no disk space.
-func (p *preview) Space() (free, total uint64) { return math.MaxUint64, math.MaxUint64 }
+func (p *preview) Space() (free, total uint64) { return store.Unlimited, store.Unlimited }
 
 // Snapshot returns the preview itself, which does not change after its migration.
 func (p *preview) Snapshot() store.Source { return borrowed{p.source} }

@@ -30,6 +30,8 @@ type Options struct {
 	Log *slog.Logger
 	// Formats replaces store.Formats() in tests of migrations.
 	Formats store.History
+	// MaintainEvery replaces the second between two steps of background work in tests.
+	MaintainEvery time.Duration
 }
 
 func (o *Options) dbDir() string       { return o.FS.PathJoin(o.Dir, "db") }
@@ -38,16 +40,29 @@ func (o *Options) witnessFile() string { return o.FS.PathJoin(o.Dir, "VERSION") 
 // Open opens and migrates a directory, or creates it. Nothing in it is changed before it is found whole (ST-07). The error is
 // store.ErrUnwritable when there is no data and none can be written.
 func Open(o Options) (store.Engine, error) {
-	return own(o, true, func(e *engine) error {
+	var sleeping store.Engine
+	opened, err := own(o, true, func(e *engine) error {
 		exists, err := e.verify()
 		if err != nil {
 			return err
 		}
+		e.warnOfUnknownSize()
+		if exists {
+			if sleeping = e.sleepIfFull(); sleeping != nil {
+				return nil
+			}
+		}
 		if err := e.openForWriting(exists); err != nil {
 			return refused(err)
 		}
-		return e.migrate()
+		if err := e.migrate(); err != nil {
+			return err
+		}
+		e.serving.Store(true)
+		e.background.Go(e.maintain)
+		return nil
 	})
+	return cmp.Or(sleeping, opened), err
 }
 
 func (e *engine) openForWriting(served bool) (err error) {
@@ -93,7 +108,7 @@ func AwaitEnd(dir string) {
 		if err == nil {
 			_ = lock.Close() // nothing was written
 		}
-		return err != nil && !errors.As(err, new(*fs.PathError))
+		return ownedByOther(err)
 	}
 	if !exists(o.FS, o.FS.PathJoin(o.dbDir(), "LOCK")) || !owned() {
 		return
@@ -115,17 +130,15 @@ func own(o Options, create bool, start func(*engine) error) (_ store.Engine, err
 	if o.Formats == nil {
 		o.Formats = store.Formats()
 	}
-	e := &engine{Options: o, format: o.Formats.Latest(), closing: make(chan struct{})}
+	e := &engine{Options: o, format: o.Formats.Latest(), closing: make(chan struct{}), space: space{impatient: make(chan struct{})}}
 	if _, err := o.FS.Stat(o.dbDir()); err != nil && !create {
 		return nil, fmt.Errorf("%s is not a data directory: %w", o.Dir, err)
 	}
 	if err := makeDir(o.FS, o.dbDir()); err != nil {
 		return nil, e.unwritable(err)
 	}
-	if e.lock, err = pebble.LockDirectory(o.dbDir(), o.FS); errors.As(err, new(*fs.PathError)) {
-		return nil, e.unwritable(err)
-	} else if err != nil {
-		return nil, fmt.Errorf("%s: another process owns the data; stop it, or use another --data-dir or --storage memory", o.FS.PathJoin(o.dbDir(), "LOCK"))
+	if err := e.takeLock(create); err != nil {
+		return nil, err
 	}
 	if err := start(e); err != nil {
 		_ = e.Close() // the first error is the cause
@@ -239,7 +252,7 @@ func (e *engine) tuning(readOnly bool) *pebble.Options {
 	unit := int64(min(max(total/store.ReserveShare/reserveUnits, smallestUnit), largestUnit))
 	memtable := min(e.Limits.StorageMemtableBytes, unit)
 	o := &pebble.Options{
-		FS:   guarded{FS: e.FS, fail: e.Fail, dir: e.Dir, step: min(memtable/4, stepMax), flushAsync: e.flushAsync, manifestBytes: &e.manifestBytes},
+		FS:   guarded{FS: e.FS, engine: e, fail: e.Fail, dir: e.Dir, step: min(memtable/4, stepMax), flushAsync: e.flushAsync, manifestBytes: &e.manifestBytes},
 		Lock: e.lock, ReadOnly: readOnly, Merger: merger, Logger: logger{e},
 		FormatMajorVersion: pebble.FormatTableFormatV6,              // with a checksum of the footer
 		CacheSize:          e.Limits.StorageCacheBytes + 2*memtable, // memtables are charged to it
@@ -251,6 +264,7 @@ func (e *engine) tuning(readOnly bool) *pebble.Options {
 			WriteStallBegin: func(pebble.WriteStallBeginInfo) { e.stalls.Add(1) },
 			FlushBegin:      func(pebble.FlushInfo) { e.meter.flushBegins() },
 			CompactionEnd:   func(pebble.CompactionInfo) { e.meter.filesChanged() },
+			WALCreated:      func(pebble.WALCreateInfo) { e.deleted.Store(0) }, // with each memtable
 			BackgroundError: e.backgroundError,
 			DataCorruption:  e.dataCorruption,
 			FlushEnd: func(pebble.FlushInfo) {
