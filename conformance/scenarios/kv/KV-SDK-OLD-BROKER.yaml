@@ -13,7 +13,10 @@ steps:
     script: {hello: {capabilities: [correlation, lifecycle, live_inventory]}}
   - {link: c1, to: f1}
   - connect: c1
-  - {do: kv.get, on: c1, args: {route: $R, key: "0a"}, err: {code: conn.unsupported, message: {$names: one_request}}}
+  - {start: kv.get, on: c1, call: reading, args: {route: $R, key: "0a"}}
+  - settle: all
+  - advance: {ms: 500, only: driver} # a read is retried
+  - {join: reading, err: {code: conn.unsupported, message: {$names: one_request}}}
   - {do: kv.put, on: c1, args: {route: $R, key: "0a"}, err: conn.unsupported}
   - {do: kv.run, on: c1, as: t1, args: {route: $R}, err: conn.unsupported}
   - do: commit.apply
