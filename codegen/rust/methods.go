@@ -182,8 +182,12 @@ func (f *file) pages(pager *descriptor.Pager) {
 
 // needs writes which capabilities a request of an operation needs, if it can need any.
 func (f *file) needs(op *descriptor.Operation) {
+	needs := op.Requirements()
+	if op.API == nil && op.Needs != "" { // hand-written methods send it
+		needs = []descriptor.Need{{Capability: op.Needs}}
+	}
 	var terms []string
-	for _, need := range op.Requirements() {
+	for _, need := range needs {
 		term := "crate::generated::session::capability::" + constant(need.Capability)
 		if need.Field != nil {
 			term = fmt.Sprintf("self.%s.as_ref().map_or(0, |_| %s)", local(need.Field.Name), term)

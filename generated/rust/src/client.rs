@@ -33,7 +33,7 @@ use crate::options::ConnectOptions;
 use crate::publish::{NoticeClient, Report};
 use crate::queue::QueueClient;
 use crate::schedule::ScheduleClient;
-use crate::session::Session;
+use crate::session::{Follow, Session};
 use crate::stream::StreamClient;
 use crate::updates::{Missable, Readers, Updates};
 use crate::worker::Worker;
@@ -102,8 +102,6 @@ pub(crate) struct Core {
     pub runtime: Handle,
     /// Who holds a key or asks for it, and who waits for that.
     pub lines: Mutex<HashMap<Key, Arc<tokio::sync::Mutex<()>>>>,
-    /// The lines of those who wait for a route that has another writer (K-31).
-    pub writers: Mutex<HashMap<String, Weak<tokio::sync::Mutex<()>>>>,
     /// Every acquire that is under way has one more reference.
     pub acquiring: Arc<()>,
     /// Places of the listings of observers (OB-29).
@@ -435,13 +433,25 @@ impl Core {
     /// Carries out an operation in whatever session there is. One that changes nothing is tried again when it fails for
     /// a reason that passes (errors.md section 2).
     pub async fn exchange<R: Operation>(self: &Arc<Self>, request: &R) -> Result<R::Reply, Error> {
+        self.exchange_as(R::NAME, request, Duration::ZERO).await
+    }
+
+    /// As exchange, with the operation that errors name. With a wait the request is a long poll.
+    pub async fn exchange_as<R: Operation>(
+        self: &Arc<Self>,
+        name: &'static str,
+        request: &R,
+        wait: Duration,
+    ) -> Result<R::Reply, Error> {
         let mut attempt = 1;
         loop {
             let bytes = request.encode().map_err(invalid)?.len();
             let result = match self.ready(bytes, Duration::ZERO).await {
                 Ok(session) => {
                     session.require(request.needs())?;
-                    session.exchange(request).await
+                    let follow = if wait.is_zero() { Follow::Plain } else { Follow::LongPoll };
+                    let reply = async { session.start(request, follow)?.reply::<R>(wait).await };
+                    reply.await.map_err(|error| error.named(name, request.subject()))
                 }
                 Err(error) => Err(error),
             };
@@ -458,9 +468,19 @@ impl Core {
 
     /// Carries out an operation of one request, whose route is checked before there is a session.
     pub async fn ask<R: Operation>(self: &Arc<Self>, request: &R) -> Result<R::Reply, Error> {
-        self.operation(R::NAME, request.subject(), async {
+        self.ask_as(R::NAME, request, Duration::ZERO).await
+    }
+
+    /// As ask, with the name of the span. With a wait the request is a long poll.
+    pub async fn ask_as<R: Operation>(
+        self: &Arc<Self>,
+        name: &'static str,
+        request: &R,
+        wait: Duration,
+    ) -> Result<R::Reply, Error> {
+        self.operation(name, request.subject(), async {
             R::check(request.subject()).map_err(invalid)?;
-            self.exchange(request).await
+            self.exchange_as(name, request, wait).await
         })
         .await
     }
@@ -648,7 +668,7 @@ impl fmt::Debug for Client {
 }
 
 impl Client {
-    fn core(&self) -> &Arc<Core> {
+    pub(crate) fn core(&self) -> &Arc<Core> {
         self.open.core()
     }
 
@@ -674,7 +694,6 @@ impl Client {
             owner,
             runtime: Handle::current(),
             lines: Mutex::default(),
-            writers: Mutex::default(),
             acquiring: Arc::default(),
             listings: Arc::new(Semaphore::new(usize::try_from(SDK_LIST_PARALLEL_MAX).unwrap_or(usize::MAX))),
             publishing: tokio::sync::Mutex::default(),

@@ -10,6 +10,7 @@ mod client;
 mod clock;
 #[allow(dead_code, reason = "it reads and writes all that a specification can have")]
 mod codec;
+mod commit;
 mod consumer;
 mod error;
 mod file;
@@ -42,9 +43,11 @@ mod transaction;
 mod transport;
 mod updates;
 mod worker;
+mod writer;
 
 pub use call::{CallOptions, RpcClient};
 pub use client::{Client, ClientStats, ConnStatus};
+pub use commit::{Commit, CommitAppendOptions, CommitDeleteOptions, CommitInsertOptions, CommitPutOptions};
 pub use consumer::{ConsumeOptions, QueueConsumer, QueueHandler};
 pub use error::Error;
 pub use generated::errors::{Class, Code, Outcome, Retry};
@@ -54,7 +57,7 @@ pub use generated::names::{
 };
 pub use handle::Lease;
 pub use inventory::Inventory;
-pub use kv::{KvChange, KvClient, KvPair, KvTransaction, ScanOptions};
+pub use kv::{KvChange, KvClient, KvEntry, KvPair, KvTransaction, ScanOptions, SetOptions};
 pub use lease::{AcquireOptions, LeaseClient, SubscribeOptions};
 pub use list::{Cursor, HolderIncarnation, LeaseChange, LeaseEntry, ListOptions, Page, Pager};
 pub use notice::{Notice, NoticeEvent, NoticeGap, NoticeSubscription};

@@ -44,6 +44,11 @@ pub(crate) fn encode_seconds(name: &str, time: Duration, max: u64) -> Result<u64
     check_seconds(name, time, 0, max).map(|()| time.as_secs())
 }
 
+/// Returns a duration in milliseconds, rounded up.
+pub(crate) fn whole_millis(time: Duration) -> u64 {
+    u64::try_from(time.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX)
+}
+
 /// Returns a point in time as Unix milliseconds.
 pub(crate) fn encode_instant(name: &str, time: SystemTime) -> Result<u64, Error> {
     let unix_ms = time.duration_since(UNIX_EPOCH).ok().and_then(|since| u64::try_from(since.as_millis()).ok());

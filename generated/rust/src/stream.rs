@@ -4,15 +4,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::client::Open;
-use crate::error::{Error, failure, invalid, violation};
-use crate::generated::errors::{Code, Outcome};
+use crate::error::{Error, failure, invalid};
+use crate::generated::bounds::STREAM_APPEND_RECORDS_MAX;
+use crate::generated::errors::Code;
 use crate::generated::names::operation;
 use crate::generated::stream::{
-    StreamAppendRequest, StreamBeginReply, StreamBeginRequest, StreamCommitRequest, StreamGetMetadataRequest,
-    StreamLastRequest, StreamRollbackRequest,
+    StreamAppendBatchRequest, StreamAppendRequest, StreamBeginWaitReply, StreamBeginWaitRequest, StreamCommitRequest,
+    StreamGetMetadataRequest, StreamLastRequest, StreamNewRecord, StreamRollbackRequest,
 };
 use crate::operation::{Operation, Request};
-use crate::reader::{Axis, StreamRecord, widen};
+use crate::reader::StreamRecord;
 use crate::transaction::{Scope, WriteOptions};
 
 /// Appends to logs and reads them. There is one log for each route such as `stream://acme/orders/17`.
@@ -28,6 +29,25 @@ pub struct StreamEntry {
     pub metadata: Vec<u8>,
     /// What the filter of a read looks at. It is not returned with the record.
     pub r#type: String,
+}
+
+impl StreamEntry {
+    fn into_record(self) -> StreamNewRecord {
+        StreamNewRecord { body: self.body, metadata: self.metadata, discriminator: self.r#type }
+    }
+}
+
+/// The encoded size of an `APPEND_BATCH` without its route, records and expected offset: two lengths, two flags and
+/// the wait.
+const BATCH_BYTES: usize = 3 * size_of::<u32>() + 2 * size_of::<u8>();
+/// The encoded size of a record without its contents: three lengths.
+const RECORD_BYTES: usize = 3 * size_of::<u32>();
+
+/// Whether records can be appended in one request of at most so many bytes.
+fn fits_batch(route: &str, expected: Option<u64>, entries: &[StreamEntry], max: usize) -> bool {
+    let size = |entry: &StreamEntry| RECORD_BYTES + entry.body.len() + entry.metadata.len() + entry.r#type.len();
+    let fixed = BATCH_BYTES + route.len() + expected.map_or(0, |_| size_of::<u64>());
+    entries.len() as u64 <= STREAM_APPEND_RECORDS_MAX && fixed + entries.iter().map(size).sum::<usize>() <= max
 }
 
 /// What the broker knows of a log. Of one that was never written every field is 0.
@@ -52,7 +72,8 @@ pub struct StreamInfo {
 
 impl StreamClient {
     /// Stores records at the end of a log, all or none, and returns the offset of the first; without records the next
-    /// offset. A log has one writer at a time: this waits for its turn, at most for the request timeout.
+    /// offset. While the log has an open append session, which only large appends need, this waits for its turn, at
+    /// most for the request timeout.
     ///
     /// # Errors
     ///
@@ -67,7 +88,7 @@ impl StreamClient {
         self.append_at(route.as_ref(), None, options, entries).await
     }
 
-    /// S-60.
+    /// Appends in one request if the records fit, and otherwise in an append session (S-60).
     async fn append_at(
         &self,
         route: &str,
@@ -77,30 +98,56 @@ impl StreamClient {
     ) -> Result<u64, Error> {
         let core = self.0.core();
         let run = async {
-            let begin = StreamBeginRequest { route: route.to_owned(), ingest_metadata: None };
-            let rollback = |reply: &StreamBeginReply| StreamRollbackRequest { append_session: reply.append_session };
-            let (scope, StreamBeginReply { append_session, data }) = Scope::begin(core, &begin, rollback).await?;
-            let Ok(first) = data.try_into().map(u64::from_be_bytes) else {
-                return Err(violation("an append session without the next offset").but(Outcome::Rejected));
-            };
-            if let Some(expected) = expected.filter(|&expected| expected != first) {
-                let text = format!("the next offset is {first}, not {expected}");
-                return Err(failure(Code::StreamConcurrencyConflict, text));
-            }
-            for (entry, number) in entries.iter().cloned().zip(0..) {
-                let append = StreamAppendRequest {
-                    append_session,
-                    expected_offset: first.wrapping_add(number),
-                    body: entry.body,
-                    metadata: Some(entry.metadata).filter(|metadata| !metadata.is_empty()),
-                    discriminator: Some(entry.r#type).filter(|text| !text.is_empty()),
+            StreamAppendBatchRequest::check(route).map_err(invalid)?;
+            let batch = core.until_accepted(route, |session| async move {
+                if !fits_batch(route, expected, entries, session.value_max()) {
+                    return Ok(None);
+                }
+                let request = StreamAppendBatchRequest {
+                    route: route.to_owned(),
+                    records: entries.iter().cloned().map(StreamEntry::into_record).collect(),
+                    expected_offset: expected,
+                    sync: !options.buffered,
+                    wait: core.writer_wait(),
                 };
-                scope.transaction.write(&append).await?;
+                session.write_once(&request).await.map(Some)
+            });
+            match batch.await? {
+                Some(reply) => Ok(reply.first_offset),
+                None => Box::pin(self.append_in_session(route, expected, options, entries)).await,
             }
-            scope.commit(&StreamCommitRequest { append_session, sync: !options.buffered }).await?;
-            Ok(first)
         };
         core.operation(operation::STREAM_APPEND, route, Box::pin(run)).await // keeps futures of callers small
+    }
+
+    async fn append_in_session(
+        &self,
+        route: &str,
+        expected: Option<u64>,
+        options: WriteOptions,
+        entries: &[StreamEntry],
+    ) -> Result<u64, Error> {
+        let core = self.0.core();
+        let begin = StreamBeginWaitRequest { route: route.to_owned(), wait: core.writer_wait() };
+        let rollback = |reply: &StreamBeginWaitReply| StreamRollbackRequest { append_session: reply.append_session };
+        let (scope, reply) = Scope::begin(core, &begin, rollback).await?;
+        let (append_session, first) = (reply.append_session, reply.next_offset);
+        if let Some(expected) = expected.filter(|&expected| expected != first) {
+            let text = format!("the next offset is {first}, not {expected}");
+            return Err(failure(Code::StreamConcurrencyConflict, text));
+        }
+        for (entry, number) in entries.iter().cloned().zip(0..) {
+            let append = StreamAppendRequest {
+                append_session,
+                expected_offset: first.wrapping_add(number),
+                body: entry.body,
+                metadata: Some(entry.metadata).filter(|metadata| !metadata.is_empty()),
+                discriminator: Some(entry.r#type).filter(|text| !text.is_empty()),
+            };
+            scope.transaction.write(&append).await?;
+        }
+        scope.commit(&StreamCommitRequest { append_session, sync: !options.buffered }).await?;
+        Ok(first)
     }
 
     /// Returns a writer that expects an offset to be the next one of a log: 0 for a new log. Nothing is sent.
@@ -117,7 +164,7 @@ impl StreamClient {
     pub async fn last(&self, route: impl AsRef<str>) -> Result<Option<StreamRecord>, Error> {
         let request = StreamLastRequest { route: route.as_ref().to_owned() };
         let entry = self.describe(&request).await?.entry;
-        Ok(entry.map(|entry| StreamRecord::new(request.route, widen(entry), Axis::Resource)))
+        Ok(entry.map(|entry| StreamRecord::latest(request.route, entry)))
     }
 
     /// Describes a log.
@@ -143,7 +190,7 @@ impl StreamClient {
     /// Asks for something about one log. The wire would also take a pattern, and answer nothing.
     async fn describe<R: Operation>(&self, request: &R) -> Result<R::Reply, Error> {
         let route = request.subject();
-        StreamBeginRequest::check(route).map_err(|error| invalid(error).named(R::NAME, route))?;
+        StreamAppendBatchRequest::check(route).map_err(|error| invalid(error).named(R::NAME, route))?;
         self.0.core().ask(request).await
     }
 }

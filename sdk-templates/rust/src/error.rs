@@ -33,6 +33,7 @@ struct Details {
     lease_lost: Option<LeaseLostReason>,
     subscription_lost: Option<SubscriptionLostReason>,
     dropped: u64,
+    part: Option<usize>,
     cause: Option<Error>,
 }
 
@@ -116,6 +117,12 @@ impl Error {
         self.0.dropped
     }
 
+    /// The index, from 0, of the part of a [`Commit`](crate::Commit) that was rejected. None for any other error.
+    #[must_use]
+    pub fn part(&self) -> Option<usize> {
+        self.0.part
+    }
+
     fn new(meaning: Meaning, text: String) -> Self {
         Self(Arc::new(Details {
             meaning,
@@ -126,6 +133,7 @@ impl Error {
             lease_lost: None,
             subscription_lost: None,
             dropped: 0,
+            part: None,
             cause: None,
         }))
     }
@@ -143,6 +151,14 @@ impl Error {
         self.with(|details| {
             details.operation = operation;
             route.clone_into(&mut details.route);
+        })
+    }
+
+    /// Attributes the error to a part of a commit.
+    pub(crate) fn of_part(self, index: usize, route: &str) -> Self {
+        self.with(|details| {
+            details.part = Some(index);
+            details.text = format!("part {index} ({route:?}): {}", details.text);
         })
     }
 

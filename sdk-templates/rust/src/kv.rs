@@ -1,3 +1,5 @@
+mod single;
+
 use std::any::Any;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,8 +11,9 @@ use crate::error::{Error, failure, invalid, violation};
 use crate::generated::bounds::{KV_SCAN_PAGE_MAX, OBS_VIEW_ITEMS_MAX};
 use crate::generated::errors::Code;
 use crate::generated::kv::{
-    KvBeginReply, KvBeginRequest, KvCommitExt, KvCommitRequest, KvDeleteRangeRequest, KvDeleteRequest, KvGetRequest,
-    KvInsertRequest, KvPersistence, KvPutRequest, KvRollbackRequest, KvScanRequest, KvSubscribeRequest, KvTxMode,
+    KvBeginRequest, KvBeginWaitRequest, KvCommitExt, KvCommitRequest, KvDeleteRangeRequest, KvDeleteRequest,
+    KvGetRequest, KvInsertRequest, KvPersistence, KvPutRequest, KvRollbackRequest, KvScanRequest, KvSubscribeRequest,
+    KvTxMode,
 };
 use crate::generated::names::operation;
 use crate::generated::session::capability;
@@ -20,6 +23,9 @@ use crate::operation::Request;
 use crate::options::{check_range, options};
 use crate::transaction::{Scope, Transaction, WriteOptions};
 use crate::updates::{Output, Updates};
+
+pub use single::{KvEntry, SetOptions};
+pub(crate) use single::{check_sizes, encode_ttl};
 
 /// Reads and changes keyspaces, one for each route such as `kv://acme/config/web`. Keys and values are bytes or text,
 /// and keys are ordered by their bytes.
@@ -125,17 +131,11 @@ impl KvClient {
         options: Option<WriteOptions>,
         work: impl FnOnce(KvTransaction) -> F,
     ) -> Result<T, E> {
-        let (name, mode) = match options {
-            Some(_) => (operation::KV_UPDATE, KvTxMode::ReadWrite),
-            None => (operation::KV_VIEW, KvTxMode::ReadOnly),
-        };
+        let name = if options.is_some() { operation::KV_UPDATE } else { operation::KV_VIEW };
         let (core, named) = (self.0.core(), |error: Error| error.named(name, route));
         let run = async {
-            let begin = KvBeginRequest { route: route.to_owned(), mode, persistence: None };
-            let route = route.to_owned();
-            let rollback = move |reply: &KvBeginReply| KvRollbackRequest { tx: reply.tx, route: route.clone() };
-            let (scope, KvBeginReply { tx }) = Scope::begin(core, &begin, rollback).await.map_err(named)?;
-            let (transaction, route) = (Arc::clone(&scope.transaction), begin.route);
+            let (scope, tx) = self.begin(route, options.is_some()).await.map_err(named)?;
+            let (transaction, route) = (Arc::clone(&scope.transaction), route.to_owned());
             let result = work(KvTransaction { transaction, tx, name, route: route.clone() }).await?;
             if let Some(WriteOptions { buffered }) = options {
                 let persistence = if buffered { KvPersistence::Buffered } else { KvPersistence::Sync };
@@ -151,57 +151,19 @@ impl KvClient {
         result.inspect_err(|error: &E| mark_failed(&span, (error as &dyn Any).downcast_ref()))
     }
 
-    /// [`KvTransaction::get`] in a view of its own.
-    ///
-    /// # Errors
-    ///
-    /// As [`view`](Self::view).
-    pub async fn get(&self, route: impl AsRef<str>, key: impl AsRef<[u8]>) -> Result<Option<Vec<u8>>, Error> {
-        self.view(route, |tx| async move { tx.get(key).await }).await
-    }
-
-    /// [`KvTransaction::put`] in an update of its own.
-    ///
-    /// # Errors
-    ///
-    /// As [`update`](Self::update).
-    pub async fn put(
-        &self,
-        route: impl AsRef<str>,
-        key: impl AsRef<[u8]>,
-        value: impl AsRef<[u8]>,
-        options: WriteOptions,
-    ) -> Result<(), Error> {
-        self.update(route, options, |tx| async move { tx.put(key, value).await }).await
-    }
-
-    /// [`KvTransaction::insert`] in an update of its own.
-    ///
-    /// # Errors
-    ///
-    /// `kv.key_exists`, or as [`update`](Self::update).
-    pub async fn insert(
-        &self,
-        route: impl AsRef<str>,
-        key: impl AsRef<[u8]>,
-        value: impl AsRef<[u8]>,
-        options: WriteOptions,
-    ) -> Result<(), Error> {
-        self.update(route, options, |tx| async move { tx.insert(key, value).await }).await
-    }
-
-    /// [`KvTransaction::delete`] in an update of its own.
-    ///
-    /// # Errors
-    ///
-    /// As [`update`](Self::update).
-    pub async fn delete(
-        &self,
-        route: impl AsRef<str>,
-        key: impl AsRef<[u8]>,
-        options: WriteOptions,
-    ) -> Result<(), Error> {
-        self.update(route, options, |tx| async move { tx.delete(key).await }).await
+    /// Opens a transaction and returns its ID. A writer waits in the broker for its turn.
+    async fn begin(&self, route: &str, writes: bool) -> Result<(Scope<KvRollbackRequest>, u64), Error> {
+        let (core, route, kept) = (self.0.core(), route.to_owned(), route.to_owned());
+        let rollback = move |tx| KvRollbackRequest { tx, route: kept.clone() };
+        if writes {
+            let request = KvBeginWaitRequest { route, wait: core.writer_wait() };
+            let (scope, reply) = Scope::begin(core, &request, move |reply| rollback(reply.tx)).await?;
+            Ok((scope, reply.tx))
+        } else {
+            let request = KvBeginRequest { route, mode: KvTxMode::ReadOnly, persistence: None };
+            let (scope, reply) = Scope::begin(core, &request, move |reply| rollback(reply.tx)).await?;
+            Ok((scope, reply.tx))
+        }
     }
 
     /// [`KvTransaction::scan`] in a view of its own: what others write meanwhile is not seen. The view lasts from the

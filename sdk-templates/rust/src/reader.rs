@@ -1,27 +1,25 @@
+mod reading;
+mod removals;
+
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll};
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
 use futures_core::Stream;
 
-use crate::client::{Core, Open};
 use crate::codec::Record;
-use crate::error::{Error, invalid, violation};
-use crate::generated::bounds::STREAM_READ_ITEMS_MAX;
+use crate::error::{Error, invalid};
 use crate::generated::names::operation;
-use crate::generated::routes;
 use crate::generated::stream::{
     StreamChoice, StreamCondition, StreamConditionAnyOf, StreamConditionDifferent, StreamConditionStartsWith,
-    StreamConditions, StreamEntry, StreamGlobalEntry, StreamGlobalItemContent, StreamItemContent,
-    StreamReadGlobalRequest, StreamReadRequest, StreamSubscribeRequest,
+    StreamConditions, StreamEntry,
 };
-use crate::notice::subscribe;
-use crate::options::{check_range, options};
-use crate::pattern::parse_selector;
+use crate::method::{decode_instant, unless_zero};
+use crate::options::options;
 use crate::stream::StreamClient;
-use crate::updates::{Output, Updates};
+use crate::updates::Updates;
 
 /// A record that was read.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,53 +45,31 @@ pub struct StreamRecord {
     pub created_at: SystemTime,
 }
 
-/// The offsets by which a selector is read.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Axis {
-    Global,
-    Realm,
-    Area,
-    Resource,
-}
-
 impl StreamRecord {
-    pub(crate) fn new(route: String, entry: StreamGlobalEntry, axis: Axis) -> Self {
-        let on_axis = match axis {
-            Axis::Global => entry.global_offset,
-            Axis::Realm => entry.realm_offset,
-            Axis::Area => entry.area_offset,
-            Axis::Resource => Some(entry.resource_offset),
-        };
-        let epoch = SystemTime::UNIX_EPOCH;
+    /// Returns the latest record of a log.
+    pub(crate) fn latest(route: String, entry: StreamEntry) -> Self {
         Self {
             route,
             offset: entry.resource_offset,
             area_offset: entry.area_offset.unwrap_or_default(),
             realm_offset: entry.realm_offset.unwrap_or_default(),
-            global_offset: entry.global_offset,
-            position: on_axis.map_or(0, behind),
+            global_offset: None,
+            position: entry.resource_offset.wrapping_add(1),
             body: entry.body,
             metadata: entry.metadata.unwrap_or_default(),
-            created_at: epoch.checked_add(Duration::from_millis(entry.created_at)).unwrap_or(epoch),
+            created_at: decode_instant(entry.created_at),
         }
     }
-}
-
-/// Returns the position behind an offset. The largest has none, so that its page does not lead on.
-fn behind(offset: u64) -> u64 {
-    offset.wrapping_add(1)
-}
-
-/// Returns a record in the layout of the global scope, which has every field.
-pub(crate) fn widen(entry: StreamEntry) -> StreamGlobalEntry {
-    let StreamEntry { resource_offset, area_offset, realm_offset, body, metadata, created_at } = entry;
-    StreamGlobalEntry { resource_offset, area_offset, realm_offset, global_offset: None, body, metadata, created_at }
 }
 
 /// Which records to read. The default is all. Every condition on the type must hold.
 #[derive(Clone, Debug, Default)]
 pub struct ReadOptions {
     from: u64,
+    from_end: bool,
+    since: Option<SystemTime>,
+    data_id: Option<u64>,
+    fail_on_removed: bool,
     types: Vec<String>,
     except_types: Vec<String>,
     type_prefix: String,
@@ -103,6 +79,17 @@ pub struct ReadOptions {
 options!(ReadOptions {
     /// A position of the same selector; for one log, the offset of the first record.
     from: u64,
+    /// Starts after the last record that exists when the reader is first read. It excludes `from` and `since`.
+    from_end: bool,
+    /// Starts at the first record that was stored at or after this time, which is truncated to milliseconds. It
+    /// excludes `from` and `from_end`.
+    since: impl Into<Option<SystemTime>>,
+    /// The [`StreamReader::data_id`] that was stored with `from`. The reader fails with `stream.log_replaced` if the
+    /// broker's data has been restored or replaced since. The default, None or 0, accepts the data that it finds first.
+    data_id: impl Into<Option<u64>>,
+    /// Fails with `stream.records_removed` at records that were removed before they were read. By default the reader
+    /// logs a warning and continues.
+    fail_on_removed: bool,
     /// The type begins with this.
     type_prefix: impl Into<String>,
     /// At most so many items are asked for at a time; the default is `stream_read_items_max`.
@@ -145,7 +132,14 @@ impl ReadOptions {
 /// comes once and last, also `config.invalid` for a bad selector or option. Dropping it ends it.
 pub struct StreamReader {
     records: Updates<Result<StreamRecord, Error>>,
-    position: Arc<AtomicU64>,
+    progress: Arc<Progress>,
+}
+
+/// Where a reader is.
+struct Progress {
+    position: AtomicU64,
+    /// 0 until it is known.
+    data_id: AtomicU64,
 }
 
 impl StreamReader {
@@ -155,10 +149,18 @@ impl StreamReader {
     }
 
     /// Where the reader goes on: behind the last record that it has returned, and behind what it has passed over since.
-    /// It stays valid for ever as [`ReadOptions::from`] of the same selector.
+    /// It stays valid as [`ReadOptions::from`] of the same selector while the broker has the same
+    /// [`data_id`](Self::data_id).
     #[must_use]
     pub fn position(&self) -> u64 {
-        self.position.load(Ordering::Relaxed)
+        self.progress.position.load(Ordering::Relaxed)
+    }
+
+    /// The identity of the data that the position belongs to, or None until the broker has told it. A restore changes
+    /// it. Store it with the position, and pass it to [`ReadOptions::data_id`].
+    #[must_use]
+    pub fn data_id(&self) -> Option<u64> {
+        unless_zero(self.progress.data_id.load(Ordering::Relaxed))
     }
 }
 
@@ -179,131 +181,21 @@ impl StreamClient {
     }
 
     /// As [`read`](Self::read), with a reader that waits for further records. It misses and repeats none, also over
-    /// reconnects and restarts of the broker, and ends only with an error.
+    /// reconnects and restarts of the broker, and ends only with an error, such as `stream.log_replaced` after a
+    /// restore.
     #[must_use]
     pub fn follow(&self, selector: impl AsRef<str>, options: ReadOptions) -> StreamReader {
         self.reader(selector.as_ref().to_owned(), options, true)
     }
 
     fn reader(&self, selector: String, options: ReadOptions, follow: bool) -> StreamReader {
-        let position = Arc::new(AtomicU64::new(options.from));
-        let (client, moved) = (Arc::clone(&self.0), Arc::clone(&position));
+        let data_id = options.data_id.unwrap_or_default();
+        let progress = Arc::new(Progress { position: options.from.into(), data_id: data_id.into() });
+        let (client, moved) = (Arc::clone(&self.0), Arc::clone(&progress));
         let records = Updates::lazy(|out| async move {
-            let run = async { Reading::new(&selector, options)?.run(&client, follow, &moved, &out).await };
-            run.await.map_err(|error| error.named(operation::STREAM_READ, &selector))
+            let read = reading::run(client.core(), &selector, options, follow, &moved, &out).await;
+            read.map_err(|error| error.named(operation::STREAM_READ, &selector))
         });
-        StreamReader { records, position }
-    }
-}
-
-/// A read, with the request for its next page.
-struct Reading {
-    axis: Axis,
-    request: StreamReadRequest,
-}
-
-/// A page of any scope.
-struct Page {
-    records: Vec<StreamRecord>,
-    /// The offset on the axis that was examined last.
-    last: Option<u64>,
-    has_more: bool,
-    /// The fingerprint and the watermark with which a global read goes on.
-    continuation: Option<(u64, u64)>,
-}
-
-impl Reading {
-    fn new(selector: &str, options: ReadOptions) -> Result<Self, Error> {
-        let axis = match parse_selector(&routes::STREAM, selector).map_err(invalid)?.prefix() {
-            0 => Axis::Global,
-            1 => Axis::Realm,
-            2 => Axis::Area,
-            _ => Axis::Resource,
-        };
-        let limit = options.page_size.map_or(STREAM_READ_ITEMS_MAX, u64::from);
-        let request = StreamReadRequest {
-            selector: selector.to_owned(),
-            from_offset: options.from,
-            limit: check_range("page_size", limit, 1, STREAM_READ_ITEMS_MAX)?,
-            max_bytes: None,
-            filter: options.filter()?,
-            fingerprint: None,
-            watermark: None,
-        };
-        Ok(Self { axis, request })
-    }
-
-    /// S-61, S-62.
-    async fn run(
-        mut self,
-        client: &Arc<Open>,
-        follow: bool,
-        position: &AtomicU64,
-        out: &Output<StreamRecord>,
-    ) -> Result<(), Error> {
-        let (core, selector) = (client.core(), self.request.selector.clone());
-        let mut hints =
-            if follow { Some(subscribe(client, StreamSubscribeRequest { selector }, None).await?) } else { None };
-        loop {
-            let page = if follow { core.persist(|| self.fetch(core)).await } else { self.fetch(core).await }?;
-            for record in page.records {
-                position.store(record.position, Ordering::Relaxed);
-                out.give(record).await;
-            }
-            if let Some(last) = page.last {
-                position.store(behind(last), Ordering::Relaxed);
-            }
-            self.request.from_offset = position.load(Ordering::Relaxed);
-            (self.request.fingerprint, self.request.watermark) = page.continuation.unzip();
-            if !page.has_more {
-                let Some(hints) = &mut hints else { return Ok(()) };
-                hints.next().await.expect("a subscription ends with an error")?;
-            }
-        }
-    }
-
-    /// Asks for one page, and checks that it leads on.
-    async fn fetch(&self, core: &Arc<Core>) -> Result<Page, Error> {
-        let page = if self.axis == Axis::Global { self.global_page(core).await } else { self.scope_page(core).await }?;
-        let from = self.request.from_offset;
-        let at = page.records.iter().try_fold(from, |at, record| Some(record.position).filter(|&next| next > at));
-        let end = at.and_then(|at| Some(page.last.map_or(at, behind)).filter(|&end| end >= at));
-        if end.is_none_or(|end| page.has_more && end == from) {
-            return Err(violation("the page cursor does not advance"));
-        }
-        Ok(page)
-    }
-
-    async fn global_page(&self, core: &Arc<Core>) -> Result<Page, Error> {
-        let StreamReadRequest { selector, from_offset, limit, max_bytes, filter, fingerprint, watermark } =
-            self.request.clone();
-        let request =
-            StreamReadGlobalRequest { selector, from_offset, limit, max_bytes, filter, fingerprint, watermark };
-        let page = core.ask(&request).await?.page;
-        let mut records = Vec::new();
-        for item in page.items {
-            if let StreamGlobalItemContent::Stored(stored) = item.content {
-                records.push(StreamRecord::new(item.concrete_route, stored.entry, self.axis));
-            }
-        }
-        let continuation = page.fingerprint.zip(page.watermark).filter(|_| page.has_more);
-        Ok(Page { records, last: page.last_global, has_more: page.has_more, continuation })
-    }
-
-    async fn scope_page(&self, core: &Arc<Core>) -> Result<Page, Error> {
-        let page = core.ask(&self.request).await?.page;
-        let last = match self.axis {
-            Axis::Realm => page.last_realm,
-            Axis::Area => page.last_area,
-            // The offset is always there, and of an empty log it is 0 (S-22).
-            _ => (!page.items.is_empty() || page.has_more).then_some(page.last_resource),
-        };
-        let mut records = Vec::new();
-        for item in page.items {
-            if let StreamItemContent::Stored(stored) = item.content {
-                records.push(StreamRecord::new(item.concrete_route, widen(stored.entry), self.axis));
-            }
-        }
-        Ok(Page { records, last, has_more: page.has_more, continuation: None })
+        StreamReader { records, progress }
     }
 }

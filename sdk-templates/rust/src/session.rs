@@ -1,4 +1,5 @@
 pub(crate) mod rpc;
+mod window;
 
 use std::any::Any;
 use std::collections::{BTreeSet, HashMap};
@@ -8,7 +9,6 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tokio::sync::{Notify, Semaphore, oneshot};
-use tokio::task::coop::unconstrained;
 
 use crate::acquire::Key;
 use crate::client::{Core, Place, lock};
@@ -17,16 +17,17 @@ use crate::codec::{CodecError, Record, Refusal, push_record, split_records};
 use crate::error::{Error, failure, hide, invalid, refused, rejected, violation};
 use crate::generated::bounds::{
     HEARTBEAT_MS, RECORD_VALUE_MAX, RECORDS_PER_FRAME_MAX, SDK_CANCELLED_MAX, SDK_PEER_TIMEOUT_MS,
-    SDK_PUBLISH_OVERHEAD, SDK_PUBLISH_WINDOW_BYTES,
+    SDK_SMALL_REQUEST_BYTES,
 };
+use crate::generated::commit::CommitApplyRequest;
 use crate::generated::defaults::{RETRY_BACKOFF, SCHEME, SPEC_FINGERPRINT, SPEC_VERSION};
 use crate::generated::errors::{Code, MEANINGS, Outcome};
-use crate::generated::kv::KvNotify;
+use crate::generated::kv::{KvBeginWaitRequest, KvNotify, KvWriteRequest};
 use crate::generated::lease::{
     LeaseAcquireReply, LeaseChanged, LeaseGrantKind, LeaseReleaseRequest, LeaseRenewRequest,
 };
 use crate::generated::names::{LeaseLostReason, SubscriptionLostReason, event};
-use crate::generated::notice::{NoticeLost, NoticeNotify, NoticePublishRequest, NoticeUnsubscribeRequest};
+use crate::generated::notice::{NoticeLost, NoticeNotify, NoticePublishRequest};
 use crate::generated::queue::{
     QueueCompleteRequest, QueueExtendRequest, QueueKeepRequest, QueueNotify, QueueSettleRequest, QueueTakeRequest,
 };
@@ -34,10 +35,10 @@ use crate::generated::registry::{RECORDS, domain};
 use crate::generated::rpc::{RpcInvoke, RpcLifecycle, RpcResponse};
 use crate::generated::schedule::{ScheduleDue, ScheduleNotify};
 use crate::generated::session::{
-    Cancel, Cancelled, ClientHello, Connect, Correlate, Correlated, Goaway, LifecycleHello, Ping, Pong, ServerHello,
-    SubEnded, capability, decode_refusal,
+    Cancel, Cancelled, ClientHello, Connect, Correlate, Correlated, Goaway, LifecycleHello, Parked, Ping, Pong,
+    ServerHello, SubEnded, capability, decode_refusal,
 };
-use crate::generated::stream::StreamNotify;
+use crate::generated::stream::{StreamAppendBatchRequest, StreamBeginWaitRequest, StreamNotify};
 use crate::handle::Held;
 use crate::list::LeaseChange;
 use crate::notice::NoticeEvent;
@@ -47,6 +48,10 @@ use crate::transport::{Incoming, Outgoing, dial};
 
 /// The capabilities that the SDK needs.
 const WANTED: u32 = capability::CORRELATION | capability::LIFECYCLE | capability::LIVE_INVENTORY;
+
+/// The capabilities that the SDK asks for, and that only some calls need.
+const OPTIONAL: u32 =
+    capability::SCHEDULE_JOBS | capability::SLOW_HANDLERS | capability::ONE_REQUEST | capability::COMMITS;
 
 /// The most that a request adds to its value: a correlation ID, and the type and length of two records.
 const REQUEST_OVERHEAD: usize = size_of::<u64>() + 2 * 5;
@@ -59,8 +64,10 @@ pub(crate) enum Follow {
     Watch(&'static Feed, String, u64),
     /// Nobody waits for the reply, and nothing holds the request back. It counts attempts.
     Unwatch(Unused, u32),
-    /// Any reply confirms so many bytes of the window (N-10). Nothing holds the request back.
-    Barrier(u64),
+    /// Any reply confirms what was sent before it (N-10). Nothing holds the request back.
+    Barrier,
+    /// The broker holds the reply back until there is something to read, so the request is not in flight (W-57).
+    LongPoll,
     /// Nothing holds the 300 of a worker back, so that its 301 cannot overtake it.
     Enlist,
     /// Nothing holds the SETTLE of a consumer back, so that its next TAKE cannot overtake it. The consumer limits them.
@@ -106,8 +113,14 @@ impl Drop for Busy {
 type Answer = Result<Vec<u8>, Error>;
 
 /// A request on its way.
+#[allow(clippy::struct_excessive_bools, reason = "they are independent")]
 struct Call {
     kind: u16,
+    subject: String,
+    /// It counts for the byte window.
+    large: bool,
+    /// The position in the byte window after it, once it is sent.
+    position: u64,
     message: Vec<u8>, // until it is sent
     follow: Follow,
     reply: Option<oneshot::Sender<Answer>>, // None: the request was given up
@@ -115,6 +128,8 @@ struct Call {
     in_flight: bool,
     /// A first reply has announced another one.
     waiting: bool,
+    /// The broker has announced that it waits for another writer.
+    parked: bool,
     place: Option<Place>, // among those that wait to be sent
 }
 
@@ -133,23 +148,16 @@ fn lane(kind: u16) -> usize {
     usize::from(leases.contains(&kind) || reservations.contains(&kind))
 }
 
-/// The bytes that a session has sent without a label: publishes, calls and answers (N-12).
-#[derive(Clone, Copy, Default)]
-struct Window {
-    sent: u64,
-    confirmed: u64,
-    /// What was sent up to the last publish.
-    published: u64,
-    /// A barrier is under way.
-    asking: bool,
-    /// The session is being left, so that no barrier would follow another message.
-    shut: bool,
+/// Whether a request can wait in the broker for another writer of its route.
+fn is_writer(kind: u16) -> bool {
+    let kv = [KvWriteRequest::TYPE, KvBeginWaitRequest::TYPE];
+    let stream = [StreamAppendBatchRequest::TYPE, StreamBeginWaitRequest::TYPE];
+    kv.contains(&kind) || stream.contains(&kind) || kind == CommitApplyRequest::TYPE
 }
 
-impl Window {
-    fn unconfirmed(self) -> u64 {
-        self.sent - self.confirmed
-    }
+/// Whether the broker may answer a request before it has received earlier ones (W-85).
+fn overtakes(kind: u16) -> bool {
+    [LeaseRenewRequest::TYPE, QueueExtendRequest::TYPE, QueueKeepRequest::TYPE].contains(&kind)
 }
 
 #[derive(Default)]
@@ -166,7 +174,8 @@ struct State {
     nonce: u64,
     goaway: u32, // the code of it
     registrations: Registrations,
-    window: Window,
+    window: window::Window,
+    deferred: window::Deferred,
     rpc: rpc::Rpc,
     busy: [usize; 2],                  // by the kind of work
     leases: HashMap<usize, Arc<Held>>, // by their place in memory
@@ -208,7 +217,7 @@ impl Session {
         let mut first = Vec::new();
         push(&mut first, &Connect { token: token.to_owned() })?;
         let hello = ClientHello {
-            capabilities: WANTED | capability::SCHEDULE_JOBS | capability::SLOW_HANDLERS,
+            capabilities: WANTED | OPTIONAL,
             sdk_name: format!("{SCHEME}/rust"),
             sdk_version: SPEC_VERSION.to_owned(),
             spec_fingerprint: SPEC_FINGERPRINT,
@@ -286,14 +295,26 @@ impl Session {
         let value = request.encode().map_err(invalid)?;
         let key = if let Follow::Acquire(key, _) = &follow { Some(key.clone()) } else { None };
         let undo = if let Follow::Undo { undo, .. } = &follow { Some(Arc::clone(undo)) } else { None };
-        let (label, answer) = self.begin(&mut self.lock(), R::TYPE, &value, follow)?;
+        let (label, answer) = self.begin_for(&mut self.lock(), R::TYPE, request.subject(), &value, follow)?;
         Ok(Pending { session: Arc::clone(self), label, answer, key, undo })
     }
 
+    /// Begins a request whose route does not matter for the order of sending.
     fn begin(
         &self,
         state: &mut State,
         kind: u16,
+        value: &[u8],
+        follow: Follow,
+    ) -> Result<(u64, oneshot::Receiver<Answer>), Error> {
+        self.begin_for(state, kind, "", value, follow)
+    }
+
+    fn begin_for(
+        &self,
+        state: &mut State,
+        kind: u16,
+        subject: &str,
         value: &[u8],
         follow: Follow,
     ) -> Result<(u64, oneshot::Receiver<Answer>), Error> {
@@ -309,7 +330,7 @@ impl Session {
         let at_once = matches!(
             follow,
             Follow::Unwatch(..)
-                | Follow::Barrier(_)
+                | Follow::Barrier
                 | Follow::Enlist
                 | Follow::Settle
                 | Follow::Withdraw(_)
@@ -320,14 +341,27 @@ impl Session {
         // The queue is bounded but for the requests that keep and free something: they are no more than what is held.
         let place = if waits && lane == 0 { Some(self.core.enqueue(value.len())?) } else { None };
         let (reply, answer) = oneshot::channel();
-        let reply = Some(reply);
-        let in_flight = !at_once && !matches!(follow, Follow::Undo { parks: true, .. });
-        let call = Call { kind, message, follow, reply, sent: None, in_flight, waiting: false, place };
+        let call = Call {
+            kind,
+            subject: subject.to_owned(),
+            large: !at_once && lane == 0 && value.len() as u64 > SDK_SMALL_REQUEST_BYTES,
+            position: 0,
+            message,
+            in_flight: !at_once && !matches!(follow, Follow::Undo { parks: true, .. } | Follow::LongPoll),
+            follow,
+            reply: Some(reply),
+            sent: None,
+            waiting: false,
+            parked: false,
+            place,
+        };
         state.calls.insert(label, call);
         if waits {
             state.lanes[lane].line.insert(label);
-        } else {
+        } else if at_once {
             self.send(state, label);
+        } else {
+            self.admit(state, label);
         }
         Ok((label, answer))
     }
@@ -346,13 +380,29 @@ impl Session {
         Ok(())
     }
 
+    /// Gives a request its slot in flight, and sends it unless it has to wait for the byte window.
+    fn admit(&self, state: &mut State, label: u64) {
+        let call = state.calls.get_mut(&label).expect("who waits has a call");
+        let lane = lane(call.kind);
+        call.place = None;
+        state.lanes[lane].in_flight += usize::from(call.in_flight);
+        if lane == 0 {
+            self.send_in_window(state, label);
+        } else {
+            self.send(state, label);
+        }
+    }
+
     fn send(&self, state: &mut State, label: u64) {
         let call = state.calls.get_mut(&label).expect("who waits has a call");
         call.sent = Some(self.core.clock().now());
-        call.place = None;
-        state.lanes[lane(call.kind)].in_flight += usize::from(call.in_flight);
         let message = std::mem::take(&mut call.message);
-        self.write_message(state, message);
+        if call.large {
+            self.write_counted(state, message);
+        } else {
+            self.write_message(state, message);
+        }
+        state.calls.entry(label).and_modify(|call| call.position = state.window.sent);
     }
 
     fn write_message(&self, state: &mut State, message: Vec<u8>) {
@@ -370,11 +420,17 @@ impl Session {
         }
         if call.sent.is_none() {
             let lane = lane(call.kind);
+            if state.deferred.remove(&label) {
+                self.send_deferred(&mut state);
+                self.vacate(&mut state, label);
+            }
             state.calls.remove(&label);
             state.lanes[lane].line.remove(&label);
             return false;
         }
-        let cancellable = matches!(call.follow, Follow::Acquire(..)) || call.kind == QueueTakeRequest::TYPE;
+        let cancellable = matches!(call.follow, Follow::Acquire(..) | Follow::LongPoll)
+            || call.kind == QueueTakeRequest::TYPE
+            || is_writer(call.kind);
         state.given_up += 1;
         self.vacate(&mut state, label);
         self.fewer.notify_waiters();
@@ -402,9 +458,20 @@ impl Session {
         while state.lanes[lane].in_flight < self.core.options.in_flight
             && let Some(next) = state.lanes[lane].line.pop_first()
         {
-            self.send(state, next);
+            self.admit(state, next);
         }
         self.fewer.notify_waiters();
+    }
+
+    /// Frees the slot of a request that waits for another writer, whose own requests may need it (W-57).
+    fn parked(&self, state: &mut State, label: u64) {
+        let Some(call) = state.calls.get_mut(&label).filter(|call| call.sent.is_some() && is_writer(call.kind)) else {
+            return;
+        };
+        call.parked = true;
+        let position = call.position;
+        self.received(state, position);
+        self.vacate(state, label);
     }
 
     fn replied(self: &Arc<Self>, state: &mut State, label: u64, kind: u16, value: &[u8]) -> Result<Then, Error> {
@@ -433,7 +500,10 @@ impl Session {
             state.given_up -= 1;
             self.core.late_replies.fetch_add(1, Ordering::Relaxed);
         }
-        if kind == QueueSettleRequest::TYPE {
+        if !overtakes(kind) {
+            self.received(state, call.position);
+        }
+        if kind == QueueSettleRequest::TYPE || call.parked {
             self.fewer.notify_waiters();
         }
         let mut then = None;
@@ -469,10 +539,7 @@ impl Session {
                 let (busy, value) = (Busy(Arc::clone(self), Work::Delivery), value.to_vec());
                 return Ok(vec![Box::new(move || undo(busy.session(), &value))]);
             }
-            Follow::Barrier(sent) => {
-                (state.window.confirmed, state.window.asking) = (sent, false);
-                self.fewer.notify_waiters();
-            }
+            Follow::Barrier => self.barrier_answered(state, call.position),
             Follow::Acquire(key, _) => {
                 let unread = call.reply.is_none_or(|reply| reply.send(Ok(value.to_vec())).is_err());
                 return Ok(if unread { self.unwanted(state, &key, value) } else { Vec::new() });
@@ -482,7 +549,7 @@ impl Session {
                 self.fewer.notify_waiters();
                 return Ok(vec![Box::new(move || drop(worker))]); // what its handler owns may need the lock
             }
-            Follow::Plain | Follow::Enlist | Follow::Settle => {}
+            Follow::Plain | Follow::LongPoll | Follow::Enlist | Follow::Settle => {}
         }
         if let Some(reply) = call.reply {
             let _ = reply.send(Ok(value.to_vec()));
@@ -586,10 +653,11 @@ impl Session {
         })
     }
 
-    /// Returns as soon as no transaction is open and no call waits for an answer, renewals, acquires in line and
-    /// parked requests left out.
+    /// Returns as soon as no transaction is open and no call waits for an answer, renewals, queued acquires and
+    /// long polls left out.
     pub async fn quiet(&self) {
-        let waits = |call: &Call| call.in_flight && call.kind != LeaseRenewRequest::TYPE;
+        let waits =
+            |call: &Call| call.in_flight && call.kind != LeaseRenewRequest::TYPE || call.parked && call.reply.is_some();
         let idle = |state: &State| state.busy[Work::Transaction as usize] == 0 && state.rpc.calls.is_empty();
         self.until(|state| idle(state) && !state.calls.values().any(waits)).await;
     }
@@ -613,102 +681,6 @@ impl Session {
             }
             fewer.await;
         }
-    }
-
-    // The window.
-
-    /// Takes a PUBLISH and sends it, as soon as the window has room.
-    pub async fn publish(&self, message: &mut Vec<u8>, place: &mut Option<Place>) -> Result<(), Error> {
-        self.check_length(message)?;
-        self.with_room(message.len(), place, |state| {
-            self.charge(state, std::mem::take(message));
-            state.window.published = state.window.sent;
-            Ok(())
-        })
-        .await
-    }
-
-    /// Calls `send` when the window has room, behind those that wait. Waiting takes a place in the queue.
-    async fn with_room<T>(
-        &self,
-        bytes: usize,
-        place: &mut Option<Place>,
-        send: impl FnOnce(&mut State) -> Result<T, Error>,
-    ) -> Result<T, Error> {
-        let mut turn = None;
-        loop {
-            self.core.refused()?;
-            let fewer = self.fewer.notified();
-            {
-                let state = &mut *self.lock();
-                if state.over.is_some() || state.window.shut {
-                    return Err(stale());
-                }
-                if state.window.unconfirmed() >= SDK_PUBLISH_WINDOW_BYTES {
-                    self.barrier(state);
-                } else if turn.is_some() || self.window_line.available_permits() > 0 {
-                    return send(state);
-                }
-            }
-            if place.is_none() {
-                *place = Some(self.core.enqueue(bytes)?);
-            }
-            match turn {
-                None => turn = Some(unconstrained(self.window_line.acquire()).await),
-                Some(_) => fewer.await,
-            }
-        }
-    }
-
-    /// Sends a message and counts it.
-    fn charge(&self, state: &mut State, message: Vec<u8>) {
-        state.window.sent += message.len() as u64 + SDK_PUBLISH_OVERHEAD;
-        self.write_message(state, message);
-        if state.window.unconfirmed() >= SDK_PUBLISH_WINDOW_BYTES / 2 {
-            self.barrier(state);
-        }
-    }
-
-    /// Sends a barrier, unless one is under way.
-    fn barrier(&self, state: &mut State) {
-        if !state.window.asking
-            && let Ok(value) = (NoticeUnsubscribeRequest { subscription_id: 0 }).encode()
-        {
-            let follow = Follow::Barrier(state.window.sent);
-            state.window.asking = self.begin(state, NoticeUnsubscribeRequest::TYPE, &value, follow).is_ok();
-        }
-    }
-
-    /// Waits until all that was published so far is confirmed. False: the session has ended before.
-    pub async fn confirm(&self) -> bool {
-        let published = self.lock().window.published;
-        self.confirm_up_to(published).await
-    }
-
-    async fn confirm_up_to(&self, sent: u64) -> bool {
-        loop {
-            let fewer = self.fewer.notified();
-            {
-                let state = &mut *self.lock();
-                if state.window.confirmed >= sent || state.over.is_some() {
-                    return state.window.confirmed >= sent;
-                }
-                self.barrier(state);
-            }
-            fewer.await;
-        }
-    }
-
-    /// Lets nothing more into the window, and waits until it is confirmed. A failure is left to the next flush.
-    pub async fn shut_window(&self) {
-        self.lock().window.shut = true;
-        self.confirm_all().await;
-    }
-
-    /// Waits until all that was sent so far is confirmed, or the session has ended.
-    pub async fn confirm_all(&self) {
-        let sent = self.lock().window.sent;
-        self.confirm_up_to(sent).await;
     }
 
     // Registrations.
@@ -829,7 +801,7 @@ impl Session {
         match kind {
             Ping::TYPE => {
                 // A peer that asks and never reads is left. The window has a bound of its own.
-                if (state.unsent as u64).saturating_sub(state.window.unconfirmed())
+                if (state.unsent as u64).saturating_sub(state.window.outstanding())
                     > self.core.options.queue_bytes as u64
                 {
                     return Err(violation("pings whose answers are not read"));
@@ -842,6 +814,7 @@ impl Session {
                 state.answered = state.answered.max(state.pinged);
             }
             Pong::TYPE | Cancelled::TYPE => {} // others are ignored (W-65); what became of a request is in its reply
+            Parked::TYPE => self.parked(state, decode::<Parked>(value)?.correlation_id),
             Goaway::TYPE => {
                 let announced: Goaway = decode(value)?;
                 state.goaway = announced.code;
@@ -963,7 +936,7 @@ impl Session {
             }
             let out = std::mem::take(&mut state.out);
             let State { unsent, window, busy, .. } = *state;
-            lock(&self.core.report).unsure |= window.confirmed < window.published; // before a flush can see the end
+            lock(&self.core.report).unsure |= window.has_unconfirmed_publishes(); // before a flush can see the end
             std::mem::replace(
                 &mut *state,
                 State { over: Some(reason.clone()), out, unsent, window, busy, ..State::default() },
@@ -1118,8 +1091,14 @@ impl Pending {
     /// Waits for the last reply, which the broker may hold back for so long.
     pub async fn reply<R: Operation>(mut self, wait: Duration) -> Result<R::Reply, Error> {
         let session = &self.session;
-        let patience = wait.saturating_add(session.core.options.request_timeout);
-        let Some(answer) = session.core.clock().at_most(patience, &mut self.answer).await else {
+        let (clock, timeout) = (session.core.clock(), session.core.options.request_timeout);
+        let due = clock.now().saturating_add(wait).saturating_add(timeout);
+        let mut answer = clock.at_most(wait.saturating_add(timeout), &mut self.answer).await;
+        if answer.is_none() && session.lock().calls.get(&self.label).is_some_and(|call| call.parked) {
+            // The broker parks a writer for at most the request timeout.
+            answer = clock.at_most(due.saturating_add(timeout).saturating_sub(clock.now()), &mut self.answer).await;
+        }
+        let Some(answer) = answer else {
             let late = failure(Code::RequestTimeout, "no reply in time");
             return Err(if session.give_up(self.label) { late } else { late.but(Outcome::Rejected) });
         };

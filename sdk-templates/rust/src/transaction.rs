@@ -8,10 +8,9 @@ use std::time::Duration;
 
 use tokio::sync::Mutex;
 
-use crate::client::{Core, lock};
+use crate::client::Core;
 use crate::clock::Once;
 use crate::error::{Error, failure, invalid};
-use crate::generated::defaults::CONTENTION_BACKOFF;
 use crate::generated::errors::{Code, Outcome};
 use crate::operation::{Operation, Request};
 use crate::options::options;
@@ -28,32 +27,6 @@ options!(WriteOptions {
     /// each as a whole.
     buffered: bool,
 });
-
-/// The failures after which BEGIN is sent again (K-31).
-const CONTENDED: [Code; 6] = [
-    Code::KvIsolationConflict,
-    Code::KvBusy,
-    Code::StreamSessionAlreadyActive,
-    Code::StreamBusy,
-    Code::ConnLost,
-    Code::ConnGoaway,
-];
-
-/// The failures of a BEGIN whose route has another writer.
-const TAKEN: [Code; 2] = [Code::KvIsolationConflict, Code::StreamSessionAlreadyActive];
-
-/// Returns the line of those who wait for a route. Only the first repeats its BEGIN: the requests of the writer would
-/// wait behind those of all the others.
-fn line(core: &Core, route: &str) -> Arc<Mutex<()>> {
-    let mut lines = lock(&core.writers);
-    if lines.len() == lines.capacity() {
-        lines.retain(|_, line| line.strong_count() > 0);
-    }
-    let known = lines.entry(route.to_owned()).or_default();
-    let line = known.upgrade().unwrap_or_default();
-    *known = Arc::downgrade(&line);
-    line
-}
 
 /// The replies of writes that are sent and not confirmed, the oldest first.
 type Writes = VecDeque<Pin<Box<dyn Future<Output = Result<(), Error>> + Send>>>;
@@ -77,38 +50,24 @@ pub(crate) struct Scope<B: Request> {
 }
 
 impl<B: Request> Scope<B> {
-    /// Sends BEGIN until it is the turn of the caller, at most for the request timeout (K-31).
+    /// Opens a transaction. A request that is lost with its session has no effect, and is sent again (K-31).
     pub async fn begin<R: Operation>(
         core: &Arc<Core>,
         request: &R,
         rollback: impl Fn(&R::Reply) -> B + Clone + Send + Sync + 'static,
     ) -> Result<(Self, R::Reply), Error> {
         R::check(request.subject()).map_err(invalid)?;
-        let until = core.clock().now().saturating_add(core.options.request_timeout);
-        let (mut attempt, mut first) = (0_u32, None);
-        loop {
-            let session = core.ready(request.subject().len(), Duration::ZERO).await?;
+        let rollback = &rollback;
+        core.until_accepted(request.subject(), |session| async move {
+            session.require(request.needs())?;
             let (busy, undo) = (session.busy(Work::Transaction), rollback.clone());
             let begun = session.obtain(request, Duration::ZERO, move |session, late| session.insist(&undo(&late)));
-            let error = match begun.await {
-                Ok(reply) => {
-                    let (writes, ended) = Default::default();
-                    let transaction = Arc::new(Transaction { session, writes, failed: Once::new(), ended });
-                    return Ok((Self { transaction, rollback: Some(rollback(&reply)), _busy: busy }, reply));
-                }
-                Err(error) => rejected(&session, error),
-            };
-            drop(busy);
-            if TAKEN.contains(&error.code()) && first.is_none() {
-                let left = until.saturating_sub(core.clock().now()); // one in front may not be polled
-                first = core.clock().at_most(left, line(core, request.subject()).lock_owned()).await;
-            }
-            if !CONTENDED.contains(&error.code()) || core.clock().now() >= until {
-                return Err(error);
-            }
-            core.pause(core.delay(CONTENTION_BACKOFF, attempt)).await?;
-            attempt = attempt.saturating_add(1);
-        }
+            let reply = begun.await.map_err(|error| rejected(&session, error))?;
+            let (writes, ended) = Default::default();
+            let transaction = Arc::new(Transaction { session, writes, failed: Once::new(), ended });
+            Ok((Self { transaction, rollback: Some(rollback(&reply)), _busy: busy }, reply))
+        })
+        .await
     }
 
     /// Sends COMMIT when every write has succeeded. Only its error can have the outcome unknown.

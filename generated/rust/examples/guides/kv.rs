@@ -2,7 +2,7 @@
 
 //! The patterns of docs/guides/kv.md.
 
-use fitzwire::{KvClient, ScanOptions, WriteOptions};
+use fitzwire::{Code, KvClient, ScanOptions, SetOptions, WriteOptions};
 
 use crate::{Result, number, text};
 
@@ -38,14 +38,14 @@ async fn configure(kv: &KvClient) -> Result {
 }
 
 async fn compare_and_set(kv: &KvClient, route: &str, key: &str, from: &str, to: &str) -> Result<bool> {
-    kv.update(route, WriteOptions::default(), async |tx| {
-        let same = tx.get(key).await?.is_some_and(|value| value == from.as_bytes());
-        if same {
-            tx.put(key, to).await?;
-        }
-        Ok(same)
-    })
-    .await
+    let Some(entry) = kv.get_entry(route, key).await?.filter(|entry| entry.value == from.as_bytes()) else {
+        return Ok(false);
+    };
+    match kv.set(route, key, to, SetOptions::default().if_version(entry.version)).await {
+        Ok(_) => Ok(true),
+        Err(error) if error.code() == Code::KvVersionConflict => Ok(false), // another writer was faster
+        Err(error) => Err(error.into()),
+    }
 }
 
 async fn increment(kv: &KvClient, route: &str, key: &str) -> Result<u64> {

@@ -2,7 +2,9 @@
 
 //! The patterns of docs/guides/streams.md.
 
-use fitzwire::{Client, KvClient, ReadOptions, ReceiveOptions, ScanOptions, SendOptions, StreamEntry, WriteOptions};
+use fitzwire::{
+    Client, Commit, CommitAppendOptions, CommitPutOptions, ReadOptions, ReceiveOptions, SendOptions, StreamEntry,
+};
 
 use crate::{Result, number, text};
 
@@ -13,10 +15,7 @@ const INVOICES: &str = "queue://acme/shop/invoices";
 
 pub async fn run(client: &Client) -> Result {
     for item in ["tea", "milk"] {
-        order(client.kv(), item).await?;
-    }
-    for _ in 0..2 {
-        relay(client).await?; // the second time finds nothing to do
+        order(client, item).await?;
     }
     for _ in 0..2 {
         project(client).await?; // the second time goes on where the first has ended
@@ -29,34 +28,13 @@ pub async fn run(client: &Client) -> Result {
     Ok(())
 }
 
-/// Returns the key of an event. Events are numbered like the offsets of their log.
-fn outbox(event: u64) -> String {
-    format!("outbox/{event:020}")
-}
-
-/// Changes the state and notes the event in one transaction.
-async fn order(kv: &KvClient, item: &str) -> Result {
-    kv.update(STATE, WriteOptions::default(), async |tx| {
-        let event = number(tx.get("events").await?)?;
-        tx.put(format!("order/{item}"), "open").await?;
-        tx.put(outbox(event), item).await?;
-        Ok(tx.put("events", (event + 1).to_string()).await?)
-    })
-    .await
-}
-
-/// Moves the outbox into the log. After a crash at any place it runs again, and no event is there twice.
-async fn relay(client: &Client) -> Result {
-    let next = client.stream().info(EVENTS).await?.next;
-    let mut writer = client.stream().writer(EVENTS, next, WriteOptions::default());
-    let mut unsent = client.kv().scan(STATE, ScanOptions::default().prefix("outbox/").start(outbox(next)));
-    while let Some(pair) = unsent.next().await.transpose()? {
-        let entry = StreamEntry { body: pair.value.clone(), r#type: "ordered".into(), ..StreamEntry::default() };
-        let offset = writer.append(&[entry]).await?;
-        println!("relayed {} to offset {offset}", text(&pair.value));
-    }
-    let sent = outbox(writer.offset());
-    Ok(client.kv().update(STATE, WriteOptions::default(), async |tx| tx.delete_range("outbox/", sent).await).await?)
+/// Changes the state and appends its event, both or neither.
+async fn order(client: &Client, item: &str) -> Result {
+    let event = StreamEntry { body: item.into(), r#type: "ordered".into(), ..StreamEntry::default() };
+    let commit = Commit::new().put(STATE, format!("order/{item}"), "open", CommitPutOptions::default());
+    let results = client.commit(&commit.append(EVENTS, event, CommitAppendOptions::default())).await?;
+    println!("ordered {item} at offset {}", results[1]);
+    Ok(())
 }
 
 /// Applies the next record to a view. A service would do that in a loop, for ever.
@@ -64,11 +42,13 @@ async fn project(client: &Client) -> Result {
     let from = number(client.kv().get(VIEW, "position").await?)?;
     let mut records = client.stream().follow("stream://acme/shop/*", ReadOptions::default().from(from));
     if let Some(record) = records.next().await.transpose()? {
-        let applied = client.kv().update(VIEW, WriteOptions::default().buffered(true), async |tx| {
-            tx.put("latest", &record.body).await?;
-            tx.put("position", record.position.to_string()).await
-        });
-        applied.await?;
+        let commit = Commit::new().put(VIEW, "latest", &record.body, CommitPutOptions::default()).put(
+            VIEW,
+            "position",
+            record.position.to_string(),
+            CommitPutOptions::default(),
+        );
+        client.commit(&commit).await?;
         println!("projected {}, position {}", text(&record.body), record.position);
     }
     Ok(())

@@ -42,6 +42,8 @@ struct State {
     deadline: Duration,
     /// A KEEP has succeeded, so the reservation outlasts its session.
     kept: bool,
+    /// A commit that completes the message is in flight.
+    committing: bool,
     returned: bool,
     handler: Option<Waker>,
 }
@@ -49,7 +51,7 @@ struct State {
 /// A running handler. It has no timer: whoever sees a cause to cancel it calls [`wake`](Self::wake).
 pub(crate) struct Job {
     pub(super) consumer: Arc<Consumer>,
-    pub(super) reservation: Arc<Reservation>,
+    pub reservation: Arc<Reservation>,
     /// Counts the jobs of the consumer in the order of their start.
     pub(super) number: u64,
     pub(super) started: Duration,
@@ -72,7 +74,14 @@ impl Job {
             first_keep: (now + QUEUE_KEEP_AFTER).min(delivery.reserved_at + options.reservation / RENEW_FRACTION),
             times_out: if options.timeout.is_zero() { Duration::MAX } else { now.saturating_add(options.timeout) },
             attempt: delivery.attempt(),
-            state: Mutex::new(State { stage: Stage::Open, deadline, kept: false, returned: false, handler: None }),
+            state: Mutex::new(State {
+                stage: Stage::Open,
+                deadline,
+                kept: false,
+                committing: false,
+                returned: false,
+                handler: None,
+            }),
             changed: Notify::new(),
         }
     }
@@ -121,10 +130,30 @@ impl Job {
     /// Sends an outcome that the handler has chosen, and returns when it is durable.
     pub async fn settle(&self, verdict: Verdict) -> Result<(), Error> {
         let (answer, answered) = oneshot::channel();
-        if !self.conclude(verdict, &[Stage::Open], Stage::Settled, Some(answer)) {
+        let committing = lock(&self.state).committing;
+        if committing || !self.conclude(verdict, &[Stage::Open], Stage::Settled, Some(answer)) {
             return Err(already_settled());
         }
         answered.await.unwrap_or_else(|_| Err(closed()))
+    }
+
+    /// Notes that a commit is in flight. False: the message has an outcome, or another commit is in flight.
+    pub fn begin_commit(&self) -> bool {
+        let mut state = lock(&self.state);
+        state.stage != Stage::Settled && !std::mem::replace(&mut state.committing, true)
+    }
+
+    /// Notes the end of a commit. One that has settled the message leaves nothing for the consumer to send.
+    pub fn end_commit(&self, settled: bool) {
+        {
+            let mut state = lock(&self.state);
+            state.committing = false;
+            if settled {
+                state.stage = Stage::Settled;
+            }
+        }
+        self.changed.notify_waiters();
+        self.wake(); // the reservation may have ended meanwhile
     }
 
     /// Releases the message of a handler that blocks while its client closes.
@@ -162,14 +191,16 @@ impl Job {
         lock(&self.state).stage
     }
 
-    /// Returns the cause to cancel the handler, if there is one. Once it has chosen an outcome, it needs no reservation.
+    /// Returns the cause to cancel the handler, if there is one. It needs no reservation once it has chosen an outcome,
+    /// or while it commits.
     fn cancellation(&self) -> Option<Cancellation> {
         let now = self.core().clock().now();
         if now >= self.times_out {
             return Some(Cancellation::TimedOut);
         }
-        let State { stage, deadline, kept, .. } = *lock(&self.state);
-        let lost = stage == Stage::Open && (now >= deadline || !kept && self.reservation.session.is_over());
+        let State { stage, deadline, kept, committing, .. } = *lock(&self.state);
+        let lost =
+            stage == Stage::Open && !committing && (now >= deadline || !kept && self.reservation.session.is_over());
         (lost || self.consumer.closed.happened() || self.core().closed.happened()).then_some(Cancellation::Interrupted)
     }
 
@@ -213,6 +244,11 @@ impl Job {
     /// Waits until the message has an outcome.
     pub(super) async fn concluded(&self) {
         self.until(|state| state.stage != Stage::Open).await;
+    }
+
+    /// Waits until the message has no outcome and no commit in flight. After an outcome it never returns.
+    pub(super) async fn undecided(&self) {
+        self.until(|state| state.stage == Stage::Open && !state.committing).await;
     }
 
     /// Waits until the handler's task has ended.

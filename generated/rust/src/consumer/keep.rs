@@ -155,6 +155,9 @@ impl Keeper {
                 }
                 Err(_) if self.session.is_over() => {}
                 Err(error) => {
+                    if !error.passes() {
+                        job.undecided().await; // the job's own commit may have removed the message
+                    }
                     request_failed(&held.route, &error);
                     if !error.passes() {
                         return false;

@@ -503,6 +503,10 @@ impl Request for CommitApplyRequest {
     fn check(_: &str) -> Result<(), RouteError> {
         Ok(())
     }
+
+    fn needs(&self) -> u32 {
+        crate::generated::session::capability::COMMITS
+    }
 }
 
 impl Operation for CommitApplyRequest {

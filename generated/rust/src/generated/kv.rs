@@ -1103,6 +1103,10 @@ impl Request for KvReadRequest {
     fn check(subject: &str) -> Result<(), RouteError> {
         parse_route(&routes::KV, subject).map(drop)
     }
+
+    fn needs(&self) -> u32 {
+        crate::generated::session::capability::ONE_REQUEST
+    }
 }
 
 impl Operation for KvReadRequest {
@@ -1122,6 +1126,10 @@ impl Request for KvWriteRequest {
     fn check(subject: &str) -> Result<(), RouteError> {
         parse_route(&routes::KV, subject).map(drop)
     }
+
+    fn needs(&self) -> u32 {
+        crate::generated::session::capability::ONE_REQUEST
+    }
 }
 
 impl Operation for KvWriteRequest {
@@ -1140,6 +1148,10 @@ impl Request for KvBeginWaitRequest {
 
     fn check(subject: &str) -> Result<(), RouteError> {
         parse_route(&routes::KV, subject).map(drop)
+    }
+
+    fn needs(&self) -> u32 {
+        crate::generated::session::capability::ONE_REQUEST
     }
 }
 

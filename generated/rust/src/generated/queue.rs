@@ -1340,6 +1340,10 @@ impl Request for QueueTakeRequest {
     fn check(subject: &str) -> Result<(), RouteError> {
         parse_selector(&routes::QUEUE, subject).map(drop)
     }
+
+    fn needs(&self) -> u32 {
+        crate::generated::session::capability::JOBS
+    }
 }
 
 impl Operation for QueueTakeRequest {
@@ -1359,6 +1363,10 @@ impl Request for QueueKeepRequest {
     fn check(subject: &str) -> Result<(), RouteError> {
         parse_route(&routes::QUEUE, subject).map(drop)
     }
+
+    fn needs(&self) -> u32 {
+        crate::generated::session::capability::JOBS
+    }
 }
 
 impl Operation for QueueKeepRequest {
@@ -1377,6 +1385,10 @@ impl Request for QueueSettleRequest {
 
     fn check(subject: &str) -> Result<(), RouteError> {
         parse_route(&routes::QUEUE, subject).map(drop)
+    }
+
+    fn needs(&self) -> u32 {
+        crate::generated::session::capability::JOBS
     }
 }
 

@@ -1830,6 +1830,10 @@ impl Request for StreamAppendBatchRequest {
     fn check(subject: &str) -> Result<(), RouteError> {
         parse_route(&routes::STREAM, subject).map(drop)
     }
+
+    fn needs(&self) -> u32 {
+        crate::generated::session::capability::ONE_REQUEST
+    }
 }
 
 impl Operation for StreamAppendBatchRequest {
@@ -1848,6 +1852,10 @@ impl Request for StreamFetchRequest {
 
     fn check(subject: &str) -> Result<(), RouteError> {
         parse_selector(&routes::STREAM, subject).map(drop)
+    }
+
+    fn needs(&self) -> u32 {
+        crate::generated::session::capability::ONE_REQUEST
     }
 }
 
@@ -1890,6 +1898,10 @@ impl Request for StreamBeginWaitRequest {
 
     fn check(subject: &str) -> Result<(), RouteError> {
         parse_route(&routes::STREAM, subject).map(drop)
+    }
+
+    fn needs(&self) -> u32 {
+        crate::generated::session::capability::ONE_REQUEST
     }
 }
 

@@ -9,16 +9,19 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime};
 
 use super::{QueueClient, check_reservation};
+use crate::clock::Finally;
 use crate::codec::cut_text;
+use crate::commit::Commit;
 use crate::consumer::Job;
 use crate::error::{Error, failure, invalid};
 use crate::generated::bounds::{QUEUE_REASON_BYTES_MAX, QUEUE_RETRY_DELAY_MS_MAX};
+use crate::generated::commit::CommitPartComplete;
 use crate::generated::errors::Code;
 use crate::generated::names::operation;
 use crate::generated::queue::{
     QueueCompleteRequest, QueueDelivery, QueueExtendRequest, QueueOutcome, QueueSettleRequest, QueueSettlement,
 };
-use crate::method::{checked, unless_zero};
+use crate::method::{checked, unless_zero, whole_millis};
 use crate::options::{check_range, options};
 use crate::session::Session;
 
@@ -49,6 +52,30 @@ pub struct QueueMessage {
 pub(crate) enum Holder {
     Caller(Arc<Reservation>),
     Consumer(Arc<Job>),
+}
+
+impl Holder {
+    fn reservation(&self) -> &Reservation {
+        match self {
+            Self::Caller(reservation) => reservation,
+            Self::Consumer(job) => &job.reservation,
+        }
+    }
+
+    /// Keeps other outcomes out while a commit is in flight. False: the delivery already has one.
+    fn begin_commit(&self) -> bool {
+        match self {
+            Self::Caller(reservation) => !reservation.settled.swap(true, Ordering::Relaxed),
+            Self::Consumer(job) => job.begin_commit(),
+        }
+    }
+
+    fn end_commit(&self, settled: bool) {
+        match self {
+            Self::Caller(reservation) => reservation.settled.store(settled, Ordering::Relaxed),
+            Self::Consumer(job) => job.end_commit(settled),
+        }
+    }
 }
 
 impl fmt::Debug for QueueMessage {
@@ -90,6 +117,34 @@ impl QueueMessage {
         self.by_hand(operation::QUEUE_COMPLETE)?.complete().await
     }
 
+    /// Applies a commit and completes the message, all or nothing, so that the job takes effect once however often it
+    /// is delivered. It returns the results of the commit's parts, of which there may be none. The completion counts as
+    /// a further, last part.
+    ///
+    /// After a success or `queue.message_not_found`, the delivery has its outcome, whatever a handler returns. After
+    /// any other error it has none, and this can be called again, also in a later session.
+    ///
+    /// # Errors
+    ///
+    /// `queue.message_not_found` if the message is gone, for example because another delivery has committed;
+    /// `handle.stale` if this delivery already has an outcome; or as [`Client::commit`](crate::Client::commit).
+    pub async fn commit(&self, commit: &Commit) -> Result<Vec<u64>, Error> {
+        let reservation = self.holder.reservation();
+        let core = &reservation.session.core;
+        let run = async {
+            if !self.holder.begin_commit() {
+                return Err(already_settled());
+            }
+            let settled = AtomicBool::new(false);
+            let _end = Finally(|| self.holder.end_commit(settled.load(Ordering::Relaxed))); // also if this is dropped
+            let result = commit.apply(core, Some(reservation.completion())).await;
+            let is_gone = |error: &Error| error.code() == Code::QueueMessageNotFound && commit.is_completion(error);
+            settled.store(result.as_ref().err().is_none_or(is_gone), Ordering::Relaxed);
+            result
+        };
+        core.operation(operation::COMMIT, &self.route, Box::pin(run)).await
+    }
+
     /// Fails this attempt, and returns once that is durable. The broker redelivers the message after a delay, with the
     /// reason as its [`last_error`](Self::last_error), or makes it a dead letter if this was its last attempt. The
     /// reason is cut to 1,024 bytes (`queue_reason_bytes_max`).
@@ -128,7 +183,7 @@ impl QueueMessage {
     fn milliseconds(&self, delay: Duration) -> Result<u64, Error> {
         checked(operation::QUEUE_SETTLE, &self.route, || {
             check_range("delay", delay, Duration::ZERO, Duration::from_millis(QUEUE_RETRY_DELAY_MS_MAX))?;
-            Ok(delay.as_secs() * 1000 + u64::from(delay.subsec_nanos().div_ceil(1_000_000)))
+            Ok(whole_millis(delay))
         })
     }
 
@@ -212,6 +267,10 @@ impl Reservation {
 
     pub fn settlement(&self, verdict: Verdict) -> QueueSettlement {
         verdict.of(self.id, self.token, self.sent_at)
+    }
+
+    fn completion(&self) -> CommitPartComplete {
+        CommitPartComplete { route: self.route.clone(), message_id: self.id, sent_at: self.sent_at }
     }
 
     async fn extend(&self, time: Duration) -> Result<(), Error> {

@@ -15,7 +15,7 @@ use crate::values::{
     observer_status, read_vector, snapshot, status, whole_ms,
 };
 use crate::workers::Handlers;
-use crate::{kv, logs, queues, schedules};
+use crate::{commits, kv, logs, queues, schedules};
 
 /// How many changes of a subscription are read ahead, so that a runner that reads none loses none to an overflow.
 const SUBSCRIPTION_AHEAD: usize = 1 << 12;
@@ -54,6 +54,7 @@ pub async fn run(command: &str, call: &Call) -> Outcome {
             let values = fitzwire::testing::call_named(&client(call)?, &call.word("method"), &values).await?;
             Ok(json!({ "values": json_of(values) }))
         }
+        "commit.apply" => commits::apply(call).await,
         "vector.read" => read_vector(&call.word("bytes"), &call.word("dir")),
         _ => match command.split_once('.') {
             Some(("client", act)) => client_command(act, call).await,

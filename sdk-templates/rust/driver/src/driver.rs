@@ -78,7 +78,7 @@ pub struct Driver {
     /// The latest delivery of each id.
     pub messages: Mutex<HashMap<u64, QueueMessage>>,
     /// Of the readers of records, by handle.
-    pub positions: Mutex<HashMap<String, u64>>,
+    pub positions: Mutex<HashMap<String, Value>>,
 }
 
 /// A command that runs.
@@ -99,7 +99,7 @@ const KNOWN: &str = " url mode route selector cursor_of dir bytes fail token_fil
     request_timeout_ms close_timeout_ms ttl_ms wait_ms expected_ttl_ms reconcile_min_ms reconcile_max_ms wall_shift_ms \
     to_ms method values timeout_ms concurrency request crash key prefix start end reverse buffered read_only message \
     delay_ms count reservation_ms stuck entries offset follow from types except_types type_prefix cron single \
-    prefetch reason ";
+    prefetch reason if_version version from_end since_ms data_id fail_on_removed parts lease fence ";
 
 impl Call {
     /// Returns a text, None when it is missing.
@@ -122,9 +122,14 @@ impl Call {
         self.args.get(name).and_then(Value::as_array).into_iter().flatten()
     }
 
+    /// Returns the call with the arguments of a nested object.
+    pub fn nested(&self, object: &Value) -> Self {
+        Self { args: arguments(object), ..self.clone() }
+    }
+
     /// Reads each of the entries, which have arguments of their own.
     pub fn entries<T>(&self, read: fn(&Self) -> Result<T, Failure>) -> Result<Vec<T>, Failure> {
-        self.list("entries").map(|entry| read(&Self { args: arguments(entry), ..self.clone() })).collect()
+        self.list("entries").map(|entry| read(&self.nested(entry))).collect()
     }
 
     pub fn flag(&self, name: &str) -> bool {

@@ -1,10 +1,10 @@
-use fitzwire::{KvChange, KvClient, KvPair, KvTransaction, ScanOptions, WriteOptions};
+use fitzwire::{KvChange, KvClient, KvEntry, KvPair, KvTransaction, ScanOptions, SetOptions, WriteOptions};
 use serde_json::{Value, json};
 
 use crate::commands::{finish_body, keep_subscription, mistake, subscribe_options, unsupported};
 use crate::driver::{Call, Failure, Handle, Outcome};
 use crate::streams::gather;
-use crate::values::{hex, notice_event};
+use crate::values::{hex, notice_event, since_epoch};
 
 pub fn write_options(call: &Call) -> WriteOptions {
     WriteOptions::default().buffered(call.flag("buffered"))
@@ -17,6 +17,14 @@ fn scan_options(call: &Call) -> Result<ScanOptions, Failure> {
 
 fn found(value: Option<Vec<u8>>) -> Value {
     json!({ "bytes": value.as_deref().map(hex) })
+}
+
+fn entry(entry: KvEntry) -> Value {
+    json!({
+        "bytes": hex(&entry.value),
+        "version": entry.version.to_string(),
+        "expires_at_ms": entry.expires_at.map(|time| since_epoch(time).to_string()),
+    })
 }
 
 fn pair(pair: KvPair) -> Value {
@@ -49,6 +57,15 @@ async fn with_client(act: &str, call: &Call, kv: &KvClient) -> Outcome {
         "run" if call.flag("read_only") => kv.view(route, body).await?,
         "run" => kv.update(route, options, body).await?,
         "get" => return Ok(found(kv.get(route, key).await?)),
+        "get_entry" => return Ok(kv.get_entry(route, key).await?.map_or(Value::Null, entry)),
+        "set" => {
+            let options = SetOptions::default()
+                .ttl(call.ms("ttl_ms")?.unwrap_or_default())
+                .if_version(call.number("if_version")?)
+                .buffered(call.flag("buffered"));
+            return Ok(json!({ "version": kv.set(route, key, value, options).await?.to_string() }));
+        }
+        "delete_if" => kv.delete_if(route, key, call.number("version")?.unwrap_or_default(), options).await?,
         "put" => kv.put(route, key, value, options).await?,
         "insert" => kv.insert(route, key, value, options).await?,
         "delete" => kv.delete(route, key, options).await?,

@@ -3,6 +3,7 @@
 use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::Arc;
+use std::time::UNIX_EPOCH;
 
 use fitzwire::{Error, ReadOptions, StreamEntry, StreamReader, StreamRecord};
 use serde_json::{Value, json};
@@ -20,14 +21,18 @@ impl Items<StreamRecord> for Reader {
     async fn next(&mut self) -> Option<Result<StreamRecord, Error>> {
         poll_fn(|context| {
             let polled = pin!(self.0.next()).poll(context);
-            lock(&self.1.driver.positions).insert(self.1.name.clone(), self.0.position());
+            lock(&self.1.driver.positions).insert(self.1.name.clone(), position(&self.0));
             polled
         })
         .await
     }
 }
 
-fn entry(call: &Call) -> Result<StreamEntry, Failure> {
+fn position(reader: &StreamReader) -> Value {
+    json!({ "position": reader.position(), "data_id": reader.data_id().map(|id| id.to_string()) })
+}
+
+pub fn entry(call: &Call) -> Result<StreamEntry, Failure> {
     Ok(StreamEntry { body: call.bytes("bytes")?, metadata: call.bytes("metadata")?, r#type: call.word("type") })
 }
 
@@ -67,7 +72,7 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
         }
         "read" => open_reader(call),
         "position" => match lock(&call.driver.positions).get(&call.of) {
-            Some(position) => Ok(json!({ "position": position })),
+            Some(position) => Ok(position.clone()),
             None => mistake(call),
         },
         "last" => Ok(client(call)?.stream().last(route).await?.map_or(Value::Null, record)),
@@ -90,13 +95,17 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
 fn open_reader(call: &Call) -> Outcome {
     let options = ReadOptions::default()
         .from(call.number("from")?.unwrap_or_default())
+        .from_end(call.flag("from_end"))
+        .since(call.ms("since_ms")?.and_then(|since| UNIX_EPOCH.checked_add(since)))
+        .data_id(call.number("data_id")?)
+        .fail_on_removed(call.flag("fail_on_removed"))
         .types(call.list("types").filter_map(Value::as_str))
         .except_types(call.list("except_types").filter_map(Value::as_str))
         .type_prefix(call.word("type_prefix"))
         .page_size(call.number("page_size")?);
     let (streams, selector) = (client(call)?.stream().clone(), call.word("selector"));
     let reader = if call.flag("follow") { streams.follow(selector, options) } else { streams.read(selector, options) };
-    lock(&call.driver.positions).insert(call.name.clone(), reader.position());
+    lock(&call.driver.positions).insert(call.name.clone(), position(&reader));
     keep_subscription(call, Reader(reader, call.clone()), record);
     Ok(Value::Null)
 }

@@ -2,6 +2,7 @@
 //! public test kit only, acts and reports, and decides nothing.
 
 mod commands;
+mod commits;
 mod driver;
 mod kv;
 mod logs;

@@ -39,6 +39,7 @@ pub fn describe_error(error: &fitzwire::Error) -> Value {
         put("operation", error.operation().into());
         put("text", error.text().into());
         put("number", error.number().into());
+        put("part", error.part().into());
     }
     debug_assert!(error.is(Class::FitzError));
     out

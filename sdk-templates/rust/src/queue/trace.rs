@@ -51,14 +51,17 @@ impl Core {
         .await
     }
 
-    /// Returns a copy of a request with the hook's headers, if it has any. The caller's own headers win.
-    fn inject<R: Carrier>(&self, request: &R) -> Option<R> {
+    /// Returns the headers of the `inject` hook, if it has any.
+    pub fn injected(&self) -> Option<Headers> {
         let hook = self.options.inject.as_ref()?;
         let mut added = catch_unwind(AssertUnwindSafe(|| hook())).ok()?;
         added.remove(""); // the broker would reject the message
-        if added.is_empty() {
-            return None;
-        }
+        Some(added).filter(|added| !added.is_empty())
+    }
+
+    /// Returns a copy of a request with the hook's headers, if it has any. The caller's own headers win.
+    fn inject<R: Carrier>(&self, request: &R) -> Option<R> {
+        let added = self.injected()?;
         let mut traced = request.clone();
         for headers in traced.headers() {
             let headers = headers.get_or_insert_default();

@@ -1,0 +1,113 @@
+//! Sends a commit and reads its verdict.
+
+use std::sync::Arc;
+
+use super::Commit;
+use crate::client::{Client, Core};
+use crate::codec::{Record, Refusal};
+use crate::error::{Error, invalid, refused, violation};
+use crate::generated::bounds::COMMIT_PARTS_MAX;
+use crate::generated::commit::{CommitApplyRequest, CommitHeader, CommitPart, CommitPartComplete, CommitVerdict};
+use crate::generated::names::operation;
+use crate::operation::Request;
+use crate::session::Session;
+
+impl Client {
+    /// Applies all parts of a commit or none, and returns once that is durable, with one result for each part. While a
+    /// keyspace or stream has another writer, this waits for its turn, at most for the request timeout.
+    ///
+    /// # Errors
+    ///
+    /// A rejected part gives the error of its own request, such as `kv.version_conflict`, with [`Error::part`].
+    /// `commit.fenced` if the fence's lease is not held, and `config.invalid` for a commit that is invalid, empty or
+    /// too large. After an error with the [outcome](Error::outcome) unknown the commit may have been applied, as when
+    /// this is dropped. After any other it was not.
+    pub async fn commit(&self, commit: &Commit) -> Result<Vec<u64>, Error> {
+        let core = self.core();
+        core.operation(operation::COMMIT, "", Box::pin(commit.apply(core, None))).await
+    }
+}
+
+impl Commit {
+    /// Sends the commit, with the completion of a message as a further part, and returns the results of its own parts.
+    pub(crate) async fn apply(
+        &self,
+        core: &Arc<Core>,
+        complete: Option<CommitPartComplete>,
+    ) -> Result<Vec<u64>, Error> {
+        let mut parts = self.parts.iter().cloned().collect::<Result<Vec<_>, _>>()?;
+        parts.extend(complete.map(CommitPart::Complete));
+        if !(1..=COMMIT_PARTS_MAX).contains(&(parts.len() as u64)) {
+            let count = parts.len();
+            return Err(invalid(format!(
+                "a commit needs 1 to {COMMIT_PARTS_MAX} parts (commit_parts_max), not {count}"
+            )));
+        }
+        let request = &CommitApplyRequest { parts, fence: self.fence.clone().transpose()?, wait: core.writer_wait() };
+        request.encode().map_err(|error| invalid(format!("the commit does not fit one record: {error}")))?;
+        let traced = &traced(core, request);
+        let attempt = |session: Arc<Session>| async move {
+            let traced = traced.as_ref().filter(|(_, size)| *size <= session.value_max());
+            let request = traced.map_or(request, |(traced, _)| traced);
+            let verdict = session.write_once(request).await?.verdict;
+            results(&session, &request.parts, verdict)
+        };
+        let mut results = core.until_accepted("", attempt).await?;
+        results.truncate(self.parts.len());
+        Ok(results)
+    }
+
+    /// Whether an error is about the part that follows the commit's own.
+    pub(crate) fn is_completion(&self, error: &Error) -> bool {
+        error.part() == Some(self.parts.len())
+    }
+}
+
+/// Returns a copy of a request whose messages carry the headers of the `inject` hook, and its size. None if there is
+/// nothing to add, or the headers exceed a limit.
+fn traced(core: &Core, request: &CommitApplyRequest) -> Option<(CommitApplyRequest, usize)> {
+    request.parts.iter().find(|part| matches!(part, CommitPart::Send(_)))?;
+    let (added, mut traced) = (core.injected()?, request.clone());
+    for part in &mut traced.parts {
+        let CommitPart::Send(send) = part else { continue };
+        let headers = send.headers.get_or_insert_default();
+        for (key, value) in &added {
+            if headers.iter().all(|own| own.key != *key) {
+                headers.push(CommitHeader { key: key.clone(), value: value.clone() });
+            }
+        }
+    }
+    let size = traced.encode().ok()?.len();
+    Some((traced, size))
+}
+
+/// Returns the results of a verdict, or the error of its rejected part. One that does not fit the parts ends the
+/// session.
+fn results(session: &Session, parts: &[CommitPart], verdict: CommitVerdict) -> Result<Vec<u64>, Error> {
+    match verdict {
+        CommitVerdict::Committed(committed) if committed.results.len() == parts.len() => Ok(committed.results),
+        CommitVerdict::Rejected(rejected) if (rejected.part as usize) < parts.len() => {
+            let index = rejected.part as usize;
+            let refusal = Refusal { code: Some(rejected.code), message: rejected.message };
+            let error = refused(CommitApplyRequest::TYPE, CommitApplyRequest::DOMAIN, refusal);
+            Err(error.of_part(index, route(&parts[index])))
+        }
+        _ => {
+            let error = violation("a verdict that does not match the parts of the commit");
+            session.end(&error);
+            Err(error)
+        }
+    }
+}
+
+fn route(part: &CommitPart) -> &str {
+    match part {
+        CommitPart::Put(part) => &part.route,
+        CommitPart::Insert(part) => &part.route,
+        CommitPart::Remove(part) => &part.route,
+        CommitPart::Check(part) => &part.route,
+        CommitPart::Append(part) => &part.route,
+        CommitPart::Send(part) => &part.route,
+        CommitPart::Complete(part) => &part.route,
+    }
+}

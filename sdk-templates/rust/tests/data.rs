@@ -1,0 +1,226 @@
+//! What the scenarios cannot show of single writes, appends, readers and commits: limits, warnings and dropped futures.
+#![cfg(feature = "test-util")]
+
+#[allow(dead_code, reason = "these tests start the broker with the test kit")]
+#[path = "support/fitzd.rs"]
+mod fitzd;
+
+use std::path::PathBuf;
+use std::pin::pin;
+use std::process::Command;
+use std::sync::LazyLock;
+use std::time::Duration;
+
+use fitzwire::testing::{BrokerProcess, ManualClock, TestBroker};
+use fitzwire::{
+    Client, Code, Commit, CommitPutOptions, ConnectOptions, ConsumeOptions, Error, PeekOptions, QueueEntry,
+    QueueMessage, ReadOptions, ReceiveOptions, SendOptions, SetOptions, StreamDeleteOptions, StreamEntry, WriteOptions,
+};
+use futures_util::future::{join_all, try_join_all};
+use futures_util::{FutureExt, StreamExt, TryStreamExt};
+use tokio::sync::mpsc;
+
+const KEYS: &str = "kv://a/b/c";
+const LOG: &str = "stream://a/b/c";
+const JOBS: &str = "queue://a/b/c";
+const HOUR: Duration = Duration::from_secs(3600);
+
+fn broker(args: &[&str]) -> BrokerProcess {
+    static PROGRAM: LazyLock<PathBuf> =
+        LazyLock::new(|| fitzd::build(&PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("process")));
+    BrokerProcess::start_binary(&*PROGRAM, args).unwrap()
+}
+
+/// Runs a test with a client of a new broker. No request of the client times out.
+async fn with_client(options: ConnectOptions, args: &[&str], test: impl AsyncFnOnce(&Client)) {
+    let broker = broker(args);
+    let client = options.request_timeout(HOUR).connect(broker.url()).await.unwrap();
+    tokio::time::timeout(HOUR / 20, Box::pin(test(&client))).await.expect("the test hangs");
+}
+
+fn entry(size: usize) -> StreamEntry {
+    StreamEntry { body: vec![7; size], ..StreamEntry::default() }
+}
+
+/// W-57.
+#[tokio::test]
+async fn parked_writers_do_not_block_the_transaction_that_they_wait_for() {
+    with_client(ConnectOptions::new().in_flight(2), &[], async |client| {
+        let kv = client.kv();
+        let mut writers = pin!(try_join_all((0..8).map(|i| kv.set(KEYS, "key", [i], SetOptions::default()))));
+        let update = kv.update(KEYS, WriteOptions::default(), async |tx| {
+            assert!(writers.as_mut().now_or_never().is_none());
+            tx.get("key").await
+        });
+        assert_eq!(update.await.unwrap(), None);
+        let versions = writers.await.unwrap();
+        assert!(versions.is_sorted(), "{versions:?}");
+        let last = kv.get_entry(KEYS, "key").await.unwrap().unwrap();
+        assert_eq!((last.value, last.version, last.expires_at), (vec![7], versions[7], None));
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_parked_write_that_is_dropped_is_cancelled() {
+    with_client(ConnectOptions::new(), &[], async |client| {
+        let (kv, options) = (client.kv(), WriteOptions::default());
+        let update = kv.update(KEYS, options, async |tx| {
+            assert!(kv.put(KEYS, "dropped", "", options).now_or_never().is_none());
+            while client.stats().given_up > 0 {
+                tx.get("other").await?;
+            }
+            Ok::<_, Error>(())
+        });
+        update.await.unwrap();
+        kv.put(KEYS, "next", "", options).await.unwrap();
+        assert_eq!(kv.get(KEYS, "dropped").await.unwrap(), None);
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn the_largest_value_of_a_transaction_fits_a_put() {
+    with_client(ConnectOptions::new(), &[], async |client| {
+        let (kv, options) = (client.kv(), WriteOptions::default());
+        let mut value = vec![7; 65_515 - KEYS.len() - 1]; // kv_value_bytes_max
+        kv.put(KEYS, "k", &value, options).await.unwrap();
+        assert_eq!(kv.get(KEYS, "k").await.unwrap().as_ref(), Some(&value));
+        value.push(7);
+        let error = kv.put(KEYS, "k", &value, options).await.unwrap_err();
+        assert!(error.code() == Code::ConfigInvalid && error.text().contains("kv_value_bytes_max"), "{error}");
+    })
+    .await;
+}
+
+/// S-60.
+#[tokio::test]
+async fn appends_succeed_on_both_sides_of_the_limits_of_one_request() {
+    for (args, limit) in [(&[][..], 65_535), (&["--limit=frame_recv_max=5000"], 5000)] {
+        with_client(ConnectOptions::new(), args, async |client| {
+            let mut writer = client.stream().writer(LOG, 0, WriteOptions::default());
+            let sizes = (limit / 2 - 90..limit / 2).map(|size| vec![entry(limit / 2), entry(size)]);
+            for entries in sizes.chain([1024, 1025].map(|count| vec![entry(0); count])) {
+                let expected = writer.offset();
+                assert_eq!(writer.append(&entries).await.unwrap(), expected);
+            }
+            assert_eq!(client.stream().info(LOG).await.unwrap().next, 2 * 90 + 1024 + 1025);
+        })
+        .await;
+    }
+}
+
+/// N-12.
+#[tokio::test]
+async fn large_requests_wait_for_the_window_in_order_and_without_overload() {
+    with_client(ConnectOptions::new().queue_bytes(1 << 16), &[], async |client| {
+        let body = |i| vec![7; if i % 4 == 3 { 1 } else { 60_000 }];
+        let send = |i| client.queue().send(JOBS, body(i), SendOptions::default()).boxed_local();
+        let mut sends: Vec<_> = (0..256).map(send).collect();
+        for send in &mut sends {
+            assert!(tokio::task::unconstrained(send).now_or_never().is_none());
+        }
+        sends.truncate(200); // these were never sent
+        assert_eq!(client.stats().given_up, 0);
+        let ids = try_join_all(sends).await.unwrap();
+        assert!(ids.is_sorted(), "{ids:?}");
+        assert_eq!(client.queue().peek(JOBS, PeekOptions::default()).count().await, 200);
+    })
+    .await;
+}
+
+/// The test runs itself as a child process, to read its standard error.
+#[tokio::test]
+async fn removed_records_are_reported_at_most_once_a_second_and_all_are_counted() {
+    const NAME: &str = "removed_records_are_reported_at_most_once_a_second_and_all_are_counted";
+    let Ok(url) = std::env::var("DATA_TEST_BROKER") else {
+        let (broker, mut child) = (broker(&[]), Command::new(std::env::current_exe().unwrap()));
+        let output = child.args(["--exact", NAME]).env("DATA_TEST_BROKER", broker.url()).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        let lines = [1, 2 + 3].map(|count| format!("fitz.stream.records_removed route={LOG:?} count={count}\n"));
+        assert_eq!(String::from_utf8(output.stderr).unwrap(), lines.concat());
+        return;
+    };
+    let client = ConnectOptions::new().clock(&ManualClock::default()).connect(url).await.unwrap();
+    let (streams, options) = (client.stream(), WriteOptions::default());
+    let mut follower = streams.follow(LOG, ReadOptions::default());
+    for removed in 1..=3 {
+        streams.append(LOG, options, &vec![entry(0); removed]).await.unwrap();
+        streams.delete(LOG, StreamDeleteOptions::default()).await.unwrap();
+        let offset = streams.append(LOG, options, &[entry(0)]).await.unwrap();
+        assert_eq!(follower.next().await.unwrap().unwrap().offset, offset);
+    }
+}
+
+#[tokio::test]
+async fn an_invalid_commit_names_its_mistake_and_sends_nothing() {
+    let clock = ManualClock::default();
+    let broker = TestBroker::new(&clock, || Duration::ZERO);
+    let client = ConnectOptions::new().broker(&broker, false).clock(&clock).connect("").await.unwrap();
+    let (one, options) = (Commit::new().check(KEYS, "a", 0), CommitPutOptions::default());
+    let large = QueueEntry::new(vec![7; 40_000]);
+    for (commit, part, text) in [
+        (Commit::new(), None, "1 to 256 parts"),
+        ((0..257_u32).fold(Commit::new(), |commit, key| commit.check(KEYS, key.to_be_bytes(), 0)), None, "not 257"),
+        (Commit::new().send(JOBS, large.clone()).send(JOBS, large), None, "does not fit one record"),
+        (one.clone().put(JOBS, "b", "", options), Some(1), JOBS),
+        (one.clone().put(KEYS, "b", "", options.ttl(Duration::MAX)), Some(1), "ttl"),
+        (one.clone().send(JOBS, QueueEntry::new("").delay(Duration::from_millis(1))), Some(1), "delay"),
+        (one.clone().fence_token("lease://a/b/c", 1, format!("+{}", "0".repeat(31))), None, "broker_lifetime"),
+    ] {
+        let error = client.commit(&commit).await.unwrap_err();
+        assert_eq!((error.code(), error.part()), (Code::ConfigInvalid, part), "{error}");
+        assert!(error.text().contains(text), "{error}");
+    }
+    let (kv, streams, options) = (client.kv(), client.stream(), WriteOptions::default());
+    let unserved = join_all([
+        client.commit(&one).map(Result::err).boxed_local(),
+        kv.get(KEYS, "a").map(Result::err).boxed_local(),
+        kv.put(KEYS, "a", "", options).map(Result::err).boxed_local(),
+        streams.append(LOG, options, &[]).map(Result::err).boxed_local(),
+        streams.follow(LOG, ReadOptions::default()).try_collect::<Vec<_>>().map(Result::err).boxed_local(),
+    ]);
+    for error in clock.run(unserved).await {
+        assert!(error.as_ref().is_some_and(|error| error.text().contains("use BrokerProcess")), "{error:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_handler_commits_again_after_a_rejected_or_dropped_commit_but_not_after_a_success() {
+    with_client(ConnectOptions::new(), &[], async |client| {
+        client.queue().send(JOBS, "", SendOptions::default()).await.unwrap();
+        let (report, mut reports) = mpsc::unbounded_channel();
+        let handler = move |message: QueueMessage| {
+            let report = report.clone();
+            async move {
+                let commit = Commit::new().put(KEYS, "done", "", CommitPutOptions::default());
+                let rejected = commit.clone().check(KEYS, "absent", 1);
+                assert!(message.commit(&rejected).now_or_never().is_none());
+                for commit in [&rejected, &commit, &commit] {
+                    let result = message.commit(commit).await;
+                    report.send(result.map(|results| results.len()).map_err(|error| (error.code(), error.part())))?;
+                }
+                Ok(())
+            }
+        };
+        let consumer = client.queue().consume(JOBS, handler, ConsumeOptions::default()).await.unwrap();
+        for expected in [Err((Code::KvVersionConflict, Some(1))), Ok(1), Err((Code::HandleStale, None))] {
+            assert_eq!(reports.recv().await, Some(expected));
+        }
+        consumer.drain().await.unwrap();
+        assert_eq!(client.queue().peek(JOBS, PeekOptions::default()).count().await, 0);
+    })
+    .await;
+}
+
+///
+#[tokio::test]
+async fn the_messages_of_a_commit_carry_injected_headers() {
+    let hook = || ["own", "added"].map(|name| (name.to_owned(), "hook".to_owned()));
+    with_client(ConnectOptions::new().inject(hook), &[], async |client| {
+        client.commit(&Commit::new().send(JOBS, QueueEntry::new("").headers([("own", "caller")]))).await.unwrap();
+        let message = client.queue().receive(JOBS, ReceiveOptions::default()).await.unwrap().remove(0);
+        assert_eq!([&message.headers["own"], &message.headers["added"]], ["caller", "hook"]);
+    })
+    .await;
+}
