@@ -43,6 +43,9 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 	add("errors", "The classes of errors, and what codes and conditions mean.", (*file).errors)
 	add("messages", "The table of all records, for tests and the driver.", (*file).messages)
 	for _, d := range p.ClientDomains() {
+		if d.Scheme == "" && len(d.Methods()) == 0 {
+			continue // a domain without routes, such as commit, has no client of its own
+		}
 		add(methodsModule(d), "The generated methods of "+d.Name+".", func(f *file) error { return f.methods(d) })
 		add(blockingModule(d), "The generated blocking methods of "+d.Name+".", func(f *file) error { return f.blocking(d) })
 	}
