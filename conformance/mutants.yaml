@@ -1265,7 +1265,7 @@
   what: takes a reply for that of the oldest request of its type
   killed_by: [WIRE-REPLIES-MIXED]
   edits:
-  - file: generated/go/fitz/session.go
+  - file: generated/go/fitz/session_request.go
     find: r := s.pending[label]
     put: |-
       r := s.pending[label]
@@ -1281,9 +1281,9 @@
   what: gives up an acquire in line without asking the broker to cancel it
   killed_by: [CANCEL-QUEUED]
   edits:
-  - file: generated/go/fitz/session.go
-    find: if r.queued != nil ||
-    put: if r.queued != nil && !fault("sdk.cancel-not-sent") ||
+  - file: generated/go/fitz/session_request.go
+    find: if r.queued != nil || r.parkable > 0 || r.wait > 0 ||
+    put: if (r.queued != nil || r.parkable > 0 || r.wait > 0) && !fault("sdk.cancel-not-sent") ||
 
 - id: sdk.given-up-unbounded
   side: sdk
@@ -1291,7 +1291,7 @@
   what: keeps any number of given-up requests that are not answered
   killed_by: [WIRE-GIVEN-UP]
   edits:
-  - file: generated/go/fitz/session.go
+  - file: generated/go/fitz/session_request.go
     find: tooMany := s.givenUp > bounds.SDKCancelledMax
     put: tooMany := s.givenUp > bounds.SDKCancelledMax && !fault("sdk.given-up-unbounded")
 
@@ -1321,7 +1321,7 @@
   what: answers PING with another nonce
   killed_by: [WIRE-PING]
   edits:
-  - file: generated/go/fitz/session.go
+  - file: generated/go/fitz/session_io.go
     find: return s.pong(m.Nonce)
     put: |-
       if fault("sdk.pong-of-another-nonce") {
@@ -1348,7 +1348,7 @@
   what: ignores that the broker announces its end
   killed_by: [WIRE-GOAWAY]
   edits:
-  - file: generated/go/fitz/session.go
+  - file: generated/go/fitz/session_io.go
     find: 'case s.leaving <- m:'
     put: 'case map[bool]chan wire.Goaway{false: s.leaving}[fault("sdk.goaway-ignored")] <- m:'
 
@@ -1358,7 +1358,7 @@
   what: ignores that the broker has ended a registration
   killed_by: [FEED-ENDED, OBS-042]
   edits:
-  - file: generated/go/fitz/session.go
+  - file: generated/go/fitz/session_io.go
     find: return s.registrationEnded(value)
     put: |-
       if fault("sdk.sub-ended-ignored") {
@@ -1999,9 +1999,9 @@
   edits:
   - file: generated/go/fitz/window.go
     find: |-
-      >= bounds.SDKPublishWindowBytes {
+      full := s.window.used() >= bounds.SDKPublishWindowBytes
     put: |-
-      >= bounds.SDKPublishWindowBytes && !fault("sdk.notice-no-window") {
+      full := s.window.used() >= bounds.SDKPublishWindowBytes && !fault("sdk.notice-no-window")
 
 - id: sdk.notice-flush-forgets-loss
   side: sdk
@@ -3330,9 +3330,9 @@
   edits:
   - file: generated/go/fitz/reader.go
     find: |-
-      r.position.Store(page.last + 1)
+      r.position.Store(page.Next)
     put: |-
-      if page.hasMore || !fault("sdk.stream-position-stays") { r.position.Store(page.last + 1) }
+      if r.follow || hasMore(&request, &page) || !fault("sdk.stream-position-stays") { r.position.Store(page.Next) }
 
 - id: sdk.schedule-list-one-page
   side: sdk

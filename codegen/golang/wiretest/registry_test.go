@@ -123,7 +123,7 @@ func TestGrammars(t *testing.T) {
 // Clauses: D-6.
 func TestCapabilities(t *testing.T) {
 	c := wire.AnnouncedCapabilities | 1<<31
-	if got := strings.Join(c.Names(), " "); got != "correlation session_metadata kv_scan_exclusive rpc_cancellation lifecycle live_inventory jobs schedule_jobs slow_handlers bit 31" {
+	if got := strings.Join(c.Names(), " "); got != "correlation session_metadata kv_scan_exclusive rpc_cancellation lifecycle live_inventory jobs schedule_jobs slow_handlers one_request commits bit 31" {
 		t.Error(got)
 	}
 	if !c.Has(wire.CapLifecycle|wire.CapCorrelation) || c.Has(wire.CapLifecycle|wire.CapTransfer) {

@@ -29,7 +29,6 @@ type Client struct {
 	lease    *LeaseClient
 	notice   NoticeClient
 	rpc      RPCClient
-	writers  writers
 	status   *feed[ConnStatus]
 	events   chan notable
 	listings chan struct{} // holds something for every listing of an observer (OB-29)
@@ -87,7 +86,6 @@ func Connect(ctx context.Context, url string, opts ...Option) (*Client, error) {
 		changed: make(chan struct{}),
 	}
 	c.life, c.stop = context.WithCancelCause(context.Background())
-	c.writers.lines = map[string]*writerLine{}
 	c.lease = &LeaseClient{client: c, lines: map[leaseKey][]chan struct{}{}}
 	c.notice.client, c.rpc.client = c, c
 	go c.report()
@@ -453,6 +451,9 @@ func (a anySession) Exchange(
 		}
 		if err == nil {
 			r := &request{typ: op.Type, value: value}
+			if fetch, ok := message.(*wire.StreamFetchRequest); ok {
+				r.wait = sdk.Time(fetch.Wait, 1)
+			}
 			if traced != nil && len(traced) <= s.valueMax() && s.require(wire.CapJobs) == nil {
 				r.value = traced
 			}
@@ -541,8 +542,8 @@ func (c *Client) refuse() *session {
 }
 
 // Drain closes the client in order: its workers and consumers are drained; then nothing new begins, which fails with
-// conn.closed; what is running is waited for, transactions too, but no acquire in line and no receive that waits; then
-// comes Close. When ctx ends first, its error is returned, and Close gives up what is still running.
+// conn.closed; what is running is waited for, transactions too, but no acquire in line, no receive that waits and no
+// follower; then comes Close. When ctx ends first, its error is returned, and Close gives up what is still running.
 func (c *Client) Drain(ctx context.Context) error {
 	consumers := c.allConsumers()
 	for _, k := range consumers {

@@ -130,8 +130,8 @@ func WithOwnerID(id string) Option {
 	}
 }
 
-// WithLogger sets where the client logs to. Without it the client logs only failed queue handlers, to slog.Default,
-// and not even those if Hooks.Event is set.
+// WithLogger sets where the client logs to. Without it the client logs only failed queue handlers and removed
+// stream records, to slog.Default, and not even those if Hooks.Event is set.
 func WithLogger(log *slog.Logger) Option { return func(o *options) { o.log = log } }
 
 // WithHooks sets functions that are called for what the client does.

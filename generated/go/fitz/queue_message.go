@@ -16,8 +16,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// QueueMessage is one delivery of a message that this client has reserved. Without an outcome (Complete, Retry, Reject,
-// Snooze, or the result of a handler), the message is redelivered when its reservation ends.
+// QueueMessage is one delivery of a message that this client has reserved. Without an outcome (Complete, Commit, Retry,
+// Reject, Snooze, or the result of a handler), the message is redelivered when its reservation ends.
 type QueueMessage struct {
 	ID        uint64 // the same in every delivery, and never that of another message
 	Route     string
@@ -42,7 +42,7 @@ type delivery struct {
 	bodyAbsent        bool
 
 	job                *job        // nil after Receive
-	settled, completed atomic.Bool // after Receive: by SETTLE, by COMPLETE
+	settled, completed atomic.Bool // after Receive: by SETTLE or COMMIT, by COMPLETE
 }
 
 var (

@@ -33,9 +33,9 @@ type Hooks struct {
 	// Event is called for what happens in the background, one event at a time, in a goroutine of its own: a hook or a
 	// logger that is slow delays nothing. Events that come while sdk_events_max wait are dropped.
 	Event func(Event)
-	// Inject is called by Send and SendMany with the context that Begin returned, and may add headers, such as a W3C
-	// traceparent, to the empty map. The caller's own headers win. A request that would become too large is sent
-	// without the added headers.
+	// Inject is called by Send, SendMany and a commit that sends, with the context that Begin returned. It may add
+	// headers, such as a W3C traceparent, to the empty map. The caller's own headers win. A request that would become
+	// too large is sent without the added headers.
 	Inject func(ctx context.Context, headers map[string]string)
 	// Extract is called with the headers of a message before its queue handler. The handler gets the context that it
 	// returns, which must be derived from ctx.
@@ -84,6 +84,14 @@ func (c *Client) report() {
 	}
 }
 
+// visibleLog returns the logger for what a program must learn of even if it has set up neither a logger nor a hook.
+func (c *Client) visibleLog() *slog.Logger {
+	if c.options.silent && c.options.hooks.Event == nil {
+		return slog.Default()
+	}
+	return c.options.log
+}
+
 // log writes the record of an event. Text from users is only in attributes, which handlers quote.
 func (c *Client) log(e notable) {
 	log := c.options.log
@@ -91,10 +99,8 @@ func (c *Client) log(e notable) {
 	case sdk.EventLeaseLeaked:
 		log.Warn("a lease was garbage-collected without being released", "route", e.Route)
 	case sdk.EventQueueHandlerFailed:
-		if c.options.silent && c.options.hooks.Event == nil {
-			log = slog.Default()
-		}
-		log.Error(e.Name, append([]any{"route", e.Route, "error", e.Err}, e.details...)...)
+		c.visibleLog().Error(e.Name, append([]any{"route", e.Route, "error", e.Err}, e.details...)...)
+	case sdk.EventStreamRecordsRemoved: // the reader has logged it
 	default:
 		log.Debug(e.Name, "route", e.Route, "count", e.Count, "error", e.Err)
 	}

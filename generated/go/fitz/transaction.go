@@ -48,21 +48,17 @@ var (
 	errGivenUp error = local(sdk.CodeHandleStale, "a write in the transaction was cancelled", nil)
 )
 
-// transact runs body in a transaction, which is rolled back unless body commits it (K-30, S-60).
+// transact runs body in a transaction, which is rolled back unless body commits it (K-30, S-60). The caller names the
+// operation in errors and hooks.
 func (c *Client) transact(
 	ctx context.Context, op *sdk.Operation, route string, begin step, rollback func() step,
 	body func(context.Context, *transaction) error,
-) (err error) {
-	ctx, done := c.begin(ctx, op, route)
-	defer func() {
-		err = in(op.Name, route, err)
-		done(err)
-	}()
+) error {
 	value, err := encode(op, route, begin.message)
 	if err != nil {
 		return err
 	}
-	t, err := c.openTransaction(ctx, route, begin, value, rollback)
+	t, err := c.openTransaction(ctx, op, begin, value, rollback)
 	if err != nil {
 		return err
 	}
@@ -70,114 +66,41 @@ func (c *Client) transact(
 	return body(ctx, t)
 }
 
-// openTransaction sends BEGIN until it is the turn of the caller, at most for the request timeout (K-31).
+// openTransaction sends BEGIN or BEGIN_WAIT, in the next session too if it is lost (K-31).
 func (c *Client) openTransaction(
-	ctx context.Context, route string, begin step, value []byte, rollback func() step,
-) (*transaction, error) {
-	until := c.clock.Now() + c.options.limits.RequestTimeout
-	for attempt, inLine := 0, false; ; attempt++ {
-		s, err := c.ready(ctx, len(value), 0)
-		if err != nil {
-			return nil, err
-		}
-		t := &transaction{session: s, rollback: rollback}
-		if err = t.begin(ctx, begin, value); err == nil {
-			return t, nil
-		}
-		if taken(err) && !inLine {
-			leave, err := c.writers.enter(ctx, route)
-			if err != nil {
-				return nil, err
-			}
-			defer leave()
-			inLine = true
-		}
-		if !contended(err) || c.clock.Now() >= until {
-			return nil, err
-		}
-		if err := c.pause(ctx, c.delay(sdk.DefaultContentionBackoff, attempt)); err != nil {
-			return nil, err
-		}
-	}
-}
-
-// writers are the callers that wait for a route which has another writer. Only the first of each route repeats its
-// BEGIN: the requests of the writer would wait behind those of all the others (K-31).
-type writers struct {
-	mu    sync.Mutex
-	lines map[string]*writerLine // by route
-}
-
-type writerLine struct {
-	first   chan struct{} // holds something for the first
-	members int
-}
-
-// enter waits until the caller is the first of a route.
-func (w *writers) enter(ctx context.Context, route string) (leave func(), err error) {
-	line := w.count(route, 1)
-	select {
-	case line.first <- struct{}{}:
-		return func() {
-			<-line.first
-			w.count(route, -1)
-		}, nil
-	case <-ctx.Done():
-		w.count(route, -1)
-		return nil, ctx.Err()
-	}
-}
-
-// count changes the length of a line, which exists while it has members.
-func (w *writers) count(route string, change int) *writerLine {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	line := w.lines[route]
-	if line == nil {
-		line = &writerLine{first: make(chan struct{}, 1)}
-		w.lines[route] = line
-	}
-	if line.members += change; line.members == 0 {
-		delete(w.lines, route)
-	}
-	return line
-}
-
-// taken reports whether a BEGIN has failed because its route has another writer.
-func taken(err error) bool {
-	return CodeOf(err) == sdk.CodeKVIsolationConflict || CodeOf(err) == sdk.CodeStreamSessionAlreadyActive
-}
-
-// contended reports whether a BEGIN that failed with err is sent again (K-31).
-func contended(err error) bool {
-	switch CodeOf(err) {
-	case sdk.CodeKVIsolationConflict, sdk.CodeKVBusy, sdk.CodeStreamSessionAlreadyActive, sdk.CodeStreamBusy,
-		sdk.CodeConnLost, sdk.CodeConnGoaway:
-		return true
-	}
-	return false
+	ctx context.Context, op *sdk.Operation, begin step, value []byte, rollback func() step,
+) (t *transaction, err error) {
+	err = c.resend(ctx, op, len(value), func(s *session) error {
+		t = &transaction{session: s, rollback: rollback}
+		return t.begin(ctx, begin, value)
+	})
+	return t, err
 }
 
 // begin sends BEGIN. From then on the session is not quiet, until the transaction ends.
 func (t *transaction) begin(ctx context.Context, begin step, value []byte) error {
 	s := t.session
-	s.count(1)
-	err := s.exchange(ctx, &request{typ: begin.typ, value: value, arrived: func(reply []byte, late bool) {
+	r := &request{typ: begin.typ, value: value, arrived: func(reply []byte, late bool) {
 		if late && begin.reply.DecodeValue(reply) == nil {
 			s.insist(t.rollback(), 0)
 		}
-	}}, begin.reply)
+	}}
+	if begin.typ != wire.TypeKVBegin {
+		r.parkable = s.client.writerWait()
+	}
+	s.count(1)
+	err := s.exchange(ctx, r, begin.reply)
 	if err != nil {
 		s.count(-1)
 	}
 	return t.rejected(err)
 }
 
-// count changes the number of open transactions.
+// count changes the number of unfinished things that a drain waits for.
 func (s *session) count(change int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.transactions += change
+	s.unfinished += change
 	s.settle()
 }
 

@@ -72,6 +72,30 @@ func remove(ctx context.Context, c *call, kv *fitz.KVClient, tx *fitz.KVTransact
 	return nil, kv.Delete(ctx, c.Args.Route, string(c.Args.Key), c.Args.writing())
 }
 
+func getEntry(ctx context.Context, c *call, x *fitz.Client) (result, error) {
+	entry, found, err := x.KV().GetEntry(ctx, c.Args.Route, string(c.Args.Key))
+	if !found {
+		return nil, err
+	}
+	out := bytesOf(entry.Value)
+	out["version"] = entry.Version
+	if !entry.ExpiresAt.IsZero() {
+		out["expires_at_ms"] = entry.ExpiresAt.UnixMilli()
+	}
+	return out, nil
+}
+
+func set(ctx context.Context, c *call, x *fitz.Client) (result, error) {
+	a := &c.Args
+	version, err := x.KV().Set(ctx, a.Route, string(a.Key), a.Bytes,
+		&fitz.SetOptions{TTL: a.TTLMs.duration(), IfVersion: (*uint64)(a.IfVersion), Buffered: a.Buffered})
+	return result{"version": version}, err
+}
+
+func removeIf(ctx context.Context, c *call, x *fitz.Client) (result, error) {
+	return nil, x.KV().DeleteIf(ctx, c.Args.Route, string(c.Args.Key), uint64(c.Args.Version), c.Args.writing())
+}
+
 func removeRange(ctx context.Context, c *call, tx *fitz.KVTransaction) (result, error) {
 	return nil, tx.DeleteRange(ctx, string(c.Args.Start), string(c.Args.End))
 }

@@ -155,6 +155,9 @@ func (d *driver) command(line []byte) error {
 		bad = json.Unmarshal(line, &exact)
 		c.Args.Values = exact.Args.Values
 	}
+	if bad == nil && c.Args.Parts != nil { // and so do the names of headers
+		bad = exactHeaders(line, c.Args.Parts)
+	}
 	if c.ID == 0 {
 		return fmt.Errorf("not a command: %w", cmp.Or(bad, errors.New("no id")))
 	}
@@ -271,6 +274,9 @@ func describe(err error) result {
 		if e.Number != 0 {
 			out["number"] = e.Number
 		}
+		if part, ok := e.Part(); ok {
+			out["part"] = part
+		}
 	}
 	out["retry"], out["outcome"] = fitz.RetryOf(err), fitz.OutcomeOf(err)
 	return out
@@ -306,6 +312,19 @@ type args struct {
 	Count, Prefetch                                    int
 	Message, Offset, From                              u64
 	DelayMs, ReservationMs                             ms
+	FromEnd, FailOnRemoved                             bool
+	SinceMs                                            *ms
+	DataID, Version                                    u64
+	IfVersion, ExpectedOffset                          *u64
+
+	// Of commits.
+	Parts                 []args
+	Fence                 *args
+	Kind, Lease, Lifetime string
+	FencingToken          u64
+	Headers               map[string]string
+	MaxAttempts           uint32
+	ExpiresAfterMs        ms
 }
 
 // keys are those of a line. Without underscores they are the names of fields of Go.

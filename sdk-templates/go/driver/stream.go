@@ -3,6 +3,7 @@ package driver
 import (
 	"context"
 	"encoding/hex"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
@@ -41,19 +42,28 @@ func openReader(_ context.Context, c *call, x *fitz.Client) (result, error) {
 	if a.Follow {
 		open = x.Stream().Follow
 	}
-	reader := open(a.Selector, &fitz.ReadOptions{
+	o := &fitz.ReadOptions{
 		From: uint64(a.From), PageSize: a.PageSize,
 		Types: a.Types, ExceptTypes: a.ExceptTypes, TypePrefix: a.TypePrefix,
-	})
-	readSubscription(c, reader.All, record).position = reader.Position
+		FromEnd: a.FromEnd, DataID: uint64(a.DataID), FailOnRemoved: a.FailOnRemoved,
+	}
+	if a.SinceMs != nil {
+		o.Since = time.UnixMilli(int64(*a.SinceMs))
+	}
+	reader := open(a.Selector, o)
+	readSubscription(c, reader.All, record).reader = reader
 	return nil, nil
 }
 
 func position(_ context.Context, c *call, s *stream) (result, error) {
-	if s.position == nil {
+	if s.reader == nil {
 		return nil, mistake("no reader of records: %q", c.Of)
 	}
-	return result{"position": s.position()}, nil
+	out := result{"position": s.reader.Position()}
+	if id := s.reader.DataID(); id != 0 {
+		out["data_id"] = id
+	}
+	return out, nil
 }
 
 func lastRecord(ctx context.Context, c *call, x *fitz.Client) (result, error) {

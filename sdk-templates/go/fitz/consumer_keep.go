@@ -27,12 +27,15 @@ type renewal struct {
 	kept     bool          // one has succeeded, so the reservation outlasts its session
 	lost     bool          // the reservation may have ended
 	failures int           // in a row
+
+	committing int   // commits in flight that complete the message
+	rejection  error // of a KEEP, which such a commit may have caused
 }
 
 var errReservationLost = errors.New("the reservation of the message may have ended")
 
 // renews reports whether the job's reservation is to be renewed.
-func (j *job) renews() bool { return !j.decided && !j.lost && !j.closed }
+func (j *job) renews() bool { return !j.decided && !j.lost && !j.closed && j.rejection == nil }
 
 // lose cancels a handler whose message another consumer may get.
 func (j *job) lose(cause error) {
@@ -139,8 +142,17 @@ func (k *QueueConsumer) keep(j *job, s *session, sent time.Duration) {
 		j.keepAt = now + c.delay(sdk.DefaultRetryBackoff, j.failures)
 		j.failures++
 	default:
-		c.event(Event{Name: sdk.EventQueueRequestFailed, Route: j.route, Err: err})
-		j.lose(err)
+		j.rejection = err
+		k.reviewRejection(j)
+	}
+}
+
+// reviewRejection cancels a handler whose KEEP was rejected, unless its own commit has removed the message or may have
+// done so. The lock is held.
+func (k *QueueConsumer) reviewRejection(j *job) {
+	if j.rejection != nil && j.committing == 0 && !j.decided && !j.lost {
+		k.client.event(Event{Name: sdk.EventQueueRequestFailed, Route: j.route, Err: j.rejection})
+		j.lose(j.rejection)
 	}
 }
 

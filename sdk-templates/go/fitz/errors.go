@@ -68,6 +68,7 @@ type Error struct {
 	Message string
 
 	fromBroker bool
+	part       int // of a commit, counted from 1; 0: none
 }
 
 // Error describes the error in one line.
@@ -76,7 +77,9 @@ func (e *Error) Error() string {
 	if e.Number != 0 {
 		text += " (" + strconv.FormatUint(uint64(e.Number), 10) + ")"
 	}
-	if e.Op != "" {
+	if e.Op == sdk.OpCommit { // which has no route of its own
+		text = e.Op + ": " + text
+	} else if e.Op != "" {
 		text = e.Op + " " + strconv.Quote(e.Route) + ": " + text
 	}
 	if message := cmp.Or(e.Text, e.Message); message != "" {
@@ -93,6 +96,9 @@ func (e *Error) Is(target error) bool { return target == sentinel(e.Code) }
 
 // FromBroker reports whether the broker refused; otherwise the SDK found the error by itself.
 func (e *Error) FromBroker() bool { return e.fromBroker }
+
+// Part returns the index, from 0, of the part for which a commit has failed. It returns false for any other error.
+func (e *Error) Part() (index int, ok bool) { return max(e.part-1, 0), e.part > 0 }
 
 func (e *Error) meaning() *Error { return e }
 

@@ -43,7 +43,8 @@ func (k *KVClient) View(ctx context.Context, route string, f func(*KVTransaction
 }
 
 // Update runs f in a read-write transaction, and commits it unless f returns an error. A route has one such
-// transaction at a time: Update waits for its turn, at most for the request timeout, and runs f at most once.
+// transaction at a time: Update waits in the broker, first come, first served, at most for the request timeout. It runs
+// f at most once.
 //
 // After an error with the outcome unknown, and after the error of ctx, the transaction may have been committed. After
 // any other it was not.
@@ -60,20 +61,33 @@ func (k *KVClient) Update(ctx context.Context, route string, o *WriteOptions, f 
 	})
 }
 
+var (
+	kvViewOperation   = variant(sdk.KVBeginOperation, sdk.OpKVView, 0)
+	kvUpdateOperation = variant(sdk.KVBeginWaitOperation, sdk.OpKVUpdate, wire.CapOneRequest)
+)
+
 func (k *KVClient) transact(
 	ctx context.Context, mode wire.KVTxMode, route string, body func(context.Context, *KVTransaction) error,
-) error {
-	op := sdk.KVBeginOperation
-	if op.Name = sdk.OpKVUpdate; mode == wire.KVTxModeReadOnly {
-		op.Name = sdk.OpKVView
+) (err error) {
+	c := k.client
+	var viewing wire.KVBeginReply
+	var updating wire.KVBeginWaitReply
+	op, id := kvViewOperation, &viewing.Tx
+	begin := step{wire.TypeKVBegin, &wire.KVBeginRequest{Route: route, Mode: mode}, &viewing}
+	if mode == wire.KVTxModeReadWrite {
+		op, id = kvUpdateOperation, &updating.Tx
+		begin = step{wire.TypeKVBeginWait, &wire.KVBeginWaitRequest{Route: route, Wait: c.writerWaitMs()}, &updating}
 	}
-	var begun wire.KVBeginReply
-	begin := step{op.Type, &wire.KVBeginRequest{Route: route, Mode: mode}, &begun}
+	ctx, done := c.begin(ctx, op, route)
+	defer func() {
+		err = in(op.Name, route, err)
+		done(err)
+	}()
 	rollback := func() step {
-		return step{typ: wire.TypeKVRollback, message: &wire.KVRollbackRequest{Tx: begun.Tx, Route: route}}
+		return step{typ: wire.TypeKVRollback, message: &wire.KVRollbackRequest{Tx: *id, Route: route}}
 	}
-	return k.client.transact(ctx, &op, route, begin, rollback, func(ctx context.Context, t *transaction) error {
-		return body(ctx, &KVTransaction{t, op.Name, route, begun.Tx})
+	return c.transact(ctx, op, route, begin, rollback, func(ctx context.Context, t *transaction) error {
+		return body(ctx, &KVTransaction{t, op.Name, route, *id})
 	})
 }
 
@@ -184,30 +198,6 @@ func (tx *KVTransaction) scan(ctx context.Context, o *ScanOptions, yield func(KV
 		}
 		page.Start, page.HasStart, page.StartExclusive = reply.Pairs[len(reply.Pairs)-1].Key, true, true
 	}
-}
-
-// Get is KVTransaction.Get in a View of its own.
-func (k *KVClient) Get(ctx context.Context, route, key string) (value []byte, found bool, err error) {
-	err = k.View(ctx, route, func(tx *KVTransaction) (err error) {
-		value, found, err = tx.Get(ctx, key)
-		return err
-	})
-	return value, found, err
-}
-
-// Put is KVTransaction.Put in an Update of its own.
-func (k *KVClient) Put(ctx context.Context, route, key string, value []byte, o *WriteOptions) error {
-	return k.Update(ctx, route, o, func(tx *KVTransaction) error { return tx.Put(ctx, key, value) })
-}
-
-// Insert is KVTransaction.Insert in an Update of its own.
-func (k *KVClient) Insert(ctx context.Context, route, key string, value []byte, o *WriteOptions) error {
-	return k.Update(ctx, route, o, func(tx *KVTransaction) error { return tx.Insert(ctx, key, value) })
-}
-
-// Delete is KVTransaction.Delete in an Update of its own.
-func (k *KVClient) Delete(ctx context.Context, route, key string, o *WriteOptions) error {
-	return k.Update(ctx, route, o, func(tx *KVTransaction) error { return tx.Delete(ctx, key) })
 }
 
 // Scan is KVTransaction.Scan in a View of its own: what others write meanwhile is not seen. The loop has

@@ -9,8 +9,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// traced returns the value of an ENQUEUE or ENQUEUE_BATCH with the headers of Hooks.Inject. It returns nil for any
-// other request, if the hook adds nothing, and if the headers do not fit.
+// traced returns the value of an ENQUEUE, ENQUEUE_BATCH or COMMIT with the headers of Hooks.Inject. It returns nil for
+// any other request, if the hook adds nothing, and if the headers do not fit.
 func (c *Client) traced(ctx context.Context, request sdk.Message) []byte {
 	if c.options.hooks.Inject == nil {
 		return nil
@@ -31,6 +31,18 @@ func (c *Client) traced(ctx context.Context, request sdk.Message) []byte {
 			entry.Headers, entry.HasHeaders = mergeHeaders(entry.Headers, added), true
 		}
 		request = &many
+	case *wire.CommitApplyRequest:
+		if !slices.ContainsFunc(plain.Parts, func(p wire.CommitPart) bool { return p.Kind == wire.CommitPartKindSend }) {
+			return nil
+		}
+		added = c.injected(ctx)
+		commit := *plain
+		commit.Parts = slices.Clone(commit.Parts)
+		for i := range commit.Parts {
+			send := &commit.Parts[i].Send // which parts of other kinds ignore
+			send.Headers, send.HasHeaders = mergeHeaders(send.Headers, added), true
+		}
+		request = &commit
 	}
 	if len(added) == 0 {
 		return nil
@@ -54,11 +66,11 @@ func (c *Client) injected(ctx context.Context) (added []wire.QueueHeader) {
 }
 
 // mergeHeaders returns the caller's own headers, and the added ones that have other names.
-func mergeHeaders(own, added []wire.QueueHeader) []wire.QueueHeader {
+func mergeHeaders[Header wire.QueueHeader | wire.CommitHeader](own []Header, added []wire.QueueHeader) []Header {
 	all := slices.Clone(own)
 	for _, header := range added {
-		if !slices.ContainsFunc(own, func(h wire.QueueHeader) bool { return h.Key == header.Key }) {
-			all = append(all, header)
+		if !slices.ContainsFunc(own, func(h Header) bool { return wire.QueueHeader(h).Key == header.Key }) {
+			all = append(all, Header(header))
 		}
 	}
 	return all

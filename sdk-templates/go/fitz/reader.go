@@ -35,24 +35,21 @@ const (
 	inResource
 )
 
-func streamRecord(route string, e wire.StreamGlobalEntry, on axis) StreamRecord {
+func streamRecord(e wire.StreamFetchedRecord, on axis) StreamRecord {
 	record := StreamRecord{
-		Route: route, Offset: e.ResourceOffset, AreaOffset: e.AreaOffset, RealmOffset: e.RealmOffset,
-		Position: [...]uint64{e.GlobalOffset, e.RealmOffset, e.AreaOffset, e.ResourceOffset}[on] + 1,
-		Body:     e.Body, Metadata: e.Metadata, CreatedAt: time.UnixMilli(int64(e.CreatedAt)).UTC(),
+		Route: e.ConcreteRoute, Offset: e.ResourceOffset, AreaOffset: e.AreaOffset, RealmOffset: e.RealmOffset,
+		Position: on.after(&e), Body: e.Body, Metadata: e.Metadata, CreatedAt: decodeInstant(e.CreatedAt).UTC(),
 	}
-	if offset := e.GlobalOffset; e.HasGlobalOffset {
+	if e.HasGlobalOffset {
+		offset := e.GlobalOffset
 		record.GlobalOffset = &offset
 	}
 	return record
 }
 
-// widen returns a record in the layout of the global scope, which has every field.
-func widen(e wire.StreamEntry) wire.StreamGlobalEntry {
-	return wire.StreamGlobalEntry{
-		ResourceOffset: e.ResourceOffset, AreaOffset: e.AreaOffset, RealmOffset: e.RealmOffset,
-		Body: e.Body, Metadata: e.Metadata, CreatedAt: e.CreatedAt,
-	}
+// after returns the position after a record.
+func (on axis) after(e *wire.StreamFetchedRecord) uint64 {
+	return [...]uint64{e.GlobalOffset, e.RealmOffset, e.AreaOffset, e.ResourceOffset}[on] + 1
 }
 
 // ReadOptions says which records to read. Nil and zero fields mean all. Every condition on the type must hold.
@@ -62,6 +59,29 @@ type ReadOptions struct {
 	ExceptTypes []string // the type is not one of these
 	TypePrefix  string   // the type begins with this
 	PageSize    int      // at most so many items are asked for at a time; 0: stream_read_items_max
+
+	// FromEnd starts after the last record that exists when the reader's first loop begins. From, FromEnd and Since
+	// exclude each other.
+	FromEnd bool
+	// Since starts at the first record that was stored at or after this time, by the broker's clock.
+	Since time.Time
+	// DataID is the StreamReader.DataID that was stored with From. The reader then fails with stream.log_replaced if the
+	// broker's data was restored or replaced since. Zero accepts the data that the reader finds first.
+	DataID uint64
+	// FailOnRemoved ends the loop with stream.records_removed at records that retention or a delete has removed. By
+	// default the reader skips them, and reports their number as EventStreamRecordsRemoved and a logged warning.
+	FailOnRemoved bool
+}
+
+// check reports options that are out of range or contradict each other.
+func (o *ReadOptions) check() error {
+	switch {
+	case o.PageSize < 0 || o.PageSize > bounds.StreamReadItemsMax:
+		return errors.New("page size: out of range")
+	case o.From > 0 && o.FromEnd, (o.From > 0 || o.FromEnd) && !o.Since.IsZero():
+		return errors.New("only one of From, FromEnd and Since can say where to start")
+	}
+	return nil
 }
 
 // filter returns the conditions as the broker takes them, or nothing when there are none.
@@ -95,9 +115,13 @@ type StreamReader struct {
 	client   *Client
 	follow   bool
 	axis     axis
-	request  wire.StreamReadRequest // without a place
-	err      error                  // of selector and options
+	request  wire.StreamFetchRequest   // without a place
+	err      error                     // of selector and options
+	start    *wire.StreamLocateRequest // nil once the position is known
 	position atomic.Uint64
+	dataID   atomic.Uint64
+	knownEnd atomic.Uint64 // the largest end that the scope was seen to have
+	removals removals
 }
 
 // Read returns a reader that ends behind the last record of the logs that match a selector such as
@@ -107,144 +131,143 @@ func (s *StreamClient) Read(selector string, o *ReadOptions) *StreamReader {
 	o = cmp.Or(o, &ReadOptions{})
 	parsed, err := route.Stream.ParseSelector(selector)
 	filter, other := o.filter()
-	if o.PageSize < 0 || o.PageSize > bounds.StreamReadItemsMax {
-		other = errors.New("page size: out of range")
-	}
-	r := &StreamReader{client: s.client, axis: axis(parsed.Prefix()), request: wire.StreamReadRequest{
-		Selector: selector, Limit: uint64(cmp.Or(o.PageSize, bounds.StreamReadItemsMax)),
-		Filter: filter, HasFilter: filter != nil,
-	}}
-	if err = cmp.Or(err, other); err != nil {
+	r := &StreamReader{client: s.client, axis: axis(parsed.Prefix()), request: wire.StreamFetchRequest{
+		Selector: selector, Limit: uint32(cmp.Or(o.PageSize, bounds.StreamReadItemsMax)),
+		Filter: filter, HasFilter: filter != nil, FailOnRemoved: o.FailOnRemoved,
+	}, removals: removals{client: s.client, selector: selector}}
+	if err = cmp.Or(err, o.check(), other); err != nil {
 		r.err = in(sdk.OpStreamRead, selector, invalid(err))
 	}
+	if o.FromEnd || !o.Since.IsZero() {
+		r.start = &wire.StreamLocateRequest{Selector: selector, Since: uint64(max(o.Since.UnixMilli(), 0)), HasSince: !o.FromEnd}
+	}
 	r.position.Store(o.From)
+	if o.DataID != 0 {
+		r.dataID.Store(o.DataID)
+		r.knownEnd.Store(o.From)
+	}
 	return r
 }
 
 // Follow is Read with a reader that waits for further records. It misses and repeats none, also over reconnects and
-// restarts of the broker, and ends only with an error.
+// restarts of the broker, and ends only with an error: stream.log_replaced if the broker's data was restored or lost.
 func (s *StreamClient) Follow(selector string, o *ReadOptions) *StreamReader {
 	r := s.Read(selector, o)
-	r.follow = true
+	r.follow, r.request.Wait = true, bounds.StreamFetchWaitMsMax
 	return r
 }
 
 // Position returns where the reader goes on: behind the last record that it has yielded, and behind what it has passed
-// over since. It stays valid for ever as ReadOptions.From of the same selector. It may be called from any goroutine.
+// over since. It stays valid as ReadOptions.From of the same selector for as long as DataID is the same. It may be
+// called from any goroutine.
 func (r *StreamReader) Position() uint64 { return r.position.Load() }
+
+// DataID returns the identity of the broker's data, which a restore changes, or 0 before the first reply. Store it with
+// a position, and pass it as ReadOptions.DataID. It may be called from any goroutine.
+func (r *StreamReader) DataID() uint64 { return r.dataID.Load() }
 
 // All yields the records from the position on. An error is yielded once, last.
 func (r *StreamReader) All(ctx context.Context) iter.Seq2[StreamRecord, error] {
 	return sequence(func(yield func(StreamRecord) bool) error { return r.run(ctx, yield) })
 }
 
-// run is S-61 and S-62.
-func (r *StreamReader) run(ctx context.Context, yield func(StreamRecord) bool) (err error) {
+var fetchOperation = variant(sdk.StreamFetchOperation, sdk.OpStreamRead, wire.CapOneRequest)
+
+// run yields page after page: up to the end of the scope, or for a follower without end (S-61, S-62).
+func (r *StreamReader) run(ctx context.Context, yield func(StreamRecord) bool) error {
 	if r.err != nil {
 		return r.err
 	}
-	request := r.request
-	fetch := func() (streamPage, error) { return r.fetch(ctx, &request) }
-	var hints *NoticeSubscription
-	if r.follow {
-		if hints, err = r.client.subscribe(ctx, &sdk.StreamFeed, request.Selector, nil, true); err != nil {
-			return err
-		}
-		defer hints.Close()
+	if _, _, err := r.client.usable(); err != nil {
+		return in(sdk.OpStreamRead, r.request.Selector, err)
 	}
-	for err == nil {
-		var page streamPage
-		if request.FromOffset = r.Position(); r.follow {
-			page, err = persist(ctx, r.client, fetch)
-		} else {
-			page, err = fetch()
-		}
-		if err != nil {
+	if r.start != nil {
+		if err := r.attempt(ctx, func() error { return r.locate(ctx) }); err != nil {
 			return err
 		}
-		for _, record := range page.records {
-			if r.position.Store(record.Position); !yield(record) {
+	}
+	defer r.removals.flush()
+	request := r.request
+	for {
+		var page wire.StreamFetchReply
+		if err := r.attempt(ctx, func() error { return r.fetch(ctx, &request, &page) }); err != nil {
+			return err
+		}
+		r.removals.add(page.Removed)
+		for _, fetched := range page.Records {
+			record := streamRecord(fetched, r.axis)
+			r.position.Store(record.Position)
+			if !yield(record) {
 				return nil
 			}
 		}
-		if page.hasLast {
-			r.position.Store(page.last + 1)
+		r.position.Store(page.Next)
+		if r.follow {
+			continue
 		}
-		request.Fingerprint, request.HasFingerprint = page.fingerprint, page.continues
-		request.Watermark, request.HasWatermark = page.watermark, page.continues
-		if !page.hasMore {
-			if !r.follow {
-				return nil
-			}
-			_, err = hints.Next(ctx)
+		if !hasMore(&request, &page) {
+			return nil
 		}
+		if r.axis == global && !request.HasUntil {
+			request.Until, request.HasUntil = page.End, true
+		}
+	}
+}
+
+// attempt calls ask, for a follower again after every transient error. A follower ends with its client as a
+// subscription does.
+func (r *StreamReader) attempt(ctx context.Context, ask func() error) error {
+	if !r.follow {
+		return ask()
+	}
+	_, err := persist(ctx, r.client, func() (struct{}, error) { return struct{}{}, ask() })
+	if CodeOf(err) == sdk.CodeConnClosed {
+		return &SubscriptionLost{Selector: r.request.Selector, Reason: sdk.SubscriptionLostClientClosed, Err: errClosed}
 	}
 	return err
 }
 
-// streamPage is a page of any scope.
-type streamPage struct {
-	records                []StreamRecord
-	last                   uint64 // offset on the axis that was examined last
-	hasLast, hasMore       bool
-	fingerprint, watermark uint64 // with which a global read goes on
-	continues              bool
+// locate asks where the reader starts.
+func (r *StreamReader) locate(ctx context.Context) error {
+	var at wire.StreamLocateReply
+	if err := r.client.ask(ctx, &sdk.StreamLocateOperation, r.start.Selector, r.start, &at); err != nil {
+		return err
+	}
+	r.start = nil
+	r.dataID.CompareAndSwap(0, at.DataID)
+	r.position.Store(at.Position)
+	r.knownEnd.Store(at.Position)
+	return nil
 }
 
-// fetch asks for one page, and checks that it leads on.
-func (r *StreamReader) fetch(ctx context.Context, request *wire.StreamReadRequest) (page streamPage, err error) {
-	if r.axis == global {
-		page, err = r.globalPage(ctx, request)
-	} else {
-		page, err = r.scopePage(ctx, request)
+// fetch asks for the page at the reader's position.
+func (r *StreamReader) fetch(ctx context.Context, request *wire.StreamFetchRequest, page *wire.StreamFetchReply) error {
+	request.Position, request.KnownEnd, request.DataID = r.Position(), r.knownEnd.Load(), r.DataID()
+	request.HasDataID = request.DataID != 0
+	if err := r.client.ask(ctx, fetchOperation, request.Selector, request, page); err != nil {
+		return err
 	}
-	at, ordered := request.FromOffset, true
-	for _, record := range page.records {
-		ordered, at = ordered && record.Position > at, record.Position
+	if !r.advances(request, page) {
+		return in(sdk.OpStreamRead, request.Selector, violation("the page cursor does not advance", nil))
 	}
-	if page.hasLast {
-		ordered, at = ordered && page.last+1 >= at, page.last+1
-	}
-	if err == nil && (!ordered || page.hasMore && at == request.FromOffset) {
-		err = in(sdk.OpStreamRead, request.Selector, violation("the page cursor does not advance", nil))
-	}
-	return page, err
+	r.dataID.CompareAndSwap(0, page.DataID)
+	r.knownEnd.Store(max(request.KnownEnd, page.End))
+	return nil
 }
 
-func (r *StreamReader) globalPage(ctx context.Context, request *wire.StreamReadRequest) (streamPage, error) {
-	var reply wire.StreamReadGlobalReply
-	err := r.client.ask(ctx, &sdk.StreamReadOperation, request.Selector, request, &reply)
-	p := &reply.Page
-	page := streamPage{
-		last: p.LastGlobal, hasLast: p.HasLastGlobal, hasMore: p.HasMore,
-		fingerprint: p.Fingerprint, watermark: p.Watermark, continues: p.HasMore && p.HasFingerprint && p.HasWatermark,
-	}
-	for _, item := range p.Items {
-		if item.Content.Kind == wire.StreamGlobalItemContentKindStored {
-			page.records = append(page.records, streamRecord(item.ConcreteRoute, item.Content.Stored.Entry, global))
+// advances reports whether a page is in order, and leads on if more remains.
+func (r *StreamReader) advances(request *wire.StreamFetchRequest, page *wire.StreamFetchReply) bool {
+	at := request.Position
+	for i := range page.Records {
+		next := r.axis.after(&page.Records[i])
+		if next <= at {
+			return false
 		}
+		at = next
 	}
-	return page, err
+	return page.Next >= at && (page.Next > request.Position || !hasMore(request, page))
 }
 
-func (r *StreamReader) scopePage(ctx context.Context, request *wire.StreamReadRequest) (streamPage, error) {
-	var reply wire.StreamReadReply
-	err := r.client.ask(ctx, &sdk.StreamReadOperation, request.Selector, request, &reply)
-	p := &reply.Page
-	page := streamPage{hasMore: p.HasMore}
-	switch r.axis {
-	case inRealm:
-		page.last, page.hasLast = p.LastRealm, p.HasLastRealm
-	case inArea:
-		page.last, page.hasLast = p.LastArea, p.HasLastArea
-	default: // the offset is always there, and of an empty log it is 0 (S-22)
-		page.last, page.hasLast = p.LastResource, len(p.Items) > 0 || p.HasMore
-	}
-	for _, item := range p.Items {
-		if item.Content.Kind == wire.StreamItemContentKindStored {
-			entry := widen(item.Content.Stored.Entry)
-			page.records = append(page.records, streamRecord(item.ConcreteRoute, entry, r.axis))
-		}
-	}
-	return page, err
+func hasMore(request *wire.StreamFetchRequest, page *wire.StreamFetchReply) bool {
+	return page.Next < page.End && (!request.HasUntil || page.Next < request.Until)
 }

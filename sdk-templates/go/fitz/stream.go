@@ -2,11 +2,12 @@ package fitz
 
 import (
 	"context"
-	"encoding/binary"
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
 
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -25,7 +26,8 @@ type StreamEntry struct {
 }
 
 // Append stores records at the end of a log, all or none, and returns the offset of the first. Without records it
-// returns the next offset. A log has one writer at a time: Append waits for its turn, at most for the request timeout.
+// returns the next offset. Up to 1024 records (stream_append_records_max) of 64 KiB in all are one request. More need an
+// append session, which other writers of the log wait for, at most for the request timeout.
 //
 // After an error with the outcome unknown, and after the error of ctx, the records may have been stored. After any
 // other they were not.
@@ -35,23 +37,71 @@ func (s *StreamClient) Append(
 	return s.append(ctx, route, o, nil, entries)
 }
 
-// append is S-60.
+var appendOperation = variant(sdk.StreamAppendBatchOperation, sdk.OpStreamAppend, wire.CapOneRequest)
+
+// errNeedsSession means that records do not fit one request.
+var errNeedsSession = errors.New("the records need an append session")
+
+// append stores records in one request if they fit, and otherwise in an append session (S-60).
 func (s *StreamClient) append(
 	ctx context.Context, route string, o *WriteOptions, expected *uint64, entries []StreamEntry,
 ) (first uint64, err error) {
-	op := sdk.StreamBeginOperation
-	op.Name = sdk.OpStreamAppend
-	var begun wire.StreamBeginReply
-	begin := step{op.Type, &wire.StreamBeginRequest{Route: route}, &begun}
+	ctx, done := s.client.begin(ctx, appendOperation, route)
+	defer func() {
+		err = in(sdk.OpStreamAppend, route, err)
+		done(err)
+	}()
+	if first, err = s.appendBatch(ctx, route, o, expected, entries); err == errNeedsSession {
+		return s.appendInSession(ctx, route, o, expected, entries)
+	}
+	return first, err
+}
+
+func (s *StreamClient) appendBatch(
+	ctx context.Context, route string, o *WriteOptions, expected *uint64, entries []StreamEntry,
+) (uint64, error) {
+	c, op := s.client, appendOperation
+	size := wire.StreamAppendBatchRequestMinSize + len(route)
+	if expected != nil {
+		size += 8
+	}
+	for _, e := range entries {
+		size += wire.StreamNewRecordMinSize + len(e.Body) + len(e.Metadata) + len(e.Type)
+	}
+	if size > bounds.RecordValueMax || len(entries) > bounds.StreamAppendRecordsMax {
+		return 0, errNeedsSession
+	}
+	batch := &wire.StreamAppendBatchRequest{Route: route, Sync: o.sync(), Wait: c.writerWaitMs()}
+	batch.ExpectedOffset, batch.HasExpectedOffset = optional(expected)
+	batch.Records = encodeItems(entries, func(e StreamEntry) wire.StreamNewRecord {
+		return wire.StreamNewRecord{Body: e.Body, Metadata: e.Metadata, Discriminator: e.Type}
+	})
+	value, err := encode(op, route, batch)
+	if err != nil {
+		return 0, err
+	}
+	var reply wire.StreamAppendBatchReply
+	err = c.resend(ctx, op, size, func(s *session) error {
+		if !s.fits(op.Type, value) {
+			return errNeedsSession
+		}
+		return s.write(ctx, op.Type, value, &reply)
+	})
+	return reply.FirstOffset, err
+}
+
+func (s *StreamClient) appendInSession(
+	ctx context.Context, route string, o *WriteOptions, expected *uint64, entries []StreamEntry,
+) (first uint64, err error) {
+	c := s.client
+	var begun wire.StreamBeginWaitReply
+	begin := step{wire.TypeStreamBeginWait, &wire.StreamBeginWaitRequest{Route: route, Wait: c.writerWaitMs()}, &begun}
 	rollback := func() step {
 		request := &wire.StreamRollbackRequest{AppendSession: begun.AppendSession}
 		return step{typ: wire.TypeStreamRollback, message: request}
 	}
-	err = s.client.transact(ctx, &op, route, begin, rollback, func(ctx context.Context, t *transaction) error {
-		if len(begun.Data) != binary.Size(first) {
-			return t.rejected(violation("an append session without the next offset", nil))
-		}
-		if first = binary.BigEndian.Uint64(begun.Data); expected != nil && *expected != first {
+	err = c.transact(ctx, appendOperation, route, begin, rollback, func(ctx context.Context, t *transaction) error {
+		if first = begun.NextOffset; expected != nil && *expected != first {
 			text := fmt.Sprintf("the next offset is %d, not %d", first, *expected)
 			return ownRefusal(wire.CodeStreamConcurrencyConflict, text)
 		}
@@ -119,7 +169,11 @@ func (s *StreamClient) Last(ctx context.Context, route string) (record StreamRec
 	if err != nil || !reply.HasEntry {
 		return record, false, err
 	}
-	return streamRecord(route, widen(reply.Entry), inResource), true, nil
+	e := &reply.Entry
+	return streamRecord(wire.StreamFetchedRecord{
+		ConcreteRoute: route, ResourceOffset: e.ResourceOffset, AreaOffset: e.AreaOffset, RealmOffset: e.RealmOffset,
+		Body: e.Body, Metadata: e.Metadata, CreatedAt: e.CreatedAt,
+	}, inResource), true, nil
 }
 
 // StreamInfo describes a log. Of one that was never written every field is 0.

@@ -20,7 +20,8 @@ import (
 type transport interface {
 	read() ([]byte, error) // valid until the next read
 	write(messages [][]byte) error
-	leave() // ends the connection in order, so that the broker knows at once; close ends the wait for it
+	buffered() bool // a small write to an idle connection returns without waiting for the peer
+	leave()         // ends the connection in order, so that the broker knows at once; close ends the wait for it
 	close()
 }
 
@@ -46,6 +47,12 @@ func openTransport(ctx context.Context, a address, o *options, secure *tls.Confi
 		return openWebSocket(ctx, a, conn, raw, o.limits.MaxFrame)
 	}
 	return &tcpTransport{conn: conn, raw: raw, in: bufio.NewReader(conn), max: o.limits.MaxFrame}, nil
+}
+
+// isSocket reports whether the kernel buffers a connection. One from WithDialer may be anything.
+func isSocket(conn net.Conn) bool {
+	_, ok := conn.(*net.TCPConn)
+	return ok
 }
 
 // retainBytes is the largest buffer that is kept for the next message.
@@ -101,8 +108,9 @@ func (t *tcpTransport) write(messages [][]byte) error {
 	return err
 }
 
-func (t *tcpTransport) leave() { _ = t.conn.Close() }
-func (t *tcpTransport) close() { _ = t.raw.Close() }
+func (t *tcpTransport) buffered() bool { return isSocket(t.raw) }
+func (t *tcpTransport) leave()         { _ = t.conn.Close() }
+func (t *tcpTransport) close()         { _ = t.raw.Close() }
 
 // wsTransport has each message in a binary message.
 type wsTransport struct {
@@ -169,6 +177,8 @@ func (t *wsTransport) write(messages [][]byte) error {
 	}
 	return nil
 }
+
+func (t *wsTransport) buffered() bool { return isSocket(t.raw) }
 
 func (t *wsTransport) leave() { _ = t.conn.Close(websocket.StatusNormalClosure, "") }
 

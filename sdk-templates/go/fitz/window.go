@@ -9,22 +9,26 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// window counts the bytes that a session has sent without a label: publishes, calls and answers (N-12). It belongs to
-// the lock of the session.
+// window counts the bytes that may still be on their way to the broker: publishes, calls and answers, which have no
+// reply, and large requests (N-12). It belongs to the lock of the session.
 type window struct {
-	sent, confirmed int64
-	published       int64         // sent, behind the last publish
-	waiting         atomic.Int64  // senders; needs no lock
-	turn            chan struct{} // holds something for the first of them
-	shut            bool          // the session is closing
-	barrier         chan struct{} // closed when the barrier under way is answered; nil: there is none
+	sent, confirmed     int64         // of messages without a reply, which only a barrier confirms
+	requested, received int64         // of large requests, which most replies to later requests confirm too
+	published           int64         // sent, behind the last publish
+	waiting             atomic.Int64  // senders; needs no lock
+	turn                chan struct{} // holds something for the first of them
+	room                chan struct{} // holds something when the first should try again
+	shut                bool          // the session is closing
+	barrier             chan struct{} // closed when the barrier under way is answered; nil: there is none
 }
+
+func (w *window) used() int64 { return w.sent - w.confirmed + w.requested - w.received }
 
 // send sends a message as soon as the window has room, and then calls sent with the lock.
 func (s *session) send(ctx context.Context, message []byte, sent func()) error {
-	w := &s.window
-	if w.waiting.Load() == 0 { // else a loop of sends would starve those that wait
-		if full, err := s.trySend(message, sent); full == nil {
+	try := func() (bool, error) { return s.trySend(message, sent) }
+	if s.window.waiting.Load() == 0 { // else a loop of sends would starve those that wait
+		if full, err := try(); !full {
 			return err
 		}
 	}
@@ -35,15 +39,42 @@ func (s *session) send(ctx context.Context, message []byte, sent func()) error {
 	defer leave()
 	overdue, stop := after(s.client.clock, s.client.options.limits.RequestTimeout)
 	defer stop()
+	return s.awaitRoom(ctx, overdue, try)
+}
+
+// submitLarge sends a request that has its slot as soon as the window has room. The slots limit how many wait here, so
+// they do not count for the client's queue.
+func (s *session) submitLarge(ctx context.Context, r *request, overdue <-chan struct{}) (err error) {
+	try := func() (bool, error) { return s.tryPost(r) }
+	full := true
+	if s.window.waiting.Load() == 0 {
+		full, err = try()
+	}
+	if full {
+		s.count(1)
+		defer s.count(-1)
+		err = s.awaitRoom(ctx, overdue, try)
+	}
+	if err != nil || r.polls() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.vacate(r)
+	}
+	return err
+}
+
+// awaitRoom calls try, after the senders that came earlier, until it does not find the window full.
+func (s *session) awaitRoom(ctx context.Context, overdue <-chan struct{}, try func() (full bool, err error)) error {
+	w := &s.window
 	w.waiting.Add(1)
 	defer w.waiting.Add(-1)
-	var full <-chan struct{}
+	var room <-chan struct{}
 	for turn := w.turn; ; {
 		select {
 		case turn <- struct{}{}:
-			turn = nil
+			turn, room = nil, w.room
 			defer func() { <-w.turn }()
-		case <-full:
+		case <-room:
 		case <-s.done:
 		case <-ctx.Done():
 		case <-overdue:
@@ -52,37 +83,63 @@ func (s *session) send(ctx context.Context, message []byte, sent func()) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if full, err = s.trySend(message, sent); full == nil {
+		if full, err := try(); !full {
 			return err
 		}
 	}
 }
 
-// trySend sends a message, or returns the barrier to wait for.
-func (s *session) trySend(message []byte, sent func()) (full <-chan struct{}, err error) {
+// trySend sends a message, unless the window is full.
+func (s *session) trySend(message []byte, sent func()) (full bool, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.accepts(message); err != nil {
-		return nil, err
+		return false, err
 	}
-	w := &s.window
-	if w.shut {
-		return nil, errOver
+	if s.window.shut {
+		return false, errOver
 	}
-	if w.sent-w.confirmed >= bounds.SDKPublishWindowBytes {
-		return s.barrier(), nil
+	if s.checkFull() {
+		return true, nil
 	}
 	s.charge(message)
 	sent()
-	return nil, nil
+	return false, nil
+}
+
+// tryPost sends a large request, unless the window is full.
+func (s *session) tryPost(r *request) (full bool, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.err == nil && s.checkFull() {
+		return true, nil
+	}
+	if err := s.post(r); err != nil {
+		return false, err
+	}
+	s.confirmEarly()
+	return false, nil
+}
+
+// checkFull reports whether the window is full, and then makes sure that a barrier will free it. The lock is held.
+func (s *session) checkFull() bool {
+	full := s.window.used() >= bounds.SDKPublishWindowBytes
+	if full {
+		s.barrier()
+	}
+	return full
 }
 
 // charge sends a message and counts it. The lock is held.
 func (s *session) charge(message []byte) {
-	w := &s.window
 	s.enqueue(message)
-	w.sent += int64(len(message)) + bounds.SDKPublishOverhead
-	if w.sent-w.confirmed >= bounds.SDKPublishWindowBytes/2 {
+	s.window.sent += int64(len(message)) + bounds.SDKPublishOverhead
+	s.confirmEarly()
+}
+
+// confirmEarly sends a barrier at half the window, so that a fast link never finds it full. The lock is held.
+func (s *session) confirmEarly() {
+	if s.window.used() >= bounds.SDKPublishWindowBytes/2 {
 		s.barrier()
 	}
 }
@@ -100,6 +157,7 @@ func (s *session) barrier() <-chan struct{} {
 			defer s.mu.Unlock()
 			close(w.barrier)
 			w.confirmed, w.barrier = sent, nil
+			notify(w.room)
 		}})
 	}
 	return w.barrier

@@ -48,7 +48,7 @@ func underCuts(t *testing.T, types []wire.MessageType, test func(*testing.T, *fi
 // K-31, K-33: of updates that contend under cuts none is applied twice or against its outcome, and every scan beside
 // them is of one moment.
 func TestUpdatesUnderContention(t *testing.T) {
-	underCuts(t, []wire.MessageType{wire.TypeKVBegin, wire.TypeKVPut, wire.TypeKVCommit}, func(t *testing.T, broker *fitztest.Broker) {
+	underCuts(t, []wire.MessageType{wire.TypeKVBeginWait, wire.TypeKVPut, wire.TypeKVCommit}, func(t *testing.T, broker *fitztest.Broker) {
 		const clients, each = 16, 12
 		ctx, direct := t.Context(), broker.Holder().KV()
 		applied := func() map[string]bool {
@@ -102,7 +102,7 @@ func TestUpdatesUnderContention(t *testing.T) {
 // S-60, S-62: a writer that repeats what has failed stores every record once, and followers on every axis yield exactly
 // those.
 func TestFollowersUnderCuts(t *testing.T) {
-	types := []wire.MessageType{wire.TypeStreamAppend, wire.TypeStreamCommit, wire.TypeStreamRead, wire.TypeStreamNotify}
+	types := []wire.MessageType{wire.TypeStreamAppendBatch, wire.TypeStreamFetch}
 	underCuts(t, types, func(t *testing.T, broker *fitztest.Broker) {
 		const log, records, batch = "stream://r/a/k", 300, 3
 		ctx, stop := context.WithTimeout(t.Context(), time.Hour)
@@ -114,9 +114,6 @@ func TestFollowersUnderCuts(t *testing.T) {
 			group.Go(func() {
 				for next := 0; next < records; { // each loop goes on where the last one was left
 					for record, err := range reader.All(ctx) {
-						if code := fitz.CodeOf(err); code == fitz.CodeConnLost || code == fitz.CodeRequestTimeout {
-							break // of its first SUBSCRIBE
-						}
 						if err != nil || string(record.Body) != strconv.Itoa(next) {
 							t.Errorf("%s: %q, %v in place of %d", selector, record.Body, err, next)
 							return
@@ -223,7 +220,7 @@ func TestUpdateThatPanics(t *testing.T) {
 	if _, found, err := kv.Get(t.Context(), keyspace, "a"); !found || err != nil {
 		t.Error(found, err)
 	}
-	if want := []string{fitz.OpKVUpdate, fitz.OpKVUpdate, fitz.OpKVView}; !slices.Equal(names, want) {
+	if want := []string{fitz.OpKVUpdate, fitz.OpKVInsert, fitz.OpKVGet}; !slices.Equal(names, want) {
 		t.Errorf("%v, want %v", names, want)
 	}
 }

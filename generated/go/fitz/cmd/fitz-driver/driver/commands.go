@@ -83,10 +83,15 @@ func init() {
 		"kv.put":          onKV(put),
 		"kv.insert":       onKV(insert),
 		"kv.delete":       onKV(remove),
+		"kv.get_entry":    on(getEntry),
+		"kv.set":          on(set),
+		"kv.delete_if":    on(removeIf),
 		"kv.delete_range": on(removeRange),
 		"kv.scan":         onKV(scan),
 		"kv.watch":        on(subscribe),
 		"kv.watch_prefix": on(watchPrefix),
+
+		"commit.apply": on(applyCommit),
 
 		"queue.send":      on(send),
 		"queue.receive":   on(receive),

@@ -91,7 +91,7 @@ type stream struct {
 	items chan result // that were read ahead
 	err   error       // behind them
 
-	position func() uint64 // of a reader of records
+	reader *fitz.StreamReader // if it reads records
 
 	mu   sync.Mutex
 	left []result // of a read that was cancelled

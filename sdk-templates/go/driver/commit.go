@@ -1,0 +1,79 @@
+package driver
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/fitzwire/fitz/generated/go/fitz"
+)
+
+func applyCommit(ctx context.Context, c *call, x *fitz.Client) (result, error) {
+	commit, err := c.buildCommit()
+	if err != nil {
+		return nil, err
+	}
+	apply := x.Commit
+	if c.Args.Message != 0 {
+		m, ok := c.messages.Load(uint64(c.Args.Message))
+		if !ok {
+			return nil, mistake("there is no such message: %d", c.Args.Message)
+		}
+		apply = m.(*fitz.QueueMessage).Commit
+	}
+	results, err := apply(ctx, commit)
+	return result{"results": results}, err
+}
+
+func (c *call) buildCommit() (*fitz.Commit, error) {
+	commit := &fitz.Commit{}
+	for _, p := range c.Args.Parts {
+		key, ttl, version := string(p.Key), p.TTLMs.duration(), (*uint64)(p.IfVersion)
+		switch p.Kind {
+		case "put":
+			commit.Put(p.Route, key, p.Bytes, &fitz.CommitPutOptions{TTL: ttl, IfVersion: version})
+		case "insert":
+			commit.Insert(p.Route, key, p.Bytes, &fitz.CommitInsertOptions{TTL: ttl})
+		case "delete":
+			commit.Delete(p.Route, key, &fitz.CommitDeleteOptions{IfVersion: version})
+		case "check":
+			commit.Check(p.Route, key, uint64(p.Version))
+		case "append":
+			commit.Append(p.Route, fitz.StreamEntry{Body: p.Bytes, Metadata: p.Metadata, Type: p.Type},
+				&fitz.CommitAppendOptions{ExpectedOffset: (*uint64)(p.ExpectedOffset)})
+		case "send":
+			commit.Send(p.Route, fitz.QueueEntry{
+				Body: p.Bytes, Delay: p.DelayMs.duration(), Headers: p.Headers, MaxAttempts: p.MaxAttempts,
+				ExpiresAfter: p.ExpiresAfterMs.duration(),
+			})
+		default:
+			return nil, mistake("there is no such kind of part: %q", p.Kind)
+		}
+	}
+	if f := c.Args.Fence; f != nil {
+		commit.FenceToken(f.Route, uint64(f.FencingToken), f.Lifetime)
+	}
+	if c.Args.Lease != "" {
+		c.mu.Lock()
+		lease, ok := c.handles[c.Args.Lease].(*fitz.Lease)
+		c.mu.Unlock()
+		if !ok {
+			return nil, mistake("there is no such lease: %q", c.Args.Lease)
+		}
+		commit.Fence(lease)
+	}
+	return commit, nil
+}
+
+// exactHeaders reads the headers of the parts from the line as it was sent.
+func exactHeaders(line []byte, parts []args) error {
+	var exact struct {
+		Args struct {
+			Parts []struct{ Headers map[string]string }
+		}
+	}
+	err := json.Unmarshal(line, &exact)
+	for i, p := range exact.Args.Parts {
+		parts[i].Headers = p.Headers
+	}
+	return err
+}

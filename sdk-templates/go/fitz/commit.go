@@ -1,0 +1,174 @@
+package fitz
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+var commitOperation = variant(sdk.CommitApplyOperation, sdk.OpCommit, wire.CapCommits)
+
+// Commit applies all parts of a commit or none, and returns one result for each part once they are durable. It waits
+// for open transactions of its keyspaces and streams, at most for the request timeout.
+//
+// A rejected part fails the commit with the error that a request of its own would get, such as kv.version_conflict, and
+// Error.Part names it. After an error with the outcome unknown, and after the error of ctx, the commit may have been
+// applied. After any other nothing has changed.
+func (c *Client) Commit(ctx context.Context, commit *Commit) ([]uint64, error) {
+	return c.commit(ctx, cmp.Or(commit, &Commit{}))
+}
+
+// Commit is Client.Commit, and completes the message in the same commit. A job whose effects are all in the commit so
+// takes effect once: if another delivery has completed the message, Commit fails with queue.message_not_found and
+// changes nothing. The commit may be empty, and is left as it is. It works in any session of the client.
+//
+// After a success, and after that error, the delivery has its outcome, and a handler's result settles nothing. After any
+// other error the handler may try again. If the delivery already has an outcome, Commit fails with handle.stale.
+func (m *QueueMessage) Commit(ctx context.Context, commit *Commit) ([]uint64, error) {
+	d, all := m.delivery, *cmp.Or(commit, &Commit{})
+	own := len(all.parts)
+	all.parts = append(slices.Clip(all.parts), wire.CommitPart{
+		Kind: wire.CommitPartKindComplete, Complete: wire.CommitPartComplete{Route: d.route, MessageID: d.id, SentAt: d.sentAt},
+	})
+	if !d.beginCommit() {
+		return nil, in(sdk.OpCommit, d.route, errSettled)
+	}
+	results, err := d.session.client.commit(ctx, &all)
+	part, _ := meaningOf(err).Part()
+	d.endCommit(err == nil || CodeOf(err) == sdk.CodeQueueMessageNotFound && part == own)
+	if err != nil {
+		return nil, err
+	}
+	return results[:own], nil
+}
+
+// beginCommit notes that a commit is in flight, unless the delivery already has an outcome.
+func (d *delivery) beginCommit() bool {
+	j := d.job
+	if j == nil {
+		return !d.settled.Load() && !d.completed.Load()
+	}
+	j.consumer.mu.Lock()
+	defer j.consumer.mu.Unlock()
+	if !j.decided {
+		j.committing++
+	}
+	return !j.decided
+}
+
+// endCommit notes that a commit has ended, and whether the message is gone.
+func (d *delivery) endCommit(gone bool) {
+	j := d.job
+	if j == nil {
+		if gone {
+			d.settled.Store(true)
+		}
+		return
+	}
+	k := j.consumer
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	j.committing--
+	if gone {
+		j.decided, j.imposed = true, false
+	}
+	k.reviewRejection(j)
+	notify(k.wake)
+}
+
+func (c *Client) commit(ctx context.Context, commit *Commit) (_ []uint64, err error) {
+	op := commitOperation
+	ctx, done := c.begin(ctx, op, "")
+	defer func() {
+		err = in(op.Name, meaningOf(err).Route, err)
+		done(err)
+	}()
+	request, err := commit.request(c.writerWaitMs())
+	if err != nil {
+		return nil, err
+	}
+	plain, err := request.AppendValue(nil)
+	if err != nil { // every part is valid, so that only the size is left
+		return nil, invalid(fmt.Errorf("a commit must fit one record of %d bytes: %w", bounds.RecordValueMax, err))
+	}
+	traced := c.traced(ctx, request)
+	reply := commitReply{parts: request.Parts}
+	err = c.resend(ctx, op, max(len(plain), len(traced)), func(s *session) error {
+		value := plain
+		if traced != nil && s.fits(op.Type, traced) {
+			value = traced
+		}
+		if err := s.write(ctx, op.Type, value, &reply); err != nil {
+			return err
+		}
+		return reply.rejection()
+	})
+	if err != nil {
+		return nil, err
+	}
+	return reply.Verdict.Committed.Results, nil
+}
+
+// request returns the COMMIT, or what is wrong with the commit.
+func (c *Commit) request(waitMs uint32) (*wire.CommitApplyRequest, error) {
+	switch {
+	case c.err != nil:
+		return nil, c.err
+	case c.fenceErr != nil:
+		return nil, invalid(fmt.Errorf("fence: %w", c.fenceErr))
+	case len(c.parts) == 0:
+		return nil, invalid(errors.New("a commit needs at least one part"))
+	case len(c.parts) > bounds.CommitPartsMax:
+		return nil, invalid(fmt.Errorf("a commit holds at most %d parts (commit_parts_max), not %d",
+			bounds.CommitPartsMax, len(c.parts)))
+	}
+	request := &wire.CommitApplyRequest{Parts: c.parts, Wait: waitMs}
+	if c.fence != nil {
+		request.Fence, request.HasFence = *c.fence, true
+	}
+	return request, nil
+}
+
+// commitReply is the reply to a COMMIT of these parts.
+type commitReply struct {
+	wire.CommitApplyReply
+	parts []wire.CommitPart
+}
+
+// DecodeValue implements sdk.Reply.
+func (r *commitReply) DecodeValue(value []byte) error {
+	if err := r.CommitApplyReply.DecodeValue(value); err != nil {
+		return err
+	}
+	switch v := &r.Verdict; {
+	case v.Kind == wire.CommitVerdictKindCommitted && len(v.Committed.Results) != len(r.parts):
+		return errors.New("not one result for each part")
+	case v.Kind == wire.CommitVerdictKindRejected && uint64(v.Rejected.Part) >= uint64(len(r.parts)):
+		return errors.New("a rejected part that was not sent")
+	}
+	return nil
+}
+
+// rejection returns the error of a rejected part, or nil.
+func (r *commitReply) rejection() error {
+	if r.Verdict.Kind != wire.CommitVerdictKindRejected {
+		return nil
+	}
+	v := &r.Verdict.Rejected
+	e := refused(wire.TypeCommitApply, wire.Refusal{Code: v.Code, HasCode: true, Message: v.Message})
+	return blame(e.but(sdk.OutcomeRejected), int(v.Part), &r.parts[v.Part])
+}
+
+// blame makes an error name a part of a commit.
+func blame(e *Error, index int, p *wire.CommitPart) *Error {
+	e.Route = cmp.Or(p.Put.Route, p.Insert.Route, p.Remove.Route, p.Check.Route, p.Append.Route, p.Send.Route, p.Complete.Route)
+	e.Text = fmt.Sprintf("part %d, %q: %s", index, e.Route, e.Text)
+	e.Message, e.part = e.Text, index+1
+	return e
+}

@@ -1,0 +1,130 @@
+package fitz
+
+import (
+	"cmp"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// Commit is a list of changes to keyspaces, streams and queues that take effect together or not at all. The zero value
+// is empty. Its methods add one part each, copy their arguments, and return the commit. They send nothing and cannot
+// fail: Client.Commit or QueueMessage.Commit reports an invalid part as config.invalid.
+//
+// A commit holds at most 256 parts (commit_parts_max) and 64 KiB, and names each key once. It can be sent many times.
+type Commit struct {
+	parts []wire.CommitPart
+	err   error // of the first invalid part
+
+	fence    *wire.CommitFence
+	fenceErr error
+}
+
+// CommitPutOptions are the options of Commit.Put. Nil and the zero value mean the defaults.
+type CommitPutOptions struct {
+	// TTL is how long the key lives, rounded up to milliseconds. Zero means forever.
+	TTL time.Duration
+	// IfVersion is the version that the key must have, or 0 if it must be absent. Nil means no condition.
+	IfVersion *uint64
+}
+
+// Put sets the value of a key. Its result is the key's new version.
+func (c *Commit) Put(route, key string, value []byte, o *CommitPutOptions) *Commit {
+	o = cmp.Or(o, &CommitPutOptions{})
+	ttl, err := encodeTTL(o.TTL)
+	put := wire.CommitPartPut{Route: route, Key: []byte(key), Value: slices.Clone(value), TTL: ttl, HasTTL: ttl > 0}
+	put.IfVersion, put.HasIfVersion = optional(o.IfVersion)
+	return c.add(wire.CommitPart{Kind: wire.CommitPartKindPut, Put: put}, cmp.Or(checkKey(route, put.Key, value), err))
+}
+
+// CommitInsertOptions are the options of Commit.Insert. Nil and the zero value mean the defaults.
+type CommitInsertOptions struct {
+	// TTL is how long the key lives, rounded up to milliseconds. Zero means forever.
+	TTL time.Duration
+}
+
+// Insert sets the value of a key that must be absent. Its result is the key's version.
+func (c *Commit) Insert(route, key string, value []byte, o *CommitInsertOptions) *Commit {
+	ttl, err := encodeTTL(cmp.Or(o, &CommitInsertOptions{}).TTL)
+	put := wire.CommitPartInsert{Route: route, Key: []byte(key), Value: slices.Clone(value), TTL: ttl, HasTTL: ttl > 0}
+	err = cmp.Or(checkKey(route, put.Key, value), err)
+	return c.add(wire.CommitPart{Kind: wire.CommitPartKindInsert, Insert: put}, err)
+}
+
+// CommitDeleteOptions are the options of Commit.Delete. Nil and the zero value mean the defaults.
+type CommitDeleteOptions struct {
+	// IfVersion is the version that the key must have, or 0 if it must be absent. Nil means no condition.
+	IfVersion *uint64
+}
+
+// Delete removes a key, if it is present. Its result is 0.
+func (c *Commit) Delete(route, key string, o *CommitDeleteOptions) *Commit {
+	remove := wire.CommitPartRemove{Route: route, Key: []byte(key)}
+	remove.IfVersion, remove.HasIfVersion = optional(cmp.Or(o, &CommitDeleteOptions{}).IfVersion)
+	return c.add(wire.CommitPart{Kind: wire.CommitPartKindRemove, Remove: remove}, checkKey(route, remove.Key, nil))
+}
+
+// Check requires a key to have a version, or to be absent if that is 0. It changes nothing. Its result is the version.
+func (c *Commit) Check(route, key string, version uint64) *Commit {
+	check := wire.CommitPartCheck{Route: route, Key: []byte(key), Version: version}
+	return c.add(wire.CommitPart{Kind: wire.CommitPartKindCheck, Check: check}, checkKey(route, check.Key, nil))
+}
+
+// checkKey reports what a put of its own would be rejected for.
+func checkKey(route string, key, value []byte) error {
+	_, err := (&wire.KVPutRequest{Route: route, Key: key, Value: value}).AppendValue(nil)
+	return cmp.Or(sdk.KVWriteOperation.Check(route), err)
+}
+
+// CommitAppendOptions are the options of Commit.Append. Nil and the zero value mean the defaults.
+type CommitAppendOptions struct {
+	// ExpectedOffset is the offset that the record must get, counting earlier parts. Nil means no condition.
+	ExpectedOffset *uint64
+}
+
+// Append appends a record to a stream. Its result is the record's offset.
+func (c *Commit) Append(route string, entry StreamEntry, o *CommitAppendOptions) *Commit {
+	record := wire.CommitPartAppend{
+		Route: route, Body: slices.Clone(entry.Body), Metadata: slices.Clone(entry.Metadata), Discriminator: entry.Type,
+	}
+	record.ExpectedOffset, record.HasExpectedOffset = optional(cmp.Or(o, &CommitAppendOptions{}).ExpectedOffset)
+	return c.add(wire.CommitPart{Kind: wire.CommitPartKindAppend, Append: record}, appendOperation.Check(route))
+}
+
+func (c *Commit) add(part wire.CommitPart, err error) *Commit {
+	if err == nil {
+		_, err = part.AppendValue(nil)
+	}
+	if err != nil && c.err == nil {
+		c.err = blame(invalid(err), len(c.parts), &part)
+	}
+	c.parts = append(c.parts, part)
+	return c
+}
+
+// Fence makes the commit fail with commit.fenced unless the broker still counts the lease as held. It is not a part. A
+// commit has one fence, and a later call replaces it.
+func (c *Commit) Fence(lease *Lease) *Commit {
+	if lease == nil {
+		c.fenceErr = errors.New("the lease is nil")
+		return c
+	}
+	return c.FenceToken(lease.Route(), lease.FencingToken(), lease.BrokerLifetime())
+}
+
+// FenceToken is Fence for a process that was given the lease's Route, FencingToken and BrokerLifetime.
+func (c *Commit) FenceToken(route string, fencingToken uint64, brokerLifetime string) *Commit {
+	c.fence = &wire.CommitFence{Route: route, FencingToken: fencingToken}
+	c.fenceErr = sdk.LeaseAcquireOperation.Check(route)
+	id, err := hex.DecodeString(brokerLifetime)
+	if size := len(c.fence.BrokerLifetimeID); err != nil || len(id) != size {
+		c.fenceErr = fmt.Errorf("the broker lifetime must be %d hexadecimal digits, not %.64q", 2*size, brokerLifetime)
+	}
+	copy(c.fence.BrokerLifetimeID[:], id)
+	return c
+}

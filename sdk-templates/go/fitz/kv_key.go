@@ -1,0 +1,141 @@
+package fitz
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+var (
+	kvGetOperation    = variant(sdk.KVReadOperation, sdk.OpKVGet, wire.CapOneRequest)
+	kvPutOperation    = variant(sdk.KVWriteOperation, sdk.OpKVPut, wire.CapOneRequest)
+	kvInsertOperation = variant(sdk.KVWriteOperation, sdk.OpKVInsert, wire.CapOneRequest)
+	kvDeleteOperation = variant(sdk.KVWriteOperation, sdk.OpKVDelete, wire.CapOneRequest)
+)
+
+// KVEntry is the value of a key with its version.
+type KVEntry struct {
+	Value []byte
+	// Version changes with every write of the key and never repeats, not even after a delete. It is 0 for an absent key.
+	Version uint64
+	// ExpiresAt is when the key expires, by the broker's clock. It is zero for a key without a TTL.
+	ExpiresAt time.Time
+}
+
+// Get returns the value of a key, and whether the key is present.
+func (k *KVClient) Get(ctx context.Context, route, key string) (value []byte, found bool, err error) {
+	entry, found, err := k.GetEntry(ctx, route, key)
+	return entry.Value, found, err
+}
+
+// GetEntry is Get with the key's version and expiry.
+func (k *KVClient) GetEntry(ctx context.Context, route, key string) (entry KVEntry, found bool, err error) {
+	var reply wire.KVReadReply
+	err = k.client.ask(ctx, kvGetOperation, route, &wire.KVReadRequest{Route: route, Key: []byte(key)}, &reply)
+	if err != nil || !reply.HasRow {
+		return entry, false, err
+	}
+	entry = KVEntry{Value: reply.Row.Value, Version: reply.Row.Version}
+	if reply.ExpiresAt != 0 {
+		entry.ExpiresAt = decodeInstant(reply.ExpiresAt)
+	}
+	return entry, true, nil
+}
+
+// Put sets the value of a key, and clears its TTL. While the keyspace has an open Update, it waits as an Update does.
+//
+// After an error with the outcome unknown, and after the error of ctx, the value may have been stored. After any other
+// it was not. The same holds for Set, Insert, Delete and DeleteIf.
+func (k *KVClient) Put(ctx context.Context, route, key string, value []byte, o *WriteOptions) error {
+	_, err := k.write(ctx, kvPutOperation, &wire.KVWriteRequest{
+		Route: route, Key: []byte(key), Value: value, Verb: wire.KVVerbPut, Sync: o.sync(),
+	})
+	return err
+}
+
+// SetOptions are the options of Set. Nil and the zero value mean the defaults.
+type SetOptions struct {
+	// TTL is how long the key lives, rounded up to milliseconds, at most 10 years (kv_ttl_ms_max). Zero means forever.
+	TTL time.Duration
+	// IfVersion is the version that the key must have, or 0 if it must be absent. Otherwise Set fails with
+	// kv.version_conflict. Nil means no condition.
+	IfVersion *uint64
+	// Buffered asks for the success before the fsync, as in WriteOptions.
+	Buffered bool
+}
+
+// Set is Put with a TTL or a condition. It returns the key's new version.
+func (k *KVClient) Set(ctx context.Context, route, key string, value []byte, o *SetOptions) (uint64, error) {
+	o = cmp.Or(o, &SetOptions{})
+	ttl, err := encodeTTL(o.TTL)
+	if err != nil {
+		return 0, in(sdk.OpKVPut, route, invalid(err))
+	}
+	request := &wire.KVWriteRequest{
+		Route: route, Key: []byte(key), Value: value, Verb: wire.KVVerbPut, Sync: !o.Buffered, TTL: ttl, HasTTL: ttl > 0,
+	}
+	request.IfVersion, request.HasIfVersion = optional(o.IfVersion)
+	return k.write(ctx, kvPutOperation, request)
+}
+
+func encodeTTL(ttl time.Duration) (ms uint64, err error) {
+	if ttl < 0 {
+		return 0, fmt.Errorf("ttl must not be negative, not %v", ttl)
+	}
+	return ceilMs(ttl), nil
+}
+
+func optional(number *uint64) (value uint64, present bool) {
+	if number == nil {
+		return 0, false
+	}
+	return *number, true
+}
+
+// Insert sets the value of a key that is absent. Otherwise it fails with kv.key_exists.
+func (k *KVClient) Insert(ctx context.Context, route, key string, value []byte, o *WriteOptions) error {
+	_, err := k.write(ctx, kvInsertOperation, &wire.KVWriteRequest{
+		Route: route, Key: []byte(key), Value: value, Verb: wire.KVVerbInsert, Sync: o.sync(),
+	})
+	return err
+}
+
+// Delete removes a key, if it is present.
+func (k *KVClient) Delete(ctx context.Context, route, key string, o *WriteOptions) error {
+	_, err := k.write(ctx, kvDeleteOperation, &wire.KVWriteRequest{
+		Route: route, Key: []byte(key), Verb: wire.KVVerbRemove, Sync: o.sync(),
+	})
+	return err
+}
+
+// DeleteIf removes a key that has the given version. Otherwise it fails with kv.version_conflict.
+func (k *KVClient) DeleteIf(ctx context.Context, route, key string, version uint64, o *WriteOptions) error {
+	_, err := k.write(ctx, kvDeleteOperation, &wire.KVWriteRequest{
+		Route: route, Key: []byte(key), Verb: wire.KVVerbRemove, Sync: o.sync(), IfVersion: version, HasIfVersion: true,
+	})
+	return err
+}
+
+// write sends one WRITE, and returns the key's new version.
+func (k *KVClient) write(ctx context.Context, op *sdk.Operation, m *wire.KVWriteRequest) (_ uint64, err error) {
+	c := k.client
+	ctx, done := c.begin(ctx, op, m.Route)
+	defer func() {
+		err = in(op.Name, m.Route, err)
+		done(err)
+	}()
+	m.Wait = c.writerWaitMs()
+	value, err := encode(op, m.Route, m)
+	if err != nil {
+		// The codec of PUT names the limit of a value, which that of WRITE knows only as the limit of a record.
+		_, sized := encode(op, m.Route, &wire.KVPutRequest{Route: m.Route, Key: m.Key, Value: m.Value})
+		return 0, cmp.Or(sized, err)
+	}
+	var reply wire.KVWriteReply
+	err = c.resend(ctx, op, len(value), func(s *session) error { return s.write(ctx, op.Type, value, &reply) })
+	return reply.Version, err
+}
