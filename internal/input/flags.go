@@ -100,3 +100,8 @@ func numberFlag(standard kong.Mapper) kong.MapperFunc {
 		return standard.Decode(ctx, target)
 	}
 }
+
+// NumberFlag reads a whole number as Flags does, for a flag that also takes other forms.
+func NumberFlag(ctx *kong.DecodeContext, target reflect.Value) error {
+	return numberFlag(kong.NewRegistry().RegisterDefaults().ForType(target.Type()))(ctx, target)
+}

@@ -28,8 +28,8 @@ type acquireCmd struct {
 // Help is the long help text.
 func (*acquireCmd) Help() string {
 	return `The lease is renewed while the command runs, and released when it exits. The command's environment has FITZ_ROUTE, FITZ_FENCING_TOKEN,
-FITZ_BROKER_LIFETIME and FITZ_OWNER_ID. Compare fencing tokens only within one broker lifetime. INT, TERM, HUP, QUIT,
-USR1 and USR2 are forwarded to the command's process group.
+FITZ_BROKER_LIFETIME and FITZ_OWNER_ID. Compare fencing tokens only within one broker lifetime. "fitz commit --fence" uses these
+variables to write only while the lease is held. INT, TERM, HUP, QUIT, USR1 and USR2 are forwarded to the command's process group.
 
 If the lease cannot be renewed, the group gets SIGTERM at --kill-after before the local deadline, and SIGKILL at the deadline.
 If the connection drops, the broker may free the lease at once, so SIGTERM follows immediately. In both cases the exit status is 75.

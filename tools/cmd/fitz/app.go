@@ -109,12 +109,13 @@ type grammar struct {
 		} `cmd:"" help:"Manage dead letters: messages that were rejected, expired or failed too often."`
 	} `cmd:"" help:"Send and consume queue messages."`
 	Stream struct {
-		Append appendCmd     `cmd:"" help:"Append a record, or one for each line."`
-		Read   readCmd       `cmd:"" help:"Print the records that match a selector."`
-		Last   lastCmd       `cmd:"" help:"Print the latest record of a stream."`
-		Info   infoCmd       `cmd:"" help:"Print the offsets of a stream."`
-		Ls     streamLsCmd   `cmd:"" help:"List streams with their offsets and sizes."`
-		Drop   streamDropCmd `cmd:"" help:"Remove the oldest records of streams."`
+		Append appendCmd       `cmd:"" help:"Append a record, or one for each line."`
+		Read   readCmd         `cmd:"" help:"Print the records that match a selector."`
+		Last   lastCmd         `cmd:"" help:"Print the latest record of a stream."`
+		Info   infoCmd         `cmd:"" help:"Print the offsets of a stream."`
+		Ls     streamLsCmd     `cmd:"" help:"List streams with their offsets and sizes."`
+		Drop   streamDropCmd   `cmd:"" help:"Remove the oldest records of streams."`
+		Delete streamDeleteCmd `cmd:"" help:"Remove a stream with all its records."`
 	} `cmd:"" help:"Append to streams and read them."`
 	Schedule struct {
 		Create createCmd        `cmd:"" help:"Create or replace a schedule."`
@@ -123,7 +124,8 @@ type grammar struct {
 		Next   nextCmd          `cmd:"" help:"Explain a cron expression and print its next times, without a broker."`
 		Watch  scheduleWatchCmd `cmd:"" help:"Print occurrences, or run a command for each."`
 	} `cmd:"" help:"Manage cron schedules and receive their occurrences."`
-	Token struct {
+	Commit commitCmd `cmd:"" help:"Change keys, streams and queues, all or nothing."`
+	Token  struct {
 		Mint    mintCmd    `cmd:"" help:"Create a JWT for development."`
 		Inspect inspectCmd `cmd:"" help:"Show a JWT's claims, and optionally verify it."`
 	} `cmd:"" help:"Create and inspect JWTs."`
@@ -147,6 +149,7 @@ type app struct {
 	yielded bool // standard output belongs to a command that is run, or to a backup
 
 	security security
+	more     []fitz.Option // of this command's client
 }
 
 // failure is an error with an exit code of its own. A silent one has been reported already.
@@ -329,7 +332,7 @@ type task func(context.Context, *fitz.Client) error
 // connected returns a function that runs a task with a client of its own.
 func (a *app) connected(t task) func(context.Context) error {
 	return func(ctx context.Context) error {
-		client, err := a.connect(ctx)
+		client, err := a.connect(ctx, a.more...)
 		if err != nil {
 			return err
 		}

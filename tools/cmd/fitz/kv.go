@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
@@ -62,7 +63,7 @@ type kvGetCmd struct {
 // Help is the long help text.
 func (*kvGetCmd) Help() string {
 	return `The value is printed unchanged, followed by a newline unless --raw is given. Control characters are escaped only on a terminal.
-The exit code is 1 if the key does not exist.`
+The exit code is 1 if the key does not exist. --json adds the key's version, and expires_at if it has a TTL.`
 }
 
 // Run prints one value.
@@ -72,51 +73,69 @@ func (c *kvGetCmd) Run(a *app) error {
 		return err
 	}
 	return a.read(func(ctx context.Context, client *fitz.Client) error {
-		value, found, err := client.KV().Get(ctx, c.Args.Route, key)
+		entry, found, err := client.KV().GetEntry(ctx, c.Args.Route, key)
 		if err != nil || !found {
 			return cmp.Or(err, c.Args.absent())
 		}
-		return a.printer(c.Output).show(keyObject(c.Args.Route, key), "value", "", value)
+		object := keyObject(c.Args.Route, key)
+		object["version"] = entry.Version
+		if !entry.ExpiresAt.IsZero() {
+			object["expires_at"] = entry.ExpiresAt.UTC().Format(milliTime)
+		}
+		return a.printer(c.Output).show(object, "value", "", entry.Value)
 	})
 }
 
-type kvPutCmd struct {
+// pairArgs name a key and its value.
+type pairArgs struct {
 	Args     keyArgs  `embed:""`
 	Value    bytesArg `arg:"" help:"The value, or - for standard input."`
 	Encoding encoding `embed:""`
 }
 
+// pair checks the arguments and returns the key and the value.
+func (p *pairArgs) pair(a *app) (key string, value []byte, err error) {
+	if key, err = p.Args.key(p.Encoding); err == nil {
+		value, err = a.body("value", p.Value, p.Encoding, valueMax(p.Args.Route, key))
+	}
+	return key, value, err
+}
+
+type kvPutCmd struct {
+	Pair      pairArgs      `embed:""`
+	TTL       time.Duration `name:"ttl" placeholder:"DURATION" help:"Remove the key after this time. Without it, or with 0, the key is permanent."`
+	IfVersion *uint64       `name:"if-version" placeholder:"N" help:"Fail unless the key has this version, or with 0 unless it is absent."`
+}
+
 // Help is the long help text.
 func (*kvPutCmd) Help() string {
-	return "The exit code is 0 when the value is on the broker's disk."
+	return "The exit code is 0 when the value is on the broker's disk, and 1 if the key has another version. --json prints the new version."
 }
 
 // Run sets one value.
-func (c *kvPutCmd) Run(a *app) error { return c.write(a, (*fitz.KVTransaction).Put) }
-
-func (c *kvPutCmd) write(a *app, set func(*fitz.KVTransaction, context.Context, string, []byte) error) error {
-	key, err := c.Args.key(c.Encoding)
+func (c *kvPutCmd) Run(a *app) error {
+	if longest := bounds.KVTTLMsMax * time.Millisecond; c.TTL < 0 || c.TTL > longest {
+		return usage("--ttl must be 0 to %v, not %v", longest, c.TTL)
+	}
+	key, value, err := c.Pair.pair(a)
 	if err != nil {
 		return err
 	}
-	value, err := a.body("value", c.Value, c.Encoding, valueMax(c.Args.Route, key))
-	if err != nil {
-		return err
-	}
-	return c.Args.update(a, key, func(ctx context.Context, tx *fitz.KVTransaction) error { return set(tx, ctx, key, value) })
-}
-
-// update changes one key.
-func (k *keyArgs) update(a *app, key string, f func(context.Context, *fitz.KVTransaction) error) error {
+	route := c.Pair.Args.Route
 	return a.change(func(ctx context.Context, client *fitz.Client) error {
-		if err := client.KV().Update(ctx, k.Route, nil, func(tx *fitz.KVTransaction) error { return f(ctx, tx) }); err != nil {
+		version, err := client.KV().Set(ctx, route, key, value, &fitz.SetOptions{TTL: c.TTL, IfVersion: c.IfVersion})
+		if err != nil {
 			return err
 		}
-		return a.done(keyObject(k.Route, key))
+		object := keyObject(route, key)
+		object["version"] = version
+		return a.done(object)
 	})
 }
 
-type kvInsertCmd kvPutCmd
+type kvInsertCmd struct {
+	Pair pairArgs `embed:""`
+}
 
 // Help is the long help text.
 func (*kvInsertCmd) Help() string {
@@ -124,15 +143,30 @@ func (*kvInsertCmd) Help() string {
 }
 
 // Run sets the value of a new key.
-func (c *kvInsertCmd) Run(a *app) error { return (*kvPutCmd)(c).write(a, (*fitz.KVTransaction).Insert) }
+func (c *kvInsertCmd) Run(a *app) error {
+	key, value, err := c.Pair.pair(a)
+	if err != nil {
+		return err
+	}
+	route := c.Pair.Args.Route
+	return a.change(func(ctx context.Context, client *fitz.Client) error {
+		if err := client.KV().Insert(ctx, route, key, value, nil); err != nil {
+			return err
+		}
+		return a.done(keyObject(route, key))
+	})
+}
 
 type kvDelCmd struct {
-	Args     keyArgs  `embed:""`
-	Encoding encoding `embed:""`
+	Args      keyArgs  `embed:""`
+	Encoding  encoding `embed:""`
+	IfVersion *uint64  `name:"if-version" placeholder:"N" help:"Fail unless the key has this version."`
 }
 
 // Help is the long help text.
-func (*kvDelCmd) Help() string { return "The exit code is 1 if the key does not exist." }
+func (*kvDelCmd) Help() string {
+	return "The exit code is 1 if the key does not exist, or has another version."
+}
 
 // Run removes one key.
 func (c *kvDelCmd) Run(a *app) error {
@@ -140,7 +174,23 @@ func (c *kvDelCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	return c.Args.update(a, key, func(ctx context.Context, tx *fitz.KVTransaction) error {
+	if c.IfVersion != nil && *c.IfVersion == 0 {
+		return usage("--if-version: a key that exists has a version above 0")
+	}
+	return a.change(func(ctx context.Context, client *fitz.Client) error {
+		if err := c.remove(ctx, client.KV(), key); err != nil {
+			return err
+		}
+		return a.done(keyObject(c.Args.Route, key))
+	})
+}
+
+func (c *kvDelCmd) remove(ctx context.Context, kv *fitz.KVClient, key string) error {
+	if c.IfVersion != nil {
+		return kv.DeleteIf(ctx, c.Args.Route, key, *c.IfVersion, nil)
+	}
+	// A single delete would not tell whether the key existed.
+	return kv.Update(ctx, c.Args.Route, nil, func(tx *fitz.KVTransaction) error {
 		if _, found, err := tx.Get(ctx, key); err != nil || !found {
 			return cmp.Or(err, c.Args.absent())
 		}

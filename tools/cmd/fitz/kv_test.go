@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
@@ -34,7 +35,6 @@ func TestKeys(t *testing.T) {
 		step{line: "kv get kv://r/a/k \xff --raw", out: everyByte},
 		step{line: "kv put kv://r/a/k /w== - --base64", input: "AP8K\nIA==\n"},
 		step{line: "kv get kv://r/a/k FF --hex", out: "00ff0a20\n"},
-		step{line: "kv get kv://r/a/k \xff --json", out: `{"key_base64":"/w==","route":"kv://r/a/k","value_base64":"AP8KIA=="}` + "\n"},
 		step{line: "kv ls kv://r/a/k", out: "-b -1\na 1\nab \"\"\n" + `"\xff" "\x00\xff\n "` + "\n"},
 		step{line: "kv ls kv://r/a/k --prefix 61 --reverse --limit 1 --hex", out: "6162 \"\"\n"},
 		step{line: "kv ls kv://r/a/none"},
@@ -49,6 +49,38 @@ func TestKeys(t *testing.T) {
 		step{line: "kv get kv://r/a/k 00 --hex --base64", code: exitUsage, message: "can't be used together"},
 		step{line: "kv watch kv://r/** --prefix a", code: exitUsage, message: "without wildcards"},
 	)
+}
+
+func TestVersionsAndTTLs(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	var put, got struct {
+		Version   uint64
+		ExpiresAt time.Time `json:"expires_at"`
+	}
+	began := time.Now().Truncate(time.Millisecond)
+	s.object("kv put kv://r/a/k a 1 --ttl 1h --if-version 0", &put)
+	s.object("kv get kv://r/a/k a", &got)
+	if stored := got.ExpiresAt.Add(-time.Hour); got.Version != put.Version || stored.Before(began) || stored.After(time.Now()) {
+		t.Errorf("put %+v, got %+v", put, got)
+	}
+	first := fmt.Sprint(" --if-version ", put.Version)
+	s.object("kv put kv://r/a/k a 2"+first, &put)
+	s.steps(
+		step{line: "kv put kv://r/a/k a 3" + first, code: exitFailure, message: "kv.version_conflict"},
+		step{line: "kv put kv://r/a/k a 3 --if-version 0", code: exitFailure, message: "kv.version_conflict"},
+		step{line: "kv put kv://r/a/k a 3 --ttl=-1s", code: exitUsage, message: "--ttl"},
+		step{line: "kv del kv://r/a/k a" + first, code: exitFailure, message: "kv.version_conflict"},
+		step{line: "kv del kv://r/a/k a --if-version 0", code: exitUsage, message: "above 0"},
+		step{line: "kv get kv://r/a/k a --json", out: fmt.Sprintf(`{"key":"a","route":"kv://r/a/k","value":"2","version":%d}`+"\n", put.Version)},
+		step{line: fmt.Sprint("kv del kv://r/a/k a --if-version ", put.Version)},
+		step{line: "kv ls kv://r/a/k"},
+	)
+	s.object("kv put kv://r/a/k \xff \xfe", &put)
+	s.steps(step{
+		line: "kv get kv://r/a/k \xff --json",
+		out:  fmt.Sprintf(`{"key_base64":"/w==","route":"kv://r/a/k","value_base64":"/g==","version":%d}`+"\n", put.Version),
+	})
 }
 
 func TestApply(t *testing.T) {

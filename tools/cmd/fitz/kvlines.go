@@ -132,9 +132,6 @@ func (c *kvApplyCmd) Run(a *app) error {
 }
 
 func (c *kvApplyCmd) parse(number int, text string) (o operation, err error) {
-	if strings.HasPrefix(strings.TrimLeft(text, blanks), "#") {
-		return o, nil
-	}
 	words, err := splitWords(text)
 	if err != nil || len(words) == 0 {
 		return o, err
@@ -164,8 +161,11 @@ const blanks = " \t"
 
 var errQuotes = errors.New("a quoted word is unterminated, has an invalid escape or invalid UTF-8, or is not followed by a space")
 
-// splitWords is the reverse of encoding.word for a line.
+// splitWords is the reverse of encoding.word for a line. A comment has no words.
 func splitWords(text string) (words []string, err error) {
+	if strings.HasPrefix(strings.TrimLeft(text, blanks), "#") {
+		return nil, nil
+	}
 	for {
 		if text = strings.TrimLeft(text, blanks); text == "" {
 			return words, nil
@@ -191,8 +191,8 @@ type kvExportCmd struct {
 
 // Help is the long help text.
 func (*kvExportCmd) Help() string {
-	return `The output is the same as for "fitz kv ls --json": a lossless snapshot of all keys and values. It must be read within kv_tx_age_ms,
-and is complete only if the exit code is 0.`
+	return `The output is the same as for "fitz kv ls --json": a snapshot of all keys and values, without versions or TTLs. It must be
+read within kv_tx_age_ms, and is complete only if the exit code is 0.`
 }
 
 // Run prints all pairs.

@@ -3,7 +3,9 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,6 +23,7 @@ import (
 // use is one use of a command.
 type use struct {
 	command, args string
+	input         string
 	changes       wire.MessageType // the request whose lost reply leaves the outcome unknown
 	waits         bool             // for others; its objects are tested with its domain
 }
@@ -35,8 +38,8 @@ var uses = []use{
 	{command: "notice sub", args: "notice://a", waits: true},
 	{command: "rpc call", args: "rpc://demo/a b", changes: wire.TypeRPCCall},
 	{command: "rpc serve", args: "rpc://a -- cat", waits: true},
-	{command: "kv insert", args: "kv://r/a/k a b", changes: wire.TypeKVCommit},
-	{command: "kv put", args: "kv://r/a/k c d", changes: wire.TypeKVCommit},
+	{command: "kv insert", args: "kv://r/a/k a b", changes: wire.TypeKVWrite},
+	{command: "kv put", args: "kv://r/a/k c d", changes: wire.TypeKVWrite},
 	{command: "kv get", args: "kv://r/a/k a"},
 	{command: "kv ls", args: "kv://r/a/k"},
 	{command: "kv export", args: "kv://r/a/k"},
@@ -56,12 +59,14 @@ var uses = []use{
 	{command: "queue dead drop", args: "queue://r/a/dead @"},
 	{command: "queue cancel", args: "queue://r/a/dead 1", changes: wire.TypeQueueRemove},
 	{command: "queue purge", args: "queue://r/a/dead @ --yes"},
-	{command: "stream append", args: "stream://r/a/k b", changes: wire.TypeStreamCommit},
+	{command: "stream append", args: "stream://r/a/k b", changes: wire.TypeStreamAppendBatch},
 	{command: "stream read", args: "stream://r/a/k"},
 	{command: "stream last", args: "stream://r/a/k"},
 	{command: "stream info", args: "stream://r/a/k"},
 	{command: "stream ls", args: "stream://** @"},
 	{command: "stream drop", args: "stream://** @ --before 1"},
+	{command: "stream delete", args: "stream://r/a/k --yes", changes: wire.TypeStreamDelete},
+	{command: "commit", args: "-", input: "kv put kv://r/a/k e f", changes: wire.TypeCommitApply},
 	{command: "schedule create", args: "schedule://r/a/k/o *~*~*~*~*", changes: wire.TypeScheduleDefine},
 	{command: "schedule ls", args: "schedule://**"},
 	{command: "schedule cancel", args: "schedule://r/a/k/o", changes: wire.TypeScheduleCancel},
@@ -86,7 +91,7 @@ func commands(t *testing.T) map[string]*kong.Node {
 	all := map[string]*kong.Node{}
 	for _, n := range parser.Model.Leaves(false) {
 		domain, _, _ := strings.Cut(n.Path(), " ")
-		if route.ByScheme[domain] != nil || domain == "status" || domain == "backup" {
+		if route.ByScheme[domain] != nil || domain == "commit" || domain == "status" || domain == "backup" {
 			all[n.Path()] = n
 		}
 	}
@@ -131,7 +136,7 @@ func TestSameFlags(t *testing.T) {
 // objects runs a command with --json, and returns its exit code and its objects.
 func (s *site) objects(u use) (code int, objects []json.RawMessage) {
 	s.t.Helper()
-	code, out, errs := s.run("--json "+u.line(), "")
+	code, out, errs := s.run("--json "+u.line(), u.input)
 	if code != exitOK && strings.Count("\n"+errs, "\nfitz: ") != 1 {
 		s.t.Errorf("%s: people are told %q", u.line(), errs)
 	}
@@ -248,6 +253,14 @@ func TestStoredBodyIsNamed(t *testing.T) {
 	)
 }
 
+// writeProgram lets a child process write the file. If this process had it open during another test's fork, running it
+// could fail with ETXTBSY.
+func writeProgram(path string, content []byte) error {
+	write := exec.Command("sh", "-c", `cat > "$0" && chmod +x "$0"`, path)
+	write.Stdin = bytes.NewReader(content)
+	return write.Run()
+}
+
 // What the guides show from the shell happens in a shell.
 func TestGuides(t *testing.T) {
 	t.Parallel()
@@ -256,10 +269,11 @@ func TestGuides(t *testing.T) {
 	if err == nil {
 		err = os.Mkdir(filepath.Join(dir, "bin"), 0o700)
 	}
-	if err != nil || os.Symlink(self, filepath.Join(dir, "bin", "fitz")) != nil {
+	wrapper := fmt.Appendf(nil, "#!/bin/sh\n%s=1 exec '%s' \"$@\"\n", mainEnv, self) // also as the command of another fitz
+	if err != nil || writeProgram(filepath.Join(dir, "bin", "fitz"), wrapper) != nil {
 		t.Fatal("no bin/fitz", err)
 	}
-	for _, guide := range []string{"kv", "queues", "streams", "schedules"} {
+	for _, guide := range []string{"kv", "queues", "streams", "schedules", "commits"} {
 		text, err := os.ReadFile("../../../docs/guides/" + guide + ".md")
 		_, block, found := strings.Cut(string(text), "## From the shell\n\n```console\n")
 		if err != nil || !found {

@@ -5,6 +5,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -80,6 +81,14 @@ func (s *site) ok(line, input string) string {
 		s.t.Fatalf("%.80q: exit code %d: %s", line, code, errs)
 	}
 	return out
+}
+
+// object runs a command that succeeds with --json, and decodes its only object.
+func (s *site) object(line string, into any) {
+	s.t.Helper()
+	if err := json.Unmarshal([]byte(s.ok(line+" --json", "")), into); err != nil {
+		s.t.Fatalf("%.80q: %v", line, err)
+	}
 }
 
 // step is a command with its input, and what it does.

@@ -152,7 +152,8 @@ func (w *appender) holds(ctx context.Context, entries []fitz.StreamEntry, end ui
 		return false, nil
 	}
 	same, offset := true, w.next
-	err := upTo(uint(len(entries)), w.streams.Read(w.Route, &fitz.ReadOptions{From: w.next}).All(ctx), func(r fitz.StreamRecord) error {
+	reader := w.streams.Read(w.Route, &fitz.ReadOptions{From: w.next, FailOnRemoved: true})
+	err := upTo(uint(len(entries)), reader.All(ctx), func(r fitz.StreamRecord) error {
 		if r.Offset == offset {
 			same = same && bytes.Equal(r.Body, entries[offset-w.next].Body)
 			offset++
@@ -162,48 +163,21 @@ func (w *appender) holds(ctx context.Context, entries []fitz.StreamEntry, end ui
 	switch {
 	case errors.Is(err, fitz.ErrStreamUnauthorized) && end == behind:
 		return true, nil
-	case err == nil && offset != behind:
+	case err == nil && offset != behind, errors.Is(err, fitz.ErrStreamRecordsRemoved):
 		err = errors.New("records were removed before it was known whether they are these lines")
 	}
 	return same, err
 }
 
-type readCmd struct {
-	Selector string   `arg:"" help:"stream://realm/area/resource, where * matches one segment and ** the rest."`
-	From     uint64   `placeholder:"N" help:"Begin at this position: an offset for one stream, or else a position that --json printed for the same selector."`
-	Limit    uint     `placeholder:"N" help:"At most N records (default 0: no limit)."`
-	Types    []string `name:"type" sep:"none" placeholder:"T" help:"Only records of this type; may be given several times."`
-	Follow   bool     `help:"Wait for further records. None is missed or repeated, even across broker restarts."`
-	Output   output   `embed:""`
-}
-
-// Help is the long help text.
-func (*readCmd) Help() string {
-	return `Each body is printed unchanged, followed by a newline. Control characters are escaped only on a terminal. --json adds the route, offset,
-time, metadata and the position from which to resume after the record.`
-}
-
-// Run prints records.
-func (c *readCmd) Run(a *app) error {
-	if err := checkSelector(&route.Stream, c.Selector); err != nil {
-		return err
-	}
-	p, options := a.printer(c.Output), &fitz.ReadOptions{From: c.From, Types: c.Types}
-	if !c.Follow {
-		return a.read(func(ctx context.Context, client *fitz.Client) error {
-			return upTo(c.Limit, client.Stream().Read(c.Selector, options).All(ctx), p.record)
-		})
-	}
-	return a.follow(c.Limit, func(ctx context.Context, client *fitz.Client) error {
-		return upTo(c.Limit, client.Stream().Follow(c.Selector, options).All(ctx), p.record)
-	})
-}
-
 // milliTime is RFC 3339 as the broker writes it.
 const milliTime = "2006-01-02T15:04:05.000Z07:00"
 
-func (p *printer) record(r fitz.StreamRecord) error {
+// record prints a record. dataID is the identity that its position belongs to, or 0 if that is not known.
+func (p *printer) record(r fitz.StreamRecord, dataID uint64) error {
 	object := map[string]any{"route": r.Route, "offset": r.Offset, "position": r.Position, "created_at": r.CreatedAt.Format(milliTime)}
+	if dataID != 0 {
+		object["data_id"] = dataID
+	}
 	if len(r.Metadata) > 0 {
 		withBytes(object, "metadata", r.Metadata)
 	}
@@ -232,7 +206,7 @@ func (c *lastCmd) Run(a *app) error {
 		if err != nil || !found {
 			return cmp.Or(err, noRecord(c.Route))
 		}
-		return a.printer(c.Output).record(record)
+		return a.printer(c.Output).record(record, 0)
 	})
 }
 
@@ -317,5 +291,37 @@ func (c *streamDropCmd) Run(a *app) error {
 			return err
 		}
 		return a.showRemoval(c.Confirm.Yes, changed.Count, "record", c.Selector)
+	})
+}
+
+type streamDeleteCmd struct {
+	Route   string       `arg:"" help:"stream://realm/area/resource"`
+	Confirm confirmation `embed:""`
+}
+
+// Help is the long help text.
+func (*streamDeleteCmd) Help() string {
+	return "It needs a grant that ends in #*. An unknown stream counts as deleted. A stream that is created again continues at its old offset."
+}
+
+// Run deletes one stream.
+func (c *streamDeleteCmd) Run(a *app) error {
+	if err := checkRoute(&route.Stream, c.Route); err != nil {
+		return err
+	}
+	if !c.Confirm.Yes {
+		return a.read(func(ctx context.Context, client *fitz.Client) error {
+			info, err := client.Stream().Info(ctx, c.Route)
+			if err != nil {
+				return err
+			}
+			return a.showRemoval(false, info.Next-info.First, "record", c.Route)
+		})
+	}
+	return a.change(func(ctx context.Context, client *fitz.Client) error {
+		if err := client.Stream().Delete(ctx, c.Route, nil); err != nil {
+			return err
+		}
+		return a.printEither(map[string]any{"route": c.Route, "removed": true}, "deleted "+display.Text(c.Route))
 	})
 }

@@ -99,7 +99,7 @@ func TestLinesAfterALostCommit(t *testing.T) {
 			writer := s.start("stream append stream://r/a/k --lines --json" + c.flags)
 			writer.write("1\n")
 			writer.line(`{"count":1,"offset":0`)
-			s.proxy.set(trap{typ: wire.TypeStreamCommit, delivered: c.delivered, then: func() {
+			s.proxy.set(trap{typ: wire.TypeStreamAppendBatch, delivered: c.delivered, then: func() {
 				if c.rival {
 					s.steps(step{line: "stream append stream://r/a/k rival"})
 				}
@@ -121,7 +121,7 @@ func TestLinesWithoutThePermissionToRead(t *testing.T) {
 	writer := s.start("stream append stream://r/a/k --lines --json")
 	writer.write("1\n")
 	writer.line(`{"count":1,"offset":0`)
-	s.proxy.set(trap{typ: wire.TypeStreamCommit, delivered: true})
+	s.proxy.set(trap{typ: wire.TypeStreamAppendBatch, delivered: true})
 	writer.write("2\n")
 	writer.line(`{"count":1,"offset":1`)
 	writer.end(exitOK)

@@ -1,0 +1,191 @@
+package main
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/route"
+)
+
+type commitCmd struct {
+	File           string   `arg:"" optional:"" default:"-" type:"file" completes:"files" help:"File with the parts, or - for standard input."`
+	Fence          *string  `placeholder:"LEASE_ROUTE" help:"Commit only while this lease is held with the given fencing token."`
+	FencingToken   *uint64  `name:"fencing-token" placeholder:"N" help:"The fencing token of the lease (default FITZ_FENCING_TOKEN)."`
+	BrokerLifetime *string  `name:"broker-lifetime" placeholder:"HEX" help:"The broker lifetime in which it was granted (default FITZ_BROKER_LIFETIME)."`
+	Encoding       encoding `embed:""`
+}
+
+// Help is the long help text.
+func (*commitCmd) Help() string {
+	return `Each line is one of these, or is empty, or begins with #:
+
+	kv put ROUTE KEY VALUE
+	kv insert ROUTE KEY VALUE     fails if the key exists
+	kv del ROUTE KEY              also succeeds when it is absent
+	kv check ROUTE KEY VERSION    fails unless the key has this version, or with 0 is absent
+	queue send ROUTE BODY
+	stream append ROUTE BODY
+
+Words are quoted as for "fitz kv apply". A commit holds ` + strconv.Itoa(bounds.CommitPartsMax) + ` parts and 64 KiB, and names each key once. After a failure
+nothing is changed, unless the exit code is 75. --json prints each part's result: a version, a message ID or an offset.
+
+"fitz lease acquire" sets the variables for --fence. The exit code is 1 if the lease is not held with that fencing token.`
+}
+
+// Run applies the parts.
+func (c *commitCmd) Run(a *app) error {
+	var commit fitz.Commit
+	if err := c.fence(a, &commit); err != nil {
+		return err
+	}
+	source, err := a.input(c.File)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = source.Close() }() // it was only read
+	return a.change(func(ctx context.Context, client *fitz.Client) error {
+		lines, err := c.readParts(ctx, source, &commit)
+		if err != nil {
+			return err
+		}
+		results, err := client.Commit(ctx, &commit)
+		if e := (*fitz.Error)(nil); errors.As(err, &e) {
+			if part, ok := e.Part(); ok {
+				return fmt.Errorf("line %d: %w", lines[part], err)
+			}
+		}
+		if err != nil {
+			return err
+		}
+		return a.done(map[string]any{"count": len(results), "results": results})
+	})
+}
+
+// fence adds the fence that the flags and the environment describe, if there is one.
+func (c *commitCmd) fence(a *app, commit *fitz.Commit) error {
+	if c.Fence == nil {
+		if c.FencingToken != nil || c.BrokerLifetime != nil {
+			return usage("--fencing-token and --broker-lifetime need --fence")
+		}
+		return nil
+	}
+	if err := checkRoute(&route.Lease, *c.Fence); err != nil {
+		return usage("--fence: %w", err)
+	}
+	token, err := c.fencingToken(a)
+	if err != nil {
+		return err
+	}
+	lifetime := a.variable("FITZ_BROKER_LIFETIME")
+	if c.BrokerLifetime != nil {
+		lifetime = *c.BrokerLifetime
+	}
+	const lifetimeBytes = 16
+	if id, err := hex.DecodeString(lifetime); err != nil || len(id) != lifetimeBytes {
+		return usage("--fence needs %d hexadecimal digits in --broker-lifetime or FITZ_BROKER_LIFETIME, not %.64q", 2*lifetimeBytes, lifetime)
+	}
+	commit.FenceToken(*c.Fence, token, lifetime)
+	return nil
+}
+
+func (c *commitCmd) fencingToken(a *app) (uint64, error) {
+	if c.FencingToken != nil {
+		return *c.FencingToken, nil
+	}
+	// Inside two leases, the variables are those of the inner one.
+	if held := a.variable("FITZ_ROUTE"); held != *c.Fence && checkRoute(&route.Lease, held) == nil {
+		return 0, usage("FITZ_FENCING_TOKEN belongs to %s: give --fencing-token for %s", held, *c.Fence)
+	}
+	text := a.variable("FITZ_FENCING_TOKEN")
+	token, err := strconv.ParseUint(text, 10, 64)
+	if err != nil {
+		return 0, usage("--fence needs a number in --fencing-token or FITZ_FENCING_TOKEN, not %.64q", text)
+	}
+	return token, nil
+}
+
+// part is one line of the input. That of an empty line adds nothing.
+type part struct {
+	line  int
+	addTo func(*fitz.Commit)
+}
+
+// readParts adds the parts of the input to a commit, and returns their line numbers.
+func (c *commitCmd) readParts(ctx context.Context, source io.Reader, commit *fitz.Commit) (lines []int, err error) {
+	err = readLines(ctx, source, documentLines, c.parse, func(parts []part) error {
+		for _, p := range parts {
+			if p.addTo == nil {
+				continue
+			}
+			if len(lines) == bounds.CommitPartsMax {
+				return usage("line %d: a commit holds at most %d parts", p.line, bounds.CommitPartsMax)
+			}
+			p.addTo(commit)
+			lines = append(lines, p.line)
+		}
+		return nil
+	})
+	return lines, err
+}
+
+// partOperands are the words after the name of each kind of part.
+var partOperands = map[string][]string{
+	"kv put": {"route", "key", "value"}, "kv insert": {"route", "key", "value"}, "kv del": {"route", "key"},
+	"kv check": {"route", "key", "version"}, "queue send": {"route", "body"}, "stream append": {"route", "body"},
+}
+
+func (c *commitCmd) parse(number int, text string) (p part, err error) {
+	words, err := splitWords(text)
+	if err != nil || len(words) == 0 {
+		return p, err
+	}
+	name := strings.ToLower(strings.Join(words[:min(len(words), 2)], " "))
+	wanted, known := partOperands[name]
+	if !known {
+		return p, fmt.Errorf("%.40q is not one of kv put, kv insert, kv del, kv check, queue send and stream append", name)
+	}
+	if len(words) != 2+len(wanted) {
+		return p, fmt.Errorf("%s takes %s; a word with spaces needs double quotes", name, strings.Join(wanted, ", "))
+	}
+	var key string
+	var data []byte
+	var version uint64
+	for i, what := range wanted {
+		switch word := words[2+i]; what {
+		case "key":
+			key, err = c.Encoding.key(what, word)
+		case "value", "body":
+			data, err = c.Encoding.decode(what, word, bounds.RecordValueMax)
+		case "version":
+			if version, err = strconv.ParseUint(word, 10, 64); err != nil {
+				err = fmt.Errorf("version: %.40q is not a number", word)
+			}
+		}
+		if err != nil {
+			return p, err
+		}
+	}
+	return part{number, func(commit *fitz.Commit) {
+		switch route := words[2]; name {
+		case "kv put":
+			commit.Put(route, key, data, nil)
+		case "kv insert":
+			commit.Insert(route, key, data, nil)
+		case "kv del":
+			commit.Delete(route, key, nil)
+		case "kv check":
+			commit.Check(route, key, version)
+		case "queue send":
+			commit.Send(route, fitz.QueueEntry{Body: data})
+		case "stream append":
+			commit.Append(route, fitz.StreamEntry{Body: data}, nil)
+		}
+	}}, nil
+}

@@ -1,0 +1,136 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"reflect"
+	"strings"
+	"time"
+
+	"github.com/alecthomas/kong"
+
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/route"
+	"github.com/fitzwire/fitz/internal/input"
+)
+
+type readCmd struct {
+	Selector      string   `arg:"" help:"stream://realm/area/resource, where * matches one segment and ** the rest."`
+	From          startArg `xor:"start" placeholder:"N|end" help:"Begin at this position: an offset for one stream, or else a position that --json printed for the same selector. With end, begin after the last record."`
+	Since         *string  `xor:"start" placeholder:"TIME" help:"Begin at a time such as 2026-01-02T15:04:05Z, or a duration such as 10m before the present."`
+	DataID        uint64   `name:"data-id" placeholder:"N" help:"The data_id that --json printed with the position. Fail if the broker's data was restored or replaced since."`
+	FailOnRemoved bool     `name:"fail-on-removed" help:"Fail at records that were removed before they were read, instead of skipping them."`
+	Limit         uint     `placeholder:"N" help:"At most N records (default 0: no limit)."`
+	Types         []string `name:"type" sep:"none" placeholder:"T" help:"Only records of this type; may be given several times."`
+	Follow        bool     `help:"Wait for further records. None is missed or repeated, even across broker restarts."`
+	Output        output   `embed:""`
+}
+
+// Help is the long help text.
+func (*readCmd) Help() string {
+	return `Each body is printed unchanged, followed by a newline. Control characters are escaped only on a terminal. --json adds the route, offset,
+time, metadata, and the position and data_id from which to resume after the record.
+
+Records that retention or a delete has removed are skipped, with a line on standard error. The exit code is 1 if the broker's data is
+restored or replaced, because positions then mean other records.`
+}
+
+// startArg is a position, or the word "end".
+type startArg struct {
+	position uint64
+	end      bool
+}
+
+// Decode is part of kong.MapperValue.
+func (s *startArg) Decode(ctx *kong.DecodeContext) error {
+	s.end = strings.EqualFold(ctx.Scan.Peek().String(), "end")
+	if s.end {
+		ctx.Scan.Pop()
+		return nil
+	}
+	return input.NumberFlag(ctx, reflect.ValueOf(&s.position).Elem())
+}
+
+// options checks the arguments and returns what to read.
+func (c *readCmd) options() (*fitz.ReadOptions, error) {
+	if err := checkSelector(&route.Stream, c.Selector); err != nil {
+		return nil, err
+	}
+	o := &fitz.ReadOptions{From: c.From.position, DataID: c.DataID, Types: c.Types, FailOnRemoved: c.FailOnRemoved}
+	if c.Since == nil {
+		return o, nil
+	}
+	since, err := time.Parse(time.RFC3339, *c.Since)
+	if err != nil {
+		ago, err := input.Duration(*c.Since)
+		if err != nil || ago < 0 {
+			return nil, usage("--since: %q is neither a time such as 2026-01-02T15:04:05Z nor a duration such as 10m", *c.Since)
+		}
+		since = time.Now().Add(-ago)
+	}
+	o.Since = since
+	return o, nil
+}
+
+// Run prints records.
+func (c *readCmd) Run(a *app) error {
+	options, err := c.options()
+	if err != nil {
+		return err
+	}
+	a.more = []fitz.Option{fitz.WithLogger(slog.New(removalNotes{slog.DiscardHandler, a, c.Selector}))}
+	show := func(ctx context.Context, client *fitz.Client) error { return c.show(ctx, a, client.Stream(), options) }
+	if c.Follow {
+		return a.follow(c.Limit, show)
+	}
+	return a.read(show)
+}
+
+func (c *readCmd) show(ctx context.Context, a *app, streams *fitz.StreamClient, o *fitz.ReadOptions) error {
+	if c.From.end { // located here, so that a script can wait for the line before it appends
+		at, err := streams.Locate(ctx, c.Selector, nil)
+		if err != nil {
+			return err
+		}
+		o.From = at.Position
+		if o.DataID == 0 {
+			o.DataID = at.DataID
+		}
+		a.note("reading %s from position %d", c.Selector, at.Position)
+	}
+	open := streams.Read
+	if c.Follow {
+		open = streams.Follow
+	}
+	reader, p := open(c.Selector, o), a.printer(c.Output)
+	err := upTo(c.Limit, reader.All(ctx), func(r fitz.StreamRecord) error { return p.record(r, reader.DataID()) })
+	if errors.Is(err, fitz.ErrStreamLogReplaced) {
+		return fmt.Errorf("position %d is not valid in the broker's current data, so choose a new start with --from: %w",
+			reader.Position(), err)
+	}
+	return err
+}
+
+// removalNotes is a log handler that tells the user about removed records. Unlike an event hook, it is called before the
+// reader ends.
+type removalNotes struct {
+	slog.Handler
+	app      *app
+	selector string
+}
+
+// Enabled is part of slog.Handler.
+func (removalNotes) Enabled(_ context.Context, level slog.Level) bool { return level == slog.LevelWarn }
+
+// Handle is part of slog.Handler.
+func (n removalNotes) Handle(_ context.Context, r slog.Record) error {
+	for attr := range r.Attrs {
+		if r.Message == fitz.EventStreamRecordsRemoved && attr.Key == "count" {
+			n.app.note("skipped %s of %s that retention or a delete had removed (see --fail-on-removed)",
+				counted(attr.Value.Uint64(), "record"), n.selector)
+		}
+	}
+	return nil
+}
