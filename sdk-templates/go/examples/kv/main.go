@@ -69,19 +69,13 @@ func configure(ctx context.Context, kv *fitz.KVClient) error {
 }
 
 func compareAndSet(ctx context.Context, kv *fitz.KVClient, route, key, from, to string) (bool, error) {
-	differs := errors.New("another value")
-	err := kv.Update(ctx, route, nil, func(tx *fitz.KVTransaction) error {
-		value, found, err := tx.Get(ctx, key)
-		if err != nil {
-			return err
-		}
-		if !found || string(value) != from {
-			return differs // nothing is committed
-		}
-		return tx.Put(ctx, key, []byte(to))
-	})
-	if errors.Is(err, differs) {
-		return false, nil
+	entry, found, err := kv.GetEntry(ctx, route, key)
+	if err != nil || !found || string(entry.Value) != from {
+		return false, err
+	}
+	_, err = kv.Set(ctx, route, key, []byte(to), &fitz.SetOptions{IfVersion: &entry.Version})
+	if errors.Is(err, fitz.ErrKVVersionConflict) {
+		return false, nil // another writer was faster
 	}
 	return err == nil, err
 }

@@ -160,10 +160,6 @@ func (s shop) worker(name string) func(context.Context) error {
 // pack appends the sale of an order to the log of its item, once, however often the order is delivered.
 func (s shop) pack(ctx context.Context, order *fitz.QueueMessage) error {
 	item, id := path.Base(order.Route), strconv.FormatUint(order.ID, 10)
-	earlier := s.client.Stream().Read(sales+item, &fitz.ReadOptions{Types: []string{id}})
-	for _, err := range earlier.All(ctx) {
-		return err // nil: it is sold already
-	}
 	answer, err := s.client.RPC().Call(ctx, prices+item, nil, nil)
 	if err != nil {
 		return err
@@ -183,8 +179,12 @@ func (s shop) pack(ctx context.Context, order *fitz.QueueMessage) error {
 	if err := pause(ctx, s.packing); err != nil { // the work
 		return err
 	}
-	sale := fitz.StreamEntry{Type: id, Metadata: []byte(id), Body: fmt.Append(nil, quantity*price)}
-	_, err = s.client.Stream().Writer(sales+item, earlier.Position(), nil).Append(ctx, sale)
+	var commit fitz.Commit
+	commit.Append(sales+item, fitz.StreamEntry{Metadata: []byte(id), Body: fmt.Append(nil, quantity*price)}, nil)
+	_, err = order.Commit(ctx, &commit)
+	if errors.Is(err, fitz.ErrQueueMessageNotFound) {
+		return nil // another delivery has sold it
+	}
 	return err
 }
 
@@ -209,9 +209,6 @@ func (s shop) project(ctx context.Context) error {
 	for sale, err := range s.client.Stream().Follow(sales+"*", &fitz.ReadOptions{From: position}).All(ctx) {
 		if err != nil {
 			return err
-		}
-		if sale.AreaOffset > position {
-			log.Println(sale.AreaOffset-position, "sales were removed before they were booked")
 		}
 		total, err := s.book(ctx, position, sale)
 		if err != nil {

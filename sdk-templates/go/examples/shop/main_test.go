@@ -141,28 +141,33 @@ func (w *world) audit(got map[string]uint64) {
 // The steps share a broker, because to build it takes longer than they do.
 func TestShop(t *testing.T) {
 	w := newWorld(t)
-	w.killBetweenSaleAndCompletion()
+	w.packTwoDeliveriesOfOneOrder()
 	w.bookAtAnotherPosition()
 	w.killUnderLoad()
 	w.refuse()
 }
 
-func (w *world) killBetweenSaleAndCompletion() {
+func (w *world) packTwoDeliveriesOfOneOrder() {
 	w.send("tea", "2")
+	var deliveries []*fitz.QueueMessage
 	for range 2 {
-		quoting := w.shop
-		end := w.start(func(ctx context.Context) { keep(ctx, quoting.quote) })
 		delivered, err := w.client.Queue().Receive(w.ctx, orders+"tea", nil)
 		if err != nil || len(delivered) != 1 {
 			w.Fatalf("%d orders, %v", len(delivered), err)
 		}
-		for err = fitz.ErrRPCRouteNotRegistered; errors.Is(err, fitz.ErrRPCRouteNotRegistered); {
-			err = w.pack(w.ctx, delivered[0])
-		}
-		check(w.T, err)
-		end()
+		deliveries = append(deliveries, delivered[0])
 		w.crash()
 	}
+	quoting := w.shop
+	end := w.start(func(ctx context.Context) { keep(ctx, quoting.quote) })
+	for _, order := range deliveries {
+		err := fitz.ErrRPCRouteNotRegistered
+		for errors.Is(err, fitz.ErrRPCRouteNotRegistered) || errors.Is(err, fitz.ErrConnLost) {
+			err = w.pack(w.ctx, order)
+		}
+		check(w.T, err)
+	}
+	end()
 	if info, err := w.client.Stream().Info(w.ctx, sales+"tea"); err != nil || info.Next != 1 {
 		w.Fatalf("%d sales of one order, %v", info.Next, err)
 	}

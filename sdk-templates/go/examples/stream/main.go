@@ -24,12 +24,7 @@ func main() {
 
 func run(ctx context.Context, client *fitz.Client) error {
 	for _, item := range []string{"tea", "milk"} {
-		if err := order(ctx, client.KV(), item); err != nil {
-			return err
-		}
-	}
-	for range 2 { // the second time finds nothing to do
-		if err := relay(ctx, client); err != nil {
+		if err := order(ctx, client, item); err != nil {
 			return err
 		}
 	}
@@ -54,46 +49,17 @@ func run(ctx context.Context, client *fitz.Client) error {
 	return nil
 }
 
-// order changes the state and records the event in one transaction. An event's number is its stream offset.
-func order(ctx context.Context, kv *fitz.KVClient, item string) error {
-	return kv.Update(ctx, "kv://acme/shop/state", nil, func(tx *fitz.KVTransaction) error {
-		value, found, err := tx.Get(ctx, "events")
-		var n uint64
-		if found {
-			n, err = strconv.ParseUint(string(value), 10, 64)
-		}
-		if err != nil {
-			return err
-		}
-		// A failed write also fails the later ones, so checking the last is enough.
-		_ = tx.Put(ctx, "order/"+item, []byte("open"))
-		_ = tx.Put(ctx, fmt.Sprintf("outbox/%020d", n), []byte(item))
-		return tx.Put(ctx, "events", strconv.AppendUint(nil, n+1, 10))
-	})
-}
-
-// relay moves the outbox into the stream. It can be rerun after a crash at any point without duplicating events.
-func relay(ctx context.Context, client *fitz.Client) error {
-	const state, events = "kv://acme/shop/state", "stream://acme/shop/events"
-	info, err := client.Stream().Info(ctx, events)
+// order changes the state and records the event, both or neither.
+func order(ctx context.Context, client *fitz.Client, item string) error {
+	var commit fitz.Commit
+	commit.Put("kv://acme/shop/state", "order/"+item, []byte("open"), nil)
+	commit.Append("stream://acme/shop/events", fitz.StreamEntry{Type: "ordered", Body: []byte(item)}, nil)
+	results, err := client.Commit(ctx, &commit)
 	if err != nil {
 		return err
 	}
-	writer := client.Stream().Writer(events, info.Next, nil)
-	unsent := &fitz.ScanOptions{Prefix: "outbox/", Start: fmt.Sprintf("outbox/%020d", info.Next)}
-	for pair, err := range client.KV().Scan(ctx, state, unsent) {
-		if err != nil {
-			return err
-		}
-		offset, err := writer.Append(ctx, fitz.StreamEntry{Type: "ordered", Body: pair.Value})
-		if err != nil {
-			return err
-		}
-		fmt.Printf("relayed %s to offset %d\n", pair.Value, offset)
-	}
-	return client.KV().Update(ctx, state, nil, func(tx *fitz.KVTransaction) error {
-		return tx.DeleteRange(ctx, "outbox/", fmt.Sprintf("outbox/%020d", writer.Offset()))
-	})
+	fmt.Printf("ordered %s at offset %d\n", item, results[1])
+	return nil
 }
 
 // project applies the given number of records to a view. A service would follow forever.
@@ -111,11 +77,10 @@ func project(ctx context.Context, client *fitz.Client, records int) error {
 		if err != nil {
 			return err
 		}
-		err = client.KV().Update(ctx, view, &fitz.WriteOptions{Buffered: true}, func(tx *fitz.KVTransaction) error {
-			_ = tx.Put(ctx, "latest", record.Body)
-			return tx.Put(ctx, "position", strconv.AppendUint(nil, record.Position, 10))
-		})
-		if err != nil {
+		var commit fitz.Commit
+		commit.Put(view, "latest", record.Body, nil)
+		commit.Put(view, "position", strconv.AppendUint(nil, record.Position, 10), nil)
+		if _, err := client.Commit(ctx, &commit); err != nil {
 			return err
 		}
 		fmt.Printf("projected %s, position %d\n", record.Body, record.Position)
