@@ -3262,6 +3262,94 @@
     put: |-
       if now < j.deadline || !fault("sdk.queue-handler-outlives-reservation") { j.lose(errReservationLost) }
 
+- id: sdk.kv-condition-dropped
+  side: sdk
+  breaks: [K-35]
+  what: sends a set without its version condition
+  killed_by: [KV-SDK-VERSIONS]
+  edits:
+  - file: generated/go/fitz/kv_key.go
+    find: |-
+      request.IfVersion, request.HasIfVersion = optional(o.IfVersion)
+    put: |-
+      request.IfVersion, request.HasIfVersion = optional(o.IfVersion)
+      if fault("sdk.kv-condition-dropped") { request.HasIfVersion = false }
+
+- id: sdk.kv-parked-ignored
+  side: sdk
+  breaks: [K-36]
+  what: counts a parked writer for the request window
+  killed_by: [KV-SDK-LINE]
+  edits:
+  - file: generated/go/fitz/session_io.go
+    find: |-
+      return s.parked(value)
+    put: |-
+      if fault("sdk.kv-parked-ignored") { return nil }
+      return s.parked(value)
+
+- id: sdk.commit-empty-sent
+  side: sdk
+  breaks: [X-20]
+  what: sends a commit without parts
+  killed_by: [COMMIT-SDK-INVALID]
+  edits:
+  - file: generated/go/fitz/commit.go
+    find: |-
+      case len(c.parts) == 0:
+    put: |-
+      case len(c.parts) == 0 && !fault("sdk.commit-empty-sent"):
+
+- id: sdk.commit-results-unchecked
+  side: sdk
+  breaks: [X-21]
+  what: accepts a verdict with too few results
+  killed_by: [COMMIT-SDK-OUTCOMES]
+  edits:
+  - file: generated/go/fitz/commit.go
+    find: |-
+      len(v.Committed.Results) != len(r.parts):
+    put: |-
+      len(v.Committed.Results) != len(r.parts) && !fault("sdk.commit-results-unchecked"):
+
+- id: sdk.commit-wrong-part
+  side: sdk
+  breaks: [X-22]
+  what: blames the first part for every rejection
+  killed_by: [COMMIT-SDK-REJECTED]
+  edits:
+  - file: generated/go/fitz/commit.go
+    find: |-
+      v := &r.Verdict.Rejected
+    put: |-
+      v := &r.Verdict.Rejected
+      if fault("sdk.commit-wrong-part") { v.Part = 0 }
+
+- id: sdk.commit-fence-dropped
+  side: sdk
+  breaks: [X-23]
+  what: sends a commit without its fence
+  killed_by: [COMMIT-SDK-FENCE]
+  edits:
+  - file: generated/go/fitz/commit.go
+    find: |-
+      request.Fence, request.HasFence = *c.fence, true
+    put: |-
+      request.Fence, request.HasFence = *c.fence, !fault("sdk.commit-fence-dropped")
+
+- id: sdk.commit-settles-nothing
+  side: sdk
+  breaks: [X-24]
+  what: treats a delivery as open after its commit
+  killed_by: [COMMIT-SDK-HANDLER]
+  edits:
+  - file: generated/go/fitz/commit.go
+    find: |-
+      j.committing--
+    put: |-
+      j.committing--
+      if fault("sdk.commit-settles-nothing") { gone = false }
+
 - id: sdk.kv-scan-one-page
   side: sdk
   breaks: [K-33]
