@@ -113,6 +113,10 @@ inside:
     reason: "needs a data directory or a backup in another format, which no peer can write"
   - clauses: [A-26, A-27, A-28, ST-20, ST-21]
     reason: "how this broker divides its resources; a client sees only the errors and resets of other rules, and a test in the broker fills each limit"
+  - clauses: [ST-30, ST-31]
+    reason: "needs a restore, which no peer can bring about"
+  - clauses: [S-71]
+    reason: "shows only while an fsync is in flight, and no peer can choose that moment"
   - clauses: [Q-39]
     reason: "logs and telemetry hooks are not visible through a driver"
   - clauses: [conn.goaway]

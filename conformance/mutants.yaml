@@ -3009,6 +3009,114 @@
       if fault("stream.watermark-moves") { p.frontier, p.end = max(p.frontier, readable), max(p.end, readable) }
       f.whenFlushed(s, call, p.frontier > readable,
 
+- id: stream.batch-any-offset
+  side: broker
+  breaks: [S-70]
+  what: accepts an APPEND_BATCH with any expected offset
+  killed_by: [STREAM-BATCH]
+  edits:
+  - file: broker/stream/append.go
+    find: |-
+      w.expected != next
+    put: |-
+      w.expected != next && !fault("stream.batch-any-offset")
+
+- id: stream.writers-left-waiting
+  side: broker
+  breaks: [S-72]
+  what: starts no waiting writer when an append session ends
+  killed_by: [STREAM-BATCH]
+  edits:
+  - file: broker/stream/writers.go
+    find: |-
+      r.session == nil && f.HasWriters
+    put: |-
+      !fault("stream.writers-left-waiting") && r.session == nil && f.HasWriters
+
+- id: stream.fetch-beyond-until
+  side: broker
+  breaks: [S-73]
+  what: lets a FETCH read beyond its upper limit
+  killed_by: [STREAM-FETCH]
+  edits:
+  - file: broker/stream/fetch.go
+    find: |-
+      if req.HasUntil {
+    put: |-
+      if req.HasUntil && !fault("stream.fetch-beyond-until") {
+
+- id: stream.followers-not-woken
+  side: broker
+  breaks: [S-74]
+  what: leaves a FETCH parked when a record is durable
+  killed_by: [STREAM-FETCH]
+  edits:
+  - file: broker/stream/followers.go
+    find: |-
+      t.wheel.Len() == 0 ||
+    put: |-
+      fault("stream.followers-not-woken") || t.wheel.Len() == 0 ||
+
+- id: stream.removed-in-silence
+  side: broker
+  breaks: [S-75]
+  what: does not report removed records
+  killed_by: [STREAM-DELETE]
+  edits:
+  - file: broker/stream/fetch.go
+    find: |-
+      p.removed += to - p.next
+    put: |-
+      if !fault("stream.removed-in-silence") { p.removed += to - p.next }
+
+- id: stream.deleted-starts-again
+  side: broker
+  breaks: [S-76]
+  what: starts a deleted stream at offset 0 after a restart
+  killed_by: [STREAM-DELETE]
+  edits:
+  - file: broker/stream/load.go
+    find: |-
+      f.evictions.stored = true
+    put: |-
+      f.evictions.stored = !fault("stream.deleted-starts-again")
+
+- id: stream.empty-keeps-slot
+  side: broker
+  breaks: [S-77]
+  what: counts empty streams for streams_per_family_max
+  killed_by: [STREAM-DELETE]
+  edits:
+  - file: broker/stream/resource.go
+    find: |-
+      case r.start() < next ||
+    put: |-
+      case r.exists() && fault("stream.empty-keeps-slot") || r.start() < next ||
+
+- id: stream.locate-ignores-time
+  side: broker
+  breaks: [S-78]
+  what: answers every LOCATE with the end
+  killed_by: [STREAM-FETCH]
+  edits:
+  - file: broker/stream/locate.go
+    find: |-
+      if hasSince {
+    put: |-
+      if hasSince && !fault("stream.locate-ignores-time") {
+
+- id: stream.any-identity
+  side: broker
+  breaks: [S-79]
+  what: accepts a position of other data
+  killed_by: [STREAM-FETCH]
+  edits:
+  - file: broker/stream/fetch.go
+    find: |-
+      if req.HasDataID &&
+    put: |-
+      if !fault("stream.any-identity") && req.HasDataID &&
+
 - id: schedule.minute-again
   side: broker
   breaks: [H-12]

@@ -65,7 +65,7 @@ paths:
             - {family: 1, sessions: 14, held: 1200, waiters: 7, subscriptions: 40, charged_bytes: 260000}
           notices: {subscriptions: 9, jobs: 0, families: [{family: 1, subscriptions: 9, jobs: 0, charged_bytes: 9500}]}
           rpc: {workers: 2, free_credit: 29, waiting: 0, running: 3}
-          storage: {kind: local, bytes: 52000000, files: 14, free_bytes: 80000000000, reserve_bytes: 1073741824}
+          storage: {kind: local, bytes: 52000000, files: 14, free_bytes: 80000000000, reserve_bytes: 1073741824, data_id: 4503599627370497}
           kv: {transactions: 2, subscriptions: 5}
           queue: {queues: 3, ready: 40, delayed: 2, reserved: 8, dead: 1, parked: 0, subscriptions: 0}
           stream: {resources: 6, append_sessions: 1, subscriptions: 2, retention: ["stream://acme/**=age=72h"]}
@@ -518,6 +518,7 @@ types:
       - {name: files, type: u64, doc: "Its files."}
       - {name: free_bytes, type: u64, doc: "Free space on the file system, less the space reserved for the engine's manifest. It and the reserve are 0 if the file system reports no size."}
       - {name: reserve_bytes, type: u64, doc: "Free space below which writes that add data are rejected."}
+      - {name: data_id, type: u64, optional: true, doc: "The identity of the data, which a restore changes. Stream positions are valid only with it."}
   kv_status:
     doc: KV totals.
     fields:

@@ -492,6 +492,8 @@ clauses:
   ST-15: {proof: [{test: broker/store TestAnotherProgramFillsTheDisk}, {test: broker/store TestStartOnAFullDisk}, {test: broker/store TestFileSystemWithoutASize}]}
   ST-20: {proof: [{test: broker TestFamilyDeletesItsWayOutOfItsQuota}, {test: broker TestOverwritesDoNotUseUpAQuota}, {test: broker/config TestStorageQuotas}]}
   ST-21: {proof: [{test: broker TestFamilyWorksWhileAnotherFillsALimit}, {test: broker TestLargestFamilyIsRejectedFirst}]}
+  ST-30: {proof: [{test: broker/store TestRestoreChangesTheIdentity}]}
+  ST-31: {proof: [{test: broker/store TestRestoreRaisesMessageIDs}]}
   # stream.md
   S-01: {proof: [{scenario: stream/STREAM-SCOPES}, {test: broker/stream TestSelectorsOfTheReference}, {test: broker/stream TestSelectorsThatAreRefused}]}
   S-02: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-GLOBAL}, {scenario: stream/STREAM-NOTIFY}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestAliases}, {test: broker TestStreamPermissions}]}
@@ -505,6 +507,11 @@ clauses:
   S-17: {proof: [{scenario: stream/STREAM-RESTART}, {test: broker/stream TestSyncFollowsTheFlush}, {test: broker/stream TestModel}]}
   S-18: {proof: [{scenario: stream/STREAM-RESTART}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestModel}, {test: broker/stream TestCheckFindsDamage}]}
   S-19: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-PLAIN}, {scenario: storage/STORAGE-PIPELINE}, {test: broker/stream TestBeginWaitsForCommit}, {test: broker TestStreamOfAnExistingClient}]}
+  S-70: {proof: [{scenario: stream/STREAM-BATCH}, {test: broker/stream TestBatchIsCheckedAsAnAppendSession}, {test: broker/stream TestShareCountsItsEarlierParts}]}
+  S-71: {proof: [{test: broker/stream TestAppendsToOneStreamShareAnFsync}]}
+  S-72: {proof: [{scenario: stream/STREAM-BATCH}, {test: broker/stream TestWritersWaitInOrder}, {test: broker/stream TestLongQueueOfWritersFollowsARollback}]}
+  S-76: {proof: [{scenario: stream/STREAM-DELETE}, {scenario: stream/STREAM-DENIED}, {test: broker/stream TestDeleteOfALargeStream}, {test: broker/stream TestDeleteTakesItsPlaceAmongAppends}]}
+  S-77: {proof: [{scenario: stream/STREAM-DELETE}, {test: broker/stream TestEmptyStreamsYieldTheirSlots}, {test: broker/stream TestLookupOfATombstoneIsOvertaken}]}
   S-20: {proof: [{scenario: stream/STREAM-SCOPES}, {test: broker/stream TestPagesEnd}]}
   S-21: {proof: [{scenario: stream/STREAM-PAGES}, {test: broker/stream TestPagesEnd}, {test: broker/stream TestLimitAboveTheLargestPage}, {test: broker/stream TestPageAtTheLargestReply}, {test: broker/stream TestSliceEndsAPage}, {test: broker/stream TestLongFilteredRead}]}
   S-22: {proof: [{scenario: stream/STREAM-SCOPES}, {test: broker/stream TestCursor}, {test: broker/stream TestModel}]}
@@ -522,6 +529,11 @@ clauses:
   S-34: {proof: [{scenario: stream/STREAM-RETENTION}, {test: broker/stream TestRetentionByAge}, {test: broker/stream TestRetentionByBytes}, {test: broker/stream TestRetentionBudget}, {test: broker/stream TestRetentionFreesTheDisk}, {test: broker/config TestStreamRetention}, {test: broker TestOperatingStreams}]}
   S-35: {proof: [{scenario: stream/STREAM-APPEND}, {test: broker/stream TestIngestMetadata}]}
   S-36: {proof: [{scenario: stream/STREAM-BOUNDS}, {test: broker/stream TestBytesOfAllAppendSessions}]}
+  S-73: {proof: [{scenario: stream/STREAM-FETCH}, {test: broker/stream TestFetchEndsAtItsLimits}, {test: broker/stream TestModelOfDeletion}]}
+  S-74: {proof: [{scenario: stream/STREAM-FETCH}, {test: broker/stream TestFollowerGetsARecordOnceItIsDurable}, {test: broker/stream TestParkedFetchEnds}, {test: broker/stream TestFollowersAreWokenInSlices}]}
+  S-75: {proof: [{scenario: stream/STREAM-DELETE}, {test: broker/stream TestFetchReportsRemovedRecords}, {test: broker/stream TestModelOfDeletion}]}
+  S-78: {proof: [{scenario: stream/STREAM-FETCH}, {test: broker/stream TestLocate}]}
+  S-79: {proof: [{scenario: stream/STREAM-FETCH}, {test: broker/stream TestFetchRejectsAPositionOfOtherData}]}
   S-40: {proof: [{scenario: stream/STREAM-APPEND}, {test: broker/stream TestLastAndMetadata}]}
   S-41: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestLastAndMetadata}, {test: broker TestStreamPermissions}]}
   S-42: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-BOUNDS}, {test: broker/stream TestLastAndMetadata}]}

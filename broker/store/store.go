@@ -386,7 +386,7 @@ func (s *Store) Status() adminapi.Storage {
 	}
 	return adminapi.Storage{
 		Kind: stats.Kind, Problem: problem, Corruption: s.findings.text(),
-		Bytes: stats.Bytes, Files: stats.Files, FreeBytes: free, ReserveBytes: s.reserve.Load(),
+		Bytes: stats.Bytes, Files: stats.Files, FreeBytes: free, ReserveBytes: s.reserve.Load(), DataID: s.DataID(),
 	}
 }
 

@@ -328,7 +328,7 @@ operations:
     parks: true
     errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_SESSION_ALREADY_ACTIVE, STREAM_CONCURRENCY_CONFLICT, STREAM_RECORD_TOO_LARGE, STREAM_BACKEND_ERROR, REQUEST_CANCELLED, STORAGE_CORRUPT]
     envelope: coded
-    clauses: [S-12, S-17]
+    clauses: [S-70, S-71, S-72]
 
   fetch:
     message: 611
@@ -355,7 +355,7 @@ operations:
     parks: true
     errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_FILTER_UNSUPPORTED_VERSION, STREAM_FILTER_INVALID_PAYLOAD, STREAM_LOG_REPLACED, STREAM_RECORDS_REMOVED, REQUEST_CANCELLED, STORAGE_CORRUPT]
     envelope: coded
-    clauses: [S-20, S-33]
+    clauses: [S-73, S-74, S-75, S-79]
 
   delete:
     message: 612
@@ -369,9 +369,9 @@ operations:
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The stream.}
     reply: []
-    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_SESSION_ALREADY_ACTIVE, STREAM_BACKEND_ERROR]
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_SESSION_ALREADY_ACTIVE, STREAM_BACKEND_ERROR, STORAGE_CORRUPT]
     envelope: coded
-    clauses: [S-34]
+    clauses: [S-76]
 
   begin_wait:
     message: 613
@@ -387,7 +387,7 @@ operations:
     parks: true
     errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_SESSION_ALREADY_ACTIVE, REQUEST_CANCELLED, STORAGE_CORRUPT]
     envelope: coded
-    clauses: [S-10, S-19]
+    clauses: [S-10, S-19, S-72]
 
   locate:
     message: 614
@@ -409,7 +409,7 @@ operations:
     read_only: true
     errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STORAGE_CORRUPT]
     envelope: coded
-    clauses: [S-20]
+    clauses: [S-78, S-79]
 
 messages:
   notify:

@@ -114,13 +114,14 @@ func (f *family) describeStreams(out *facts) {
 			reads[scope] = append(reads[scope], r.offsets[1])
 		}
 	}
-	next := maps.Clone(f.next)
+	next, first := maps.Clone(f.next), maps.Clone(f.first)
+	describeDeletions(out, next, first)
 	for scope := range next {
 		if scope != "" {
 			out.addScope(scope, reads[scope])
 		}
 	}
-	for _, route := range slices.Sorted(maps.Keys(f.first)) {
+	for _, route := range slices.Sorted(maps.Keys(first)) {
 		out.addStream(route, f.first[route], next[route], bytes[route])
 		out.addNextOffsets(route, takeOffsets(next, route))
 	}

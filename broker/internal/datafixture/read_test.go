@@ -56,6 +56,7 @@ func (c *client) readSchedules(out *facts) {
 
 // readStreams also appends a record to each stream, to see where its offsets continue.
 func (c *client) readStreams(out *facts) {
+	c.readDeletions(out)
 	discriminatorAt := map[uint64]string{}
 	for _, text := range discriminators {
 		filter := wire.StreamConditions{Clauses: []wire.StreamCondition{{Kind: wire.StreamConditionKindSame, Same: wire.StreamConditionSame{Text: text}}}}
@@ -81,6 +82,21 @@ func (c *client) readStreams(out *facts) {
 	for _, s := range streams {
 		e := c.appendRecords(s.Route, s.Next, record{})
 		out.addNextOffsets(s.Route, [3]uint64{e.RealmOffset, e.AreaOffset, e.ResourceOffset})
+	}
+}
+
+// readDeletions adds nothing for a fixture that was written before streams could be deleted.
+func (c *client) readDeletions(out *facts) {
+	for _, route := range deletedStreams {
+		var ends [3]uint64
+		for i, scope := range scopes(route) {
+			var located wire.StreamLocateReply
+			c.call(wire.TypeStreamLocate, &wire.StreamLocateRequest{Selector: scope}, &located)
+			ends[i] = located.Position
+		}
+		if ends[2] > 0 {
+			out.addDeleted(route, ends)
+		}
 	}
 }
 

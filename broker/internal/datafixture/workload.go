@@ -91,6 +91,7 @@ func (f *family) writeSecond() {
 	f.commit("stream://acme/app/main", record{metadata: f.text("no body")}, record{body: f.text("last"), discriminator: discriminators[2]})
 	f.drop("stream://acme/app/trimmed", 2) // within a commit
 	f.drop("stream://gone/app/emptied", 2)
+	f.writeDeletions()
 
 	const schedule = "schedule://acme/app/main/"
 	f.define(schedule+"replaced", "30 4 * * 0", wire.ScheduleDeliveryModeSingle, f.text("new"))

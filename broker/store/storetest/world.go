@@ -3,6 +3,7 @@
 package storetest
 
 import (
+	"bytes"
 	"cmp"
 	"log/slog"
 	"math/rand/v2"
@@ -127,6 +128,17 @@ func (w *World) Restart(after time.Duration) {
 	w.tb.Helper()
 	w.Close()
 	w.open(w.power.files, w.Clock.Wall().Add(after))
+}
+
+// Restore ends the lifetime in order, and begins the next in a new directory that is restored from a backup.
+func (w *World) Restore(backup []byte) {
+	w.tb.Helper()
+	w.Close()
+	files := vfs.NewCrashableMem()
+	if err := disk.Restore(disk.Options{Dir: "data", Limits: &w.Limits, FS: files, Fail: func(err error) { panic(err) }}, bytes.NewReader(backup)); err != nil {
+		w.tb.Fatal(err)
+	}
+	w.open(files, w.Clock.Wall())
 }
 
 // CutAfter lets the power fail in front of that operation of the file system from now, counted from 1. The lifetime goes on until PowerCut,

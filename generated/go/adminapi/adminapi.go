@@ -402,6 +402,8 @@ type Storage struct {
 	FreeBytes uint64 `json:"free_bytes"`
 	// Free space below which writes that add data are rejected.
 	ReserveBytes uint64 `json:"reserve_bytes"`
+	// The identity of the data, which a restore changes. Stream positions are valid only with it.
+	DataID uint64 `json:"data_id,omitempty"`
 }
 
 // KVStatus is an object: KV totals.

@@ -491,7 +491,7 @@ type StreamDeleteOptions struct {
 // conn.unsupported if the broker lacks the capability one_request.
 //
 // The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
-// stream.session_already_active, stream.backend_error.
+// stream.session_already_active, stream.backend_error, storage.corrupt.
 //
 // route: The stream.
 func (c *StreamClient) Delete(ctx context.Context, route string, o *StreamDeleteOptions) error {

@@ -193,7 +193,7 @@ var StreamAppendBatchOperation = Operation{
 // StreamAppendBatch: append records to one resource, all or none, without an append session. The broker may reject it
 // with stream.invalid_selector, stream.busy, stream.unauthorized, stream.session_already_active,
 // stream.concurrency_conflict, stream.record_too_large, stream.backend_error, request.cancelled, storage.corrupt.
-// (S-12, S-17)
+// (S-70, S-71, S-72)
 func StreamAppendBatch(ctx context.Context, c Caller, request *wire.StreamAppendBatchRequest) (reply wire.StreamAppendBatchReply, err error) {
 	err = c.Exchange(ctx, &StreamAppendBatchOperation, request.Route, request, &reply)
 	return reply, err
@@ -211,7 +211,7 @@ var StreamFetchOperation = Operation{
 // StreamFetch: read one page of the logs that match, and wait if there is nothing to read. The broker may reject it
 // with stream.invalid_selector, stream.busy, stream.unauthorized, stream.filter_unsupported_version,
 // stream.filter_invalid_payload, stream.log_replaced, stream.records_removed, request.cancelled, storage.corrupt.
-// (S-20, S-33)
+// (S-73, S-74, S-75, S-79)
 func StreamFetch(ctx context.Context, c Caller, request *wire.StreamFetchRequest) (reply wire.StreamFetchReply, err error) {
 	err = c.Exchange(ctx, &StreamFetchOperation, request.Selector, request, &reply)
 	return reply, err
@@ -230,7 +230,7 @@ var StreamDeleteOperation = Operation{
 }
 
 // StreamDelete: remove a resource with all its records. The broker may reject it with stream.invalid_selector,
-// stream.busy, stream.unauthorized, stream.session_already_active, stream.backend_error. (S-34)
+// stream.busy, stream.unauthorized, stream.session_already_active, stream.backend_error, storage.corrupt. (S-76)
 func StreamDelete(ctx context.Context, c Caller, request *wire.StreamDeleteRequest) (reply wire.StreamDeleteReply, err error) {
 	err = c.Exchange(ctx, &StreamDeleteOperation, request.Route, request, &reply)
 	return reply, err
@@ -246,7 +246,7 @@ var StreamBeginWaitOperation = Operation{
 
 // StreamBeginWait: open an append session, and wait for the resource if it has one. The broker may reject it with
 // stream.invalid_selector, stream.busy, stream.unauthorized, stream.session_already_active, request.cancelled,
-// storage.corrupt. (S-10, S-19)
+// storage.corrupt. (S-10, S-19, S-72)
 func StreamBeginWait(ctx context.Context, c Caller, request *wire.StreamBeginWaitRequest) (reply wire.StreamBeginWaitReply, err error) {
 	err = c.Exchange(ctx, &StreamBeginWaitOperation, request.Route, request, &reply)
 	return reply, err
@@ -266,7 +266,7 @@ var StreamLocateOperation = Operation{
 }
 
 // StreamLocate: find the position of the end, or of a time. The broker may reject it with stream.invalid_selector,
-// stream.busy, stream.unauthorized, storage.corrupt. (S-20)
+// stream.busy, stream.unauthorized, storage.corrupt. (S-78, S-79)
 func StreamLocate(ctx context.Context, c Caller, request *wire.StreamLocateRequest) (reply wire.StreamLocateReply, err error) {
 	err = c.Exchange(ctx, &StreamLocateOperation, request.Selector, request, &reply)
 	return reply, err

@@ -3575,7 +3575,7 @@ func (*StreamUnsubscribeReplyView) read(r *codec.Reader) {
 // StreamAppendBatchRequest asks for stream.append_batch (message 610). Append records to one resource, all or none,
 // without an append session.
 //
-// Rules: S-12, S-17.
+// Rules: S-70, S-71, S-72.
 type StreamAppendBatchRequest struct {
 	// The resource; at most route_bytes_max bytes.
 	Route string
@@ -3678,7 +3678,7 @@ func (m *StreamAppendBatchRequestView) EffectiveWait() uint32 {
 
 // StreamAppendBatchReply is the success of stream.append_batch (message 610).
 //
-// Rules: S-12, S-17.
+// Rules: S-70, S-71, S-72.
 type StreamAppendBatchReply struct {
 	// Offset of the first record, or the next offset if there is none.
 	FirstOffset uint64
@@ -3742,7 +3742,7 @@ func (v *StreamAppendBatchReplyView) read(r *codec.Reader) {
 // StreamFetchRequest asks for stream.fetch (message 611). Read one page of the logs that match, and wait if there is
 // nothing to read.
 //
-// Rules: S-20, S-33.
+// Rules: S-73, S-74, S-75, S-79.
 type StreamFetchRequest struct {
 	// Which logs; at most route_bytes_max bytes.
 	Selector string
@@ -3896,7 +3896,7 @@ func (m *StreamFetchRequestView) EffectiveWait() uint32 {
 
 // StreamFetchReply is the success of stream.fetch (message 611).
 //
-// Rules: S-20, S-33.
+// Rules: S-73, S-74, S-75, S-79.
 type StreamFetchReply struct {
 	// The identity of the broker's data; not 0.
 	DataID uint64
@@ -3984,7 +3984,7 @@ func (v *StreamFetchReplyView) read(r *codec.Reader) {
 
 // StreamDeleteRequest asks for stream.delete (message 612). Remove a resource with all its records.
 //
-// Rules: S-34.
+// Rules: S-76.
 type StreamDeleteRequest struct {
 	// The stream; at most route_bytes_max bytes.
 	Route string
@@ -4044,7 +4044,7 @@ func (v *StreamDeleteRequestView) read(r *codec.Reader) {
 
 // StreamDeleteReply is the success of stream.delete (message 612).
 //
-// Rules: S-34.
+// Rules: S-76.
 type StreamDeleteReply struct{}
 
 // Sizes of a StreamDeleteReply on the wire, in bytes. The largest is derived from the bounds.
@@ -4098,7 +4098,7 @@ func (*StreamDeleteReplyView) read(r *codec.Reader) {
 // StreamBeginWaitRequest asks for stream.begin_wait (message 613). Open an append session, and wait for the resource if
 // it has one.
 //
-// Rules: S-10, S-19.
+// Rules: S-10, S-19, S-72.
 type StreamBeginWaitRequest struct {
 	// The resource; at most route_bytes_max bytes.
 	Route string
@@ -4175,7 +4175,7 @@ func (m *StreamBeginWaitRequestView) EffectiveWait() uint32 {
 
 // StreamBeginWaitReply is the success of stream.begin_wait (message 613).
 //
-// Rules: S-10, S-19.
+// Rules: S-10, S-19, S-72.
 type StreamBeginWaitReply struct {
 	// The append session.
 	AppendSession uint64
@@ -4243,7 +4243,7 @@ func (v *StreamBeginWaitReplyView) read(r *codec.Reader) {
 
 // StreamLocateRequest asks for stream.locate (message 614). Find the position of the end, or of a time.
 //
-// Rules: S-20.
+// Rules: S-78, S-79.
 type StreamLocateRequest struct {
 	// The streams; at most route_bytes_max bytes.
 	Selector string
@@ -4317,7 +4317,7 @@ func (v *StreamLocateRequestView) read(r *codec.Reader) {
 
 // StreamLocateReply is the success of stream.locate (message 614).
 //
-// Rules: S-20.
+// Rules: S-78, S-79.
 type StreamLocateReply struct {
 	// Where to start reading.
 	Position uint64

@@ -384,7 +384,7 @@ var (
 	statusStreamUnsubscribeReply = codec.Field{Name: "stream.unsubscribe.reply.status", Clause: rulesStreamUnsubscribeReply}
 )
 
-const rulesStreamAppendBatchRequest = "S-12, S-17"
+const rulesStreamAppendBatchRequest = "S-70, S-71, S-72"
 
 // Fields of StreamAppendBatchRequest as errors name them.
 var (
@@ -396,7 +396,7 @@ var (
 	fieldStreamAppendBatchRequestWait           = codec.Field{Name: "stream.append_batch.wait", Bound: "writer_wait_ms_max", Clause: rulesStreamAppendBatchRequest}
 )
 
-const rulesStreamAppendBatchReply = "S-12, S-17"
+const rulesStreamAppendBatchReply = "S-70, S-71, S-72"
 
 // Fields of StreamAppendBatchReply as errors name them.
 var (
@@ -405,7 +405,7 @@ var (
 	fieldStreamAppendBatchReplyFirstOffset = codec.Field{Name: "stream.append_batch.reply.first_offset", Clause: rulesStreamAppendBatchReply}
 )
 
-const rulesStreamFetchRequest = "S-20, S-33"
+const rulesStreamFetchRequest = "S-73, S-74, S-75, S-79"
 
 // Fields of StreamFetchRequest as errors name them.
 var (
@@ -421,7 +421,7 @@ var (
 	fieldStreamFetchRequestFailOnRemoved = codec.Field{Name: "stream.fetch.fail_on_removed", Clause: rulesStreamFetchRequest}
 )
 
-const rulesStreamFetchReply = "S-20, S-33"
+const rulesStreamFetchReply = "S-73, S-74, S-75, S-79"
 
 // Fields of StreamFetchReply as errors name them.
 var (
@@ -434,7 +434,7 @@ var (
 	fieldStreamFetchReplyRecords = codec.Field{Name: "stream.fetch.reply.records", Bound: "stream_read_items_max", BytesBound: "reply_value_max", Clause: rulesStreamFetchReply}
 )
 
-const rulesStreamDeleteRequest = "S-34"
+const rulesStreamDeleteRequest = "S-76"
 
 // Fields of StreamDeleteRequest as errors name them.
 var (
@@ -442,7 +442,7 @@ var (
 	fieldStreamDeleteRequestRoute = codec.Field{Name: "stream.delete.route", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamDeleteRequest}
 )
 
-const rulesStreamDeleteReply = "S-34"
+const rulesStreamDeleteReply = "S-76"
 
 // Fields of StreamDeleteReply as errors name them.
 var (
@@ -450,7 +450,7 @@ var (
 	statusStreamDeleteReply = codec.Field{Name: "stream.delete.reply.status", Clause: rulesStreamDeleteReply}
 )
 
-const rulesStreamBeginWaitRequest = "S-10, S-19"
+const rulesStreamBeginWaitRequest = "S-10, S-19, S-72"
 
 // Fields of StreamBeginWaitRequest as errors name them.
 var (
@@ -459,7 +459,7 @@ var (
 	fieldStreamBeginWaitRequestWait  = codec.Field{Name: "stream.begin_wait.wait", Bound: "writer_wait_ms_max", Clause: rulesStreamBeginWaitRequest}
 )
 
-const rulesStreamBeginWaitReply = "S-10, S-19"
+const rulesStreamBeginWaitReply = "S-10, S-19, S-72"
 
 // Fields of StreamBeginWaitReply as errors name them.
 var (
@@ -469,7 +469,7 @@ var (
 	fieldStreamBeginWaitReplyNextOffset    = codec.Field{Name: "stream.begin_wait.reply.next_offset", Clause: rulesStreamBeginWaitReply}
 )
 
-const rulesStreamLocateRequest = "S-20"
+const rulesStreamLocateRequest = "S-78, S-79"
 
 // Fields of StreamLocateRequest as errors name them.
 var (
@@ -478,7 +478,7 @@ var (
 	fieldStreamLocateRequestSince    = codec.Field{Name: "stream.locate.since", Clause: rulesStreamLocateRequest}
 )
 
-const rulesStreamLocateReply = "S-20"
+const rulesStreamLocateReply = "S-78, S-79"
 
 // Fields of StreamLocateReply as errors name them.
 var (

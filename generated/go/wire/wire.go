@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.1.0"
-	SpecFingerprint uint64 = 0xebb3452dee518206
+	SpecFingerprint uint64 = 0x0235777884d3c0ee
 	HelloVersion           = 1
 )
 

@@ -663,7 +663,8 @@ impl crate::StreamClient {
     /// # Errors
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
-    /// stream.invalid_selector, stream.busy, stream.unauthorized, stream.session_already_active, stream.backend_error.
+    /// stream.invalid_selector, stream.busy, stream.unauthorized, stream.session_already_active, stream.backend_error,
+    /// storage.corrupt.
     pub async fn delete(&self, route: impl AsRef<str>, _options: StreamDeleteOptions) -> Result<(), Error> {
         let request = crate::method::checked(names::operation::STREAM_DELETE, route.as_ref(), || {
             Ok(super::stream::StreamDeleteRequest {

@@ -1173,7 +1173,7 @@ function readStreamUnsubscribeReply(r: Reader): StreamUnsubscribeReply {
 
 /**
  * Append records to one resource, all or none, without an append session.
- * Rules: S-12, S-17.
+ * Rules: S-70, S-71, S-72.
  */
 export interface StreamAppendBatchRequest {
   /** The resource; at most route_bytes_max bytes. */
@@ -1215,7 +1215,7 @@ function readStreamAppendBatchRequest(r: Reader): StreamAppendBatchRequest {
 
 /**
  * Append records to one resource, all or none, without an append session.
- * Rules: S-12, S-17.
+ * Rules: S-70, S-71, S-72.
  */
 export interface StreamAppendBatchReply {
   /** Offset of the first record, or the next offset if there is none. */
@@ -1235,7 +1235,7 @@ function readStreamAppendBatchReply(r: Reader): StreamAppendBatchReply {
 
 /**
  * Read one page of the logs that match, and wait if there is nothing to read.
- * Rules: S-20, S-33.
+ * Rules: S-73, S-74, S-75, S-79.
  */
 export interface StreamFetchRequest {
   /** Which logs; at most route_bytes_max bytes. */
@@ -1291,7 +1291,7 @@ function readStreamFetchRequest(r: Reader): StreamFetchRequest {
 
 /**
  * Read one page of the logs that match, and wait if there is nothing to read.
- * Rules: S-20, S-33.
+ * Rules: S-73, S-74, S-75, S-79.
  */
 export interface StreamFetchReply {
   /** The identity of the broker's data; not 0. */
@@ -1329,7 +1329,7 @@ function readStreamFetchReply(r: Reader): StreamFetchReply {
 
 /**
  * Remove a resource with all its records.
- * Rules: S-34.
+ * Rules: S-76.
  */
 export interface StreamDeleteRequest {
   /** The stream; at most route_bytes_max bytes. */
@@ -1347,7 +1347,7 @@ function readStreamDeleteRequest(r: Reader): StreamDeleteRequest {
 
 /**
  * Remove a resource with all its records.
- * Rules: S-34.
+ * Rules: S-76.
  */
 export interface StreamDeleteReply {
 }
@@ -1363,7 +1363,7 @@ function readStreamDeleteReply(r: Reader): StreamDeleteReply {
 
 /**
  * Open an append session, and wait for the resource if it has one.
- * Rules: S-10, S-19.
+ * Rules: S-10, S-19, S-72.
  */
 export interface StreamBeginWaitRequest {
   /** The resource; at most route_bytes_max bytes. */
@@ -1385,7 +1385,7 @@ function readStreamBeginWaitRequest(r: Reader): StreamBeginWaitRequest {
 
 /**
  * Open an append session, and wait for the resource if it has one.
- * Rules: S-10, S-19.
+ * Rules: S-10, S-19, S-72.
  */
 export interface StreamBeginWaitReply {
   /** The append session. */
@@ -1409,7 +1409,7 @@ function readStreamBeginWaitReply(r: Reader): StreamBeginWaitReply {
 
 /**
  * Find the position of the end, or of a time.
- * Rules: S-20.
+ * Rules: S-78, S-79.
  */
 export interface StreamLocateRequest {
   /** The streams; at most route_bytes_max bytes. */
@@ -1433,7 +1433,7 @@ function readStreamLocateRequest(r: Reader): StreamLocateRequest {
 
 /**
  * Find the position of the end, or of a time.
- * Rules: S-20.
+ * Rules: S-78, S-79.
  */
 export interface StreamLocateReply {
   /** Where to start reading. */
@@ -1650,7 +1650,7 @@ export const streamUnsubscribe: Operation<StreamUnsubscribeRequest, StreamUnsubs
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
  * stream.session_already_active, stream.concurrency_conflict, stream.record_too_large, stream.backend_error,
  * request.cancelled, storage.corrupt.
- * Rules: S-12, S-17.
+ * Rules: S-70, S-71, S-72.
  */
 export const streamAppendBatch: Operation<StreamAppendBatchRequest, StreamAppendBatchReply> = {
   name: 'stream.append_batch',
@@ -1669,7 +1669,7 @@ export const streamAppendBatch: Operation<StreamAppendBatchRequest, StreamAppend
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
  * stream.filter_unsupported_version, stream.filter_invalid_payload, stream.log_replaced, stream.records_removed,
  * request.cancelled, storage.corrupt.
- * Rules: S-20, S-33.
+ * Rules: S-73, S-74, S-75, S-79.
  */
 export const streamFetch: Operation<StreamFetchRequest, StreamFetchReply> = {
   name: 'stream.fetch',
@@ -1686,8 +1686,8 @@ export const streamFetch: Operation<StreamFetchRequest, StreamFetchReply> = {
 /**
  * Remove a resource with all its records.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
- * stream.session_already_active, stream.backend_error.
- * Rules: S-34.
+ * stream.session_already_active, stream.backend_error, storage.corrupt.
+ * Rules: S-76.
  */
 export const streamDelete: Operation<StreamDeleteRequest, StreamDeleteReply> = {
   name: 'stream.delete',
@@ -1705,7 +1705,7 @@ export const streamDelete: Operation<StreamDeleteRequest, StreamDeleteReply> = {
  * Open an append session, and wait for the resource if it has one.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
  * stream.session_already_active, request.cancelled, storage.corrupt.
- * Rules: S-10, S-19.
+ * Rules: S-10, S-19, S-72.
  */
 export const streamBeginWait: Operation<StreamBeginWaitRequest, StreamBeginWaitReply> = {
   name: 'stream.begin_wait',
@@ -1722,7 +1722,7 @@ export const streamBeginWait: Operation<StreamBeginWaitRequest, StreamBeginWaitR
 /**
  * Find the position of the end, or of a time.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
- * Rules: S-20.
+ * Rules: S-78, S-79.
  */
 export const streamLocate: Operation<StreamLocateRequest, StreamLocateReply> = {
   name: 'stream.locate',

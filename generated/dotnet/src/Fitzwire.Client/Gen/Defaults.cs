@@ -4,7 +4,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.1.0";
-    public const ulong SpecFingerprint = 0xebb3452dee518206;
+    public const ulong SpecFingerprint = 0x0235777884d3c0ee;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

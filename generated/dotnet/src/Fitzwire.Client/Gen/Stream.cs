@@ -1400,7 +1400,7 @@ internal sealed record StreamUnsubscribeReply
 
 /// <summary>
 /// Append records to one resource, all or none, without an append session.
-/// Rules: S-12, S-17.
+/// Rules: S-70, S-71, S-72.
 /// </summary>
 internal sealed record StreamAppendBatchRequest
 {
@@ -1453,7 +1453,7 @@ internal sealed record StreamAppendBatchRequest
 
 /// <summary>
 /// Append records to one resource, all or none, without an append session.
-/// Rules: S-12, S-17.
+/// Rules: S-70, S-71, S-72.
 /// </summary>
 internal sealed record StreamAppendBatchReply
 {
@@ -1476,7 +1476,7 @@ internal sealed record StreamAppendBatchReply
 
 /// <summary>
 /// Read one page of the logs that match, and wait if there is nothing to read.
-/// Rules: S-20, S-33.
+/// Rules: S-73, S-74, S-75, S-79.
 /// </summary>
 internal sealed record StreamFetchRequest
 {
@@ -1551,7 +1551,7 @@ internal sealed record StreamFetchRequest
 
 /// <summary>
 /// Read one page of the logs that match, and wait if there is nothing to read.
-/// Rules: S-20, S-33.
+/// Rules: S-73, S-74, S-75, S-79.
 /// </summary>
 internal sealed record StreamFetchReply
 {
@@ -1596,7 +1596,7 @@ internal sealed record StreamFetchReply
 
 /// <summary>
 /// Remove a resource with all its records.
-/// Rules: S-34.
+/// Rules: S-76.
 /// </summary>
 internal sealed record StreamDeleteRequest
 {
@@ -1617,7 +1617,7 @@ internal sealed record StreamDeleteRequest
 
 /// <summary>
 /// Remove a resource with all its records.
-/// Rules: S-34.
+/// Rules: S-76.
 /// </summary>
 internal sealed record StreamDeleteReply
 {
@@ -1635,7 +1635,7 @@ internal sealed record StreamDeleteReply
 
 /// <summary>
 /// Open an append session, and wait for the resource if it has one.
-/// Rules: S-10, S-19.
+/// Rules: S-10, S-19, S-72.
 /// </summary>
 internal sealed record StreamBeginWaitRequest
 {
@@ -1663,7 +1663,7 @@ internal sealed record StreamBeginWaitRequest
 
 /// <summary>
 /// Open an append session, and wait for the resource if it has one.
-/// Rules: S-10, S-19.
+/// Rules: S-10, S-19, S-72.
 /// </summary>
 internal sealed record StreamBeginWaitReply
 {
@@ -1691,7 +1691,7 @@ internal sealed record StreamBeginWaitReply
 
 /// <summary>
 /// Find the position of the end, or of a time.
-/// Rules: S-20.
+/// Rules: S-78, S-79.
 /// </summary>
 internal sealed record StreamLocateRequest
 {
@@ -1721,7 +1721,7 @@ internal sealed record StreamLocateRequest
 
 /// <summary>
 /// Find the position of the end, or of a time.
-/// Rules: S-20.
+/// Rules: S-78, S-79.
 /// </summary>
 internal sealed record StreamLocateReply
 {
@@ -1963,7 +1963,7 @@ internal static partial class Operations
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
     /// stream.session_already_active, stream.concurrency_conflict, stream.record_too_large, stream.backend_error,
     /// request.cancelled, storage.corrupt.
-    /// Rules: S-12, S-17.
+    /// Rules: S-70, S-71, S-72.
     /// </summary>
     public static readonly Operation<StreamAppendBatchRequest, StreamAppendBatchReply> StreamAppendBatch = new()
     {
@@ -1982,7 +1982,7 @@ internal static partial class Operations
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
     /// stream.filter_unsupported_version, stream.filter_invalid_payload, stream.log_replaced, stream.records_removed,
     /// request.cancelled, storage.corrupt.
-    /// Rules: S-20, S-33.
+    /// Rules: S-73, S-74, S-75, S-79.
     /// </summary>
     public static readonly Operation<StreamFetchRequest, StreamFetchReply> StreamFetch = new()
     {
@@ -1999,8 +1999,8 @@ internal static partial class Operations
     /// <summary>
     /// Remove a resource with all its records.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
-    /// stream.session_already_active, stream.backend_error.
-    /// Rules: S-34.
+    /// stream.session_already_active, stream.backend_error, storage.corrupt.
+    /// Rules: S-76.
     /// </summary>
     public static readonly Operation<StreamDeleteRequest, StreamDeleteReply> StreamDelete = new()
     {
@@ -2019,7 +2019,7 @@ internal static partial class Operations
     /// Open an append session, and wait for the resource if it has one.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
     /// stream.session_already_active, request.cancelled, storage.corrupt.
-    /// Rules: S-10, S-19.
+    /// Rules: S-10, S-19, S-72.
     /// </summary>
     public static readonly Operation<StreamBeginWaitRequest, StreamBeginWaitReply> StreamBeginWait = new()
     {
@@ -2036,7 +2036,7 @@ internal static partial class Operations
     /// <summary>
     /// Find the position of the end, or of a time.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
-    /// Rules: S-20.
+    /// Rules: S-78, S-79.
     /// </summary>
     public static readonly Operation<StreamLocateRequest, StreamLocateReply> StreamLocate = new()
     {

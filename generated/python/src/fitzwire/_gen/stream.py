@@ -1291,7 +1291,7 @@ def read_stream_unsubscribe_reply(r: Reader) -> StreamUnsubscribeReply:
 @dataclass(slots=True, kw_only=True)
 class StreamAppendBatchRequest:
     """Append records to one resource, all or none, without an append session.
-    Rules: S-12, S-17.
+    Rules: S-70, S-71, S-72.
     """
 
     route: str
@@ -1332,7 +1332,7 @@ def read_stream_append_batch_request(r: Reader) -> StreamAppendBatchRequest:
 @dataclass(slots=True, kw_only=True)
 class StreamAppendBatchReply:
     """Append records to one resource, all or none, without an append session.
-    Rules: S-12, S-17.
+    Rules: S-70, S-71, S-72.
     """
 
     first_offset: int
@@ -1353,7 +1353,7 @@ def read_stream_append_batch_reply(r: Reader) -> StreamAppendBatchReply:
 @dataclass(slots=True, kw_only=True)
 class StreamFetchRequest:
     """Read one page of the logs that match, and wait if there is nothing to read.
-    Rules: S-20, S-33.
+    Rules: S-73, S-74, S-75, S-79.
     """
 
     selector: str
@@ -1420,7 +1420,7 @@ def read_stream_fetch_request(r: Reader) -> StreamFetchRequest:
 @dataclass(slots=True, kw_only=True)
 class StreamFetchReply:
     """Read one page of the logs that match, and wait if there is nothing to read.
-    Rules: S-20, S-33.
+    Rules: S-73, S-74, S-75, S-79.
     """
 
     data_id: int
@@ -1459,7 +1459,7 @@ def read_stream_fetch_reply(r: Reader) -> StreamFetchReply:
 @dataclass(slots=True, kw_only=True)
 class StreamDeleteRequest:
     """Remove a resource with all its records.
-    Rules: S-34.
+    Rules: S-76.
     """
 
     route: str
@@ -1478,7 +1478,7 @@ def read_stream_delete_request(r: Reader) -> StreamDeleteRequest:
 @dataclass(slots=True, kw_only=True)
 class StreamDeleteReply:
     """Remove a resource with all its records.
-    Rules: S-34.
+    Rules: S-76.
     """
 
 
@@ -1494,7 +1494,7 @@ def read_stream_delete_reply(r: Reader) -> StreamDeleteReply:
 @dataclass(slots=True, kw_only=True)
 class StreamBeginWaitRequest:
     """Open an append session, and wait for the resource if it has one.
-    Rules: S-10, S-19.
+    Rules: S-10, S-19, S-72.
     """
 
     route: str
@@ -1517,7 +1517,7 @@ def read_stream_begin_wait_request(r: Reader) -> StreamBeginWaitRequest:
 @dataclass(slots=True, kw_only=True)
 class StreamBeginWaitReply:
     """Open an append session, and wait for the resource if it has one.
-    Rules: S-10, S-19.
+    Rules: S-10, S-19, S-72.
     """
 
     append_session: int
@@ -1542,7 +1542,7 @@ def read_stream_begin_wait_reply(r: Reader) -> StreamBeginWaitReply:
 @dataclass(slots=True, kw_only=True)
 class StreamLocateRequest:
     """Find the position of the end, or of a time.
-    Rules: S-20.
+    Rules: S-78, S-79.
     """
 
     selector: str
@@ -1567,7 +1567,7 @@ def read_stream_locate_request(r: Reader) -> StreamLocateRequest:
 @dataclass(slots=True, kw_only=True)
 class StreamLocateReply:
     """Find the position of the end, or of a time.
-    Rules: S-20.
+    Rules: S-78, S-79.
     """
 
     position: int
@@ -1784,7 +1784,7 @@ STREAM_APPEND_BATCH: Final[Operation[StreamAppendBatchRequest, StreamAppendBatch
 The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
 stream.session_already_active, stream.concurrency_conflict, stream.record_too_large, stream.backend_error,
 request.cancelled, storage.corrupt.
-Rules: S-12, S-17.
+Rules: S-70, S-71, S-72.
 """
 
 STREAM_FETCH: Final[Operation[StreamFetchRequest, StreamFetchReply]] = Operation(
@@ -1802,7 +1802,7 @@ STREAM_FETCH: Final[Operation[StreamFetchRequest, StreamFetchReply]] = Operation
 The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
 stream.filter_unsupported_version, stream.filter_invalid_payload, stream.log_replaced, stream.records_removed,
 request.cancelled, storage.corrupt.
-Rules: S-20, S-33.
+Rules: S-73, S-74, S-75, S-79.
 """
 
 STREAM_DELETE: Final[Operation[StreamDeleteRequest, StreamDeleteReply]] = Operation(
@@ -1818,8 +1818,8 @@ STREAM_DELETE: Final[Operation[StreamDeleteRequest, StreamDeleteReply]] = Operat
 )
 """Remove a resource with all its records.
 The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
-stream.session_already_active, stream.backend_error.
-Rules: S-34.
+stream.session_already_active, stream.backend_error, storage.corrupt.
+Rules: S-76.
 """
 
 STREAM_BEGIN_WAIT: Final[Operation[StreamBeginWaitRequest, StreamBeginWaitReply]] = Operation(
@@ -1836,7 +1836,7 @@ STREAM_BEGIN_WAIT: Final[Operation[StreamBeginWaitRequest, StreamBeginWaitReply]
 """Open an append session, and wait for the resource if it has one.
 The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
 stream.session_already_active, request.cancelled, storage.corrupt.
-Rules: S-10, S-19.
+Rules: S-10, S-19, S-72.
 """
 
 STREAM_LOCATE: Final[Operation[StreamLocateRequest, StreamLocateReply]] = Operation(
@@ -1852,7 +1852,7 @@ STREAM_LOCATE: Final[Operation[StreamLocateRequest, StreamLocateReply]] = Operat
 )
 """Find the position of the end, or of a time.
 The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
-Rules: S-20.
+Rules: S-78, S-79.
 """
 
 STREAM_FEED: Final[Feed[StreamSubscribeRequest, StreamSubscribeReply, StreamUnsubscribeRequest]] = Feed(

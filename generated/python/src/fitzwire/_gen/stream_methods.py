@@ -48,7 +48,7 @@ class StreamMethods:
         unknown stream counts as deleted. A stream that is created again continues at its old offset. It fails with
         conn.unsupported if the broker lacks the capability one_request.
         The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
-        stream.session_already_active, stream.backend_error.
+        stream.session_already_active, stream.backend_error, storage.corrupt.
         route: The stream.
         """
         with naming(STREAM_DELETE, route):
