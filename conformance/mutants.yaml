@@ -675,6 +675,26 @@
       }
       return s.sendControl(wire.TypePong,
 
+- id: session.urgent-reply-waits
+  side: broker
+  breaks: [W-85]
+  what: sends the reply to a renewal after all queued frames
+  killed_by: [W-85-URGENT]
+  edits:
+  - file: broker/session/urgent.go
+    find: '!s.out.backedUp ||'
+    put: fault("session.urgent-reply-waits") || !s.out.backedUp ||
+
+- id: session.urgent-request-waits
+  side: broker
+  breaks: [W-86]
+  what: postpones a renewal like any other request
+  killed_by: [W-85-URGENT]
+  edits:
+  - file: broker/session/urgent.go
+    find: isUrgent(call.Type, call.Label)
+    put: isUrgent(call.Type, call.Label) && !fault("session.urgent-request-waits")
+
 - id: session.goaway-missing
   side: broker
   breaks: [W-67, W-37]

@@ -100,6 +100,14 @@ bounds:
     {default: 8388608, unit: "queued answer bytes", scope: "session", chosen_by: peer, operator_may_change: true, reaction: pause,
      beyond: "stop reading the session",
      because: "backpressure keeps a client that reads its replies connected"}
+  session_postponed_bytes_max:
+    {default: 2097152, unit: "bytes of requests read during a read pause, each counted with 64 more", scope: "session", chosen_by: peer, reaction: pause,
+     beyond: "stop reading the session",
+     because: "It exceeds what an SDK sends ahead of a renewal."}
+  session_unsent_bytes:
+    {default: 131072, unit: "unsent bytes in the kernel", scope: "session", chosen_by: local, reaction: defer,
+     beyond: "frames stay in the outbound queue",
+     because: "The reply to a renewal cannot overtake what the kernel has taken."}
   session_answer_frames_max:
     {default: 512, unit: "frames", scope: "session", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "close `slow consumer`",

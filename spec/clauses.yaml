@@ -289,7 +289,7 @@ clauses:
   N-10: {proof: [{test: broker/notice TestDeadline}, {scenario: notice/NOTICE-FULL}, {scenario: notice/NOTICE-REFUSED}]}
   N-11: {proof: [{scenario: notice/NOTICE-DENIED}, {scenario: notice/NOTICE-LARGEST}]}
   N-16: {proof: [{scenario: notice/NOTICE-NO-ROOM}, {scenario: notice/NOTICES-DROPPED}, {test: broker/notice TestLosses}, {test: broker TestStoppedReaderOfNotices}]}
-  N-12: {proof: [{scenario: notice/NOTICES-LEAVING}, {scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-UNCONFIRMED}, {scenario: notice/NOTICES-WINDOW}]}
+  N-12: {proof: [{scenario: notice/NOTICES-LEAVING}, {scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-UNCONFIRMED}, {scenario: notice/NOTICES-WINDOW}, {scenario: session/BULK-WRITES}]}
   N-13: {proof: [{scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-REFUSED}, {scenario: notice/NOTICES-UNCONFIRMED}]}
   N-14: {proof: [{scenario: notice/NOTICES-OVERFLOW}, {scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-REFUSED}]}
   N-15: {proof: [{scenario: notice/NOTICES-RESTORED}, {scenario: notice/NOTICES-SHARED}]}
@@ -430,7 +430,7 @@ clauses:
   P-16: {proof: [{scenario: rpc/RPC-REFUSED}]}
   P-17: {proof: [{scenario: rpc/RPC-BOUNDS}, {test: broker/rpc TestRunningCallsAreBounded}, {test: broker TestDeafCallersAndMuteWorkers}]}
   P-18: {proof: [{scenario: rpc/RPC-IDLE}, {scenario: rpc/RPC-LEAVING}, {test: broker/rpc TestModel}]}
-  P-19: {proof: [{scenario: rpc/RPC-UNREAD}, {test: broker/session TestRPCBudget}, {test: broker TestBurstOfFrames}]}
+  P-19: {proof: [{scenario: rpc/RPC-SLOW-CALLER}, {scenario: rpc/RPC-UNREAD}, {test: broker/session TestRPCBudget}, {test: broker TestBurstOfFrames}]}
   P-20: {proof: [{scenario: rpc/RPC-IDLE}]}
   P-21: {proof: [{scenario: rpc/RPC-BUDGET}, {scenario: rpc/RPC-REFUSED}, {scenario: rpc/WORKER-SLOW}, {test: broker/config TestSetRPCTimeoutCapsDeadlines}]}
   P-22: {proof: [{scenario: rpc/RPC-BUDGET}]}
@@ -617,6 +617,8 @@ clauses:
   W-82: {proof: [{test: broker/session TestWriteTimeout}, {test: broker/session TestSlowReaderIsNotCut}, {test: broker/session TestOutboundTotal}, {test: broker/session TestPushesGoBeforeSessions}, {scenario: session/W-82-REGISTRATIONS}, {test: broker/transport TestWritesOverTLSGoOnAfterDeadlines}]}
   W-83: {proof: [{test: broker/lease TestSlowConsumer}, {test: broker/session TestNotifyBudget}, {scenario: subscription/SUB-OVERFLOW}]}
   W-84: {proof: [{test: broker/session TestSlowSessionStillReads}, {test: broker TestSiege}, {test: broker/session TestResume}, {test: broker TestSlowReadHoldsUpNobody}]}
+  W-85: {proof: [{test: broker/session TestRenewalsAndHeartbeatsOvertakeBulkReplies}, {test: broker/session TestNothingOvertakesWithoutTheCapability}, {scenario: session/W-85-URGENT}, {scenario: session/BULK-READS}]}
+  W-86: {proof: [{test: broker/session TestReadingAheadIsLimited}, {test: broker/session TestPostponedRequestsExecuteBeforeAClose}, {scenario: session/W-85-URGENT}, {scenario: session/BULK-READS}]}
   W-90: {proof: [{test: broker/lease TestRegistrationsEndWithTheSession}, {scenario: subscription/SUB-SESSION}]}
   W-91: {proof: [{test: broker/lease TestUnsubscribe}, {test: broker/lease TestRegistrationCaps}, {scenario: subscription/SUB-IDENTITY}]}
   W-92: {proof: [{test: broker/lease TestRegistrationCaps}, {test: broker/lease TestRegistrationBounds}, {test: broker/lease TestSlowConsumer}, {scenario: subscription/SUB-UNSUBSCRIBE}]}

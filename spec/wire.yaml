@@ -54,7 +54,7 @@ capabilities:
   - {bit: 19, name: jobs, announced: true, needs: lifecycle, doc: "Queue messages with options and history, stored reservations and outcomes."}
   - {bit: 20, name: schedule_jobs, announced: true, needs: lifecycle, doc: "Schedules with a queue, and occurrences with their due time."}
   - {bit: 21, name: slow_handlers, announced: true, needs: lifecycle, doc: A cancelled RPC handler that runs on keeps its credit and does not cost its session.}
-  - {bit: 22, name: one_request, announced: true, needs: lifecycle, doc: "KV and stream operations in one request, with versions, expiry and waiting."}
+  - {bit: 22, name: one_request, announced: true, needs: lifecycle, doc: "KV and stream operations in one request, with versions, expiry and waiting; heartbeats and renewals overtake bulk data."}
   - {bit: 23, name: commits, announced: true, needs: lifecycle, doc: "One commit across keyspaces, streams and queues."}
 
 close_text_max: close_reason_max

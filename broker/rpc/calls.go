@@ -167,13 +167,30 @@ func (f *family) forward(s peer.Session, m *wire.RPCResponseView) {
 	c.sequence++
 	frame := wire.RPCResponse{CallID: c.id, Sequence: m.Sequence, Last: m.Last, Body: m.Body}
 	f.value = encoded(frame.AppendValue(f.value[:0]))
-	answer(c.caller.session, wire.TypeRPCResponse, f.value)
+	if caller := c.caller.session; !caller.Wants(wire.CapOneRequest) {
+		answer(caller, wire.TypeRPCResponse, f.value)
+	} else if caller.Relay(wire.TypeRPCResponse, f.value) == peer.Full {
+		f.overflow(c, m.Last)
+		return
+	}
 	if m.Last {
 		f.domain.requests.Answered(wire.TypeRPCCall, f.now.Sub(c.came))
 		f.end(c)
 	} else if !c.budgeted {
 		c.deadline = f.now.Add(milliseconds(f.domain.limits.RPCTimeoutMs)) // P-20
 	}
+}
+
+// overflow fails a call whose caller has no room for a response frame, and stops its handler unless
+// that frame was the last. The caller keeps its session (P-19).
+func (f *family) overflow(c *call, last bool) {
+	f.domain.fail(c.caller.session, c.id, wire.CodeRPCBackendError,
+		"the response arrives faster than the caller reads it (session_rpc_bytes_max)")
+	if last {
+		f.end(c)
+		return
+	}
+	f.abandon(c, wire.RPCStopReasonRequested)
 }
 
 // expire acts on the deadline of a call (P-24, P-32).

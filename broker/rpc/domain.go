@@ -103,9 +103,14 @@ func (d *Domain) fail(caller peer.Session, id uuid, code wire.Code, text string)
 	answer(caller, wire.TypeRPCResponse, encoded(frame.AppendValue(nil)))
 }
 
-// answer enqueues a frame for a caller, or closes one that has no room for it (P-19).
+// answer enqueues a frame for a caller (P-19). Without room for it, a caller that has asked for
+// one_request gets it as a held reply, which counts for the read pause. Any other is closed.
 func answer(caller peer.Session, typ wire.MessageType, value []byte) {
 	if caller.Relay(typ, value) == peer.Full {
+		if caller.Wants(wire.CapOneRequest) {
+			caller.Reply(caller.Hold(peer.Call{Type: typ}), value)
+			return
+		}
 		caller.Close(wire.CloseSlowConsumer)
 	}
 }

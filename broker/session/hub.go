@@ -124,7 +124,7 @@ func NewHub(o Options) *Hub {
 	h.budgets[answers] = tally{o.Limits.SessionAnswerFramesMax, o.Limits.SessionAnswerBytesMax}
 	h.budgets[notify] = tally{o.Limits.SessionNotifyFramesMax, o.Limits.SessionNotifyBytesMax}
 	h.budgets[rpc] = tally{o.Limits.SessionRPCFramesMax, o.Limits.SessionRPCBytesMax}
-	h.budgets[deferred], h.budgets[late] = noBudget, noBudget
+	h.budgets[deferred], h.budgets[late], h.budgets[urgent] = noBudget, noBudget, noBudget
 	if h.log == nil {
 		h.log = slog.New(slog.DiscardHandler)
 	}

@@ -24,6 +24,7 @@ const (
 	rpc                   // calls, their frames and their lifecycle
 	deferred              // deferred ACQUIRE replies and SUB_ENDED, which have no budget of their own (W-80)
 	late                  // replies of held requests: they pause reading as answers do, and have no budget either (W-80)
+	urgent                // replies of heartbeats and renewals: they overtake, and pause reading by their own count (W-85)
 	shares
 )
 
@@ -53,6 +54,7 @@ type chunk struct {
 	written int
 	largest int // size of its largest frame
 	held    [shares]tally
+	urgent  bool // it holds only urgent frames, and may overtake
 }
 
 var chunks = sync.Pool{New: func() any { return new(chunk) }}
@@ -70,6 +72,8 @@ type queue struct {
 	failed bool   // a write failed; nothing is written any more
 	// stalled: the socket does not take what is being written.
 	stalled  bool
+	backedUp bool   // it has stalled since the queue was last empty
+	limited  bool   // the kernel keeps few unsent bytes
 	stalls   uint64 // how often that began
 	enqueued uint64 // frames that ever came
 	// lost counts pushes that were taken out of the queue, by domain and registration, until the domain ends those (W-82).
@@ -112,10 +116,16 @@ func (s *Session) enqueueLocked(sh share, label uint64, typ wire.MessageType, va
 		payload += labelSize
 	}
 	size := s.conn.HeaderSize(payload) + payload
+	if s.prioritized() {
+		if isUrgent(typ, label) {
+			sh = urgent
+		}
+		s.limitUnsentLocked(sh, typ, size)
+	}
 	if !s.fitsLocked(sh, typ, size) {
 		return s.fullLocked(sh)
 	}
-	c := s.roomLocked(size)
+	c := s.roomForLocked(sh, size)
 	c.frames = s.conn.AppendHeader(c.frames, payload)
 	if label != 0 {
 		c.frames = codec.AppendRecordHeader(c.frames, uint16(wire.TypeCorrelated), 8)
@@ -136,6 +146,9 @@ func (s *Session) fitsLocked(sh share, typ wire.MessageType, size int) bool {
 		return held.within(budget, size) && !s.reservedLocked(typ, size)
 	case rpc:
 		if !s.out.stalled { // the frames wait for a processor, not for the peer
+			held.frames = 0
+		}
+		if typ != wire.TypeRPCInvoke && s.prioritized() { // they wait here in place of the kernel's buffer
 			held.frames = 0
 		}
 		if typ == wire.TypeRPCInvoke && (2*held.frames >= budget.frames || 2*held.bytes >= budget.bytes) {
@@ -166,25 +179,41 @@ func (s *Session) fullLocked(sh share) peer.NotifyResult {
 
 // enqueueFrameLocked appends a whole frame of the transport.
 func (s *Session) enqueueFrameLocked(sh share, frame []byte) {
-	c := s.roomLocked(len(frame))
+	c := s.roomForLocked(sh, len(frame))
 	c.frames = append(c.frames, frame...)
 	s.appendedLocked(c, sh, len(frame))
+}
+
+// roomForLocked returns the chunk for a frame of a share.
+func (s *Session) roomForLocked(sh share, size int) *chunk {
+	if sh == urgent {
+		return s.urgentRoomLocked(size)
+	}
+	return s.roomLocked(size)
 }
 
 // roomLocked returns the last chunk, with room for size more bytes. Its buffer grows with what is queued: a reply alone takes the smallest
 // one, and what is queued together leaves with one call, up to largestChunk.
 func (s *Session) roomLocked(size int) *chunk {
 	last := s.out.tail
-	if last != nil && len(last.frames)+size <= cap(last.frames) {
+	if last == nil || last.urgent {
+		return s.addChunkLocked(size)
+	}
+	if len(last.frames)+size <= cap(last.frames) {
 		return last
 	}
-	if last != nil && len(last.frames)+size <= largestChunk {
+	if len(last.frames)+size <= largestChunk {
 		small := last.frames
 		last.frames = append(transport.GetBuffer(len(small) + size)[:0], small...)
 		s.chargeLocked(int64(cap(last.frames) - cap(small)))
 		transport.PutBuffer(small)
 		return last
 	}
+	return s.addChunkLocked(size)
+}
+
+// addChunkLocked appends an empty chunk with room for size bytes.
+func (s *Session) addChunkLocked(size int) *chunk {
 	c := chunks.Get().(*chunk)
 	c.frames = transport.GetBuffer(size)[:0]
 	s.linkLocked(c)
@@ -370,8 +399,9 @@ func (s *Session) transmitLocked(patient bool) error {
 	for {
 		c := s.out.current
 		if c == nil {
+			s.overtakeLocked()
 			if c = s.out.head; c == nil || s.out.failed {
-				s.out.flushing = false
+				s.out.flushing, s.out.backedUp = false, false
 				s.progress.Broadcast()
 				return nil
 			}
@@ -405,7 +435,8 @@ func (s *Session) handOverLocked(frames []byte, patient bool) (int, error) {
 	if err != transport.ErrTimeout || !patient {
 		return n, err
 	}
-	s.out.stalled = true
+	s.out.stalled, s.out.backedUp = true, true
+	s.progress.Broadcast() // a paused reader may read ahead
 	s.out.stalls++
 	stall := s.out.stalls
 	limit := s.hub.clock.AfterFunc(s.hub.writeTimeout, func() {
@@ -491,7 +522,7 @@ func (s *Session) batchCompleteLocked() bool {
 // at work, until it flushes. False: the session ends.
 func (s *Session) awaitRoom() bool {
 	s.mu.Lock()
-	if !s.ending && (s.pausedLocked() || s.batchCompleteLocked()) {
+	if !s.ending && (s.readerPausedLocked() || s.batchCompleteLocked()) {
 		s.mu.Unlock()
 		s.flush()
 		s.drainAnswers()
@@ -499,13 +530,14 @@ func (s *Session) awaitRoom() bool {
 	}
 	defer s.mu.Unlock()
 	s.out.corked = true
+	s.postponing = s.readsAheadLocked()
 	return !s.ending
 }
 
-// drainAnswers waits until a writer goroutine has brought the answers below the pause.
+// drainAnswers waits until a writer goroutine has brought the answers below the pause, or the reader may read ahead.
 func (s *Session) drainAnswers() {
 	s.mu.Lock()
-	wait := !s.ending && s.pausedLocked()
+	wait := !s.ending && s.readerPausedLocked()
 	s.mu.Unlock()
 	if !wait {
 		return
@@ -514,7 +546,7 @@ func (s *Session) drainAnswers() {
 	defer s.resume()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for !s.ending && s.pausedLocked() {
+	for !s.ending && s.readerPausedLocked() {
 		s.progress.Wait()
 	}
 }

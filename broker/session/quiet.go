@@ -46,7 +46,7 @@ func (s *Session) idle() (idle, stalled bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
-	case len(s.held.resumed) > 0:
+	case len(s.held.resumed) > 0, s.postponed.executing, len(s.postponed.records) > 0 && !s.pausedLocked():
 		return false, s.out.stalled
 	case s.out.stalled && s.ending:
 		return s.dropped.Load(), true
@@ -59,4 +59,6 @@ func (s *Session) idle() (idle, stalled bool) {
 }
 
 // readerWaits reports whether the reader waits for the peer or for room, and has sent what it had.
-func (s *Session) readerWaits() bool { return !s.out.corked && (s.waiting.Load() || s.paused.Load()) }
+func (s *Session) readerWaits() bool {
+	return !s.out.corked && (s.waiting.Load() || s.paused.Load() && (!s.prioritized() || s.readerPausedLocked()))
+}

@@ -44,24 +44,29 @@ type Session struct {
 	accepted    clock.Instant
 
 	// Of the reader goroutine only.
-	first     bool          // a record was received
-	label     uint64        // of the CORRELATE before the record that is looked at
-	malformed int64         // requests answered as malformed (W-06)
-	records   uint64        // taken
-	bytesIn   int64         // of complete transport messages, headers included
-	pausedAt  clock.Instant // when reading was paused, while it is
+	first      bool          // a record was received
+	label      uint64        // of the CORRELATE before the record that is looked at
+	malformed  int64         // requests answered as malformed (W-06)
+	records    uint64        // taken
+	bytesIn    int64         // of complete transport messages, headers included
+	pausedAt   clock.Instant // when reading was paused, while it is
+	postponing bool          // records that are not urgent are postponed
+
+	// turn lets one record execute at a time while some are postponed. It then guards malformed too.
+	turn sync.Mutex
 
 	access atomic.Pointer[auth.Access] // nil before the CONNECT of a token listener
 
-	mu       sync.Mutex
-	progress sync.Cond // the queue shrank, a write ended, or the session ends
-	out      queue
-	bytesOut int64 // that the socket took
-	ending   bool
-	why      ending
-	labels   labels
-	held     held
-	watch    watch
+	mu        sync.Mutex
+	progress  sync.Cond // the queue shrank, a write ended, or the session ends
+	out       queue
+	bytesOut  int64 // that the socket took
+	ending    bool
+	why       ending
+	labels    labels
+	held      held
+	postponed postponed
+	watch     watch
 	// announced are the capabilities of the hello, once it is enqueued (W-50, W-60).
 	announced wire.Capabilities
 	helloDue  bool
@@ -260,10 +265,12 @@ func (s *Session) unansweredLocked(reason wire.CloseReason) bool {
 // run reads and executes until the session ends.
 func (s *Session) run() {
 	s.conn.Bind(hooks{s})
+	defer s.awaitPostponed()
 	defer s.conn.EndRead()
 	for s.awaitRoom() {
 		payload, err := s.conn.ReadMessage()
 		if err != nil {
+			s.awaitPostponed() // what the peer has sent before its close still executes
 			s.readEnds(err)
 			break
 		}
@@ -344,8 +351,17 @@ func (s *Session) record(typ wire.MessageType, value, rest []byte) bool {
 	if typ == wire.TypeCorrelate {
 		return s.correlate(value, len(rest) == 0)
 	}
-	label := s.label
+	call := peer.Call{Type: typ, Label: s.label}
 	s.label = 0
+	if s.postponing {
+		return s.executeOrPostpone(call, value)
+	}
+	return s.execute(call, value, rest, first)
+}
+
+// execute executes a control record or dispatches a request. False: the session ends.
+func (s *Session) execute(call peer.Call, value, rest []byte, first bool) bool {
+	typ, label := call.Type, call.Label
 	if handled, open := s.control(typ, value, rest, first); handled {
 		return open // a label on a control record is dropped (W-52)
 	}

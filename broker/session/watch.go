@@ -182,7 +182,11 @@ func (h hooks) Ping(payload []byte) {
 	s.mu.Lock()
 	if !s.ending {
 		s.out.corked = true
-		s.enqueueFrameLocked(answers, s.conn.AppendPong(frame[:0], payload))
+		sh := answers
+		if s.prioritized() {
+			sh = urgent
+		}
+		s.enqueueFrameLocked(sh, s.conn.AppendPong(frame[:0], payload))
 	}
 	s.mu.Unlock()
 	s.awaitRoom()

@@ -95,6 +95,9 @@ type Conn interface {
 	// ErrTimeout, ErrInterrupted or the error of the socket. After ErrTimeout the rest may be written by a later call. The timeout is
 	// real time. Without one, 0, only ExpireWrite or InterruptWrite ends a call that the peer does not let go on.
 	Write(p []byte, timeout time.Duration) (int, error)
+	// LimitUnsent makes the socket take no more while about that many bytes wait in the kernel to be sent, where the OS can do so. It
+	// never blocks.
+	LimitUnsent(bytes int)
 	// ExpireWrite makes a Write without a timeout that is in progress, or about to begin, return ErrTimeout soon. A Write with a
 	// timeout forgets it. It never blocks.
 	ExpireWrite()

@@ -66,6 +66,11 @@ const (
 	// SessionReadPauseBytes: queued answer bytes, per session. An operator may change it. Beyond it: stop reading the
 	// session.
 	SessionReadPauseBytes = 8388608
+	// SessionPostponedBytesMax: bytes of requests read during a read pause, each counted with 64 more, per session. Beyond
+	// it: stop reading the session.
+	SessionPostponedBytesMax = 2097152
+	// SessionUnsentBytes: unsent bytes in the kernel, per session. Beyond it: frames stay in the outbound queue.
+	SessionUnsentBytes = 131072
 	// SessionAnswerFramesMax: frames, per session. An operator may change it. Beyond it: close `slow consumer`.
 	SessionAnswerFramesMax = 512
 	// SessionAnswerBytesMax: bytes, per session. An operator may change it. Beyond it: close `slow consumer`.
@@ -660,6 +665,8 @@ var All = []Bound{
 	{Name: "session_malformed_max", Default: SessionMalformedMax, Least: 1, Unit: "malformed requests", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close `too many malformed requests`", Because: "a client that keeps sending malformed requests is broken"},
 	{Name: "session_read_pause_frames", Default: SessionReadPauseFrames, Least: 1, Unit: "queued answers", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionPause, Beyond: "stop reading the session", Because: "backpressure keeps a client that reads its replies connected"},
 	{Name: "session_read_pause_bytes", Default: SessionReadPauseBytes, Least: 1, Unit: "queued answer bytes", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionPause, Beyond: "stop reading the session", Because: "backpressure keeps a client that reads its replies connected"},
+	{Name: "session_postponed_bytes_max", Default: SessionPostponedBytesMax, Unit: "bytes of requests read during a read pause, each counted with 64 more", Scope: "session", ChosenBy: ChooserPeer, Reaction: ReactionPause, Beyond: "stop reading the session", Because: "It exceeds what an SDK sends ahead of a renewal."},
+	{Name: "session_unsent_bytes", Default: SessionUnsentBytes, Unit: "unsent bytes in the kernel", Scope: "session", ChosenBy: ChooserLocal, Reaction: ReactionDefer, Beyond: "frames stay in the outbound queue", Because: "The reply to a renewal cannot overtake what the kernel has taken."},
 	{Name: "session_answer_frames_max", Default: SessionAnswerFramesMax, Least: 1, Unit: "frames", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close `slow consumer`", Because: "a peer that does not read cannot be sent an error"},
 	{Name: "session_answer_bytes_max", Default: SessionAnswerBytesMax, Least: 65540, Unit: "bytes", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close `slow consumer`", Because: "a peer that does not read cannot be sent an error"},
 	{Name: "session_notify_frames_max", Default: SessionNotifyFramesMax, Least: 1, Unit: "frames", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "drop the NOTIFY, then W-83", Because: "a notification may be dropped if the loss is reported"},

@@ -32,7 +32,8 @@ const (
 	CapScheduleJobs Capabilities = 1 << 20
 	// CapSlowHandlers: a cancelled RPC handler that runs on keeps its credit and does not cost its session.
 	CapSlowHandlers Capabilities = 1 << 21
-	// CapOneRequest: KV and stream operations in one request, with versions, expiry and waiting.
+	// CapOneRequest: KV and stream operations in one request, with versions, expiry and waiting; heartbeats and renewals
+	// overtake bulk data.
 	CapOneRequest Capabilities = 1 << 22
 	// CapCommits: one commit across keyspaces, streams and queues.
 	CapCommits Capabilities = 1 << 23

@@ -69,8 +69,8 @@ impl RpcClient {
     /// Starts a [`call`](Self::call), and returns its frames as they come; an error comes once and last. Dropping the
     /// stream cancels the call.
     ///
-    /// Nothing slows the worker down. A reader that falls far behind gets `request.overload`, and the broker closes a
-    /// connection that is too slow for the frames, with all that depends on it (P-19).
+    /// Nothing slows the worker down. A reader that falls far behind gets `request.overload`, and the broker fails
+    /// a call whose connection is too slow for the frames (P-19).
     #[must_use]
     pub fn stream(
         &self,

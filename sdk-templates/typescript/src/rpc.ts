@@ -83,8 +83,8 @@ class RpcClient extends RpcMethods {
    * Is `call` with the frames as they come; an error comes once and last. The call is made, and its body copied, with
    * the first read. Leaving the loop cancels it.
    *
-   * Nothing slows the worker down. A loop that falls far behind fails with `request.overload`, and the broker closes a
-   * connection that is too slow for the frames, with all that depends on it (P-19).
+   * Nothing slows the worker down. A loop that falls far behind fails with `request.overload`, and the broker fails
+   * a call whose connection is too slow for the frames (P-19).
    */
   stream(route: string, body: Uint8Array | string, options: CallOptions = {}): AsyncIterableIterator<Uint8Array> {
     const client = this.#client;

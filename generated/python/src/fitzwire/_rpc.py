@@ -49,8 +49,8 @@ class RpcClient(RpcMethods):
         The call is made with the first read. It is cancelled when a read is, or when the generator is closed or
         dropped, as by leaving `async for frame in client.rpc.stream(...)`.
 
-        Nothing slows the worker down. A loop that falls far behind fails with `request.overload`, and the broker closes
-        a connection that is too slow for the frames, with all that depends on it (P-19).
+        Nothing slows the worker down. A loop that falls far behind fails with `request.overload`, and the broker fails
+        a call whose connection is too slow for the frames (P-19).
         """
         return self._frames(route, body, inf if timeout is None else seconds_of(timeout), joined=False)
 

@@ -73,6 +73,12 @@ pub const SESSION_READ_PAUSE_FRAMES: u64 = 128;
 /// Queued answer bytes, per session.
 pub const SESSION_READ_PAUSE_BYTES: u64 = 8388608;
 
+/// Bytes of requests read during a read pause, each counted with 64 more, per session.
+pub const SESSION_POSTPONED_BYTES_MAX: u64 = 2097152;
+
+/// Unsent bytes in the kernel, per session.
+pub const SESSION_UNSENT_BYTES: u64 = 131072;
+
 /// Frames, per session.
 pub const SESSION_ANSWER_FRAMES_MAX: u64 = 512;
 

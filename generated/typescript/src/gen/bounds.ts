@@ -72,6 +72,12 @@ export const sessionReadPauseFrames = 128;
 /** Queued answer bytes, per session. */
 export const sessionReadPauseBytes = 8388608;
 
+/** Bytes of requests read during a read pause, each counted with 64 more, per session. */
+export const sessionPostponedBytesMax = 2097152;
+
+/** Unsent bytes in the kernel, per session. */
+export const sessionUnsentBytes = 131072;
+
 /** Frames, per session. */
 export const sessionAnswerFramesMax = 512;
 

@@ -77,6 +77,12 @@ SESSION_READ_PAUSE_FRAMES: Final = 128
 SESSION_READ_PAUSE_BYTES: Final = 8388608
 """Queued answer bytes, per session."""
 
+SESSION_POSTPONED_BYTES_MAX: Final = 2097152
+"""Bytes of requests read during a read pause, each counted with 64 more, per session."""
+
+SESSION_UNSENT_BYTES: Final = 131072
+"""Unsent bytes in the kernel, per session."""
+
 SESSION_ANSWER_FRAMES_MAX: Final = 512
 """Frames, per session."""
 
