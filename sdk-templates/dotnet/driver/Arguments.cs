@@ -41,6 +41,12 @@ internal sealed record Arguments
     public string[] Types { get; init; } = [];
     public string[] ExceptTypes { get; init; } = [];
     public Arguments[] Entries { get; init; } = [];
+    public Arguments[] Parts { get; init; } = [];
+    public Arguments? Fence { get; init; }
+    public string Kind { get; init; } = "";
+    public string Lifetime { get; init; } = "";
+    public string? Lease { get; init; }
+    public Dictionary<string, string> Headers { get; init; } = [];
     public string Method { get; init; } = "";
     public JsonObject Values { get; init; } = [];
     public JsonNode[]? Tokens { get; init; }
@@ -56,7 +62,16 @@ internal sealed record Arguments
     public bool Stuck { get; init; }
     public bool Follow { get; init; }
     public bool Single { get; init; }
+    public bool FromEnd { get; init; }
+    public bool FailOnRemoved { get; init; }
     public ulong Message { get; init; }
+    public ulong Version { get; init; }
+    public ulong FencingToken { get; init; }
+    public ulong? IfVersion { get; init; }
+    public ulong? ExpectedOffset { get; init; }
+    public ulong? DataId { get; init; }
+    public uint MaxAttempts { get; init; }
+    public long? SinceMs { get; init; }
     public ulong Offset { get; init; }
     public ulong From { get; init; }
     public ulong Seed { get; init; }
@@ -82,6 +97,7 @@ internal sealed record Arguments
     public double? TimeoutMs { get; init; }
     public double? TtlMs { get; init; }
     public double? DelayMs { get; init; }
+    public double? ExpiresAfterMs { get; init; }
     public double? ReservationMs { get; init; }
     public double? WaitMs { get; init; }
     public double? ExpectedTtlMs { get; init; }

@@ -167,6 +167,11 @@ internal static partial class Commands
         ["kv.put"] = Done(PutAsync),
         ["kv.insert"] = Done(InsertAsync),
         ["kv.delete"] = Done(DeleteAsync),
+        ["kv.get_entry"] = GetEntryAsync,
+        ["kv.set"] = SetAsync,
+        ["kv.delete_if"] = Done(call => call.Client.Kv.DeleteIfAsync(
+            call.Args.Route, Key(call), call.Args.Version, Writing(call), call.CancellationToken)),
+        ["commit.apply"] = CommitAsync,
         ["kv.delete_range"] = Done(call => call.Handle<KvTransaction>().DeleteRangeAsync(
             Bytes(call.Args.Start), Bytes(call.Args.End), call.CancellationToken)),
         ["kv.scan"] = ScanAsync,
@@ -194,7 +199,11 @@ internal static partial class Commands
         ["stream.writer"] = Done(call =>
             call.Keep(call.Client.Stream.Writer(call.Args.Route, call.Args.Offset, Writing(call)))),
         ["stream.read"] = Done(ReadRecords),
-        ["stream.position"] = Answer(call => new() { ["position"] = Text(call.Handle<Ahead>().Reader!.Position) }),
+        ["stream.position"] = Answer(call =>
+        {
+            FitzStreamReader reader = call.Handle<Ahead>().Reader!;
+            return new() { ["position"] = Text(reader.Position), ["data_id"] = Text(reader.DataId) };
+        }),
         ["stream.last"] = async call =>
             await call.Client.Stream.LastAsync(call.Args.Route, call.CancellationToken) is { } one ? Write(one) : null,
         ["stream.info"] = async call =>

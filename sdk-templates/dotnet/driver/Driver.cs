@@ -196,6 +196,7 @@ internal sealed class Driver
             ["reason"] =
                 Word((known as LeaseLostException)?.Reason) ?? Word((known as SubscriptionLostException)?.Reason),
             ["dropped"] = (known as SubscriptionLostException)?.Dropped,
+            ["part"] = known.Part,
             ["text"] = known.Text,
             ["operation"] = known.Operation,
             ["route"] = known.Route,

@@ -50,6 +50,31 @@ internal static partial class Commands
         return value is null ? null : Write(value);
     }
 
+    private static async Task<JsonObject?> GetEntryAsync(Call call)
+    {
+        KvEntry? entry = await call.Client.Kv.GetEntryAsync(call.Args.Route, Key(call), call.CancellationToken);
+        return entry is null ? null : new()
+        {
+            ["bytes"] = Hex(entry.Value),
+            ["version"] = Text(entry.Version),
+            ["expires_at_ms"] = entry.ExpiresAt?.ToUnixTimeMilliseconds(),
+        };
+    }
+
+    private static async Task<JsonObject?> SetAsync(Call call)
+    {
+        Arguments args = call.Args;
+        var options = new SetOptions
+        {
+            Ttl = Arguments.Time(args.TtlMs),
+            IfVersion = args.IfVersion,
+            Buffered = args.Buffered,
+        };
+        ulong version =
+            await call.Client.Kv.SetAsync(args.Route, Key(call), Body(call), options, call.CancellationToken);
+        return new() { ["version"] = Text(version) };
+    }
+
     private static Task PutAsync(Call call) =>
         Transaction(call)?.PutAsync(Key(call), Body(call), call.CancellationToken)
             ?? call.Client.Kv.PutAsync(call.Args.Route, Key(call), Body(call), Writing(call), call.CancellationToken);
@@ -86,6 +111,42 @@ internal static partial class Commands
 
     private static JsonObject Write(KvChange change) =>
         new() { ["key"] = Hex(change.Key.Bytes), ["bytes"] = change.IsDeleted ? null : Hex(change.Value) };
+
+    // Commits.
+
+    private static async Task<JsonObject?> CommitAsync(Call call)
+    {
+        Commit commit = call.Args.Parts.Aggregate(new Commit(), AddPart);
+        if (call.Args.Lease is { } name) commit.Fence(call.Handle<Lease>(name));
+        if (call.Args.Fence is { } fence) commit.FenceToken(fence.Route, fence.FencingToken, fence.Lifetime);
+        IReadOnlyList<ulong> results = await (call.Args.Message == 0
+            ? call.Client.CommitAsync(commit, call.CancellationToken)
+            : Message(call).CommitAsync(commit, call.CancellationToken));
+        return new() { ["results"] = new JsonArray([.. results.Select(result => (JsonNode?)Text(result))]) };
+    }
+
+    private static Commit AddPart(Commit commit, Arguments part)
+    {
+        KvKey key = Bytes(part.Key);
+        byte[] bytes = Bytes(part.Bytes);
+        TimeSpan ttl = Arguments.Time(part.TtlMs);
+        return part.Kind switch
+        {
+            "put" => commit.Put(part.Route, key, bytes, new() { Ttl = ttl, IfVersion = part.IfVersion }),
+            "insert" => commit.Insert(part.Route, key, bytes, new() { Ttl = ttl }),
+            "delete" => commit.Delete(part.Route, key, new() { IfVersion = part.IfVersion }),
+            "check" => commit.Check(part.Route, key, part.Version),
+            "append" => commit.Append(part.Route, Entry(part), new() { ExpectedOffset = part.ExpectedOffset }),
+            "send" => commit.Send(part.Route, new(bytes)
+            {
+                Delay = Arguments.Time(part.DelayMs),
+                Headers = part.Headers,
+                MaxAttempts = part.MaxAttempts,
+                ExpiresAfter = Arguments.Time(part.ExpiresAfterMs),
+            }),
+            _ => throw new FailureException($"there is no such kind of part: {part.Kind}"),
+        };
+    }
 
     // Queues.
 
@@ -149,6 +210,10 @@ internal static partial class Commands
         var options = new ReadOptions
         {
             From = args.From,
+            FromEnd = args.FromEnd,
+            Since = args.SinceMs is { } ms ? DateTimeOffset.FromUnixTimeMilliseconds(ms) : null,
+            DataId = args.DataId,
+            FailOnRemoved = args.FailOnRemoved,
             Types = args.Types,
             ExceptTypes = args.ExceptTypes,
             TypePrefix = args.TypePrefix,

@@ -31,13 +31,16 @@ public sealed class DurableTests : IAsyncLifetime
         QueueDelivery delivery = new() { MessageId = 1, Token = 1, Attempt = 1, SentAt = 0, Body = [] };
         _peer.On(QueueTake, _ => new() { Waited = 0, Deliveries = [delivery] });
         _peer.On(QueueSettle, _ => new() { Stale = [] });
-        _peer.On(StreamBegin, _ => new() { AppendSession = 1, Data = new byte[sizeof(ulong)] });
+        _peer.On(KvBeginWait, _ => new() { Tx = 1 });
+        _peer.On(KvWrite, _ => new() { Version = 1 });
+        _peer.On(CommitApply, _ => new() { Verdict = new CommitVerdictCommitted { Results = [1] } });
+        _peer.On(StreamAppendBatch, _ => new() { FirstOffset = 0 });
+        _peer.On(StreamBeginWait, _ => new() { AppendSession = 1, NextOffset = 0 });
+        _peer.On(NoticeUnsubscribe, _ => new());
         _peer.On(StreamAppend, request => new() { AssignedOffset = request.ExpectedOffset });
         _peer.On(StreamCommit, _ => new() { Data = [] });
         _peer.On(StreamRollback, _ => new());
-        _peer.On(StreamSubscribe, _ => new() { SubscriptionId = 1 });
-        _peer.On(StreamUnsubscribe, _ => new());
-        _peer.On(StreamRead, _ => new() { Page = new() { Items = [], LastResource = 0, HasMore = false } });
+        _peer.On(StreamFetch, _ => new() { DataId = 1, Next = 0, End = 0, Removed = 0, Records = [] });
     }
 
     public async ValueTask InitializeAsync() => _client = await _peer.ConnectAsync(new() { InFlight = 4 });
@@ -54,18 +57,22 @@ public sealed class DurableTests : IAsyncLifetime
     /// <summary>An operation, and what it sends when it is given up at the request with an index.</summary>
     private static readonly (string Name, int Held, ushort[] Sent)[] Waits =
     [
-        ("put", 0, [KvBegin.Type, KvRollback.Type]),
-        ("put", 1, [KvBegin.Type, KvPut.Type, KvRollback.Type]),
-        ("put", 2, [KvBegin.Type, KvPut.Type, KvCommit.Type, KvRollback.Type]),
+        ("put", 0, [KvWrite.Type, Messages.Cancel.Type]),
+        ("commit", 0, [CommitApply.Type, Messages.Cancel.Type]),
+        ("update", 0, [KvBeginWait.Type, Messages.Cancel.Type, KvRollback.Type]),
+        ("update", 1, [KvBeginWait.Type, KvPut.Type, KvRollback.Type]),
+        ("update", 2, [KvBeginWait.Type, KvPut.Type, KvCommit.Type, KvRollback.Type]),
         ("scan", 0, [KvBegin.Type, KvRollback.Type]),
         ("scan", 1, [KvBegin.Type, KvScan.Type, KvRollback.Type]),
         ("watch", 0, [KvSubscribe.Type, KvUnsubscribe.Type]),
         ("watch", 2, [KvSubscribe.Type, KvBegin.Type, KvScan.Type, KvRollback.Type, KvUnsubscribe.Type]),
         ("consume", 0, [QueueTake.Type, Messages.Cancel.Type, QueueSettle.Type]),
-        ("append", 0, [StreamBegin.Type, StreamRollback.Type]),
-        ("append", 1, [StreamBegin.Type, StreamAppend.Type, StreamRollback.Type]),
-        ("append", 2, [StreamBegin.Type, StreamAppend.Type, StreamCommit.Type, StreamRollback.Type]),
-        ("follow", 1, [StreamSubscribe.Type, StreamRead.Type, StreamUnsubscribe.Type]),
+        ("append", 0, [StreamAppendBatch.Type, Messages.Cancel.Type]),
+        ("large append", 0, [StreamBeginWait.Type, Messages.Cancel.Type, StreamRollback.Type]),
+        ("large append", 1, [StreamBeginWait.Type, StreamAppend.Type, StreamAppend.Type, StreamRollback.Type]),
+        ("large append", 3,
+            [StreamBeginWait.Type, StreamAppend.Type, StreamAppend.Type, StreamCommit.Type, StreamRollback.Type]),
+        ("follow", 0, [StreamFetch.Type, Messages.Cancel.Type]),
     ];
 
     public static TheoryData<int> EveryWait => [.. Enumerable.Range(0, Waits.Length)];
@@ -73,6 +80,9 @@ public sealed class DurableTests : IAsyncLifetime
     private Task Start(string name, CancellationToken token) => name switch
     {
         "put" => _client.Kv.PutAsync(Keys, "k", "v", null, token),
+        "commit" => _client.CommitAsync(new Commit().Put(Keys, "k", "v"), token),
+        "update" => _client.Kv.UpdateAsync(Keys, tx => tx.PutAsync("k", "v", token), null, token),
+        "large append" => _client.Stream.AppendAsync(Log, [new(new byte[40_000]), new(new byte[40_000])], null, token),
         "scan" => _client.Kv.ScanAsync(Keys, null, token).CountAsync(token).AsTask(),
         "watch" => _client.Kv.WatchPrefixAsync(Keys, default, token).CountAsync(token).AsTask(),
         "consume" => _client.Queue.ConsumeAsync(Jobs, (_, _) => Task.CompletedTask, null, token),
@@ -89,6 +99,7 @@ public sealed class DurableTests : IAsyncLifetime
         using var cancel = new CancellationTokenSource();
         Task running = Start(name, cancel.Token);
         await _peer.Holding.Task;
+        if (sent[held] == StreamAppend.Type) await _peer.HeldAsync(2); // they are pipelined
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
         await _peer.ReleaseAsync();
@@ -107,18 +118,19 @@ public sealed class DurableTests : IAsyncLifetime
         Task closed = _client.DisposeAsync().AsTask();
         if (name == "consume") _time.Advance(new FitzClientOptions().CloseTimeout / 2); // it awaits the cancelled TAKE
         await closed;
-        await Assert.ThrowsAsync<ConnectionClosedException>(() => running);
+        if (name == "follow") await Assert.ThrowsAsync<SubscriptionLostException>(() => running);
+        else await Assert.ThrowsAsync<ConnectionClosedException>(() => running);
     });
 
     [Fact]
-    public Task ClosingEndsTheDelayOfABegin() => RunAsync(async () =>
+    public Task ClosingEndsTheDelayOfABusyWrite() => RunAsync(async () =>
     {
-        _peer.Refuse(KvBegin, ErrorCodes.KvBusy);
+        _peer.Refuse(KvWrite, ErrorCodes.KvBusy);
         Task running = Start("put", default);
         await _time.Loop.Idle();
         await _client.DisposeAsync();
         await Assert.ThrowsAsync<ConnectionClosedException>(() => running);
-        Assert.Equal([KvBegin.Type], _peer.Sent);
+        Assert.Equal([KvWrite.Type], _peer.Sent);
     });
 
     [Fact]

@@ -10,11 +10,16 @@ internal sealed class Scripted(ManualTime time) : Transport
     private readonly Channel<byte[]> _received = Channel.CreateUnbounded<byte[]>();
     private readonly Dictionary<ushort, Func<ReadOnlyMemory<byte>, byte[]>> _answers = [];
     private readonly List<byte[]> _held = [];
+    private readonly Channel<int> _heldSoFar = Channel.CreateUnbounded<int>();
+    private ulong _label; // of the latest request
 
     /// <summary>The types of what the client has sent behind its hello, without labels.</summary>
     public List<ushort> Sent { get; } = [];
 
     public ushort? Hold { get; set; }
+
+    /// <summary>Whether the replies after a held one are held too.</summary>
+    public bool HoldsAll { get; set; }
 
     /// <summary>Completed when a reply is held back.</summary>
     public Deferred Holding { get; } = new();
@@ -37,6 +42,17 @@ internal sealed class Scripted(ManualTime time) : Transport
     {
         Hold = null;
         foreach (byte[] reply in _held) _received.Writer.TryWrite(reply);
+        _held.Clear();
+        return time.Loop.Idle();
+    });
+
+    /// <summary>Waits until so many replies are held back.</summary>
+    public Task HeldAsync(int count) => _heldSoFar.Reader.ReadAllAsync().FirstAsync(held => held >= count).AsTask();
+
+    /// <summary>Announces the latest request as parked, and waits for all that follows from it on the loop.</summary>
+    public Task ParkAsync() => time.Loop.Do(() =>
+    {
+        _received.Writer.TryWrite(Messages.Parked.Record(new() { CorrelationId = _label }));
         return time.Loop.Idle();
     });
 
@@ -48,13 +64,15 @@ internal sealed class Scripted(ManualTime time) : Transport
             if (records[0].Type == Messages.Connect.Type) Greet();
             else Sent.Add(records[^1].Type);
             if (records[0].Type != Messages.Correlate.Type) continue;
-            byte[] label = Messages.Correlated.Record(new() { Id = Messages.Correlate.Decode(records[0].Value).Id });
+            _label = Messages.Correlate.Decode(records[0].Value).Id;
+            byte[] label = Messages.Correlated.Record(new() { Id = _label });
             (ushort type, ReadOnlyMemory<byte> value) = records[1];
             byte[] reply = [.. label, .. new WireRecord(type, _answers[type](value)).Encode()];
-            if (type == Hold)
+            if (type == Hold || (HoldsAll && _held.Count > 0))
             {
                 _held.Add(reply);
                 Holding.TrySetResult();
+                _heldSoFar.Writer.TryWrite(_held.Count);
             }
             else
             {
@@ -67,7 +85,7 @@ internal sealed class Scripted(ManualTime time) : Transport
     private void Greet()
     {
         const Capability All = Capability.Correlation | Capability.Lifecycle | Capability.LiveInventory
-            | Capability.KvScanExclusive | Capability.Jobs;
+            | Capability.KvScanExclusive | Capability.Jobs | Capability.OneRequest | Capability.Commits;
         var lifecycle = new LifecycleHello
         {
             BrokerLifetimeId = new string('0', 32),

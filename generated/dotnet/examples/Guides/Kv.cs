@@ -41,13 +41,20 @@ internal static class Kv
         }
     }
 
-    private static Task<bool> CompareAndSetAsync(KvClient kv, string route, KvKey key, string from, string to) =>
-        kv.UpdateAsync(route, async tx =>
+    private static async Task<bool> CompareAndSetAsync(KvClient kv, string route, KvKey key, string from, string to)
+    {
+        KvEntry? entry = await kv.GetEntryAsync(route, key);
+        if (entry is null || Encoding.UTF8.GetString(entry.Value.Span) != from) return false;
+        try
         {
-            if (await tx.GetAsync(key) is not { } value || Encoding.UTF8.GetString(value) != from) return false;
-            await tx.PutAsync(key, to);
+            await kv.SetAsync(route, key, to, new() { IfVersion = entry.Version });
             return true;
-        });
+        }
+        catch (KvVersionConflictException)
+        {
+            return false; // another writer was faster
+        }
+    }
 
     private static Task<int> IncrementAsync(KvClient kv, string route, KvKey key) => kv.UpdateAsync(route, async tx =>
     {

@@ -14,10 +14,8 @@ internal static class Streams
 
     public static async Task RunAsync(FitzClient client)
     {
-        await OrderAsync(client.Kv, "tea");
-        await OrderAsync(client.Kv, "milk");
-        await RelayAsync(client);
-        await RelayAsync(client); // finds nothing to do
+        await OrderAsync(client, "tea");
+        await OrderAsync(client, "milk");
         await ProjectAsync(client, 1);
         await ProjectAsync(client, 1); // goes on where the first has ended
         await ReplayAsync(client);
@@ -32,28 +30,13 @@ internal static class Streams
 
     private static ulong Number(byte[]? value) => value is null ? 0 : ulong.Parse(value, CultureInfo.InvariantCulture);
 
-    /// <summary>Changes the state and notes the event together. Its number is its offset in the log.</summary>
-    private static Task OrderAsync(KvClient kv, string item) => kv.UpdateAsync(State, async tx =>
+    /// <summary>Changes the state and appends the event together.</summary>
+    private static async Task OrderAsync(FitzClient client, string item)
     {
-        ulong events = Number(await tx.GetAsync("events"));
-        await tx.PutAsync($"order/{item}", "open");
-        await tx.PutAsync($"outbox/{events:D20}", item);
-        await tx.PutAsync("events", $"{events + 1}");
-    });
-
-    /// <summary>Moves the outbox into the log. After a crash it runs again, and no event is there twice.</summary>
-    private static async Task RelayAsync(FitzClient client)
-    {
-        const string Events = "stream://acme/shop/events";
-        StreamInfo info = await client.Stream.InfoAsync(Events);
-        FitzStreamWriter writer = client.Stream.Writer(Events, info.Next);
-        var unsent = new ScanOptions { Prefix = "outbox/", Start = $"outbox/{info.Next:D20}" };
-        await foreach (KvPair pair in client.Kv.ScanAsync(State, unsent))
-        {
-            ulong offset = await writer.AppendAsync([new(pair.Value) { Type = "ordered" }]);
-            Console.WriteLine($"relayed {Text(pair.Value)} to offset {offset}");
-        }
-        await client.Kv.UpdateAsync(State, tx => tx.DeleteRangeAsync("outbox/", $"outbox/{writer.Offset:D20}"));
+        IReadOnlyList<ulong> results = await client.CommitAsync(new Commit()
+            .Put(State, $"order/{item}", "open")
+            .Append("stream://acme/shop/events", new(Encoding.UTF8.GetBytes(item)) { Type = "ordered" }));
+        Console.WriteLine($"ordered {item} at offset {results[1]}");
     }
 
     /// <summary>Applies so many further records to a view. A service would not count, and follow for ever.</summary>
@@ -63,14 +46,9 @@ internal static class Streams
         ulong from = Number(await client.Kv.GetAsync(View, "position"));
         await foreach (StreamRecord record in client.Stream.Follow("stream://acme/shop/*", new() { From = from }))
         {
-            await client.Kv.UpdateAsync(
-                View,
-                async tx =>
-                {
-                    await tx.PutAsync("latest", record.Body);
-                    await tx.PutAsync("position", $"{record.Position}");
-                },
-                new() { Buffered = true });
+            await client.CommitAsync(new Commit()
+                .Put(View, "latest", record.Body)
+                .Put(View, "position", $"{record.Position}"));
             Console.WriteLine($"projected {Text(record.Body)}, position {record.Position}");
             if (--records == 0) break;
         }

@@ -68,8 +68,8 @@ internal sealed class Engine
     /// <summary>Whether the client has begun to drain or close, so that consumers take nothing more.</summary>
     public bool IsDraining { get; private set; }
 
-    /// <summary>The end of the line of those who wait for a route that has another writer (K-31).</summary>
-    public Dictionary<string, Task> Writers { get; } = [];
+    /// <summary>The largest transport message that the latest session accepts. Any thread may read it.</summary>
+    public int FrameMax => _latest?.FrameMax ?? int.MaxValue;
 
     /// <summary>Ends when the client is closed.</summary>
     public Life Life { get; } = new();
@@ -410,7 +410,10 @@ internal sealed class Engine
     /// a reason that passes (errors.md section 2).
     /// </summary>
     public async Task<TReply> ExchangeAsync<TRequest, TReply>(
-        Operation<TRequest, TReply> operation, TRequest request, CancellationToken cancellationToken)
+        Operation<TRequest, TReply> operation,
+        TRequest request,
+        CancellationToken cancellationToken,
+        Func<Request, Request>? more = null)
     {
         int bytes = Session.Encode(operation, request).Length;
         for (int attempt = 1; ;)
@@ -418,7 +421,7 @@ internal sealed class Engine
             try
             {
                 Session session = await ReadyAsync(cancellationToken, bytes);
-                return await session.ExchangeAsync(operation, request, cancellationToken);
+                return await session.ExchangeAsync(operation, request, cancellationToken, more);
             }
             catch (FitzException error)
             {

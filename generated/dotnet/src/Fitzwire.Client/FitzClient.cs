@@ -146,6 +146,18 @@ public class FitzClient : IAsyncDisposable, IDisposable
     public virtual ScheduleClient Schedule =>
         _schedule ?? throw new NotSupportedException("a client without schedules");
 
+    /// <summary>
+    /// Applies all parts of a commit or none, and returns once they are durable, with one result for each part.
+    /// </summary>
+    /// <remarks>
+    /// A rejected part throws the exception of its own operation, with <see cref="FitzException.Part"/>. The call waits
+    /// for open transactions on its routes, at most for the request timeout. After an exception with the outcome
+    /// unknown, and after a cancellation, the commit may have been applied. After any other it was not.
+    /// </remarks>
+    public virtual Task<IReadOnlyList<ulong>> CommitAsync(
+        Commit commit, CancellationToken cancellationToken = default) =>
+        commit.Plan().RunAsync(Engine, send => send(), cancellationToken);
+
     /// <summary>The current state.</summary>
     public virtual ConnStatus Status => Engine.Status.Latest;
 

@@ -37,35 +37,32 @@ public sealed record StreamRecord(string Route, ulong Offset, ReadOnlyMemory<byt
     /// <summary>Wall clock of the broker at the commit.</summary>
     public DateTimeOffset CreatedAt { get; init; }
 
-    internal static StreamRecord Of(string route, Wire.StreamEntry entry, Axis axis) =>
+    internal static StreamRecord Of(string route, Wire.StreamEntry entry) =>
         new(route, entry.ResourceOffset, entry.Body)
         {
             AreaOffset = entry.AreaOffset ?? 0,
             RealmOffset = entry.RealmOffset ?? 0,
+            Position = 1 + entry.ResourceOffset,
+            Metadata = entry.Metadata,
+            CreatedAt = Conversions.Instant(entry.CreatedAt),
+        };
+
+    internal static StreamRecord Of(StreamFetchedRecord record, Axis axis) =>
+        new(record.ConcreteRoute, record.ResourceOffset, record.Body)
+        {
+            AreaOffset = record.AreaOffset,
+            RealmOffset = record.RealmOffset,
+            GlobalOffset = record.GlobalOffset,
             Position = 1 + axis switch
             {
-                Axis.Realm => entry.RealmOffset ?? 0,
-                Axis.Area => entry.AreaOffset ?? 0,
-                _ => entry.ResourceOffset,
+                Axis.Global => record.GlobalOffset ?? throw Failures.Violation("a record without its global offset"),
+                Axis.Realm => record.RealmOffset,
+                Axis.Area => record.AreaOffset,
+                _ => record.ResourceOffset,
             },
-            Metadata = entry.Metadata,
-            CreatedAt = Instant(entry.CreatedAt),
+            Metadata = record.Metadata,
+            CreatedAt = Conversions.Instant(record.CreatedAt),
         };
-
-    internal static StreamRecord Of(string route, StreamGlobalEntry entry) =>
-        new(route, entry.ResourceOffset, entry.Body)
-        {
-            AreaOffset = entry.AreaOffset ?? 0,
-            RealmOffset = entry.RealmOffset ?? 0,
-            GlobalOffset = entry.GlobalOffset,
-            Position = 1 + (entry.GlobalOffset ?? 0),
-            Metadata = entry.Metadata,
-            CreatedAt = Instant(entry.CreatedAt),
-        };
-
-    /// <summary>Returns a time of the wire, or the latest that there is.</summary>
-    private static DateTimeOffset Instant(ulong ms) => DateTimeOffset.FromUnixTimeMilliseconds(
-        Math.Min(long.CreateSaturating(ms), DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()));
 }
 
 /// <summary>Which records to read. Every condition on the type must hold.</summary>
@@ -73,6 +70,27 @@ public sealed record ReadOptions
 {
     /// <summary>A position of the same selector; for one log, the offset of the first record.</summary>
     public ulong From { get; init; }
+
+    /// <summary>Starts after the last record that exists when reading begins. It excludes the other starts.</summary>
+    public bool FromEnd { get; init; }
+
+    /// <summary>
+    /// Starts at the first record that was stored at or after this time, by the broker's clock. It excludes the other
+    /// starts.
+    /// </summary>
+    public DateTimeOffset? Since { get; init; }
+
+    /// <summary>
+    /// The <see cref="FitzStreamReader.DataId"/> that was stored with <see cref="From"/>. If the broker's data has been
+    /// restored or replaced since, reading fails with <c>stream.log_replaced</c>. Null and 0 accept any data.
+    /// </summary>
+    public ulong? DataId { get; init; }
+
+    /// <summary>
+    /// Fails with <c>stream.records_removed</c> at records that retention or a deletion has removed. By default the
+    /// reader logs a warning and continues after them.
+    /// </summary>
+    public bool FailOnRemoved { get; init; }
 
     /// <summary>The type is one of these, unless there are none.</summary>
     public IReadOnlyList<string> Types { get; init; } = [];
@@ -109,131 +127,143 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
     private readonly string _selector = "";
     private readonly ReadOptions _options = new();
     private readonly bool _follows;
+    private readonly RemovedRecords? _removed;
     private ulong _position;
+    private ulong _dataId; // 0: not known yet
+    private ulong _knownEnd;
+    private bool _located;
 
     /// <summary>For tests of programs, which override what they need.</summary>
     protected FitzStreamReader()
     {
     }
 
-    internal FitzStreamReader(Engine engine, string selector, ReadOptions options, bool follows) =>
-        (_engine, _selector, _options, _follows, _position) = (engine, selector, options, follows, options.From);
-
-    /// <summary>A page of any axis. Last is the offset that was examined last.</summary>
-    private sealed record Batch(List<StreamRecord> Records, ulong? Last, bool HasMore)
+    internal FitzStreamReader(Engine engine, string selector, ReadOptions options, bool follows)
     {
-        /// <summary>With which a global read goes on.</summary>
-        public (ulong Fingerprint, ulong Watermark)? Snapshot { get; init; }
+        (_engine, _selector, _options, _follows, _position) = (engine, selector, options, follows, options.From);
+        _removed = new(engine, selector);
+        _dataId = options.DataId ?? 0;
+        _knownEnd = _dataId == 0 ? 0 : options.From;
     }
+
+    /// <summary>The records of one reply, the position after them, and the end of the selector's scope.</summary>
+    private sealed record Batch(StreamRecord[] Records, ulong Next, ulong End);
 
     /// <summary>
     /// Where the reader goes on: behind the last record that it has returned, and behind what it has passed over since.
-    /// It stays valid for ever as <see cref="ReadOptions.From"/> of the same selector.
+    /// It is valid as <see cref="ReadOptions.From"/> of the same selector for as long as <see cref="DataId"/> is.
     /// </summary>
     public virtual ulong Position => Volatile.Read(ref _position);
 
+    /// <summary>
+    /// The identity of the broker's data, which a restore changes. Store it with the position. It is null until known.
+    /// </summary>
+    public virtual ulong? DataId => Conversions.UnlessZero(Volatile.Read(ref _dataId));
+
     private Engine Engine => _engine ?? throw new NotSupportedException("a reader without a client");
+
+    private Axis Axis => (Axis)Routes.Stream.ParseSelector(_selector).Prefix;
 
     /// <inheritdoc/>
     public virtual async IAsyncEnumerator<StreamRecord> GetAsyncEnumerator(
         CancellationToken cancellationToken = default)
     {
-        StreamReadRequest request = Failures.Before(FitzTelemetry.StreamReadOperation, _selector, First);
-        using NoticeSubscription? subscription = !_follows ? null : await NoticeSubscription
-            .OpenAsync(Engine, Feeds.Stream, _selector, null, merged: true, cancellationToken)
-            .ConfigureAwait(Loop.IsCurrent);
-        await using IAsyncEnumerator<NoticeEvent>? hints = subscription?.GetAsyncEnumerator(cancellationToken);
-        Batch batch;
-        do
+        StreamFetchRequest request = Failures.Before(FitzTelemetry.StreamReadOperation, _selector, First);
+        if (!_located && (_options.FromEnd || _options.Since is not null))
         {
-            Task<Batch> fetched = _follows ? Engine.PersistAsync(Fetch, cancellationToken) : Fetch();
-            batch = await fetched.ConfigureAwait(Loop.IsCurrent);
+            _located = await AskAsync(() => LocateAsync(cancellationToken), cancellationToken)
+                .ConfigureAwait(Loop.IsCurrent);
+        }
+        for (; ; )
+        {
+            request = request with { Position = Position, DataId = DataId, KnownEnd = _knownEnd };
+            Batch batch = await AskAsync(() => FetchAsync(request, cancellationToken), cancellationToken)
+                .ConfigureAwait(Loop.IsCurrent);
             foreach (StreamRecord record in batch.Records)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 Volatile.Write(ref _position, record.Position);
                 yield return record;
             }
-            if (batch.Last is { } last) Volatile.Write(ref _position, last + 1);
-            request = request with
-            {
-                FromOffset = Position,
-                Fingerprint = batch.Snapshot?.Fingerprint,
-                Watermark = batch.Snapshot?.Watermark,
-            };
+            Volatile.Write(ref _position, batch.Next);
+            if (_follows) continue;
+            if (batch.Next >= batch.End) yield break;
+            if (Axis == Axis.Global) request = request with { Until = batch.End };
         }
-        while (batch.HasMore || (hints is not null && await hints.MoveNextAsync().ConfigureAwait(Loop.IsCurrent)));
-
-        Task<Batch> Fetch() =>
-            Engine.OperationAsync(Operations.StreamRead, _selector, () => FetchAsync(request, cancellationToken));
     }
 
-    private StreamReadRequest First()
+    private StreamFetchRequest First()
     {
         int size = Check.Number("PageSize", _options.PageSize, 0, Bounds.StreamReadItemsMax);
-        return new()
+        bool[] starts = [_options.From > 0, _options.FromEnd, _options.Since is not null];
+        if (starts.Count(given => given) > 1) throw Failures.Invalid("From, FromEnd and Since exclude each other");
+        var request = new StreamFetchRequest
         {
-            Selector = Check.Subject(Operations.StreamRead, _selector),
-            FromOffset = Position,
-            Limit = (ulong)(size == 0 ? Bounds.StreamReadItemsMax : size),
+            Selector = Check.Subject(Operations.StreamFetch, _selector),
+            Position = 0,
+            Limit = (uint)(size == 0 ? Bounds.StreamReadItemsMax : size),
             Filter = _options.Filter(),
+            Wait = _follows ? (uint)Bounds.StreamFetchWaitMsMax : 0,
+            KnownEnd = 0,
+            FailOnRemoved = _options.FailOnRemoved,
         };
+        Engine.ThrowIfClosed();
+        return request;
+    }
+
+    /// <summary>Runs a request on the loop. A follower repeats it after transient errors.</summary>
+    private async Task<T> AskAsync<T>(Func<Task<T>> ask, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await (_follows ? Engine.PersistAsync(Once, cancellationToken) : Once())
+                .ConfigureAwait(Loop.IsCurrent);
+        }
+        catch (ConnectionClosedException error) when (_follows)
+        {
+            throw Failures.SubscriptionLost(_selector, SubscriptionLostReason.ClientClosed, 0, error);
+        }
+        catch (FitzException error)
+        {
+            throw error.With(info => info with { Operation = FitzTelemetry.StreamReadOperation });
+        }
+
+        Task<T> Once() => Engine.OperationAsync(FitzTelemetry.StreamReadOperation, _selector, ask);
+    }
+
+    private async Task<bool> LocateAsync(CancellationToken cancellationToken)
+    {
+        ulong? since = _options.Since is { } time ? ulong.CreateSaturating(time.ToUnixTimeMilliseconds()) : null;
+        StreamLocateReply reply = await Engine.ExchangeAsync(
+            Operations.StreamLocate, new() { Selector = _selector, Since = since }, cancellationToken);
+        Interlocked.CompareExchange(ref _dataId, reply.DataId, 0);
+        Volatile.Write(ref _position, reply.Position);
+        return true;
     }
 
     /// <summary>Asks for one page, and checks that it leads on.</summary>
-    private async Task<Batch> FetchAsync(StreamReadRequest request, CancellationToken cancellationToken)
+    private async Task<Batch> FetchAsync(StreamFetchRequest request, CancellationToken cancellationToken)
     {
-        var axis = (Axis)Routes.Stream.ParseSelector(_selector).Prefix;
-        Batch batch = axis == Axis.Global
-            ? Of(await Engine.ExchangeAsync(Operations.StreamReadGlobal, Global(request), cancellationToken))
-            : Of(await Engine.ExchangeAsync(Operations.StreamRead, request, cancellationToken), axis);
-        ulong at = request.FromOffset;
+        StreamFetchReply page = await Engine.ExchangeAsync(
+            Operations.StreamFetch,
+            request,
+            cancellationToken,
+            sent => sent with { Wait = TimeSpan.FromMilliseconds(request.Wait) });
+        Axis axis = Axis;
+        StreamRecord[] records = [.. page.Records.Select(record => StreamRecord.Of(record, axis))];
+        ulong at = request.Position;
         bool ordered = true;
-        foreach (StreamRecord record in batch.Records)
+        foreach (StreamRecord record in records)
         {
             ordered &= record.Position > at;
             at = record.Position;
         }
-        ulong end = (batch.Last + 1) ?? at;
-        bool stalled = batch.HasMore && end == request.FromOffset;
-        return ordered && end >= at && !stalled ? batch : throw Failures.Violation("the page cursor does not advance");
-    }
-
-    /// <summary>The same bytes, as the request whose reply has the global layout.</summary>
-    private static StreamReadGlobalRequest Global(StreamReadRequest request) =>
-        Operations.StreamReadGlobal.Request.Decode(Session.Encode(Operations.StreamRead, request));
-
-    private static Batch Of(StreamReadGlobalReply reply)
-    {
-        StreamGlobalPage page = reply.Page;
-        List<StreamRecord> records = [];
-        foreach (StreamGlobalPageItem item in page.Items)
-        {
-            if (item.Content is not StreamGlobalItemContentStored stored) continue;
-            records.Add(StreamRecord.Of(item.ConcreteRoute, stored.Entry));
-        }
-        return new(records, page.LastGlobal, page.HasMore)
-        {
-            Snapshot = page is { HasMore: true, Fingerprint: { } print, Watermark: { } mark } ? (print, mark) : null,
-        };
-    }
-
-    private static Batch Of(StreamReadReply reply, Axis axis)
-    {
-        StreamPage page = reply.Page;
-        List<StreamRecord> records = [];
-        foreach (StreamPageItem item in page.Items)
-        {
-            if (item.Content is not StreamItemContentStored stored) continue;
-            records.Add(StreamRecord.Of(item.ConcreteRoute, stored.Entry, axis));
-        }
-        ulong? last = axis switch
-        {
-            Axis.Realm => page.LastRealm,
-            Axis.Area => page.LastArea,
-            // This offset is always there, and of an empty log it is 0 (S-22).
-            _ => page.Items.Count > 0 || page.HasMore ? page.LastResource : null,
-        };
-        return new(records, last, page.HasMore);
+        ulong end = Math.Min(page.End, request.Until ?? page.End);
+        bool stalled = page.Next == request.Position && page.Next < end;
+        if (!ordered || page.Next < at || stalled) throw Failures.Violation("the page cursor does not advance");
+        Interlocked.CompareExchange(ref _dataId, page.DataId, 0);
+        _knownEnd = Math.Max(_knownEnd, page.End);
+        _removed!.Add(page.Removed);
+        return new(records, page.Next, end);
     }
 }

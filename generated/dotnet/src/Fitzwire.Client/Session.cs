@@ -43,6 +43,12 @@ internal sealed class Call(Request request, Deferred<ReadOnlyMemory<byte>>? answ
 
     public bool InFlight { get; set; }
 
+    /// <summary>How many bytes had entered the window when it was sent.</summary>
+    public long Mark { get; set; }
+
+    /// <summary>The broker has announced that it waits for another writer.</summary>
+    public bool Parked { get; set; }
+
     /// <summary>A first reply has announced another one.</summary>
     public bool Waiting { get; set; }
 
@@ -68,6 +74,10 @@ internal sealed class Session
 {
     /// <summary>The capabilities that the SDK needs.</summary>
     private const Capability Wanted = Capability.Correlation | Capability.Lifecycle | Capability.LiveInventory;
+
+    /// <summary>The capabilities that it asks for, and connects without.</summary>
+    private const Capability Optional =
+        Capability.ScheduleJobs | Capability.SlowHandlers | Capability.OneRequest | Capability.Commits;
 
     /// <summary>How many heartbeats may pass without an answer.</summary>
     private const double Silence = (double)Bounds.SdkPeerTimeoutMs / Bounds.HeartbeatMs;
@@ -167,7 +177,7 @@ internal sealed class Session
     {
         byte[] hello = Messages.ClientHello.Record(new()
         {
-            Capabilities = (uint)(Wanted | Capability.ScheduleJobs | Capability.SlowHandlers),
+            Capabilities = (uint)(Wanted | Optional),
             SdkName = $"{Defaults.Scheme}/dotnet",
             SdkVersion = Defaults.SpecVersion,
             SpecFingerprint = Defaults.SpecFingerprint,
@@ -189,18 +199,42 @@ internal sealed class Session
         cancellationToken.ThrowIfCancellationRequested();
         var call = new Call(request, new());
         Lane lane = LaneOf(call);
-        if (Over is not null || request.Labelled is not null || lane.InFlight < _options.InFlight)
+        if (Over is not null || request.Labelled is not null || (lane.Line.Count == 0 && MaySend(call)))
         {
             Send(call);
         }
         else
         {
             // The queue is bounded but for the requests that keep and free something: they are no more than what is
-            // held.
-            if (lane == _others) call.Place = Engine.Enqueue(request.Value.Length);
+            // held. A request that waits only for the window is limited by the requests in flight.
+            if (lane == _others && lane.InFlight + lane.Line.Count >= _options.InFlight)
+            {
+                int bytes = request.Value.Length;
+                call.Place = Engine.Enqueue(Writes.MayPark(request.Type) ? Writes.QueuedSize(bytes) : bytes);
+            }
             lane.Line.Add(call);
         }
         return call;
+    }
+
+    private bool MaySend(Call call) => LaneOf(call).InFlight < _options.InFlight && (!IsBulk(call) || Window.HasRoom());
+
+    /// <summary>Whether a request is large enough to count for the window (N-12).</summary>
+    private bool IsBulk(Call call) =>
+        call.Request.Value.Length > Bounds.SdkSmallRequestBytes && LaneOf(call) == _others;
+
+    /// <summary>Sends the requests that have waited for the window.</summary>
+    public void Resume() => Resume(_others);
+
+    private void Resume(Lane lane)
+    {
+        while (lane.Line.Count > 0 && MaySend(lane.Line[0])) Send(lane.Line[0]);
+        for (int i = Math.Min(lane.Line.Count, _options.InFlight - lane.InFlight) - 1; i >= 0; i--)
+        {
+            if (lane.Line[i].Place is not { } place) break;
+            place.Dispose();
+            lane.Line[i].Place = null;
+        }
     }
 
     /// <summary>Waits until a request is sent.</summary>
@@ -221,15 +255,33 @@ internal sealed class Session
     /// <summary>Gives a request up when it is overdue or cancelled before it has reached something.</summary>
     private async Task WatchAsync(Call call, Task reached, CancellationToken cancellationToken)
     {
-        using IDisposable late = _clock.After(
-            call.Request.Wait + _options.RequestTimeout,
-            () => GiveUp(call, Failures.Of(ErrorCodes.RequestTimeout, "no reply in time")));
+        IDisposable? extension = null;
+        using IDisposable late = _clock.After(call.Request.Wait + _options.RequestTimeout, () =>
+        {
+            // The broker answers a parked write after its wait, which is the request timeout.
+            if (call.Parked) extension = _clock.After(_options.RequestTimeout, TimeOut);
+            else TimeOut();
+        });
         using IDisposable cancelled = cancellationToken.OnCancelled(
             Engine.Loop, () => GiveUp(call, new OperationCanceledException(cancellationToken)));
-        await reached;
+        try
+        {
+            await reached;
+        }
+        finally
+        {
+            extension?.Dispose();
+        }
+
+        void TimeOut() => GiveUp(call, Failures.Of(ErrorCodes.RequestTimeout, "no reply in time"));
     }
 
-    private static bool Reserves(Call call) => call.Request.Type == Operations.QueueTake.Type;
+    /// <summary>Whether a request waits in the broker for messages or records.</summary>
+    private static bool Polls(Call call) => call.Request.Wait > TimeSpan.Zero
+        && (call.Request.Type == Operations.QueueTake.Type || call.Request.Type == Operations.StreamFetch.Type);
+
+    private static bool IsCancellable(Call call) => call.Request.Queued is not null || Polls(call)
+        || call.Request.Type == Operations.QueueTake.Type || Writes.MayPark(call.Request.Type);
 
     private Lane LaneOf(Call call)
     {
@@ -285,8 +337,8 @@ internal sealed class Session
         }
         call.Label = _labels;
         call.Sent = _clock.Now;
-        bool parks = Reserves(call) && call.Request.Wait > TimeSpan.Zero; // it does not count (W-57)
-        call.InFlight = call.Answer is not null && !parks;
+        call.InFlight = call.Answer is not null && !Polls(call); // a poll does not count (W-57)
+        call.Mark = Window.Count(IsBulk(call) ? message : null);
         if (call.InFlight) LaneOf(call).InFlight++;
         _pending.Add(call.Label, call);
         call.Request.Labelled?.Invoke(call.Label);
@@ -308,13 +360,16 @@ internal sealed class Session
             if (LaneOf(call).Line.Remove(call)) call.Place?.Dispose();
             if (reason is FitzException error) reason = error.Rejected();
             call.Answer!.TrySetException(reason);
+            Resume(LaneOf(call));
+            Settle();
             return;
         }
         if (!call.Answer!.TrySetException(reason)) return; // the reply was faster
         call.Late = true;
         GivenUp++;
         Vacate(call);
-        if (call.Request.Queued is not null || Reserves(call)) Cancel(call);
+        if (IsCancellable(call)) Cancel(call);
+        if (call.Parked) Settle();
         if (GivenUp > Bounds.SdkCancelledMax)
         {
             End(Failures.Of(ErrorCodes.ConnLost, "too many cancelled requests await a reply"));
@@ -335,8 +390,24 @@ internal sealed class Session
         call.InFlight = false;
         Lane lane = LaneOf(call);
         lane.InFlight--;
-        while (lane.Line.Count > 0 && lane.InFlight < _options.InFlight) Send(lane.Line[0]);
+        Resume(lane);
         Settle();
+    }
+
+    /// <summary>Notes that the broker has read a request, and frees its slot.</summary>
+    private void Acknowledged(Call call)
+    {
+        if (call.Sent > _answered) _answered = call.Sent;
+        if (LaneOf(call) == _others) Window.Received(call.Mark); // a renewal may have overtaken (W-86)
+        Vacate(call);
+    }
+
+    /// <summary>Frees the slot of a write that waits, which must not block the transaction that it waits for.</summary>
+    private void Parked(ulong label)
+    {
+        if (!_pending.TryGetValue(label, out Call? call) || !Writes.MayPark(call.Request.Type)) return;
+        call.Parked = true;
+        Acknowledged(call);
     }
 
     private void Replied(ulong label, ushort type, ReadOnlyMemory<byte> value)
@@ -347,8 +418,7 @@ internal sealed class Session
             return;
         }
         if (call.Request.Type != type) throw Failures.Violation("a reply to another request");
-        if (call.Sent > _answered) _answered = call.Sent;
-        Vacate(call);
+        Acknowledged(call);
         if (call.Request.Queued?.Invoke(value) ?? false)
         {
             if (call.Waiting) throw Failures.Violation("a third reply");
@@ -363,11 +433,11 @@ internal sealed class Session
         }
         call.Request.Arrived?.Invoke(value, call.Late);
         call.Answer?.TrySetResult(value);
+        if (call.Parked) Settle();
     }
 
     /// <summary>
-    /// Completed when no transaction is open and no call waits; renewals, acquires in line and parked TAKEs are left
-    /// out.
+    /// Completed when no transaction is open and no call waits; renewals, acquires in line and polls are left out.
     /// </summary>
     public Task QuietAsync()
     {
@@ -378,7 +448,8 @@ internal sealed class Session
 
     public void Settle()
     {
-        if (_quiet is null || Rpc.IsBusy || Transactions > 0) return;
+        if (_quiet is null || Rpc.IsBusy || Transactions > 0 || _others.Line.Count > 0) return;
+        if (_pending.Values.Any(call => call.Parked && !call.Late)) return;
         if (_pending.Values.Any(call => call.InFlight && call.Request.Type != Operations.LeaseRenew.Type)) return;
         _quiet.SetResult();
         _quiet = null;
@@ -406,13 +477,14 @@ internal sealed class Session
     /// <summary>Encodes a request, or throws if the broker lacks a capability that it needs.</summary>
     public Request Prepare<TRequest>(Operation<TRequest> operation, TRequest request)
     {
-        if (operation.Needs is { } needs) Require(needs(request));
+        Require(operation, request);
         return new(operation.Type, Encode(operation, request));
     }
 
-    private void Require(Capability capabilities)
+    /// <summary>Throws if the broker lacks a capability that a request needs.</summary>
+    public void Require<TRequest>(Operation<TRequest> operation, TRequest request)
     {
-        Capability missing = capabilities & ~Capabilities;
+        Capability missing = (operation.Needs?.Invoke(request) ?? 0) & ~Capabilities;
         if (missing == 0) return;
         string name = Failures.Word(Enum.GetValues<Capability>().First(one => missing.HasFlag(one)));
         throw Failures.Of(ErrorCodes.ConnUnsupported, $"the broker lacks the capability {name}");
@@ -582,6 +654,10 @@ internal sealed class Session
         {
             bool mine = Decode(Messages.Pong, value, "pong").Nonce == _nonce; // others are ignored (W-65)
             if (mine && _pinged > _answered) _answered = _pinged;
+        }
+        else if (type == Messages.Parked.Type)
+        {
+            Parked(Decode(Messages.Parked, value, "the notice of a parked request").CorrelationId);
         }
         else if (type == Messages.Goaway.Type)
         {

@@ -13,14 +13,26 @@ internal static class TraceHeaders
     /// <summary>Returns a copy of a request whose messages carry an activity. Null: it sends no messages.</summary>
     public static object? Inject(object? request, Activity activity)
     {
-        if (request is not (QueueEnqueueRequest or QueueEnqueueBatchRequest)) return null;
+        if (request is not (QueueEnqueueRequest or QueueEnqueueBatchRequest or CommitApplyRequest)) return null;
         List<QueueHeader> added = [];
         DistributedContextPropagator.Current.Inject(
             activity, null, (_, name, value) => added.Add(new() { Key = name, Value = value }));
         if (added.Count == 0) return null;
         if (request is QueueEnqueueRequest one) return one with { Headers = Merged(one.Headers, added) };
+        if (request is CommitApplyRequest commit)
+        {
+            return commit with { Parts = [.. commit.Parts.Select(part => Merged(part, added))] };
+        }
         var many = (QueueEnqueueBatchRequest)request;
         return many with { Entries = [.. many.Entries.Select(e => e with { Headers = Merged(e.Headers, added) })] };
+    }
+
+    private static CommitPart Merged(CommitPart part, List<QueueHeader> added)
+    {
+        if (part is not CommitPartSend send) return part;
+        QueueHeader[]? own = send.Headers?.Select(h => new QueueHeader { Key = h.Key, Value = h.Value }).ToArray();
+        CommitHeader[] all = [.. Merged(own, added).Select(h => new CommitHeader { Key = h.Key, Value = h.Value })];
+        return send with { Headers = all };
     }
 
     /// <summary>The caller's headers win, and its own trace is not mixed with the state of another.</summary>

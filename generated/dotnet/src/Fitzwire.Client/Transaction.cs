@@ -57,85 +57,32 @@ internal sealed class Transaction(Session session, string name, string route)
             }
         });
 
-        async Task<(Transaction, TReply)> OpenAsync()
+        Task<(Transaction, TReply)> OpenAsync() =>
+            Writes.RetryAsync(engine, Session.Encode(begin, request), begins: true, BeginAsync, cancellationToken);
+
+        async Task<(Transaction, TReply)> BeginAsync(Session session, byte[] value)
         {
-            var left = new Deferred();
+            session.Require(begin, request);
+            var transaction = new Transaction(session, name, route);
+            session.Transactions++;
             try
             {
-                return await BeginAsync(left.Task);
+                var sent = new Request(begin.Type, value) { Arrived = Arrived };
+                return (transaction, session.Read(begin, await session.CallAsync(sent, cancellationToken)));
             }
-            finally
+            catch (Exception problem)
             {
-                left.SetResult();
+                Exception error = transaction.Rejected(problem);
+                transaction.End(null);
+                throw error;
             }
-        }
 
-        async Task<(Transaction, TReply)> BeginAsync(Task left)
-        {
-            bool inLine = false;
-            byte[] value = Session.Encode(begin, request);
-            TimeSpan until = engine.Clock.Now + engine.Options.RequestTimeout;
-            for (int attempt = 0; ; attempt++)
+            void Arrived(ReadOnlyMemory<byte> reply, bool late)
             {
-                Session session = await engine.ReadyAsync(cancellationToken, value.Length);
-                var transaction = new Transaction(session, name, route);
-                session.Transactions++;
-                try
-                {
-                    var sent = new Request(begin.Type, value) { Arrived = Arrived };
-                    return (transaction, session.Read(begin, await session.CallAsync(sent, cancellationToken)));
-                }
-                catch (Exception problem)
-                {
-                    Exception error = transaction.Rejected(problem);
-                    transaction.End(null);
-                    if (IsTaken(error) && !inLine)
-                    {
-                        inLine = true;
-                        await engine.Clock.OrCancelled(LineUp(engine, route, left), cancellationToken);
-                    }
-                    if (!IsContention(error) || engine.Clock.Now >= until) throw error;
-                }
-                await engine.PauseAsync(Defaults.ContentionBackoff, attempt, cancellationToken);
-
-                void Arrived(ReadOnlyMemory<byte> reply, bool late)
-                {
-                    if (late && Refusals.Read(reply) is null) rollBack(session, session.Read(begin, reply));
-                }
+                if (late && Refusals.Read(reply) is null) rollBack(session, session.Read(begin, reply));
             }
         }
     }
-
-    /// <summary>
-    /// Waits until those have left who have waited longer for a route. Only the first repeats its BEGIN: the requests
-    /// of the writer would wait behind those of all the others.
-    /// </summary>
-    private static Task LineUp(Engine engine, string route, Task left)
-    {
-        Task before = engine.Writers.GetValueOrDefault(route, Task.CompletedTask);
-        var last = new Deferred();
-        engine.Writers[route] = last.Task;
-        _ = LeaveAsync();
-        return before;
-
-        async Task LeaveAsync()
-        {
-            await before;
-            await left;
-            if (engine.Writers[route] == last.Task) engine.Writers.Remove(route);
-            last.SetResult();
-        }
-    }
-
-    /// <summary>Whether a BEGIN has failed because its route has another writer.</summary>
-    private static bool IsTaken(Exception error) =>
-        error is FitzException { Code: ErrorCodes.KvIsolationConflict or ErrorCodes.StreamSessionAlreadyActive };
-
-    /// <summary>Whether a BEGIN that has failed is sent again (K-31).</summary>
-    private static bool IsContention(Exception error) => (error as FitzException)?.Code
-        is ErrorCodes.KvIsolationConflict or ErrorCodes.KvBusy
-        or ErrorCodes.StreamSessionAlreadyActive or ErrorCodes.StreamBusy
-        or ErrorCodes.ConnLost or ErrorCodes.ConnGoaway;
 
     /// <summary>Sends a request without waiting for its reply.</summary>
     public Task WriteAsync<TRequest, TReply>(

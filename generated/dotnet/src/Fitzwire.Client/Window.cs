@@ -54,27 +54,51 @@ internal sealed class Outbox(Engine engine)
 }
 
 /// <summary>
-/// Counts the bytes of the publishes, calls and frames of a session (N-12). Only a reply makes room, so that a sender
-/// that never pauses has to let the loop run.
+/// Counts the bytes of the publishes, calls, frames and large requests of a session (N-12). Only a reply makes room, so
+/// that a sender that never pauses has to let the loop run.
 /// </summary>
 internal sealed class Window(Session session)
 {
     private readonly Bell _moved = new(session.Engine.Loop);
     private long _sent;
     private long _published; // sent, up to the last publish
-    private long _confirmed;
+    private long _unanswered; // sent, up to the last message that has no reply of its own
+    private long _confirmed; // by a barrier
+    private long _received; // by the broker, as any reply shows
+    private bool _requestsFirst; // alternates, so that neither requests nor the outbox starve
     private bool _asking; // a barrier is under way
 
     public bool IsOver => session.Over is not null;
 
+    private bool IsFull => _sent - _received >= Bounds.SdkPublishWindowBytes;
+
+    /// <summary>Whether more may be sent. If not, a barrier is in flight.</summary>
+    public bool HasRoom()
+    {
+        if (!IsOver && !IsFull) return true;
+        Ask();
+        return false;
+    }
+
+    /// <summary>Counts a request if it is large, and returns the mark that its reply confirms.</summary>
+    public long Count(byte[]? large) => _sent += large is null ? 0 : large.Length + Bounds.SdkPublishOverhead;
+
+    /// <summary>Makes room for what the broker has read up to a mark.</summary>
+    public void Received(long mark)
+    {
+        bool wasFull = IsFull;
+        _received = Math.Max(_received, mark);
+        if (!wasFull || IsFull) return;
+        _requestsFirst = !_requestsFirst;
+        if (_requestsFirst) session.Resume();
+        session.Engine.Outbox.Resume();
+        session.Resume();
+    }
+
     /// <summary>Makes a message and sends it, unless the window is full or has ended.</summary>
     public bool TrySend(Func<byte[]> make)
     {
-        if (IsOver || _sent - _confirmed >= Bounds.SdkPublishWindowBytes)
-        {
-            Ask();
-            return false;
-        }
+        if (!HasRoom()) return false;
         byte[] message = make();
         if (session.TooLong(message) is { } error) throw error;
         Charge(message);
@@ -92,8 +116,8 @@ internal sealed class Window(Session session)
     public void Charge(byte[] message)
     {
         session.Write(message);
-        _sent += message.Length + Bounds.SdkPublishOverhead;
-        if (_sent - _confirmed >= Bounds.SdkPublishWindowBytes / 2) Ask();
+        _unanswered = Count(message);
+        if (_sent - _received >= Bounds.SdkPublishWindowBytes / 2) Ask();
     }
 
     /// <summary>Sends a barrier, unless one is under way (N-10). Any reply will do.</summary>
@@ -110,11 +134,12 @@ internal sealed class Window(Session session)
             (_confirmed, _asking) = (sent, false);
             _moved.Ring();
             session.Engine.Outbox.Resume();
+            session.Resume();
         }
     }
 
-    /// <summary>Waits until all that was sent so far is confirmed. False: the time or the session is over.</summary>
-    public Task<bool> ConfirmAsync(TimeSpan most) => ConfirmAsync(_sent, most, default);
+    /// <summary>Waits until all but requests is confirmed. False: the time or the session is over.</summary>
+    public Task<bool> ConfirmAsync(TimeSpan most) => ConfirmAsync(_unanswered, most, default);
 
     /// <summary>The same for publishes alone.</summary>
     public Task<bool> ConfirmPublishesAsync(TimeSpan most, CancellationToken cancellationToken = default) =>

@@ -112,6 +112,16 @@ internal sealed class Delivery(Consumer consumer, Reservation reservation, TimeS
         return Engine.Clock.OrCancelled(answered.Task, cancellationToken);
     });
 
+    /// <summary>Commits with the completion of the message, after which the handler's result settles nothing.</summary>
+    public Task<IReadOnlyList<ulong>> CommitAsync(Commit commit, CancellationToken cancellationToken) =>
+        reservation.CommitAsync(commit, () => _settled, Committed, cancellationToken);
+
+    private void Committed()
+    {
+        _settled = _decided = true;
+        StopRenewals();
+    }
+
     private void Settle(Verdict verdict, Deferred? answered = null)
     {
         _settled = true;

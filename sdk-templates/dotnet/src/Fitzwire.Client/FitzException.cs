@@ -13,6 +13,8 @@ internal sealed record ErrorInfo(Meaning Meaning, string Text)
 
     public string? Route { get; init; }
 
+    public int? Part { get; init; }
+
     public Exception? Cause { get; init; }
 }
 
@@ -59,6 +61,9 @@ public class FitzException : Exception
 
     /// <summary>Route or selector of the operation.</summary>
     public string? Route => _info.Route;
+
+    /// <summary>The index, from 0, of the part that has failed a commit. It is null for any other error.</summary>
+    public int? Part => _info.Part;
 
     /// <inheritdoc/>
     public override string Message

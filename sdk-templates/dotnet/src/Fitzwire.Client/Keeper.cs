@@ -51,6 +51,7 @@ internal sealed class Keeper(Reservation reservation, TimeSpan time, Action lost
         }
         catch (FitzException error)
         {
+            if (!Failures.Passes(error)) await reservation.Committing; // which may have removed the message
             if (_stopped) return;
             _engine.Event(new(FitzTelemetry.QueueRequestFailedEvent, reservation.Route, Error: error));
             if (session.Over is not null || number != _requests) return; // a later request decides

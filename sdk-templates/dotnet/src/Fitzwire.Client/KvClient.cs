@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Text;
 using Fitzwire.Wire;
 
 namespace Fitzwire;
@@ -65,19 +64,26 @@ public partial class KvClient
     private Task<T> TransactAsync<T>(
         string route, WriteOptions? writing, Func<KvTransaction, Task<T>> body, CancellationToken cancellationToken)
     {
-        return Transaction.RunAsync(
-            Engine,
-            writing is null ? FitzTelemetry.KvViewOperation : FitzTelemetry.KvUpdateOperation,
-            Operations.KvBegin,
-            new() { Route = route, Mode = writing is null ? KvTxMode.ReadOnly : KvTxMode.ReadWrite },
-            (session, begun) => session.Insist(Operations.KvRollback, new() { Tx = begun.Tx, Route = route }),
-            async (transaction, begun) =>
-            {
-                T result = await body(new(transaction, begun.Tx)).ConfigureAwait(Loop.IsCurrent);
-                await FinishAsync(transaction, begun.Tx).ConfigureAwait(Loop.IsCurrent);
-                return result;
-            },
-            cancellationToken);
+        return writing is null
+            ? RunAsync(Operations.KvBegin, new() { Route = route, Mode = KvTxMode.ReadOnly }, begun => begun.Tx)
+            : RunAsync(Operations.KvBeginWait, new() { Route = route, Wait = Writes.Wait(Engine) }, begun => begun.Tx);
+
+        Task<T> RunAsync<TRequest, TReply>(Operation<TRequest, TReply> begin, TRequest request, Func<TReply, ulong> id)
+        {
+            return Transaction.RunAsync(
+                Engine,
+                writing is null ? FitzTelemetry.KvViewOperation : FitzTelemetry.KvUpdateOperation,
+                begin,
+                request,
+                (session, begun) => session.Insist(Operations.KvRollback, new() { Tx = id(begun), Route = route }),
+                async (transaction, begun) =>
+                {
+                    T result = await body(new(transaction, id(begun))).ConfigureAwait(Loop.IsCurrent);
+                    await FinishAsync(transaction, id(begun)).ConfigureAwait(Loop.IsCurrent);
+                    return result;
+                },
+                cancellationToken);
+        }
 
         Task FinishAsync(Transaction transaction, ulong id)
         {
@@ -87,57 +93,6 @@ public partial class KvClient
                 Operations.KvCommit, new() { Tx = id, Route = route, Ext = ext }, cancellationToken);
         }
     }
-
-    /// <summary>Returns the value of a key, or null when the key is absent, in a view of its own.</summary>
-    public virtual Task<byte[]?> GetAsync(string route, KvKey key, CancellationToken cancellationToken = default) =>
-        ViewAsync(route, transaction => transaction.GetAsync(key, cancellationToken), cancellationToken);
-
-    /// <summary>Sets the value of a key, in an update of its own. The value is copied at once.</summary>
-    public virtual Task PutAsync(
-        string route,
-        KvKey key,
-        ReadOnlyMemory<byte> value,
-        WriteOptions? options = null,
-        CancellationToken cancellationToken = default)
-    {
-        byte[] copy = value.ToArray();
-        return UpdateAsync(route, tx => tx.PutAsync(key, copy, cancellationToken), options, cancellationToken);
-    }
-
-    /// <summary>Puts a text as UTF-8.</summary>
-    public virtual Task PutAsync(
-        string route,
-        KvKey key,
-        string value,
-        WriteOptions? options = null,
-        CancellationToken cancellationToken = default) =>
-        PutAsync(route, key, Encoding.UTF8.GetBytes(value), options, cancellationToken);
-
-    /// <summary>Is a put that fails with <c>kv.key_exists</c> when the key is present.</summary>
-    public virtual Task InsertAsync(
-        string route,
-        KvKey key,
-        ReadOnlyMemory<byte> value,
-        WriteOptions? options = null,
-        CancellationToken cancellationToken = default)
-    {
-        byte[] copy = value.ToArray();
-        return UpdateAsync(route, tx => tx.InsertAsync(key, copy, cancellationToken), options, cancellationToken);
-    }
-
-    /// <summary>Inserts a text as UTF-8.</summary>
-    public virtual Task InsertAsync(
-        string route,
-        KvKey key,
-        string value,
-        WriteOptions? options = null,
-        CancellationToken cancellationToken = default) =>
-        InsertAsync(route, key, Encoding.UTF8.GetBytes(value), options, cancellationToken);
-
-    /// <summary>Removes a key, if it is present, in an update of its own.</summary>
-    public virtual Task DeleteAsync(
-        string route, KvKey key, WriteOptions? options = null, CancellationToken cancellationToken = default) =>
-        UpdateAsync(route, tx => tx.DeleteAsync(key, cancellationToken), options, cancellationToken);
 
     /// <summary>
     /// Returns pairs in the order of their keys. Every loop over the result has a view of its own, for at most

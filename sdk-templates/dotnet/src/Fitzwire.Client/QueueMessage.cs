@@ -84,6 +84,21 @@ public class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> body)
     public virtual Task SnoozeAsync(TimeSpan delay, CancellationToken cancellationToken = default) =>
         SettleAsync(() => Verdict.Snooze(delay), cancellationToken);
 
+    /// <summary>
+    /// Is <see cref="FitzClient.CommitAsync"/> with a last part that completes this message, so that the job's effects
+    /// are applied once. The commit may be empty and is not changed. It works in any session.
+    /// </summary>
+    /// <remarks>
+    /// If another delivery has completed the message, it fails with <c>queue.message_not_found</c> and applies nothing.
+    /// That and a success are the delivery's outcome. After any other exception it may be called again.
+    /// </remarks>
+    public virtual Task<IReadOnlyList<ulong>> CommitAsync(
+        Commit commit, CancellationToken cancellationToken = default) =>
+        Delivery?.CommitAsync(commit, cancellationToken)
+        ?? Reservation?.CommitAsync(commit, cancellationToken)
+        ?? Task.FromException<IReadOnlyList<ulong>>(Failures.Named(
+            FitzTelemetry.CommitOperation, route, Failures.Invalid("the message did not come from a broker")));
+
     private async Task SettleAsync(Func<Verdict> decide, CancellationToken cancellationToken)
     {
         try

@@ -22,6 +22,9 @@ internal sealed class Reservation(Session session, string route, QueueDelivery d
     /// <summary>The earliest instant at which the broker can have started the reservation.</summary>
     public TimeSpan Began => began;
 
+    /// <summary>Completed when no commit of the message is in flight.</summary>
+    public Task Committing { get; private set; } = Task.CompletedTask;
+
     public bool HasBody => _body is not null;
 
     /// <summary>The error of an outcome that comes too late.</summary>
@@ -97,6 +100,40 @@ internal sealed class Reservation(Session session, string route, QueueDelivery d
                 Operations.QueueComplete, new() { Route = route, MessageId = Id, Token = Token }, cancellationToken);
             _completed = true;
         });
+
+    /// <summary>Commits with the completion of a received message.</summary>
+    public Task<IReadOnlyList<ulong>> CommitAsync(Commit commit, CancellationToken cancellationToken) =>
+        CommitAsync(commit, () => _settled || _completed, () => _settled = true, cancellationToken);
+
+    /// <summary>Commits with the completion of the message, unless it is settled, and reports when it is gone.</summary>
+    public Task<IReadOnlyList<ulong>> CommitAsync(
+        Commit commit, Func<bool> isSettled, Action settle, CancellationToken cancellationToken)
+    {
+        PlannedCommit planned = commit.Plan(new() { Route = route, MessageId = Id, SentAt = delivery.SentAt });
+        return planned.RunAsync(session.Engine, SendAsync, cancellationToken);
+
+        async Task<IReadOnlyList<ulong>> SendAsync(Func<Task<IReadOnlyList<ulong>>> send)
+        {
+            if (isSettled()) throw Stale();
+            var ended = new Deferred();
+            Committing = Committing.IsCompleted ? ended.Task : Clock.All([Committing, ended.Task]);
+            try
+            {
+                IReadOnlyList<ulong> results = await send();
+                settle();
+                return results;
+            }
+            catch (FitzException error) when (planned.IsGone(error))
+            {
+                settle();
+                throw;
+            }
+            finally
+            {
+                ended.SetResult();
+            }
+        }
+    }
 
     /// <summary>Sends the outcome of a received message once. After a failure the caller may try again.</summary>
     public Task SettleAsync(Verdict verdict, CancellationToken cancellationToken) =>

@@ -66,7 +66,7 @@ public partial class RpcClient
     /// </summary>
     /// <remarks>
     /// Nothing slows the worker down. A loop that falls far behind fails with <c>request.overload</c>, and the broker
-    /// closes a connection that is too slow for the frames, with all that depends on it (P-19).
+    /// fails a call whose connection is too slow for the frames (P-19).
     /// </remarks>
     public virtual IAsyncEnumerable<byte[]> StreamAsync(
         string route,

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Fitzwire.Wire;
 
 namespace Fitzwire;
@@ -69,7 +68,7 @@ public partial class StreamClient
         CancellationToken cancellationToken = default) =>
         AppendAsync(route, entries, options, null, cancellationToken);
 
-    /// <summary>S-60.</summary>
+    /// <summary>Appends in one request, or in an append session if the records do not fit one (S-60).</summary>
     internal Task<ulong> AppendAsync(
         string route,
         IReadOnlyList<StreamEntry> entries,
@@ -77,50 +76,77 @@ public partial class StreamClient
         ulong? expected,
         CancellationToken cancellationToken)
     {
-        StreamAppendRequest[] records = [.. entries.Select(Unplaced)];
+        var batch = new StreamAppendBatchRequest
+        {
+            Route = route,
+            Records = [.. entries.Select(Copy)],
+            ExpectedOffset = expected,
+            Sync = options?.Buffered != true,
+            Wait = Writes.Wait(Engine),
+        };
+        return FitsOneRequest(batch)
+            ? Engine.OperationAsync(FitzTelemetry.StreamAppendOperation, route, async () =>
+                (await Writes.SendAsync(Engine, Operations.StreamAppendBatch, batch, cancellationToken)).FirstOffset)
+            : AppendInSessionAsync(batch, cancellationToken);
+    }
+
+    private static StreamNewRecord Copy(StreamEntry entry) =>
+        new() { Body = entry.Body.ToArray(), Metadata = entry.Metadata.ToArray(), Discriminator = entry.Type ?? "" };
+
+    private bool FitsOneRequest(StreamAppendBatchRequest batch)
+    {
+        const int Fixed = 14; // two lengths, two flags and the wait
+        const int PerRecord = 12; // three lengths
+        const int Framing = 16; // the correlation ID and the record's header
+        long size = Fixed + Texts.Bytes(batch.Route) + (batch.ExpectedOffset is null ? 0 : sizeof(ulong))
+            + batch.Records.Sum(one =>
+                (long)PerRecord + one.Body.Length + one.Metadata.Length + Texts.Bytes(one.Discriminator));
+        return batch.Records.Count <= Bounds.StreamAppendRecordsMax
+            && size <= Math.Min(Bounds.RecordValueMax, Engine.FrameMax - Framing);
+    }
+
+    private Task<ulong> AppendInSessionAsync(StreamAppendBatchRequest batch, CancellationToken cancellationToken)
+    {
         return Transaction.RunAsync(
             Engine,
             FitzTelemetry.StreamAppendOperation,
-            Operations.StreamBegin,
-            new() { Route = route },
+            Operations.StreamBeginWait,
+            new() { Route = batch.Route, Wait = batch.Wait },
             RollBack,
             StoreAsync,
             cancellationToken);
 
-        static void RollBack(Session session, StreamBeginReply begun) =>
+        static void RollBack(Session session, StreamBeginWaitReply begun) =>
             session.Insist(Operations.StreamRollback, new() { AppendSession = begun.AppendSession });
 
-        async Task<ulong> StoreAsync(Transaction transaction, StreamBeginReply begun)
+        async Task<ulong> StoreAsync(Transaction transaction, StreamBeginWaitReply begun)
         {
-            ulong first = begun.Data.Length == sizeof(ulong)
-                ? BinaryPrimitives.ReadUInt64BigEndian(begun.Data)
-                : throw Failures.Violation("an append session without the next offset").Rejected();
-            if (first != (expected ?? first))
+            ulong first = begun.NextOffset;
+            if (batch.ExpectedOffset is { } expected && first != expected)
             {
                 throw Failures.Of(ErrorCodes.StreamConcurrencyConflict, $"the next offset is {first}, not {expected}");
             }
             ulong id = begun.AppendSession;
             ulong offset = first;
-            foreach (StreamAppendRequest record in records)
+            foreach (StreamNewRecord record in batch.Records)
             {
-                StreamAppendRequest placed = record with { AppendSession = id, ExpectedOffset = offset++ };
-                await transaction.WriteAsync(Operations.StreamAppend, placed, cancellationToken)
+                await transaction.WriteAsync(Operations.StreamAppend, Placed(record, id, offset++), cancellationToken)
                     .ConfigureAwait(Loop.IsCurrent);
             }
-            var commit = new StreamCommitRequest { AppendSession = id, Sync = options?.Buffered != true };
+            var commit = new StreamCommitRequest { AppendSession = id, Sync = batch.Sync };
             await transaction.CommitAsync(Operations.StreamCommit, commit, cancellationToken)
                 .ConfigureAwait(Loop.IsCurrent);
             return first;
         }
     }
 
-    private static StreamAppendRequest Unplaced(StreamEntry entry) => new()
+    private static StreamAppendRequest Placed(StreamNewRecord record, ulong appendSession, ulong offset) => new()
     {
-        AppendSession = 0,
-        ExpectedOffset = 0,
-        Body = entry.Body.ToArray(),
-        Metadata = entry.Metadata.IsEmpty ? null : entry.Metadata.ToArray(),
-        Discriminator = entry.Type == "" ? null : entry.Type,
+        AppendSession = appendSession,
+        ExpectedOffset = offset,
+        Body = record.Body,
+        Metadata = Conversions.UnlessEmpty(record.Metadata),
+        Discriminator = Conversions.UnlessEmpty(record.Discriminator),
     };
 
     /// <summary>Returns a writer that expects the next offset of a log: 0 for a new one. Nothing is sent.</summary>
@@ -147,7 +173,7 @@ public partial class StreamClient
         {
             StreamLastReply reply =
                 await Engine.ExchangeAsync(Operations.StreamLast, new() { Route = Concrete(route) }, cancellationToken);
-            return reply.Entry is { } entry ? StreamRecord.Of(route, entry, Axis.Resource) : null;
+            return reply.Entry is { } entry ? StreamRecord.Of(route, entry) : null;
         });
 
     /// <summary>Describes a log.</summary>

@@ -68,6 +68,14 @@ internal sealed partial class Telemetry
         Console.Error.WriteLine(string.Join(Environment.NewLine, lines.Prepend(title)));
     });
 
+    /// <summary>Warns of records that a reader has missed, to standard error if there is no logger.</summary>
+    public void RecordsRemoved(string selector, long count) => _reports.Writer.TryWrite(() =>
+    {
+        const string Name = FitzTelemetry.StreamRecordsRemovedEvent;
+        if (_logger is not null) Log(_logger, LogLevel.Warning, null, Name, Printable(selector), count);
+        else Console.Error.WriteLine($"{Name} {Printable(selector)} {count} records were removed before being read");
+    });
+
     /// <summary>Escapes the characters that would end a line or control a terminal.</summary>
     private static string Printable(string text) => string.Concat(
         text.Select(c => char.IsControl(c) || c is '\u2028' or '\u2029' ? $"\\u{(int)c:x4}" : c.ToString()));

@@ -77,6 +77,12 @@ internal static class Bounds
     /// <summary>Queued answer bytes, per session.</summary>
     public const int SessionReadPauseBytes = 8388608;
 
+    /// <summary>Bytes of requests read during a read pause, each counted with 64 more, per session.</summary>
+    public const int SessionPostponedBytesMax = 2097152;
+
+    /// <summary>Unsent bytes in the kernel, per session.</summary>
+    public const int SessionUnsentBytes = 131072;
+
     /// <summary>Frames, per session.</summary>
     public const int SessionAnswerFramesMax = 512;
 

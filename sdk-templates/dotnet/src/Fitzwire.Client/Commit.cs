@@ -1,0 +1,145 @@
+using System.Text;
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>How a commit puts a key.</summary>
+public sealed record CommitPutOptions
+{
+    /// <inheritdoc cref="SetOptions.Ttl"/>
+    public TimeSpan Ttl { get; init; }
+
+    /// <inheritdoc cref="SetOptions.IfVersion"/>
+    public ulong? IfVersion { get; init; }
+}
+
+/// <summary>How a commit inserts a key.</summary>
+public sealed record CommitInsertOptions
+{
+    /// <summary>How long the key lives, rounded up to milliseconds. The default, zero, sets no expiry.</summary>
+    public TimeSpan Ttl { get; init; }
+}
+
+/// <summary>How a commit deletes a key.</summary>
+public sealed record CommitDeleteOptions
+{
+    /// <inheritdoc cref="SetOptions.IfVersion"/>
+    public ulong? IfVersion { get; init; }
+}
+
+/// <summary>How a commit appends a record.</summary>
+public sealed record CommitAppendOptions
+{
+    /// <summary>
+    /// The offset that the record must get, counting earlier parts. Otherwise the commit fails with
+    /// <c>stream.concurrency_conflict</c>. The default, null, accepts any offset.
+    /// </summary>
+    public ulong? ExpectedOffset { get; init; }
+}
+
+/// <summary>
+/// Changes to keys, streams and queues that take effect together or not at all. Pass it to
+/// <see cref="FitzClient.CommitAsync"/> or <see cref="QueueMessage.CommitAsync"/>.
+/// </summary>
+/// <remarks>
+/// Each method adds a part, copies its arguments and returns this commit. Nothing is sent, and invalid arguments are
+/// reported when committing. A commit holds at most 256 parts (<c>commit_parts_max</c>) in 65,535 bytes, and each key
+/// once. It can be committed again, but not changed by several threads at a time.
+/// </remarks>
+public sealed class Commit
+{
+    private readonly List<PlannedPart> _parts = [];
+    private CommitFence? _fence;
+
+    /// <summary>Sets the value of a key. The part's result is the key's new version.</summary>
+    public Commit Put(string route, KvKey key, ReadOnlyMemory<byte> value, CommitPutOptions? options = null) =>
+        Add("put", route, Operations.KvWrite, () => new CommitPartPut
+        {
+            Route = route,
+            Key = key.ToArray(),
+            Value = value.ToArray(),
+            Ttl = SetOptions.Milliseconds(options?.Ttl ?? default),
+            IfVersion = options?.IfVersion,
+        });
+
+    /// <summary>Puts a text as UTF-8.</summary>
+    public Commit Put(string route, KvKey key, string value, CommitPutOptions? options = null) =>
+        Put(route, key, Encoding.UTF8.GetBytes(value), options);
+
+    /// <summary>Is a put that fails the commit with <c>kv.key_exists</c> when the key is present.</summary>
+    public Commit Insert(string route, KvKey key, ReadOnlyMemory<byte> value, CommitInsertOptions? options = null) =>
+        Add("insert", route, Operations.KvWrite, () => new CommitPartInsert
+        {
+            Route = route,
+            Key = key.ToArray(),
+            Value = value.ToArray(),
+            Ttl = SetOptions.Milliseconds(options?.Ttl ?? default),
+        });
+
+    /// <summary>Inserts a text as UTF-8.</summary>
+    public Commit Insert(string route, KvKey key, string value, CommitInsertOptions? options = null) =>
+        Insert(route, key, Encoding.UTF8.GetBytes(value), options);
+
+    /// <summary>Removes a key, if it is present. The part's result is 0.</summary>
+    public Commit Delete(string route, KvKey key, CommitDeleteOptions? options = null) =>
+        Add("delete", route, Operations.KvWrite, () =>
+            new CommitPartRemove { Route = route, Key = key.ToArray(), IfVersion = options?.IfVersion });
+
+    /// <summary>
+    /// Fails the commit with <c>kv.version_conflict</c> unless a key has a version, or for 0 is absent. The part's
+    /// result is that version.
+    /// </summary>
+    public Commit Check(string route, KvKey key, ulong version) =>
+        Add("check", route, Operations.KvWrite, () =>
+            new CommitPartCheck { Route = route, Key = key.ToArray(), Version = version });
+
+    /// <summary>Appends a record to a stream. The part's result is the record's offset.</summary>
+    public Commit Append(string route, StreamEntry entry, CommitAppendOptions? options = null) =>
+        Add("append", route, Operations.StreamAppendBatch, () => new CommitPartAppend
+        {
+            Route = route,
+            Body = entry.Body.ToArray(),
+            Metadata = entry.Metadata.ToArray(),
+            Discriminator = entry.Type,
+            ExpectedOffset = options?.ExpectedOffset,
+        });
+
+    /// <summary>Sends a message to a queue. The part's result is the message's ID.</summary>
+    public Commit Send(string route, QueueEntry entry) => Add("send", route, Operations.QueueEnqueueBatch, () =>
+    {
+        Wire.QueueEntry message = Conversions.Encode(entry, FitzTelemetry.CommitOperation);
+        return new CommitPartSend
+        {
+            Route = route,
+            Body = message.Body,
+            Delay = message.Delay,
+            Headers = message.Headers?.Select(one => new CommitHeader { Key = one.Key, Value = one.Value }).ToArray(),
+            MaxAttempts = message.MaxAttempts,
+            ExpiresAfter = message.ExpiresAfter,
+        };
+    });
+
+    /// <summary>
+    /// Fails the commit with <c>commit.fenced</c> unless the broker still counts this lease as held. It is no part, and
+    /// replaces an earlier fence.
+    /// </summary>
+    public Commit Fence(Lease lease) => FenceToken(lease.Route, lease.FencingToken, lease.BrokerLifetime);
+
+    /// <summary>Is <see cref="Fence"/> for a lease that another process holds, with the values of its handle.</summary>
+    public Commit FenceToken(string route, ulong fencingToken, string brokerLifetime)
+    {
+        _fence = new() { Route = route, FencingToken = fencingToken, BrokerLifetimeId = brokerLifetime };
+        return this;
+    }
+
+    private Commit Add(string kind, string route, Operation alone, Func<CommitPart> make)
+    {
+        _parts.Add(PlannedPart.Of(kind, route, alone, make));
+        return this;
+    }
+
+    /// <summary>Returns a copy of the parts so far, and optionally a last one that completes a message.</summary>
+    internal PlannedCommit Plan(CommitPartComplete? complete = null) => complete is null
+        ? new([.. _parts], _fence)
+        : new([.. _parts, new("complete", complete.Route, complete, null)], _fence);
+}

@@ -1,0 +1,161 @@
+using System.Text;
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+// The operations on one key, each of which is one request. A test double has no engine: the operations that a
+// transaction also has go through its overrides of ViewAsync and UpdateAsync.
+public partial class KvClient
+{
+    /// <summary>Returns the value of a key, or null when the key is absent.</summary>
+    public virtual Task<byte[]?> GetAsync(string route, KvKey key, CancellationToken cancellationToken = default) =>
+        _engine is null
+            ? ViewAsync(route, transaction => transaction.GetAsync(key, cancellationToken), cancellationToken)
+            : ReadAsync(route, key, reply => reply.Row?.Value, cancellationToken);
+
+    /// <summary>Returns the value of a key with its version and expiry, or null when the key is absent.</summary>
+    public virtual Task<KvEntry?> GetEntryAsync(
+        string route, KvKey key, CancellationToken cancellationToken = default) =>
+        ReadAsync(route, key, EntryOf, cancellationToken);
+
+    private static KvEntry? EntryOf(KvReadReply reply) => reply.Row is { } row
+        ? new(row.Value, row.Version) { ExpiresAt = reply.ExpiresAt is > 0 and { } ms ? Conversions.Instant(ms) : null }
+        : null;
+
+    private Task<T> ReadAsync<T>(
+        string route, KvKey key, Func<KvReadReply, T> result, CancellationToken cancellationToken) =>
+        Engine.OperationAsync(FitzTelemetry.KvGetOperation, route, async () =>
+        {
+            try
+            {
+                var request = new KvReadRequest { Route = route, Key = key.ToArray() };
+                return result(await Engine.ExchangeAsync(Operations.KvRead, request, cancellationToken));
+            }
+            catch (FitzException error)
+            {
+                throw error.With(info => info with
+                {
+                    Operation = FitzTelemetry.KvGetOperation,
+                    Route = route,
+                    Outcome = Outcome.Rejected,
+                });
+            }
+        });
+
+    /// <summary>Sets the value of a key, and clears its expiry. The value is copied at once.</summary>
+    /// <remarks>
+    /// While the keyspace has an open transaction the call waits, at most for the request timeout. After an exception
+    /// with the outcome unknown, and after a cancellation, the value may have been stored. After any other it was not.
+    /// </remarks>
+    public virtual Task PutAsync(
+        string route,
+        KvKey key,
+        ReadOnlyMemory<byte> value,
+        WriteOptions? options = null,
+        CancellationToken cancellationToken = default)
+    {
+        byte[] copy = value.ToArray();
+        return _engine is null
+            ? UpdateAsync(route, tx => tx.PutAsync(key, copy, cancellationToken), options, cancellationToken)
+            : WriteAsync(KvVerb.Put, route, key, copy, Plain(options), cancellationToken);
+    }
+
+    /// <summary>Puts a text as UTF-8.</summary>
+    public virtual Task PutAsync(
+        string route,
+        KvKey key,
+        string value,
+        WriteOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        PutAsync(route, key, Encoding.UTF8.GetBytes(value), options, cancellationToken);
+
+    /// <summary>Is a put that can have a time to live and a condition. It returns the key's new version.</summary>
+    public virtual Task<ulong> SetAsync(
+        string route,
+        KvKey key,
+        ReadOnlyMemory<byte> value,
+        SetOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        WriteAsync(KvVerb.Put, route, key, value.ToArray(), options ?? new(), cancellationToken);
+
+    /// <summary>Sets a text as UTF-8.</summary>
+    public virtual Task<ulong> SetAsync(
+        string route,
+        KvKey key,
+        string value,
+        SetOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        SetAsync(route, key, Encoding.UTF8.GetBytes(value), options, cancellationToken);
+
+    /// <summary>Is a put that fails with <c>kv.key_exists</c> when the key is present.</summary>
+    public virtual Task InsertAsync(
+        string route,
+        KvKey key,
+        ReadOnlyMemory<byte> value,
+        WriteOptions? options = null,
+        CancellationToken cancellationToken = default)
+    {
+        byte[] copy = value.ToArray();
+        return _engine is null
+            ? UpdateAsync(route, tx => tx.InsertAsync(key, copy, cancellationToken), options, cancellationToken)
+            : WriteAsync(KvVerb.Insert, route, key, copy, Plain(options), cancellationToken);
+    }
+
+    /// <summary>Inserts a text as UTF-8.</summary>
+    public virtual Task InsertAsync(
+        string route,
+        KvKey key,
+        string value,
+        WriteOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        InsertAsync(route, key, Encoding.UTF8.GetBytes(value), options, cancellationToken);
+
+    /// <summary>Removes a key, if it is present.</summary>
+    public virtual Task DeleteAsync(
+        string route, KvKey key, WriteOptions? options = null, CancellationToken cancellationToken = default) =>
+        _engine is null
+            ? UpdateAsync(route, tx => tx.DeleteAsync(key, cancellationToken), options, cancellationToken)
+            : WriteAsync(KvVerb.Remove, route, key, [], Plain(options), cancellationToken);
+
+    /// <summary>Removes a key that has a version, and otherwise fails with <c>kv.version_conflict</c>.</summary>
+    public virtual Task DeleteIfAsync(
+        string route,
+        KvKey key,
+        ulong version,
+        WriteOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        WriteAsync(KvVerb.Remove, route, key, [], Plain(options) with { IfVersion = version }, cancellationToken);
+
+    private static SetOptions Plain(WriteOptions? options) => new() { Buffered = options?.Buffered == true };
+
+    private Task<ulong> WriteAsync(
+        KvVerb verb, string route, KvKey key, byte[] value, SetOptions options, CancellationToken cancellationToken)
+    {
+        string name = verb switch
+        {
+            KvVerb.Put => FitzTelemetry.KvPutOperation,
+            KvVerb.Insert => FitzTelemetry.KvInsertOperation,
+            _ => FitzTelemetry.KvDeleteOperation,
+        };
+        return Engine.OperationAsync(name, route, async () =>
+        {
+            var request = new KvWriteRequest
+            {
+                Route = route,
+                Key = key.ToArray(),
+                Value = value,
+                Verb = verb,
+                Sync = !options.Buffered,
+                Wait = Writes.Wait(Engine),
+                Ttl = SetOptions.Milliseconds(options.Ttl),
+                IfVersion = options.IfVersion,
+            };
+            if (Texts.Bytes(route) + request.Key.Length + value.Length > Bounds.KvValueBytesMax)
+            {
+                // The codec of a transaction's put names this limit in its error.
+                Session.Encode(Operations.KvPut, new() { Tx = 0, Route = route, Key = request.Key, Value = value });
+            }
+            return (await Writes.SendAsync(Engine, Operations.KvWrite, request, cancellationToken)).Version;
+        });
+    }
+}

@@ -1,0 +1,117 @@
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>A part of a commit, or what is wrong with its arguments.</summary>
+internal sealed record PlannedPart(string Kind, string Route, CommitPart? Part, FitzException? Error)
+{
+    private static readonly Codec<CommitPart> Codec = new(CommitPart.Write, CommitPart.Read);
+
+    /// <summary>Makes a part, and checks its route as the operation that does the same alone would.</summary>
+    public static PlannedPart Of(string kind, string route, Operation alone, Func<CommitPart> make)
+    {
+        try
+        {
+            Check.Subject(alone, route);
+            CommitPart part = make();
+            Check.Encoded(Codec, part);
+            return new(kind, route, part, null);
+        }
+        catch (FitzException error)
+        {
+            return new(kind, route, null, error);
+        }
+    }
+}
+
+/// <summary>One call of a commit, which later changes of its builder do not affect.</summary>
+internal sealed class PlannedCommit(PlannedPart[] parts, CommitFence? fence)
+{
+    private bool Completes => parts is [.., { Part: CommitPartComplete }];
+
+    /// <summary>Whether the commit has failed because the message that it completes is gone.</summary>
+    public bool IsGone(Exception error) =>
+        Completes && error is FitzException { Code: ErrorCodes.QueueMessageNotFound } gone
+        && gone.Part == parts.Length - 1;
+
+    /// <summary>Reports the commit as an operation, and returns the results of the caller's parts.</summary>
+    /// <param name="engine">The client.</param>
+    /// <param name="around">Runs on the loop, and is given the function that sends the commit.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public Task<IReadOnlyList<ulong>> RunAsync(
+        Engine engine,
+        Func<Func<Task<IReadOnlyList<ulong>>>, Task<IReadOnlyList<ulong>>> around,
+        CancellationToken cancellationToken) =>
+        engine.ScopeAsync(FitzTelemetry.CommitOperation, parts is [var first, ..] ? first.Route : "", () =>
+        {
+            CommitApplyRequest request = Request(engine);
+            byte[] value = Encode(request);
+            return engine.Loop.Do(() => around(() => Writes.RetryAsync(engine, value, false, Send, cancellationToken)));
+
+            async Task<IReadOnlyList<ulong>> Send(Session session, byte[] encoded) => Results(
+                session, await Writes.CallAsync(session, Operations.CommitApply, request, encoded, cancellationToken));
+        });
+
+    private CommitApplyRequest Request(Engine engine)
+    {
+        if (parts.Length == 0) throw Failures.Invalid("a commit needs at least one part");
+        if (parts.Length > Bounds.CommitPartsMax)
+        {
+            throw Failures.Invalid(
+                $"a commit has at most {Bounds.CommitPartsMax} parts (commit_parts_max), not {parts.Length}");
+        }
+        int invalid = Array.FindIndex(parts, part => part.Error is not null);
+        if (invalid >= 0) throw OfPart(invalid, parts[invalid].Error!);
+        if (fence is not null)
+        {
+            Check.Subject(Operations.LeaseRenew, fence.Route);
+            if (fence.BrokerLifetimeId is not { Length: 32 } lifetime || !lifetime.All(char.IsAsciiHexDigitLower))
+            {
+                throw Failures.Invalid("the broker lifetime of a fence must be 32 lower-case hex digits");
+            }
+        }
+        return new() { Parts = [.. parts.Select(part => part.Part!)], Fence = fence, Wait = Writes.Wait(engine) };
+    }
+
+    /// <summary>Encodes the request, with trace headers in its messages if they fit.</summary>
+    private static byte[] Encode(CommitApplyRequest request)
+    {
+        try
+        {
+            if (Telemetry.Traced(request) is CommitApplyRequest traced)
+            {
+                return Session.Encode(Operations.CommitApply, traced);
+            }
+        }
+        catch (ConfigException)
+        {
+        }
+        try
+        {
+            return Session.Encode(Operations.CommitApply, request);
+        }
+        catch (ConfigException error)
+        {
+            throw Failures.Invalid($"a commit must fit one record of {Bounds.RecordValueMax} bytes: {error.Text}");
+        }
+    }
+
+    private IReadOnlyList<ulong> Results(Session session, CommitApplyReply reply) => reply.Verdict switch
+    {
+        CommitVerdictCommitted { Results: var results } when results.Count == parts.Length =>
+            [.. results.SkipLast(Completes ? 1 : 0)],
+        CommitVerdictRejected rejected when rejected.Part < parts.Length => throw OfPart(
+            (int)rejected.Part,
+            Failures.Refused(
+                Operations.CommitApply.Type, Operations.CommitApply.Domain, new(rejected.Code, rejected.Message))),
+        _ => throw session.Violated("a verdict that does not match the parts of its commit"),
+    };
+
+    private FitzException OfPart(int index, FitzException error) => error.With(info => info with
+    {
+        Part = index,
+        Text = $"part {index} ({parts[index].Kind} {parts[index].Route}): {info.Text}",
+        Operation = FitzTelemetry.CommitOperation,
+        Route = parts[index].Route,
+    });
+}

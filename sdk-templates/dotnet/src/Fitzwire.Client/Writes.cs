@@ -1,0 +1,80 @@
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>Sends the requests that wait in the broker for the other writers of their route.</summary>
+internal static class Writes
+{
+    /// <summary>Returns how many milliseconds the broker may let a request wait.</summary>
+    public static uint Wait(Engine engine) =>
+        (uint)Math.Min(Math.Ceiling(engine.Options.RequestTimeout.TotalMilliseconds), Bounds.WriterWaitMsMax);
+
+    /// <summary>Sends a write, and never again once it may have been applied.</summary>
+    public static Task<TReply> SendAsync<TRequest, TReply>(
+        Engine engine, Operation<TRequest, TReply> operation, TRequest request, CancellationToken cancellationToken) =>
+        RetryAsync(
+            engine,
+            Session.Encode(operation, request),
+            begins: false,
+            (session, value) => CallAsync(session, operation, request, value, cancellationToken),
+            cancellationToken);
+
+    /// <summary>Sends an encoded write in one session.</summary>
+    public static async Task<TReply> CallAsync<TRequest, TReply>(
+        Session session,
+        Operation<TRequest, TReply> operation,
+        TRequest request,
+        byte[] value,
+        CancellationToken cancellationToken)
+    {
+        session.Require(operation, request);
+        return session.Read(operation, await session.CallAsync(new(operation.Type, value), cancellationToken));
+    }
+
+    /// <summary>
+    /// Repeats an attempt until the request timeout while the broker is busy. One that only begins a transaction is
+    /// also repeated when it is lost with its session (K-31).
+    /// </summary>
+    public static async Task<T> RetryAsync<T>(
+        Engine engine,
+        byte[] value,
+        bool begins,
+        Func<Session, byte[], Task<T>> attempt,
+        CancellationToken cancellationToken)
+    {
+        TimeSpan until = engine.Clock.Now + engine.Options.RequestTimeout;
+        for (int failures = 0; ;)
+        {
+            Session session = await engine.ReadyAsync(cancellationToken, QueuedSize(value.Length));
+            try
+            {
+                return await attempt(session, value);
+            }
+            catch (FitzException error) when (Failures.IsUnsent(error))
+            {
+                continue;
+            }
+            catch (FitzException error) when (engine.Clock.Now < until && (IsBusy(error) || (begins && IsLost(error))))
+            {
+            }
+            await engine.PauseAsync(Defaults.ContentionBackoff, failures++, cancellationToken);
+        }
+    }
+
+    /// <summary>
+    /// Returns what a write counts for <c>sdk_queue_bytes_max</c>. Only their number limits the writers that wait, as
+    /// it does for those with a transaction.
+    /// </summary>
+    public static int QueuedSize(int bytes) => Math.Min(bytes, Bounds.SdkSmallRequestBytes);
+
+    /// <summary>Whether the broker may park requests of a type behind other writers.</summary>
+    public static bool MayPark(ushort type) =>
+        type == Operations.KvWrite.Type || type == Operations.KvBeginWait.Type
+        || type == Operations.StreamAppendBatch.Type || type == Operations.StreamBeginWait.Type
+        || type == Operations.CommitApply.Type;
+
+    private static bool IsBusy(FitzException error) =>
+        error.Code is ErrorCodes.KvBusy or ErrorCodes.StreamBusy or ErrorCodes.CommitBusy;
+
+    private static bool IsLost(FitzException error) => error.Code is ErrorCodes.ConnLost or ErrorCodes.ConnGoaway;
+}
