@@ -263,15 +263,42 @@ func (c tenant) expectNoWrites(reason string) {
 	var begun wire.StreamBeginReply
 	c.must(wire.TypeStreamBegin, &wire.StreamBeginRequest{Route: streamRoute}, &begun)
 	for typ, request := range map[wire.MessageType]rawclient.Encoder{
-		wire.TypeQueueEnqueue:   &wire.QueueEnqueueRequest{Route: jobQueue, Body: []byte("job")},
-		wire.TypeStreamAppend:   &wire.StreamAppendRequest{AppendSession: begun.AppendSession, Body: []byte("record")},
-		wire.TypeScheduleCreate: &wire.ScheduleCreateRequest{Route: "schedule://r/a/k/run", Cron: "0 0 1 1 *"},
+		wire.TypeQueueEnqueue:      &wire.QueueEnqueueRequest{Route: jobQueue, Body: []byte("job")},
+		wire.TypeStreamAppend:      &wire.StreamAppendRequest{AppendSession: begun.AppendSession, Body: []byte("record")},
+		wire.TypeStreamAppendBatch: &wire.StreamAppendBatchRequest{Route: "stream://r/a/other", Records: []wire.StreamNewRecord{{Body: []byte("record")}}},
+		wire.TypeScheduleCreate:    &wire.ScheduleCreateRequest{Route: "schedule://r/a/k/run", Cron: "0 0 1 1 *"},
 	} {
 		if refusal := c.try(typ, request, nil); !strings.Contains(refusal, reason) {
 			c.t.Errorf("%v: %q, want %q", typ, refusal, reason)
 		}
 	}
 	c.must(wire.TypeStreamRollback, &wire.StreamRollbackRequest{AppendSession: begun.AppendSession}, nil)
+}
+
+// ST-20: writes that began to wait below the quota do not all pass it.
+func TestParkedAppendsObeyTheQuota(t *testing.T) {
+	const parked, size = 20, 50_000
+	w := startTenancy(t, "", 0, "--storage-quota", "1=200KB")
+	holder, c := w.session(greedy), w.session(greedy)
+	var begun wire.StreamBeginReply
+	holder.must(wire.TypeStreamBegin, &wire.StreamBeginRequest{Route: streamRoute}, &begun)
+	for label := range uint64(parked) {
+		records := []wire.StreamNewRecord{{Body: noise(size)}}
+		c.Request(1+label, wire.TypeStreamAppendBatch, &wire.StreamAppendBatchRequest{Route: streamRoute, Records: records, Sync: true, Wait: 60_000})
+	}
+	c.Sync(2)
+	holder.must(wire.TypeStreamRollback, &wire.StreamRollbackRequest{AppendSession: begun.AppendSession}, nil)
+	accepted := 0
+	for range parked {
+		if r, refused := wire.DecodeRefusal(c.Receive().Value); !refused {
+			accepted++
+		} else if !strings.Contains(r.Message, "storage_quota") {
+			t.Errorf("rejected with %q", r.Message)
+		}
+	}
+	if accepted == 0 || accepted > 4 {
+		t.Errorf("%d appends of %d bytes were accepted", accepted, size)
+	}
 }
 
 // ST-20: overwritten data stops counting, however often the quota's worth of bytes is written.

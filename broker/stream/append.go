@@ -140,8 +140,8 @@ func (f *family) appendBatch(s peer.Session, call peer.Call, w *write, r *resour
 		return
 	}
 	reason := f.Store.NoRoom(batch)
-	if call.Parked { // the store may have closed or fallen behind since the request came
-		reason = cmp.Or(f.Store.Refusal(store.Removing), reason)
+	if call.Parked { // the store may have closed or fallen behind, or the family reached its quota, since the request came
+		reason = cmp.Or(f.Store.Refusal(store.Removing), f.Store.Full(), reason)
 	}
 	if reason != "" {
 		f.Decline(s, call, wire.CodeStreamBusy, reason)

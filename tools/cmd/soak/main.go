@@ -47,7 +47,7 @@
 //   - no route had two holders, fencing tokens only grew, notices arrived in order without gaps, and every call got its
 //     own response;
 //   - the heap's trend rose by at most 10%, resident memory by 20%, the data directory by 25% and goroutines by 2%. In a
-//     run of a few minutes the store is still filling, so this can fail;
+//     run of a few minutes the store is still filling and a single flood moves the trend, so this can fail;
 //   - sessions, leases and changes reached 90% of the target and each other domain's successes 80%, which needs an idle
 //     machine;
 //   - after the last disconnect the broker retains no client state, goroutines and file descriptors (except the store's)
@@ -254,6 +254,9 @@ func (l *lifetime) long(ctx context.Context) error {
 		return err
 	}
 	verdict := judge(os.Stdout, l.plan, samples)
+	if err := sleep(ctx, hangDelay); err != nil { // the last fault may have left a write hanging
+		return err
+	}
 	if err := l.alone(ctx, tidy); err != nil {
 		return errors.Join(verdict, fmt.Errorf("after the load: %w", err))
 	}
