@@ -3550,6 +3550,54 @@
     put: |-
       if r.follow || hasMore(&request, &page) || !fault("sdk.stream-position-stays") { r.position.Store(page.Next) }
 
+- id: sdk.stream-follower-polls
+  side: sdk
+  breaks: [S-62]
+  what: asks again long before the longest wait is over
+  killed_by: [STREAM-SDK-FOLLOW]
+  edits:
+  - file: generated/go/fitz/reader.go
+    find: |-
+      r.follow, r.request.Wait = true, bounds.StreamFetchWaitMsMax
+    put: |-
+      r.follow, r.request.Wait = true, bounds.StreamFetchWaitMsMax; if fault("sdk.stream-follower-polls") { r.request.Wait /= 4 }
+
+- id: sdk.stream-since-is-the-end
+  side: sdk
+  breaks: [S-63]
+  what: starts at the end although the caller has given a time
+  killed_by: [STREAM-SDK-START]
+  edits:
+  - file: generated/go/fitz/reader.go
+    find: |-
+      HasSince: !o.FromEnd}
+    put: |-
+      HasSince: !o.FromEnd && !fault("sdk.stream-since-is-the-end")}
+
+- id: sdk.stream-identity-not-sent
+  side: sdk
+  breaks: [S-64]
+  what: leaves the data identity out of its FETCH
+  killed_by: [STREAM-SDK-REPLACED]
+  edits:
+  - file: generated/go/fitz/reader.go
+    find: |-
+      request.HasDataID = request.DataID != 0
+    put: |-
+      request.HasDataID = request.DataID != 0 && !fault("sdk.stream-identity-not-sent")
+
+- id: sdk.stream-removed-is-no-error
+  side: sdk
+  breaks: [S-65]
+  what: passes over removed records although the caller has asked for an error
+  killed_by: [STREAM-SDK-REMOVED]
+  edits:
+  - file: generated/go/fitz/reader.go
+    find: |-
+      FailOnRemoved: o.FailOnRemoved,
+    put: |-
+      FailOnRemoved: o.FailOnRemoved && !fault("sdk.stream-removed-is-no-error"),
+
 - id: sdk.schedule-list-one-page
   side: sdk
   breaks: [H-20]
@@ -3637,9 +3685,9 @@
 
 - id: sdk.stream-follower-waits-after-gap
   side: sdk
-  breaks: [S-62, K-34]
+  breaks: [K-34]
   what: reads on after a hint, but not after a gap
-  killed_by: [STREAM-SDK-GAPS, KV-SDK-WATCH-PREFIX]
+  killed_by: [KV-SDK-WATCH-PREFIX]
   edits:
   - file: generated/go/fitz/notice.go
     find: |-
