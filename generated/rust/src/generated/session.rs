@@ -56,7 +56,8 @@ pub mod capability {
     pub const SCHEDULE_JOBS: u32 = 1 << 20;
     /// A cancelled RPC handler that runs on keeps its credit and does not cost its session.
     pub const SLOW_HANDLERS: u32 = 1 << 21;
-    /// KV and stream operations in one request, with versions, expiry and waiting.
+    /// KV and stream operations in one request, with versions, expiry and waiting; heartbeats and renewals overtake
+    /// bulk data.
     pub const ONE_REQUEST: u32 = 1 << 22;
     /// One commit across keyspaces, streams and queues.
     pub const COMMITS: u32 = 1 << 23;

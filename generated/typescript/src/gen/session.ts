@@ -45,7 +45,10 @@ export const Capability = {
   scheduleJobs: 1048576,
   /** A cancelled RPC handler that runs on keeps its credit and does not cost its session. */
   slowHandlers: 2097152,
-  /** KV and stream operations in one request, with versions, expiry and waiting. */
+  /**
+   * KV and stream operations in one request, with versions, expiry and waiting; heartbeats and renewals overtake bulk
+   * data.
+   */
   oneRequest: 4194304,
   /** One commit across keyspaces, streams and queues. */
   commits: 8388608,

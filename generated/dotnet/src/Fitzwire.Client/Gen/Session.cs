@@ -48,7 +48,10 @@ internal enum Capability : uint
     /// <summary>A cancelled RPC handler that runs on keeps its credit and does not cost its session.</summary>
     SlowHandlers = 0x200000,
 
-    /// <summary>KV and stream operations in one request, with versions, expiry and waiting.</summary>
+    /// <summary>
+    /// KV and stream operations in one request, with versions, expiry and waiting; heartbeats and renewals overtake
+    /// bulk data.
+    /// </summary>
     OneRequest = 0x400000,
 
     /// <summary>One commit across keyspaces, streams and queues.</summary>

@@ -55,7 +55,9 @@ class Capability(IntFlag):
     SLOW_HANDLERS = 0x200000
     """A cancelled RPC handler that runs on keeps its credit and does not cost its session."""
     ONE_REQUEST = 0x400000
-    """KV and stream operations in one request, with versions, expiry and waiting."""
+    """KV and stream operations in one request, with versions, expiry and waiting; heartbeats and renewals overtake bulk
+    data.
+    """
     COMMITS = 0x800000
     """One commit across keyspaces, streams and queues."""
 
