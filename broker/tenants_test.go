@@ -235,6 +235,7 @@ func TestFamilyDeletesItsWayOutOfItsQuota(t *testing.T) {
 				t.Errorf("metrics: %v families are full, %v bytes", n, bytes)
 			}
 			c.expectNoWrites(reason)
+			c.must(wire.TypeKVWrite, &wire.KVWriteRequest{Route: blobs, Key: []byte("1"), Verb: wire.KVVerbRemove}, nil)
 
 			var got wire.KVGetReply
 			tx := c.begin(wire.KVTxModeReadWrite)
@@ -266,6 +267,8 @@ func (c tenant) expectNoWrites(reason string) {
 		wire.TypeQueueEnqueue:      &wire.QueueEnqueueRequest{Route: jobQueue, Body: []byte("job")},
 		wire.TypeStreamAppend:      &wire.StreamAppendRequest{AppendSession: begun.AppendSession, Body: []byte("record")},
 		wire.TypeStreamAppendBatch: &wire.StreamAppendBatchRequest{Route: "stream://r/a/other", Records: []wire.StreamNewRecord{{Body: []byte("record")}}},
+		wire.TypeKVWrite:           &wire.KVWriteRequest{Route: blobs, Key: []byte("key"), Value: []byte("value")},
+		wire.TypeCommitApply:       &wire.CommitApplyRequest{Parts: []wire.CommitPart{{Kind: wire.CommitPartKindPut, Put: wire.CommitPartPut{Route: blobs, Key: []byte("key")}}}},
 		wire.TypeScheduleCreate:    &wire.ScheduleCreateRequest{Route: "schedule://r/a/k/run", Cron: "0 0 1 1 *"},
 	} {
 		if refusal := c.try(typ, request, nil); !strings.Contains(refusal, reason) {
@@ -276,28 +279,42 @@ func (c tenant) expectNoWrites(reason string) {
 }
 
 // ST-20: writes that began to wait below the quota do not all pass it.
-func TestParkedAppendsObeyTheQuota(t *testing.T) {
-	const parked, size = 20, 50_000
-	w := startTenancy(t, "", 0, "--storage-quota", "1=200KB")
-	holder, c := w.session(greedy), w.session(greedy)
-	var begun wire.StreamBeginReply
-	holder.must(wire.TypeStreamBegin, &wire.StreamBeginRequest{Route: streamRoute}, &begun)
-	for label := range uint64(parked) {
-		records := []wire.StreamNewRecord{{Body: noise(size)}}
-		c.Request(1+label, wire.TypeStreamAppendBatch, &wire.StreamAppendBatchRequest{Route: streamRoute, Records: records, Sync: true, Wait: 60_000})
-	}
-	c.Sync(2)
-	holder.must(wire.TypeStreamRollback, &wire.StreamRollbackRequest{AppendSession: begun.AppendSession}, nil)
-	accepted := 0
-	for range parked {
-		if r, refused := wire.DecodeRefusal(c.Receive().Value); !refused {
-			accepted++
-		} else if !strings.Contains(r.Message, "storage_quota") {
-			t.Errorf("rejected with %q", r.Message)
-		}
-	}
-	if accepted == 0 || accepted > 4 {
-		t.Errorf("%d appends of %d bytes were accepted", accepted, size)
+func TestParkedWritesObeyTheQuota(t *testing.T) {
+	const parked, size, wait = 20, 50_000, 60_000
+	for typ, write := range map[wire.MessageType]func(key []byte) rawclient.Encoder{
+		wire.TypeStreamAppendBatch: func([]byte) rawclient.Encoder {
+			return &wire.StreamAppendBatchRequest{Route: streamRoute, Records: []wire.StreamNewRecord{{Body: noise(size)}}, Sync: true, Wait: wait}
+		},
+		wire.TypeKVWrite: func(key []byte) rawclient.Encoder {
+			return &wire.KVWriteRequest{Route: blobs, Key: key, Value: noise(size), Sync: true, Wait: wait}
+		},
+		wire.TypeCommitApply: func(key []byte) rawclient.Encoder {
+			put := wire.CommitPartPut{Route: blobs, Key: key, Value: noise(size)}
+			return &wire.CommitApplyRequest{Parts: []wire.CommitPart{{Kind: wire.CommitPartKindPut, Put: put}}, Wait: wait}
+		},
+	} {
+		t.Run(typ.String(), func(t *testing.T) {
+			w := startTenancy(t, "", 0, "--storage-quota", "1=200KB")
+			holder, c := w.session(greedy), w.session(greedy)
+			holder.begin(wire.KVTxModeReadWrite)
+			holder.must(wire.TypeStreamBegin, &wire.StreamBeginRequest{Route: streamRoute}, nil)
+			for n := range uint64(parked) {
+				c.Request(1+n, typ, write(fmt.Append(nil, n)))
+			}
+			c.Sync(2)
+			_ = holder.Conn.Close()
+			accepted := 0
+			for range parked {
+				if r, refused := wire.DecodeRefusal(c.Receive().Value); !refused {
+					accepted++
+				} else if !strings.Contains(r.Message, "storage_quota") {
+					t.Errorf("rejected with %q", r.Message)
+				}
+			}
+			if accepted == 0 || accepted > 5 { // a quota is checked without a lock, so one more may be in flight
+				t.Errorf("%d writes of %d bytes were accepted", accepted, size)
+			}
+		})
 	}
 }
 

@@ -209,7 +209,7 @@ func (f *family) park(request writeRequest) {
 		f.Decline(request.session, waiter.Call, code, text)
 	}
 	waiter.Start = func() {
-		if reason := f.Store.Refusal(store.Removing); reason != "" { // a long line must not outrun the store
+		if reason := f.Store.Refusal(request.need()); reason != "" { // a long line must not outrun the store or the quota
 			waiter.Fail(wire.CodeKVBusy, reason)
 			return
 		}

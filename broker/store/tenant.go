@@ -94,7 +94,7 @@ func (t Tenant) Full() string {
 		return ""
 	}
 	inQuota, onDisk, pending := int64(math.MaxInt64), t.diskRoom(), t.tenants.queued.UsedBy(t.family)
-	if quota > 0 {
+	if quota > 0 { // after pending, so that a write that completes meanwhile is not missed
 		inQuota = quota - t.Usage()
 	}
 	t.engine.Shrink(t.family, min(inQuota, onDisk)-pending)

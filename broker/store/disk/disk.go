@@ -69,6 +69,7 @@ func (e *engine) Apply(batches []store.Batch, flush bool) error {
 	if e.deeper.Swap(false) {
 		e.awaitCompactions()
 	}
+	wasteful := e.meter.count(batches) // first, because a large batch closes its own memtable
 	b := e.db.NewBatch()
 	e.writes++
 	e.shared.Store(len(batches) > 1)
@@ -77,7 +78,7 @@ func (e *engine) Apply(batches []store.Batch, flush bool) error {
 		err = e.commit(b, flush)
 	}
 	e.noteDeletes(batches)
-	if err == nil && e.meter.count(batches) {
+	if err == nil && wasteful {
 		e.startShrinking()
 	}
 	if err == nil && flush && e.witness != nil {

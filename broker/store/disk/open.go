@@ -264,7 +264,10 @@ func (e *engine) tuning(readOnly bool) *pebble.Options {
 			WriteStallBegin: func(pebble.WriteStallBeginInfo) { e.stalls.Add(1) },
 			FlushBegin:      func(pebble.FlushInfo) { e.meter.flushBegins() },
 			CompactionEnd:   func(pebble.CompactionInfo) { e.meter.filesChanged() },
-			WALCreated:      func(pebble.WALCreateInfo) { e.deleted.Store(0) }, // with each memtable
+			WALCreated: func(pebble.WALCreateInfo) { // with each memtable
+				e.deleted.Store(0)
+				e.meter.memtableCloses()
+			},
 			BackgroundError: e.backgroundError,
 			DataCorruption:  e.dataCorruption,
 			FlushEnd: func(pebble.FlushInfo) {

@@ -92,7 +92,13 @@ func (e *engine) nextToShrink() (family uint32, found bool) {
 // compactFamily merges a family's recent changes with its older data. Pebble reports a failure as a
 // background error too, which is where it is handled.
 func (e *engine) compactFamily(ctx context.Context, family uint32) {
-	if e.db.Flush() != nil {
+	flushed, err := e.db.AsyncFlush()
+	if err != nil {
+		return
+	}
+	select {
+	case <-flushed:
+	case <-ctx.Done():
 		return
 	}
 	for _, r := range rangesOf(family) {

@@ -19,7 +19,8 @@ type meter struct {
 
 // account is one family's part of the meter.
 type account struct {
-	written, flushing, flushed int64 // bytes set since the start: until now, and until the last flush began and ended
+	// Bytes set since the start: all, those in memtables that are closed, and of these the ones whose flush has begun and ended.
+	written, closed, flushing, flushed int64
 
 	estimated bool
 	version   uint64 // of the estimate
@@ -45,7 +46,7 @@ func (m *meter) account(family uint32) *account {
 	return a
 }
 
-// count notes written batches, and reports whether one of their families needs a compaction.
+// count notes batches that are about to be written, and reports whether one of their families needs a compaction.
 func (m *meter) count(batches []store.Batch) (wasteful bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -65,11 +66,20 @@ func (m *meter) count(batches []store.Batch) (wasteful bool) {
 	return wasteful
 }
 
+// memtableCloses is called when later writes go to a new memtable. The flush of the old one may begin much later.
+func (m *meter) memtableCloses() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, a := range m.accounts {
+		a.closed = a.written
+	}
+}
+
 func (m *meter) flushBegins() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, a := range m.accounts {
-		a.flushing = a.written
+		a.flushing = a.closed
 	}
 }
 
@@ -95,17 +105,27 @@ func (e *engine) Usage(family uint32) int64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	a := m.account(family)
-	empty := a.inFiles == 0 && a.counted == a.flushed // no compaction can change that
+	empty := a.inFiles == 0 && a.written == 0 // no compaction can change that
 	if version, flushed := m.version, a.flushed; !a.estimated || a.version != version && !empty {
 		m.mu.Unlock()
 		bytes, err := e.estimate(family)
 		m.mu.Lock()
 		// After an error the last estimate stays. Reads of the data report corruption and I/O errors.
 		if err == nil && version >= a.version {
-			a.estimated, a.version, a.inFiles, a.counted = true, version, bytes, flushed
+			a.update(version, bytes, flushed)
 		}
 	}
 	return a.inFiles + a.written - a.counted
+}
+
+// update takes an estimate that began when so many bytes were flushed. If a flush has overlapped it, it may
+// include later bytes, which would count twice. It is then taken only if it lowers the usage.
+func (a *account) update(version uint64, bytes, flushed int64) {
+	overlapped := a.flushing != flushed
+	if !a.estimated || !overlapped || bytes-flushed < a.inFiles-a.counted {
+		a.inFiles, a.counted = bytes, flushed
+	}
+	a.estimated, a.version = true, version
 }
 
 // borderBytes is about the most that the blocks at the borders of a key range add to its estimate.
@@ -118,21 +138,24 @@ func (e *engine) estimate(family uint32) (total int64, err error) {
 		if err != nil {
 			return 0, err
 		}
-		if bytes > 0 && bytes <= borderBytes && e.isEmpty(r) { // the blocks belong to its neighbours
-			continue
+		if bytes > 0 && bytes <= borderBytes { // most of it may belong to its neighbours
+			bytes = e.liveBytes(r, bytes)
 		}
 		total += int64(bytes)
 	}
 	return total, nil
 }
 
-func (e *engine) isEmpty(r keyRange) bool {
-	found := false
-	err := e.Scan(r.low, r.high, false, func(_, _ []byte) bool {
-		found = true
-		return false
+// liveBytes returns the size of the keys and values in a range, or most if that is less or the range cannot be read.
+func (e *engine) liveBytes(r keyRange, most uint64) (bytes uint64) {
+	err := e.Scan(r.low, r.high, false, func(key, value []byte) bool {
+		bytes += uint64(len(key) + len(value))
+		return bytes < most
 	})
-	return err == nil && !found
+	if err != nil {
+		return most
+	}
+	return min(bytes, most)
 }
 
 type keyRange struct{ low, high []byte }
