@@ -73,6 +73,11 @@ func (b *Broker) openStore() error {
 	return placed(c.DataDirFrom, err)
 }
 
+// Repairs are those of all domains, for a salvage.
+func Repairs() []func(*store.Repair) {
+	return []func(*store.Repair){kv.Salvage, queue.Salvage, stream.Salvage, schedule.Salvage}
+}
+
 // CheckData checks every invariant of every domain in an engine, and closes it. It writes a line for each domain.
 func CheckData(c *config.Config, engine store.Engine, out io.Writer, options ...Option) error {
 	b := prepare(c, options)

@@ -2587,9 +2587,9 @@
   edits:
   - file: broker/kv/transaction.go
     find: |-
-      t.has(key):
+      t.declineInsert(call, key):
     put: |-
-      t.has(key) && !fault("kv.insert-replaces"):
+      !fault("kv.insert-replaces") && t.declineInsert(call, key):
 
 - id: kv.range-undone
   side: broker
@@ -2830,9 +2830,9 @@
   edits:
   - file: broker/queue/send.go
     find: |-
-      depth := int64(len(jobs))
+      g := f.growthBy(r, jobs, true)
     put: |-
-      depth := int64(len(jobs)); if fault("queue.batch-counts-as-one") { depth = 1 }
+      g := f.growthBy(r, jobs, true); if fault("queue.batch-counts-as-one") { g.depth = 1 }
 
 - id: queue.wait-untold
   side: broker

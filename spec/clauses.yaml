@@ -490,6 +490,7 @@ clauses:
   ST-13: {proof: [{test: broker/store TestFlippedBit}, {test: broker/kv TestCorruptPairFailsOnlyItsReads}, {test: broker/queue TestCorruptMessageDoesNotBlockItsQueue}, {test: broker/stream TestReadEndsAtCorruption}, {test: broker/stream TestRetentionStopsAtCorruption}, {test: broker/store TestWritesOutlastACorruptTable}]}
   ST-14: {proof: [{test: broker/store TestSpaceComesBackWhenIdle}]}
   ST-15: {proof: [{test: broker/store TestAnotherProgramFillsTheDisk}, {test: broker/store TestStartOnAFullDisk}, {test: broker/store TestFileSystemWithoutASize}]}
+  ST-16: {proof: [{test: broker/store TestSalvageOfAnyFile}, {test: broker/store TestSalvageLosesOnlyTheBadPart}, {test: broker/store TestRepairOfAnyRows}, {test: broker/store TestRepairNamesWhatIsLost}]}
   ST-20: {proof: [{test: broker TestFamilyDeletesItsWayOutOfItsQuota}, {test: broker TestOverwritesDoNotUseUpAQuota}, {test: broker TestParkedWritesObeyTheQuota}, {test: broker/config TestStorageQuotas}]}
   ST-21: {proof: [{test: broker TestFamilyWorksWhileAnotherFillsALimit}, {test: broker TestLargestFamilyIsRejectedFirst}]}
   ST-30: {proof: [{test: broker/store TestRestoreChangesTheIdentity}]}

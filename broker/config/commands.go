@@ -26,6 +26,7 @@ type commands struct {
 	Healthcheck struct{}          `cmd:"" help:"Check the health of the broker that runs with this configuration. Exits with 0 if it answers, and 1 if not."`
 	Check       checkCommand      `cmd:"" help:"Verify every checksum and invariant of a data directory that is not in use."`
 	Restore     restoreCommand    `cmd:"" help:"Create a data directory from a backup, and check it."`
+	Salvage     salvageCommand    `cmd:"" help:"Copy what is intact in a corrupt data directory to a new one, and list what is lost."`
 	Completion  completionCommand `cmd:"" help:"Print the completion script of a shell."`
 	Man         manCommand        `cmd:"" help:"Print a manual page."`
 }
@@ -37,6 +38,12 @@ type checkCommand struct {
 type restoreCommand struct {
 	File string `arg:"" type:"file" completes:"files" help:"The backup, or - for standard input."`
 	Dir  string `arg:"" type:"file" completes:"files" help:"The directory to restore into. It must not contain data."`
+}
+
+type salvageCommand struct {
+	Dir       string `arg:"" type:"file" completes:"files" help:"The data directory, which must not be in use. It is not changed."`
+	New       string `arg:"" type:"file" completes:"files" help:"The directory to copy to. It must not contain data."`
+	KeepOlder bool   `name:"keep-older" help:"Copy the older value of a KV key or schedule whose last change may be lost, instead of leaving it out."`
 }
 
 type completionCommand struct {
@@ -59,6 +66,8 @@ func (c *commands) perform(parser *kong.Kong, chosen string, out io.Writer) (Act
 		return CheckData, nil
 	case "restore":
 		return Restore, nil
+	case "salvage":
+		return Salvage, nil
 	case "completion":
 		return Help, cliref.Completion(out, parser.Model, c.Completion.Shell)
 	case "man":
@@ -93,10 +102,10 @@ func manual(program *kong.Application, section string) cliref.Page {
 		{Term: "SIGUSR1", Text: "The same, but tells clients that a replacement is coming. Not available on Windows."}}},
 		cliref.Part{Heading: "EXIT STATUS", Items: []cliref.Item{
 			{Term: "0", Text: "The broker shut down after a signal, or the command succeeded."},
-			{Term: "1", Text: "The command failed. For healthcheck, the broker does not answer; for check and restore, the data is corrupt."},
+			{Term: "1", Text: "The command failed. For healthcheck, the broker does not answer; for check and restore, the data is corrupt; for salvage, no usable copy was made."},
 			{Term: "2", Text: "The command line or configuration is invalid, an address is taken or forbidden, or the data directory " +
 				"is corrupt, in use or not writable. Each problem is reported on one line."},
-			{Term: "3", Text: "A write to the data directory or a read from it has failed. The next start recovers from what is on disk."}}})
+			{Term: "3", Text: "A write to the data directory has failed, or a read for another reason than corruption. The next start recovers from what is on disk."}}})
 	return page
 }
 

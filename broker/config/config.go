@@ -81,6 +81,8 @@ type Config struct {
 	StreamRetention               stream.Rules
 	StreamErrorForm               string
 	Backup                        string // the file of Restore
+	SalvageFrom                   string // the directory that Salvage reads
+	KeepOlder                     bool   // of Salvage
 	// Warnings name settings that have no effect or were adjusted, one line each.
 	Warnings []string
 
@@ -102,6 +104,7 @@ const (
 	Health           // ask the broker that runs with this configuration for its health
 	CheckData        // check DataDir, which the command line names
 	Restore          // make DataDir of Backup
+	Salvage          // make DataDir of SalvageFrom
 )
 
 // Problem is one mistake: where it is and what is wrong.
@@ -334,7 +337,7 @@ func (b *builder) build() {
 	for _, l := range b.file.listeners {
 		b.fileListener(l, standard)
 	}
-	if a := b.flags.action; a == Health || a == CheckData || a == Restore {
+	if a := b.flags.action; a == Health || a == CheckData || a == Restore || a == Salvage {
 		return // they serve no client, and in a container they run without the broker's keys
 	}
 	b.checkTokens()

@@ -20,7 +20,8 @@ import (
 type flags struct {
 	values      map[string][]string
 	action      Action
-	dir, backup string // arguments of check and restore
+	dir, backup string // arguments of check, restore and salvage
+	salvage     salvageCommand
 }
 
 // Flags that are no settings.
@@ -80,7 +81,7 @@ func parseFlags(args []string, out io.Writer) (*flags, error) {
 	if err != nil {
 		return nil, err
 	}
-	return collect(line.Elem(), &flags{action: action, dir: given.Check.Dir + given.Restore.Dir, backup: given.Restore.File})
+	return collect(line.Elem(), &flags{action: action, dir: given.Check.Dir + given.Restore.Dir + given.Salvage.New, backup: given.Restore.File, salvage: given.Salvage})
 }
 
 // commandLine returns a struct type with one field for each flag, as kong wants it.

@@ -34,7 +34,7 @@ func (b *builder) storage() {
 	default:
 		c.DataDir = defaultDataDir
 	}
-	c.Backup = b.flags.backup
+	c.Backup, c.SalvageFrom, c.KeepOlder = b.flags.backup, b.flags.salvage.Dir, b.flags.salvage.KeepOlder
 	for _, p := range b.pairsOf(settings.SettingStreamRetention) {
 		rule, err := stream.ParseRule(p.name, p.value)
 		if err != nil {

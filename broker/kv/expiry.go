@@ -135,7 +135,7 @@ func (f *family) sweep(from, until uint64) {
 				batch.Delete(expiryKey(f.Number, e.of))
 			}
 			if e.cell.row.version == e.of.version {
-				batch.Delete(e.key)
+				batch.DeleteSized(e.key, versionSize+len(stored[i].value))
 				f.written(e.cell, row{})
 				removed = append(removed, e)
 			}

@@ -103,6 +103,12 @@ func (k *key) expire(f *family) {
 	f.submitBuffered(batch)
 }
 
+// decodeKey reads a row of store.QueueKeys.
+func decodeKey(row store.Key, value []byte) (sequence, firstID, usedMs uint64, ok bool) {
+	rest, ok := store.ReadNumbers(value, &sequence, &firstID, &usedMs)
+	return sequence, firstID, usedMs, ok && len(rest) == 0 && firstID > 0 && row.Suffix != "" && len(row.Suffix) <= bounds.QueueKeyBytesMax
+}
+
 // loadKeys reads the keys at a start. Those whose time has passed are left to their timers.
 func (d *Domain) loadKeys(now clock.Instant, wall time.Time) error {
 	lifetime, path := domain.Ms(d.Limits.QueueKeyMs), ""
@@ -113,9 +119,8 @@ func (d *Domain) loadKeys(now clock.Instant, wall time.Time) error {
 			}
 			path = strings.Clone(row.Name)
 		}
-		var sequence, firstID, usedMs uint64
-		rest, ok := store.ReadNumbers(value, &sequence, &firstID, &usedMs)
-		if !ok || len(rest) > 0 || firstID == 0 || firstID > d.idLimit || row.Suffix == "" || len(row.Suffix) > bounds.QueueKeyBytesMax {
+		sequence, firstID, usedMs, ok := decodeKey(row, value)
+		if !ok || firstID > d.idLimit {
 			return false
 		}
 		left := min(time.UnixMilli(int64(usedMs)).Add(lifetime).Sub(wall), lifetime)

@@ -112,6 +112,19 @@ func (d *definition) saveTarget(batch *store.Batch, family uint32) {
 	batch.Set(store.ScheduleTargets.Key(family, d.route.Path(), nil), value)
 }
 
+// decodeDefinition returns a row of store.Schedules without its target, or nil if it is malformed.
+func decodeDefinition(k store.Key, value []byte) *definition {
+	var e wire.ScheduleEntry
+	if e.DecodeValue(value) != nil {
+		return nil
+	}
+	def, _, err := define(e, nil)
+	if err != nil || def.route.Path() != k.Name {
+		return nil
+	}
+	return def
+}
+
 // decodeTarget reads what saveTarget has written.
 func decodeTarget(value []byte) (t *target, misses uint64, ok bool) {
 	var claimed, missed uint64

@@ -186,12 +186,8 @@ func (d *Domain) Load() error {
 }
 
 func (d *Domain) loadDefinition(k store.Key, value []byte) bool {
-	var e wire.ScheduleEntry
-	if e.DecodeValue(value) != nil {
-		return false
-	}
-	def, _, err := define(e, nil)
-	if err != nil || def.route.Path() != k.Name {
+	def := decodeDefinition(k, value)
+	if def == nil {
 		return false
 	}
 	b := d.Mailbox(k.Family)

@@ -124,6 +124,7 @@ const (
 	StreamCommits    Table = 'x' // scope, its offset of the last record: where the records are
 	StreamTombstones Table = 'd' // path: the last head of a resource that is not loaded
 	StreamScopes     Table = 'n' // scope: its next offset when a resource last got a tombstone
+	StreamGaps       Table = 'g' // after a salvage. path: the offset before which records are missing; scope: how many of its offsets have no resource
 	Schedules        Table = 's' // path: the value of CREATE
 	ScheduleClaims   Table = 'c' // the last minute
 	ScheduleTargets  Table = 't' // path: claim, misses, policy, path of the queue

@@ -26,8 +26,8 @@ func Formats() History {
 			KVPairs, QueueBodies, QueueMessages, QueueIDs, StreamHeads, StreamRecords, StreamCommits, Schedules,
 			ScheduleClaims,
 		}},
-		{Adds: []Table{QueueReasons, QueueKeys, ScheduleTargets}},                                                  // 2, which also appends fields to QueueMessages and QueueBodies
-		{Adds: []Table{KVRows, KVExpiries, KVVersions, StreamTombstones, StreamScopes}, Freezes: []Table{KVPairs}}, // 3
+		{Adds: []Table{QueueReasons, QueueKeys, ScheduleTargets}},                                                              // 2, which also appends fields to QueueMessages and QueueBodies
+		{Adds: []Table{KVRows, KVExpiries, KVVersions, StreamTombstones, StreamScopes, StreamGaps}, Freezes: []Table{KVPairs}}, // 3
 	}
 }
 
@@ -43,10 +43,10 @@ func (h History) Tables(format int) (tables []Table) {
 	return tables
 }
 
-// Written returns the tables in which a format stores new rows.
+// Written returns the tables in which a broker of a format stores new rows. Only a salvage writes StreamGaps.
 func (h History) Written(format int) []Table {
 	return slices.DeleteFunc(h.Tables(format), func(t Table) bool {
-		return slices.ContainsFunc(h[:format], func(f Format) bool { return slices.Contains(f.Freezes, t) })
+		return t == StreamGaps || slices.ContainsFunc(h[:format], func(f Format) bool { return slices.Contains(f.Freezes, t) })
 	})
 }
 

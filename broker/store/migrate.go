@@ -36,6 +36,9 @@ type Migration struct {
 // positionKey holds the position of an unfinished migration. It is outside all tables and backups.
 var positionKey = []byte{0, 'm'}
 
+// IsMigrationKey reports whether a key holds the position of a migration, which a copy of the rows needs too.
+func IsMigrationKey(key []byte) bool { return bytes.Equal(key, positionKey) }
+
 // position is how far a migration has come.
 type position struct {
 	format uint64 // the last format that is complete

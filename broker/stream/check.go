@@ -18,13 +18,17 @@ func (d *Domain) Check() (string, error) {
 	}
 	for number, b := range d.All {
 		for path, r := range b.Family.resources.All {
-			if err := b.Family.check(r); err != nil {
+			stored, err := b.Family.check(r)
+			if err != nil {
 				return "", err
 			}
-			records += r.readable - r.start()
+			records += stored
 			given.add(number, path, r.readable)
 		}
 		resources += uint64(b.Family.existing)
+	}
+	if err := d.addLostOffsets(given); err != nil {
+		return "", err
 	}
 	if err := d.checkScopes(given); err != nil {
 		return "", err
@@ -86,41 +90,56 @@ func (d *Domain) keeps(k store.Key, _ []byte) bool {
 	return known && ok && r.first <= offset && offset < r.readable
 }
 
-// check walks the records of a resource.
-func (f *family) check(r *resource) (err error) {
+// check walks the records of a resource, and returns the number of those that are not deleted.
+func (f *family) check(r *resource) (records uint64, err error) {
+	gapsBefore, err := f.gapsBefore(r.route.Path())
+	if err != nil {
+		return 0, err
+	}
 	want, ms := offsets{inResource: r.first}, r.oldestMs // of the next record: exactly within a commit, else at least
 	var size, deletedSize, open uint64
 	for key, value := range f.Store.Scan(r.key(f, r.first), r.key(f, r.readable), false, &err) {
 		rec := record(value)
 		if !rec.whole() || rec.before(ms) {
-			return store.Damage(key)
+			return 0, store.Damage(key)
 		}
 		at := rec.offsets(key)
+		if open == 0 && at[inResource] <= gapsBefore {
+			want[inResource] = at[inResource]
+		}
 		if at[inResource] != want[inResource] || open > 0 && at != want || at[inArea] < want[inArea] || at[inRealm] < want[inRealm] || at[global] < want[global] {
-			return store.Damage(r.key(f, want[inResource]))
+			return 0, store.Damage(r.key(f, want[inResource]))
 		}
 		want, ms, size, open = at.plus(1), rec.agesFromMs(), size+rec.size(), open+1
 		if at[inResource] < r.deleted {
 			deletedSize = size
+		} else {
+			records++
 		}
 		if rec[endsCommit] == 0 {
 			continue
 		}
 		if err := f.checkCommit(r, at, open); err != nil {
-			return err
+			return 0, err
 		}
 		open = 0
 	}
 	if err != nil {
-		return err
+		return 0, err
+	}
+	if want[inResource] < gapsBefore && gapsBefore <= r.readable { // the last records are lost
+		want[inResource] = gapsBefore
+		if gapsBefore == r.readable {
+			want, ms = r.next, r.newestMs
+		}
 	}
 	if want[inResource] != r.readable {
-		return store.Damage(r.key(f, want[inResource]))
+		return 0, store.Damage(r.key(f, want[inResource]))
 	}
 	if open > 0 || size != r.bytes || deletedSize != r.deletedBytes || r.first < r.readable && (want != r.next || ms != r.newestMs) {
-		return store.Damage(store.StreamHeads.Key(f.Number, r.route.Path(), nil))
+		return 0, store.Damage(store.StreamHeads.Key(f.Number, r.route.Path(), nil))
 	}
-	return nil
+	return records, nil
 }
 
 // checkCommit looks for the references of a commit of which that many records are kept. Only the first commit can have lost some.

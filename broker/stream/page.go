@@ -130,7 +130,7 @@ func (p *page) readCommits() bool {
 		} else if end > p.frontier {
 			c.last, c.count = c.last.plus(p.frontier-end), c.count-(end-p.frontier)
 		}
-		if run.count > 0 && run.count < min(runMax, p.limit) && c.path == run.path {
+		if run.count > 0 && run.count < min(runMax, p.limit) && c.path == run.path && c.follows(run) {
 			run.last, run.count = c.last, run.count+c.count
 			continue
 		}

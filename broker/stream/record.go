@@ -156,6 +156,11 @@ func (c reference) key(family uint32, a axis) []byte {
 	return store.StreamCommits.At(family, a.name(c.path), c.last[a])
 }
 
+// follows reports whether a commit begins where an earlier one of its resource ends. After a salvage there can be a gap.
+func (c reference) follows(earlier reference) bool {
+	return c.last[inResource] == earlier.last[inResource]+c.count
+}
+
 func (c reference) encode() []byte {
 	return append(store.AppendNumbers(store.AppendNumbers(make([]byte, 0, 24+len(c.path)), c.last[:]...), c.count), c.path...)
 }

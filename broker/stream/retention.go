@@ -233,6 +233,7 @@ const rangeFrom = 64
 func (c *cut) read(f *family) {
 	r := c.resource
 	c.to = c.from
+	stays := false
 	var dated, datedMs uint64 // undated records before this offset age from that time
 	for key, rec := range f.records(r.key(f, c.from), r.key(f, c.end), &c.corrupt) {
 		at := rec.offsets(key)
@@ -246,12 +247,16 @@ func (c *cut) read(f *family) {
 			goes = goes || dated < c.end && datedMs < c.horizon.expired
 		}
 		if c.more = goes && (c.to-c.from >= bounds.StorageSliceMax || c.bytes >= cutBytesMax); c.more || !goes {
+			stays = true
 			break
 		}
 		c.to, c.bytes = at[inResource]+1, c.bytes+rec.size()
 		for a := range inResource * axis(rec[endsCommit]) {
 			c.batch.Delete(reference{last: at, path: r.route.Path()}.key(f.Number, a))
 		}
+	}
+	if !stays && c.corrupt == nil && c.to < c.end && c.passesGap(f) {
+		c.to = c.end
 	}
 	if c.to-c.from >= rangeFrom {
 		c.batch.DeleteRange(r.key(f, c.from), r.key(f, c.to))
@@ -260,6 +265,14 @@ func (c *cut) read(f *family) {
 	for offset := c.from; offset < c.to; offset++ {
 		c.batch.DeleteSized(r.key(f, offset), headerSize+int(c.bytes/(c.to-c.from)))
 	}
+}
+
+// passesGap reports whether the offsets at the end of the cut, which have no records, were lost in a salvage. Otherwise another cut has
+// removed them.
+func (c *cut) passesGap(f *family) bool {
+	var gapsBefore uint64
+	gapsBefore, c.corrupt = f.gapsBefore(c.resource.route.Path())
+	return c.end <= gapsBefore
 }
 
 // apply removes what read has found. done runs in a later turn, when that is written. If another cut has come between, nothing is removed

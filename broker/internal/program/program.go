@@ -84,6 +84,9 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errorOutpu
 	if action == config.CheckData || action == config.Serve && c.Storage == config.StorageLocal {
 		disk.AwaitEnd(c.DataDir) // of a broker that has just been killed
 	}
+	if action == config.Salvage {
+		disk.AwaitEnd(c.SalvageFrom)
+	}
 	switch action {
 	case config.Check:
 		return p.check(c, log, stderr)
@@ -93,6 +96,8 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errorOutpu
 		err = checkData(c, p.directory(c, log, stderr), stdout)
 	case config.Restore:
 		err = restore(c, p.directory(c, log, stderr), stdout)
+	case config.Salvage:
+		err = salvage(c, p.directory(c, log, stderr), stdout)
 	default:
 		return p.serve(c, log, stderr, signals, env(notifySocket))
 	}

@@ -1,6 +1,8 @@
 package program
 
 import (
+	"bufio"
+	"cmp"
 	"fmt"
 	"io"
 	"log/slog"
@@ -54,6 +56,22 @@ func restore(c *config.Config, dir disk.Options, stdout io.Writer) error {
 	}
 	if err := disk.Restore(dir, from); err != nil {
 		return fmt.Errorf("%s is not restored: %w", c.Backup, err)
+	}
+	return checkData(c, dir, stdout)
+}
+
+// salvage is fitzd salvage. The list of losses is the only record of them, so it fails if that cannot be written.
+func salvage(c *config.Config, dir disk.Options, stdout io.Writer) error {
+	out, losses := bufio.NewWriter(stdout), 0
+	err := disk.Salvage{From: c.SalvageFrom, KeepOlder: c.KeepOlder, Repairs: broker.Repairs(), Lost: func(line string) {
+		losses++
+		fmt.Fprintln(out, "lost:", line) // Flush returns the error
+	}}.Run(dir)
+	if err == nil && losses == 0 {
+		fmt.Fprintln(out, "nothing is lost")
+	}
+	if err = cmp.Or(err, out.Flush()); err != nil {
+		return fmt.Errorf("%s is not salvaged: %w", c.SalvageFrom, err)
 	}
 	return checkData(c, dir, stdout)
 }

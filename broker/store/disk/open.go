@@ -119,8 +119,7 @@ func AwaitEnd(dir string) {
 	time.Sleep(pause) // the system closes its sockets after it has freed the lock
 }
 
-// own takes the lock of a directory and calls start.
-func own(o Options, create bool, start func(*engine) error) (_ store.Engine, err error) {
+func (o Options) withDefaults() Options {
 	if o.FS == nil {
 		o.FS = vfs.Default
 	}
@@ -130,6 +129,12 @@ func own(o Options, create bool, start func(*engine) error) (_ store.Engine, err
 	if o.Formats == nil {
 		o.Formats = store.Formats()
 	}
+	return o
+}
+
+// own takes the lock of a directory and calls start.
+func own(o Options, create bool, start func(*engine) error) (_ store.Engine, err error) {
+	o = o.withDefaults()
 	e := &engine{Options: o, format: o.Formats.Latest(), closing: make(chan struct{}), space: space{impatient: make(chan struct{})}}
 	if _, err := o.FS.Stat(o.dbDir()); err != nil && !create {
 		return nil, fmt.Errorf("%s is not a data directory: %w", o.Dir, err)

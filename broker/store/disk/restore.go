@@ -15,6 +15,11 @@ import (
 // Restore makes a data directory of a backup, in the latest format and with a new identity. The directory holds no data before, and
 // none after an error.
 func Restore(o Options, from io.Reader) error {
+	return create(o, func(e *engine) error { return e.fill(from) })
+}
+
+// create makes a data directory with fill.
+func create(o Options, fill func(*engine) error) error {
 	fresh := false
 	e, err := own(o, true, func(e *engine) error {
 		o = e.Options
@@ -23,7 +28,7 @@ func Restore(o Options, from io.Reader) error {
 			return fmt.Errorf("%s holds data; move it away, or name another directory", e.Dir)
 		}
 		fresh = true
-		return e.fill(from)
+		return fill(e)
 	})
 	if err == nil {
 		return e.Close()
@@ -41,10 +46,7 @@ func (e *engine) fill(from io.Reader) error {
 	if r.Format > e.format {
 		return fmt.Errorf("the backup has format %d, and this fitzd reads formats up to %d; restore it with a newer fitzd", r.Format, e.format)
 	}
-	if err := e.open(false); err != nil {
-		return err
-	}
-	if err := e.Apply(nil, true); err != nil { // from here on a start refuses the directory until it has its witness
+	if err := e.beginFilling(); err != nil {
 		return err
 	}
 	if err := e.copyRows(r); err != nil {
@@ -53,6 +55,19 @@ func (e *engine) fill(from io.Reader) error {
 	if err := e.migration().Run(r.Format, func() error { return nil }); err != nil {
 		return err
 	}
+	return e.markRestored()
+}
+
+// beginFilling opens a new directory. A start rejects it until markRestored.
+func (e *engine) beginFilling() error {
+	if err := e.open(false); err != nil {
+		return err
+	}
+	return e.Apply(nil, true)
+}
+
+// markRestored gives a filled directory its identity, syncs it and makes it usable.
+func (e *engine) markRestored() error {
 	if err := e.Apply([]store.Batch{store.Restored(time.Now())}, true); err != nil {
 		return err
 	}

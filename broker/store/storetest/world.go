@@ -5,6 +5,7 @@ package storetest
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"log/slog"
 	"math/rand/v2"
 	"runtime"
@@ -139,6 +140,26 @@ func (w *World) Restore(backup []byte) {
 		w.tb.Fatal(err)
 	}
 	w.open(files, w.Clock.Wall())
+}
+
+// Repair ends the lifetime, applies a batch, repairs the data as fitzd salvage does, and begins the next lifetime. It returns the losses.
+func (w *World) Repair(damage store.Batch) (lost []string) {
+	w.tb.Helper()
+	w.Close()
+	e, err := disk.Open(disk.Options{Dir: "data", Limits: &w.Limits, FS: w.power.files, Fail: func(err error) { panic(err) }})
+	if err != nil {
+		w.tb.Fatal(err)
+	}
+	r := store.NewRepair(e, w.Clock.Wall(), func(line string) { lost = append(lost, line) })
+	r.Change(damage...)
+	for _, repair := range []func(*store.Repair){kv.Salvage, queue.Salvage, stream.Salvage, schedule.Salvage} {
+		repair(r)
+	}
+	if err := errors.Join(r.Finish(), e.Close()); err != nil {
+		w.tb.Fatal(err)
+	}
+	w.open(w.power.files, w.Clock.Wall())
+	return lost
 }
 
 // CutAfter lets the power fail in front of that operation of the file system from now, counted from 1. The lifetime goes on until PowerCut,

@@ -3,14 +3,18 @@ package main
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"runtime"
 
+	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/internal/backup"
+	"github.com/fitzwire/fitz/tools/internal/display"
 )
 
 type backupCmd struct {
@@ -63,7 +67,24 @@ func (k *asker) backup(ctx context.Context, w io.Writer) (int64, error) {
 	defer func() { _ = answer.Close() }() // what matters was read
 	passing := &passing{from: answer, to: w}
 	err = backup.Read(passing, func(_, _ []byte) error { return nil })
-	return passing.bytes, cmp.Or(passing.err, err)
+	if err = cmp.Or(passing.err, err); err != nil {
+		if found := k.corruption(ctx); found != "" {
+			err = fmt.Errorf("%w; the broker has found corruption: %s", err, display.Text(found))
+		}
+	}
+	return passing.bytes, err
+}
+
+// corruption returns the corruption in the broker's status, if it has one. A backup that meets corruption just breaks off.
+func (k *asker) corruption(ctx context.Context) string {
+	answer, err := k.ask(ctx, settings.AdminPathStatus, nil)
+	if err != nil {
+		return ""
+	}
+	defer func() { _ = answer.Close() }() // what matters was read
+	var status adminapi.Status
+	_ = json.NewDecoder(io.LimitReader(answer, answerBytesMax)).Decode(&status) // the backup's own error remains
+	return status.Storage.Corruption
 }
 
 // passing writes what is read. It keeps a failure of either side, which its reader would take for damage.

@@ -142,8 +142,15 @@ func (c *deadShowCmd) Run(a *app) error {
 	}
 	p := a.printer(c.Output)
 	return c.Args.In.Admin.run(a, func(ctx context.Context, k *asker) error {
-		found, err := c.Args.each(ctx, k, func(m adminapi.DeadLetter, body []byte) error { return p.show(deadObject(m), "body", "", body) })
-		return cmp.Or(err, c.Args.missing(found))
+		var corrupt error
+		found, err := c.Args.each(ctx, k, func(m adminapi.DeadLetter, body []byte) error {
+			if m.Corrupt {
+				corrupt = fmt.Errorf("message %s is corrupt, and its body cannot be shown", display.Text(m.ID))
+				return nil
+			}
+			return p.show(deadObject(m), "body", "", body)
+		})
+		return cmp.Or(err, corrupt, c.Args.missing(found))
 	})
 }
 

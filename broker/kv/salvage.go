@@ -1,0 +1,45 @@
+package kv
+
+import (
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/route"
+)
+
+// Salvage repairs the keyspaces of a salvaged copy (ST-16). The expiry index and the counter of versions are rebuilt from the rows.
+func Salvage(r *store.Repair) {
+	valid := func(k store.Key, value []byte) bool {
+		_, ok := domain.RouteOf(&route.KV, k.Name)
+		return ok && len(k.Name)+len(k.Suffix)+len(value) <= bounds.KVValueBytesMax
+	}
+	r.Change(store.Op{Verb: store.DeleteRange, Key: []byte{byte(store.KVExpiries)}, Value: []byte{byte(store.KVExpiries) + 1}})
+	var highest uint64
+	r.Each(store.KVRows, func(k store.Key, value []byte) {
+		stored := decodeRow(value)
+		if stored.version <= legacyVersion || !valid(k, stored.value) {
+			r.Discard(store.KVRows, k)
+			return
+		}
+		highest = max(highest, stored.version)
+		if stored.expiresMs != 0 {
+			r.Set(expiryKey(k.Family, stored), expiryValue(k.Name, []byte(k.Suffix)))
+		}
+	})
+	r.Each(store.KVPairs, func(k store.Key, value []byte) {
+		if _, replaced := r.Get(store.KVRows.Join(k)); replaced {
+			r.Delete(store.KVPairs, k)
+		} else if !valid(k, value) {
+			r.Discard(store.KVPairs, k)
+		}
+	})
+	r.Each(store.KVVersions, func(k store.Key, value []byte) {
+		var limit uint64
+		store.ReadNumbers(value, &limit)
+		highest = max(highest, limit)
+		r.Delete(store.KVVersions, k)
+	})
+	if highest > 0 {
+		r.Set(store.KVVersions.Key(1, "", nil), store.AppendNumbers(nil, highest))
+	}
+}

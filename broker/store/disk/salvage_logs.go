@@ -1,0 +1,163 @@
+package disk
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cockroachdb/pebble/v2/batchrepr"
+)
+
+// A log is a row of blocks, each a row of chunks: checksum (4 bytes), length (2), type (1), number of the log (4), for the later types a
+// synced offset (8), and a part of a write. Pebble's own reader stops at the first bad chunk.
+const (
+	logBlockBytes = 32 << 10
+	chunkHeader   = 11
+	offsetBytes   = 8
+
+	firstChunkType, firstTypeWithOffset, lastChunkType = 5, 9, 12
+)
+
+// The position of a chunk in its write, which is its type's distance from firstChunkType or firstTypeWithOffset.
+const (
+	wholeChunk = iota
+	firstChunk
+	_
+	lastChunk
+)
+
+// readLogs puts the intact writes into the pile that no table has yet. Writes are numbered, which shows those that are lost.
+func (s *salvaging) readLogs(synced uint64) error {
+	var numbers []uint64
+	err := s.eachWrite(func(number uint64, write []byte) error {
+		sequence := uint64(batchrepr.ReadSeqNum(write))
+		if number <= s.lastWrite || sequence <= s.lastSequence { // a log that waits to be reused
+			return nil
+		}
+		numbers = append(numbers, number)
+		for ops := batchrepr.Read(write); ; sequence++ {
+			kind, key, value, more, err := ops.Next()
+			if more {
+				err = s.pile.add(kind, key, value, sequence)
+			}
+			if !more || err != nil {
+				return err
+			}
+		}
+	})
+	if err != nil {
+		return err
+	}
+	slices.Sort(numbers)
+	numbers = append(numbers, max(synced, s.lastWrite)+1)
+	next := s.lastWrite + 1
+	if slices.ContainsFunc(s.holes, func(h hole) bool { return h.hides(tallyKey, 0) }) { // the tables have come further than they tell
+		next = numbers[0]
+	}
+	for _, number := range numbers {
+		if number > next {
+			s.Lost(fmt.Sprintf("writes %d to %d in the logs of %s; their keys are unknown, and have their earlier values", next, number-1, s.source.dbDir()))
+		}
+		next = max(next, number+1)
+	}
+	return nil
+}
+
+// logsAreComplete reports whether the logs go back to the first write of the directory.
+func (s *salvaging) logsAreComplete() (complete bool) {
+	err := s.eachWrite(func(number uint64, _ []byte) error {
+		complete = complete || number == 1
+		return nil
+	})
+	return complete && err == nil
+}
+
+// eachWrite calls take for the intact writes of all logs.
+func (s *salvaging) eachWrite(take func(number uint64, write []byte) error) error {
+	for _, name := range s.source.files(".log") {
+		log, err := strconv.ParseUint(strings.TrimSuffix(s.source.FS.PathBase(name), ".log"), 10, 64)
+		if err != nil {
+			continue // not a file of Pebble
+		}
+		f, err := s.source.FS.Open(name)
+		if err != nil {
+			return refused(err)
+		}
+		r := logReader{number: uint32(log), take: func(write []byte) error {
+			ops := batchrepr.Read(write)
+			var counted tally
+			if _, _, value, _, _ := ops.Next(); counted.MergeNewer(value) != nil { // every write begins with the tally
+				return nil
+			}
+			return take(counted.last, write)
+		}}
+		if err := errors.Join(r.read(f), f.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+type logReader struct {
+	number uint32
+	take   func(write []byte) error
+	write  []byte // its chunks so far; nil after a bad one
+}
+
+func (r *logReader) read(f io.ReaderAt) error {
+	block := make([]byte, logBlockBytes)
+	for offset := int64(0); ; offset += logBlockBytes {
+		n, err := f.ReadAt(block, offset)
+		end := errors.Is(err, io.EOF)
+		if err != nil && !end && !badBlock(err) {
+			return refused(err)
+		}
+		if failed := r.readBlock(block[:n]); failed != nil || end {
+			return failed
+		}
+		if err != nil {
+			r.write = nil
+		}
+	}
+}
+
+// readBlock steps over a bad chunk by its length. It does not search for the next, because a client's value could look like one.
+func (r *logReader) readBlock(block []byte) error {
+	for len(block) >= chunkHeader+offsetBytes || len(block) >= chunkHeader && block[6] != 0 { // what remains is padding
+		kind, header := int(block[6]), chunkHeader
+		if kind < firstChunkType || kind >= firstTypeWithOffset {
+			header += offsetBytes
+		}
+		size := header + int(binary.LittleEndian.Uint16(block[4:]))
+		if size > len(block) {
+			r.write = nil
+			return nil
+		}
+		chunk := block[:size]
+		block = block[size:]
+		if kind < firstChunkType || kind > lastChunkType || binary.LittleEndian.Uint32(chunk[7:]) != r.number ||
+			binary.LittleEndian.Uint32(chunk) != checksum(chunk[6:]) {
+			r.write = nil
+			continue
+		}
+		position := (kind - firstChunkType) % (lastChunk + 1)
+		if position == wholeChunk || position == firstChunk {
+			r.write = make([]byte, 0, size)
+		}
+		if r.write == nil {
+			continue
+		}
+		r.write = append(r.write, chunk[header:]...)
+		if position == wholeChunk || position == lastChunk {
+			if err := r.take(r.write); err != nil {
+				return err
+			}
+			r.write = nil
+		}
+	}
+	return nil
+}

@@ -1,0 +1,154 @@
+package store_test
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/store/disk"
+)
+
+// salvaged returns the pairs of a salvage of the directory "data", and its list of losses.
+func salvaged(tb testing.TB, files vfs.FS, keepOlder bool) (pairs, string) {
+	tb.Helper()
+	before, o := contents(files), directory(files)
+	o.Dir = "new"
+	var lost strings.Builder
+	s := disk.Salvage{From: "data", KeepOlder: keepOlder, Lost: func(line string) { fmt.Fprintln(&lost, line) }}
+	if err := s.Run(o); err != nil {
+		tb.Fatal(err)
+	}
+	if !maps.Equal(contents(files), before) {
+		tb.Fatal("the salvage has changed its source")
+	}
+	if names := must(files.List("new")); len(names) != 2 {
+		tb.Fatalf("the copy has %v", names)
+	}
+	return must(readAll(must(disk.Check(o)))), lost.String()
+}
+
+// rewritten returns a directory whose keys were set, overwritten and deleted across several tables and a log, and its pairs.
+func rewritten(t *testing.T) (*vfs.MemFS, pairs) {
+	files, all, random := vfs.NewCrashableMem(), pairs{}, rand.New(rand.NewPCG(1, 0))
+	for life := range uint64(3) {
+		e := must(disk.Open(directory(files)))
+		for i := range uint64(150) {
+			var batch store.Batch
+			switch n := random.Uint64N(150); random.IntN(20) {
+			case 0:
+				batch.DeleteRange(keyOf(n), keyOf(n+3))
+				maps.DeleteFunc(all, func(key, _ string) bool { return string(keyOf(n)) <= key && key < string(keyOf(n+3)) })
+			case 1, 2:
+				batch.DeleteSized(keyOf(n), 300)
+				delete(all, string(keyOf(n)))
+			default:
+				batch.Set(keyOf(n), noise(life*150+i, 300))
+				all[string(keyOf(n))] = string(batch[0].Value)
+			}
+			apply(t, e, batch)
+		}
+		if err := e.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return files, all
+}
+
+// ST-16: whatever happens to whichever file, the copy differs from the data only if a loss is listed. A loss in a table never brings back
+// an older value.
+func TestSalvageOfAnyFile(t *testing.T) {
+	whole, want := rewritten(t)
+	if got, lost := salvaged(t, clone(whole, 100), false); !maps.Equal(got, want) || lost != "" {
+		t.Fatalf("an intact directory gives %d of %d pairs, and lists %s", len(got), len(want), lost)
+	}
+	random := rand.New(rand.NewPCG(2, 0))
+	before := contents(whole)
+	for _, name := range slices.Sorted(maps.Keys(before)) {
+		content := before[name]
+		damaged := []string{"", content[:len(unpadded(content))/2]}
+		for range 6 {
+			flipped := []byte(content)
+			flipped[len("fitz data 0")+random.IntN(len(unpadded(content))-len("fitz data 0"))] ^= 1 << random.IntN(8)
+			damaged = append(damaged, string(flipped))
+		}
+		for i, left := range damaged {
+			files := clone(whole, 100)
+			if replace(files, name, left); i == 0 {
+				_ = files.Remove(name)
+			}
+			got, lost := salvaged(t, files, false)
+			switch kind := path.Ext(name); {
+			case kind != ".sst" && kind != ".log" && !maps.Equal(got, want), lost == "" && !maps.Equal(got, want):
+				t.Errorf("%s, case %d: %d of %d pairs; lost: %s", name, i, len(got), len(want), lost)
+			case kind == ".sst":
+				for key, value := range got {
+					if value != want[key] {
+						t.Errorf("%s, case %d: %q is outdated; lost: %s", name, i, key, lost)
+					}
+				}
+			}
+		}
+	}
+}
+
+// flipIn flips a bit of some bytes in the one file of a kind that has them.
+func flipIn(t *testing.T, files vfs.FS, kind string, marked []byte) {
+	t.Helper()
+	for name, content := range contents(files) {
+		if at := strings.Index(content, string(marked[100:116])); at >= 0 && path.Ext(name) == kind {
+			flipped := []byte(content)
+			flipped[at] ^= 1
+			replace(files, name, string(flipped))
+			return
+		}
+	}
+	t.Fatalf("no %s file has the value", kind)
+}
+
+// ST-16: one bad block costs only its own keys, and one bad write of a log only that write.
+func TestSalvageLosesOnlyTheBadPart(t *testing.T) {
+	whole, want := filled(t)
+	for kind, c := range map[string]struct {
+		pair     uint64
+		most     int
+		mentions string
+	}{".sst": {15, 14, `.sst: its changes from (family 1, "kv://r/a/k" key`}, ".log": {25, 1, "writes 26 to 26"}} {
+		files := clone(whole, 100)
+		flipIn(t, files, kind, []byte(want[string(keyOf(c.pair))]))
+		got, lost := salvaged(t, files, false)
+		if missing := len(want) - len(got); missing < 1 || missing > c.most || got[string(keyOf(c.pair))] != "" || !strings.Contains(lost, c.mentions) {
+			t.Errorf("%s: %d pairs are missing; lost: %s", kind, missing, lost)
+		}
+	}
+}
+
+// ST-16: a value that the bad block has replaced is copied only on request, and is listed either way.
+func TestSalvageOfAnOverwrittenKey(t *testing.T) {
+	whole, older, newer := vfs.NewCrashableMem(), noise(1, 300), noise(2, 300)
+	e := must(disk.Open(directory(whole)))
+	defer e.Close()
+	write(t, e, 1, older)
+	write(t, e, 2, older)
+	snapshot := e.Snapshot() // so that no compaction drops the older value
+	defer snapshot.Close()
+	apply(t, e, store.Batch{{Key: keyOf(0), Value: noise(3, 5000)}, {Key: keyOf(1), Value: append(newer, noise(4, 5000)...)}})
+	for n := range uint64(8) {
+		write(t, e, 3+n, noise(5+n, 30_000))
+	}
+	await(t, "the tables", func() bool { return tableBytes(whole) > 60_000 && !e.Rest() })
+	for _, keepOlder := range []bool{false, true} {
+		files := clone(whole, 100)
+		flipIn(t, files, ".sst", newer)
+		got, lost := salvaged(t, files, keepOlder)
+		if value := got[string(keyOf(1))]; value != "" && (!keepOlder || value != string(older)) || got[string(keyOf(10))] == "" {
+			t.Errorf("keepOlder %t: the key has %d bytes; lost: %s", keepOlder, len(value), lost)
+		}
+	}
+}
