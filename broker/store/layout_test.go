@@ -167,7 +167,7 @@ func writeEveryLayout(t *testing.T, w *storetest.World) {
 	w.Restart(-5 * time.Second) // the next record is created before the time from which it ages
 	connect()
 	appendRecords("stream://r/a/s", 1) // retention removes the first record
-	writeDeletionLayouts(t, w, s) // last, since it leaves a deletion unfinished
+	writeDeletionLayouts(t, w, s)      // last, since it leaves a deletion unfinished
 }
 
 // ST-09: a table that no format adds would be rejected by fitzd restore.

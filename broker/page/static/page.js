@@ -1274,7 +1274,10 @@ var Capability = {
   scheduleJobs: 1048576,
   /** A cancelled RPC handler that runs on keeps its credit and does not cost its session. */
   slowHandlers: 2097152,
-  /** KV and stream operations in one request, with versions, expiry and waiting. */
+  /**
+   * KV and stream operations in one request, with versions, expiry and waiting; heartbeats and renewals overtake bulk
+   * data.
+   */
   oneRequest: 4194304,
   /** One commit across keyspaces, streams and queues. */
   commits: 8388608
@@ -1498,7 +1501,7 @@ function textOf(problem) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.1.0";
-var specFingerprint = 0x0235777884d3c0een;
+var specFingerprint = 0x79ad2313c83584bfn;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

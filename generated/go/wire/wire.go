@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.1.0"
-	SpecFingerprint uint64 = 0x0235777884d3c0ee
+	SpecFingerprint uint64 = 0x79ad2313c83584bf
 	HelloVersion           = 1
 )
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.1.0";
-pub const SPEC_FINGERPRINT: u64 = 0x0235777884d3c0ee;
+pub const SPEC_FINGERPRINT: u64 = 0x79ad2313c83584bf;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;

@@ -1304,7 +1304,7 @@ impl Record for StreamUnsubscribeReply {
 }
 
 /// Append records to one resource, all or none, without an append session.
-/// Rules: S-12, S-17.
+/// Rules: S-70, S-71, S-72.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamAppendBatchRequest {
     /// The resource; at most route_bytes_max bytes.
@@ -1344,7 +1344,7 @@ impl Record for StreamAppendBatchRequest {
 }
 
 /// Append records to one resource, all or none, without an append session.
-/// Rules: S-12, S-17.
+/// Rules: S-70, S-71, S-72.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamAppendBatchReply {
     /// Offset of the first record, or the next offset if there is none.
@@ -1365,7 +1365,7 @@ impl Record for StreamAppendBatchReply {
 }
 
 /// Read one page of the logs that match, and wait if there is nothing to read.
-/// Rules: S-20, S-33.
+/// Rules: S-73, S-74, S-75, S-79.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamFetchRequest {
     /// Which logs; at most route_bytes_max bytes.
@@ -1425,7 +1425,7 @@ impl Record for StreamFetchRequest {
 }
 
 /// Read one page of the logs that match, and wait if there is nothing to read.
-/// Rules: S-20, S-33.
+/// Rules: S-73, S-74, S-75, S-79.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamFetchReply {
     /// The identity of the broker's data; not 0.
@@ -1462,7 +1462,7 @@ impl Record for StreamFetchReply {
 }
 
 /// Remove a resource with all its records.
-/// Rules: S-34.
+/// Rules: S-76.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamDeleteRequest {
     /// The stream; at most route_bytes_max bytes.
@@ -1481,7 +1481,7 @@ impl Record for StreamDeleteRequest {
 }
 
 /// Remove a resource with all its records.
-/// Rules: S-34.
+/// Rules: S-76.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamDeleteReply {
 }
@@ -1498,7 +1498,7 @@ impl Record for StreamDeleteReply {
 }
 
 /// Open an append session, and wait for the resource if it has one.
-/// Rules: S-10, S-19.
+/// Rules: S-10, S-19, S-72.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamBeginWaitRequest {
     /// The resource; at most route_bytes_max bytes.
@@ -1521,7 +1521,7 @@ impl Record for StreamBeginWaitRequest {
 }
 
 /// Open an append session, and wait for the resource if it has one.
-/// Rules: S-10, S-19.
+/// Rules: S-10, S-19, S-72.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamBeginWaitReply {
     /// The append session.
@@ -1546,7 +1546,7 @@ impl Record for StreamBeginWaitReply {
 }
 
 /// Find the position of the end, or of a time.
-/// Rules: S-20.
+/// Rules: S-78, S-79.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamLocateRequest {
     /// The streams; at most route_bytes_max bytes.
@@ -1572,7 +1572,7 @@ impl Record for StreamLocateRequest {
 }
 
 /// Find the position of the end, or of a time.
-/// Rules: S-20.
+/// Rules: S-78, S-79.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamLocateReply {
     /// Where to start reading.

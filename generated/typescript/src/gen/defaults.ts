@@ -3,7 +3,7 @@
 import type { Backoff } from '../operation.js';
 
 export const specVersion = '0.1.0';
-export const specFingerprint = 0x0235777884d3c0een;
+export const specFingerprint = 0x79ad2313c83584bfn;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

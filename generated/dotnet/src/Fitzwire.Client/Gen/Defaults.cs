@@ -4,7 +4,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.1.0";
-    public const ulong SpecFingerprint = 0x0235777884d3c0ee;
+    public const ulong SpecFingerprint = 0x79ad2313c83584bf;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

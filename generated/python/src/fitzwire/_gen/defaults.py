@@ -8,7 +8,7 @@ from typing import Final
 from .._operation import Backoff
 
 SPEC_VERSION: Final = "0.1.0"
-SPEC_FINGERPRINT: Final = 0x0235777884D3C0EE
+SPEC_FINGERPRINT: Final = 0x79AD2313C83584BF
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
