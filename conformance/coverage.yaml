@@ -116,6 +116,7 @@ inside:
   - clauses: [ST-30, ST-31]
     reason: "needs a restore, which no peer can bring about"
   - clauses: [S-71]
+    lacks: [rejecting]
     reason: "shows only while an fsync is in flight, and no peer can choose that moment"
   - clauses: [Q-39]
     reason: "logs and telemetry hooks are not visible through a driver"
