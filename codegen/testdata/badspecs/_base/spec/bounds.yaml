@@ -14,3 +14,5 @@ bounds:
   page_max: {default: 60000, unit: bytes, scope: page, chosen_by: local, reaction: end_page, beyond: the page ends, because: the rest follows}
   body_max: {default: 65000, minus: [route], unit: bytes, scope: note, chosen_by: peer, reaction: refuse, beyond: refused, because: it must fit}
   settle_ms: {default: 1000, unit: ms, scope: client, chosen_by: local, reaction: none, beyond: counts as there, because: it only measures}
+  sessions_max: {default: 100, unit: sessions, scope: broker, share: true, chosen_by: peer, reaction: pause, beyond: they wait, because: memory}
+  buffers_max: {default: 10, unit: buffers, scope: broker, no_share: {because: nothing fails without one}, chosen_by: peer, reaction: defer, beyond: small reads, because: memory}
