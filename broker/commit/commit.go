@@ -72,6 +72,9 @@ func (c *commit) attempt() {
 		if c.kv != nil {
 			c.kv.EndAttempt()
 		}
+		if c.stream != nil {
+			c.stream.EndAttempt()
+		}
 	})
 }
 

@@ -223,6 +223,22 @@ func TestKeepsItsTurn(t *testing.T) {
 	}
 }
 
+// the same holds for a stream.
+func TestKeepsItsTurnAtAStream(t *testing.T) {
+	w := storetest.New(t, storetest.Options{Memory: true})
+	c, holder := connect(t, w), connect(t, w)
+	var session wire.StreamBeginWaitReply
+	holder.must(wire.TypeStreamBeginWait, &wire.StreamBeginWaitRequest{Route: log}, &session)
+	waiting := c.start(recordAt(0))
+	next := holder.Send(wire.TypeStreamBeginWait, &wire.StreamBeginWaitRequest{Route: log, Wait: 5000})
+	holder.must(wire.TypeStreamRollback, &wire.StreamRollbackRequest{AppendSession: session.AppendSession}, nil)
+	if code := next.Result(&session); code != 0 || session.NextOffset != 1 {
+		t.Fatalf("the append session gets %v at offset %d", code, session.NextOffset)
+	}
+	c.committed(waiting)
+	w.Check()
+}
+
 // X-01, ST-06
 func TestFullDiskLetsACommitRemove(t *testing.T) {
 	w := storetest.New(t, storetest.Options{})

@@ -1,9 +1,14 @@
 package domain
 
 import (
+	"time"
+
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
+
+// Handover is how long a route is kept for a commit whose turn has come. Only a session that ends takes that long.
+const Handover = time.Second
 
 // Rejection is the refusal of one part of a commit, with the code that the part's own request would get.
 type Rejection struct {

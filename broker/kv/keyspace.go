@@ -15,9 +15,6 @@ const (
 	retryGapEvery = 400 * time.Millisecond
 )
 
-// handover is how long a keyspace is kept for a commit whose turn has come. Only a session that ends takes that long.
-const handover = time.Second
-
 // keyspace is the state of a route while it is being written or waited for.
 type keyspace struct {
 	path       string

@@ -109,7 +109,7 @@ func (s *Share) WaitFor(path string, w *domain.Writer) {
 	f, retry := s.mailbox.Family, w.Start
 	w.Start = func() {
 		s.kept = f.keyspace(path)
-		f.pause(s.kept, handover, s)
+		f.pause(s.kept, domain.Handover, s)
 		retry()
 	}
 	f.WaitFor(path, w)

@@ -209,7 +209,11 @@ func (f *family) park(request writeRequest) {
 		f.Decline(request.session, waiter.Call, code, text)
 	}
 	waiter.Start = func() {
-		if reason := f.Store.Refusal(request.need()); reason != "" { // a long line must not outrun the store or the quota
+		reason := f.Store.Refusal(store.Removing) // a long line must not outrun the store or the quota
+		if reason == "" && request.need() == store.Adding {
+			reason = f.Store.Full()
+		}
+		if reason != "" {
 			waiter.Fail(wire.CodeKVBusy, reason)
 			return
 		}

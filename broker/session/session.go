@@ -265,12 +265,10 @@ func (s *Session) unansweredLocked(reason wire.CloseReason) bool {
 // run reads and executes until the session ends.
 func (s *Session) run() {
 	s.conn.Bind(hooks{s})
-	defer s.awaitPostponed()
-	defer s.conn.EndRead()
+	defer s.endRead()
 	for s.awaitRoom() {
 		payload, err := s.conn.ReadMessage()
 		if err != nil {
-			s.awaitPostponed() // what the peer has sent before its close still executes
 			s.readEnds(err)
 			break
 		}
@@ -281,8 +279,15 @@ func (s *Session) run() {
 	}
 }
 
+// endRead is one function, because each defer in run adds to the stack of every idle peer.
+func (s *Session) endRead() {
+	s.conn.EndRead()
+	s.awaitPostponed()
+}
+
 // readEnds derives from the error of a read why the session ends.
 func (s *Session) readEnds(err error) {
+	s.awaitPostponed() // what the peer has sent before its close still executes
 	var violation *transport.Violation
 	switch {
 	case errors.As(err, &violation):

@@ -35,6 +35,7 @@ type family struct {
 	admissions domain.Queue[*resource] // with more writers to start
 
 	accepted    uint64               // commits so far
+	syncedFor   uint64               // accepted, when a follower last asked for an fsync
 	unpublished domain.Queue[commit] // the last of them, until they are flushed
 	followers   followers
 	merging     domain.Queue[*resource] // by the end of their time of S-50
@@ -119,6 +120,7 @@ func (f *family) open(s peer.Session, call peer.Call, route pattern.Route, r *re
 	f.afterWrites(r, s, call, func(call peer.Call) {
 		a.opening = false
 		if !s.Reply(call, reply) {
+			f.end(a)
 			f.Drop(s.Number()) // the session ends, and may have been dropped while this request waited
 		}
 		a.behind.Start()

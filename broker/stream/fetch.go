@@ -78,7 +78,8 @@ func (f *family) fetch(q *fetch) {
 		}
 		unflushed := p.end > readable
 		if q.waits { // a follower takes what is durable, and asks again for the rest
-			if unflushed && !q.call.Parked {
+			if unflushed && !q.call.Parked && f.syncedFor < f.accepted { // once for each commit, however long the store stalls
+				f.syncedFor = f.accepted
 				f.Store.Submit(store.Change{}) // syncs buffered commits, as a READ would (S-33)
 			}
 			p.end, unflushed = readable, false

@@ -12,7 +12,8 @@ type Share struct {
 	mailbox  *domain.Mailbox[*family]
 	family   *family
 	parts    []sharePart
-	sequence uint64 // of its last part among the family's commits
+	sequence uint64    // of its last part among the family's commits
+	kept     *appender // holds a stream from the commit's turn until the end of its next attempt
 }
 
 type sharePart struct {
@@ -82,7 +83,7 @@ func (s *Share) checkPart(p *sharePart, earlier uint64, slots *usage) *domain.Re
 	f, path := s.family, p.route.Path()
 	r, _ := f.resources.Get(path)
 	switch {
-	case f.taken(r):
+	case f.taken(r) && (s.kept == nil || r.session != s.kept):
 		return &domain.Rejection{Code: wire.CodeStreamSessionAlreadyActive, Text: textOccupied, Occupied: path}
 	case !f.finishLookup(&p.past):
 		return &domain.Rejection{Code: wire.CodeStreamBusy, Text: textLookupLate}
@@ -91,7 +92,26 @@ func (s *Share) checkPart(p *sharePart, earlier uint64, slots *usage) *domain.Re
 }
 
 // WaitFor parks the commit until a stream is free. The caller has held the lock since Check named the stream as occupied.
-func (s *Share) WaitFor(path string, w *domain.Writer) { s.family.WaitFor(path, w) }
+// At its turn an empty append session keeps later writers behind it. That expires if the commit's session has ended.
+func (s *Share) WaitFor(path string, w *domain.Writer) {
+	f, retry := s.family, w.Start
+	w.Start = func() {
+		r, _ := f.resources.Get(path)
+		s.kept = &appender{session: w.Session, resource: r, idleAt: f.Clock.Now().Add(domain.Handover)}
+		r.session = s.kept
+		f.idle.Add(s.kept)
+		retry()
+	}
+	f.WaitFor(path, w)
+}
+
+// EndAttempt passes on the stream that was kept for the commit. It is called with the lock.
+func (s *Share) EndAttempt() {
+	if kept := s.kept; kept != nil {
+		s.kept = nil
+		s.family.end(kept)
+	}
+}
 
 // Apply is part of domain.Share. The result of a part is its record's offset.
 func (s *Share) Apply(batch *store.Batch, results []uint64) {
