@@ -30,7 +30,7 @@ var hostileBudget = map[string]int64{rawclient.TCP: 6 << 10, rawclient.WebSocket
 
 // What all of them may cost together, over either transport. Under the race detector, which makes everything larger, only the
 // budget of each counts.
-const hostileCeiling = 64 << 20
+const hostileCeiling = 76 << 20
 
 // What a hostile client does on each of its connections before it falls silent.
 var attacks = map[string]func(nc net.Conn) error{

@@ -101,15 +101,18 @@ func TestSalvageOfAnyFile(t *testing.T) {
 // flipIn flips a bit of some bytes in the one file of a kind that has them.
 func flipIn(t *testing.T, files vfs.FS, kind string, marked []byte) {
 	t.Helper()
-	for name, content := range contents(files) {
+	found := false
+	for name, content := range contents(files) { // in all, because one may be the input of a finished compaction
 		if at := strings.Index(content, string(marked[100:116])); at >= 0 && path.Ext(name) == kind {
 			flipped := []byte(content)
 			flipped[at] ^= 1
 			replace(files, name, string(flipped))
-			return
+			found = true
 		}
 	}
-	t.Fatalf("no %s file has the value", kind)
+	if !found {
+		t.Fatalf("no %s file has the value", kind)
+	}
 }
 
 // ST-16: one bad block costs only its own keys, and one bad write of a log only that write.

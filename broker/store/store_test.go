@@ -123,16 +123,18 @@ func TestSessionsThatAreReadyShareAFlush(t *testing.T) {
 func TestBufferedChangesAreFlushedInTime(t *testing.T) {
 	w := storetest.New(t, storetest.Options{})
 	c := client{t, w.Session()}
+	c.expect(0, wire.TypeKVWrite, &wire.KVWriteRequest{Route: kvRoute, Sync: true}, nil) // the first write flushes a block of versions
+	before := w.Metric("fitz_storage_flush_seconds")
 	for range 5 {
-		expectMetric(t, w, "fitz_storage_flush_seconds", 0)
+		expectMetric(t, w, "fitz_storage_flush_seconds", before)
 		tx := c.begin(wire.KVTxModeReadWrite)
 		c.expect(0, wire.TypeKVPut, put(tx, 1), nil)
 		c.expect(0, wire.TypeKVCommit, commit(tx), nil)
 		w.Advance(domain.Ms(w.Limits.StorageFlushMs) / 10)
 	}
-	expectMetric(t, w, "fitz_storage_flush_seconds", 1)
+	expectMetric(t, w, "fitz_storage_flush_seconds", before+1)
 	w.Advance(time.Hour)
-	expectMetric(t, w, "fitz_storage_flush_seconds", 1)
+	expectMetric(t, w, "fitz_storage_flush_seconds", before+1)
 }
 
 // ST-06 for every domain.

@@ -106,7 +106,7 @@ var breakers = map[string]breaker{
 	"ENDPOINT_OPAQUE":   {"domains", `type: route, bound:`, `type: endpoint, bound:`},
 	"ROUTE_GRAMMAR":     {"domains", `(?m)^routes: .*\n`, ``},
 	"MESSAGE_NUMBER":    {"domains", `(?s)(message: )(\d+)(.*?message: )\d+`, `${1}${2}${3}${2}`},
-	"MESSAGE_CLASS":     {"domains", `role: capability`, `role: acknowledgement`},
+	"MESSAGE_CLASS":     {"domains", `(name: tx, type: u64, role:) capability`, `${1} acknowledgement`},
 	"ANSWERED_BY":       {"domains", `answered_by: \w+`, `answered_by: nobody`},
 	"WORD_PROMISE":      {"domains", `(?m)^    doc: .*$`, `    doc: Delivered exactly once.`},
 	"WORD_TOPOLOGY":     {"domains", `\{name: [a-z_]+, type: u64`, `{name: leader, type: u64`},

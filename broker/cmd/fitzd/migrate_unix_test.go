@@ -39,7 +39,7 @@ func (f fault) formats() store.History {
 		e.Set(key, fmt.Appendf(nil, "%s+", value))
 		return nil
 	}
-	return append(store.Formats(), store.Format{Steps: []store.Step{{Name: "extend", Table: store.KVPairs, Convert: extend}}})
+	return append(store.Formats(), store.Format{Steps: []store.Step{{Name: "extend", Table: store.KVRows, Convert: extend}}})
 }
 
 // ST-09, ST-10: a broker is killed in the middle of a migration, and the next one resumes it. An older
