@@ -27,6 +27,20 @@
   spelled:
     go: {acquire_options.manual_renew: acquire_options.auto_renew}
 
+- why: Python's options are keyword arguments, which the matrix groups by method name. A commit's put, insert, delete and
+    append therefore share write_options, where ttl and if_version appear once, and delete_if has a group of its own.
+  only: {go typescript rust dotnet: [commit_insert_options.ttl, commit_delete_options.if_version]}
+  spelled:
+    python:
+      write_options.ttl: commit_put_options.ttl
+      write_options.if_version: commit_put_options.if_version
+      write_options.expected_offset: commit_append_options.expected_offset
+      delete_if_options: write_options
+
+- why: The matrix drops the prefix Get of .NET methods, but in GetEntryAsync it is part of the name in every language.
+  spelled:
+    dotnet: {kv_client.entry: kv_client.get_entry}
+
 - why: Browsers slow down the timers of a page in the background.
   only: {typescript: [acquire_options.allow_throttled_renewal]}
 
