@@ -73,7 +73,7 @@ const api = new API({ cwd: folder });
 try {
   execFileSync('tar', ['-xf', process.argv[2], '-C', folder]);
   symlinkSync(resolve('node_modules'), join(folder, 'node_modules'));
-  const compared = ['node', 'notice', 'rpc', 'kv', 'queue', 'stream', 'schedule'];
+  const compared = ['node', 'notice', 'rpc', 'kv', 'queue', 'stream', 'schedule', 'commit'];
   const entries = [...compared, 'browser', 'testing/index'];
   const files = entries.map((entry) => built(`${entry}.d.ts`));
   const config = join(folder, 'tsconfig.json');
