@@ -175,7 +175,8 @@ func check(w *wire, v vectors.Vector) {
 	if v.Message == "session.correlate" && v.Verdict == oracle.Accept {
 		message = append(bytes.Clone(message), w.record("session.ping", oracle.Value{"nonce": 1})...) // a label in front of nothing is a mistake of its own
 	}
-	if strings.HasPrefix(v.Message, "kv.") && v.Name == "KV_INVALID_ROUTE" && v.Message != "kv.begin" {
+	inTransaction := !slices.Contains([]string{"kv.begin", "kv.begin_wait", "kv.read", "kv.write"}, v.Message)
+	if strings.HasPrefix(v.Message, "kv.") && v.Name == "KV_INVALID_ROUTE" && inTransaction {
 		tx := w.do("kv.begin", oracle.Value{"route": keyspace, "mode": "read_write"})["tx"].(uint64)
 		defer w.do("kv.rollback", oracle.Value{"tx": tx, "route": keyspace})
 		message = bytes.Clone(message) // an unknown transaction would be reported before a bad route (K-23)
@@ -271,10 +272,11 @@ func refused(records []oracle.Record, v vectors.Vector) bool {
 	return false
 }
 
-// unusableOptions matches the causes for which a queue rejects a well-formed send with 4006: rules that relate several
-// fields or forbid an empty one, which a layout cannot express (Q-40, Q-42, Q-43).
+// unusableOptions matches the causes for which a well-formed send or WRITE gets 4006 or 1007: rules that relate several
+// fields or forbid an empty one, which a layout cannot express (Q-40, Q-42, Q-43, K-41).
 var unusableOptions = regexp.MustCompile(`^(entry \d+: )?(a header name is empty|the header name .* occurs twice|` +
-	`expires_after must be longer than the delay|the key is empty|a sequence needs a key|the batch is empty)$`)
+	`expires_after must be longer than the delay|the key is empty|a sequence needs a key|the batch is empty|` +
+	`an insert takes no version|a delete takes no value and no time to live)$`)
 
 // malformed is the refusal that calls an accepted vector malformed, "" when there is none. Refusals for other reasons, such as a lease that is
 // not held, belong to the domain. So does 7004, which is also the code of H-01 and H-03.
