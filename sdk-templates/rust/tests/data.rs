@@ -96,7 +96,8 @@ async fn the_largest_value_of_a_transaction_fits_a_put() {
 /// S-60.
 #[tokio::test]
 async fn appends_succeed_on_both_sides_of_the_limits_of_one_request() {
-    for (args, limit) in [(&[][..], 65_535), (&["--limit=frame_recv_max=5000"], 5000)] {
+    let events = "--limit=stream_batch_events_max=1025";
+    for (args, limit) in [(&[events][..], 65_535), (&[events, "--limit=frame_recv_max=5000"], 5000)] {
         with_client(ConnectOptions::new(), args, async |client| {
             let mut writer = client.stream().writer(LOG, 0, WriteOptions::default());
             let sizes = (limit / 2 - 90..limit / 2).map(|size| vec![entry(limit / 2), entry(size)]);
