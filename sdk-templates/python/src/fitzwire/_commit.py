@@ -59,7 +59,7 @@ class Commit:
     """
 
     def __init__(self) -> None:
-        self._parts: list[wire.CommitPart] = []
+        self._parts = list[wire.CommitPart]()  # pdoc cannot resolve this alias in an annotation
         self._fence: wire.CommitFence | None = None
 
     def put(
