@@ -83,6 +83,27 @@ func (d *sharedDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
 	return vfs.DiskUsage{AvailBytes: d.size, TotalBytes: d.size}, nil
 }
 
+// withoutUsage is a file system whose statfs fails.
+type withoutUsage struct{ vfs.FS }
+
+func (withoutUsage) GetDiskUsage(string) (vfs.DiskUsage, error) {
+	return vfs.DiskUsage{}, syscall.ENOSYS
+}
+
+// Pebble asks for the free space too, and must not end the process when it gets no answer.
+func TestFailingStatfsIsNoFailureOfTheStore(t *testing.T) {
+	files := vfs.NewCrashableMem()
+	e := must(disk.Open(directory(withoutUsage{files})))
+	defer e.Close()
+	for n := range uint64(8) {
+		write(t, e, n, noise(n, 30_000))
+	}
+	await(t, "the tables", func() bool { return tableBytes(files) > 60_000 && !e.Rest() })
+	if free, _ := e.Space(); free != store.Unlimited {
+		t.Fatalf("%d bytes are free", free)
+	}
+}
+
 // ST-14: deletes that stay in the memtable, or in a level above their data, free its space without further writes.
 func TestSpaceComesBackWhenIdle(t *testing.T) {
 	const size, count = 60_000, 200

@@ -24,6 +24,15 @@ type guarded struct {
 	manifestBytes *atomic.Uint64
 }
 
+// GetDiskUsage reports every failure as a missing feature, because Pebble takes any other for a failure of the store.
+func (g guarded) GetDiskUsage(path string) (vfs.DiskUsage, error) {
+	usage, err := g.FS.GetDiskUsage(path)
+	if err != nil {
+		return usage, vfs.ErrUnsupported
+	}
+	return usage, nil
+}
+
 func (g guarded) check(err error) error {
 	if err != nil {
 		g.fail(err)
