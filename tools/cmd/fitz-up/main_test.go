@@ -162,11 +162,13 @@ func (s *session) awaitSale(address, admin string) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	for _, err := range client.Stream().Follow("stream://shop/sales/tea", &fitz.ReadOptions{Types: []string{fmt.Sprint(id)}}).All(ctx) {
+	for sale, err := range client.Stream().Follow("stream://shop/sales/tea", nil).All(ctx) {
 		if err != nil {
 			s.t.Fatal(err)
 		}
-		break
+		if string(sale.Metadata) == fmt.Sprint(id) {
+			break
+		}
 	}
 	status, err := exec.Command(filepath.Join(bin, "fitz"), "status", "--json", "--admin", admin).CombinedOutput()
 	if err != nil || !strings.Contains(string(status), "stream://shop/sales/*") {
