@@ -484,7 +484,7 @@ internal sealed class Session
     /// <summary>Throws if the broker lacks a capability that a request needs.</summary>
     public void Require<TRequest>(Operation<TRequest> operation, TRequest request)
     {
-        Capability missing = (operation.Needs?.Invoke(request) ?? 0) & ~Capabilities;
+        Capability missing = (operation.Needs?.Invoke(request) ?? Writes.Needs(operation.Type)) & ~Capabilities;
         if (missing == 0) return;
         string name = Failures.Word(Enum.GetValues<Capability>().First(one => missing.HasFlag(one)));
         throw Failures.Of(ErrorCodes.ConnUnsupported, $"the broker lacks the capability {name}");
