@@ -13,6 +13,7 @@ import { checkSubject, failure } from './failures.js';
 import { obsViewItemsMax } from './gen/bounds.js';
 import {
   type KvBeginReply,
+  type KvBeginRequest,
   KvPersistence,
   KvTxMode,
   KvVerb,
@@ -93,7 +94,7 @@ class KvClient extends KvMethods {
 
   /** Runs fn in a read-only transaction, which sees the keyspace as it was at one moment, and settles as fn does. */
   view<T>(route: string, fn: (tx: KvTransaction) => Promise<T> | T, options: CallOptions = {}): Promise<T> {
-    const request = { route, mode: KvTxMode.readOnly };
+    const request: KvBeginRequest = { route, mode: KvTxMode.readOnly };
     return this.#transact({ name: 'kv.view', begin: kvBegin, request }, route, fn, options);
   }
 
