@@ -70,6 +70,7 @@ paths:
           queue: {queues: 3, ready: 40, delayed: 2, reserved: 8, dead: 1, parked: 0, subscriptions: 0}
           stream: {resources: 6, append_sessions: 1, subscriptions: 2, retention: ["stream://acme/**=age=72h"]}
           schedule: {definitions: 4, subscriptions: 1}
+          attachments: {files: 3, bytes: 21000000, missing: 0, uploads: 1, pipes: 0}
           tenants:
             - {family: 1, connections: 15, storage_bytes: 31000000, storage_quota_bytes: 10737418240}
           bounds:
@@ -124,6 +125,191 @@ paths:
             - {pattern: "rpc://acme/builds/**", session_incarnation: "00f1e2d3c4b5a697", credit: 16, running: 3, cancellation: true}
           truncated: false
       - {status: 400, type: failure, doc: "The family or limit is not a positive number, or the pattern is invalid.", example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+  rpc_routes:
+    path: /v1/rpc/routes
+    doc: "The patterns that workers serve in a family, with their load, and the routes on which calls wait without any worker."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: pattern, type: string, required: true, example: "rpc://acme/**", doc: "Lists the patterns that are contained in this one. rpc://** contains all."}
+      - {name: after, type: string, example: "rpc://acme/a", doc: "The member next of the previous page."}
+      - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
+    answers:
+      - status: 200
+        type: rpc_routes
+        doc: "One page, ordered by pattern."
+        example: {routes: [{pattern: "rpc://acme/builds/**", workers: 2, credit: 32, running: 32, waiting: 5, oldest_seconds: 0.4}], truncated: false}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+  connectors:
+    path: /v1/connectors
+    doc: "The connectors of a family, as fitz-connect reports them in KV. The broker does not verify these reports."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: after, type: string, example: "alerts-out", doc: "The member next of the previous page."}
+      - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
+    answers:
+      - status: 200
+        type: connector_list
+        doc: "One page, ordered by name."
+        example:
+          connectors:
+            - {name: orders-in, state: running, reason: "", stale: false, updated_at: "2026-01-02T03:04:00.000Z", runner: "host-a/4711", role: source, kind: mqtt, endpoint: plant-mqtt, queue: "queue://acme/orders/in", delivery: at_least_once, level: stored, duplicates: possible, lag: 0, lag_precision: unknown, moved: 1200, dead: 1, retried: 0}
+          truncated: false
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  sessions:
+    path: /v1/sessions
+    doc: "Client sessions, with their SDK, identity and address, and counts of what they hold."
+    parameters:
+      - {name: family, type: u32, example: "1", doc: "Lists only this family (tenant). By default all are listed."}
+      - {name: after, type: string, example: "0000000000000000", doc: "The member next of the previous page."}
+      - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
+    answers:
+      - status: 200
+        type: session_list
+        doc: "One page, ordered by ID."
+        example:
+          sessions:
+            - id: "00f1e2d3c4b5a697"
+              family: 1
+              state: connected
+              listener: tcp
+              transport: tcp
+              address: "10.0.0.7:51234"
+              sdk: fitz/go
+              sdk_version: 0.1.0
+              service: ""
+              identity: mailer
+              age_seconds: 3600.5
+              owners: [worker-7]
+              holds: {leases: 12, lease_waits: 0, messages: 3, receives: 1, transactions: 0, append_sessions: 0, workers: 0, calls: 0, subscriptions: 2}
+          truncated: false
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+  session_holdings:
+    path: /v1/sessions/holdings
+    doc: "One session, and the first admin_page_items_max of the things that it holds or waits for."
+    parameters:
+      - {name: id, type: string, required: true, example: "00f1e2d3c4b5a697", doc: "The session's ID."}
+    answers:
+      - status: 200
+        type: session_holdings
+        doc: "The session and its holdings, by domain."
+        example:
+          session:
+            id: "00f1e2d3c4b5a697"
+            family: 1
+            state: connected
+            listener: tcp
+            transport: tcp
+            address: "10.0.0.7:51234"
+            sdk: fitz/go
+            sdk_version: 0.1.0
+            service: ""
+            identity: mailer
+            age_seconds: 3600.5
+            owners: [worker-7]
+            holds: {leases: 1, lease_waits: 0, messages: 0, receives: 0, transactions: 0, append_sessions: 0, workers: 0, calls: 0, subscriptions: 0}
+          holdings: [{kind: lease, route: "lease://acme/renderers/1", detail: worker-7}]
+          truncated: false
+      - {status: 400, type: failure, doc: The ID is missing or invalid., example: {error: {code: id.invalid, message: "id must be a session ID of 16 hexadecimal digits"}}}
+      - {status: 404, type: failure, doc: The session has ended or never existed., example: {error: {code: session.unknown, message: no session has this ID}}}
+  overview:
+    path: /v1/overview
+    doc: "What needs an operator's attention, and the limits that are closest to full."
+    answers:
+      - status: 200
+        type: overview
+        doc: A snapshot.
+        example:
+          health: warning
+          findings: [{severity: warning, kind: dead_letters, message: 1 job is in the dead letters}]
+          limits:
+            - {family: 0, name: connections_max, used: 16, limit: 10000}
+            - {family: 1, name: queue_bytes_max, used: 52000000, limit: 1073741824}
+  history:
+    path: /v1/history
+    doc: "Request counts and latencies of the last admin_history_samples_max intervals of 2 seconds. They are kept in memory."
+    parameters:
+      - {name: after, type: string, example: "1", doc: "Lists only the samples with a higher number."}
+    answers:
+      - status: 200
+        type: history
+        doc: "The samples, oldest first."
+        example:
+          samples:
+            - number: 2
+              at: "2026-01-02T03:04:05.678Z"
+              seconds: 2.001
+              fsyncs: 40
+              fsync_p99_seconds: 0.0046
+              domains: [{domain: queue, requests: 900, failures: 2, p50_seconds: 0.00002, p99_seconds: 0.00018}]
+      - {status: 400, type: failure, doc: The parameter is not a number., example: {error: {code: after.invalid, message: "after must be a number"}}}
+  kv_keys:
+    path: /v1/kv/keys
+    guarded: true
+    doc: "The keys of a keyspace with their values, versions and expiry."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: route, type: string, required: true, example: "kv://acme/a/b", doc: "The keyspace."}
+      - {name: prefix, type: string, example: "user/", doc: "Lists only the keys that begin with these bytes."}
+      - {name: after, type: string, example: "dXNlci8w", doc: "The member next of the previous page: a key in base64."}
+      - {name: from, type: string, example: "dXNlci8w", doc: "The first key to list, in base64."}
+      - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
+      - {name: max_bytes, type: u32, example: "200", doc: "Cuts each value to this many bytes, at least 1. By default it is complete."}
+    answers:
+      - status: 200
+        type: kv_keys
+        doc: "One page from one snapshot, in byte order. Truncated JSON means that the page is incomplete."
+        example: {keys: [{key: dXNlci83, value: aGk=, size: 2, version: "41"}], truncated: false}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  queue_messages:
+    path: /v1/queues/messages
+    guarded: true
+    doc: "The messages of a queue with their bodies, headers and last errors. Nothing is reserved. One listing runs at a time; others wait for it."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: route, type: string, required: true, example: "queue://acme/a/b", doc: "The queue."}
+      - {name: state, type: string, example: dead, doc: "Lists only the messages that are ready, delayed, reserved or dead."}
+      - {name: after, type: string, example: "0", doc: "Lists the messages with a higher ID: the member next of the previous page."}
+      - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
+      - {name: max_bytes, type: u32, example: "200", doc: "Cuts each body to this many bytes, at least 1. By default it is complete."}
+    answers:
+      - status: 200
+        type: queue_messages
+        doc: "One page, ordered by ID. Truncated JSON means that the page is incomplete."
+        example: {messages: [{id: "7", state: dead, attempts: 5, sent_at: "2026-01-02T03:04:00.000Z", size: 2, body: aGk=, headers: [{name: tenant, value: acme}], last_error: "mailbox is full"}], truncated: false}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  queue_cancel:
+    path: /v1/queues/cancel
+    guarded: true
+    changes: true
+    doc: "Removes messages that are ready or delayed. Reserved messages and dead letters stay, and are not counted."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
+      - {name: ids, type: string, required: true, example: "7,9", doc: "Comma-separated message IDs, or all."}
+    answers:
+      - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  stream_records:
+    path: /v1/streams/records
+    guarded: true
+    doc: "The records of a stream that are synced to disk."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: route, type: string, required: true, example: "stream://acme/a/b", doc: "The stream."}
+      - {name: before, type: string, example: "900", doc: "Lists the records with a lower offset: the member next of the previous page."}
+      - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
+      - {name: max_bytes, type: u32, example: "200", doc: "Cuts each body and its metadata to this many bytes, at least 1. By default it is complete."}
+    answers:
+      - status: 200
+        type: stream_records
+        doc: "One page, newest first. Truncated JSON means that the page is incomplete."
+        example: {records: [{offset: 899, created_at: "2026-01-02T03:04:00.000Z", discriminator: created, metadata: "", body: aGk=, size: 2}], truncated: false}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   backup:
     path: /v1/backup
     guarded: true
@@ -137,6 +323,7 @@ paths:
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: selector, type: string, required: true, example: "kv://acme/**", doc: "The routes to list; * matches one segment and ** any number."}
+      - {name: after, type: string, example: "kv://acme/a/a", doc: "Lists the routes after this one: the member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
     answers:
       - status: 200
@@ -151,12 +338,13 @@ paths:
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: selector, type: string, required: true, example: "queue://acme/**", doc: "The routes to list; * matches one segment and ** any number."}
+      - {name: after, type: string, example: "queue://acme/a/a", doc: "Lists the routes after this one: the member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
     answers:
       - status: 200
         type: queues
         doc: "The items, ordered by route. Truncated JSON means that the listing is incomplete."
-        example: {queues: [{route: "queue://acme/jobs/mail", ready: 40, delayed: 2, reserved: 8, dead: 1, oldest_seconds: 12.5}], truncated: false}
+        example: {queues: [{route: "queue://acme/jobs/mail", ready: 40, delayed: 2, reserved: 8, dead: 1, oldest_seconds: 12.5, consumers: 4, sent: 9000, removed: 8949}], truncated: false}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_letters:
@@ -171,7 +359,7 @@ paths:
       - status: 200
         type: dead_letters
         doc: "The items, ordered by route. Truncated JSON means that the listing is incomplete."
-        example: {messages: [{route: "queue://acme/jobs/mail", id: "7", attempts: 5, due_at: "2026-01-02T03:04:00.000Z", body: aGk=, reason: "mailbox is full", sent_at: "2026-01-02T03:04:00.000Z", headers: [{name: tenant, value: acme}]}], truncated: false}
+        example: {messages: [{route: "queue://acme/jobs/mail", id: "7", attempts: 5, due_at: "2026-01-02T03:04:00.000Z", body: aGk=, reason: "mailbox is full", sent_at: "2026-01-02T03:04:00.000Z", headers: [{name: tenant, value: acme}], size: 2}], truncated: false}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_retry:
@@ -218,6 +406,7 @@ paths:
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: selector, type: string, required: true, example: "stream://acme/**", doc: "The routes to list; * matches one segment and ** any number."}
+      - {name: after, type: string, example: "stream://acme/a/a", doc: "Lists the routes after this one: the member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
     answers:
       - status: 200
@@ -246,6 +435,7 @@ paths:
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: selector, type: string, required: true, example: "schedule://acme/**", doc: "The routes to list; * matches one segment and ** any number."}
+      - {name: after, type: string, example: "schedule://acme/a/a/a", doc: "Lists the routes after this one: the member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
     answers:
       - status: 200
@@ -254,6 +444,48 @@ paths:
         example: {schedules: [{route: "schedule://acme/ops/report/run", cron: "* * * * *", mode: broadcast, time_zone: UTC, misses: 0, next_at: "2026-01-02T03:04:00.000Z"}], truncated: false}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  cluster:
+    path: /v1/cluster
+    doc: "The cluster as this node sees it. The node answers itself, also without a leader."
+    answers:
+      - status: 200
+        type: cluster
+        doc: A snapshot of the state.
+        example:
+          id: 6f1c2d3e4b5a6978
+          node: a
+          state: leader
+          leader: a
+          term: 4
+          commit: 1200
+          applied: 1200
+          format: 4
+          quorum: true
+          nodes:
+            - {name: a, id: 00f1e2d3c4b5a697, address: "10.0.0.1:4193", role: leader, reachable: true, applied: 1200, lag: 0, missing_files: 0, free_bytes: 80000000000, format: 4, version: 0.1.0}
+            - {name: b, id: 1d2c3b4a59687706, address: "10.0.0.2:4193", role: voter, reachable: true, applied: 1198, lag: 2, missing_files: 0, free_bytes: 80000000000, format: 4, version: 0.1.0}
+            - {name: c, id: 7a6b5c4d3e2f1001, address: "10.0.0.3:4193", role: voter, reachable: false, applied: 900, lag: 300, missing_files: 0, free_bytes: 80000000000, format: 4, version: 0.1.0}
+      - {status: 404, type: failure, doc: The broker is not a node of a cluster., example: {error: {code: cluster.none, message: this broker is not a node of a cluster}}}
+  cluster_checksum:
+    path: /v1/cluster/checksum
+    doc: "A checksum of this node's data, which it reads in full. Nodes at the same applied index have the same checksum."
+    answers:
+      - {status: 200, type: cluster_checksum, doc: The checksum., example: {applied: 1200, sha256: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08}}
+      - {status: 404, type: failure, doc: The broker is not a node of a cluster., example: {error: {code: cluster.none, message: this broker is not a node of a cluster}}}
+      - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  cluster_handover:
+    path: /v1/cluster/handover
+    guarded: true
+    changes: true
+    doc: "Makes the leader drain its clients and hand the lead to another node."
+    parameters:
+      - {name: node, type: string, example: b, doc: "The next leader. By default the leader chooses a voter that is up to date."}
+    answers:
+      - {status: 200, type: cluster_handover, doc: The handover has begun., example: {node: b}}
+      - {status: 400, type: failure, doc: A parameter is unknown or repeated., example: {error: {code: query.invalid, message: "the parameter \"to\" is unknown or given twice"}}}
+      - {status: 404, type: failure, doc: The broker is not a node of a cluster., example: {error: {code: cluster.none, message: this broker is not a node of a cluster}}}
+      - {status: 409, type: failure, doc: "The node is unknown or cannot lead, or a handover is in progress.", example: {error: {code: handover.rejected, message: node c is not reachable}}}
+      - {status: 503, type: failure, doc: "The cluster has no leader. Every path that a node forwards to the leader can answer this.", example: {error: {code: cluster.no_leader, message: the cluster has no leader}}}
   page:
     path: /
     open: true
@@ -282,7 +514,7 @@ paths:
     path: /v1/page
     doc: The connection settings of the live page.
     answers:
-      - {status: 200, type: page_access, doc: It does not change while the broker runs., example: {auth: anonymous, anonymous_family: 1}}
+      - {status: 200, type: page_access, doc: It does not change while the broker runs., example: {auth: anonymous, anonymous_family: 1, admin_token: none}}
   page_session:
     path: /ws
     doc: >-
@@ -295,8 +527,8 @@ paths:
       - {status: 503, type: failure, doc: "The broker is not ready, is at connections_max, or offers no session to the page.", example: {error: {code: session.unavailable, message: the broker is not accepting new sessions}}}
 
 refusals:                           # what every path may answer before it is looked at, one with token: true only a path that is not open
-  - {status: 401, token: true, type: failure, doc: "The admin token is missing or wrong. It is required if one is configured, and always on some paths.", example: {error: {code: token.invalid, message: the admin token is missing or wrong}}}
-  - {status: 403, type: failure, doc: "The Host header does not name this machine and port. Only loopback listeners check this.", example: {error: {code: host.invalid, message: the Host header must name this machine}}}
+  - {status: 401, token: true, type: failure, doc: "The admin token is missing or wrong. Paths that change data or show its content always require it; the others do if one is configured, unless admin_open_reads is set.", example: {error: {code: token.invalid, message: the admin token is missing or wrong}}}
+  - {status: 403, type: failure, doc: "The Host header does not name this machine and port. Only loopback listeners check this. A change is also rejected if its Origin header is that of another site (origin.invalid).", example: {error: {code: host.invalid, message: the Host header must name this machine}}}
 
 types:
   status:
@@ -321,15 +553,16 @@ types:
       - {name: queue, type: queue_status, doc: That domain's totals.}
       - {name: stream, type: stream_status, doc: That domain's totals.}
       - {name: schedule, type: schedule_status, doc: That domain's totals.}
+      - {name: attachments, type: attachment_status, doc: Files and pipes of large bodies and attachments.}
       - {name: tenants, type: list<tenant>, doc: "Every configured family, by its number."}
       - {name: bounds, type: list<bound_use>, doc: The process's limits and their current use.}
   listener:
     doc: One open address.
     fields:
       - {name: name, type: string, doc: Name in the configuration.}
-      - {name: transport, type: string, values: [tcp, websocket, admin], doc: Its transport.}
+      - {name: transport, type: string, values: [tcp, websocket, admin, unix], doc: Its transport.}
       - {name: address, type: string, doc: Address that it is bound to.}
-      - {name: auth, type: string, values: [anonymous, token], doc: Whether clients must present a token.}
+      - {name: auth, type: string, values: [anonymous, token, peer], doc: "Whether clients must present a token, or match a principal."}
       - {name: tls, type: bool, doc: Whether it uses TLS.}
   sessions:
     doc: Connections of clients.
@@ -431,11 +664,13 @@ types:
     fields:
       - {name: routes, type: list<kv_route>, doc: "The items."}
       - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
+      - {name: next, type: string, optional: true, doc: "If truncated, the parameter after of the next page."}
   queues:
     doc: A listing.
     fields:
       - {name: queues, type: list<queue>, doc: "The items."}
       - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
+      - {name: next, type: string, optional: true, doc: "If truncated, the parameter after of the next page."}
   dead_letters:
     doc: A listing.
     fields:
@@ -446,11 +681,13 @@ types:
     fields:
       - {name: streams, type: list<stream>, doc: "The items."}
       - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
+      - {name: next, type: string, optional: true, doc: "If truncated, the parameter after of the next page."}
   schedules:
     doc: A listing.
     fields:
       - {name: schedules, type: list<schedule>, doc: "The items."}
       - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
+      - {name: next, type: string, optional: true, doc: "If truncated, the parameter after of the next page."}
   kv_route:
     doc: One keyspace.
     fields:
@@ -466,6 +703,9 @@ types:
       - {name: reserved, type: u64, doc: "Messages that are reserved."}
       - {name: dead, type: u64, doc: "Dead letters."}
       - {name: oldest_seconds, type: seconds, doc: "How long its oldest ready message has been ready."}
+      - {name: consumers, type: u64, doc: "Sessions that wait for one of its messages or have reserved one."}
+      - {name: sent, type: u64, doc: "Messages that it has accepted. The count restarts with the broker, and when the queue expires after queue_idle_secs."}
+      - {name: removed, type: u64, doc: "Messages that were completed, cancelled, dropped or purged, counted like sent."}
   dead_letter:
     doc: One dead-lettered message.
     fields:
@@ -478,6 +718,10 @@ types:
       - {name: sent_at, type: string, doc: "When the broker accepted it, RFC 3339."}
       - {name: headers, type: list<message_header>, doc: "The headers that it was sent with."}
       - {name: corrupt, type: bool, optional: true, doc: "True if the stored message cannot be read. Its body and headers are then empty."}
+      - {name: size, type: u64, doc: "Bytes of its body."}
+      - {name: large_body, type: bool, optional: true, doc: "True if the body is larger than one record. The member body is then empty, and a client can read it."}
+      - {name: has_attachment, type: bool, optional: true, doc: "True if it has an attachment."}
+      - {name: attachment_size, type: u64, optional: true, doc: "Bytes of its attachment."}
   message_header:
     doc: One header of a message.
     fields:
@@ -519,6 +763,14 @@ types:
       - {name: free_bytes, type: u64, doc: "Free space on the file system, less the space reserved for the engine's manifest. It and the reserve are 0 if the file system reports no size."}
       - {name: reserve_bytes, type: u64, doc: "Free space below which writes that add data are rejected."}
       - {name: data_id, type: u64, optional: true, doc: "The identity of the data, which a restore changes. Stream positions are valid only with it."}
+  attachment_status:
+    doc: Totals of files and pipes.
+    fields:
+      - {name: files, type: u64, doc: "Complete files, including those that wait for the sweep."}
+      - {name: bytes, type: u64, doc: "Size of complete and unfinished files."}
+      - {name: missing, type: u64, doc: "Files that stored data names and that the data directory lacks."}
+      - {name: uploads, type: u64, doc: "Unfinished files."}
+      - {name: pipes, type: u64, doc: "Open pipes."}
   kv_status:
     doc: KV totals.
     fields:
@@ -546,12 +798,235 @@ types:
     fields:
       - {name: definitions, type: u64, doc: "Definitions."}
       - {name: subscriptions, type: u64, doc: "Registrations."}
+  cluster:
+    doc: A cluster as one node sees it.
+    fields:
+      - {name: id, type: string, doc: "The cluster's id; empty until this node has joined."}
+      - {name: node, type: string, doc: Name of the node that answers.}
+      - {name: state, type: string, values: [joining, follower, leaderless, taking_over, leader, draining], doc: State of that node.}
+      - {name: leader, type: string, doc: "Name of the leader; empty if none is known."}
+      - {name: term, type: u64, doc: The Raft term.}
+      - {name: commit, type: u64, doc: Index of the last entry known to be committed.}
+      - {name: applied, type: u64, doc: Index of the last entry that this node has applied.}
+      - {name: format, type: u64, doc: The data format in use.}
+      - {name: quorum, type: bool, doc: Whether this node reaches a majority of the voters.}
+      - {name: nodes, type: list<cluster_node>, doc: "Members and configured nodes, by name."}
+  cluster_node:
+    doc: One node of a cluster. Figures are the last that it reported.
+    fields:
+      - {name: name, type: string, doc: Its name in cluster_nodes.}
+      - {name: id, type: string, doc: "Id of its data directory; empty if unknown."}
+      - {name: address, type: string, doc: Where other nodes reach it.}
+      - {name: role, type: string, values: [leader, voter, learner, absent], doc: "A learner is catching up and does not vote. An absent node is configured but not a member."}
+      - {name: reachable, type: bool, doc: Whether the answering node reaches it.}
+      - {name: applied, type: u64, doc: Index of the last entry that it has applied.}
+      - {name: lag, type: u64, doc: Committed entries that it has yet to apply.}
+      - {name: missing_files, type: u64, doc: Attachment files that its data names and that it has yet to fetch.}
+      - {name: free_bytes, type: u64, doc: Free space on its file system.}
+      - {name: format, type: u64, doc: The newest data format that its program knows.}
+      - {name: version, type: string, doc: Version of its program.}
+  cluster_checksum:
+    doc: A checksum of one node's data.
+    fields:
+      - {name: applied, type: u64, doc: Index of the last entry that the data includes.}
+      - {name: sha256, type: string, pattern: "^[0-9a-f]{64}$", doc: SHA-256 of the replicated data.}
+  cluster_handover:
+    doc: A handover that has begun.
+    fields:
+      - {name: node, type: string, doc: The node that is to lead.}
+  rpc_routes:
+    doc: One page of a listing.
+    fields:
+      - {name: routes, type: list<rpc_route>, doc: "The items."}
+      - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
+      - {name: next, type: string, optional: true, doc: "If truncated, the parameter after of the next page."}
+  rpc_route:
+    doc: "The workers of one pattern, or a route whose calls have lost their workers."
+    fields:
+      - {name: pattern, type: string, doc: "The pattern or route."}
+      - {name: workers, type: u64, doc: "Registrations with exactly this pattern."}
+      - {name: credit, type: u64, doc: "The number of concurrent calls that they accept."}
+      - {name: running, type: u64, doc: "Their running calls."}
+      - {name: waiting, type: u64, doc: "Waiting calls that match. A call counts for every pattern that it matches."}
+      - {name: oldest_seconds, type: seconds, doc: "How long the oldest of those has waited."}
+  connector_list:
+    doc: One page of a listing.
+    fields:
+      - {name: connectors, type: list<connector>, doc: "The items."}
+      - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
+      - {name: next, type: string, optional: true, doc: "If truncated, the parameter after of the next page."}
+  connector:
+    doc: "The last report of a connector. Any client that can write its KV value chooses these strings."
+    fields:
+      - {name: name, type: string, doc: "Its name."}
+      - {name: state, type: string, doc: "waiting (for a runner), connecting, running, retrying, stopped, drained, or invalid if the value is no report."}
+      - {name: reason, type: string, doc: "Why it is not running, or why a message was last retried. It may be empty."}
+      - {name: stale, type: bool, doc: "True if no runner has reported within 15 seconds, so that the other members may be out of date."}
+      - {name: updated_at, type: string, doc: "When it was reported, RFC 3339, by the runner's clock. Empty if that is unknown."}
+      - {name: runner, type: string, doc: "The host and process that reported it."}
+      - {name: role, type: string, doc: "source (into the queue) or sink (out of it)."}
+      - {name: kind, type: string, doc: "The foreign system, such as mqtt."}
+      - {name: endpoint, type: string, doc: "The endpoint's name in the runner's file."}
+      - {name: queue, type: string, doc: "The queue's route."}
+      - {name: delivery, type: string, doc: "What the current connection achieves: at_most_once or at_least_once. Empty without a connection, like the next two."}
+      - {name: level, type: string, doc: "none, accepted, stored or replicated."}
+      - {name: duplicates, type: string, doc: "possible or suppressed."}
+      - {name: lag, type: u64, doc: "Messages that wait to be moved."}
+      - {name: lag_precision, type: string, doc: "exact, at_least, or unknown if the source does not report its lag."}
+      - {name: moved, type: u64, doc: "Messages that it has moved, including repeats."}
+      - {name: dead, type: u64, doc: "Messages that it has made dead letters."}
+      - {name: retried, type: u64, doc: "Failed connections and failed attempts to send a message."}
+  session_list:
+    doc: One page of a listing.
+    fields:
+      - {name: sessions, type: list<session>, doc: "The items."}
+      - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
+      - {name: next, type: string, optional: true, doc: "If truncated, the parameter after of the next page."}
+  session:
+    doc: "One client session. The SDK, service and owner names are the client's own claims."
+    fields:
+      - {name: id, type: string, pattern: "^[0-9a-f]{16}$", doc: "Its incarnation, as in holder_incarnation of its leases."}
+      - {name: family, type: u32, doc: "Its family, or 0 until it has authenticated."}
+      - {name: state, type: string, values: [connected, paused, retained], doc: "paused while it is not read because its replies are backed up; retained while its leases outlast its connection."}
+      - {name: listener, type: string, doc: "Name of the listener that accepted it."}
+      - {name: transport, type: string, doc: "Transport of its connection."}
+      - {name: address, type: string, doc: "The peer's address."}
+      - {name: sdk, type: string, doc: "The SDK's name in CLIENT_HELLO, or empty."}
+      - {name: sdk_version, type: string, doc: "The SDK's version in CLIENT_HELLO, or empty."}
+      - {name: service, type: string, doc: "The name in SESSION_METADATA, or empty."}
+      - {name: identity, type: string, doc: "What it proved to a listener with auth peer, or the subject of its JWT cut to service_name_max bytes. Empty for an anonymous session."}
+      - {name: age_seconds, type: seconds, doc: "Time since its connection was accepted."}
+      - {name: owners, type: list<string>, doc: "Up to four owner IDs of its most recent leases, sorted."}
+      - {name: holds, type: holds, doc: "What it holds."}
+  holds:
+    doc: Counts of what a session holds.
+    fields:
+      - {name: leases, type: u64, doc: "Held leases."}
+      - {name: lease_waits, type: u64, doc: "Leases that it waits for."}
+      - {name: messages, type: u64, doc: "Reserved queue messages."}
+      - {name: receives, type: u64, doc: "Requests that wait for a queue message."}
+      - {name: transactions, type: u64, doc: "Open KV transactions."}
+      - {name: append_sessions, type: u64, doc: "Open append sessions."}
+      - {name: workers, type: u64, doc: "RPC worker registrations."}
+      - {name: calls, type: u64, doc: "RPC calls that it is serving."}
+      - {name: subscriptions, type: u64, doc: "Subscriptions in all domains."}
+  session_holdings:
+    doc: A session with what it holds.
+    fields:
+      - {name: session, type: session, doc: "The session."}
+      - {name: holdings, type: list<holding>, doc: "The items."}
+      - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
+  holding:
+    doc: One thing that a session holds or waits for.
+    fields:
+      - {name: kind, type: string, values: [lease, lease_wait, message, receive, transaction, append_session, worker, subscription], doc: "What it is."}
+      - {name: route, type: string, doc: "Its route, selector or pattern."}
+      - {name: detail, type: string, doc: "The owner ID of a lease, the ID of a message or the mode of a transaction; otherwise empty."}
+  overview:
+    doc: The health of a broker.
+    fields:
+      - {name: health, type: string, values: [ok, warning, critical], doc: "The highest severity of the findings, or ok without any."}
+      - {name: findings, type: list<finding>, doc: "What needs attention, critical findings first."}
+      - {name: limits, type: list<limit_use>, doc: "The five fullest limits of the process, and of each family."}
+  finding:
+    doc: Something that needs attention.
+    fields:
+      - {name: severity, type: string, values: [warning, critical], doc: "critical if requests are being rejected or data is at risk."}
+      - {name: kind, type: string, values: [state, storage, limit, dead_letters, slow_clients], doc: "What it concerns."}
+      - {name: message, type: string, doc: "A human-readable description."}
+  limit_use:
+    doc: The use of one limit.
+    fields:
+      - {name: family, type: u32, doc: "The family that it applies to, or 0 for the whole process."}
+      - {name: name, type: string, doc: "Name of the limit or setting."}
+      - {name: used, type: u64, doc: "How much is in use. For a limit on each queue or domain, by the fullest one."}
+      - {name: limit, type: u64, doc: "Value of the limit."}
+  history:
+    doc: Recent traffic.
+    fields:
+      - {name: samples, type: list<sample>, doc: "Consecutive intervals."}
+  sample:
+    doc: "The traffic of one interval. Quantiles are interpolated from the metrics' histograms, and are 0 without observations."
+    fields:
+      - {name: number, type: u64, doc: "Counts from 1 in each lifetime of the broker."}
+      - {name: at, type: string, doc: "The end of the interval, RFC 3339."}
+      - {name: seconds, type: seconds, doc: "Its length."}
+      - {name: fsyncs, type: u64, doc: "Group commits of the store."}
+      - {name: fsync_p99_seconds, type: seconds, doc: "The 99th percentile of their duration."}
+      - {name: domains, type: list<domain_sample>, doc: "The domains that had requests, by name."}
+  domain_sample:
+    doc: "One domain's traffic in an interval."
+    fields:
+      - {name: domain, type: string, doc: "Its name."}
+      - {name: requests, type: u64, doc: "Requests, including rejected ones."}
+      - {name: failures, type: u64, doc: "Rejected requests."}
+      - {name: p50_seconds, type: seconds, doc: "The median of fitz_DOMAIN_latency_seconds."}
+      - {name: p99_seconds, type: seconds, doc: "Its 99th percentile."}
+  kv_keys:
+    doc: One page of a listing.
+    fields:
+      - {name: keys, type: list<kv_key>, doc: "The items."}
+      - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
+      - {name: next, type: string, optional: true, doc: "If truncated, the parameter after of the next page."}
+  kv_key:
+    doc: One key.
+    fields:
+      - {name: key, type: string, doc: "The key in base64."}
+      - {name: value, type: string, doc: "Its value in base64, cut to max_bytes."}
+      - {name: size, type: u64, doc: "Bytes of the complete value."}
+      - {name: version, type: string, doc: "Its version in decimal digits."}
+      - {name: expires_at, type: string, optional: true, doc: "When it expires, RFC 3339."}
+      - {name: large_value, type: bool, optional: true, doc: "True if the value is larger than one record. The member value is then empty, and a client can read it."}
+      - {name: has_attachment, type: bool, optional: true, doc: "True if it has an attachment."}
+      - {name: attachment_size, type: u64, optional: true, doc: "Bytes of its attachment."}
+  queue_messages:
+    doc: One page of a listing.
+    fields:
+      - {name: messages, type: list<queue_message>, doc: "The items."}
+      - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
+      - {name: next, type: string, optional: true, doc: "If truncated, the parameter after of the next page."}
+  queue_message:
+    doc: One message of a queue.
+    fields:
+      - {name: id, type: string, doc: "Its ID in decimal digits."}
+      - {name: state, type: string, values: [ready, delayed, reserved, dead], doc: "Its state."}
+      - {name: attempts, type: u32, doc: "Its failed attempts."}
+      - {name: sent_at, type: string, doc: "When the broker accepted it, RFC 3339."}
+      - {name: ready_at, type: string, optional: true, doc: "When the delay of a delayed message ends, RFC 3339."}
+      - {name: session, type: string, optional: true, doc: "ID of the session that has reserved it."}
+      - {name: size, type: u64, doc: "Bytes of the complete body."}
+      - {name: body, type: string, doc: "Its body in base64, cut to max_bytes."}
+      - {name: headers, type: list<message_header>, doc: "The headers that it was sent with."}
+      - {name: last_error, type: string, doc: "Why its last attempt failed, or why it is dead. It is a worker's text, and may be empty."}
+      - {name: corrupt, type: bool, optional: true, doc: "True if the stored message cannot be read. Its body and headers are then empty."}
+      - {name: large_body, type: bool, optional: true, doc: "True if the body is larger than one record. The member body is then empty, and a client can read it."}
+      - {name: has_attachment, type: bool, optional: true, doc: "True if it has an attachment."}
+      - {name: attachment_size, type: u64, optional: true, doc: "Bytes of its attachment."}
+  stream_records:
+    doc: One page of a listing.
+    fields:
+      - {name: records, type: list<stream_record>, doc: "The items."}
+      - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
+      - {name: next, type: string, optional: true, doc: "If truncated, the parameter before of the next page."}
+  stream_record:
+    doc: One record of a stream.
+    fields:
+      - {name: offset, type: u64, doc: "Its offset in the stream."}
+      - {name: created_at, type: string, doc: "When it was committed, RFC 3339."}
+      - {name: discriminator, type: string, doc: "Its type, or empty."}
+      - {name: metadata, type: string, doc: "Its metadata in base64, cut to max_bytes."}
+      - {name: body, type: string, doc: "Its body in base64, cut to max_bytes."}
+      - {name: size, type: u64, doc: "Bytes of the complete body."}
+      - {name: large_body, type: bool, optional: true, doc: "True if the body is larger than one record. The member body is then empty, and a client can read it."}
+      - {name: has_attachment, type: bool, optional: true, doc: "True if it has an attachment."}
+      - {name: attachment_size, type: u64, optional: true, doc: "Bytes of its attachment."}
   page_access:
     doc: How the live page gets a session.
     fields:
       - {name: auth, type: string, values: [anonymous, token, none], doc: "Whether its CONNECT needs a client JWT; none if the page gets no session."}
       - {name: problem, type: string, optional: true, doc: Why the page gets no session.}
       - {name: anonymous_family, type: u32, doc: Family of anonymous sessions.}
+      - {name: admin_token, type: string, values: [none, optional, required], doc: "none if the broker has no admin token; optional if only content and changes need it (admin_open_reads)."}
   failure:
     doc: The body of every error response.
     fields:

@@ -758,6 +758,74 @@ bounds:
     {default: 134217728, unit: "bytes of the parked writes of one domain, each counted with 256 more", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY, STREAM_BUSY],
      beyond: "1014 or 2014",
      because: "only that request needs to fail"}
+  attachment_block_bytes:
+    {default: 61440, unit: "bytes", scope: "block", chosen_by: peer, reaction: refuse, codes: [ATTACHMENT_BAD_REQUEST],
+     beyond: "10001",
+     because: "A block fits one record and is a whole number of disk pages."}
+  attachment_list_max:
+    {default: 2048, unit: "payloads", scope: "message", chosen_by: peer, reaction: refuse,
+     beyond: "the request is malformed",
+     because: "Each item has at most a large body and an attachment."}
+  attachment_list_bytes:
+    {default: 96, unit: "bytes", scope: "item with an attachment", chosen_by: local, reaction: none,
+     beyond: "the item's inline body must be this much shorter than its limit",
+     because: "The reply that returns the body must also name the attachment."}
+  attachment_bytes_max:
+    {default: 68719476736, unit: "bytes", scope: "file", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [ATTACHMENT_TOO_LARGE],
+     beyond: "10005",
+     because: "One upload must not take the whole disk."}
+  attachment_body_bytes_max:
+    {default: 1073741824, unit: "bytes", scope: "large body", chosen_by: peer, reaction: refuse, codes: [ATTACHMENT_BAD_REQUEST],
+     beyond: "10001",
+     because: "A receiver holds a body in memory."}
+  attachment_family_bytes_max:
+    {default: 274877906944, unit: "bytes of files", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [ATTACHMENT_FULL],
+     beyond: "10006",
+     because: "One family must not take the whole disk."}
+  attachments_per_family_max:
+    {default: 100000, unit: "files and pipes", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [ATTACHMENT_FULL],
+     beyond: "10006",
+     because: "The broker keeps an entry in memory for each."}
+  attachment_window_max:
+    {default: 64, unit: "unanswered blocks", scope: "transfer", chosen_by: peer, reaction: refuse, codes: [ATTACHMENT_BAD_REQUEST],
+     beyond: "10001",
+     because: "The broker holds the blocks of a pipe until they are read."}
+  attachment_pipe_bytes_max:
+    {default: 268435456, unit: "bytes, of which each pipe reserves a window", scope: "broker", chosen_by: peer, share: true, operator_may_change: true, reaction: refuse, codes: [ATTACHMENT_BUSY],
+     beyond: "10002",
+     because: "Pipes are held in memory."}
+  attachment_open_max:
+    {default: 256, unit: "open files", scope: "broker", chosen_by: local, operator_may_change: true, reaction: evict,
+     beyond: "the least recently used file is closed",
+     because: "Connections need the file descriptors too."}
+  attachment_idle_ms:
+    {default: 60000, unit: "ms without a block", scope: "pipe, or file that no message names", chosen_by: local, operator_may_change: true, reaction: evict,
+     beyond: "it is removed",
+     because: "Nothing else would free what a client has abandoned."}
+  sdk_attachments_max:
+    {default: 16, unit: "transfers", scope: "SDK client", chosen_by: local, operator_may_change: true, reaction: defer,
+     beyond: "wait for a transfer to end",
+     because: "Each transfer holds a window of blocks."}
+  sdk_body_max:
+    {default: 16777216, unit: "bytes", scope: "body or value, SDK", chosen_by: peer, operator_may_change: true, reaction: refuse,
+     beyond: "config.invalid when sending, 10005 when receiving",
+     because: "A body is held in memory; anything larger is an attachment."}
+  sdk_body_held_bytes_max:
+    {default: 67108864, unit: "bytes of large bodies that were fetched ahead", scope: "SDK consumer, reader or worker", chosen_by: peer, reaction: defer,
+     beyond: "the next body is fetched when the program has taken one",
+     because: "One reply can name a thousand bodies."}
+  sdk_transfer_idle_ms:
+    {default: 30000, unit: "ms without a transfer", scope: "SDK client", chosen_by: local, reaction: close,
+     beyond: "the session for transfers is closed",
+     because: "It counts for connections_max."}
+  sdk_outbox_messages_max:
+    {default: 1024, unit: "messages that are not stored", scope: "outbox", chosen_by: local, operator_may_change: true, reaction: defer,
+     beyond: "the outbox blocks, fails or drops, as configured",
+     because: "An outage must not exhaust the memory of a producer."}
+  sdk_outbox_bytes_max:
+    {default: 8388608, unit: "bytes of those messages", scope: "outbox", chosen_by: local, operator_may_change: true, reaction: defer,
+     beyond: "as sdk_outbox_messages_max; an empty outbox takes one message of any size",
+     because: "An outage must not exhaust the memory of a producer."}
   commit_parts_max:
     {default: 256, unit: "parts", scope: "800", chosen_by: peer, reaction: refuse, codes: [COMMIT_BAD_REQUEST],
      beyond: "8001",
@@ -1030,3 +1098,103 @@ bounds:
     {default: 1048576, unit: "bytes of definitions", scope: "jobs that are written at once", chosen_by: local, reaction: none,
      beyond: "continue with the next write",
      because: "Schedules must leave storage_pending_bytes_max to requests."}
+  cluster_nodes_max:
+    {default: 5, unit: "nodes", scope: "cluster", chosen_by: local, reaction: refuse,
+     beyond: "configuration rejected",
+     because: "The leader sends every write to every node."}
+  cluster_entry_bytes:
+    {default: 1048576, unit: "bytes of write batches", scope: "log entry", chosen_by: local, reaction: defer,
+     beyond: "the group commit is split into several entries; a larger batch is an entry of its own",
+     because: "Small entries keep replication flowing."}
+  cluster_batch_bytes_max:
+    {default: 1073741824, unit: "bytes", scope: "one write batch in the log", chosen_by: peer, reaction: close,
+     beyond: "the link to the sending node is closed",
+     because: "A node must not choose how much another buffers."}
+  cluster_append_bytes_max:
+    {default: 4194304, unit: "bytes of payloads, or one entry", scope: "append message between nodes", chosen_by: peer, reaction: defer,
+     beyond: "further entries go in the next message",
+     because: "Raft's flow control sees only the descriptors of entries."}
+  cluster_message_bytes_max:
+    {default: 65536, unit: "bytes", scope: "Raft message or hello between nodes", chosen_by: peer, reaction: close,
+     beyond: "the link is closed",
+     because: "A node must not choose how much another buffers."}
+  cluster_unwritten_bytes_max:
+    {default: 67108864, unit: "bytes of payloads received and not written", scope: "node", chosen_by: peer, reaction: pause,
+     beyond: "stop reading from the leader",
+     because: "A slow disk must not fill the node's memory."}
+  cluster_queue_messages_max:
+    {default: 1024, unit: "queued messages", scope: "link to one node", chosen_by: peer, reaction: drop,
+     beyond: "further messages are dropped",
+     because: "Raft repeats lost messages, and a slow node must not block the others."}
+  cluster_log_bytes_max:
+    {default: 1073741824, unit: "bytes of applied entries, at most half of storage_reserve_bytes", scope: "node", chosen_by: peer, operator_may_change: true, reaction: evict,
+     beyond: "the oldest entries are deleted, and a node that needs them gets a snapshot",
+     because: "A node that is down must not fill the disks of the others."}
+  cluster_log_entries_max:
+    {default: 1000000, least: 1, unit: "applied entries", scope: "node", chosen_by: peer, operator_may_change: true, reaction: evict,
+     beyond: "the oldest entries are deleted, and a node that needs them gets a snapshot",
+     because: "A node that is down must not fill the memory of the others."}
+  cluster_snapshots_max:
+    {default: 1, unit: "snapshots being sent", scope: "node", chosen_by: peer, reaction: defer,
+     beyond: "other nodes wait",
+     because: "A snapshot reads all data while the leader serves clients."}
+  cluster_handshakes_max:
+    {default: 256, unit: "connections before their hello", scope: "cluster listener", chosen_by: peer, reaction: evict,
+     beyond: "the oldest of them is reset",
+     because: "Silent connections must not keep the other nodes out."}
+  cluster_peers_max:
+    {default: 16, unit: "node names known at once", scope: "node", chosen_by: peer, reaction: close,
+     beyond: "the link of a further name is closed",
+     because: "Other nodes must not choose how much a node remembers."}
+  cluster_election_ms:
+    {default: 500, unit: "ms without a leader's heartbeat, randomly up to twice that", scope: "node", chosen_by: local, reaction: none,
+     beyond: "the node starts an election",
+     because: "It decides how soon writes resume after losing the leader."}
+  cluster_confirm_ms:
+    {default: 100, unit: "ms", scope: "leader", chosen_by: local, reaction: none,
+     beyond: "the leader asks a majority to confirm it again",
+     because: "Several rounds fit into one leader lease."}
+  cluster_leader_lease_ms:
+    {default: 500, unit: "ms from the start of a confirmed round", scope: "leader", chosen_by: local, reaction: pause,
+     beyond: "output to clients waits",
+     because: "A leader that was replaced must not answer."}
+  cluster_takeover_ms:
+    {default: 510, unit: "ms from the election", scope: "leader", chosen_by: local, reaction: none,
+     beyond: "the new leader serves clients",
+     because: "The previous leader's lease must have expired, with clock rates that differ by 2 %."}
+  cluster_disk_write_ms:
+    {default: 2000, unit: "ms", scope: "write to the leader's disk", chosen_by: local, operator_may_change: true, reaction: none,
+     beyond: "the leader steps down",
+     because: "A leader with a hung disk still sends heartbeats."}
+  cluster_link_silence_ms:
+    {default: 2000, unit: "ms", scope: "link between nodes", chosen_by: peer, reaction: close,
+     beyond: "the link is closed and dialled again",
+     because: "TCP takes minutes to notice a partition."}
+  cluster_hold_ms:
+    {default: 5000, unit: "ms", scope: "client connection to a node without a leader", chosen_by: local, reaction: close,
+     beyond: "the connection is reset",
+     because: "It outlasts an election, and then lets the client try another node."}
+  cluster_token_block:
+    {default: 65536, unit: "fencing tokens", scope: "reservation in the log", chosen_by: local, reaction: none,
+     beyond: "the next block is reserved",
+     because: "Fencing tokens must grow over failovers without a write for each grant."}
+  principals_max:
+    {default: 10000, unit: "rows", scope: "principals file", chosen_by: local, reaction: refuse,
+     beyond: "the file is rejected",
+     because: "The table is kept in memory."}
+  principals_file_bytes_max:
+    {default: 4194304, unit: "bytes", scope: "principals file", chosen_by: local, reaction: refuse,
+     beyond: "the file is rejected",
+     because: "A wrong path must not fill the broker's memory."}
+  queue_metrics_series_max:
+    {default: 1000, least: 0, unit: "queues with series of their own", scope: "scrape of the metrics", chosen_by: peer, operator_may_change: true, reaction: drop,
+     beyond: "further queues count only in the totals",
+     because: "Clients choose the routes, and every series costs the monitoring system memory."}
+  admin_page_items_max:
+    {default: 1000, unit: "items", scope: "page of an admin listing", chosen_by: peer, reaction: clamp,
+     beyond: "treated as 1,000",
+     because: "returning less than requested is valid"}
+  admin_history_samples_max:
+    {default: 300, unit: "samples", scope: "history of the admin interface", chosen_by: local, reaction: evict,
+     beyond: "the oldest is dropped",
+     because: "Longer histories belong in a monitoring system."}

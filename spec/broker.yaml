@@ -11,7 +11,11 @@ listeners:
 settings:
   config:             {type: path, flag: config, env: FITZ_CONFIG, doc: Configuration file.}
   addresses_file:     {type: path, flag: addresses-file, env: FITZ_ADDRESSES_FILE, doc: "File that receives the bound addresses as JSON once all listeners accept."}
-  auth:               {type: enum, values: [anonymous, token], default: anonymous, flag: auth, env: FITZ_AUTH, doc: "Default authentication of the listeners: anonymous, or token to require a JWT."}
+  unix:               {type: path, flag: unix, env: FITZ_UNIX, doc: "Unix socket to listen on, with the framing of TCP and without TLS."}
+  unix_mode:          {type: text, default: "0600", flag: unix-mode, env: FITZ_UNIX_MODE, doc: "File mode of Unix sockets, in octal. A client needs write permission to connect."}
+  exit_with_stdin:    {type: bool, default: false, flag: exit-with-stdin, env: FITZ_EXIT_WITH_STDIN, doc: "Shut down when standard input closes, so that a child broker exits with its parent."}
+  auth:               {type: enum, values: [anonymous, token, peer], default: anonymous, flag: auth, env: FITZ_AUTH, doc: "Default authentication of the listeners: anonymous, token to require a JWT, or peer to require a row in the principals file."}
+  principals_file:    {type: path, flag: principals-file, env: FITZ_PRINCIPALS_FILE, doc: "Table that grants a family and permissions by uid, gid, client key, or JWT issuer and subject. Reloaded when it changes."}
   hmac_secret:        {type: secret, env: FITZ_JWT_HMAC_SECRET, doc: Secret of HS256 tokens.}
   hmac_secret_file:   {type: path, flag: hmac-secret-file, env: FITZ_HMAC_SECRET_FILE, doc: "File that holds the secret of HS256 tokens; it is read again when it changes."}
   jwks:               {type: text_map, flag: jwks, env: FITZ_JWKS, aliases: [FITZ_JWT_JWKS_MAP], doc: "Key sets of RS256, ES256 and EdDSA tokens by issuer: a file, or a URL with https."}
@@ -32,6 +36,8 @@ settings:
   tls_min_version:    {type: enum, values: ["1.2", "1.3"], default: "1.2", flag: tls-min-version, env: FITZ_TLS_MIN_VERSION, doc: Oldest version of TLS.}
   admin_token:        {type: secret, env: FITZ_ADMIN_TOKEN, doc: Bearer token of the admin interface.}
   admin_token_file:   {type: path, flag: admin-token-file, env: FITZ_ADMIN_TOKEN_FILE, doc: "File that holds the bearer token of the admin interface; it is read again when it changes."}
+  admin_open_reads:   {type: bool, default: false, flag: admin-open-reads, env: FITZ_ADMIN_OPEN_READS, doc: "On loopback admin listeners, require the admin token only for stored content, backups and changes."}
+  queue_metrics:      {type: list, flag: queue-metrics, env: FITZ_QUEUE_METRICS, doc: "Selectors of the queues that get metrics of their own, such as queue://acme/**, up to queue_metrics_series_max series."}
   hello:              {type: hello, default: immediate, flag: hello, env: FITZ_HELLO, doc: "When SERVER_HELLO is sent: immediate, delayed(ms) or off."}
   insecure_anonymous: {type: bool, default: false, flag: insecure-anonymous, env: FITZ_INSECURE_ANONYMOUS, doc: Allow anonymous listeners on addresses other than loopback.}
   websocket_origins:  {type: list, flag: websocket-origin, env: FITZ_WEBSOCKET_ORIGINS, aliases: [FITZ_WS_ALLOWED_ORIGINS], doc: Origins from which a browser may connect.}
@@ -40,6 +46,12 @@ settings:
   storage_quota:      {type: text_map, flag: storage-quota, env: FITZ_STORAGE_QUOTA, doc: "Storage quota by family number, such as 2=10GiB. The name default applies to all other families, and the value off means no quota."}
   stream_retention:   {type: text_map, flag: stream-retention, env: FITZ_STREAM_RETENTION, doc: "Retention rules by selector, such as stream://acme/**=age=72h bytes=1000000. A stream without a rule keeps everything."}
   stream_error_form:  {type: enum, values: [auto, plain, coded], default: auto, flag: stream-error-form, env: FITZ_STREAM_ERROR_FORM, doc: "Format of stream errors for public clients. auto sends codes only for correlated requests."}
+  cluster_nodes:      {type: text_map, flag: cluster-nodes, env: FITZ_CLUSTER_NODES, doc: "The three or five nodes of a cluster, each as NAME=HOST:PORT at which the other nodes reach it."}
+  cluster_node:       {type: text, flag: node, env: FITZ_NODE, doc: "This node's name in cluster_nodes."}
+  cluster_listen:     {type: text, flag: cluster-listen, env: FITZ_CLUSTER_LISTEN, doc: "HOST:PORT to listen at for other nodes. Without it, this node's address in cluster_nodes."}
+  cluster_tls_ca:     {type: path, flag: cluster-tls-ca, env: FITZ_CLUSTER_TLS_CA, doc: "CA certificate in PEM that signs the certificates of all nodes. Reloaded when it changes."}
+  cluster_tls_cert:   {type: path, flag: cluster-tls-cert, env: FITZ_CLUSTER_TLS_CERT, doc: "This node's certificate in PEM, issued for its name. Reloaded when it changes."}
+  cluster_tls_key:    {type: path, flag: cluster-tls-key, env: FITZ_CLUSTER_TLS_KEY, doc: "Private key of this node's certificate as PEM."}
   log_level:          {type: enum, values: [debug, info, warn, error], default: info, flag: log-level, env: FITZ_LOG_LEVEL, doc: Minimum log level.}
   log_format:         {type: enum, values: [text, json], default: text, flag: log-format, env: FITZ_LOG_FORMAT, doc: Form of log records.}
   limits:             {type: limits, flag: limit, env: FITZ_LIMITS, doc: "Overrides a configurable limit, as NAME=VALUE."}

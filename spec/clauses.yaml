@@ -15,6 +15,45 @@ clauses:
   D-8: {proof: [{test: broker/lease TestNothingAliasesTheReceiveBuffer}, {test: codegen/golang/wiretest TestOwnedIsACopy}, {test: sdk-templates/go/runtime/pattern TestCloneSharesNoMemory}]}
   D-9: {proof: [{test: conformance/oracle TestMistakes}, {test: conformance/vectors TestGoDecodes}, {test: conformance/vectors/brokertest TestBroker}]}
   D-10: {proof: [{test: conformance/oracle TestMistakes}, {test: conformance/vectors TestGoDecodes}, {test: conformance/vectors TestGoCut}]}
+  # attachment.md
+  T-01: {proof: [{scenario: attachment/BLOCKS-FILE}, {scenario: attachment/BLOCKS-DENIED}, {test: broker TestCreateNeedsWriteAccessToARouteWithPayloads}, {test: broker/attachment TestIDsAndKeysWorkOnlyInTheirFamily}]}
+  T-02: {proof: [{scenario: attachment/BLOCKS-FILE}, {test: broker/attachment TestFileComesBackAsItWasWritten}]}
+  T-03: {proof: [{scenario: attachment/BLOCKS-FILE}, {test: broker/attachment TestFileComesBackAsItWasWritten}]}
+  T-04: {proof: [{scenario: attachment/BLOCKS-FILE}, {test: broker/attachment TestDropEndsOnlyAnUnfinishedUpload}]}
+  T-05: {proof: [{scenario: attachment/BLOCKS-FILE}, {test: broker/attachment TestBadBlockIsNotStored}, {test: broker/attachment TestUploadResumesInAnotherSession}]}
+  T-06: {proof: [{scenario: attachment/BLOCKS-PIPE}, {test: broker/attachment TestSlowerEndOfAPipeSetsThePace}, {test: broker TestParkedBlocksInASession}]}
+  T-07: {proof: [{scenario: attachment/BLOCKS-PIPE}, {test: broker/attachment TestBrokenPipeFailsAtBothEnds}, {test: broker/attachment TestCancelAbortsAPipe}]}
+  T-08: {proof: [{scenario: attachment/BLOCKS-LIMITS}, {test: broker/attachment TestIdleUploadIsRemoved}, {test: broker/attachment TestSlowDiskHoldsUpOnlyItsUpload}]}
+  T-10: {proof: [{test: broker/attachment TestLastBlockIsAnsweredWhenTheFileSurvivesAPowerCut}, {test: broker/cmd/fitzd TestKilledBetweenUploadAndRead}]}
+  T-11: {proof: [{test: broker/store TestPowerCutKeepsFilesAndOwnersTogether}, {test: broker/store TestRowsWithoutFilesPayNothing}]}
+  T-12: {proof: [{scenario: attachment/BLOCKS-LIMITS}, {test: broker/store TestFileStaysUntilItsLastOwnerIsGone}, {test: broker/store TestSnapshotKeepsOnlyTheFilesThatItMayName}, {test: broker/store TestFileIsKeptUntilItsBatchIsWritten}]}
+  T-13: {proof: [{test: broker/store TestBackupHasTheFilesOfItsMoment}, {test: broker/store TestLostFileIsFoundAndSalvaged}, {test: broker/store TestSalvageKeepsRowsBetweenLostReferences}, {test: broker/commit TestAnOwnerWithoutItsReferenceIsFoundAndSalvaged}]}
+  T-14: {proof: [{scenario: attachment/BLOCKS-LIMITS}, {test: broker/attachment TestLimitEndsOneUpload}, {test: broker/attachment TestUploadLeavesTheReserve}, {test: broker TestFilesLeaveOtherFamiliesTheirShare}, {test: broker/store/filestore TestMoreTransfersThanOpenFiles}]}
+  T-15: {proof: [{test: broker/attachment TestFailingDiskFailsOneUpload}, {test: broker/attachment TestCorruptBlockFailsOnlyItsReads}]}
+  T-20: {proof: [{scenario: attachment/FILES-LISTS}, {test: broker/commit TestRepliesHaveRoomForFiles}]}
+  T-21: {proof: [{scenario: attachment/FILES-LISTS}, {scenario: attachment/FILES-OWNERS}, {test: broker/commit TestOpenWritesHoldTheirFiles}, {test: broker/commit TestADuplicateNeedsNoFile}]}
+  T-22: {proof: [{scenario: attachment/FILES-OWNERS}, {scenario: attachment/FILES-KV}, {test: broker/commit TestAFileLastsAsLongAsItsOwner}, {test: broker/commit TestPowerCutLeavesNoItemWithoutItsFile}, {test: broker/commit TestAnOwnerWithoutItsReferenceIsFoundAndSalvaged}]}
+  T-23: {proof: [{scenario: attachment/FILES-QUEUE}, {scenario: attachment/FILES-KV}, {scenario: attachment/FILES-STREAM}, {test: broker/commit TestRepliesHaveRoomForFiles}]}
+  T-24: {proof: [{scenario: attachment/FILES-QUEUE}, {test: broker/queue TestConsumersPassWhatTheyCannotTake}]}
+  T-25: {proof: [{scenario: attachment/FILES-OWNERS}, {scenario: attachment/FILES-KV}]}
+  T-26: {proof: [{scenario: attachment/FILES-QUEUE}, {test: broker/commit TestOperatorsSeeSizes}]}
+  T-27: {proof: [{test: broker/commit TestAFileLastsAsLongAsItsOwner}]}
+  T-30: {proof: [{scenario: attachment/PIPES-WORKERS}]}
+  T-31: {proof: [{scenario: attachment/PIPES-WORKERS}]}
+  T-32: {proof: [{scenario: attachment/PIPES-CALLS}, {scenario: attachment/PIPES-PROGRESS}]}
+  T-33: {proof: [{scenario: attachment/PIPES-CALLS}]}
+  T-34: {proof: [{scenario: attachment/PIPES-PROGRESS}]}
+  T-35: {proof: [{scenario: attachment/PIPES-CROWDED}]}
+  T-40: {proof: [{scenario: attachment/TRANSFER-SDK-SESSION}]}
+  T-41: {proof: [{scenario: attachment/TRANSFER-SDK-SESSION}, {scenario: attachment/TRANSFER-SDK-FAILURES}]}
+  T-42: {proof: [{scenario: attachment/TRANSFER-SDK-SESSION}, {scenario: attachment/TRANSFER-SDK-FAILURES}]}
+  T-43: {proof: [{scenario: attachment/TRANSFER-SDK-RESUME}]}
+  T-44: {proof: [{scenario: attachment/BODY-SDK-QUEUE}, {scenario: attachment/BODY-SDK-STORED}]}
+  T-45: {proof: [{scenario: attachment/BODY-SDK-QUEUE}, {scenario: attachment/BODY-SDK-STORED}]}
+  T-46: {proof: [{scenario: attachment/BODY-SDK-QUEUE}]}
+  T-47: {proof: [{scenario: attachment/BODY-SDK-CALLS}, {scenario: attachment/ATTACHMENT-SDK-CALLS}]}
+  T-48: {proof: [{scenario: attachment/BODY-SDK-CALLS}, {scenario: attachment/ATTACHMENT-SDK-CALLS}]}
+  T-49: {proof: [{scenario: attachment/ATTACHMENT-SDK-STORED}]}
   # auth.md
   A-01: {proof: [{scenario: auth/A-01-ACCEPTED}, {test: broker/session TestTokenOpensASession}, {test: broker TestFamiliesNeverMeet}, {test: broker TestAnonymousAndTokenListenersSideBySide}]}
   A-02: {proof: [{scenario: auth/A-02-REFUSED}, {test: broker/session TestRefusedTokens}, {test: broker/auth TestRefusalsAreFixedTexts}, {test: broker/session TestLogsHoldNoToken}]}
@@ -51,12 +90,34 @@ clauses:
   A-36: {proof: [{test: broker/auth TestClauseA36}, {test: broker/session TestAnonymousListenersTakeAnyToken}]}
   A-37: {proof: [{scenario: auth/A-37-CONTAINED}, {test: broker/auth TestClauseA37}, {test: broker/auth TestIndexAgreesWithEveryGrantAlone}, {test: broker/auth TestGrantsAreNeverUnited}, {test: broker/auth TestContainmentNeverWidens}, {test: sdk-templates/go/runtime/pattern TestContainments}, {test: sdk-templates/go/runtime/pattern TestEveryPatternOfDepth3}]}
   A-38: {proof: [{test: broker/session TestDenials}, {test: broker/session TestClauseW39}]}
-  A-39: {proof: [{test: broker TestPageIsReadOnly}, {test: broker TestPageWithTokens}, {test: broker TestPageHostAndOrigin}, {test: broker TestPageWithAdminToken}, {test: broker TestPageFollowsTheWebSocketListeners}, {test: broker TestPageWithClientCertificates}, {test: broker TestPagesCountAsClients}, {test: broker TestPageDrains}]}
+  A-39: {proof: [{test: broker TestPageIsReadOnly}, {test: broker TestPageWithTokens}, {test: broker TestPageHostAndOrigin}, {test: broker TestPageWithAdminToken}, {test: broker TestPageFollowsTheWebSocketListeners}, {test: broker TestPageWithClientCertificates}, {test: broker TestPagesCountAsClients}, {test: broker TestPageDrains}, {test: broker TestPageIsNoWayAroundPrincipals}]}
   A-40: {proof: [{scenario: auth/A-40-WILDCARD-REALM}, {test: broker TestCrossRealmGrant}]}
   A-41: {proof: [{test: broker TestCrossRealmGrant}]}
   A-42: {proof: [{test: broker TestCrossRealmGrant}]}
   A-43: {proof: [{test: broker TestFamiliesNeverMeet}, {test: broker/auth TestClauseA23}]}
   A-44: {proof: [{test: internal/doctest TestDisclosure}, {test: internal/doctest TestSharedText}]}
+  A-50: {proof: [{test: broker TestClientKeyIsAPrincipalWithoutACA}, {test: broker TestClientCAStillAppliesToPrincipals}, {test: broker TestServiceAccountIsAPrincipal}, {test: broker TestPeerListenerServesNothingBeforeConnect}, {test: broker/auth TestWithoutKeysAJWTProvesNothing}]}
+  A-51: {proof: [{test: broker/auth TestFirstMatchingPrincipalDecides}, {test: broker/auth TestPrincipalGetsOnlyTheRowsPermissions}]}
+  A-52: {proof: [{test: broker/auth TestPrincipalsAreReloaded}, {test: broker/auth TestInvalidPrincipalsAreNamedWithTheirLine}, {test: broker TestInvalidTableIsReportedAndThePreviousStays}]}
+  # cluster.md
+  CL-01: {proof: [{test: broker/cluster TestBufferedWriteWaitsForAMajority}, {test: broker TestLossWindowWaitsForTheCommit}, {test: broker/cluster TestLargeWritesAndMessagesPassThroughAFollower}, {test: broker/cluster TestSimulation}, {test: tools/internal/clustertest TestRandomFaults}]}
+  CL-02: {proof: [{test: broker/cluster TestAcknowledgedWriteSurvivesAPowerCutEverywhere}, {test: broker/cluster/replica TestPayloadIsFoundByDescriptorNotByIndex}]}
+  CL-03: {proof: [{test: broker/cluster TestDataAndAppliedIndexAreOneWrite}, {test: broker/cluster TestUncommittedWriteIsNeverApplied}, {test: broker/cluster TestSnapshotSurvivesAPowerCutAtEachWrite}]}
+  CL-04: {proof: [{test: broker/cluster TestWipedNodeHasNoVote}, {test: broker/cluster TestNewClusterServesOnceAllNodesVote}, {test: broker/cluster TestWrongDirectoriesAreRejected}, {test: tools/internal/clustertest TestLinesArriveOnceWhileNodesAreKilled}]}
+  CL-05: {proof: [{test: broker/cluster TestLifetimeLoadsWhatEarlierLeadersCommitted}, {test: broker/cluster/replica TestEndedLifetimeSeesNoLaterWrite}, {test: broker TestEndedLifetimeReportsNoSuccess}]}
+  CL-06: {proof: [{test: broker/cluster TestReplacedLeaderServesNoStaleRead}, {test: tools/internal/clustertest TestRandomFaults}]}
+  CL-07: {proof: [{test: broker/cluster TestReplacedLeaderServesNoStaleRead}]}
+  CL-08: {proof: [{test: broker TestHorizonIsCommittedBeforeGrantAndRenewal}, {test: broker TestHorizonIsWhatHoldersTrust}, {test: broker TestDrainClearsTheHorizonWithoutHolders}]}
+  CL-09: {proof: [{test: broker TestNoGrantUntilTheHorizonHasPassed}, {test: broker TestHorizonIsLoweredOnlyAfterItHasPassed}, {test: tools/internal/clustertest TestRandomFaults}]}
+  CL-10: {proof: [{test: broker TestFencingTokensGrowOverFailovers}, {test: broker TestTokenBlockIsCommittedBeforeTheQueuedReply}, {test: broker TestFencingTokensGrowWithoutAStoredBlock}]}
+  CL-11: {proof: [{test: broker/cluster TestFollowerResetsItsClientsWhenTheLeaderChanges}, {test: broker/cluster TestConnectionIsHeldWithoutALeaderAndThenReset}, {test: broker/cluster TestLostRelayIsNoProofThatTheClientHasClosed}, {test: broker/cluster/link TestRelayTellsTheClientsEndFromALostLink}]}
+  CL-12: {proof: [{test: broker/cluster TestHeartbeatsDoNotWaitBehindAppends}, {test: broker/cluster/link TestEachNodeMustProveItsName}, {test: broker/cluster TestNodeOfAnotherClusterIsRejected}, {test: broker/cluster TestDuplicateNameIsRejected}, {test: broker/config TestInvalidClusterIsOneLine}, {test: tools/internal/clustertest TestInvalidSetupsAreRejectedAndChangeNothing}]}
+  CL-13: {proof: [{test: broker/cluster TestLeaderWhoseDiskHangsStepsDown}, {test: broker/cluster TestNodeThatIsLowOnSpaceNeitherLeadsNorTakesEntries}, {test: broker/cluster TestSpaceIsThatOfAMajority}, {test: tools/internal/clustertest TestRandomFaults}]}
+  CL-14: {proof: [{test: broker/cluster TestAcknowledgedFileSurvivesAPowerCutAndTheLossOfTheLeader}, {test: broker/cluster TestFileIsCopiedWhileItIsUploaded}, {test: broker/cluster TestUploadWaitsForAMajorityWhileOtherWritesGoOn}, {test: broker/cluster TestUploadNeedsNoMoreThanAMajority}, {test: broker/cluster TestFileStaysOutOfAFollowersReserve}, {test: broker/cluster TestFileOfAnEarlierLeaderCannotBeNamed}, {test: broker/cluster TestSimulation}]}
+  CL-15: {proof: [{test: broker/cluster TestNodeThatWasDownFetchesItsFilesAndLeads}, {test: tools/internal/clustertest TestAttachmentOutlastsEveryNodeThatHadItWhenItWasSent}]}
+  CL-16: {proof: [{test: broker/cluster TestLeaderThatLacksAFileHandsOverBeforeItServes}, {test: broker/cluster TestLearnerVotesOnlyWithItsFiles}, {test: broker/cluster TestFileThatNoNodeHasFailsOnlyItsRead}]}
+  CL-17: {proof: [{test: broker/cluster TestFollowersRemoveFilesWithoutAnOwner}, {test: broker/cluster TestFollowerKeepsAFileThatCanStillBeNamed}]}
+  CL-18: {proof: [{test: broker/cluster TestCorruptBlocksAreRepairedFromOtherNodes}]}
   # commit.md
   X-01: {proof: [{scenario: commit/COMMIT-PARTS}, {test: broker/commit TestAllOrNothing}, {test: broker/commit TestPowerCutLeavesEachCommitWholeOrAbsent}, {test: broker/commit TestFullDiskLetsACommitRemove}]}
   X-02: {proof: [{scenario: commit/COMMIT-PARTS}, {scenario: commit/COMMIT-DENIED}, {test: broker/commit TestAllOrNothing}]}
@@ -64,11 +125,19 @@ clauses:
   X-04: {proof: [{scenario: kv/KV-WAITING}, {test: broker/commit TestWaitsHoldingNothing}, {test: broker/commit TestKeepsItsTurn}]}
   X-05: {proof: [{scenario: commit/COMMIT-PARTS}, {test: broker/commit TestAJobTakesEffectOnce}]}
   X-06: {proof: [{scenario: commit/COMMIT-FENCE}, {scenario: commit/COMMIT-DENIED}]}
+  X-10: {proof: [{scenario: commit/SYNC-LEVELS}, {scenario: commit/SYNC-KILL}, {test: broker/commit TestPowerCutKeepsAllBeforeASync}, {test: broker/commit TestSyncWaitsForTheStore}]}
+  X-11: {proof: [{scenario: commit/SYNC-LEVELS}, {scenario: commit/SYNC-UNREACHABLE}, {test: broker/commit TestSyncNeverWeakensALevel}]}
+  X-12: {proof: [{scenario: commit/SYNC-LEVELS}, {test: broker/commit TestSyncWaitsForTheStore}, {test: broker/commit TestSyncOnAFullDisk}]}
   X-20: {proof: [{scenario: commit/COMMIT-SDK-PARTS}, {scenario: commit/COMMIT-SDK-INVALID}]}
   X-21: {proof: [{scenario: commit/COMMIT-SDK-PARTS}, {scenario: commit/COMMIT-SDK-OUTCOMES}, {scenario: kv/KV-SDK-OLD-BROKER}]}
   X-22: {proof: [{scenario: commit/COMMIT-SDK-REJECTED}]}
   X-23: {proof: [{scenario: commit/COMMIT-SDK-FENCE}]}
   X-24: {proof: [{scenario: commit/COMMIT-SDK-HANDLER}, {scenario: commit/COMMIT-SDK-RECEIVED}, {scenario: commit/COMMIT-SDK-KEEP}]}
+  X-25: {proof: [{scenario: commit/SYNC-SDK}]}
+  X-26: {proof: [{scenario: queue/OUTBOX-SDK-FULL}]}
+  X-27: {proof: [{scenario: queue/OUTBOX-SDK-ORDER}, {scenario: queue/OUTBOX-SDK-IDLE}]}
+  X-28: {proof: [{scenario: queue/OUTBOX-SDK-OUTAGE}]}
+  X-29: {proof: [{scenario: queue/OUTBOX-SDK-ORDER}, {scenario: queue/OUTBOX-SDK-FULL}]}
   # compat.md
   C-01: {proof: [{scenario: kv/KV-CHECKS}]}
   C-02: {proof: [{scenario: kv/KV-SCAN}]}
@@ -160,7 +229,7 @@ clauses:
   K-43: {proof: [{scenario: kv/KV-ONE-REQUEST}, {test: broker/kv TestConditionSeesAWriteDuringItsRead}, {test: broker/store TestVersionsAreLinearizable}]}
   K-44: {proof: [{scenario: kv/KV-ONE-REQUEST}, {test: broker/kv TestExpiry}, {test: broker/kv TestSweepSparesAKeyThatIsWrittenMeanwhile}]}
   K-45: {proof: [{scenario: kv/KV-WAITING}, {test: broker/kv TestWritersAreServedInTurn}, {test: broker/kv TestWaitingWritersAreBounded}]}
-  K-46: {proof: [{scenario: kv/KV-WAITING}, {test: broker/kv TestBeginIsNotStarvedByTheLine}]}
+  K-46: {proof: [{scenario: kv/KV-WAITING}, {test: broker/kv TestBeginIsNotStarvedByTheLine}, {test: broker/commit TestBeginDoesNotTakeTheTurnOfACommit}]}
   K-30: {proof: [{scenario: kv/KV-SDK-GIVEN-UP}, {scenario: kv/KV-SDK-LEAVING}, {scenario: kv/KV-SDK-PLAIN}, {scenario: kv/KV-SDK-TRANSACTION}, {test: sdk-templates/go/package/tests TestUpdateThatPanics}]}
   K-31: {proof: [{scenario: kv/KV-SDK-CONTENTION}, {scenario: kv/KV-SDK-GIVEN-UP}, {scenario: kv/KV-SDK-OUTCOMES}, {test: sdk-templates/go/package/tests TestUpdatesUnderContention}]}
   K-32: {proof: [{scenario: kv/KV-SDK-TRANSACTION}, {scenario: kv/KV-SDK-WRITES}]}
@@ -364,6 +433,7 @@ clauses:
   Q-41: {proof: [{test: broker/queue TestExpiry}, {test: broker/queue TestExpiredBacklogIsNeverDelivered}, {scenario: queue/QUEUE-OPTIONS}]}
   Q-42: {proof: [{test: broker/queue TestKeys}, {test: broker/queue TestDuplicateIsAnsweredAfterTheOriginal}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}, {scenario: queue/QUEUE-KEYS}]}
   Q-43: {proof: [{test: broker/queue TestBatchIsStoredWholeOrNotAtAll}, {test: broker/store TestPowerCut}, {scenario: queue/QUEUE-OPTIONS}]}
+  Q-53: {proof: [{scenario: commit/SYNC-LEVELS}, {scenario: commit/SYNC-KILL}, {test: broker/commit TestPowerCutKeepsAllBeforeASync}, {test: broker/commit TestDuplicateOfABufferedMessageIsStored}]}
   Q-44: {proof: [{test: broker/queue TestBodyIsOmittedOnlyIfItDoesNotFit}, {test: broker/queue TestTakeReportsItsWait}, {scenario: queue/QUEUE-OPTIONS}]}
   Q-45: {proof: [{test: broker/queue TestKeepIsAnsweredAfterItsFsync}, {test: broker/queue TestJobsModel}, {scenario: queue/QUEUE-KEEP}, {scenario: queue/QUEUE-KEEP-DRAIN}]}
   Q-46: {proof: [{test: broker/queue TestKeptReservationOutlastsSessionAndProcess}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}, {scenario: queue/QUEUE-KEEP}]}
@@ -487,9 +557,9 @@ clauses:
   ST-10: {proof: [{test: broker/store TestPowerCutDuringMigration}, {test: broker/store TestMigrationTouchesOnlyWhatChanges}, {test: broker/store TestMigrationResumesWhenThereIsRoom}, {test: broker/store TestCheckPreviewsTheMigration}, {test: broker/cmd/fitzd TestKilledDuringMigration}]}
   ST-11: {proof: [{test: broker/store TestPowerCutDuringMigratingRestore}, {test: broker/store TestBackupWithUnknownTableOrFormat}, {test: broker/internal/datafixture TestFixturesSurviveAMigration}]}
   ST-12: {proof: [{test: broker/internal/datafixture TestFixturesOpenWhole}]}
-  ST-13: {proof: [{test: broker/store TestFlippedBit}, {test: broker/kv TestCorruptPairFailsOnlyItsReads}, {test: broker/queue TestCorruptMessageDoesNotBlockItsQueue}, {test: broker/stream TestReadEndsAtCorruption}, {test: broker/stream TestRetentionStopsAtCorruption}, {test: broker/store TestWritesOutlastACorruptTable}]}
-  ST-14: {proof: [{test: broker/store TestSpaceComesBackWhenIdle}]}
-  ST-15: {proof: [{test: broker/store TestAnotherProgramFillsTheDisk}, {test: broker/store TestStartOnAFullDisk}, {test: broker/store TestFileSystemWithoutASize}]}
+  ST-13: {proof: [{test: broker/store TestFlippedBit}, {test: broker/kv TestCorruptPairFailsOnlyItsReads}, {test: broker/queue TestCorruptMessageDoesNotBlockItsQueue}, {test: broker/stream TestReadEndsAtCorruption}, {test: broker/stream TestRetentionStopsAtCorruption}, {test: broker/store TestWritesOutlastACorruptTable}, {test: broker/commit TestCorruptionFailsOnlyItsCommit}]}
+  ST-14: {proof: [{test: broker/store TestSpaceComesBackWhenIdle}, {test: broker/store/disk TestSpaceComesBackBesideAParkedCompaction}]}
+  ST-15: {proof: [{test: broker/store TestAnotherProgramFillsTheDisk}, {test: broker/store TestStartOnAFullDisk}, {test: broker/store TestStartFreesOutdatedListsOfFiles}, {test: broker/store TestFileSystemWithoutASize}]}
   ST-16: {proof: [{test: broker/store TestSalvageOfAnyFile}, {test: broker/store TestSalvageLosesOnlyTheBadPart}, {test: broker/store TestRepairOfAnyRows}, {test: broker/store TestRepairNamesWhatIsLost}]}
   ST-20: {proof: [{test: broker TestFamilyDeletesItsWayOutOfItsQuota}, {test: broker TestOverwritesDoNotUseUpAQuota}, {test: broker TestParkedWritesObeyTheQuota}, {test: broker/config TestStorageQuotas}]}
   ST-21: {proof: [{test: broker TestFamilyWorksWhileAnotherFillsALimit}, {test: broker TestLargestFamilyIsRejectedFirst}]}
@@ -566,6 +636,11 @@ clauses:
   W-22: {proof: [{test: broker/session TestWebSocketViolations}]}
   W-23: {proof: [{test: broker/session TestWebSocketViolations}, {test: broker/session TestWebSocketFragments}, {test: broker/session TestPongsPauseReading}, {test: broker/transport TestHeadsAreJudgedAlone}, {test: broker/transport FuzzWebSocketReader}]}
   W-24: {proof: [{test: broker TestUpgrades}, {test: broker TestOriginIsOne}, {test: broker/transport TestNormalizeOrigin}]}
+  W-25: {proof: [{scenario: client/CLIENT-ADDRESSES}, {test: sdk-templates/go/fitz TestAddressLists}, {test: sdk-templates/go/fitz TestBadAddressesNameTheirCause}]}
+  W-26: {proof: [{scenario: client/CLIENT-ADDRESSES}, {test: sdk-templates/go/fitz TestOrderOfTargets}, {test: sdk-templates/go/package/tests TestLateHelloOfAnEarlierNodeWins}, {test: sdk-templates/go/package/tests TestRejectedTokenEndsTheAttempt}, {test: sdk-templates/go/package/tests TestAtMostSixteenNodesAreTriedAtOnce}]}
+  W-27: {proof: [{scenario: client/CLIENT-FAILOVERS}, {test: sdk-templates/go/package/tests TestBackoffStartsOverAfterAFailoverButNotInACrashLoop}]}
+  W-28: {proof: [{test: sdk-templates/go/package/tests TestUnixSocket}, {test: sdk-templates/go/fitz TestBadAddressesNameTheirCause}, {test: fitztest TestBrokerProcess}]}
+  W-29: {proof: [{scenario: auth/TLS-PINNED}, {test: sdk-templates/go/package/tests TestPinnedKeyReplacesTheCA}]}
   W-30: {proof: [{test: broker/session TestConnectTimeout}, {test: broker/session TestTricklingMessageIsClosed}, {test: broker/session TestPausedTimeDoesNotCountForAMessage}, {test: broker TestTLSHandshakeThatNeverEnds}, {test: broker/session TestPingInParts}, {test: broker TestSiege}]}
   W-31: {proof: [{scenario: auth/W-31-CONNECT-REQUIRED}, {test: broker/session TestAnyRequestMayComeFirst}, {test: broker/session TestConnectIsFirst}, {scenario: session/W-31-FIRST-MESSAGE}, {scenario: client/WIRE-HELLO}]}
   W-32: {proof: [{test: broker/session TestClosingRules}, {test: broker/session TestSecondConnectOnATokenListener}]}
@@ -592,7 +667,7 @@ clauses:
   W-55: {proof: [{test: broker/session TestLabelsInFlight}]}
   W-56: {proof: [{test: broker/session TestTooManyLabels}, {test: broker/lease TestUndeliverableQueuedAndSubscribe}]}
   W-57: {proof: [{test: sdk-templates/go/package/tests TestNoCrosstalk}, {test: sdk-templates/go/package/tests TestAway}, {test: sdk-templates/go/package/tests TestStatusMissed}, {scenario: client/WIRE-IN-FLIGHT}, {scenario: queue/QUEUE-SDK-CROWDED}, {scenario: kv/KV-SDK-LINE}]}
-  W-58: {proof: [{test: sdk-templates/go/package/tests TestNoCrosstalk}, {scenario: client/WIRE-REPLIES-MIXED}, {scenario: client/WIRE-GIVEN-UP}, {test: sdk-templates/go/package/tests TestHostileBroker}]}
+  W-58: {proof: [{test: sdk-templates/go/package/tests TestNoCrosstalk}, {scenario: client/WIRE-REPLIES-MIXED}, {scenario: client/WIRE-GIVEN-UP}, {scenario: client/WIRE-GIVEN-UP-SLOTS}, {test: sdk-templates/go/package/tests TestHostileBroker}]}
   W-59: {proof: [{scenario: kv/KV-WAITING}]}
   W-60: {proof: [{test: broker/session TestClosingRules}, {test: broker/session TestClientHelloTakesEffectBehindIt}, {test: broker/session TestFirstMessageNegotiates}, {test: broker/session TestHelloElsewhereIsNoFirstMessage}]}
   W-61: {proof: [{test: broker/session TestClientHelloForms}, {test: broker/session TestClientHelloWithoutLifecycle}, {test: broker/session TestFirstMessageWithoutLifecycle}]}

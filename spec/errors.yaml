@@ -11,6 +11,7 @@ ranges:                             # the numbers that each domain takes its cod
   schedule: {from: 7000, to: 7999}
   commit: {from: 8000, to: 8999}
   session: {from: 9000, to: 9999}   # the extension range, which the public registry does not use
+  attachment: {from: 10000, to: 10999}
 
 errors:
   KV_TRANSACTION_NOT_FOUND: {code: 1001, domain: kv, retry: never, outcome: rejected, class: KvError, doc: "the transaction is unknown, finished, timed out or another session's"}
@@ -102,6 +103,7 @@ errors:
   COMMIT_BUSY: {code: 8002, domain: commit, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "the broker is overloaded or full and did not execute the request"}
   COMMIT_BACKEND_ERROR: {code: 8003, domain: commit, retry: never, outcome: unknown, class: CommitError, doc: "storage failure; the request may have been applied"}
   COMMIT_FENCED: {code: 8004, domain: commit, retry: never, outcome: rejected, class: LeaseFenced, doc: "the lease is not held with that fencing token in that broker lifetime"}
+  COMMIT_LEVEL_UNREACHABLE: {code: 8005, domain: commit, retry: never, outcome: rejected, class: LevelUnreachable, doc: "this broker cannot reach the level: stored needs a disk, and replicated a cluster"}
   COMMIT_UNAUTHORIZED: {code: 8009, domain: commit, retry: never, outcome: rejected, class: Unauthorized, doc: "no write permission on the lease"}
   REQUEST_CANCELLED: {code: 9001, domain: session, carried_by: "reply of a waiting request", retry: never, outcome: rejected, class: RequestCancelled, doc: "cancelled by CANCEL"}
   STORAGE_CORRUPT: {code: 9002, domain: session, carried_by: "reply of a request that reads stored data", retry: never, outcome: rejected, class: StorageCorrupt, doc: "the stored data that the request needs is damaged"}
@@ -114,6 +116,16 @@ errors:
   TOKEN_NOT_YET_VALID: {code: 9205, domain: session, carried_by: "GOAWAY", retry: backoff, outcome: rejected, class: AuthError, doc: "the JWT has a valid signature but is not valid yet; it will be accepted later"}
   TOKEN_KEY_UNKNOWN: {code: 9206, domain: session, carried_by: "GOAWAY", retry: backoff, outcome: rejected, class: AuthError, doc: "the JWT's signing key is unknown and the key set is being refreshed; it may be accepted later"}
   TOKEN_FAMILY_UNKNOWN: {code: 9207, domain: session, carried_by: "GOAWAY", retry: reauth, outcome: rejected, class: AuthError, doc: "the JWT has a valid signature, but its identity maps to no family"}
+  ATTACHMENT_BAD_REQUEST: {code: 10001, domain: attachment, carried_by: "reply of a request that names or reads a payload", retry: never, outcome: rejected, class: AttachmentError, doc: "malformed request, invalid route, a block out of order, or a payload that its message cannot have"}
+  ATTACHMENT_BUSY: {code: 10002, domain: attachment, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "the broker is overloaded, or too many transfers are open"}
+  ATTACHMENT_NOT_FOUND: {code: 10003, domain: attachment, carried_by: "reply of a request that names or reads a payload", retry: never, outcome: rejected, class: AttachmentError, doc: "the payload is unknown in this family, unfinished, removed, or was cut by a restart"}
+  ATTACHMENT_CORRUPT: {code: 10004, domain: attachment, retry: never, outcome: rejected, class: AttachmentError, doc: "a block does not match its checksum, or the stored file is damaged or missing"}
+  ATTACHMENT_TOO_LARGE: {code: 10005, domain: attachment, retry: never, outcome: rejected, class: AttachmentError, doc: "the payload exceeds its size limit"}
+  ATTACHMENT_FULL: {code: 10006, domain: attachment, retry: backoff, outcome: rejected, class: AttachmentError, doc: "the disk, the family's quota or its limit on attachments is full"}
+  ATTACHMENT_ABORTED: {code: 10007, domain: attachment, retry: never, outcome: rejected, class: AttachmentError, doc: "the other end cancelled the pipe, disconnected or stayed idle"}
+  ATTACHMENT_BACKEND_ERROR: {code: 10008, domain: attachment, retry: never, outcome: rejected, class: AttachmentError, doc: "the broker could not store, read or replicate the file"}
+  ATTACHMENT_UNAUTHORIZED: {code: 10009, domain: attachment, retry: never, outcome: rejected, class: Unauthorized, doc: "no write permission on the route"}
+  ATTACHMENT_UNSUPPORTED: {code: 10010, domain: attachment, carried_by: "reply of a request that names or reads a payload", retry: never, outcome: rejected, class: AttachmentError, doc: "the body is larger than one record, and this client cannot fetch it"}
 
 # Conditions that an SDK finds by itself; they never travel and have no number (errors.md section 4).
 local:
@@ -158,6 +170,8 @@ classes:
   RpcError: {parent: ServerError, doc: An error from the RPC domain.}
   ScheduleError: {parent: ServerError, doc: An error from the schedule domain.}
   CommitError: {parent: ServerError, doc: An error of a commit as a whole.}
+  AttachmentError: {parent: ServerError, doc: A transfer of an attachment or a large body failed.}
+  LevelUnreachable: {parent: CommitError, doc: The broker cannot reach the acknowledgement level.}
   KvVersionConflict: {parent: KvError, doc: A key does not have the expected version.}
   StorageCorrupt: {parent: ServerError, doc: The broker's stored data is damaged.}
   SelectorInvalid: {parent: ServerError, doc: A selector is invalid.}

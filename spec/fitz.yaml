@@ -27,3 +27,4 @@ files:
     - domains/stream.yaml
     - domains/schedule.yaml
     - domains/commit.yaml
+    - domains/attachment.yaml

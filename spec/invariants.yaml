@@ -15,20 +15,23 @@ invariants:
   - number: 2
     name: payload_may_stream
     doc: "A user payload may remain a stream from one end to the other."
-    state: waits
-    waits_for: payloads larger than one record
-  # The memory of the broker must follow the number of flows, not the size of what they carry.
+    state: enforced
+    checks:
+      - test: broker/cluster TestPayloadIsReadBeforeItIsWrittenToItsEnd
+  # The memory of the broker must follow the number of flows, not the size of what they carry. Storage in memory is an engine, not the core.
   - number: 3
     name: no_whole_payload
     doc: "The core never has to hold a whole payload."
-    state: waits
-    waits_for: payloads larger than one record
+    state: enforced
+    checks:
+      - test: broker TestMemoryDoesNotFollowThePayload
   # A flow that is not read must not hold up another.
   - number: 4
     name: one_flow_one_stream
-    doc: "One flow of data is one stream where the transport has streams; elsewhere it is one flow id."
-    state: waits
-    waits_for: payloads larger than one record
+    doc: "One flow of data is one stream where the transport has streams; elsewhere it is one flow id. A stalled flow holds up no other."
+    state: enforced
+    checks:
+      - test: broker/cluster TestStalledTransfersHoldUpNothingElse
   # A reply reports what the broker did. Read as an acknowledgement it would promise something about a third party.
   - number: 5
     name: reply_is_no_acknowledgement
@@ -41,8 +44,9 @@ invariants:
   - number: 6
     name: control_rides_along
     doc: "Control messages about a transfer travel with it; there is no permanent control stream."
-    state: waits
-    waits_for: payloads larger than one record
+    state: enforced
+    checks:
+      - test: broker/cluster TestTransferIsControlledInItsOwnSessionWhichDoesNotLast
   # A promise about a hop that its issuer does not see is worth nothing.
   - number: 7
     name: next_hop_only
@@ -54,8 +58,11 @@ invariants:
   - number: 8
     name: same_concepts
     doc: "Use with and without a broker shares the concepts and the client types."
-    state: waits
-    waits_for: a second topology beside the broker
+    state: enforced
+    checks:
+      - test: conformance/cmd/fitz-conformance TestSuiteOverUnixSocketsAndEmbedded
+      - test: tools/internal/clustertest TestOneServiceRunsInEveryTopology
+      - test: broker/embedded TestSDKLinksNoBrokerAndEmbeddedLinksNoRaft
   # A client that knows the parts depends on them.
   - number: 9
     name: one_logical_broker
@@ -63,18 +70,23 @@ invariants:
     state: enforced
     checks:
       - rule: WORD_TOPOLOGY
-  # A log on which all parts agree is the slowest path there is.
+  # A log on which all parts agree is the slowest path there is. Raft orders every write, but its entries are descriptors of a fixed size:
+  # a write waits for a majority, and its payload never enters the consensus library.
   - number: 10
     name: consensus_carries_control
     doc: "Consensus carries control state, never bulk payload."
-    state: waits
-    waits_for: replication
-  # As 3, for the way between parts of a broker.
+    state: enforced
+    checks:
+      - test: broker/cluster/replica TestRaftCarriesOnlyDescriptors
+      - test: internal/doctest TestOnlyTheReplicaImportsRaft
+  # As 3, for the way between parts of a broker. Payloads flow alongside Raft's messages, and no node holds a whole snapshot in memory.
   - number: 11
     name: replication_streams
     doc: "Replication of payloads is a stream."
-    state: waits
-    waits_for: replication
+    state: enforced
+    checks:
+      - test: broker/cluster/replica TestSnapshotIsStreamed
+      - test: broker/cluster TestFileIsCopiedWhileItIsUploaded
   # Otherwise every feature is paid for by those who do not use it.
   - number: 12
     name: off_costs_nothing
@@ -111,5 +123,10 @@ invariants:
   - number: 14
     name: connector_honesty
     doc: "A connector claims only what its concrete source, queue and sink can prove."
-    state: waits
-    waits_for: connectors
+    state: enforced
+    checks:
+      - test: tools/connect/internal/config TestGuaranteeIsTheWeakestPart
+      - test: tools/connect/cmd/fitz-connect TestCheckRefusesWhatMQTTCannotProve
+      - test: tools/connect/cmd/fitz-connect TestEveryClaimHasItsKillTest
+      - test: tools/connect/internal/mqtt TestWeakerServerStopsTheConnector
+      - test: tools/connect/internal/webhook TestWeakerBrokerIsRefused

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=schema/metrics.schema.json
-# Every metric of the broker. Labels never hold routes, owners or session numbers (lease.md section 13). Labels whose values are known from
-# the beginning are exported from the beginning, so that a rate sees the first event.
+# Every metric of the broker. Labels never hold owners or session numbers (lease.md section 13), and routes only with the setting queue_metrics.
+# Labels whose values are known from the beginning are exported from the beginning, so that a rate sees the first event.
 metrics:
   broker:
     - {name: fitz_build_info, type: gauge, labels: [version, commit, spec], doc: "Build information as labels; the value is always 1."}
@@ -109,6 +109,7 @@ metrics:
     - {name: fitz_queue_sub_ended_total, type: counter, doc: Registrations that the broker ended.}
     - {name: fitz_queue_queues, type: gauge, doc: "Queues."}
     - {name: fitz_queue_messages, type: gauge, labels: [state], doc: "Messages by state ready, delayed, reserved or dead."}
+    - {name: fitz_queue_ready_with_files, type: gauge, labels: [kind], doc: "Ready messages that only some consumers get, by kind attachment (those that ask for attachments) or large_body (those whose SDK can fetch it)."}
     - {name: fitz_queue_parked, type: gauge, doc: "RESERVE and TAKE requests that wait for a message."}
     - {name: fitz_queue_oldest_seconds, type: gauge, doc: "How long the oldest ready message of any queue has been ready."}
     - {name: fitz_queue_returned_total, type: counter, doc: "Reservations that ended without COMPLETE."}
@@ -119,6 +120,12 @@ metrics:
     - {name: fitz_queue_duplicates_total, type: counter, doc: "Requests that stored nothing because their idempotency key and sequence were already used."}
     - {name: fitz_queue_keys, type: gauge, doc: "Idempotency keys that are remembered."}
     - {name: fitz_queue_kept, type: gauge, doc: "Stored reservations, which outlast their session and a restart."}
+    - {name: fitz_queue_route_messages, type: gauge, labels: [family, route, state], series_max: queue_metrics_series_max, doc: "Messages of a queue that queue_metrics selects, by state ready, delayed, reserved or dead."}
+    - {name: fitz_queue_route_oldest_seconds, type: gauge, labels: [family, route], series_max: queue_metrics_series_max, doc: "How long the oldest ready message of a selected queue has been ready."}
+    - {name: fitz_queue_route_consumers, type: gauge, labels: [family, route], series_max: queue_metrics_series_max, doc: "Sessions that wait for a message of a selected queue or have reserved one."}
+    - {name: fitz_queue_route_sent_total, type: counter, labels: [family, route], series_max: queue_metrics_series_max, doc: "Messages that a selected queue has accepted."}
+    - {name: fitz_queue_route_removed_total, type: counter, labels: [family, route], series_max: queue_metrics_series_max, doc: "Messages of a selected queue that were completed, cancelled, dropped or purged."}
+    - {name: fitz_queue_routes_omitted, type: gauge, doc: "Queues that queue_metrics selects, but that have no metrics because of queue_metrics_series_max."}
   stream:
     - {name: fitz_stream_requests_total, type: counter, labels: [operation], doc: "Stream requests, including rejected ones."}
     - {name: fitz_stream_failures_total, type: counter, labels: [operation, code], doc: "Rejected requests, by error code."}
@@ -142,6 +149,16 @@ metrics:
     - {name: fitz_commit_requests_total, type: counter, labels: [operation], doc: "Commits across domains, including rejected ones."}
     - {name: fitz_commit_failures_total, type: counter, labels: [operation, code], doc: "Rejected commits, by the error code of the commit or its part."}
     - {name: fitz_commit_latency_seconds, type: histogram, labels: [operation], buckets: [0.00001, 0.00005, 0.0002, 0.001, 0.005, 0.02, 0.1], doc: "Time from the start of a commit until it is submitted, rejected or parked."}
+  attachment:
+    - {name: fitz_attachment_requests_total, type: counter, labels: [operation], doc: "Requests for files and pipes, including rejected ones."}
+    - {name: fitz_attachment_failures_total, type: counter, labels: [operation, code], doc: "Rejected requests for files and pipes, by error code."}
+    - {name: fitz_attachment_latency_seconds, type: histogram, labels: [operation], buckets: [0.00005, 0.0002, 0.001, 0.005, 0.02, 0.1, 0.5, 2], doc: "Time until a block of a file is written or read, including the sync after the last block."}
+    - {name: fitz_attachment_bytes_total, type: counter, labels: [way], doc: "Bytes of payloads that were moved, by way: upload, download or pipe."}
+    - {name: fitz_attachment_transfers, type: gauge, labels: [way], doc: "Unfinished transfers, by way: upload or pipe."}
+    - {name: fitz_attachment_idle_total, type: counter, labels: [way], doc: "Transfers that were aborted after attachment_idle_ms without a block, by way: upload or pipe."}
+    - {name: fitz_attachment_files, type: gauge, doc: "Complete files, including those that wait for the sweep."}
+    - {name: fitz_attachment_file_bytes, type: gauge, doc: "Size of complete and unfinished files."}
+    - {name: fitz_attachment_missing_files, type: gauge, doc: "Files that stored data names and that the data directory lacks."}
   schedule:
     - {name: fitz_schedule_requests_total, type: counter, labels: [operation], doc: "Schedule requests, including rejected ones."}
     - {name: fitz_schedule_failures_total, type: counter, labels: [operation, code], doc: "Rejected requests, by error code."}
@@ -183,3 +200,20 @@ metrics:
     - {name: fitz_tls_handshakes_total, type: counter, labels: [listener], doc: TLS handshakes that were completed.}
     - {name: fitz_tls_handshake_failures_total, type: counter, labels: [reason], doc: "TLS handshakes that failed, by reason certificate, protocol, timeout, closed or other."}
     - {name: fitz_tls_certificate_expiry_timestamp_seconds, type: gauge, labels: [listener], doc: Unix time at which a listener's active certificate expires.}
+  cluster:
+    - {name: fitz_cluster_is_leader, type: gauge, doc: "1 while this node leads the cluster."}
+    - {name: fitz_cluster_has_leader, type: gauge, doc: "1 while this node knows a leader."}
+    - {name: fitz_cluster_term, type: gauge, doc: "This node's Raft term."}
+    - {name: fitz_cluster_applied_index, type: gauge, doc: "Index of the last log entry that this node has applied."}
+    - {name: fitz_cluster_voters, type: gauge, doc: "Voting members of the cluster."}
+    - {name: fitz_cluster_voters_reachable, type: gauge, doc: "Voting members that this node reaches, itself included."}
+    - {name: fitz_cluster_log_bytes, type: gauge, doc: "Bytes in this node's log."}
+    - {name: fitz_cluster_free_bytes, type: gauge, doc: "Free space on this node's file system."}
+    - {name: fitz_cluster_relayed_connections, type: gauge, doc: "Client connections that this node relays to the leader."}
+    - {name: fitz_cluster_held_connections, type: gauge, doc: "Client connections that wait for a leader."}
+    - {name: fitz_cluster_lag_entries, type: gauge, labels: [node], doc: "Committed entries that a node has yet to apply, as the leader sees it."}
+    - {name: fitz_cluster_missing_files, type: gauge, doc: "Attachment files that this node's data names and that it has yet to fetch."}
+    - {name: fitz_cluster_leader_changes_total, type: counter, doc: "New leaders that this node has seen."}
+    - {name: fitz_cluster_snapshots_total, type: counter, labels: [direction], doc: "Completed snapshots, by direction sent or received."}
+    - {name: fitz_cluster_link_refusals_total, type: counter, doc: "Rejected connections of other nodes. The log gives the reason."}
+    - {name: fitz_cluster_commit_seconds, type: histogram, buckets: [0.0005, 0.001, 0.002, 0.005, 0.02, 0.1, 0.5, 2, 10], doc: "Time from proposing an entry until the leader has applied it."}

@@ -28,6 +28,10 @@ defaults:
   in_flight: {bound: sdk_in_flight_max}
   queue: {bound: sdk_queue_max}
   subscription_buffer: {bound: sdk_sub_buffer_max}
+  body_max: {bound: sdk_body_max}
+  transfers: {bound: sdk_attachments_max}
+  outbox_messages: {bound: sdk_outbox_messages_max}
+  outbox_bytes: {bound: sdk_outbox_bytes_max}
   acquire_wait: {bound: lease_wait_secs_max}
   acquire_ttl: {value: 30, unit: s}             # of the command line
   kill_after: {value: 2, unit: s}               # between SIGTERM and SIGKILL of a command whose lease is being lost
@@ -86,12 +90,16 @@ telemetry:                          # what traces, metrics and events are called
     kv_insert: {name: kv.insert, doc: Set one key that is absent.}
     kv_delete: {name: kv.delete, doc: Remove one key.}
     commit: {name: commit, doc: "Change keys, streams and queues, all or nothing."}
+    sync: {name: sync, doc: Wait until earlier changes have reached a level.}
+    attachment_upload: {name: attachment.upload, doc: Write an attachment or a large body.}
+    attachment_download: {name: attachment.download, doc: Read an attachment or a large body.}
     kv_subscribe: {name: kv.subscribe, doc: Subscribe to commit notifications.}
     queue_receive: {name: queue.receive, doc: Reserve messages.}
     queue_extend: {name: queue.extend, doc: Replace the expiry of a reservation.}
     queue_complete: {name: queue.complete, doc: Remove a reserved message.}
     queue_keep: {name: queue.keep, doc: Store or renew the reservation of a running handler.}
     queue_settle: {name: queue.settle, doc: "Complete, retry, reject, snooze or release messages."}
+    queue_outbox: {name: queue.outbox, doc: "Put a message into an outbox, or wait for its level."}
     queue_subscribe: {name: queue.subscribe, doc: Subscribe to queue notifications.}
     stream_append: {name: stream.append, doc: Store records in one commit.}
     stream_read: {name: stream.read, doc: Ask for one page of records.}

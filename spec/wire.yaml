@@ -50,12 +50,13 @@ capabilities:
   - {bit: 3, name: rpc_cancellation, announced: true, doc: RPC cancellation and the RPC extensions.}
   - {bit: 16, name: lifecycle, announced: true, doc: "Lifetime, heartbeat, GOAWAY, SUB_ENDED and CANCEL."}
   - {bit: 17, name: live_inventory, announced: true, needs: lifecycle, doc: Changes of the held set come with their lease and a revision.}
-  - {bit: 18, name: transfer, announced: false, waits_for: payloads larger than one record, doc: Reserved for streamed payloads.}
+  - {bit: 18, name: transfer, announced: true, needs: lifecycle, doc: "Attachments and large bodies, which travel in blocks."}
   - {bit: 19, name: jobs, announced: true, needs: lifecycle, doc: "Queue messages with options and history, stored reservations and outcomes."}
   - {bit: 20, name: schedule_jobs, announced: true, needs: lifecycle, doc: "Schedules with a queue, and occurrences with their due time."}
   - {bit: 21, name: slow_handlers, announced: true, needs: lifecycle, doc: A cancelled RPC handler that runs on keeps its credit and does not cost its session.}
   - {bit: 22, name: one_request, announced: true, needs: lifecycle, doc: "KV and stream operations in one request, with versions, expiry and waiting; heartbeats and renewals overtake bulk data."}
   - {bit: 23, name: commits, announced: true, needs: lifecycle, doc: "One commit across keyspaces, streams and queues."}
+  - {bit: 24, name: levels, announced: true, needs: lifecycle, doc: "SYNC, and queue messages that are answered once they are accepted."}
 
 close_text_max: close_reason_max
 close_reasons:
@@ -86,7 +87,7 @@ outbound:                          # W-80 to W-83: three budgets of every sessio
 reserved:                          # numbers that nothing may use yet; a record of such a type is refused (W-05)
   - {from: 250, to: 254, for: transfer}
   - {from: 481, to: 499, for: live_inventory}
-  - {from: 950, to: 969, for: transfer}
+  - {from: 954, to: 969, for: transfer}
 
 fixed_texts:                       # errors.md section 6: message texts that are part of the contract
   wildcard_subscription_limit: {text: "wildcard subscription limit exceeded ({limit} per session)", bound: wildcard_subs_per_session_max, clause: W-93}

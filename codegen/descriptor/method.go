@@ -107,6 +107,15 @@ func subject(values []*Value) *Value {
 	return nil
 }
 
+// NamesFiles reports whether a field lists the payloads that travel in blocks. Programs never see it: the SDK fills
+// and reads it.
+func (f *Field) NamesFiles() bool { return f.Format == "files" }
+
+// Attaches reports whether the method sends one body, and so has the option attachment after its Options.
+func (m *Method) Attaches() bool {
+	return slices.ContainsFunc(m.Request.Fields, (*Field).NamesFiles) && m.Request.Find("body") != nil
+}
+
 // Inputs returns the arguments, then the options.
 func (m *Method) Inputs() []*Value { return slices.Concat(m.Arguments, m.Options) }
 
@@ -173,6 +182,15 @@ func (op *Operation) Requirements() (needs []Need) {
 		}
 	}
 	return needs
+}
+
+// RequestNeeds returns what a request of the operation needs from the broker, whether a generated or
+// a hand-written method sends it.
+func (op *Operation) RequestNeeds() []Need {
+	if op.API == nil && op.Needs != "" {
+		return []Need{{Capability: op.Needs}}
+	}
+	return op.Requirements()
 }
 
 // Methods returns the generated methods of the domain.

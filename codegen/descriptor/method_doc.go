@@ -3,6 +3,7 @@ package descriptor
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -74,6 +75,8 @@ func (v *Value) limitDoc() (sentences []string) {
 	}
 	switch {
 	case v.Bound == nil || v.Kind == Route || v.Kind == Structure:
+	case v.mayTravelInBlocks():
+		add("The limit is the client's body_max (sdk_body_max by default).")
 	case v.Kind == List:
 		add("It holds at most %d items (%s).", v.Bound.Default, v.Bound.Name)
 	case v.Above == "cut":
@@ -85,6 +88,18 @@ func (v *Value) limitDoc() (sentences []string) {
 		add("The limit is %d bytes (%s).", v.Bound.Default, v.Bound.Name)
 	}
 	return sentences
+}
+
+// mayTravelInBlocks reports whether the value is a body that an SDK moves out of its request if it does not fit.
+func (v *Value) mayTravelInBlocks() bool {
+	if v.Name != "body" || v.Owner.Domain == nil {
+		return false
+	}
+	return slices.ContainsFunc(v.Owner.Domain.Operations, func(o *Operation) bool {
+		fields := o.Request.Fields
+		lists := func(f *Field) bool { return f.Kind == List && f.Elem.Record == v.Owner }
+		return slices.ContainsFunc(fields, (*Field).NamesFiles) && (o.Request == v.Owner || slices.ContainsFunc(fields, lists))
+	})
 }
 
 func (v *Value) defaultDoc() string {

@@ -114,7 +114,7 @@ func (m *Method) resolveInputs() error {
 	if m.Method.Takes != "" {
 		return m.resolveSpread()
 	}
-	fields := m.Request.Values()
+	fields := slices.DeleteFunc(m.Request.Values(), (*Field).NamesFiles)
 	if pager := m.Pager; pager != nil {
 		fields = slices.DeleteFunc(fields, func(f *Field) bool { return f == pager.Cursor || f == pager.Size })
 	}
@@ -306,14 +306,16 @@ func (d *Domain) declare(t *Type, dir direction) *Type {
 	return t
 }
 
-// checkNeeds rejects needs on a field where no SDK would act on it.
+// checkNeeds rejects needs on a field where nothing would act on it: neither a generated method, for its option, nor
+// the hand-written code that fills a trailing field.
 func (p *Protocol) checkNeeds() error {
 	for r := range p.All() {
 		for _, f := range r.Fields {
 			isOption := r.Part == RequestPart &&
 				slices.ContainsFunc(r.Operation.Requirements(), func(n Need) bool { return n.Field == f })
-			if f.Needs != "" && !isOption {
-				return Errorf(f.Where("needs"), "%s: only an option of a generated method can need a capability", f.Name)
+			byHand := f.Presence.Kind == model.TailFlagged && (f.NamesFiles() || r.Operation != nil && r.Operation.API == nil)
+			if f.Needs != "" && !isOption && !byHand {
+				return Errorf(f.Where("needs"), "%s: only an option of a generated method, or a trailing field with a flag, can need a capability", f.Name)
 			}
 		}
 	}

@@ -37,7 +37,16 @@ func (f *file) options(m *descriptor.Method) {
 	f.P("")
 	f.summary("", m.OptionsDoc())
 	f.P("public sealed record %s", source.Pascal(m.OptionsName))
-	f.properties(m.Options)
+	if !m.Attaches() {
+		f.properties(m.Options)
+		return
+	}
+	f.P("{")
+	f.members(m.Options)
+	f.P("")
+	f.summary("    ", "An attachment that an upload has returned, or that was received. The default is none.")
+	f.P("    public Attachment? Attachment { get; init; }")
+	f.P("}")
 }
 
 // returnType returns the task or asynchronous sequence that a method returns.
@@ -82,12 +91,23 @@ func (f *file) method(m *descriptor.Method) {
 	f.P("    public virtual %s%s %s", async, returnType(m), signature)
 	f.P("    {")
 	f.request(m)
-	ask := fmt.Sprintf("await Engine.AskAsync(%s, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent)", operation)
+	call := "AskAsync(" + operation + ", Request()"
+	if m.Attaches() {
+		call = "AskWithFilesAsync(" + operation + ", Request(), options.Attachment"
+	} else if slices.ContainsFunc(m.Request.Fields, (*descriptor.Field).NamesFiles) {
+		call = "AskWithFilesAsync(" + operation + ", Request(), null"
+	}
+	ask := "await Engine." + call + ", cancellationToken).ConfigureAwait(Loop.IsCurrent)"
 	switch {
 	case m.Pager != nil:
 		f.pages(m.Pager, operation)
 	case m.Result != nil:
 		f.P("        return Conversions.Decode(%s);", ask)
+	case m.Returns != nil && slices.ContainsFunc(m.Reply.Fields, (*descriptor.Field).NamesFiles):
+		f.P("        Wire.%s r = %s;", typeName(m.Reply), ask)
+		f.P("        return await Download.BodyAsync(Engine, %s, r.%s, Files.Of(r.Files), cancellationToken)",
+			local(m.Subject().Name), source.Pascal(m.Returns.Field.Name))
+		f.P("            .ConfigureAwait(Loop.IsCurrent);")
 	case m.Returns != nil:
 		f.P("        Wire.%s r = %s;", typeName(m.Reply), ask)
 		f.P("        return %s;", decodeField(m.Returns))
@@ -174,7 +194,7 @@ func (f *file) pages(pager *descriptor.Pager, operation string) {
 // needs writes which capabilities a request of an operation needs, if it can need any.
 func (f *file) needs(op *descriptor.Operation) {
 	var terms []string
-	for _, need := range op.Requirements() {
+	for _, need := range op.RequestNeeds() {
 		term := "Capability." + source.Pascal(need.Capability)
 		if need.Field != nil {
 			term = fmt.Sprintf("(request.%s is null ? 0 : %s)", source.Pascal(need.Field.Name), term)

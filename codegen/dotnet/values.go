@@ -59,6 +59,12 @@ func empty(v *descriptor.Value) string {
 // properties writes the body of a record.
 func (f *file) properties(values []*descriptor.Value) {
 	f.P("{")
+	f.members(values)
+	f.P("}")
+}
+
+// members writes one property for each value.
+func (f *file) members(values []*descriptor.Value) {
 	for i, v := range values {
 		required, initial := "", ""
 		if !v.Omittable && !v.Nullable {
@@ -70,7 +76,6 @@ func (f *file) properties(values []*descriptor.Value) {
 		f.summary("    ", v.Documentation())
 		f.P("    public %s%s %s { get; init; }%s", required, fieldType(v), propertyName(v), initial)
 	}
-	f.P("}")
 }
 
 // declare writes a public type.

@@ -71,11 +71,15 @@ func (g *lines) wireType(f *descriptor.Field) string {
 
 func (g *lines) structure(name string, fields []*descriptor.Value) {
 	g.P("type %s struct {", name)
+	g.fields(fields)
+	g.P("}")
+}
+
+func (g *lines) fields(fields []*descriptor.Value) {
 	for _, v := range fields {
 		g.comment(v.Documentation())
 		g.P("%s %s", g.exported(v.Name), g.fieldType(v))
 	}
-	g.P("}")
 }
 
 // declare writes a public type and its conversions.

@@ -93,7 +93,14 @@ func (g *lines) options(m *descriptor.Method) {
 	name := g.exported(m.OptionsName)
 	g.P("")
 	g.comment(name + " are the options of " + g.exported(m.SDKName) + ". Nil and the zero value mean the defaults.")
-	g.structure(name, m.Options)
+	g.P("type %s struct {", name)
+	g.fields(m.Options)
+	if m.Attaches() {
+		g.comment("A payload of any size from Client.Upload, or a received one. Only receivers that ask for attachments get " +
+			"the message. Setting it fails with conn.unsupported if the broker lacks the capability transfer.")
+		g.P("Attachment *Attachment")
+	}
+	g.P("}")
 	for _, v := range m.Options {
 		if isBoxed(v) && v.Shape == descriptor.Map {
 			typ := g.valueType(v)
@@ -159,6 +166,9 @@ func (g *lines) request(m *descriptor.Method) {
 		g.P("o = %s(o, &%s{})", g.use("cmp", "Or"), g.exported(m.OptionsName))
 	}
 	g.P("e := encoder{op: &%s, route: %s}", g.use(sdkNamesPath, g.operationName(m.Operation)+"Operation"), subject)
+	if m.Attaches() {
+		g.P("e.attachment = o.Attachment")
+	}
 	if m.Spread {
 		g.P("request := %s(%s)", request, g.encode(m.Arguments[0], g.local(m.Arguments[0].Name), "&e"))
 		return

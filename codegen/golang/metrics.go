@@ -19,7 +19,7 @@ const (
 // metricsFiles makes package metrics: one struct of collectors for each group.
 func metricsFiles(p *descriptor.Protocol) ([]output.File, error) {
 	g := newPrinter(p, metricsPath, "metrics.go")
-	g.f.PackageComment("// Package metrics holds the collectors of the broker, one struct for each domain or layer. Labels never hold routes, owners or session numbers.")
+	g.f.PackageComment("// Package metrics holds the collectors of the broker, one struct for each domain or layer. Labels never hold owners or session numbers, and routes only under a limit.")
 	for _, group := range p.Metrics {
 		g.metricGroup(group)
 	}

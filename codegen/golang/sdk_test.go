@@ -31,7 +31,7 @@ func printedFile(t *testing.T, files []output.File, name string) string {
 // Every request of every domain has a function, which checks its route and is documented, without a change by hand.
 func TestSDKHasEveryOperation(t *testing.T) {
 	spec, list, err := load.FS(load.Disk(), "../../spec/fitz.yaml")
-	if err != nil || len(list) > 0 || len(spec.Domains) != 9 {
+	if err != nil || len(list) > 0 || len(spec.Domains) != 10 {
 		t.Fatalf("%v\n%v", err, list)
 	}
 	p := resolved(t, spec)

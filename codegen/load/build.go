@@ -399,6 +399,7 @@ func (l *loader) metrics() []*model.MetricGroup {
 
 func metric(v node) *model.Metric {
 	m := &model.Metric{Named: named(v.get("name").str(), v, v), Type: v.get("type").str(), Labels: v.get("labels").strings()}
+	m.SeriesMax = v.get("series_max").str()
 	for _, b := range v.get("buckets").items() {
 		m.Buckets = append(m.Buckets, b.float())
 	}

@@ -583,6 +583,8 @@ type Metric struct {
 	Type    string
 	Labels  []string
 	Buckets []float64
+	// SeriesMax names the limit that caps its series, or is empty. Only such a metric may have the label route.
+	SeriesMax string
 }
 
 // Invariant is one of the rules that every change keeps.

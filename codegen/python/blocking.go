@@ -38,6 +38,9 @@ func (f *file) blockingMethod(m *descriptor.Method) {
 		}
 		arguments = append(arguments, name+"="+name)
 	}
+	if m.Attaches() {
+		arguments = append(arguments, "attachment=attachment")
+	}
 	// No field name begins with an underscore, so _client hides no parameter.
 	f.P("        return self._connection.%s(lambda _client: _client.%s.%s(%s))",
 		bridge, local(m.Domain.Name), local(m.SDKName), strings.Join(arguments, ", "))

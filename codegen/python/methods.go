@@ -2,6 +2,7 @@ package python
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
@@ -51,11 +52,14 @@ func (f *file) parameters(m *descriptor.Method) string {
 	for _, v := range m.Arguments {
 		parameters = append(parameters, local(v.Name)+": "+f.annotation(v, asParameter))
 	}
-	if len(m.Options) > 0 {
+	if len(m.Options) > 0 || m.Attaches() {
 		parameters = append(parameters, "*")
 	}
 	for _, v := range m.Options {
 		parameters = append(parameters, local(v.Name)+": "+f.annotation(v, asParameter)+" = "+f.unset(v))
+	}
+	if m.Attaches() {
+		parameters = append(parameters, "attachment: "+f.use(".._attachment", "Attachment")+" | None = None")
 	}
 	return strings.Join(parameters, ", ")
 }
@@ -77,7 +81,25 @@ func methodDoc(m *descriptor.Method) []string {
 	for _, v := range m.Inputs() {
 		doc = append(doc, local(v.Name)+": "+v.Documentation())
 	}
+	if m.Attaches() {
+		doc = append(doc, "attachment: A payload from `Client.upload` that the message carries. Only a consumer that asks for attachments gets it.")
+	}
 	return doc
+}
+
+// ask returns the expression that carries out a method. The list files never shows: the called function fills or reads it.
+func (f *file) ask(m *descriptor.Method, operation string) string {
+	arguments := operation + ", request"
+	if m.Attaches() {
+		arguments += ", attachment"
+	}
+	switch {
+	case slices.ContainsFunc(m.Request.Fields, (*descriptor.Field).NamesFiles):
+		return fmt.Sprintf("await %s(self._engine, %s)", f.use(".._sending", "ask_sending"), arguments)
+	case m.Reply != nil && slices.ContainsFunc(m.Reply.Fields, (*descriptor.Field).NamesFiles):
+		return fmt.Sprintf("await %s(self._engine, %s)", f.use(".._bodies", "ask_body"), arguments)
+	}
+	return fmt.Sprintf("await self._engine.ask(%s)", arguments)
 }
 
 func (f *file) method(m *descriptor.Method) {
@@ -93,12 +115,12 @@ func (f *file) method(m *descriptor.Method) {
 	case m.Pager != nil:
 		f.pages(m.Pager, operation)
 	case m.Result != nil:
-		f.P("        return decode_%s(await self._engine.ask(%s, request))", m.Result.Name, operation)
+		f.P("        return decode_%s(%s)", m.Result.Name, f.ask(m, operation))
 	case m.Returns != nil:
-		f.P("        r = await self._engine.ask(%s, request)", operation)
+		f.P("        r = %s", f.ask(m, operation))
 		f.P("        return %s", f.decodeField(m.Returns, "r"))
 	default:
-		f.P("        await self._engine.ask(%s, request)", operation)
+		f.P("        %s", f.ask(m, operation))
 	}
 }
 

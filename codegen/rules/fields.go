@@ -329,6 +329,7 @@ var formats = map[string][]string{
 	"rfc3339_ms":    {"string"},
 	"unix_ms":       {"u64"},
 	"json":          {"string", "bytes"},
+	"files":         {"list<file>"},
 }
 
 func (c *checker) formatKeyword(p *place, bad func(key, why, mend string)) {

@@ -10,7 +10,7 @@ import (
 
 var operatorRules = []Rule{
 	{"METRIC_NAME", "The name of a metric starts with the protocol and ends with its unit, and is listed once.", metricNames},
-	{"METRIC_LABEL", "No label holds what a peer chooses: routes, owners, sessions.", metricLabels},
+	{"METRIC_LABEL", "No label holds what a peer chooses: owners, sessions, or routes without a limit on the series.", metricLabels},
 	{"METRIC_BUCKETS", "A histogram, and nothing else, has buckets, which grow.", metricBuckets},
 	{"SETTING_NAME", "A flag and an environment name belong to one setting; a secret has no flag.", settingNames},
 	{"SETTING_VALUE", "An enumeration has values, and its default is one of them.", settingValues},
@@ -56,7 +56,8 @@ var peerChosen = []string{"route", "selector", "pattern", "owner", "owner_id", "
 func metricLabels(c *checker) {
 	c.eachMetric(func(m *model.Metric) {
 		for i, label := range m.Labels {
-			if slices.Contains(peerChosen, label) {
+			capped := label == "route" && c.spec.Bound(m.SeriesMax) != nil
+			if slices.Contains(peerChosen, label) && !capped {
 				c.add(m.Where(fmt.Sprintf("labels/%d", i)), fmt.Sprintf("the label %s of %s grows with what peers send", label, m.Name), "leave it out")
 			}
 		}

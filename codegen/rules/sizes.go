@@ -23,7 +23,7 @@ func sizeReceived(c *checker) {
 		}
 		for _, m := range d.Messages {
 			if m.Direction != "to_client" {
-				c.fits(d, m.Named, "message", m.Fields, 0, limit)
+				c.fits(d, m.Named, "message", withoutLaterOptions(m.Fields), 0, limit)
 			}
 		}
 	}

@@ -2,6 +2,7 @@ package rust
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
@@ -37,6 +38,9 @@ func (f *file) options(m *descriptor.Method) {
 	for _, v := range m.Options {
 		f.P("    %s: %s,", local(v.Name), fieldType(v))
 	}
+	if m.Attaches() {
+		f.P("    attachment: Option<crate::Attachment>,")
+	}
 	if len(m.Options) == 0 {
 		f.P("    _private: (),")
 		f.P("}")
@@ -46,6 +50,15 @@ func (f *file) options(m *descriptor.Method) {
 	f.P("")
 	f.P("impl %s {", name)
 	f.setters(m.Options)
+	if m.Attaches() {
+		f.P("")
+		f.comment("    ", "An attachment that an upload has returned, or that was received. The default is none.")
+		f.P("    #[must_use]")
+		f.P("    pub fn attachment(mut self, attachment: impl Into<Option<crate::Attachment>>) -> Self {")
+		f.P("        self.attachment = attachment.into();")
+		f.P("        self")
+		f.P("    }")
+	}
 	f.P("}")
 }
 
@@ -100,11 +113,15 @@ func (f *file) method(m *descriptor.Method) {
 	f.request(m)
 	ask := "self.0.core().ask(&request?).await"
 	if sendsMessages(m) {
-		ask = "self.0.core().ask_traced(&request?).await"
+		ask = "self.0.core().ask_traced(request?).await"
 	}
 	switch {
 	case m.Result != nil:
 		f.P("        %s.map(decode_%s)", ask, m.Result.Name)
+	case m.Returns != nil && slices.ContainsFunc(m.Reply.Fields, (*descriptor.Field).NamesFiles):
+		f.P("        let r = %s?;", ask)
+		f.P("        let files = crate::payload::Files::of(r.files.as_ref(), 0);")
+		f.P("        self.0.core().body(%s.as_ref(), %s, files).await", local(m.Subject().Name), f.decodeField(m.Returns))
 	case m.Returns != nil:
 		f.P("        let r = %s?;", ask)
 		f.P("        Ok(%s)", f.decodeField(m.Returns))
@@ -144,6 +161,11 @@ func (f *file) request(m *descriptor.Method) {
 	for _, v := range m.Options {
 		f.P("                %s: %s,", local(v.Name), f.encodeField(v, "options."+local(v.Name), operation))
 	}
+	if m.Attaches() {
+		f.P("                files: crate::payload::attached(options.attachment),")
+	} else if slices.ContainsFunc(m.Request.Fields, (*descriptor.Field).NamesFiles) {
+		f.P("                files: None,")
+	}
 	if m.Pager != nil {
 		f.P("                %s: None,", local(m.Pager.Cursor.Name))
 		f.pageSize(m.Pager.Size)
@@ -182,12 +204,8 @@ func (f *file) pages(pager *descriptor.Pager) {
 
 // needs writes which capabilities a request of an operation needs, if it can need any.
 func (f *file) needs(op *descriptor.Operation) {
-	needs := op.Requirements()
-	if op.API == nil && op.Needs != "" { // hand-written methods send it
-		needs = []descriptor.Need{{Capability: op.Needs}}
-	}
 	var terms []string
-	for _, need := range needs {
+	for _, need := range op.RequestNeeds() {
 		term := "crate::generated::session::capability::" + constant(need.Capability)
 		if need.Field != nil {
 			term = fmt.Sprintf("self.%s.as_ref().map_or(0, |_| %s)", local(need.Field.Name), term)

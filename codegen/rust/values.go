@@ -185,7 +185,7 @@ func (f *file) encoder(t *descriptor.Type) {
 		open, end = fmt.Sprintf("crate::method::checked(operation, &v.%s.clone(), || Ok(", local(subject.Name)), "))"
 	}
 	f.P("")
-	f.P("fn encode_%s(%s) -> Result<%s, Error> {", t.Name, parameters, wire(t.Record))
+	f.P("pub(crate) fn encode_%s(%s) -> Result<%s, Error> {", t.Name, parameters, wire(t.Record))
 	f.P("    %s%s {", open, wire(t.Record))
 	for _, v := range t.Fields {
 		f.P("        %s: %s,", local(v.Field.Name), f.encodeField(v, "v."+local(v.Name), "operation"))

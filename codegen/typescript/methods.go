@@ -56,6 +56,10 @@ func (f *file) options(m *descriptor.Method) {
 		f.doc("  ", v.Documentation())
 		f.P("  readonly %s?: %s | undefined;", publicName(v), f.publicType(v, asInput))
 	}
+	if m.Attaches() {
+		f.doc("  ", "A payload from `client.upload` that the message carries. Only a consumer that asks for attachments gets it.")
+		f.P("  readonly attachment?: %s | undefined;", f.useType("../attachment.js", "Attachment"))
+	}
 	f.P("}")
 }
 
@@ -101,7 +105,11 @@ func (f *file) method(m *descriptor.Method) {
 	}
 	f.P("  async %s(%s): Promise<%s> {", name, parameters, f.resultType(m))
 	f.request(m)
-	ask := fmt.Sprintf("await %s(this.#client, %s, %s, request, options.signal)", f.asker(m), operation, subject)
+	options := "options.signal"
+	if m.Attaches() {
+		options += ", options.attachment"
+	}
+	ask := fmt.Sprintf("await %s(this.#client, %s, %s, request, %s)", f.asker(m), operation, subject, options)
 	switch {
 	case m.Result != nil:
 		f.P("    return decode%s(%s);", source.Pascal(m.Result.Name), ask)
@@ -114,20 +122,15 @@ func (f *file) method(m *descriptor.Method) {
 	f.P("  }")
 }
 
-// asker returns the function that carries out a method. One that sends messages with headers adds the trace context.
+// asker returns the function that carries out a method. The list files never shows: that function fills or reads it.
 func (f *file) asker(m *descriptor.Method) string {
-	if slices.ContainsFunc(m.Inputs(), carriesHeaders) {
-		return f.use("../tracing.js", "askTraced")
+	switch {
+	case slices.ContainsFunc(m.Request.Fields, (*descriptor.Field).NamesFiles):
+		return f.use("../queue/send.js", "askSending")
+	case m.Reply != nil && slices.ContainsFunc(m.Reply.Fields, (*descriptor.Field).NamesFiles):
+		return f.use("../transfer/bodies.js", "askBody")
 	}
 	return f.use("../method.js", "ask")
-}
-
-// carriesHeaders reports whether a value is the headers of a message, or a list of entries that have headers.
-func carriesHeaders(v *descriptor.Value) bool {
-	if v.Name == "entries" && v.Shape == descriptor.Sequence && v.Elem.Shape == descriptor.Struct {
-		return slices.ContainsFunc(v.Elem.Type.Fields, carriesHeaders)
-	}
-	return v.Name == "headers" && v.Shape == descriptor.Map
 }
 
 // request writes the function that checks the arguments and builds the request.

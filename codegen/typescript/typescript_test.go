@@ -16,7 +16,7 @@ import (
 func project(t *testing.T) *model.Spec {
 	t.Helper()
 	spec, list, err := load.FS(load.Disk(), "../../spec/fitz.yaml")
-	if err != nil || len(list) > 0 || len(spec.Domains) != 9 {
+	if err != nil || len(list) > 0 || len(spec.Domains) != 10 {
 		t.Fatalf("%v\n%v", err, list)
 	}
 	return spec

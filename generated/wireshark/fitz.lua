@@ -104,6 +104,7 @@ names.error_code = {
   [8002] = "commit.busy",
   [8003] = "commit.backend_error",
   [8004] = "commit.fenced",
+  [8005] = "commit.level_unreachable",
   [8009] = "commit.unauthorized",
   [9001] = "request.cancelled",
   [9002] = "storage.corrupt",
@@ -116,6 +117,16 @@ names.error_code = {
   [9205] = "token.not_yet_valid",
   [9206] = "token.key_unknown",
   [9207] = "token.family_unknown",
+  [10001] = "attachment.bad_request",
+  [10002] = "attachment.busy",
+  [10003] = "attachment.not_found",
+  [10004] = "attachment.corrupt",
+  [10005] = "attachment.too_large",
+  [10006] = "attachment.full",
+  [10007] = "attachment.aborted",
+  [10008] = "attachment.backend_error",
+  [10009] = "attachment.unauthorized",
+  [10010] = "attachment.unsupported",
 }
 names.domain_number = {
   [0] = "session",
@@ -127,6 +138,7 @@ names.domain_number = {
   [6] = "stream",
   [7] = "schedule",
   [8] = "commit",
+  [9] = "attachment",
 }
 names.capabilities = {
   [0] = "correlation",
@@ -141,6 +153,7 @@ names.capabilities = {
   [21] = "slow_handlers",
   [22] = "one_request",
   [23] = "commits",
+  [24] = "levels",
 }
 names["session.cancel_outcome"] = {
   [0] = "cancelled",
@@ -211,6 +224,11 @@ names["schedule.missed_policy"] = {
   [0] = "once",
   [1] = "all",
   [2] = "skip",
+}
+names["commit.level"] = {
+  [0] = "accepted",
+  [1] = "stored",
+  [2] = "replicated",
 }
 
 local layouts, unions = {}, {}
@@ -496,6 +514,16 @@ layouts["rpc.budget_ext"] = {
   {name = "budget", kind = "number", size = 4, unit = "ms",
     doc = "Time that is left."},
 }
+layouts["rpc.file"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "is_body", kind = "bool",
+    doc = "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment."},
+  {name = "id", kind = "uuid",
+    doc = "The ID from CREATE."},
+  {name = "size", kind = "number", size = 8, unit = "bytes",
+    doc = "Its length, or 0 for an attachment in a pipe."},
+}
 layouts["rpc.note.give_up"] = {
   {name = "call_id", kind = "uuid",
     doc = "The call."},
@@ -533,6 +561,8 @@ layouts["rpc.subscribe_worker.request"] = {
     doc = "The number of concurrent calls that the worker accepts."},
   {name = "ext", kind = "struct", of = "rpc.worker_ext", presence = "tail",
     doc = "Only after rpc_cancellation was announced."},
+  {name = "attachments", kind = "bool", presence = "tail_flag",
+    doc = "The worker also takes calls that have an attachment."},
 }
 layouts["rpc.subscribe_worker.reply"] = {
   {name = "empty", kind = "number", size = 4, const = 0,
@@ -555,6 +585,10 @@ layouts["rpc.call.request"] = {
     doc = "The request body."},
   {name = "ext", kind = "struct", of = "rpc.budget_ext", presence = "tail",
     doc = "Only after rpc_cancellation was announced."},
+  {name = "attachments", kind = "bool", presence = "tail_flag",
+    doc = "The caller takes frames that have an attachment."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "rpc.file"}, presence = "tail_flag",
+    doc = "Its large body and its attachment."},
 }
 layouts["rpc.invoke"] = {
   {name = "call_id", kind = "uuid",
@@ -565,6 +599,8 @@ layouts["rpc.invoke"] = {
     doc = "The request body."},
   {name = "ext", kind = "struct", of = "rpc.budget_ext", presence = "tail",
     doc = "Only to workers with cancellation."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "rpc.file"}, presence = "tail_flag",
+    doc = "Its large body and its attachment."},
 }
 layouts["rpc.response"] = {
   {name = "call_id", kind = "uuid",
@@ -575,6 +611,8 @@ layouts["rpc.response"] = {
     doc = "This is the call's last frame."},
   {name = "body", kind = "bytes",
     doc = "Content; in a last frame a coded envelope is a failure."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "rpc.file"}, presence = "tail_flag",
+    doc = "Its large body and its attachment."},
 }
 layouts["rpc.cancel"] = {
   {name = "note", kind = "union", of = "rpc.note", size = 1,
@@ -599,6 +637,16 @@ layouts["kv.pair"] = {
 layouts["kv.commit_ext"] = {
   {name = "persistence", kind = "number", size = 1, names = "kv.persistence", closed = true,
     doc = "Overrides the persistence given at BEGIN."},
+}
+layouts["kv.file"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "is_body", kind = "bool",
+    doc = "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment."},
+  {name = "id", kind = "uuid",
+    doc = "The ID from CREATE."},
+  {name = "size", kind = "number", size = 8, unit = "bytes",
+    doc = "Its length, or 0 for an attachment in a pipe."},
 }
 layouts["kv.begin.request"] = {
   {name = "route", kind = "route",
@@ -641,6 +689,8 @@ layouts["kv.get.request"] = {
 layouts["kv.get.reply"] = {
   {name = "value", kind = "bytes", presence = "flag",
     doc = "The value of a key that is present."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "kv.file"}, presence = "tail_flag",
+    doc = "The large value and the attachment."},
 }
 layouts["kv.put.request"] = {
   {name = "tx", kind = "number", size = 8,
@@ -651,6 +701,8 @@ layouts["kv.put.request"] = {
     doc = "The key."},
   {name = "value", kind = "bytes",
     doc = "The value."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "kv.file"}, presence = "tail_flag",
+    doc = "The large value and the attachment."},
 }
 layouts["kv.put.reply"] = {
 }
@@ -663,6 +715,8 @@ layouts["kv.insert.request"] = {
     doc = "The key."},
   {name = "value", kind = "bytes",
     doc = "The value."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "kv.file"}, presence = "tail_flag",
+    doc = "The large value and the attachment."},
 }
 layouts["kv.insert.reply"] = {
 }
@@ -709,6 +763,8 @@ layouts["kv.scan.reply"] = {
     doc = "The pairs."},
   {name = "has_more", kind = "bool",
     doc = "Whether a further key matches."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "kv.file"}, presence = "tail_flag",
+    doc = "The large values and attachments of the pairs."},
 }
 layouts["kv.subscribe.request"] = {
   {name = "pattern", kind = "route",
@@ -735,6 +791,8 @@ layouts["kv.read.reply"] = {
     doc = "Of a key that is present."},
   {name = "expires_at", kind = "number", size = 8, presence = "tail",
     doc = "When the key expires, or 0 if it does not."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "kv.file"}, presence = "tail_flag",
+    doc = "The large value and the attachment."},
 }
 layouts["kv.write.request"] = {
   {name = "route", kind = "route",
@@ -753,6 +811,8 @@ layouts["kv.write.request"] = {
     doc = "How long the key lives. Not for a delete."},
   {name = "if_version", kind = "number", size = 8, presence = "flag",
     doc = "The version that the key must have, or 0 if it must be absent. Not for an insert."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "kv.file"}, presence = "tail_flag",
+    doc = "The large value and the attachment."},
 }
 layouts["kv.write.reply"] = {
   {name = "version", kind = "number", size = 8,
@@ -864,6 +924,16 @@ layouts["queue.message_info"] = {
   {name = "body", kind = "bytes", presence = "flag",
     doc = "The message. A body that fits no reply together with the other fields is absent, and must be read separately."},
 }
+layouts["queue.file"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "is_body", kind = "bool",
+    doc = "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment."},
+  {name = "id", kind = "uuid",
+    doc = "The ID from CREATE."},
+  {name = "size", kind = "number", size = 8, unit = "bytes",
+    doc = "Its length, or 0 for an attachment in a pipe."},
+}
 layouts["queue.enqueue.request"] = {
   {name = "route", kind = "route",
     doc = "The queue."},
@@ -881,6 +951,10 @@ layouts["queue.enqueue.request"] = {
     doc = "An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns the original ID."},
   {name = "sequence", kind = "number", size = 8, presence = "tail_flag",
     doc = "Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is the latest. A skipped number is rejected."},
+  {name = "buffered", kind = "bool", presence = "tail_flag",
+    doc = "Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a sync succeeds."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.file"}, presence = "tail_flag",
+    doc = "Its large body and its attachment."},
 }
 layouts["queue.enqueue.reply"] = {
   {name = "message_id", kind = "number", size = 8,
@@ -961,6 +1035,10 @@ layouts["queue.enqueue_batch.request"] = {
     doc = "An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns the original ID."},
   {name = "sequence", kind = "number", size = 8, presence = "flag",
     doc = "Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is the latest. A skipped number is rejected."},
+  {name = "buffered", kind = "bool", presence = "tail_flag",
+    doc = "Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them until a sync succeeds."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.file"}, presence = "tail_flag",
+    doc = "The large bodies and attachments of the entries."},
 }
 layouts["queue.enqueue_batch.reply"] = {
   {name = "first_id", kind = "number", size = 8,
@@ -979,12 +1057,16 @@ layouts["queue.take.request"] = {
     doc = "How long to wait for the first message."},
   {name = "settles", kind = "bool",
     doc = "Whether the client ends every reservation with SETTLE, so that an expiry is a loss. Otherwise the reservations behave like those of RESERVE."},
+  {name = "attachments", kind = "bool", presence = "tail_flag",
+    doc = "Also deliver messages that have an attachment."},
 }
 layouts["queue.take.reply"] = {
   {name = "waited", kind = "number", size = 8, unit = "ms",
     doc = "How long the request was parked, rounded down. The reservations began after that."},
   {name = "deliveries", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.delivery"},
     doc = "The messages."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.file"}, presence = "tail_flag",
+    doc = "The large bodies and attachments of the deliveries."},
 }
 layouts["queue.keep.request"] = {
   {name = "route", kind = "route",
@@ -1043,6 +1125,8 @@ layouts["queue.read_body.request"] = {
 layouts["queue.read_body.reply"] = {
   {name = "body", kind = "bytes",
     doc = "The message."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.file"}, presence = "tail_flag",
+    doc = "The message's large body and its attachment."},
 }
 layouts["queue.notify"] = {
   {name = "subscription_id", kind = "number", size = 8,
@@ -1184,6 +1268,16 @@ layouts["stream.fetched_record"] = {
   {name = "metadata", kind = "bytes",
     doc = "The metadata, or nothing."},
 }
+layouts["stream.file"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "is_body", kind = "bool",
+    doc = "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment."},
+  {name = "id", kind = "uuid",
+    doc = "The ID from CREATE."},
+  {name = "size", kind = "number", size = 8, unit = "bytes",
+    doc = "Its length, or 0 for an attachment in a pipe."},
+}
 layouts["stream.item_content.stored"] = {
   {name = "entry", kind = "struct", of = "stream.entry",
     doc = "The record."},
@@ -1275,6 +1369,8 @@ layouts["stream.append.request"] = {
     doc = "The metadata."},
   {name = "discriminator", kind = "string", presence = "flag",
     doc = "What filters look at."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "stream.file"}, presence = "tail_flag",
+    doc = "Its large body and its attachment."},
 }
 layouts["stream.append.reply"] = {
   {name = "size", kind = "number", size = 4, const = 8,
@@ -1319,6 +1415,8 @@ layouts["stream.read.reply"] = {
     doc = "Always 0."},
   {name = "page", kind = "struct", of = "stream.page", length = 4,
     doc = "The page."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "stream.file"}, presence = "tail_flag",
+    doc = "The large bodies and attachments of the page's items."},
 }
 layouts["stream.read_global.request"] = {
   {name = "selector", kind = "route",
@@ -1341,6 +1439,8 @@ layouts["stream.read_global.reply"] = {
     doc = "Always 0."},
   {name = "page", kind = "struct", of = "stream.global_page", length = 4,
     doc = "The page."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "stream.file"}, presence = "tail_flag",
+    doc = "The large bodies and attachments of the page's items."},
 }
 layouts["stream.last.request"] = {
   {name = "route", kind = "route",
@@ -1349,6 +1449,8 @@ layouts["stream.last.request"] = {
 layouts["stream.last.reply"] = {
   {name = "entry", kind = "struct", of = "stream.entry", presence = "tail",
     doc = "The record, when there is one."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "stream.file"}, presence = "tail_flag",
+    doc = "Its large body and its attachment."},
 }
 layouts["stream.get_metadata.request"] = {
   {name = "route", kind = "route",
@@ -1385,6 +1487,8 @@ layouts["stream.append_batch.request"] = {
     doc = "Reply after the fsync."},
   {name = "wait", kind = "number", size = 4, unit = "ms",
     doc = "How long to wait for an open append session to end."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "stream.file"}, presence = "tail_flag",
+    doc = "The large bodies and attachments of the records."},
 }
 layouts["stream.append_batch.reply"] = {
   {name = "first_offset", kind = "number", size = 8,
@@ -1421,6 +1525,8 @@ layouts["stream.fetch.reply"] = {
     doc = "How many of the offsets before next were removed by retention or deletion."},
   {name = "records", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "stream.fetched_record"},
     doc = "The records."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "stream.file"}, presence = "tail_flag",
+    doc = "The large bodies and attachments of the records."},
 }
 layouts["stream.delete.request"] = {
   {name = "route", kind = "route",
@@ -1622,6 +1728,16 @@ layouts["commit.header"] = {
   {name = "value", kind = "string",
     doc = "The value."},
 }
+layouts["commit.file"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "is_body", kind = "bool",
+    doc = "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment."},
+  {name = "id", kind = "uuid",
+    doc = "The ID from CREATE."},
+  {name = "size", kind = "number", size = 8, unit = "bytes",
+    doc = "Its length, or 0 for an attachment in a pipe."},
+}
 layouts["commit.part.put"] = {
   {name = "route", kind = "string",
     doc = "The keyspace."},
@@ -1726,10 +1842,60 @@ layouts["commit.apply.request"] = {
     doc = "Commit only while this grant is held."},
   {name = "wait", kind = "number", size = 4, unit = "ms",
     doc = "How long to wait for keyspaces and streams that have a writer."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "commit.file"}, presence = "tail_flag",
+    doc = "The large bodies and attachments of the parts."},
 }
 layouts["commit.apply.reply"] = {
   {name = "verdict", kind = "union", of = "commit.verdict", size = 1,
     doc = "The results or the refused part."},
+}
+layouts["commit.sync.request"] = {
+  {name = "level", kind = "number", size = 1, names = "commit.level", closed = true,
+    doc = "The level."},
+}
+layouts["commit.sync.reply"] = {
+}
+layouts["attachment.create.request"] = {
+  {name = "route", kind = "string",
+    doc = "The queue, keyspace, stream or call that the payload is for."},
+  {name = "pipe", kind = "bool",
+    doc = "Hand each block to one reader instead of storing it."},
+}
+layouts["attachment.create.reply"] = {
+  {name = "id", kind = "uuid",
+    doc = "Names the payload and permits reading it, within the family."},
+  {name = "key", kind = "uuid",
+    doc = "Permits writing it."},
+}
+layouts["attachment.write.request"] = {
+  {name = "key", kind = "uuid",
+    doc = "From CREATE."},
+  {name = "block", kind = "number", size = 4,
+    doc = "The number of the block, from 0."},
+  {name = "crc", kind = "number", size = 4,
+    doc = "The CRC-32 of the data, started from the number of the block."},
+  {name = "data", kind = "bytes",
+    doc = "The block."},
+}
+layouts["attachment.write.reply"] = {
+}
+layouts["attachment.read.request"] = {
+  {name = "id", kind = "uuid",
+    doc = "The payload."},
+  {name = "block", kind = "number", size = 4,
+    doc = "The number of the block, from 0."},
+}
+layouts["attachment.read.reply"] = {
+  {name = "crc", kind = "number", size = 4,
+    doc = "As its writer computed it."},
+  {name = "data", kind = "bytes",
+    doc = "The block."},
+}
+layouts["attachment.drop.request"] = {
+  {name = "id", kind = "uuid",
+    doc = "The payload."},
+}
+layouts["attachment.drop.reply"] = {
 }
 layouts["envelope.coded"] = {
   prefix = "error",
@@ -1916,6 +2082,16 @@ messages.to_client[705] = {name = "schedule.notify", form = "push", layouts = {"
 messages.to_client[710] = {name = "schedule.due", form = "push", layouts = {"schedule.due"}}
 messages.to_broker[800] = {name = "commit.apply", form = "request", layouts = {"commit.apply.request"}}
 messages.to_client[800] = {name = "commit.apply", form = "reply", status = true, layouts = {"commit.apply.reply"}}
+messages.to_broker[801] = {name = "commit.sync", form = "request", layouts = {"commit.sync.request"}}
+messages.to_client[801] = {name = "commit.sync", form = "reply", status = true, layouts = {"commit.sync.reply"}}
+messages.to_broker[950] = {name = "attachment.create", form = "request", layouts = {"attachment.create.request"}}
+messages.to_client[950] = {name = "attachment.create", form = "reply", status = true, layouts = {"attachment.create.reply"}}
+messages.to_broker[951] = {name = "attachment.write", form = "request", layouts = {"attachment.write.request"}}
+messages.to_client[951] = {name = "attachment.write", form = "reply", status = true, layouts = {"attachment.write.reply"}}
+messages.to_broker[952] = {name = "attachment.read", form = "request", layouts = {"attachment.read.request"}}
+messages.to_client[952] = {name = "attachment.read", form = "reply", status = true, layouts = {"attachment.read.reply"}}
+messages.to_broker[953] = {name = "attachment.drop", form = "request", layouts = {"attachment.drop.request"}}
+messages.to_client[953] = {name = "attachment.drop", form = "reply", status = true, layouts = {"attachment.drop.reply"}}
 
 -- The dissector. It interprets the tables protocol, names, layouts, unions, envelopes and messages, which fitzgen writes
 -- above it. It runs on Lua 5.2 to 5.4, so it uses no bitwise operators.

@@ -4,6 +4,16 @@ number: 8
 doc: "Changes to keyspaces, streams and queues that take effect together or not at all."
 mistakes: {malformed: COMMIT_BAD_REQUEST, not_accepted: COMMIT_BUSY}
 
+enums:
+  level:
+    type: u8
+    closed: true
+    doc: How far a change has come.
+    values:
+      accepted: {value: 0, doc: The broker has applied it and can still lose it in a crash.}
+      stored: {value: 1, doc: It is flushed to disk.}
+      replicated: {value: 2, doc: A majority of a cluster has flushed it.}
+
 structs:
   fence:
     doc: A grant of a lease.
@@ -16,6 +26,13 @@ structs:
     fields:
       - {name: key, type: string, bound: queue_header_name_bytes_max, doc: The name.}
       - {name: value, type: string, bound: queue_headers_bytes_max, doc: The value.}
+  file:
+    doc: A payload that travels in blocks and belongs to an item of this message.
+    fields:
+      - {name: index, type: u32, doc: "The item, from 0."}
+      - {name: is_body, type: bool, doc: "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment."}
+      - {name: id, type: uuid, role: opaque, doc: The ID from CREATE.}
+      - {name: size, type: u64, unit: bytes, doc: "Its length, or 0 for an attachment in a pipe."}
 
 unions:
   part:
@@ -107,9 +124,22 @@ operations:
       - {name: parts, type: list<part>, bound: commit_parts_max, bytes: record_value_max, doc: "The parts, at least one."}
       - {name: fence, type: fence, presence: flag, doc: Commit only while this grant is held.}
       - {name: wait, type: u32, unit: ms, max: writer_wait_ms_max, above: clamp, doc: How long to wait for keyspaces and streams that have a writer.}
+      - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "The large bodies and attachments of the parts."}
     reply:
       - {name: verdict, type: verdict, doc: The results or the refused part.}
     parks: true
-    errors: [COMMIT_BAD_REQUEST, COMMIT_BUSY, COMMIT_BACKEND_ERROR, COMMIT_FENCED, COMMIT_UNAUTHORIZED, REQUEST_CANCELLED]
+    errors: [COMMIT_BAD_REQUEST, COMMIT_BUSY, COMMIT_BACKEND_ERROR, COMMIT_FENCED, COMMIT_UNAUTHORIZED, REQUEST_CANCELLED, ATTACHMENT_BAD_REQUEST, ATTACHMENT_NOT_FOUND]
     envelope: coded
     clauses: [X-01, X-02, X-03, X-04, X-05, X-06]
+
+  sync:
+    message: 801
+    doc: Reply when every change that this session was answered for has reached a level.
+    needs: levels
+    access: {level: session}
+    request:
+      - {name: level, type: level, doc: The level.}
+    reply: []
+    errors: [COMMIT_BAD_REQUEST, COMMIT_BUSY, COMMIT_BACKEND_ERROR, COMMIT_LEVEL_UNREACHABLE]
+    envelope: coded
+    clauses: [X-10]

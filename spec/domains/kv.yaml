@@ -44,6 +44,13 @@ structs:
     doc: How a transaction is stored.
     fields:
       - {name: persistence, type: persistence, code: KV_INVALID_MODE, doc: Overrides the persistence given at BEGIN.}
+  file:
+    doc: A payload that travels in blocks and belongs to an item of this message.
+    fields:
+      - {name: index, type: u32, doc: "The item, from 0."}
+      - {name: is_body, type: bool, doc: "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment."}
+      - {name: id, type: uuid, role: opaque, doc: The ID from CREATE.}
+      - {name: size, type: u64, unit: bytes, doc: "Its length, or 0 for an attachment in a pipe."}
 
 operations:
   begin:
@@ -99,8 +106,9 @@ operations:
       - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}
     reply:
       - {name: value, type: bytes, bound: record_value_max, presence: flag, doc: The value of a key that is present.}
+      - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "The large value and the attachment."}
     read_only: true
-    errors: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_ROUTE, KV_BUSY, STORAGE_CORRUPT]
+    errors: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_ROUTE, KV_BUSY, STORAGE_CORRUPT, ATTACHMENT_UNSUPPORTED]
     envelope: coded
     clauses: [K-03, K-04, K-08]
 
@@ -114,8 +122,9 @@ operations:
       - {name: route, type: route, bound: route_bytes_max, doc: Its route.}
       - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}
       - {name: value, type: bytes, bound: kv_value_bytes_max, doc: The value.}
+      - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "The large value and the attachment."}
     reply: []
-    errors: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_ROUTE, KV_BUSY, KV_WRITE_IN_READONLY, KV_TRANSACTION_ABORTED]
+    errors: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_ROUTE, KV_BUSY, KV_WRITE_IN_READONLY, KV_TRANSACTION_ABORTED, ATTACHMENT_BAD_REQUEST, ATTACHMENT_NOT_FOUND]
     envelope: coded
     clauses: [K-07, K-16, K-24]
 
@@ -129,8 +138,9 @@ operations:
       - {name: route, type: route, bound: route_bytes_max, doc: Its route.}
       - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}
       - {name: value, type: bytes, bound: kv_value_bytes_max, doc: The value.}
+      - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "The large value and the attachment."}
     reply: []
-    errors: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_ROUTE, KV_BUSY, KV_WRITE_IN_READONLY, KV_TRANSACTION_ABORTED, KV_KEY_EXISTS, STORAGE_CORRUPT]
+    errors: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_ROUTE, KV_BUSY, KV_WRITE_IN_READONLY, KV_TRANSACTION_ABORTED, KV_KEY_EXISTS, STORAGE_CORRUPT, ATTACHMENT_BAD_REQUEST, ATTACHMENT_NOT_FOUND]
     envelope: coded
     clauses: [K-08, K-23]
 
@@ -179,8 +189,9 @@ operations:
     reply:
       - {name: pairs, type: list<pair>, bound: kv_scan_page_max, bytes: reply_value_max, doc: The pairs.}
       - {name: has_more, type: bool, doc: Whether a further key matches.}
+      - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "The large values and attachments of the pairs."}
     read_only: true
-    errors: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_ROUTE, KV_BUSY, STORAGE_CORRUPT]
+    errors: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_ROUTE, KV_BUSY, STORAGE_CORRUPT, ATTACHMENT_UNSUPPORTED]
     envelope: coded
     clauses: [K-10, K-11, K-12, K-13]
 
@@ -223,8 +234,9 @@ operations:
     reply:
       - {name: row, type: row, presence: flag, doc: Of a key that is present.}
       - {name: expires_at, type: u64, format: unix_ms, presence: tail, default: 0, doc: "When the key expires, or 0 if it does not."}
+      - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "The large value and the attachment."}
     read_only: true
-    errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, STORAGE_CORRUPT]
+    errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, STORAGE_CORRUPT, ATTACHMENT_UNSUPPORTED]
     envelope: coded
     clauses: [K-40, K-42, K-44]
 
@@ -242,10 +254,11 @@ operations:
       - {name: wait, type: u32, unit: ms, max: writer_wait_ms_max, above: clamp, doc: How long to wait for the keyspace.}
       - {name: ttl, type: u64, unit: ms, min: 1, max: kv_ttl_ms_max, presence: flag, doc: How long the key lives. Not for a delete.}
       - {name: if_version, type: u64, presence: flag, doc: "The version that the key must have, or 0 if it must be absent. Not for an insert."}
+      - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "The large value and the attachment."}
     reply:
       - {name: version, type: u64, doc: "The key's new version, or 0 after a delete."}
     parks: true
-    errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, KV_ISOLATION_CONFLICT, KV_KEY_EXISTS, KV_VERSION_CONFLICT, KV_BACKEND_ERROR, REQUEST_CANCELLED, STORAGE_CORRUPT]
+    errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, KV_ISOLATION_CONFLICT, KV_KEY_EXISTS, KV_VERSION_CONFLICT, KV_BACKEND_ERROR, REQUEST_CANCELLED, STORAGE_CORRUPT, ATTACHMENT_BAD_REQUEST, ATTACHMENT_NOT_FOUND]
     envelope: coded
     clauses: [K-41, K-42, K-43, K-44, K-45]
 

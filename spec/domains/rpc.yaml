@@ -46,6 +46,13 @@ structs:
       - {name: version, type: u8, const: 1, doc: Always 1.}
       - {name: flags, type: u8, const: 1, doc: A budget follows.}
       - {name: budget, type: u32, unit: ms, max: rpc_budget_ms_max, doc: Time that is left.}
+  file:
+    doc: A payload that travels in blocks and belongs to an item of this message.
+    fields:
+      - {name: index, type: u32, doc: "The item, from 0."}
+      - {name: is_body, type: bool, doc: "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment."}
+      - {name: id, type: uuid, role: opaque, doc: The ID from CREATE.}
+      - {name: size, type: u64, unit: bytes, doc: "Its length, or 0 for an attachment in a pipe."}
 
 unions:
   note:
@@ -89,6 +96,7 @@ operations:
       - {name: pattern, type: selector, bound: route_bytes_max, doc: "The pattern; its exact string identifies the registration."}
       - {name: max_concurrent, type: u32, min: 1, max: rpc_worker_credit_max, doc: The number of concurrent calls that the worker accepts.}
       - {name: ext, type: worker_ext, presence: tail, doc: Only after rpc_cancellation was announced.}
+      - {name: attachments, type: bool, needs: transfer, presence: tail_flag, doc: The worker also takes calls that have an attachment.}
     reply:
       - {name: empty, type: u32, const: 0, doc: Always 0.}
     errors: [RPC_INVALID_SUBSCRIPTION_PATTERN, RPC_SUBSCRIPTION_LIMIT, RPC_UNAUTHORIZED, RPC_BACKPRESSURE]
@@ -119,6 +127,8 @@ operations:
       - {name: route, type: route, bound: route_bytes_max, doc: Concrete route of the call.}
       - {name: body, type: bytes, bound: rpc_request_body_max, doc: The request body.}
       - {name: ext, type: budget_ext, presence: tail, doc: Only after rpc_cancellation was announced.}
+      - {name: attachments, type: bool, needs: transfer, presence: tail_flag, doc: The caller takes frames that have an attachment.}
+      - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "Its large body and its attachment."}
     reply: none
     answered_by: response
     errors: [RPC_TIMEOUT, RPC_WORKER_NOT_FOUND, RPC_BACKPRESSURE, RPC_ROUTE_NOT_REGISTERED, RPC_INVALID_SEQUENCE, RPC_DUPLICATE_CORRELATION,
@@ -137,6 +147,7 @@ messages:
       - {name: route, type: route, bound: route_bytes_max, doc: Concrete route of the call.}
       - {name: body, type: bytes, bound: record_value_max, doc: The request body.}
       - {name: ext, type: budget_ext, presence: tail, doc: Only to workers with cancellation.}
+      - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "Its large body and its attachment."}
     clauses: [P-10, P-22]
 
   response:
@@ -150,6 +161,7 @@ messages:
       - {name: sequence, type: u64, doc: "Number of the frame, from 0."}
       - {name: last, type: bool, doc: This is the call's last frame.}
       - {name: body, type: bytes, bound: rpc_response_body_max, doc: "Content; in a last frame a coded envelope is a failure."}
+      - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "Its large body and its attachment."}
     clauses: [P-08, P-09, P-11, P-12]
 
   cancel:

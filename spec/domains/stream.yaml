@@ -103,6 +103,13 @@ structs:
       - {name: created_at, type: u64, format: unix_ms, doc: Time of its commit.}
       - {name: body, type: bytes, bound: record_value_max, doc: The body.}
       - {name: metadata, type: bytes, bound: record_value_max, doc: "The metadata, or nothing."}
+  file:
+    doc: A payload that travels in blocks and belongs to an item of this message.
+    fields:
+      - {name: index, type: u32, doc: "The item, from 0."}
+      - {name: is_body, type: bool, doc: "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment."}
+      - {name: id, type: uuid, role: opaque, doc: The ID from CREATE.}
+      - {name: size, type: u64, unit: bytes, doc: "Its length, or 0 for an attachment in a pipe."}
 
 unions:
   item_content:
@@ -199,10 +206,11 @@ operations:
       - {name: body, type: bytes, bound: record_value_max, doc: The body.}
       - {name: metadata, type: bytes, bound: record_value_max, presence: flag, doc: The metadata.}
       - {name: discriminator, type: string, bound: stream_discriminator_bytes_max, code: STREAM_INVALID_SELECTOR, presence: flag, doc: What filters look at.}
+      - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "Its large body and its attachment."}
     reply:
       - {name: size, type: u32, const: 8, doc: Always 8.}
       - {name: assigned_offset, type: u64, doc: Offset of the record.}
-    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_SESSION_NOT_FOUND, STREAM_CONCURRENCY_CONFLICT, STREAM_RECORD_TOO_LARGE]
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_SESSION_NOT_FOUND, STREAM_CONCURRENCY_CONFLICT, STREAM_RECORD_TOO_LARGE, ATTACHMENT_BAD_REQUEST, ATTACHMENT_NOT_FOUND]
     envelope: stream
     clauses: [S-11, S-12, S-13, S-36]
 
@@ -245,14 +253,16 @@ operations:
     reply:
       - {name: version, type: u8, const: 0, doc: Always 0.}
       - {name: page, type: page, length: u32, bound: record_value_max, doc: The page.}
+      - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "The large bodies and attachments of the page's items."}
     other_reply:
       name: read_global
       doc: READ with a selector whose realm is a wildcard.
       fields:
         - {name: version, type: u8, const: 0, doc: Always 0.}
         - {name: page, type: global_page, length: u32, bound: record_value_max, doc: The page.}
+        - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "The large bodies and attachments of the page's items."}
     read_only: true
-    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_INVALID_READ_BOUND, STREAM_FILTER_UNSUPPORTED_VERSION, STREAM_FILTER_INVALID_PAYLOAD, STORAGE_CORRUPT]
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_INVALID_READ_BOUND, STREAM_FILTER_UNSUPPORTED_VERSION, STREAM_FILTER_INVALID_PAYLOAD, STORAGE_CORRUPT, ATTACHMENT_UNSUPPORTED]
     envelope: coded
     clauses: [S-20, S-21, S-32, S-33]
 
@@ -264,8 +274,9 @@ operations:
       - {name: route, type: selector, bound: route_bytes_max, doc: The resource.}
     reply:
       - {name: entry, type: entry, presence: tail, doc: "The record, when there is one."}
+      - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "Its large body and its attachment."}
     read_only: true
-    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STORAGE_CORRUPT]
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STORAGE_CORRUPT, ATTACHMENT_UNSUPPORTED]
     envelope: stream
     clauses: [S-40, S-41]
 
@@ -323,10 +334,11 @@ operations:
       - {name: expected_offset, type: u64, presence: flag, doc: What the next offset of the resource must be.}
       - {name: sync, type: bool, doc: Reply after the fsync.}
       - {name: wait, type: u32, unit: ms, max: writer_wait_ms_max, above: clamp, doc: How long to wait for an open append session to end.}
+      - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "The large bodies and attachments of the records."}
     reply:
       - {name: first_offset, type: u64, doc: "Offset of the first record, or the next offset if there is none."}
     parks: true
-    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_SESSION_ALREADY_ACTIVE, STREAM_CONCURRENCY_CONFLICT, STREAM_RECORD_TOO_LARGE, STREAM_BACKEND_ERROR, REQUEST_CANCELLED, STORAGE_CORRUPT]
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_SESSION_ALREADY_ACTIVE, STREAM_CONCURRENCY_CONFLICT, STREAM_RECORD_TOO_LARGE, STREAM_BACKEND_ERROR, REQUEST_CANCELLED, STORAGE_CORRUPT, ATTACHMENT_BAD_REQUEST, ATTACHMENT_NOT_FOUND]
     envelope: coded
     clauses: [S-70, S-71, S-72]
 
@@ -351,9 +363,10 @@ operations:
       - {name: end, type: u64, doc: The position after the scope's last readable record.}
       - {name: removed, type: u64, doc: How many of the offsets before next were removed by retention or deletion.}
       - {name: records, type: list<fetched_record>, bound: stream_read_items_max, bytes: reply_value_max, doc: The records.}
+      - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "The large bodies and attachments of the records."}
     read_only: true
     parks: true
-    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_FILTER_UNSUPPORTED_VERSION, STREAM_FILTER_INVALID_PAYLOAD, STREAM_LOG_REPLACED, STREAM_RECORDS_REMOVED, REQUEST_CANCELLED, STORAGE_CORRUPT]
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_FILTER_UNSUPPORTED_VERSION, STREAM_FILTER_INVALID_PAYLOAD, STREAM_LOG_REPLACED, STREAM_RECORDS_REMOVED, REQUEST_CANCELLED, STORAGE_CORRUPT, ATTACHMENT_UNSUPPORTED]
     envelope: coded
     clauses: [S-73, S-74, S-75, S-79]
 

@@ -54,7 +54,9 @@ func TestSetLimits(t *testing.T) {
 		if err := limits.Set(b.Name, b.Least); b.OperatorMayChange && err != nil {
 			t.Error(err)
 		}
-		if b.Least == 0 && b.OperatorMayChange && !slices.Contains([]string{"heartbeat_ms", "queue_loss_window_ms", "queue_attempts_max", "connections_per_address_max"}, b.Name) { // W-66, Q-17, Q-18, A-28
+		// For these, 0 switches something off (W-66, Q-17, Q-18, A-28, and the metrics of single queues).
+		optional := []string{"heartbeat_ms", "queue_loss_window_ms", "queue_attempts_max", "connections_per_address_max", "queue_metrics_series_max"}
+		if b.Least == 0 && b.OperatorMayChange && !slices.Contains(optional, b.Name) {
 			t.Errorf("%s can be 0", b.Name)
 		}
 	}
@@ -74,7 +76,7 @@ func TestMessages(t *testing.T) {
 			t.Errorf("%v is %+v", m.Type, info)
 		}
 	}
-	for _, n := range []wire.MessageType{250, 254, 481, 499, 950, 969} {
+	for _, n := range []wire.MessageType{250, 254, 481, 499, 954, 969} {
 		if info, known := wire.LookupMessage(n); !known || !info.Reserved {
 			t.Errorf("%d is not reserved", n)
 		}
@@ -123,10 +125,10 @@ func TestGrammars(t *testing.T) {
 // Clauses: D-6.
 func TestCapabilities(t *testing.T) {
 	c := wire.AnnouncedCapabilities | 1<<31
-	if got := strings.Join(c.Names(), " "); got != "correlation session_metadata kv_scan_exclusive rpc_cancellation lifecycle live_inventory jobs schedule_jobs slow_handlers one_request commits bit 31" {
+	if got := strings.Join(c.Names(), " "); got != "correlation session_metadata kv_scan_exclusive rpc_cancellation lifecycle live_inventory transfer jobs schedule_jobs slow_handlers one_request commits levels bit 31" {
 		t.Error(got)
 	}
-	if !c.Has(wire.CapLifecycle|wire.CapCorrelation) || c.Has(wire.CapLifecycle|wire.CapTransfer) {
+	if !c.Has(wire.CapLifecycle|wire.CapCorrelation) || c.Has(wire.CapLifecycle|1<<30) {
 		t.Error("Has does not ask for all bits")
 	}
 }

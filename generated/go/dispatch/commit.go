@@ -14,6 +14,8 @@ type CommitHandler interface {
 	// Apply: apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
 	// The request is well-formed; its routes, access and bounds are left to the handler.
 	Apply(s peer.Session, call peer.Call, req wire.CommitApplyRequestView, beyondBound error)
+	// Sync: reply when every change that this session was answered for has reached a level.
+	Sync(s peer.Session, call peer.Call, req wire.CommitSyncRequestView)
 	Refuser
 	// Cancel detaches the waiting request call (W-70 to W-76); false when it waits no more: its last reply is enqueued
 	// then.
@@ -30,5 +32,23 @@ func (t *Table) commitApply(s peer.Session, call peer.Call, value []byte) Outcom
 		return Malformed
 	}
 	t.Commit.Apply(s, call, req, mistake)
+	return Done
+}
+
+// commitSync serves message 801.
+func (t *Table) commitSync(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.CommitSyncRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Commit.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Commit.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Commit.Sync(s, call, req)
 	return Done
 }

@@ -27,14 +27,15 @@ const (
 
 // Handlers has the handler of every domain. The requests of a domain without one are unknown.
 type Handlers struct {
-	Lease    LeaseHandler
-	Notice   NoticeHandler
-	RPC      RPCHandler
-	KV       KVHandler
-	Queue    QueueHandler
-	Stream   StreamHandler
-	Schedule ScheduleHandler
-	Commit   CommitHandler
+	Lease      LeaseHandler
+	Notice     NoticeHandler
+	RPC        RPCHandler
+	KV         KVHandler
+	Queue      QueueHandler
+	Stream     StreamHandler
+	Schedule   ScheduleHandler
+	Commit     CommitHandler
+	Attachment AttachmentHandler
 }
 
 // Table leads requests to their handlers. It is safe for concurrent use when the handlers are.
@@ -319,6 +320,26 @@ func (t *Table) Dispatch(s peer.Session, call peer.Call, value []byte) Outcome {
 		if t.Commit != nil {
 			return t.commitApply(s, call, value)
 		}
+	case wire.TypeCommitSync:
+		if t.Commit != nil {
+			return t.commitSync(s, call, value)
+		}
+	case wire.TypeAttachmentCreate:
+		if t.Attachment != nil {
+			return t.attachmentCreate(s, call, value)
+		}
+	case wire.TypeAttachmentWrite:
+		if t.Attachment != nil {
+			return t.attachmentWrite(s, call, value)
+		}
+	case wire.TypeAttachmentRead:
+		if t.Attachment != nil {
+			return t.attachmentRead(s, call, value)
+		}
+	case wire.TypeAttachmentDrop:
+		if t.Attachment != nil {
+			return t.attachmentDrop(s, call, value)
+		}
 	}
 	return Unknown
 }
@@ -345,6 +366,10 @@ func (t *Table) Cancel(s peer.Session, call peer.Call) bool {
 		return t.Stream.Cancel(s, call)
 	case wire.TypeCommitApply:
 		return t.Commit.Cancel(s, call)
+	case wire.TypeAttachmentWrite:
+		return t.Attachment.Cancel(s, call)
+	case wire.TypeAttachmentRead:
+		return t.Attachment.Cancel(s, call)
 	}
 	return false
 }

@@ -24,7 +24,7 @@ const (
 	CapLifecycle Capabilities = 1 << 16
 	// CapLiveInventory: changes of the held set come with their lease and a revision.
 	CapLiveInventory Capabilities = 1 << 17
-	// CapTransfer: reserved for streamed payloads; not announced before payloads larger than one record is built.
+	// CapTransfer: attachments and large bodies, which travel in blocks.
 	CapTransfer Capabilities = 1 << 18
 	// CapJobs: queue messages with options and history, stored reservations and outcomes.
 	CapJobs Capabilities = 1 << 19
@@ -37,10 +37,12 @@ const (
 	CapOneRequest Capabilities = 1 << 22
 	// CapCommits: one commit across keyspaces, streams and queues.
 	CapCommits Capabilities = 1 << 23
+	// CapLevels: SYNC, and queue messages that are answered once they are accepted.
+	CapLevels Capabilities = 1 << 24
 )
 
 // AnnouncedCapabilities are the bits that a broker of this specification announces.
-const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits
+const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels
 
 // Has reports whether all bits of other are set.
 func (c Capabilities) Has(other Capabilities) bool {
@@ -82,6 +84,8 @@ func capabilityName(bit Capabilities) string {
 		return "one_request"
 	case CapCommits:
 		return "commits"
+	case CapLevels:
+		return "levels"
 	}
 	return "bit " + strconv.Itoa(bits.TrailingZeros32(uint32(bit)))
 }

@@ -13,107 +13,118 @@ type Code uint32
 
 // The codes of errors.md sections 3 and 4.
 const (
-	CodeKVTransactionNotFound              Code = 1001 // the transaction is unknown, finished, timed out or another session's
-	CodeKVInvalidMode                      Code = 1002 // mode or persistence byte not 0 or 1
-	CodeKVKeyNotFound                      Code = 1003 // reserved; GET reports absence as success
-	CodeKVIsolationConflict                Code = 1004 // another read-write transaction holds the route
-	CodeKVWriteInReadonly                  Code = 1005 // write in a read-only transaction
-	CodeKVKeyExists                        Code = 1006 // INSERT on a present key; the transaction stays usable
-	CodeKVInvalidRoute                     Code = 1007 // invalid route or range, another transaction's route, malformed request or size limit
-	CodeKVRealmMismatch                    Code = 1008 // reserved; this broker never sends it
-	CodeKVBackendError                     Code = 1009 // storage failure; the request may have been applied
-	CodeKVTransactionAborted               Code = 1010 // transaction budget exceeded, rolled back
-	CodeKVUnauthorized                     Code = 1011 // permission denied
-	CodeKVInvalidSubscriptionPattern       Code = 1012 // the pattern is invalid
-	CodeKVSubscriptionLimit                Code = 1013 // too many subscriptions in this session
-	CodeKVBusy                             Code = 1014 // not accepted, mailbox or transaction table full
-	CodeKVVersionConflict                  Code = 1015 // the key does not have the expected version
-	CodeStreamConcurrencyConflict          Code = 2001 // expected offset is not the next offset
-	CodeStreamSessionAlreadyActive         Code = 2002 // another append session holds the resource
-	CodeStreamSessionNotFound              Code = 2003 // unknown, foreign or finished append session
-	CodeStreamInvalidReadBound             Code = 2004 // invalid continuation or read bound
-	CodeStreamResourceNotFound             Code = 2005 // reserved; this broker never sends it
-	CodeStreamFilterUnsupportedVersion     Code = 2006 // filter marker unknown
-	CodeStreamFilterInvalidPayload         Code = 2007 // filter malformed or over a limit
-	CodeStreamUnauthorized                 Code = 2009 // permission denied
-	CodeStreamInvalidSelector              Code = 2010 // selector or concrete route invalid, malformed request
-	CodeStreamSubscriptionLimit            Code = 2011 // too many subscriptions in this session
-	CodeStreamBackendError                 Code = 2012 // storage failure; the request may have been applied
-	CodeStreamRecordTooLarge               Code = 2013 // a record is too large for a READ reply, or the uncommitted batch is over its limit
-	CodeStreamBusy                         Code = 2014 // not accepted, mailbox or session table full
-	CodeStreamLogReplaced                  Code = 2015 // the data was restored or replaced, so the reader's position is not valid
-	CodeStreamRecordsRemoved               Code = 2016 // records at the reader's position were removed, and it asked to fail then
-	CodeNoticeInvalidRoute                 Code = 3001 // PUBLISH route or size invalid
-	CodeNoticeInvalidPattern               Code = 3002 // pattern invalid, malformed request
-	CodeNoticeSubscriptionLimit            Code = 3003 // too many subscriptions in this session
-	CodeNoticeTransportClosed              Code = 3004 // reserved; this broker never sends it
-	CodeNoticeBackendError                 Code = 3005 // the request may have been applied
-	CodeNoticeBusy                         Code = 3006 // the broker is overloaded and did not execute the request
-	CodeNoticeUnauthorized                 Code = 3009 // permission denied
-	CodeQueueInvalidToken                  Code = 4001 // reservation token wrong
-	CodeQueueInflightExpired               Code = 4002 // reservation expired
-	CodeQueueMessageNotFound               Code = 4003 // unknown message or reserved by another session
-	CodeQueueNotFound                      Code = 4004 // no such queue
-	CodeQueueFull                          Code = 4005 // queue depth, waiter or mailbox limit reached
-	CodeQueueBadRequest                    Code = 4006 // malformed, bad route, value out of range
-	CodeQueueBackendError                  Code = 4007 // storage failure; the request may have been applied
-	CodeQueueUnauthorized                  Code = 4009 // permission denied
-	CodeQueueInvalidSubscriptionPattern    Code = 4010 // the subscription pattern is invalid
-	CodeQueueSubscriptionLimit             Code = 4011 // too many subscriptions in this session
-	CodeQueueSequenceGap                   Code = 4012 // the sequence is not the key's next one, or the key has expired
-	CodeQueueMessageNotWaiting             Code = 4013 // the message is reserved or a dead letter
-	CodeLeaseHeld                          Code = 5001 // another owner holds the lease, and no wait was requested
-	CodeLeaseInvalidFence                  Code = 5002 // right owner, wrong fencing token
-	CodeLeaseExpired                       Code = 5003 // RENEW after expiry
-	CodeLeaseNotFound                      Code = 5004 // not held, or not held by this owner
-	CodeLeaseInvalidToken                  Code = 5005 // this broker never sends it; treat it as a wrong fencing token
-	CodeLeaseTimeout                       Code = 5006 // the wait timed out, or LIST found the inventory unavailable
-	CodeLeaseQueueFull                     Code = 5007 // waiter, lease, listing or mailbox limit reached
-	CodeLeaseBadRequest                    Code = 5008 // malformed request, invalid route or value out of range; for SUBSCRIBE, too many subscriptions
-	CodeLeaseUnauthorized                  Code = 5009 // permission denied
-	CodeLeaseInvalidSubscriptionRoute      Code = 5010 // invalid selector or malformed request in SUBSCRIBE or UNSUBSCRIBE
-	CodeLeaseInvalidListCursor             Code = 5011 // invalid cursor; the message gives the reason
-	CodeLeaseInvalidListPattern            Code = 5012 // selector of 410 invalid
-	CodeRPCTimeout                         Code = 6001 // the worker did not respond in time
-	CodeRPCWorkerNotFound                  Code = 6002 // worker left or was closed during the call
-	CodeRPCBackpressure                    Code = 6003 // limit on queued calls, matching or registrations reached, or mailbox full; also sent by saturated workers
-	CodeRPCRouteNotRegistered              Code = 6004 // no worker matches
-	CodeRPCCorrelationNotFound             Code = 6005 // reserved; this broker never sends it
-	CodeRPCInvalidSequence                 Code = 6006 // worker broke the frame sequence
-	CodeRPCDuplicateCorrelation            Code = 6007 // uuid already live in the session
-	CodeRPCWrongWorker                     Code = 6008 // reserved; this broker never sends it
-	CodeRPCUnauthorized                    Code = 6009 // permission denied
-	CodeRPCBackendError                    Code = 6010 // malformed call, lost outcome, worker handler failure
-	CodeRPCInvalidRoute                    Code = 6011 // call route invalid or with wildcard
-	CodeRPCInvalidSubscriptionPattern      Code = 6012 // worker pattern, credit or extension invalid
-	CodeRPCSubscriptionLimit               Code = 6013 // too many subscriptions in this session
-	CodeScheduleNotFound                   Code = 7001 // reserved; this broker never sends it
-	CodeScheduleInvalidCron                Code = 7002 // the cron expression is invalid or never matches
-	CodeScheduleLimit                      Code = 7003 // too many schedules
-	CodeScheduleParseError                 Code = 7004 // malformed request, invalid route or size limit
-	CodeScheduleInvalidTarget              Code = 7005 // the queue or its options are invalid, or CREATE would remove a schedule's queue
-	CodeScheduleInvalidSubscriptionPattern Code = 7006 // the selector is invalid
-	CodeScheduleSubscriptionLimit          Code = 7007 // too many subscriptions in this session
-	CodeScheduleInvalidDeliveryMode        Code = 7008 // mode byte not 0 or 1
-	CodeScheduleUnauthorized               Code = 7009 // permission denied
-	CodeScheduleBackendError               Code = 7010 // the broker is overloaded and did not execute the request
-	CodeScheduleTimeout                    Code = 7011 // the request timed out and may have been applied
-	CodeCommitBadRequest                   Code = 8001 // malformed request, no parts, or an invalid lease route
-	CodeCommitBusy                         Code = 8002 // the broker is overloaded or full and did not execute the request
-	CodeCommitBackendError                 Code = 8003 // storage failure; the request may have been applied
-	CodeCommitFenced                       Code = 8004 // the lease is not held with that fencing token in that broker lifetime
-	CodeCommitUnauthorized                 Code = 8009 // no write permission on the lease
-	CodeRequestCancelled                   Code = 9001 // cancelled by CANCEL
-	CodeStorageCorrupt                     Code = 9002 // the stored data that the request needs is damaged
-	CodeSubSlowConsumer                    Code = 9101 // the subscriber did not read its notifications fast enough
-	CodeSubBrokerError                     Code = 9102 // a domain failed or was stopped (E-12) and dropped the registration
-	CodeGoawayShutdown                     Code = 9201 // the broker is shutting down
-	CodeGoawayDrain                        Code = 9202 // the broker is draining for a replacement or rebalance
-	CodeTokenNotAccepted                   Code = 9203 // the JWT is invalid for a reason that has no code of its own
-	CodeTokenExpired                       Code = 9204 // the JWT has a valid signature but has expired
-	CodeTokenNotYetValid                   Code = 9205 // the JWT has a valid signature but is not valid yet; it will be accepted later
-	CodeTokenKeyUnknown                    Code = 9206 // the JWT's signing key is unknown and the key set is being refreshed; it may be accepted later
-	CodeTokenFamilyUnknown                 Code = 9207 // the JWT has a valid signature, but its identity maps to no family
+	CodeKVTransactionNotFound              Code = 1001  // the transaction is unknown, finished, timed out or another session's
+	CodeKVInvalidMode                      Code = 1002  // mode or persistence byte not 0 or 1
+	CodeKVKeyNotFound                      Code = 1003  // reserved; GET reports absence as success
+	CodeKVIsolationConflict                Code = 1004  // another read-write transaction holds the route
+	CodeKVWriteInReadonly                  Code = 1005  // write in a read-only transaction
+	CodeKVKeyExists                        Code = 1006  // INSERT on a present key; the transaction stays usable
+	CodeKVInvalidRoute                     Code = 1007  // invalid route or range, another transaction's route, malformed request or size limit
+	CodeKVRealmMismatch                    Code = 1008  // reserved; this broker never sends it
+	CodeKVBackendError                     Code = 1009  // storage failure; the request may have been applied
+	CodeKVTransactionAborted               Code = 1010  // transaction budget exceeded, rolled back
+	CodeKVUnauthorized                     Code = 1011  // permission denied
+	CodeKVInvalidSubscriptionPattern       Code = 1012  // the pattern is invalid
+	CodeKVSubscriptionLimit                Code = 1013  // too many subscriptions in this session
+	CodeKVBusy                             Code = 1014  // not accepted, mailbox or transaction table full
+	CodeKVVersionConflict                  Code = 1015  // the key does not have the expected version
+	CodeStreamConcurrencyConflict          Code = 2001  // expected offset is not the next offset
+	CodeStreamSessionAlreadyActive         Code = 2002  // another append session holds the resource
+	CodeStreamSessionNotFound              Code = 2003  // unknown, foreign or finished append session
+	CodeStreamInvalidReadBound             Code = 2004  // invalid continuation or read bound
+	CodeStreamResourceNotFound             Code = 2005  // reserved; this broker never sends it
+	CodeStreamFilterUnsupportedVersion     Code = 2006  // filter marker unknown
+	CodeStreamFilterInvalidPayload         Code = 2007  // filter malformed or over a limit
+	CodeStreamUnauthorized                 Code = 2009  // permission denied
+	CodeStreamInvalidSelector              Code = 2010  // selector or concrete route invalid, malformed request
+	CodeStreamSubscriptionLimit            Code = 2011  // too many subscriptions in this session
+	CodeStreamBackendError                 Code = 2012  // storage failure; the request may have been applied
+	CodeStreamRecordTooLarge               Code = 2013  // a record is too large for a READ reply, or the uncommitted batch is over its limit
+	CodeStreamBusy                         Code = 2014  // not accepted, mailbox or session table full
+	CodeStreamLogReplaced                  Code = 2015  // the data was restored or replaced, so the reader's position is not valid
+	CodeStreamRecordsRemoved               Code = 2016  // records at the reader's position were removed, and it asked to fail then
+	CodeNoticeInvalidRoute                 Code = 3001  // PUBLISH route or size invalid
+	CodeNoticeInvalidPattern               Code = 3002  // pattern invalid, malformed request
+	CodeNoticeSubscriptionLimit            Code = 3003  // too many subscriptions in this session
+	CodeNoticeTransportClosed              Code = 3004  // reserved; this broker never sends it
+	CodeNoticeBackendError                 Code = 3005  // the request may have been applied
+	CodeNoticeBusy                         Code = 3006  // the broker is overloaded and did not execute the request
+	CodeNoticeUnauthorized                 Code = 3009  // permission denied
+	CodeQueueInvalidToken                  Code = 4001  // reservation token wrong
+	CodeQueueInflightExpired               Code = 4002  // reservation expired
+	CodeQueueMessageNotFound               Code = 4003  // unknown message or reserved by another session
+	CodeQueueNotFound                      Code = 4004  // no such queue
+	CodeQueueFull                          Code = 4005  // queue depth, waiter or mailbox limit reached
+	CodeQueueBadRequest                    Code = 4006  // malformed, bad route, value out of range
+	CodeQueueBackendError                  Code = 4007  // storage failure; the request may have been applied
+	CodeQueueUnauthorized                  Code = 4009  // permission denied
+	CodeQueueInvalidSubscriptionPattern    Code = 4010  // the subscription pattern is invalid
+	CodeQueueSubscriptionLimit             Code = 4011  // too many subscriptions in this session
+	CodeQueueSequenceGap                   Code = 4012  // the sequence is not the key's next one, or the key has expired
+	CodeQueueMessageNotWaiting             Code = 4013  // the message is reserved or a dead letter
+	CodeLeaseHeld                          Code = 5001  // another owner holds the lease, and no wait was requested
+	CodeLeaseInvalidFence                  Code = 5002  // right owner, wrong fencing token
+	CodeLeaseExpired                       Code = 5003  // RENEW after expiry
+	CodeLeaseNotFound                      Code = 5004  // not held, or not held by this owner
+	CodeLeaseInvalidToken                  Code = 5005  // this broker never sends it; treat it as a wrong fencing token
+	CodeLeaseTimeout                       Code = 5006  // the wait timed out, or LIST found the inventory unavailable
+	CodeLeaseQueueFull                     Code = 5007  // waiter, lease, listing or mailbox limit reached
+	CodeLeaseBadRequest                    Code = 5008  // malformed request, invalid route or value out of range; for SUBSCRIBE, too many subscriptions
+	CodeLeaseUnauthorized                  Code = 5009  // permission denied
+	CodeLeaseInvalidSubscriptionRoute      Code = 5010  // invalid selector or malformed request in SUBSCRIBE or UNSUBSCRIBE
+	CodeLeaseInvalidListCursor             Code = 5011  // invalid cursor; the message gives the reason
+	CodeLeaseInvalidListPattern            Code = 5012  // selector of 410 invalid
+	CodeRPCTimeout                         Code = 6001  // the worker did not respond in time
+	CodeRPCWorkerNotFound                  Code = 6002  // worker left or was closed during the call
+	CodeRPCBackpressure                    Code = 6003  // limit on queued calls, matching or registrations reached, or mailbox full; also sent by saturated workers
+	CodeRPCRouteNotRegistered              Code = 6004  // no worker matches
+	CodeRPCCorrelationNotFound             Code = 6005  // reserved; this broker never sends it
+	CodeRPCInvalidSequence                 Code = 6006  // worker broke the frame sequence
+	CodeRPCDuplicateCorrelation            Code = 6007  // uuid already live in the session
+	CodeRPCWrongWorker                     Code = 6008  // reserved; this broker never sends it
+	CodeRPCUnauthorized                    Code = 6009  // permission denied
+	CodeRPCBackendError                    Code = 6010  // malformed call, lost outcome, worker handler failure
+	CodeRPCInvalidRoute                    Code = 6011  // call route invalid or with wildcard
+	CodeRPCInvalidSubscriptionPattern      Code = 6012  // worker pattern, credit or extension invalid
+	CodeRPCSubscriptionLimit               Code = 6013  // too many subscriptions in this session
+	CodeScheduleNotFound                   Code = 7001  // reserved; this broker never sends it
+	CodeScheduleInvalidCron                Code = 7002  // the cron expression is invalid or never matches
+	CodeScheduleLimit                      Code = 7003  // too many schedules
+	CodeScheduleParseError                 Code = 7004  // malformed request, invalid route or size limit
+	CodeScheduleInvalidTarget              Code = 7005  // the queue or its options are invalid, or CREATE would remove a schedule's queue
+	CodeScheduleInvalidSubscriptionPattern Code = 7006  // the selector is invalid
+	CodeScheduleSubscriptionLimit          Code = 7007  // too many subscriptions in this session
+	CodeScheduleInvalidDeliveryMode        Code = 7008  // mode byte not 0 or 1
+	CodeScheduleUnauthorized               Code = 7009  // permission denied
+	CodeScheduleBackendError               Code = 7010  // the broker is overloaded and did not execute the request
+	CodeScheduleTimeout                    Code = 7011  // the request timed out and may have been applied
+	CodeCommitBadRequest                   Code = 8001  // malformed request, no parts, or an invalid lease route
+	CodeCommitBusy                         Code = 8002  // the broker is overloaded or full and did not execute the request
+	CodeCommitBackendError                 Code = 8003  // storage failure; the request may have been applied
+	CodeCommitFenced                       Code = 8004  // the lease is not held with that fencing token in that broker lifetime
+	CodeCommitLevelUnreachable             Code = 8005  // this broker cannot reach the level: stored needs a disk, and replicated a cluster
+	CodeCommitUnauthorized                 Code = 8009  // no write permission on the lease
+	CodeRequestCancelled                   Code = 9001  // cancelled by CANCEL
+	CodeStorageCorrupt                     Code = 9002  // the stored data that the request needs is damaged
+	CodeSubSlowConsumer                    Code = 9101  // the subscriber did not read its notifications fast enough
+	CodeSubBrokerError                     Code = 9102  // a domain failed or was stopped (E-12) and dropped the registration
+	CodeGoawayShutdown                     Code = 9201  // the broker is shutting down
+	CodeGoawayDrain                        Code = 9202  // the broker is draining for a replacement or rebalance
+	CodeTokenNotAccepted                   Code = 9203  // the JWT is invalid for a reason that has no code of its own
+	CodeTokenExpired                       Code = 9204  // the JWT has a valid signature but has expired
+	CodeTokenNotYetValid                   Code = 9205  // the JWT has a valid signature but is not valid yet; it will be accepted later
+	CodeTokenKeyUnknown                    Code = 9206  // the JWT's signing key is unknown and the key set is being refreshed; it may be accepted later
+	CodeTokenFamilyUnknown                 Code = 9207  // the JWT has a valid signature, but its identity maps to no family
+	CodeAttachmentBadRequest               Code = 10001 // malformed request, invalid route, a block out of order, or a payload that its message cannot have
+	CodeAttachmentBusy                     Code = 10002 // the broker is overloaded, or too many transfers are open
+	CodeAttachmentNotFound                 Code = 10003 // the payload is unknown in this family, unfinished, removed, or was cut by a restart
+	CodeAttachmentCorrupt                  Code = 10004 // a block does not match its checksum, or the stored file is damaged or missing
+	CodeAttachmentTooLarge                 Code = 10005 // the payload exceeds its size limit
+	CodeAttachmentFull                     Code = 10006 // the disk, the family's quota or its limit on attachments is full
+	CodeAttachmentAborted                  Code = 10007 // the other end cancelled the pipe, disconnected or stayed idle
+	CodeAttachmentBackendError             Code = 10008 // the broker could not store, read or replicate the file
+	CodeAttachmentUnauthorized             Code = 10009 // no write permission on the route
+	CodeAttachmentUnsupported              Code = 10010 // the body is larger than one record, and this client cannot fetch it
 )
 
 // Retry defines when a refused request may be sent again (errors.md section 2).
@@ -240,6 +251,7 @@ var Codes = []CodeInfo{
 	{Code: CodeCommitBusy, Name: "COMMIT_BUSY", Text: "commit.busy", Domain: "commit", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "BrokerUnavailable", Doc: "the broker is overloaded or full and did not execute the request"},
 	{Code: CodeCommitBackendError, Name: "COMMIT_BACKEND_ERROR", Text: "commit.backend_error", Domain: "commit", Retry: RetryNever, Outcome: OutcomeUnknown, Class: "CommitError", Doc: "storage failure; the request may have been applied"},
 	{Code: CodeCommitFenced, Name: "COMMIT_FENCED", Text: "commit.fenced", Domain: "commit", Retry: RetryNever, Outcome: OutcomeRejected, Class: "LeaseFenced", Doc: "the lease is not held with that fencing token in that broker lifetime"},
+	{Code: CodeCommitLevelUnreachable, Name: "COMMIT_LEVEL_UNREACHABLE", Text: "commit.level_unreachable", Domain: "commit", Retry: RetryNever, Outcome: OutcomeRejected, Class: "LevelUnreachable", Doc: "this broker cannot reach the level: stored needs a disk, and replicated a cluster"},
 	{Code: CodeCommitUnauthorized, Name: "COMMIT_UNAUTHORIZED", Text: "commit.unauthorized", Domain: "commit", Retry: RetryNever, Outcome: OutcomeRejected, Class: "Unauthorized", Doc: "no write permission on the lease"},
 	{Code: CodeRequestCancelled, Name: "REQUEST_CANCELLED", Text: "request.cancelled", Domain: "session", Retry: RetryNever, Outcome: OutcomeRejected, Class: "RequestCancelled", Doc: "cancelled by CANCEL"},
 	{Code: CodeStorageCorrupt, Name: "STORAGE_CORRUPT", Text: "storage.corrupt", Domain: "session", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StorageCorrupt", Doc: "the stored data that the request needs is damaged"},
@@ -252,6 +264,16 @@ var Codes = []CodeInfo{
 	{Code: CodeTokenNotYetValid, Name: "TOKEN_NOT_YET_VALID", Text: "token.not_yet_valid", Domain: "session", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "AuthError", Doc: "the JWT has a valid signature but is not valid yet; it will be accepted later"},
 	{Code: CodeTokenKeyUnknown, Name: "TOKEN_KEY_UNKNOWN", Text: "token.key_unknown", Domain: "session", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "AuthError", Doc: "the JWT's signing key is unknown and the key set is being refreshed; it may be accepted later"},
 	{Code: CodeTokenFamilyUnknown, Name: "TOKEN_FAMILY_UNKNOWN", Text: "token.family_unknown", Domain: "session", Retry: RetryReauth, Outcome: OutcomeRejected, Class: "AuthError", Doc: "the JWT has a valid signature, but its identity maps to no family"},
+	{Code: CodeAttachmentBadRequest, Name: "ATTACHMENT_BAD_REQUEST", Text: "attachment.bad_request", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "malformed request, invalid route, a block out of order, or a payload that its message cannot have"},
+	{Code: CodeAttachmentBusy, Name: "ATTACHMENT_BUSY", Text: "attachment.busy", Domain: "attachment", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "BrokerUnavailable", Doc: "the broker is overloaded, or too many transfers are open"},
+	{Code: CodeAttachmentNotFound, Name: "ATTACHMENT_NOT_FOUND", Text: "attachment.not_found", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "the payload is unknown in this family, unfinished, removed, or was cut by a restart"},
+	{Code: CodeAttachmentCorrupt, Name: "ATTACHMENT_CORRUPT", Text: "attachment.corrupt", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "a block does not match its checksum, or the stored file is damaged or missing"},
+	{Code: CodeAttachmentTooLarge, Name: "ATTACHMENT_TOO_LARGE", Text: "attachment.too_large", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "the payload exceeds its size limit"},
+	{Code: CodeAttachmentFull, Name: "ATTACHMENT_FULL", Text: "attachment.full", Domain: "attachment", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "the disk, the family's quota or its limit on attachments is full"},
+	{Code: CodeAttachmentAborted, Name: "ATTACHMENT_ABORTED", Text: "attachment.aborted", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "the other end cancelled the pipe, disconnected or stayed idle"},
+	{Code: CodeAttachmentBackendError, Name: "ATTACHMENT_BACKEND_ERROR", Text: "attachment.backend_error", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "the broker could not store, read or replicate the file"},
+	{Code: CodeAttachmentUnauthorized, Name: "ATTACHMENT_UNAUTHORIZED", Text: "attachment.unauthorized", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "Unauthorized", Doc: "no write permission on the route"},
+	{Code: CodeAttachmentUnsupported, Name: "ATTACHMENT_UNSUPPORTED", Text: "attachment.unsupported", Domain: "attachment", Retry: RetryNever, Outcome: OutcomeRejected, Class: "AttachmentError", Doc: "the body is larger than one record, and this client cannot fetch it"},
 }
 
 // Info returns the row of the code, false when the registry has none.

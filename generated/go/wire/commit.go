@@ -11,6 +11,37 @@ import (
 	"github.com/fitzwire/fitz/generated/go/codec"
 )
 
+// CommitLevel: how far a change has come. The enumeration is closed: unknown numbers are malformed (D-6).
+type CommitLevel uint8
+
+// The values of CommitLevel.
+const (
+	// CommitLevelAccepted: the broker has applied it and can still lose it in a crash.
+	CommitLevelAccepted CommitLevel = 0
+	// CommitLevelStored: it is flushed to disk.
+	CommitLevelStored CommitLevel = 1
+	// CommitLevelReplicated: a majority of a cluster has flushed it.
+	CommitLevelReplicated CommitLevel = 2
+)
+
+// String returns the name of the value as the specification writes it.
+func (e CommitLevel) String() string {
+	switch e {
+	case CommitLevelAccepted:
+		return "accepted"
+	case CommitLevelStored:
+		return "stored"
+	case CommitLevelReplicated:
+		return "replicated"
+	}
+	return "unknown " + strconv.FormatUint(uint64(e), 10)
+}
+
+// Known reports whether the number belongs to the enumeration.
+func (e CommitLevel) Known() bool {
+	return e <= CommitLevelReplicated
+}
+
 // CommitFence is a part of other values. A grant of a lease.
 type CommitFence struct {
 	// The lease; at most route_bytes_max bytes.
@@ -143,6 +174,82 @@ func (v *CommitHeaderView) Owned() CommitHeader {
 func (v *CommitHeaderView) read(r *codec.Reader) {
 	v.Key = r.String(&fieldCommitHeaderKey, bounds.QueueHeaderNameBytesMax)
 	v.Value = r.String(&fieldCommitHeaderValue, bounds.QueueHeadersBytesMax)
+}
+
+// CommitFile is a part of other values. A payload that travels in blocks and belongs to an item of this message.
+type CommitFile struct {
+	// The item, from 0.
+	Index uint32
+	// It is the item's body, whose own field is then empty. Otherwise it is the item's attachment.
+	IsBody bool
+	// The ID from CREATE.
+	ID [16]byte
+	// Its length, or 0 for an attachment in a pipe; in bytes.
+	Size uint64
+}
+
+// Sizes of a CommitFile on the wire, in bytes. The largest is derived from the bounds.
+const (
+	CommitFileMinSize = 29
+	CommitFileMaxSize = 29
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *CommitFile) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueCommitFile)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *CommitFile) DecodeValue(value []byte) error {
+	var v CommitFileView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *CommitFile) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.IsBody)
+	w.UUID(m.ID)
+	w.U64(m.Size)
+}
+
+// CommitFileView is a CommitFile whose text, bytes and lists alias the value that it was read from.
+type CommitFileView struct {
+	Index  uint32
+	IsBody bool
+	ID     [16]byte
+	Size   uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *CommitFileView) DecodeValue(value []byte) error {
+	*v = CommitFileView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueCommitFile)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *CommitFileView) Owned() CommitFile {
+	return CommitFile{
+		Index:  v.Index,
+		IsBody: v.IsBody,
+		ID:     v.ID,
+		Size:   v.Size,
+	}
+}
+
+func (v *CommitFileView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldCommitFileIndex)
+	v.IsBody = r.Bool(&fieldCommitFileIsBody)
+	v.ID = r.UUID(&fieldCommitFileID)
+	v.Size = r.U64(&fieldCommitFileSize)
 }
 
 // CommitPartPut is a part of other values. Set the value of a key. The result is its version.
@@ -1179,6 +1286,9 @@ type CommitApplyRequest struct {
 	// How long to wait for keyspaces and streams that have a writer; in milliseconds, more than writer_wait_ms_max counts
 	// as that.
 	Wait uint32
+	// The large bodies and attachments of the parts; at most attachment_list_max items, on the wire only with HasFiles.
+	Files    []CommitFile
+	HasFiles bool
 }
 
 // Sizes of a CommitApplyRequest on the wire, in bytes. The largest is derived from the bounds.
@@ -1211,6 +1321,12 @@ func (m *CommitApplyRequest) write(w *codec.Writer) {
 		m.Fence.write(w)
 	}
 	w.U32(m.Wait)
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeCommitFileList(w, &fieldCommitApplyRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
 }
 
 // CommitApplyRequestView is a CommitApplyRequest whose text, bytes and lists alias the value that it was read from.
@@ -1219,6 +1335,8 @@ type CommitApplyRequestView struct {
 	Fence    CommitFenceView
 	HasFence bool
 	Wait     uint32
+	Files    CommitFileList
+	HasFiles bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1237,6 +1355,8 @@ func (v *CommitApplyRequestView) Owned() CommitApplyRequest {
 		Fence:    v.Fence.Owned(),
 		HasFence: v.HasFence,
 		Wait:     v.Wait,
+		Files:    v.Files.Owned(),
+		HasFiles: v.HasFiles,
 	}
 }
 
@@ -1246,6 +1366,12 @@ func (v *CommitApplyRequestView) read(r *codec.Reader) {
 		v.Fence.read(r)
 	}
 	v.Wait = r.U32(&fieldCommitApplyRequestWait)
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldCommitApplyRequestFiles)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldCommitApplyRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
 }
 
 // EffectiveWait is the Wait that counts: more than writer_wait_ms_max is writer_wait_ms_max.
@@ -1320,6 +1446,122 @@ func (v *CommitApplyReplyView) read(r *codec.Reader) {
 	v.Verdict.read(r)
 }
 
+// CommitSyncRequest asks for commit.sync (message 801). Reply when every change that this session was answered for has
+// reached a level.
+//
+// Rules: X-10.
+type CommitSyncRequest struct {
+	// The level.
+	Level CommitLevel
+}
+
+// Sizes of a CommitSyncRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	CommitSyncRequestMinSize = 1
+	CommitSyncRequestMaxSize = 1
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *CommitSyncRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeCommitBadRequest))
+	m.write(&w)
+	return w.Finish(&valueCommitSyncRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *CommitSyncRequest) DecodeValue(value []byte) error {
+	var v CommitSyncRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *CommitSyncRequest) write(w *codec.Writer) {
+	w.U8(uint8(m.Level))
+	w.Known(&fieldCommitSyncRequestLevel, m.Level.Known())
+}
+
+// CommitSyncRequestView is a CommitSyncRequest whose text, bytes and lists alias the value that it was read from.
+type CommitSyncRequestView struct {
+	Level CommitLevel
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *CommitSyncRequestView) DecodeValue(value []byte) error {
+	*v = CommitSyncRequestView{}
+	r := codec.NewReader(value, uint32(CodeCommitBadRequest))
+	v.read(&r)
+	return r.Finish(&valueCommitSyncRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *CommitSyncRequestView) Owned() CommitSyncRequest {
+	return CommitSyncRequest{
+		Level: v.Level,
+	}
+}
+
+func (v *CommitSyncRequestView) read(r *codec.Reader) {
+	v.Level = CommitLevel(r.U8(&fieldCommitSyncRequestLevel))
+	r.Known(&fieldCommitSyncRequestLevel, v.Level.Known())
+}
+
+// CommitSyncReply is the success of commit.sync (message 801).
+//
+// Rules: X-10.
+type CommitSyncReply struct{}
+
+// Sizes of a CommitSyncReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	CommitSyncReplyMinSize = 1
+	CommitSyncReplyMaxSize = 1
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *CommitSyncReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueCommitSyncReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *CommitSyncReply) DecodeValue(value []byte) error {
+	var v CommitSyncReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (*CommitSyncReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+}
+
+// CommitSyncReplyView is a CommitSyncReply whose text, bytes and lists alias the value that it was read from.
+type CommitSyncReplyView struct{}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *CommitSyncReplyView) DecodeValue(value []byte) error {
+	*v = CommitSyncReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueCommitSyncReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *CommitSyncReplyView) Owned() CommitSyncReply {
+	return CommitSyncReply{}
+}
+
+func (*CommitSyncReplyView) read(r *codec.Reader) {
+	r.Const(&statusCommitSyncReply, uint64(r.U8(&statusCommitSyncReply)), statusSuccess)
+}
+
 // CommitHeaderList is a list inside a received value. It was checked when it was read.
 type CommitHeaderList struct {
 	list codec.List
@@ -1366,6 +1608,63 @@ func (l *CommitHeaderList) read(r *codec.Reader, f *codec.Field, shape codec.Lis
 }
 
 func writeCommitHeaderList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []CommitHeader) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// CommitFileList is a list inside a received value. It was checked when it was read.
+type CommitFileList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l CommitFileList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l CommitFileList) All() iter.Seq[CommitFileView] {
+	return func(yield func(CommitFileView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item CommitFileView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l CommitFileList) Owned() []CommitFile {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]CommitFile, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *CommitFileList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, CommitFileMinSize, shape)
+	for walk.Next(r) {
+		var item CommitFileView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeCommitFileList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []CommitFile) {
 	start := w.Offset()
 	if !w.ListStart(f, len(items), shape) {
 		return

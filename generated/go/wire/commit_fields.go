@@ -19,6 +19,15 @@ var (
 	fieldCommitHeaderValue = codec.Field{Name: "commit.header.value", Bound: "queue_headers_bytes_max"}
 )
 
+// Fields of CommitFile as errors name them.
+var (
+	valueCommitFile       = codec.Field{Name: "commit.file"}
+	fieldCommitFileIndex  = codec.Field{Name: "commit.file.index"}
+	fieldCommitFileIsBody = codec.Field{Name: "commit.file.is_body"}
+	fieldCommitFileID     = codec.Field{Name: "commit.file.id"}
+	fieldCommitFileSize   = codec.Field{Name: "commit.file.size"}
+)
+
 // Fields of CommitPartPut as errors name them.
 var (
 	valueCommitPartPut          = codec.Field{Name: "commit.part.put"}
@@ -115,6 +124,7 @@ var (
 	fieldCommitApplyRequestParts = codec.Field{Name: "commit.apply.parts", Bound: "commit_parts_max", BytesBound: "record_value_max", Clause: rulesCommitApplyRequest}
 	fieldCommitApplyRequestFence = codec.Field{Name: "commit.apply.fence", Clause: rulesCommitApplyRequest}
 	fieldCommitApplyRequestWait  = codec.Field{Name: "commit.apply.wait", Bound: "writer_wait_ms_max", Clause: rulesCommitApplyRequest}
+	fieldCommitApplyRequestFiles = codec.Field{Name: "commit.apply.files", Bound: "attachment_list_max", Clause: rulesCommitApplyRequest}
 )
 
 const rulesCommitApplyReply = "X-01, X-02, X-03, X-04, X-05, X-06"
@@ -124,4 +134,20 @@ var (
 	valueCommitApplyReply        = codec.Field{Name: "commit.apply.reply", Clause: rulesCommitApplyReply}
 	statusCommitApplyReply       = codec.Field{Name: "commit.apply.reply.status", Clause: rulesCommitApplyReply}
 	fieldCommitApplyReplyVerdict = codec.Field{Name: "commit.apply.reply.verdict", Clause: rulesCommitApplyReply}
+)
+
+const rulesCommitSyncRequest = "X-10"
+
+// Fields of CommitSyncRequest as errors name them.
+var (
+	valueCommitSyncRequest      = codec.Field{Name: "commit.sync", Clause: rulesCommitSyncRequest}
+	fieldCommitSyncRequestLevel = codec.Field{Name: "commit.sync.level", Clause: rulesCommitSyncRequest}
+)
+
+const rulesCommitSyncReply = "X-10"
+
+// Fields of CommitSyncReply as errors name them.
+var (
+	valueCommitSyncReply  = codec.Field{Name: "commit.sync.reply", Clause: rulesCommitSyncReply}
+	statusCommitSyncReply = codec.Field{Name: "commit.sync.reply.status", Clause: rulesCommitSyncReply}
 )

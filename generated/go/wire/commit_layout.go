@@ -58,6 +58,39 @@ var layoutCommitHeader = codec.Layout{
 	},
 }
 
+var layoutCommitFile = codec.Layout{
+	Name:  "commit.file",
+	Doc:   "A payload that travels in blocks and belongs to an item of this message.",
+	Value: &valueCommitFile,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldCommitFileIndex,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:  "is_body",
+			Field: &fieldCommitFileIsBody,
+			Type:  codec.TypeBool,
+			Doc:   "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment.",
+		},
+		{
+			Name:  "id",
+			Field: &fieldCommitFileID,
+			Type:  codec.TypeUUID,
+			Doc:   "The ID from CREATE.",
+		},
+		{
+			Name:  "size",
+			Field: &fieldCommitFileSize,
+			Type:  codec.TypeU64,
+			Doc:   "Its length, or 0 for an attachment in a pipe.",
+			Unit:  "bytes",
+		},
+	},
+}
+
 var layoutCommitPartPut = codec.Layout{
 	Name:  "commit.part.put",
 	Doc:   "Set the value of a key. The result is its version.",
@@ -405,6 +438,15 @@ var layoutCommitApplyRequest = codec.Layout{
 			Doc:   "How long to wait for keyspaces and streams that have a writer.",
 			Unit:  "ms",
 		},
+		{
+			Name:     "files",
+			Field:    &fieldCommitApplyRequestFiles,
+			Type:     codec.TypeList,
+			Doc:      "The large bodies and attachments of the parts.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldCommitApplyRequestFiles, Type: codec.TypePart, Doc: "The large bodies and attachments of the parts.", Part: &layoutCommitFile},
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -428,6 +470,38 @@ var layoutCommitApplyReply = codec.Layout{
 			Width:  1,
 			Choice: &valueCommitVerdict,
 			Forms:  []codec.Form{{Number: uint64(CommitVerdictKindCommitted), Layout: &layoutCommitVerdictCommitted}, {Number: uint64(CommitVerdictKindRejected), Layout: &layoutCommitVerdictRejected}},
+		},
+	},
+}
+
+var layoutCommitSyncRequest = codec.Layout{
+	Name:  "commit.sync",
+	Doc:   "Reply when every change that this session was answered for has reached a level.",
+	Code:  uint32(CodeCommitBadRequest),
+	Value: &valueCommitSyncRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:   "level",
+			Field:  &fieldCommitSyncRequestLevel,
+			Type:   codec.TypeU8,
+			Doc:    "The level.",
+			Closed: true,
+			Names:  []codec.Name{{Number: uint64(CommitLevelAccepted), Name: "accepted"}, {Number: uint64(CommitLevelStored), Name: "stored"}, {Number: uint64(CommitLevelReplicated), Name: "replicated"}},
+		},
+	},
+}
+
+var layoutCommitSyncReply = codec.Layout{
+	Name:  "commit.sync.reply",
+	Doc:   "Reply when every change that this session was answered for has reached a level.",
+	Value: &valueCommitSyncReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusCommitSyncReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
 		},
 	},
 }

@@ -285,6 +285,82 @@ func (v *KVCommitExtView) read(r *codec.Reader) {
 	r.Known(&fieldKVCommitExtPersistence, v.Persistence.Known())
 }
 
+// KVFile is a part of other values. A payload that travels in blocks and belongs to an item of this message.
+type KVFile struct {
+	// The item, from 0.
+	Index uint32
+	// It is the item's body, whose own field is then empty. Otherwise it is the item's attachment.
+	IsBody bool
+	// The ID from CREATE.
+	ID [16]byte
+	// Its length, or 0 for an attachment in a pipe; in bytes.
+	Size uint64
+}
+
+// Sizes of a KVFile on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVFileMinSize = 29
+	KVFileMaxSize = 29
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *KVFile) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueKVFile)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *KVFile) DecodeValue(value []byte) error {
+	var v KVFileView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVFile) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.IsBody)
+	w.UUID(m.ID)
+	w.U64(m.Size)
+}
+
+// KVFileView is a KVFile whose text, bytes and lists alias the value that it was read from.
+type KVFileView struct {
+	Index  uint32
+	IsBody bool
+	ID     [16]byte
+	Size   uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *KVFileView) DecodeValue(value []byte) error {
+	*v = KVFileView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueKVFile)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVFileView) Owned() KVFile {
+	return KVFile{
+		Index:  v.Index,
+		IsBody: v.IsBody,
+		ID:     v.ID,
+		Size:   v.Size,
+	}
+}
+
+func (v *KVFileView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldKVFileIndex)
+	v.IsBody = r.Bool(&fieldKVFileIsBody)
+	v.ID = r.UUID(&fieldKVFileID)
+	v.Size = r.U64(&fieldKVFileSize)
+}
+
 // KVBeginRequest asks for kv.begin (message 100). Open a transaction on one route. A read-only one needs read access
 // instead of write access.
 //
@@ -775,6 +851,9 @@ type KVGetReply struct {
 	// The value of a key that is present; at most record_value_max bytes, on the wire only with HasValue.
 	Value    []byte
 	HasValue bool
+	// The large value and the attachment; at most attachment_list_max items, on the wire only with HasFiles.
+	Files    []KVFile
+	HasFiles bool
 }
 
 // Sizes of a KVGetReply on the wire, in bytes. The largest is derived from the bounds.
@@ -806,12 +885,20 @@ func (m *KVGetReply) write(w *codec.Writer) {
 	if m.HasValue {
 		w.Bytes(&fieldKVGetReplyValue, m.Value, bounds.RecordValueMax)
 	}
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeKVFileList(w, &fieldKVGetReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
 }
 
 // KVGetReplyView is a KVGetReply whose text, bytes and lists alias the value that it was read from.
 type KVGetReplyView struct {
 	Value    []byte
 	HasValue bool
+	Files    KVFileList
+	HasFiles bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -828,6 +915,8 @@ func (v *KVGetReplyView) Owned() KVGetReply {
 	return KVGetReply{
 		Value:    append([]byte(nil), v.Value...),
 		HasValue: v.HasValue,
+		Files:    v.Files.Owned(),
+		HasFiles: v.HasFiles,
 	}
 }
 
@@ -835,6 +924,12 @@ func (v *KVGetReplyView) read(r *codec.Reader) {
 	r.Const(&statusKVGetReply, uint64(r.U8(&statusKVGetReply)), statusSuccess)
 	if v.HasValue = r.Bool(&fieldKVGetReplyValue); v.HasValue {
 		v.Value = r.Bytes(&fieldKVGetReplyValue, bounds.RecordValueMax)
+	}
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldKVGetReplyFiles)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldKVGetReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -850,6 +945,9 @@ type KVPutRequest struct {
 	Key []byte
 	// The value; at most kv_value_bytes_max bytes.
 	Value []byte
+	// The large value and the attachment; at most attachment_list_max items, on the wire only with HasFiles.
+	Files    []KVFile
+	HasFiles bool
 }
 
 // Sizes of a KVPutRequest on the wire, in bytes. The largest is derived from the bounds.
@@ -892,14 +990,22 @@ func (m *KVPutRequest) write(w *codec.Writer, limits *bounds.Limits) {
 	w.Route(&fieldKVPutRequestRoute, m.Route, bounds.RouteBytesMax)
 	w.Bytes(&fieldKVPutRequestKey, m.Key, int(limits.KVKeyBytesMax))
 	w.Bytes(&fieldKVPutRequestValue, m.Value, bounds.KVValueBytesMax-len(m.Route)-len(m.Key))
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeKVFileList(w, &fieldKVPutRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
 }
 
 // KVPutRequestView is a KVPutRequest whose text, bytes and lists alias the value that it was read from.
 type KVPutRequestView struct {
-	Tx    uint64
-	Route []byte
-	Key   []byte
-	Value []byte
+	Tx       uint64
+	Route    []byte
+	Key      []byte
+	Value    []byte
+	Files    KVFileList
+	HasFiles bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -919,10 +1025,12 @@ func (v *KVPutRequestView) DecodeValueWithin(value []byte, limits *bounds.Limits
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *KVPutRequestView) Owned() KVPutRequest {
 	return KVPutRequest{
-		Tx:    v.Tx,
-		Route: string(v.Route),
-		Key:   append([]byte(nil), v.Key...),
-		Value: append([]byte(nil), v.Value...),
+		Tx:       v.Tx,
+		Route:    string(v.Route),
+		Key:      append([]byte(nil), v.Key...),
+		Value:    append([]byte(nil), v.Value...),
+		Files:    v.Files.Owned(),
+		HasFiles: v.HasFiles,
 	}
 }
 
@@ -931,6 +1039,12 @@ func (v *KVPutRequestView) read(r *codec.Reader, limits *bounds.Limits) {
 	v.Route = r.Route(&fieldKVPutRequestRoute, bounds.RouteBytesMax)
 	v.Key = r.Bytes(&fieldKVPutRequestKey, int(limits.KVKeyBytesMax))
 	v.Value = r.Bytes(&fieldKVPutRequestValue, bounds.KVValueBytesMax-len(v.Route)-len(v.Key))
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldKVPutRequestFiles)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldKVPutRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
 }
 
 // KVPutReply is the success of kv.put (message 104).
@@ -998,6 +1112,9 @@ type KVInsertRequest struct {
 	Key []byte
 	// The value; at most kv_value_bytes_max bytes.
 	Value []byte
+	// The large value and the attachment; at most attachment_list_max items, on the wire only with HasFiles.
+	Files    []KVFile
+	HasFiles bool
 }
 
 // Sizes of a KVInsertRequest on the wire, in bytes. The largest is derived from the bounds.
@@ -1040,14 +1157,22 @@ func (m *KVInsertRequest) write(w *codec.Writer, limits *bounds.Limits) {
 	w.Route(&fieldKVInsertRequestRoute, m.Route, bounds.RouteBytesMax)
 	w.Bytes(&fieldKVInsertRequestKey, m.Key, int(limits.KVKeyBytesMax))
 	w.Bytes(&fieldKVInsertRequestValue, m.Value, bounds.KVValueBytesMax-len(m.Route)-len(m.Key))
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeKVFileList(w, &fieldKVInsertRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
 }
 
 // KVInsertRequestView is a KVInsertRequest whose text, bytes and lists alias the value that it was read from.
 type KVInsertRequestView struct {
-	Tx    uint64
-	Route []byte
-	Key   []byte
-	Value []byte
+	Tx       uint64
+	Route    []byte
+	Key      []byte
+	Value    []byte
+	Files    KVFileList
+	HasFiles bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1067,10 +1192,12 @@ func (v *KVInsertRequestView) DecodeValueWithin(value []byte, limits *bounds.Lim
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *KVInsertRequestView) Owned() KVInsertRequest {
 	return KVInsertRequest{
-		Tx:    v.Tx,
-		Route: string(v.Route),
-		Key:   append([]byte(nil), v.Key...),
-		Value: append([]byte(nil), v.Value...),
+		Tx:       v.Tx,
+		Route:    string(v.Route),
+		Key:      append([]byte(nil), v.Key...),
+		Value:    append([]byte(nil), v.Value...),
+		Files:    v.Files.Owned(),
+		HasFiles: v.HasFiles,
 	}
 }
 
@@ -1079,6 +1206,12 @@ func (v *KVInsertRequestView) read(r *codec.Reader, limits *bounds.Limits) {
 	v.Route = r.Route(&fieldKVInsertRequestRoute, bounds.RouteBytesMax)
 	v.Key = r.Bytes(&fieldKVInsertRequestKey, int(limits.KVKeyBytesMax))
 	v.Value = r.Bytes(&fieldKVInsertRequestValue, bounds.KVValueBytesMax-len(v.Route)-len(v.Key))
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldKVInsertRequestFiles)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldKVInsertRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
 }
 
 // KVInsertReply is the success of kv.insert (message 105).
@@ -1573,12 +1706,15 @@ type KVScanReply struct {
 	Pairs []KVPair
 	// Whether a further key matches.
 	HasMore bool
+	// The large values and attachments of the pairs; at most attachment_list_max items, on the wire only with HasFiles.
+	Files    []KVFile
+	HasFiles bool
 }
 
 // Sizes of a KVScanReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	KVScanReplyMinSize = 6
-	KVScanReplyMaxSize = 65530
+	KVScanReplyMaxSize = 65535
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -1602,12 +1738,20 @@ func (m *KVScanReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	writeKVPairList(w, &fieldKVScanReplyPairs, codec.ListShape{Most: bounds.KVScanPageMax, MostBytes: bounds.ReplyValueMax}, m.Pairs)
 	w.Bool(m.HasMore)
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeKVFileList(w, &fieldKVScanReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
 }
 
 // KVScanReplyView is a KVScanReply whose text, bytes and lists alias the value that it was read from.
 type KVScanReplyView struct {
-	Pairs   KVPairList
-	HasMore bool
+	Pairs    KVPairList
+	HasMore  bool
+	Files    KVFileList
+	HasFiles bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1622,8 +1766,10 @@ func (v *KVScanReplyView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *KVScanReplyView) Owned() KVScanReply {
 	return KVScanReply{
-		Pairs:   v.Pairs.Owned(),
-		HasMore: v.HasMore,
+		Pairs:    v.Pairs.Owned(),
+		HasMore:  v.HasMore,
+		Files:    v.Files.Owned(),
+		HasFiles: v.HasFiles,
 	}
 }
 
@@ -1631,6 +1777,12 @@ func (v *KVScanReplyView) read(r *codec.Reader) {
 	r.Const(&statusKVScanReply, uint64(r.U8(&statusKVScanReply)), statusSuccess)
 	v.Pairs.read(r, &fieldKVScanReplyPairs, codec.ListShape{Most: bounds.KVScanPageMax, MostBytes: bounds.ReplyValueMax})
 	v.HasMore = r.Bool(&fieldKVScanReplyHasMore)
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldKVScanReplyFiles)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldKVScanReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
 }
 
 // KVSubscribeRequest asks for kv.subscribe (message 109). Subscribe to commit notifications for matching routes.
@@ -1963,6 +2115,9 @@ type KVReadReply struct {
 	HasRow bool
 	// When the key expires, or 0 if it does not; left out when it is 0.
 	ExpiresAt uint64
+	// The large value and the attachment; at most attachment_list_max items, on the wire only with HasFiles.
+	Files    []KVFile
+	HasFiles bool
 }
 
 // Sizes of a KVReadReply on the wire, in bytes. The largest is derived from the bounds.
@@ -1994,8 +2149,14 @@ func (m *KVReadReply) write(w *codec.Writer) {
 	if m.HasRow {
 		m.Row.write(w)
 	}
-	if m.ExpiresAt != 0 {
+	if m.ExpiresAt != 0 || m.HasFiles {
 		w.U64(m.ExpiresAt)
+	}
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeKVFileList(w, &fieldKVReadReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
@@ -2004,6 +2165,8 @@ type KVReadReplyView struct {
 	Row       KVRowView
 	HasRow    bool
 	ExpiresAt uint64
+	Files     KVFileList
+	HasFiles  bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -2021,6 +2184,8 @@ func (v *KVReadReplyView) Owned() KVReadReply {
 		Row:       v.Row.Owned(),
 		HasRow:    v.HasRow,
 		ExpiresAt: v.ExpiresAt,
+		Files:     v.Files.Owned(),
+		HasFiles:  v.HasFiles,
 	}
 }
 
@@ -2031,6 +2196,12 @@ func (v *KVReadReplyView) read(r *codec.Reader) {
 	}
 	if r.More() {
 		v.ExpiresAt = r.U64(&fieldKVReadReplyExpiresAt)
+	}
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldKVReadReplyFiles)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldKVReadReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -2056,6 +2227,9 @@ type KVWriteRequest struct {
 	// The version that the key must have, or 0 if it must be absent. Not for an insert; on the wire only with HasIfVersion.
 	IfVersion    uint64
 	HasIfVersion bool
+	// The large value and the attachment; at most attachment_list_max items, on the wire only with HasFiles.
+	Files    []KVFile
+	HasFiles bool
 }
 
 // Sizes of a KVWriteRequest on the wire, in bytes. The largest is derived from the bounds.
@@ -2110,6 +2284,12 @@ func (m *KVWriteRequest) write(w *codec.Writer, limits *bounds.Limits) {
 	if m.HasIfVersion {
 		w.U64(m.IfVersion)
 	}
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeKVFileList(w, &fieldKVWriteRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
 }
 
 // KVWriteRequestView is a KVWriteRequest whose text, bytes and lists alias the value that it was read from.
@@ -2124,6 +2304,8 @@ type KVWriteRequestView struct {
 	HasTTL       bool
 	IfVersion    uint64
 	HasIfVersion bool
+	Files        KVFileList
+	HasFiles     bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -2153,6 +2335,8 @@ func (v *KVWriteRequestView) Owned() KVWriteRequest {
 		HasTTL:       v.HasTTL,
 		IfVersion:    v.IfVersion,
 		HasIfVersion: v.HasIfVersion,
+		Files:        v.Files.Owned(),
+		HasFiles:     v.HasFiles,
 	}
 }
 
@@ -2170,6 +2354,12 @@ func (v *KVWriteRequestView) read(r *codec.Reader, limits *bounds.Limits) {
 	}
 	if v.HasIfVersion = r.Bool(&fieldKVWriteRequestIfVersion); v.HasIfVersion {
 		v.IfVersion = r.U64(&fieldKVWriteRequestIfVersion)
+	}
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldKVWriteRequestFiles)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldKVWriteRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -2513,6 +2703,63 @@ func (l *KVPairList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape
 }
 
 func writeKVPairList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []KVPair) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// KVFileList is a list inside a received value. It was checked when it was read.
+type KVFileList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l KVFileList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l KVFileList) All() iter.Seq[KVFileView] {
+	return func(yield func(KVFileView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item KVFileView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l KVFileList) Owned() []KVFile {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]KVFile, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *KVFileList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, KVFileMinSize, shape)
+	for walk.Next(r) {
+		var item KVFileView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeKVFileList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []KVFile) {
 	start := w.Offset()
 	if !w.ListStart(f, len(items), shape) {
 		return

@@ -24,6 +24,15 @@ var (
 	fieldKVCommitExtPersistence = codec.Field{Name: "kv.commit_ext.persistence", Code: uint32(CodeKVInvalidMode)}
 )
 
+// Fields of KVFile as errors name them.
+var (
+	valueKVFile       = codec.Field{Name: "kv.file"}
+	fieldKVFileIndex  = codec.Field{Name: "kv.file.index"}
+	fieldKVFileIsBody = codec.Field{Name: "kv.file.is_body"}
+	fieldKVFileID     = codec.Field{Name: "kv.file.id"}
+	fieldKVFileSize   = codec.Field{Name: "kv.file.size"}
+)
+
 const rulesKVBeginRequest = "K-01, K-02, K-15, K-21"
 
 // Fields of KVBeginRequest as errors name them.
@@ -95,6 +104,7 @@ var (
 	valueKVGetReply      = codec.Field{Name: "kv.get.reply", Clause: rulesKVGetReply}
 	statusKVGetReply     = codec.Field{Name: "kv.get.reply.status", Clause: rulesKVGetReply}
 	fieldKVGetReplyValue = codec.Field{Name: "kv.get.reply.value", Bound: "record_value_max", Clause: rulesKVGetReply}
+	fieldKVGetReplyFiles = codec.Field{Name: "kv.get.reply.files", Bound: "attachment_list_max", Clause: rulesKVGetReply}
 )
 
 const rulesKVPutRequest = "K-07, K-16, K-24"
@@ -106,6 +116,7 @@ var (
 	fieldKVPutRequestRoute = codec.Field{Name: "kv.put.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVPutRequest}
 	fieldKVPutRequestKey   = codec.Field{Name: "kv.put.key", Bound: "kv_key_bytes_max", Clause: rulesKVPutRequest}
 	fieldKVPutRequestValue = codec.Field{Name: "kv.put.value", Bound: "kv_value_bytes_max", Shared: "kv_value_bytes_max is 65515, shared with route and key", Clause: rulesKVPutRequest}
+	fieldKVPutRequestFiles = codec.Field{Name: "kv.put.files", Bound: "attachment_list_max", Clause: rulesKVPutRequest}
 )
 
 const rulesKVPutReply = "K-07, K-16, K-24"
@@ -125,6 +136,7 @@ var (
 	fieldKVInsertRequestRoute = codec.Field{Name: "kv.insert.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVInsertRequest}
 	fieldKVInsertRequestKey   = codec.Field{Name: "kv.insert.key", Bound: "kv_key_bytes_max", Clause: rulesKVInsertRequest}
 	fieldKVInsertRequestValue = codec.Field{Name: "kv.insert.value", Bound: "kv_value_bytes_max", Shared: "kv_value_bytes_max is 65515, shared with route and key", Clause: rulesKVInsertRequest}
+	fieldKVInsertRequestFiles = codec.Field{Name: "kv.insert.files", Bound: "attachment_list_max", Clause: rulesKVInsertRequest}
 )
 
 const rulesKVInsertReply = "K-08, K-23"
@@ -194,6 +206,7 @@ var (
 	statusKVScanReply       = codec.Field{Name: "kv.scan.reply.status", Clause: rulesKVScanReply}
 	fieldKVScanReplyPairs   = codec.Field{Name: "kv.scan.reply.pairs", Bound: "kv_scan_page_max", BytesBound: "reply_value_max", Clause: rulesKVScanReply}
 	fieldKVScanReplyHasMore = codec.Field{Name: "kv.scan.reply.has_more", Clause: rulesKVScanReply}
+	fieldKVScanReplyFiles   = codec.Field{Name: "kv.scan.reply.files", Bound: "attachment_list_max", Clause: rulesKVScanReply}
 )
 
 const rulesKVSubscribeRequest = "W-91, W-93"
@@ -246,6 +259,7 @@ var (
 	statusKVReadReply         = codec.Field{Name: "kv.read.reply.status", Clause: rulesKVReadReply}
 	fieldKVReadReplyRow       = codec.Field{Name: "kv.read.reply.row", Clause: rulesKVReadReply}
 	fieldKVReadReplyExpiresAt = codec.Field{Name: "kv.read.reply.expires_at", Clause: rulesKVReadReply}
+	fieldKVReadReplyFiles     = codec.Field{Name: "kv.read.reply.files", Bound: "attachment_list_max", Clause: rulesKVReadReply}
 )
 
 const rulesKVWriteRequest = "K-41, K-42, K-43, K-44, K-45"
@@ -261,6 +275,7 @@ var (
 	fieldKVWriteRequestWait      = codec.Field{Name: "kv.write.wait", Bound: "writer_wait_ms_max", Clause: rulesKVWriteRequest}
 	fieldKVWriteRequestTTL       = codec.Field{Name: "kv.write.ttl", Bound: "kv_ttl_ms_max", Clause: rulesKVWriteRequest}
 	fieldKVWriteRequestIfVersion = codec.Field{Name: "kv.write.if_version", Clause: rulesKVWriteRequest}
+	fieldKVWriteRequestFiles     = codec.Field{Name: "kv.write.files", Bound: "attachment_list_max", Clause: rulesKVWriteRequest}
 )
 
 const rulesKVWriteReply = "K-41, K-42, K-43, K-44, K-45"

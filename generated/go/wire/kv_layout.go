@@ -67,6 +67,39 @@ var layoutKVCommitExt = codec.Layout{
 	},
 }
 
+var layoutKVFile = codec.Layout{
+	Name:  "kv.file",
+	Doc:   "A payload that travels in blocks and belongs to an item of this message.",
+	Value: &valueKVFile,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldKVFileIndex,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:  "is_body",
+			Field: &fieldKVFileIsBody,
+			Type:  codec.TypeBool,
+			Doc:   "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment.",
+		},
+		{
+			Name:  "id",
+			Field: &fieldKVFileID,
+			Type:  codec.TypeUUID,
+			Doc:   "The ID from CREATE.",
+		},
+		{
+			Name:  "size",
+			Field: &fieldKVFileSize,
+			Type:  codec.TypeU64,
+			Doc:   "Its length, or 0 for an attachment in a pipe.",
+			Unit:  "bytes",
+		},
+	},
+}
+
 var layoutKVBeginRequest = codec.Layout{
 	Name:  "kv.begin",
 	Doc:   "Open a transaction on one route. A read-only one needs read access instead of write access.",
@@ -252,6 +285,15 @@ var layoutKVGetReply = codec.Layout{
 			MaxBytes: bounds.RecordValueMax,
 			Presence: codec.Flagged,
 		},
+		{
+			Name:     "files",
+			Field:    &fieldKVGetReplyFiles,
+			Type:     codec.TypeList,
+			Doc:      "The large value and the attachment.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVGetReplyFiles, Type: codec.TypePart, Doc: "The large value and the attachment.", Part: &layoutKVFile},
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -288,6 +330,15 @@ var layoutKVPutRequest = codec.Layout{
 			Doc:      "The value.",
 			MaxBytes: bounds.KVValueBytesMax,
 			Minus:    []int{1, 2},
+		},
+		{
+			Name:     "files",
+			Field:    &fieldKVPutRequestFiles,
+			Type:     codec.TypeList,
+			Doc:      "The large value and the attachment.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVPutRequestFiles, Type: codec.TypePart, Doc: "The large value and the attachment.", Part: &layoutKVFile},
+			Presence: codec.TailFlagged,
 		},
 	},
 }
@@ -340,6 +391,15 @@ var layoutKVInsertRequest = codec.Layout{
 			Doc:      "The value.",
 			MaxBytes: bounds.KVValueBytesMax,
 			Minus:    []int{1, 2},
+		},
+		{
+			Name:     "files",
+			Field:    &fieldKVInsertRequestFiles,
+			Type:     codec.TypeList,
+			Doc:      "The large value and the attachment.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVInsertRequestFiles, Type: codec.TypePart, Doc: "The large value and the attachment.", Part: &layoutKVFile},
+			Presence: codec.TailFlagged,
 		},
 	},
 }
@@ -539,6 +599,15 @@ var layoutKVScanReply = codec.Layout{
 			Type:  codec.TypeBool,
 			Doc:   "Whether a further key matches.",
 		},
+		{
+			Name:     "files",
+			Field:    &fieldKVScanReplyFiles,
+			Type:     codec.TypeList,
+			Doc:      "The large values and attachments of the pairs.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVScanReplyFiles, Type: codec.TypePart, Doc: "The large values and attachments of the pairs.", Part: &layoutKVFile},
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -661,6 +730,15 @@ var layoutKVReadReply = codec.Layout{
 			Doc:      "When the key expires, or 0 if it does not.",
 			Presence: codec.Tail,
 		},
+		{
+			Name:     "files",
+			Field:    &fieldKVReadReplyFiles,
+			Type:     codec.TypeList,
+			Doc:      "The large value and the attachment.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVReadReplyFiles, Type: codec.TypePart, Doc: "The large value and the attachment.", Part: &layoutKVFile},
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -729,6 +807,15 @@ var layoutKVWriteRequest = codec.Layout{
 			Type:     codec.TypeU64,
 			Doc:      "The version that the key must have, or 0 if it must be absent. Not for an insert.",
 			Presence: codec.Flagged,
+		},
+		{
+			Name:     "files",
+			Field:    &fieldKVWriteRequestFiles,
+			Type:     codec.TypeList,
+			Doc:      "The large value and the attachment.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVWriteRequestFiles, Type: codec.TypePart, Doc: "The large value and the attachment.", Part: &layoutKVFile},
+			Presence: codec.TailFlagged,
 		},
 	},
 }

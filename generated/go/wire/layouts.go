@@ -207,6 +207,16 @@ var Messages = []MessageLayout{
 	{Type: TypeScheduleDue, Part: Alone, ToClient: true, Name: "ScheduleDue", Layout: &layoutScheduleDue, MinSize: ScheduleDueMinSize, MaxSize: ScheduleDueMaxSize, New: newValue[ScheduleDue], NewView: newView[ScheduleDueView]},
 	{Type: TypeCommitApply, Part: Ask, ToBroker: true, Name: "CommitApplyRequest", Layout: &layoutCommitApplyRequest, MinSize: CommitApplyRequestMinSize, MaxSize: CommitApplyRequestMaxSize, New: newValue[CommitApplyRequest], NewView: newView[CommitApplyRequestView]},
 	{Type: TypeCommitApply, Part: Success, ToClient: true, Name: "CommitApplyReply", Layout: &layoutCommitApplyReply, MinSize: CommitApplyReplyMinSize, MaxSize: CommitApplyReplyMaxSize, New: newValue[CommitApplyReply], NewView: newView[CommitApplyReplyView]},
+	{Type: TypeCommitSync, Part: Ask, ToBroker: true, Name: "CommitSyncRequest", Layout: &layoutCommitSyncRequest, MinSize: CommitSyncRequestMinSize, MaxSize: CommitSyncRequestMaxSize, New: newValue[CommitSyncRequest], NewView: newView[CommitSyncRequestView]},
+	{Type: TypeCommitSync, Part: Success, ToClient: true, Name: "CommitSyncReply", Layout: &layoutCommitSyncReply, MinSize: CommitSyncReplyMinSize, MaxSize: CommitSyncReplyMaxSize, New: newValue[CommitSyncReply], NewView: newView[CommitSyncReplyView]},
+	{Type: TypeAttachmentCreate, Part: Ask, ToBroker: true, Name: "AttachmentCreateRequest", Layout: &layoutAttachmentCreateRequest, MinSize: AttachmentCreateRequestMinSize, MaxSize: AttachmentCreateRequestMaxSize, New: newValue[AttachmentCreateRequest], NewView: newView[AttachmentCreateRequestView]},
+	{Type: TypeAttachmentCreate, Part: Success, ToClient: true, Name: "AttachmentCreateReply", Layout: &layoutAttachmentCreateReply, MinSize: AttachmentCreateReplyMinSize, MaxSize: AttachmentCreateReplyMaxSize, New: newValue[AttachmentCreateReply], NewView: newView[AttachmentCreateReplyView]},
+	{Type: TypeAttachmentWrite, Part: Ask, ToBroker: true, Name: "AttachmentWriteRequest", Layout: &layoutAttachmentWriteRequest, MinSize: AttachmentWriteRequestMinSize, MaxSize: AttachmentWriteRequestMaxSize, New: newValue[AttachmentWriteRequest], NewView: newView[AttachmentWriteRequestView]},
+	{Type: TypeAttachmentWrite, Part: Success, ToClient: true, Name: "AttachmentWriteReply", Layout: &layoutAttachmentWriteReply, MinSize: AttachmentWriteReplyMinSize, MaxSize: AttachmentWriteReplyMaxSize, New: newValue[AttachmentWriteReply], NewView: newView[AttachmentWriteReplyView]},
+	{Type: TypeAttachmentRead, Part: Ask, ToBroker: true, Name: "AttachmentReadRequest", Layout: &layoutAttachmentReadRequest, MinSize: AttachmentReadRequestMinSize, MaxSize: AttachmentReadRequestMaxSize, New: newValue[AttachmentReadRequest], NewView: newView[AttachmentReadRequestView]},
+	{Type: TypeAttachmentRead, Part: Success, ToClient: true, Name: "AttachmentReadReply", Layout: &layoutAttachmentReadReply, MinSize: AttachmentReadReplyMinSize, MaxSize: AttachmentReadReplyMaxSize, New: newValue[AttachmentReadReply], NewView: newView[AttachmentReadReplyView]},
+	{Type: TypeAttachmentDrop, Part: Ask, ToBroker: true, Name: "AttachmentDropRequest", Layout: &layoutAttachmentDropRequest, MinSize: AttachmentDropRequestMinSize, MaxSize: AttachmentDropRequestMaxSize, New: newValue[AttachmentDropRequest], NewView: newView[AttachmentDropRequestView]},
+	{Type: TypeAttachmentDrop, Part: Success, ToClient: true, Name: "AttachmentDropReply", Layout: &layoutAttachmentDropReply, MinSize: AttachmentDropReplyMinSize, MaxSize: AttachmentDropReplyMaxSize, New: newValue[AttachmentDropReply], NewView: newView[AttachmentDropReplyView]},
 }
 
 // Inners are the parts that messages share.
@@ -219,6 +229,7 @@ var Inners = []MessageLayout{
 	{Part: Inner, Name: "LeaseChangeHeld", Layout: &layoutLeaseChangeHeld, MinSize: LeaseChangeHeldMinSize, MaxSize: LeaseChangeHeldMaxSize, New: newValue[LeaseChangeHeld], NewView: newView[LeaseChangeHeldView]},
 	{Part: Inner, Name: "RPCWorkerExt", Layout: &layoutRPCWorkerExt, MinSize: RPCWorkerExtMinSize, MaxSize: RPCWorkerExtMaxSize, New: newValue[RPCWorkerExt], NewView: newView[RPCWorkerExtView]},
 	{Part: Inner, Name: "RPCBudgetExt", Layout: &layoutRPCBudgetExt, MinSize: RPCBudgetExtMinSize, MaxSize: RPCBudgetExtMaxSize, New: newValue[RPCBudgetExt], NewView: newView[RPCBudgetExtView]},
+	{Part: Inner, Name: "RPCFile", Layout: &layoutRPCFile, MinSize: RPCFileMinSize, MaxSize: RPCFileMaxSize, New: newValue[RPCFile], NewView: newView[RPCFileView]},
 	{Part: Inner, Name: "RPCNoteGiveUp", Layout: &layoutRPCNoteGiveUp, MinSize: RPCNoteGiveUpMinSize, MaxSize: RPCNoteGiveUpMaxSize, New: newValue[RPCNoteGiveUp], NewView: newView[RPCNoteGiveUpView]},
 	{Part: Inner, Name: "RPCNoteDone", Layout: &layoutRPCNoteDone, MinSize: RPCNoteDoneMinSize, MaxSize: RPCNoteDoneMaxSize, New: newValue[RPCNoteDone], NewView: newView[RPCNoteDoneView]},
 	{Part: Inner, Name: "RPCSignalStop", Layout: &layoutRPCSignalStop, MinSize: RPCSignalStopMinSize, MaxSize: RPCSignalStopMaxSize, New: newValue[RPCSignalStop], NewView: newView[RPCSignalStopView]},
@@ -226,6 +237,7 @@ var Inners = []MessageLayout{
 	{Part: Inner, Name: "KVRow", Layout: &layoutKVRow, MinSize: KVRowMinSize, MaxSize: KVRowMaxSize, New: newValue[KVRow], NewView: newView[KVRowView]},
 	{Part: Inner, Name: "KVPair", Layout: &layoutKVPair, MinSize: KVPairMinSize, MaxSize: KVPairMaxSize, New: newValue[KVPair], NewView: newView[KVPairView]},
 	{Part: Inner, Name: "KVCommitExt", Layout: &layoutKVCommitExt, MinSize: KVCommitExtMinSize, MaxSize: KVCommitExtMaxSize, New: newValue[KVCommitExt], NewView: newView[KVCommitExtView]},
+	{Part: Inner, Name: "KVFile", Layout: &layoutKVFile, MinSize: KVFileMinSize, MaxSize: KVFileMaxSize, New: newValue[KVFile], NewView: newView[KVFileView]},
 	{Part: Inner, Name: "QueueReservedMessage", Layout: &layoutQueueReservedMessage, MinSize: QueueReservedMessageMinSize, MaxSize: QueueReservedMessageMaxSize, New: newValue[QueueReservedMessage], NewView: newView[QueueReservedMessageView]},
 	{Part: Inner, Name: "QueueRoutedMessage", Layout: &layoutQueueRoutedMessage, MinSize: QueueRoutedMessageMinSize, MaxSize: QueueRoutedMessageMaxSize, New: newValue[QueueRoutedMessage], NewView: newView[QueueRoutedMessageView]},
 	{Part: Inner, Name: "QueueHeader", Layout: &layoutQueueHeader, MinSize: QueueHeaderMinSize, MaxSize: QueueHeaderMaxSize, New: newValue[QueueHeader], NewView: newView[QueueHeaderView]},
@@ -233,6 +245,7 @@ var Inners = []MessageLayout{
 	{Part: Inner, Name: "QueueDelivery", Layout: &layoutQueueDelivery, MinSize: QueueDeliveryMinSize, MaxSize: QueueDeliveryMaxSize, New: newValue[QueueDelivery], NewView: newView[QueueDeliveryView]},
 	{Part: Inner, Name: "QueueSettlement", Layout: &layoutQueueSettlement, MinSize: QueueSettlementMinSize, MaxSize: QueueSettlementMaxSize, New: newValue[QueueSettlement], NewView: newView[QueueSettlementView]},
 	{Part: Inner, Name: "QueueMessageInfo", Layout: &layoutQueueMessageInfo, MinSize: QueueMessageInfoMinSize, MaxSize: QueueMessageInfoMaxSize, New: newValue[QueueMessageInfo], NewView: newView[QueueMessageInfoView]},
+	{Part: Inner, Name: "QueueFile", Layout: &layoutQueueFile, MinSize: QueueFileMinSize, MaxSize: QueueFileMaxSize, New: newValue[QueueFile], NewView: newView[QueueFileView]},
 	{Part: Inner, Name: "StreamEntry", Layout: &layoutStreamEntry, MinSize: StreamEntryMinSize, MaxSize: StreamEntryMaxSize, New: newValue[StreamEntry], NewView: newView[StreamEntryView]},
 	{Part: Inner, Name: "StreamPageItem", Layout: &layoutStreamPageItem, MinSize: StreamPageItemMinSize, MaxSize: StreamPageItemMaxSize, New: newValue[StreamPageItem], NewView: newView[StreamPageItemView]},
 	{Part: Inner, Name: "StreamPage", Layout: &layoutStreamPage, MinSize: StreamPageMinSize, MaxSize: StreamPageMaxSize, New: newValue[StreamPage], NewView: newView[StreamPageView]},
@@ -244,6 +257,7 @@ var Inners = []MessageLayout{
 	{Part: Inner, Name: "StreamChoice", Layout: &layoutStreamChoice, MinSize: StreamChoiceMinSize, MaxSize: StreamChoiceMaxSize, New: newValue[StreamChoice], NewView: newView[StreamChoiceView]},
 	{Part: Inner, Name: "StreamNewRecord", Layout: &layoutStreamNewRecord, MinSize: StreamNewRecordMinSize, MaxSize: StreamNewRecordMaxSize, New: newValue[StreamNewRecord], NewView: newView[StreamNewRecordView]},
 	{Part: Inner, Name: "StreamFetchedRecord", Layout: &layoutStreamFetchedRecord, MinSize: StreamFetchedRecordMinSize, MaxSize: StreamFetchedRecordMaxSize, New: newValue[StreamFetchedRecord], NewView: newView[StreamFetchedRecordView]},
+	{Part: Inner, Name: "StreamFile", Layout: &layoutStreamFile, MinSize: StreamFileMinSize, MaxSize: StreamFileMaxSize, New: newValue[StreamFile], NewView: newView[StreamFileView]},
 	{Part: Inner, Name: "StreamItemContentStored", Layout: &layoutStreamItemContentStored, MinSize: StreamItemContentStoredMinSize, MaxSize: StreamItemContentStoredMaxSize, New: newValue[StreamItemContentStored], NewView: newView[StreamItemContentStoredView]},
 	{Part: Inner, Name: "StreamItemContentSkipped", Layout: &layoutStreamItemContentSkipped, MinSize: StreamItemContentSkippedMinSize, MaxSize: StreamItemContentSkippedMaxSize, New: newValue[StreamItemContentSkipped], NewView: newView[StreamItemContentSkippedView]},
 	{Part: Inner, Name: "StreamItemContentSkippedRange", Layout: &layoutStreamItemContentSkippedRange, MinSize: StreamItemContentSkippedRangeMinSize, MaxSize: StreamItemContentSkippedRangeMaxSize, New: newValue[StreamItemContentSkippedRange], NewView: newView[StreamItemContentSkippedRangeView]},
@@ -258,6 +272,7 @@ var Inners = []MessageLayout{
 	{Part: Inner, Name: "ScheduleInfo", Layout: &layoutScheduleInfo, MinSize: ScheduleInfoMinSize, MaxSize: ScheduleInfoMaxSize, New: newValue[ScheduleInfo], NewView: newView[ScheduleInfoView]},
 	{Part: Inner, Name: "CommitFence", Layout: &layoutCommitFence, MinSize: CommitFenceMinSize, MaxSize: CommitFenceMaxSize, New: newValue[CommitFence], NewView: newView[CommitFenceView]},
 	{Part: Inner, Name: "CommitHeader", Layout: &layoutCommitHeader, MinSize: CommitHeaderMinSize, MaxSize: CommitHeaderMaxSize, New: newValue[CommitHeader], NewView: newView[CommitHeaderView]},
+	{Part: Inner, Name: "CommitFile", Layout: &layoutCommitFile, MinSize: CommitFileMinSize, MaxSize: CommitFileMaxSize, New: newValue[CommitFile], NewView: newView[CommitFileView]},
 	{Part: Inner, Name: "CommitPartPut", Layout: &layoutCommitPartPut, MinSize: CommitPartPutMinSize, MaxSize: CommitPartPutMaxSize, New: newValue[CommitPartPut], NewView: newView[CommitPartPutView]},
 	{Part: Inner, Name: "CommitPartInsert", Layout: &layoutCommitPartInsert, MinSize: CommitPartInsertMinSize, MaxSize: CommitPartInsertMaxSize, New: newValue[CommitPartInsert], NewView: newView[CommitPartInsertView]},
 	{Part: Inner, Name: "CommitPartRemove", Layout: &layoutCommitPartRemove, MinSize: CommitPartRemoveMinSize, MaxSize: CommitPartRemoveMaxSize, New: newValue[CommitPartRemove], NewView: newView[CommitPartRemoveView]},
@@ -307,6 +322,7 @@ var capabilityNames = []codec.Name{
 	{Number: uint64(CapSlowHandlers), Name: "slow_handlers"},
 	{Number: uint64(CapOneRequest), Name: "one_request"},
 	{Number: uint64(CapCommits), Name: "commits"},
+	{Number: uint64(CapLevels), Name: "levels"},
 }
 
 // codeNames are the error codes.
@@ -400,6 +416,7 @@ var codeNames = []codec.Name{
 	{Number: uint64(CodeCommitBusy), Name: "COMMIT_BUSY"},
 	{Number: uint64(CodeCommitBackendError), Name: "COMMIT_BACKEND_ERROR"},
 	{Number: uint64(CodeCommitFenced), Name: "COMMIT_FENCED"},
+	{Number: uint64(CodeCommitLevelUnreachable), Name: "COMMIT_LEVEL_UNREACHABLE"},
 	{Number: uint64(CodeCommitUnauthorized), Name: "COMMIT_UNAUTHORIZED"},
 	{Number: uint64(CodeRequestCancelled), Name: "REQUEST_CANCELLED"},
 	{Number: uint64(CodeStorageCorrupt), Name: "STORAGE_CORRUPT"},
@@ -412,6 +429,16 @@ var codeNames = []codec.Name{
 	{Number: uint64(CodeTokenNotYetValid), Name: "TOKEN_NOT_YET_VALID"},
 	{Number: uint64(CodeTokenKeyUnknown), Name: "TOKEN_KEY_UNKNOWN"},
 	{Number: uint64(CodeTokenFamilyUnknown), Name: "TOKEN_FAMILY_UNKNOWN"},
+	{Number: uint64(CodeAttachmentBadRequest), Name: "ATTACHMENT_BAD_REQUEST"},
+	{Number: uint64(CodeAttachmentBusy), Name: "ATTACHMENT_BUSY"},
+	{Number: uint64(CodeAttachmentNotFound), Name: "ATTACHMENT_NOT_FOUND"},
+	{Number: uint64(CodeAttachmentCorrupt), Name: "ATTACHMENT_CORRUPT"},
+	{Number: uint64(CodeAttachmentTooLarge), Name: "ATTACHMENT_TOO_LARGE"},
+	{Number: uint64(CodeAttachmentFull), Name: "ATTACHMENT_FULL"},
+	{Number: uint64(CodeAttachmentAborted), Name: "ATTACHMENT_ABORTED"},
+	{Number: uint64(CodeAttachmentBackendError), Name: "ATTACHMENT_BACKEND_ERROR"},
+	{Number: uint64(CodeAttachmentUnauthorized), Name: "ATTACHMENT_UNAUTHORIZED"},
+	{Number: uint64(CodeAttachmentUnsupported), Name: "ATTACHMENT_UNSUPPORTED"},
 }
 
 // domainNames are the domains by their number (W-68).
@@ -425,6 +452,7 @@ var domainNames = []codec.Name{
 	{Number: 6, Name: "stream"},
 	{Number: 7, Name: "schedule"},
 	{Number: 8, Name: "commit"},
+	{Number: 9, Name: "attachment"},
 }
 
 const rulesEnvelopeCoded = "E-01, E-02"

@@ -808,6 +808,82 @@ func (v *QueueMessageInfoView) read(r *codec.Reader) {
 	}
 }
 
+// QueueFile is a part of other values. A payload that travels in blocks and belongs to an item of this message.
+type QueueFile struct {
+	// The item, from 0.
+	Index uint32
+	// It is the item's body, whose own field is then empty. Otherwise it is the item's attachment.
+	IsBody bool
+	// The ID from CREATE.
+	ID [16]byte
+	// Its length, or 0 for an attachment in a pipe; in bytes.
+	Size uint64
+}
+
+// Sizes of a QueueFile on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueFileMinSize = 29
+	QueueFileMaxSize = 29
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueFile) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueFile)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueFile) DecodeValue(value []byte) error {
+	var v QueueFileView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueFile) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.IsBody)
+	w.UUID(m.ID)
+	w.U64(m.Size)
+}
+
+// QueueFileView is a QueueFile whose text, bytes and lists alias the value that it was read from.
+type QueueFileView struct {
+	Index  uint32
+	IsBody bool
+	ID     [16]byte
+	Size   uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueFileView) DecodeValue(value []byte) error {
+	*v = QueueFileView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueFile)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueFileView) Owned() QueueFile {
+	return QueueFile{
+		Index:  v.Index,
+		IsBody: v.IsBody,
+		ID:     v.ID,
+		Size:   v.Size,
+	}
+}
+
+func (v *QueueFileView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldQueueFileIndex)
+	v.IsBody = r.Bool(&fieldQueueFileIsBody)
+	v.ID = r.UUID(&fieldQueueFileID)
+	v.Size = r.U64(&fieldQueueFileSize)
+}
+
 // QueueEnqueueRequest asks for queue.enqueue (message 200). Store one message.
 //
 // Rules.
@@ -841,6 +917,13 @@ type QueueEnqueueRequest struct {
 	// latest. A skipped number is rejected; on the wire only with HasSequence.
 	Sequence    uint64
 	HasSequence bool
+	// Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a sync
+	// succeeds; on the wire only with HasBuffered.
+	Buffered    bool
+	HasBuffered bool
+	// Its large body and its attachment; at most attachment_list_max items, on the wire only with HasFiles.
+	Files    []QueueFile
+	HasFiles bool
 }
 
 // Sizes of a QueueEnqueueRequest on the wire, in bytes. The largest is derived from the bounds.
@@ -881,44 +964,56 @@ func (m *QueueEnqueueRequest) DecodeValueWithin(value []byte, limits *bounds.Lim
 func (m *QueueEnqueueRequest) write(w *codec.Writer, limits *bounds.Limits) {
 	w.Route(&fieldQueueEnqueueRequestRoute, m.Route, bounds.RouteBytesMax)
 	w.Bytes(&fieldQueueEnqueueRequestBody, m.Body, bounds.QueueBodyMax-len(m.Route))
-	if m.HasDelay || m.HasHeaders || m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence {
+	if m.HasDelay || m.HasHeaders || m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles {
 		w.Bool(m.HasDelay)
 	}
 	if m.HasDelay {
 		w.U64(m.Delay)
 		w.Range(&fieldQueueEnqueueRequestDelay, m.Delay, 0, uint64(limits.QueueDelaySecsMax))
 	}
-	if m.HasHeaders || m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence {
+	if m.HasHeaders || m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles {
 		w.Bool(m.HasHeaders)
 	}
 	if m.HasHeaders {
 		writeQueueHeaderList(w, &fieldQueueEnqueueRequestHeaders, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax}, m.Headers)
 	}
-	if m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence {
+	if m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles {
 		w.Bool(m.HasMaxAttempts)
 	}
 	if m.HasMaxAttempts {
 		w.U32(m.MaxAttempts)
 		w.Range(&fieldQueueEnqueueRequestMaxAttempts, uint64(m.MaxAttempts), 1, math.MaxUint64)
 	}
-	if m.HasExpiresAfter || m.HasKey || m.HasSequence {
+	if m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles {
 		w.Bool(m.HasExpiresAfter)
 	}
 	if m.HasExpiresAfter {
 		w.U64(m.ExpiresAfter)
 		w.Range(&fieldQueueEnqueueRequestExpiresAfter, m.ExpiresAfter, 1, uint64(limits.QueueDelaySecsMax))
 	}
-	if m.HasKey || m.HasSequence {
+	if m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles {
 		w.Bool(m.HasKey)
 	}
 	if m.HasKey {
 		w.String(&fieldQueueEnqueueRequestKey, m.Key, bounds.QueueKeyBytesMax)
 	}
-	if m.HasSequence {
+	if m.HasSequence || m.HasBuffered || m.HasFiles {
 		w.Bool(m.HasSequence)
 	}
 	if m.HasSequence {
 		w.U64(m.Sequence)
+	}
+	if m.HasBuffered || m.HasFiles {
+		w.Bool(m.HasBuffered)
+	}
+	if m.HasBuffered {
+		w.Bool(m.Buffered)
+	}
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeQueueFileList(w, &fieldQueueEnqueueRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
@@ -938,6 +1033,10 @@ type QueueEnqueueRequestView struct {
 	HasKey          bool
 	Sequence        uint64
 	HasSequence     bool
+	Buffered        bool
+	HasBuffered     bool
+	Files           QueueFileList
+	HasFiles        bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -971,6 +1070,10 @@ func (v *QueueEnqueueRequestView) Owned() QueueEnqueueRequest {
 		HasKey:          v.HasKey,
 		Sequence:        v.Sequence,
 		HasSequence:     v.HasSequence,
+		Buffered:        v.Buffered,
+		HasBuffered:     v.HasBuffered,
+		Files:           v.Files.Owned(),
+		HasFiles:        v.HasFiles,
 	}
 }
 
@@ -1015,6 +1118,18 @@ func (v *QueueEnqueueRequestView) read(r *codec.Reader, limits *bounds.Limits) {
 	}
 	if v.HasSequence {
 		v.Sequence = r.U64(&fieldQueueEnqueueRequestSequence)
+	}
+	if r.More() {
+		v.HasBuffered = r.Bool(&fieldQueueEnqueueRequestBuffered)
+	}
+	if v.HasBuffered {
+		v.Buffered = r.Bool(&fieldQueueEnqueueRequestBuffered)
+	}
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldQueueEnqueueRequestFiles)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldQueueEnqueueRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -1995,6 +2110,13 @@ type QueueEnqueueBatchRequest struct {
 	// latest. A skipped number is rejected; on the wire only with HasSequence.
 	Sequence    uint64
 	HasSequence bool
+	// Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them until a
+	// sync succeeds; on the wire only with HasBuffered.
+	Buffered    bool
+	HasBuffered bool
+	// The large bodies and attachments of the entries; at most attachment_list_max items, on the wire only with HasFiles.
+	Files    []QueueFile
+	HasFiles bool
 }
 
 // Sizes of a QueueEnqueueBatchRequest on the wire, in bytes. The largest is derived from the bounds.
@@ -2043,6 +2165,18 @@ func (m *QueueEnqueueBatchRequest) write(w *codec.Writer, limits *bounds.Limits)
 	if m.HasSequence {
 		w.U64(m.Sequence)
 	}
+	if m.HasBuffered || m.HasFiles {
+		w.Bool(m.HasBuffered)
+	}
+	if m.HasBuffered {
+		w.Bool(m.Buffered)
+	}
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeQueueFileList(w, &fieldQueueEnqueueBatchRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
 }
 
 // QueueEnqueueBatchRequestView is a QueueEnqueueBatchRequest whose text, bytes and lists alias the value that it was
@@ -2054,6 +2188,10 @@ type QueueEnqueueBatchRequestView struct {
 	HasKey      bool
 	Sequence    uint64
 	HasSequence bool
+	Buffered    bool
+	HasBuffered bool
+	Files       QueueFileList
+	HasFiles    bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -2079,6 +2217,10 @@ func (v *QueueEnqueueBatchRequestView) Owned() QueueEnqueueBatchRequest {
 		HasKey:      v.HasKey,
 		Sequence:    v.Sequence,
 		HasSequence: v.HasSequence,
+		Buffered:    v.Buffered,
+		HasBuffered: v.HasBuffered,
+		Files:       v.Files.Owned(),
+		HasFiles:    v.HasFiles,
 	}
 }
 
@@ -2090,6 +2232,18 @@ func (v *QueueEnqueueBatchRequestView) read(r *codec.Reader, limits *bounds.Limi
 	}
 	if v.HasSequence = r.Bool(&fieldQueueEnqueueBatchRequestSequence); v.HasSequence {
 		v.Sequence = r.U64(&fieldQueueEnqueueBatchRequestSequence)
+	}
+	if r.More() {
+		v.HasBuffered = r.Bool(&fieldQueueEnqueueBatchRequestBuffered)
+	}
+	if v.HasBuffered {
+		v.Buffered = r.Bool(&fieldQueueEnqueueBatchRequestBuffered)
+	}
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldQueueEnqueueBatchRequestFiles)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldQueueEnqueueBatchRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -2178,12 +2332,15 @@ type QueueTakeRequest struct {
 	// Whether the client ends every reservation with SETTLE, so that an expiry is a loss. Otherwise the reservations behave
 	// like those of RESERVE.
 	Settles bool
+	// Also deliver messages that have an attachment; on the wire only with HasAttachments.
+	Attachments    bool
+	HasAttachments bool
 }
 
 // Sizes of a QueueTakeRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueTakeRequestMinSize = 25
-	QueueTakeRequestMaxSize = 4121
+	QueueTakeRequestMaxSize = 4123
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was. Bounds have their
@@ -2223,15 +2380,23 @@ func (m *QueueTakeRequest) write(w *codec.Writer, limits *bounds.Limits) {
 	w.Range(&fieldQueueTakeRequestBatch, uint64(m.Batch), 1, bounds.QueueBatchMax)
 	w.U64(m.Wait)
 	w.Bool(m.Settles)
+	if m.HasAttachments {
+		w.Bool(m.HasAttachments)
+	}
+	if m.HasAttachments {
+		w.Bool(m.Attachments)
+	}
 }
 
 // QueueTakeRequestView is a QueueTakeRequest whose text, bytes and lists alias the value that it was read from.
 type QueueTakeRequestView struct {
-	Selector    []byte
-	Reservation uint64
-	Batch       uint32
-	Wait        uint64
-	Settles     bool
+	Selector       []byte
+	Reservation    uint64
+	Batch          uint32
+	Wait           uint64
+	Settles        bool
+	Attachments    bool
+	HasAttachments bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -2251,11 +2416,13 @@ func (v *QueueTakeRequestView) DecodeValueWithin(value []byte, limits *bounds.Li
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueTakeRequestView) Owned() QueueTakeRequest {
 	return QueueTakeRequest{
-		Selector:    string(v.Selector),
-		Reservation: v.Reservation,
-		Batch:       v.Batch,
-		Wait:        v.Wait,
-		Settles:     v.Settles,
+		Selector:       string(v.Selector),
+		Reservation:    v.Reservation,
+		Batch:          v.Batch,
+		Wait:           v.Wait,
+		Settles:        v.Settles,
+		Attachments:    v.Attachments,
+		HasAttachments: v.HasAttachments,
 	}
 }
 
@@ -2267,6 +2434,12 @@ func (v *QueueTakeRequestView) read(r *codec.Reader, limits *bounds.Limits) {
 	r.Range(&fieldQueueTakeRequestBatch, uint64(v.Batch), 1, bounds.QueueBatchMax)
 	v.Wait = r.U64(&fieldQueueTakeRequestWait)
 	v.Settles = r.Bool(&fieldQueueTakeRequestSettles)
+	if r.More() {
+		v.HasAttachments = r.Bool(&fieldQueueTakeRequestAttachments)
+	}
+	if v.HasAttachments {
+		v.Attachments = r.Bool(&fieldQueueTakeRequestAttachments)
+	}
 }
 
 // EffectiveWait is the Wait that counts: more than queue_wait_secs_max is queue_wait_secs_max.
@@ -2287,6 +2460,10 @@ type QueueTakeReply struct {
 	Waited uint64
 	// The messages; at most queue_batch_max items, at most reply_value_max bytes.
 	Deliveries []QueueDelivery
+	// The large bodies and attachments of the deliveries; at most attachment_list_max items, on the wire only with
+	// HasFiles.
+	Files    []QueueFile
+	HasFiles bool
 }
 
 // Sizes of a QueueTakeReply on the wire, in bytes. The largest is derived from the bounds.
@@ -2316,12 +2493,20 @@ func (m *QueueTakeReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.U64(m.Waited)
 	writeQueueDeliveryList(w, &fieldQueueTakeReplyDeliveries, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Deliveries)
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeQueueFileList(w, &fieldQueueTakeReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
 }
 
 // QueueTakeReplyView is a QueueTakeReply whose text, bytes and lists alias the value that it was read from.
 type QueueTakeReplyView struct {
 	Waited     uint64
 	Deliveries QueueDeliveryList
+	Files      QueueFileList
+	HasFiles   bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -2338,6 +2523,8 @@ func (v *QueueTakeReplyView) Owned() QueueTakeReply {
 	return QueueTakeReply{
 		Waited:     v.Waited,
 		Deliveries: v.Deliveries.Owned(),
+		Files:      v.Files.Owned(),
+		HasFiles:   v.HasFiles,
 	}
 }
 
@@ -2345,6 +2532,12 @@ func (v *QueueTakeReplyView) read(r *codec.Reader) {
 	r.Const(&statusQueueTakeReply, uint64(r.U8(&statusQueueTakeReply)), statusSuccess)
 	v.Waited = r.U64(&fieldQueueTakeReplyWaited)
 	v.Deliveries.read(r, &fieldQueueTakeReplyDeliveries, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldQueueTakeReplyFiles)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldQueueTakeReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
 }
 
 // QueueKeepRequest asks for queue.keep (message 212). Store a reservation so that it outlasts its session and the
@@ -3013,12 +3206,15 @@ func (v *QueueReadBodyRequestView) read(r *codec.Reader) {
 type QueueReadBodyReply struct {
 	// The message; at most reply_value_max bytes.
 	Body []byte
+	// The message's large body and its attachment; at most attachment_list_max items, on the wire only with HasFiles.
+	Files    []QueueFile
+	HasFiles bool
 }
 
 // Sizes of a QueueReadBodyReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueReadBodyReplyMinSize = 5
-	QueueReadBodyReplyMaxSize = 65529
+	QueueReadBodyReplyMaxSize = 65535
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -3041,11 +3237,19 @@ func (m *QueueReadBodyReply) DecodeValue(value []byte) error {
 func (m *QueueReadBodyReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.Bytes(&fieldQueueReadBodyReplyBody, m.Body, bounds.ReplyValueMax)
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeQueueFileList(w, &fieldQueueReadBodyReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
 }
 
 // QueueReadBodyReplyView is a QueueReadBodyReply whose text, bytes and lists alias the value that it was read from.
 type QueueReadBodyReplyView struct {
-	Body []byte
+	Body     []byte
+	Files    QueueFileList
+	HasFiles bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -3060,13 +3264,21 @@ func (v *QueueReadBodyReplyView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueReadBodyReplyView) Owned() QueueReadBodyReply {
 	return QueueReadBodyReply{
-		Body: append([]byte(nil), v.Body...),
+		Body:     append([]byte(nil), v.Body...),
+		Files:    v.Files.Owned(),
+		HasFiles: v.HasFiles,
 	}
 }
 
 func (v *QueueReadBodyReplyView) read(r *codec.Reader) {
 	r.Const(&statusQueueReadBodyReply, uint64(r.U8(&statusQueueReadBodyReply)), statusSuccess)
 	v.Body = r.Bytes(&fieldQueueReadBodyReplyBody, bounds.ReplyValueMax)
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldQueueReadBodyReplyFiles)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldQueueReadBodyReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
 }
 
 // QueueNotify is the value of queue.notify (message 209). A message has become ready.
@@ -3554,6 +3766,63 @@ func (l *QueueMessageInfoList) read(r *codec.Reader, f *codec.Field, shape codec
 }
 
 func writeQueueMessageInfoList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueMessageInfo) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// QueueFileList is a list inside a received value. It was checked when it was read.
+type QueueFileList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueFileList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueFileList) All() iter.Seq[QueueFileView] {
+	return func(yield func(QueueFileView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueFileView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueFileList) Owned() []QueueFile {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueFile, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueFileList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueFileMinSize, shape)
+	for walk.Next(r) {
+		var item QueueFileView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeQueueFileList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueFile) {
 	start := w.Offset()
 	if !w.ListStart(f, len(items), shape) {
 		return

@@ -76,6 +76,15 @@ var (
 	fieldQueueMessageInfoBody      = codec.Field{Name: "queue.message_info.body", Bound: "record_value_max"}
 )
 
+// Fields of QueueFile as errors name them.
+var (
+	valueQueueFile       = codec.Field{Name: "queue.file"}
+	fieldQueueFileIndex  = codec.Field{Name: "queue.file.index"}
+	fieldQueueFileIsBody = codec.Field{Name: "queue.file.is_body"}
+	fieldQueueFileID     = codec.Field{Name: "queue.file.id"}
+	fieldQueueFileSize   = codec.Field{Name: "queue.file.size"}
+)
+
 const rulesQueueEnqueueRequest = "Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42"
 
 // Fields of QueueEnqueueRequest as errors name them.
@@ -89,6 +98,8 @@ var (
 	fieldQueueEnqueueRequestExpiresAfter = codec.Field{Name: "queue.enqueue.expires_after", Bound: "queue_delay_secs_max", Clause: rulesQueueEnqueueRequest}
 	fieldQueueEnqueueRequestKey          = codec.Field{Name: "queue.enqueue.key", Bound: "queue_key_bytes_max", Clause: rulesQueueEnqueueRequest}
 	fieldQueueEnqueueRequestSequence     = codec.Field{Name: "queue.enqueue.sequence", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequestBuffered     = codec.Field{Name: "queue.enqueue.buffered", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequestFiles        = codec.Field{Name: "queue.enqueue.files", Bound: "attachment_list_max", Clause: rulesQueueEnqueueRequest}
 )
 
 const rulesQueueEnqueueReply = "Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42"
@@ -220,6 +231,8 @@ var (
 	fieldQueueEnqueueBatchRequestEntries  = codec.Field{Name: "queue.enqueue_batch.entries", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueEnqueueBatchRequest}
 	fieldQueueEnqueueBatchRequestKey      = codec.Field{Name: "queue.enqueue_batch.key", Bound: "queue_key_bytes_max", Clause: rulesQueueEnqueueBatchRequest}
 	fieldQueueEnqueueBatchRequestSequence = codec.Field{Name: "queue.enqueue_batch.sequence", Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequestBuffered = codec.Field{Name: "queue.enqueue_batch.buffered", Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequestFiles    = codec.Field{Name: "queue.enqueue_batch.files", Bound: "attachment_list_max", Clause: rulesQueueEnqueueBatchRequest}
 )
 
 const rulesQueueEnqueueBatchReply = "Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43"
@@ -242,6 +255,7 @@ var (
 	fieldQueueTakeRequestBatch       = codec.Field{Name: "queue.take.batch", Bound: "queue_batch_max", Clause: rulesQueueTakeRequest}
 	fieldQueueTakeRequestWait        = codec.Field{Name: "queue.take.wait", Bound: "queue_wait_secs_max", Clause: rulesQueueTakeRequest}
 	fieldQueueTakeRequestSettles     = codec.Field{Name: "queue.take.settles", Clause: rulesQueueTakeRequest}
+	fieldQueueTakeRequestAttachments = codec.Field{Name: "queue.take.attachments", Clause: rulesQueueTakeRequest}
 )
 
 const rulesQueueTakeReply = "Q-04, Q-06, Q-13, Q-44, Q-49, Q-50"
@@ -252,6 +266,7 @@ var (
 	statusQueueTakeReply          = codec.Field{Name: "queue.take.reply.status", Clause: rulesQueueTakeReply}
 	fieldQueueTakeReplyWaited     = codec.Field{Name: "queue.take.reply.waited", Clause: rulesQueueTakeReply}
 	fieldQueueTakeReplyDeliveries = codec.Field{Name: "queue.take.reply.deliveries", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueTakeReply}
+	fieldQueueTakeReplyFiles      = codec.Field{Name: "queue.take.reply.files", Bound: "attachment_list_max", Clause: rulesQueueTakeReply}
 )
 
 const rulesQueueKeepRequest = "Q-45, Q-46"
@@ -343,9 +358,10 @@ const rulesQueueReadBodyReply = "Q-51"
 
 // Fields of QueueReadBodyReply as errors name them.
 var (
-	valueQueueReadBodyReply     = codec.Field{Name: "queue.read_body.reply", Clause: rulesQueueReadBodyReply}
-	statusQueueReadBodyReply    = codec.Field{Name: "queue.read_body.reply.status", Clause: rulesQueueReadBodyReply}
-	fieldQueueReadBodyReplyBody = codec.Field{Name: "queue.read_body.reply.body", Bound: "reply_value_max", Clause: rulesQueueReadBodyReply}
+	valueQueueReadBodyReply      = codec.Field{Name: "queue.read_body.reply", Clause: rulesQueueReadBodyReply}
+	statusQueueReadBodyReply     = codec.Field{Name: "queue.read_body.reply.status", Clause: rulesQueueReadBodyReply}
+	fieldQueueReadBodyReplyBody  = codec.Field{Name: "queue.read_body.reply.body", Bound: "reply_value_max", Clause: rulesQueueReadBodyReply}
+	fieldQueueReadBodyReplyFiles = codec.Field{Name: "queue.read_body.reply.files", Bound: "attachment_list_max", Clause: rulesQueueReadBodyReply}
 )
 
 const rulesQueueNotify = "Q-19"

@@ -337,6 +337,39 @@ var layoutQueueMessageInfo = codec.Layout{
 	},
 }
 
+var layoutQueueFile = codec.Layout{
+	Name:  "queue.file",
+	Doc:   "A payload that travels in blocks and belongs to an item of this message.",
+	Value: &valueQueueFile,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldQueueFileIndex,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:  "is_body",
+			Field: &fieldQueueFileIsBody,
+			Type:  codec.TypeBool,
+			Doc:   "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment.",
+		},
+		{
+			Name:  "id",
+			Field: &fieldQueueFileID,
+			Type:  codec.TypeUUID,
+			Doc:   "The ID from CREATE.",
+		},
+		{
+			Name:  "size",
+			Field: &fieldQueueFileSize,
+			Type:  codec.TypeU64,
+			Doc:   "Its length, or 0 for an attachment in a pipe.",
+			Unit:  "bytes",
+		},
+	},
+}
+
 var layoutQueueEnqueueRequest = codec.Layout{
 	Name:  "queue.enqueue",
 	Doc:   "Store one message.",
@@ -411,6 +444,22 @@ var layoutQueueEnqueueRequest = codec.Layout{
 			Field:    &fieldQueueEnqueueRequestSequence,
 			Type:     codec.TypeU64,
 			Doc:      "Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is the latest. A skipped number is rejected.",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "buffered",
+			Field:    &fieldQueueEnqueueRequestBuffered,
+			Type:     codec.TypeBool,
+			Doc:      "Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a sync succeeds.",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "files",
+			Field:    &fieldQueueEnqueueRequestFiles,
+			Type:     codec.TypeList,
+			Doc:      "Its large body and its attachment.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldQueueEnqueueRequestFiles, Type: codec.TypePart, Doc: "Its large body and its attachment.", Part: &layoutQueueFile},
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -780,6 +829,22 @@ var layoutQueueEnqueueBatchRequest = codec.Layout{
 			Doc:      "Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is the latest. A skipped number is rejected.",
 			Presence: codec.Flagged,
 		},
+		{
+			Name:     "buffered",
+			Field:    &fieldQueueEnqueueBatchRequestBuffered,
+			Type:     codec.TypeBool,
+			Doc:      "Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them until a sync succeeds.",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "files",
+			Field:    &fieldQueueEnqueueBatchRequestFiles,
+			Type:     codec.TypeList,
+			Doc:      "The large bodies and attachments of the entries.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldQueueEnqueueBatchRequestFiles, Type: codec.TypePart, Doc: "The large bodies and attachments of the entries.", Part: &layoutQueueFile},
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -856,6 +921,13 @@ var layoutQueueTakeRequest = codec.Layout{
 			Type:  codec.TypeBool,
 			Doc:   "Whether the client ends every reservation with SETTLE, so that an expiry is a loss. Otherwise the reservations behave like those of RESERVE.",
 		},
+		{
+			Name:     "attachments",
+			Field:    &fieldQueueTakeRequestAttachments,
+			Type:     codec.TypeBool,
+			Doc:      "Also deliver messages that have an attachment.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -885,6 +957,15 @@ var layoutQueueTakeReply = codec.Layout{
 			Doc:   "The messages.",
 			List:  codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax},
 			Elem:  &codec.LayoutField{Name: "deliveries", Field: &fieldQueueTakeReplyDeliveries, Type: codec.TypePart, Doc: "The messages.", Part: &layoutQueueDelivery},
+		},
+		{
+			Name:     "files",
+			Field:    &fieldQueueTakeReplyFiles,
+			Type:     codec.TypeList,
+			Doc:      "The large bodies and attachments of the deliveries.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldQueueTakeReplyFiles, Type: codec.TypePart, Doc: "The large bodies and attachments of the deliveries.", Part: &layoutQueueFile},
+			Presence: codec.TailFlagged,
 		},
 	},
 }
@@ -1149,6 +1230,15 @@ var layoutQueueReadBodyReply = codec.Layout{
 			Type:     codec.TypeBytes,
 			Doc:      "The message.",
 			MaxBytes: bounds.ReplyValueMax,
+		},
+		{
+			Name:     "files",
+			Field:    &fieldQueueReadBodyReplyFiles,
+			Type:     codec.TypeList,
+			Doc:      "The message's large body and its attachment.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldQueueReadBodyReplyFiles, Type: codec.TypePart, Doc: "The message's large body and its attachment.", Part: &layoutQueueFile},
+			Presence: codec.TailFlagged,
 		},
 	},
 }

@@ -103,6 +103,11 @@ const (
 	TypeScheduleDescribe     MessageType = 709
 	TypeScheduleDue          MessageType = 710
 	TypeCommitApply          MessageType = 800
+	TypeCommitSync           MessageType = 801
+	TypeAttachmentCreate     MessageType = 950
+	TypeAttachmentWrite      MessageType = 951
+	TypeAttachmentRead       MessageType = 952
+	TypeAttachmentDrop       MessageType = 953
 )
 
 // Class is the class of a message (README section 5).
@@ -333,6 +338,16 @@ func LookupMessage(t MessageType) (MessageInfo, bool) {
 		return messageTable[88], true
 	case TypeCommitApply:
 		return messageTable[89], true
+	case TypeCommitSync:
+		return messageTable[90], true
+	case TypeAttachmentCreate:
+		return messageTable[91], true
+	case TypeAttachmentWrite:
+		return messageTable[92], true
+	case TypeAttachmentRead:
+		return messageTable[93], true
+	case TypeAttachmentDrop:
+		return messageTable[94], true
 	}
 	for _, r := range reservedRanges {
 		if t >= r.from && t <= r.to {
@@ -446,6 +461,11 @@ var messageTable = [...]MessageInfo{
 	{Type: TypeScheduleDescribe, Name: "schedule.describe", Domain: "schedule", Class: Request, ToBroker: true, ToClient: true, Needs: CapScheduleJobs, Form: "coded"},
 	{Type: TypeScheduleDue, Name: "schedule.due", Domain: "schedule", Class: Push, ToClient: true, Needs: CapScheduleJobs, Lossy: true},
 	{Type: TypeCommitApply, Name: "commit.apply", Domain: "commit", Class: Request, ToBroker: true, ToClient: true, Needs: CapCommits, Cancellable: true, Form: "coded"},
+	{Type: TypeCommitSync, Name: "commit.sync", Domain: "commit", Class: Request, ToBroker: true, ToClient: true, Needs: CapLevels, Form: "coded"},
+	{Type: TypeAttachmentCreate, Name: "attachment.create", Domain: "attachment", Class: Request, ToBroker: true, ToClient: true, Needs: CapTransfer, Form: "coded"},
+	{Type: TypeAttachmentWrite, Name: "attachment.write", Domain: "attachment", Class: Request, ToBroker: true, ToClient: true, Needs: CapTransfer, Cancellable: true, Form: "coded"},
+	{Type: TypeAttachmentRead, Name: "attachment.read", Domain: "attachment", Class: Request, ToBroker: true, ToClient: true, Needs: CapTransfer, Cancellable: true, Form: "coded"},
+	{Type: TypeAttachmentDrop, Name: "attachment.drop", Domain: "attachment", Class: Request, ToBroker: true, ToClient: true, Needs: CapTransfer, Form: "coded"},
 }
 
 // reservedRanges are numbers that nothing may use yet (W-05).
@@ -455,5 +475,5 @@ var reservedRanges = [...]struct {
 }{
 	{250, 254, CapTransfer},
 	{481, 499, CapLiveInventory},
-	{950, 969, CapTransfer},
+	{954, 969, CapTransfer},
 }

@@ -3,6 +3,7 @@
 package wire
 
 import (
+	"iter"
 	"strconv"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -236,6 +237,82 @@ func (v *RPCBudgetExtView) read(r *codec.Reader) {
 	r.Const(&fieldRPCBudgetExtFlags, uint64(r.U8(&fieldRPCBudgetExtFlags)), 1)
 	v.Budget = r.U32(&fieldRPCBudgetExtBudget)
 	r.Range(&fieldRPCBudgetExtBudget, uint64(v.Budget), 0, bounds.RPCBudgetMsMax)
+}
+
+// RPCFile is a part of other values. A payload that travels in blocks and belongs to an item of this message.
+type RPCFile struct {
+	// The item, from 0.
+	Index uint32
+	// It is the item's body, whose own field is then empty. Otherwise it is the item's attachment.
+	IsBody bool
+	// The ID from CREATE.
+	ID [16]byte
+	// Its length, or 0 for an attachment in a pipe; in bytes.
+	Size uint64
+}
+
+// Sizes of a RPCFile on the wire, in bytes. The largest is derived from the bounds.
+const (
+	RPCFileMinSize = 29
+	RPCFileMaxSize = 29
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *RPCFile) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueRPCFile)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *RPCFile) DecodeValue(value []byte) error {
+	var v RPCFileView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *RPCFile) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.IsBody)
+	w.UUID(m.ID)
+	w.U64(m.Size)
+}
+
+// RPCFileView is a RPCFile whose text, bytes and lists alias the value that it was read from.
+type RPCFileView struct {
+	Index  uint32
+	IsBody bool
+	ID     [16]byte
+	Size   uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *RPCFileView) DecodeValue(value []byte) error {
+	*v = RPCFileView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueRPCFile)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *RPCFileView) Owned() RPCFile {
+	return RPCFile{
+		Index:  v.Index,
+		IsBody: v.IsBody,
+		ID:     v.ID,
+		Size:   v.Size,
+	}
+}
+
+func (v *RPCFileView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldRPCFileIndex)
+	v.IsBody = r.Bool(&fieldRPCFileIsBody)
+	v.ID = r.UUID(&fieldRPCFileID)
+	v.Size = r.U64(&fieldRPCFileSize)
 }
 
 // RPCNoteGiveUp is a part of other values. The caller cancels.
@@ -721,12 +798,15 @@ type RPCSubscribeWorkerRequest struct {
 	// Only after rpc_cancellation was announced; on the wire only with HasExt.
 	Ext    RPCWorkerExt
 	HasExt bool
+	// The worker also takes calls that have an attachment; on the wire only with HasAttachments.
+	Attachments    bool
+	HasAttachments bool
 }
 
 // Sizes of a RPCSubscribeWorkerRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	RPCSubscribeWorkerRequestMinSize = 8
-	RPCSubscribeWorkerRequestMaxSize = 4106
+	RPCSubscribeWorkerRequestMaxSize = 4108
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -750,18 +830,26 @@ func (m *RPCSubscribeWorkerRequest) write(w *codec.Writer) {
 	w.Route(&fieldRPCSubscribeWorkerRequestPattern, m.Pattern, bounds.RouteBytesMax)
 	w.U32(m.MaxConcurrent)
 	w.Range(&fieldRPCSubscribeWorkerRequestMaxConcurrent, uint64(m.MaxConcurrent), 1, bounds.RPCWorkerCreditMax)
-	if m.HasExt {
+	if m.HasExt || m.HasAttachments {
 		m.Ext.write(w)
+	}
+	if m.HasAttachments {
+		w.Bool(m.HasAttachments)
+	}
+	if m.HasAttachments {
+		w.Bool(m.Attachments)
 	}
 }
 
 // RPCSubscribeWorkerRequestView is a RPCSubscribeWorkerRequest whose text, bytes and lists alias the value that it was
 // read from.
 type RPCSubscribeWorkerRequestView struct {
-	Pattern       []byte
-	MaxConcurrent uint32
-	Ext           RPCWorkerExtView
-	HasExt        bool
+	Pattern        []byte
+	MaxConcurrent  uint32
+	Ext            RPCWorkerExtView
+	HasExt         bool
+	Attachments    bool
+	HasAttachments bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -776,10 +864,12 @@ func (v *RPCSubscribeWorkerRequestView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *RPCSubscribeWorkerRequestView) Owned() RPCSubscribeWorkerRequest {
 	return RPCSubscribeWorkerRequest{
-		Pattern:       string(v.Pattern),
-		MaxConcurrent: v.MaxConcurrent,
-		Ext:           v.Ext.Owned(),
-		HasExt:        v.HasExt,
+		Pattern:        string(v.Pattern),
+		MaxConcurrent:  v.MaxConcurrent,
+		Ext:            v.Ext.Owned(),
+		HasExt:         v.HasExt,
+		Attachments:    v.Attachments,
+		HasAttachments: v.HasAttachments,
 	}
 }
 
@@ -789,6 +879,12 @@ func (v *RPCSubscribeWorkerRequestView) read(r *codec.Reader) {
 	r.Range(&fieldRPCSubscribeWorkerRequestMaxConcurrent, uint64(v.MaxConcurrent), 1, bounds.RPCWorkerCreditMax)
 	if v.HasExt = r.More(); v.HasExt {
 		v.Ext.read(r)
+	}
+	if r.More() {
+		v.HasAttachments = r.Bool(&fieldRPCSubscribeWorkerRequestAttachments)
+	}
+	if v.HasAttachments {
+		v.Attachments = r.Bool(&fieldRPCSubscribeWorkerRequestAttachments)
 	}
 }
 
@@ -979,6 +1075,12 @@ type RPCCallRequest struct {
 	// Only after rpc_cancellation was announced; on the wire only with HasExt.
 	Ext    RPCBudgetExt
 	HasExt bool
+	// The caller takes frames that have an attachment; on the wire only with HasAttachments.
+	Attachments    bool
+	HasAttachments bool
+	// Its large body and its attachment; at most attachment_list_max items, on the wire only with HasFiles.
+	Files    []RPCFile
+	HasFiles bool
 }
 
 // Sizes of a RPCCallRequest on the wire, in bytes. The largest is derived from the bounds.
@@ -1008,18 +1110,34 @@ func (m *RPCCallRequest) write(w *codec.Writer) {
 	w.UUID(m.CallID)
 	w.Route(&fieldRPCCallRequestRoute, m.Route, bounds.RouteBytesMax)
 	w.Bytes(&fieldRPCCallRequestBody, m.Body, bounds.RPCRequestBodyMax-len(m.Route))
-	if m.HasExt {
+	if m.HasExt || m.HasAttachments || m.HasFiles {
 		m.Ext.write(w)
+	}
+	if m.HasAttachments || m.HasFiles {
+		w.Bool(m.HasAttachments)
+	}
+	if m.HasAttachments {
+		w.Bool(m.Attachments)
+	}
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeRPCFileList(w, &fieldRPCCallRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
 // RPCCallRequestView is a RPCCallRequest whose text, bytes and lists alias the value that it was read from.
 type RPCCallRequestView struct {
-	CallID [16]byte
-	Route  []byte
-	Body   []byte
-	Ext    RPCBudgetExtView
-	HasExt bool
+	CallID         [16]byte
+	Route          []byte
+	Body           []byte
+	Ext            RPCBudgetExtView
+	HasExt         bool
+	Attachments    bool
+	HasAttachments bool
+	Files          RPCFileList
+	HasFiles       bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1034,11 +1152,15 @@ func (v *RPCCallRequestView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *RPCCallRequestView) Owned() RPCCallRequest {
 	return RPCCallRequest{
-		CallID: v.CallID,
-		Route:  string(v.Route),
-		Body:   append([]byte(nil), v.Body...),
-		Ext:    v.Ext.Owned(),
-		HasExt: v.HasExt,
+		CallID:         v.CallID,
+		Route:          string(v.Route),
+		Body:           append([]byte(nil), v.Body...),
+		Ext:            v.Ext.Owned(),
+		HasExt:         v.HasExt,
+		Attachments:    v.Attachments,
+		HasAttachments: v.HasAttachments,
+		Files:          v.Files.Owned(),
+		HasFiles:       v.HasFiles,
 	}
 }
 
@@ -1048,6 +1170,18 @@ func (v *RPCCallRequestView) read(r *codec.Reader) {
 	v.Body = r.Bytes(&fieldRPCCallRequestBody, bounds.RPCRequestBodyMax-len(v.Route))
 	if v.HasExt = r.More(); v.HasExt {
 		v.Ext.read(r)
+	}
+	if r.More() {
+		v.HasAttachments = r.Bool(&fieldRPCCallRequestAttachments)
+	}
+	if v.HasAttachments {
+		v.Attachments = r.Bool(&fieldRPCCallRequestAttachments)
+	}
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldRPCCallRequestFiles)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldRPCCallRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -1066,6 +1200,9 @@ type RPCInvoke struct {
 	// Only to workers with cancellation; on the wire only with HasExt.
 	Ext    RPCBudgetExt
 	HasExt bool
+	// Its large body and its attachment; at most attachment_list_max items, on the wire only with HasFiles.
+	Files    []RPCFile
+	HasFiles bool
 }
 
 // Sizes of a RPCInvoke on the wire, in bytes. The largest is derived from the bounds.
@@ -1095,18 +1232,26 @@ func (m *RPCInvoke) write(w *codec.Writer) {
 	w.UUID(m.CallID)
 	w.Route(&fieldRPCInvokeRoute, m.Route, bounds.RouteBytesMax)
 	w.Bytes(&fieldRPCInvokeBody, m.Body, bounds.RecordValueMax)
-	if m.HasExt {
+	if m.HasExt || m.HasFiles {
 		m.Ext.write(w)
+	}
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeRPCFileList(w, &fieldRPCInvokeFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
 // RPCInvokeView is a RPCInvoke whose text, bytes and lists alias the value that it was read from.
 type RPCInvokeView struct {
-	CallID [16]byte
-	Route  []byte
-	Body   []byte
-	Ext    RPCBudgetExtView
-	HasExt bool
+	CallID   [16]byte
+	Route    []byte
+	Body     []byte
+	Ext      RPCBudgetExtView
+	HasExt   bool
+	Files    RPCFileList
+	HasFiles bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1121,11 +1266,13 @@ func (v *RPCInvokeView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *RPCInvokeView) Owned() RPCInvoke {
 	return RPCInvoke{
-		CallID: v.CallID,
-		Route:  string(v.Route),
-		Body:   append([]byte(nil), v.Body...),
-		Ext:    v.Ext.Owned(),
-		HasExt: v.HasExt,
+		CallID:   v.CallID,
+		Route:    string(v.Route),
+		Body:     append([]byte(nil), v.Body...),
+		Ext:      v.Ext.Owned(),
+		HasExt:   v.HasExt,
+		Files:    v.Files.Owned(),
+		HasFiles: v.HasFiles,
 	}
 }
 
@@ -1135,6 +1282,12 @@ func (v *RPCInvokeView) read(r *codec.Reader) {
 	v.Body = r.Bytes(&fieldRPCInvokeBody, bounds.RecordValueMax)
 	if v.HasExt = r.More(); v.HasExt {
 		v.Ext.read(r)
+	}
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldRPCInvokeFiles)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldRPCInvokeFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -1153,6 +1306,9 @@ type RPCResponse struct {
 	Last bool
 	// Content; in a last frame a coded envelope is a failure; at most rpc_response_body_max bytes.
 	Body []byte
+	// Its large body and its attachment; at most attachment_list_max items, on the wire only with HasFiles.
+	Files    []RPCFile
+	HasFiles bool
 }
 
 // Sizes of a RPCResponse on the wire, in bytes. The largest is derived from the bounds.
@@ -1183,6 +1339,12 @@ func (m *RPCResponse) write(w *codec.Writer) {
 	w.U64(m.Sequence)
 	w.Bool(m.Last)
 	w.Bytes(&fieldRPCResponseBody, m.Body, bounds.RPCResponseBodyMax)
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeRPCFileList(w, &fieldRPCResponseFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
 }
 
 // RPCResponseView is a RPCResponse whose text, bytes and lists alias the value that it was read from.
@@ -1191,6 +1353,8 @@ type RPCResponseView struct {
 	Sequence uint64
 	Last     bool
 	Body     []byte
+	Files    RPCFileList
+	HasFiles bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1209,6 +1373,8 @@ func (v *RPCResponseView) Owned() RPCResponse {
 		Sequence: v.Sequence,
 		Last:     v.Last,
 		Body:     append([]byte(nil), v.Body...),
+		Files:    v.Files.Owned(),
+		HasFiles: v.HasFiles,
 	}
 }
 
@@ -1217,6 +1383,12 @@ func (v *RPCResponseView) read(r *codec.Reader) {
 	v.Sequence = r.U64(&fieldRPCResponseSequence)
 	v.Last = r.Bool(&fieldRPCResponseLast)
 	v.Body = r.Bytes(&fieldRPCResponseBody, bounds.RPCResponseBodyMax)
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldRPCResponseFiles)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldRPCResponseFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
 }
 
 // RPCCancel is the value of rpc.cancel (message 304). Cancels a call, or reports that a worker has cleaned up.
@@ -1341,4 +1513,61 @@ func (v *RPCLifecycleView) Owned() RPCLifecycle {
 
 func (v *RPCLifecycleView) read(r *codec.Reader) {
 	v.Signal.read(r)
+}
+
+// RPCFileList is a list inside a received value. It was checked when it was read.
+type RPCFileList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l RPCFileList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l RPCFileList) All() iter.Seq[RPCFileView] {
+	return func(yield func(RPCFileView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item RPCFileView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l RPCFileList) Owned() []RPCFile {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]RPCFile, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *RPCFileList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, RPCFileMinSize, shape)
+	for walk.Next(r) {
+		var item RPCFileView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeRPCFileList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []RPCFile) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
 }

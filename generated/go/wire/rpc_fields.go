@@ -19,6 +19,15 @@ var (
 	fieldRPCBudgetExtBudget  = codec.Field{Name: "rpc.budget_ext.budget", Bound: "rpc_budget_ms_max"}
 )
 
+// Fields of RPCFile as errors name them.
+var (
+	valueRPCFile       = codec.Field{Name: "rpc.file"}
+	fieldRPCFileIndex  = codec.Field{Name: "rpc.file.index"}
+	fieldRPCFileIsBody = codec.Field{Name: "rpc.file.is_body"}
+	fieldRPCFileID     = codec.Field{Name: "rpc.file.id"}
+	fieldRPCFileSize   = codec.Field{Name: "rpc.file.size"}
+)
+
 // Fields of RPCNoteGiveUp as errors name them.
 var (
 	valueRPCNoteGiveUp       = codec.Field{Name: "rpc.note.give_up"}
@@ -64,6 +73,7 @@ var (
 	fieldRPCSubscribeWorkerRequestPattern       = codec.Field{Name: "rpc.subscribe_worker.pattern", Bound: "route_bytes_max", Code: uint32(CodeRPCInvalidSubscriptionPattern), Clause: rulesRPCSubscribeWorkerRequest}
 	fieldRPCSubscribeWorkerRequestMaxConcurrent = codec.Field{Name: "rpc.subscribe_worker.max_concurrent", Bound: "rpc_worker_credit_max", Clause: rulesRPCSubscribeWorkerRequest}
 	fieldRPCSubscribeWorkerRequestExt           = codec.Field{Name: "rpc.subscribe_worker.ext", Clause: rulesRPCSubscribeWorkerRequest}
+	fieldRPCSubscribeWorkerRequestAttachments   = codec.Field{Name: "rpc.subscribe_worker.attachments", Clause: rulesRPCSubscribeWorkerRequest}
 )
 
 const rulesRPCSubscribeWorkerReply = "P-04, W-93"
@@ -96,11 +106,13 @@ const rulesRPCCallRequest = "P-01, P-02, P-03, P-06, P-16, P-21"
 
 // Fields of RPCCallRequest as errors name them.
 var (
-	valueRPCCallRequest       = codec.Field{Name: "rpc.call", Clause: rulesRPCCallRequest}
-	fieldRPCCallRequestCallID = codec.Field{Name: "rpc.call.call_id", Clause: rulesRPCCallRequest}
-	fieldRPCCallRequestRoute  = codec.Field{Name: "rpc.call.route", Bound: "route_bytes_max", Code: uint32(CodeRPCInvalidRoute), Clause: rulesRPCCallRequest}
-	fieldRPCCallRequestBody   = codec.Field{Name: "rpc.call.body", Bound: "rpc_request_body_max", Shared: "rpc_request_body_max is 65505, shared with route", Clause: rulesRPCCallRequest}
-	fieldRPCCallRequestExt    = codec.Field{Name: "rpc.call.ext", Clause: rulesRPCCallRequest}
+	valueRPCCallRequest            = codec.Field{Name: "rpc.call", Clause: rulesRPCCallRequest}
+	fieldRPCCallRequestCallID      = codec.Field{Name: "rpc.call.call_id", Clause: rulesRPCCallRequest}
+	fieldRPCCallRequestRoute       = codec.Field{Name: "rpc.call.route", Bound: "route_bytes_max", Code: uint32(CodeRPCInvalidRoute), Clause: rulesRPCCallRequest}
+	fieldRPCCallRequestBody        = codec.Field{Name: "rpc.call.body", Bound: "rpc_request_body_max", Shared: "rpc_request_body_max is 65505, shared with route", Clause: rulesRPCCallRequest}
+	fieldRPCCallRequestExt         = codec.Field{Name: "rpc.call.ext", Clause: rulesRPCCallRequest}
+	fieldRPCCallRequestAttachments = codec.Field{Name: "rpc.call.attachments", Clause: rulesRPCCallRequest}
+	fieldRPCCallRequestFiles       = codec.Field{Name: "rpc.call.files", Bound: "attachment_list_max", Clause: rulesRPCCallRequest}
 )
 
 const rulesRPCInvoke = "P-10, P-22"
@@ -112,6 +124,7 @@ var (
 	fieldRPCInvokeRoute  = codec.Field{Name: "rpc.invoke.route", Bound: "route_bytes_max", Clause: rulesRPCInvoke}
 	fieldRPCInvokeBody   = codec.Field{Name: "rpc.invoke.body", Bound: "record_value_max", Clause: rulesRPCInvoke}
 	fieldRPCInvokeExt    = codec.Field{Name: "rpc.invoke.ext", Clause: rulesRPCInvoke}
+	fieldRPCInvokeFiles  = codec.Field{Name: "rpc.invoke.files", Bound: "attachment_list_max", Clause: rulesRPCInvoke}
 )
 
 const rulesRPCResponse = "P-08, P-09, P-11, P-12"
@@ -123,6 +136,7 @@ var (
 	fieldRPCResponseSequence = codec.Field{Name: "rpc.response.sequence", Clause: rulesRPCResponse}
 	fieldRPCResponseLast     = codec.Field{Name: "rpc.response.last", Clause: rulesRPCResponse}
 	fieldRPCResponseBody     = codec.Field{Name: "rpc.response.body", Bound: "rpc_response_body_max", Clause: rulesRPCResponse}
+	fieldRPCResponseFiles    = codec.Field{Name: "rpc.response.files", Bound: "attachment_list_max", Clause: rulesRPCResponse}
 )
 
 const rulesRPCCancel = "P-30, P-38, P-39"

@@ -62,6 +62,39 @@ var layoutRPCBudgetExt = codec.Layout{
 	},
 }
 
+var layoutRPCFile = codec.Layout{
+	Name:  "rpc.file",
+	Doc:   "A payload that travels in blocks and belongs to an item of this message.",
+	Value: &valueRPCFile,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldRPCFileIndex,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:  "is_body",
+			Field: &fieldRPCFileIsBody,
+			Type:  codec.TypeBool,
+			Doc:   "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment.",
+		},
+		{
+			Name:  "id",
+			Field: &fieldRPCFileID,
+			Type:  codec.TypeUUID,
+			Doc:   "The ID from CREATE.",
+		},
+		{
+			Name:  "size",
+			Field: &fieldRPCFileSize,
+			Type:  codec.TypeU64,
+			Doc:   "Its length, or 0 for an attachment in a pipe.",
+			Unit:  "bytes",
+		},
+	},
+}
+
 var layoutRPCNoteGiveUp = codec.Layout{
 	Name:  "rpc.note.give_up",
 	Doc:   "The caller cancels.",
@@ -172,6 +205,13 @@ var layoutRPCSubscribeWorkerRequest = codec.Layout{
 			Part:     &layoutRPCWorkerExt,
 			Presence: codec.Tail,
 		},
+		{
+			Name:     "attachments",
+			Field:    &fieldRPCSubscribeWorkerRequestAttachments,
+			Type:     codec.TypeBool,
+			Doc:      "The worker also takes calls that have an attachment.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -272,6 +312,22 @@ var layoutRPCCallRequest = codec.Layout{
 			Part:     &layoutRPCBudgetExt,
 			Presence: codec.Tail,
 		},
+		{
+			Name:     "attachments",
+			Field:    &fieldRPCCallRequestAttachments,
+			Type:     codec.TypeBool,
+			Doc:      "The caller takes frames that have an attachment.",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "files",
+			Field:    &fieldRPCCallRequestFiles,
+			Type:     codec.TypeList,
+			Doc:      "Its large body and its attachment.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldRPCCallRequestFiles, Type: codec.TypePart, Doc: "Its large body and its attachment.", Part: &layoutRPCFile},
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -308,6 +364,15 @@ var layoutRPCInvoke = codec.Layout{
 			Part:     &layoutRPCBudgetExt,
 			Presence: codec.Tail,
 		},
+		{
+			Name:     "files",
+			Field:    &fieldRPCInvokeFiles,
+			Type:     codec.TypeList,
+			Doc:      "Its large body and its attachment.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldRPCInvokeFiles, Type: codec.TypePart, Doc: "Its large body and its attachment.", Part: &layoutRPCFile},
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -340,6 +405,15 @@ var layoutRPCResponse = codec.Layout{
 			Type:     codec.TypeBytes,
 			Doc:      "Content; in a last frame a coded envelope is a failure.",
 			MaxBytes: bounds.RPCResponseBodyMax,
+		},
+		{
+			Name:     "files",
+			Field:    &fieldRPCResponseFiles,
+			Type:     codec.TypeList,
+			Doc:      "Its large body and its attachment.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldRPCResponseFiles, Type: codec.TypePart, Doc: "Its large body and its attachment.", Part: &layoutRPCFile},
+			Presence: codec.TailFlagged,
 		},
 	},
 }

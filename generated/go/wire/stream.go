@@ -1072,6 +1072,82 @@ func (v *StreamFetchedRecordView) read(r *codec.Reader) {
 	v.Metadata = r.Bytes(&fieldStreamFetchedRecordMetadata, bounds.RecordValueMax)
 }
 
+// StreamFile is a part of other values. A payload that travels in blocks and belongs to an item of this message.
+type StreamFile struct {
+	// The item, from 0.
+	Index uint32
+	// It is the item's body, whose own field is then empty. Otherwise it is the item's attachment.
+	IsBody bool
+	// The ID from CREATE.
+	ID [16]byte
+	// Its length, or 0 for an attachment in a pipe; in bytes.
+	Size uint64
+}
+
+// Sizes of a StreamFile on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamFileMinSize = 29
+	StreamFileMaxSize = 29
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamFile) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueStreamFile)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamFile) DecodeValue(value []byte) error {
+	var v StreamFileView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamFile) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.IsBody)
+	w.UUID(m.ID)
+	w.U64(m.Size)
+}
+
+// StreamFileView is a StreamFile whose text, bytes and lists alias the value that it was read from.
+type StreamFileView struct {
+	Index  uint32
+	IsBody bool
+	ID     [16]byte
+	Size   uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamFileView) DecodeValue(value []byte) error {
+	*v = StreamFileView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueStreamFile)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamFileView) Owned() StreamFile {
+	return StreamFile{
+		Index:  v.Index,
+		IsBody: v.IsBody,
+		ID:     v.ID,
+		Size:   v.Size,
+	}
+}
+
+func (v *StreamFileView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldStreamFileIndex)
+	v.IsBody = r.Bool(&fieldStreamFileIsBody)
+	v.ID = r.UUID(&fieldStreamFileID)
+	v.Size = r.U64(&fieldStreamFileSize)
+}
+
 // StreamItemContentStored is a part of other values. A record.
 type StreamItemContentStored struct {
 	// The record.
@@ -2242,6 +2318,9 @@ type StreamAppendRequest struct {
 	// What filters look at; at most stream_discriminator_bytes_max bytes, on the wire only with HasDiscriminator.
 	Discriminator    string
 	HasDiscriminator bool
+	// Its large body and its attachment; at most attachment_list_max items, on the wire only with HasFiles.
+	Files    []StreamFile
+	HasFiles bool
 }
 
 // Sizes of a StreamAppendRequest on the wire, in bytes. The largest is derived from the bounds.
@@ -2279,6 +2358,12 @@ func (m *StreamAppendRequest) write(w *codec.Writer) {
 	if m.HasDiscriminator {
 		w.String(&fieldStreamAppendRequestDiscriminator, m.Discriminator, bounds.StreamDiscriminatorBytesMax)
 	}
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeStreamFileList(w, &fieldStreamAppendRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
 }
 
 // StreamAppendRequestView is a StreamAppendRequest whose text, bytes and lists alias the value that it was read from.
@@ -2290,6 +2375,8 @@ type StreamAppendRequestView struct {
 	HasMetadata      bool
 	Discriminator    []byte
 	HasDiscriminator bool
+	Files            StreamFileList
+	HasFiles         bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -2311,6 +2398,8 @@ func (v *StreamAppendRequestView) Owned() StreamAppendRequest {
 		HasMetadata:      v.HasMetadata,
 		Discriminator:    string(v.Discriminator),
 		HasDiscriminator: v.HasDiscriminator,
+		Files:            v.Files.Owned(),
+		HasFiles:         v.HasFiles,
 	}
 }
 
@@ -2323,6 +2412,12 @@ func (v *StreamAppendRequestView) read(r *codec.Reader) {
 	}
 	if v.HasDiscriminator = r.Bool(&fieldStreamAppendRequestDiscriminator); v.HasDiscriminator {
 		v.Discriminator = r.String(&fieldStreamAppendRequestDiscriminator, bounds.StreamDiscriminatorBytesMax)
+	}
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldStreamAppendRequestFiles)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldStreamAppendRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -2787,6 +2882,10 @@ func (m *StreamReadRequestView) EffectiveLimit() uint64 {
 type StreamReadReply struct {
 	// The page; at most record_value_max bytes.
 	Page StreamPage
+	// The large bodies and attachments of the page's items; at most attachment_list_max items, on the wire only with
+	// HasFiles.
+	Files    []StreamFile
+	HasFiles bool
 }
 
 // Sizes of a StreamReadReply on the wire, in bytes. The largest is derived from the bounds.
@@ -2818,11 +2917,19 @@ func (m *StreamReadReply) write(w *codec.Writer) {
 	pageStart := w.Enter(4)
 	m.Page.write(w)
 	w.Leave(&fieldStreamReadReplyPage, pageStart, 4, bounds.RecordValueMax)
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeStreamFileList(w, &fieldStreamReadReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
 }
 
 // StreamReadReplyView is a StreamReadReply whose text, bytes and lists alias the value that it was read from.
 type StreamReadReplyView struct {
-	Page StreamPageView
+	Page     StreamPageView
+	Files    StreamFileList
+	HasFiles bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -2837,7 +2944,9 @@ func (v *StreamReadReplyView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *StreamReadReplyView) Owned() StreamReadReply {
 	return StreamReadReply{
-		Page: v.Page.Owned(),
+		Page:     v.Page.Owned(),
+		Files:    v.Files.Owned(),
+		HasFiles: v.HasFiles,
 	}
 }
 
@@ -2847,6 +2956,12 @@ func (v *StreamReadReplyView) read(r *codec.Reader) {
 	pageEnd := r.Enter(&fieldStreamReadReplyPage, 4, bounds.RecordValueMax)
 	v.Page.read(r)
 	r.Leave(&fieldStreamReadReplyPage, pageEnd)
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldStreamReadReplyFiles)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldStreamReadReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
 }
 
 // StreamReadGlobalRequest asks for stream.read_global (message 604). READ with a selector whose realm is a wildcard.
@@ -3005,6 +3120,10 @@ func (m *StreamReadGlobalRequestView) EffectiveLimit() uint64 {
 type StreamReadGlobalReply struct {
 	// The page; at most record_value_max bytes.
 	Page StreamGlobalPage
+	// The large bodies and attachments of the page's items; at most attachment_list_max items, on the wire only with
+	// HasFiles.
+	Files    []StreamFile
+	HasFiles bool
 }
 
 // Sizes of a StreamReadGlobalReply on the wire, in bytes. The largest is derived from the bounds.
@@ -3036,12 +3155,20 @@ func (m *StreamReadGlobalReply) write(w *codec.Writer) {
 	pageStart := w.Enter(4)
 	m.Page.write(w)
 	w.Leave(&fieldStreamReadGlobalReplyPage, pageStart, 4, bounds.RecordValueMax)
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeStreamFileList(w, &fieldStreamReadGlobalReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
 }
 
 // StreamReadGlobalReplyView is a StreamReadGlobalReply whose text, bytes and lists alias the value that it was read
 // from.
 type StreamReadGlobalReplyView struct {
-	Page StreamGlobalPageView
+	Page     StreamGlobalPageView
+	Files    StreamFileList
+	HasFiles bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -3056,7 +3183,9 @@ func (v *StreamReadGlobalReplyView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *StreamReadGlobalReplyView) Owned() StreamReadGlobalReply {
 	return StreamReadGlobalReply{
-		Page: v.Page.Owned(),
+		Page:     v.Page.Owned(),
+		Files:    v.Files.Owned(),
+		HasFiles: v.HasFiles,
 	}
 }
 
@@ -3066,6 +3195,12 @@ func (v *StreamReadGlobalReplyView) read(r *codec.Reader) {
 	pageEnd := r.Enter(&fieldStreamReadGlobalReplyPage, 4, bounds.RecordValueMax)
 	v.Page.read(r)
 	r.Leave(&fieldStreamReadGlobalReplyPage, pageEnd)
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldStreamReadGlobalReplyFiles)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldStreamReadGlobalReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
 }
 
 // StreamLastRequest asks for stream.last (message 605). Read the latest record of a resource.
@@ -3135,6 +3270,9 @@ type StreamLastReply struct {
 	// The record, when there is one; on the wire only with HasEntry.
 	Entry    StreamEntry
 	HasEntry bool
+	// Its large body and its attachment; at most attachment_list_max items, on the wire only with HasFiles.
+	Files    []StreamFile
+	HasFiles bool
 }
 
 // Sizes of a StreamLastReply on the wire, in bytes. The largest is derived from the bounds.
@@ -3162,8 +3300,14 @@ func (m *StreamLastReply) DecodeValue(value []byte) error {
 
 func (m *StreamLastReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
-	if m.HasEntry {
+	if m.HasEntry || m.HasFiles {
 		m.Entry.write(w)
+	}
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeStreamFileList(w, &fieldStreamLastReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
@@ -3171,6 +3315,8 @@ func (m *StreamLastReply) write(w *codec.Writer) {
 type StreamLastReplyView struct {
 	Entry    StreamEntryView
 	HasEntry bool
+	Files    StreamFileList
+	HasFiles bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -3187,6 +3333,8 @@ func (v *StreamLastReplyView) Owned() StreamLastReply {
 	return StreamLastReply{
 		Entry:    v.Entry.Owned(),
 		HasEntry: v.HasEntry,
+		Files:    v.Files.Owned(),
+		HasFiles: v.HasFiles,
 	}
 }
 
@@ -3194,6 +3342,12 @@ func (v *StreamLastReplyView) read(r *codec.Reader) {
 	r.Const(&statusStreamLastReply, uint64(r.U8(&statusStreamLastReply)), statusSuccess)
 	if v.HasEntry = r.More(); v.HasEntry {
 		v.Entry.read(r)
+	}
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldStreamLastReplyFiles)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldStreamLastReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -3588,6 +3742,9 @@ type StreamAppendBatchRequest struct {
 	Sync bool
 	// How long to wait for an open append session to end; in milliseconds, more than writer_wait_ms_max counts as that.
 	Wait uint32
+	// The large bodies and attachments of the records; at most attachment_list_max items, on the wire only with HasFiles.
+	Files    []StreamFile
+	HasFiles bool
 }
 
 // Sizes of a StreamAppendBatchRequest on the wire, in bytes. The largest is derived from the bounds.
@@ -3622,6 +3779,12 @@ func (m *StreamAppendBatchRequest) write(w *codec.Writer) {
 	}
 	w.Bool(m.Sync)
 	w.U32(m.Wait)
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeStreamFileList(w, &fieldStreamAppendBatchRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
 }
 
 // StreamAppendBatchRequestView is a StreamAppendBatchRequest whose text, bytes and lists alias the value that it was
@@ -3633,6 +3796,8 @@ type StreamAppendBatchRequestView struct {
 	HasExpectedOffset bool
 	Sync              bool
 	Wait              uint32
+	Files             StreamFileList
+	HasFiles          bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -3653,6 +3818,8 @@ func (v *StreamAppendBatchRequestView) Owned() StreamAppendBatchRequest {
 		HasExpectedOffset: v.HasExpectedOffset,
 		Sync:              v.Sync,
 		Wait:              v.Wait,
+		Files:             v.Files.Owned(),
+		HasFiles:          v.HasFiles,
 	}
 }
 
@@ -3664,6 +3831,12 @@ func (v *StreamAppendBatchRequestView) read(r *codec.Reader) {
 	}
 	v.Sync = r.Bool(&fieldStreamAppendBatchRequestSync)
 	v.Wait = r.U32(&fieldStreamAppendBatchRequestWait)
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldStreamAppendBatchRequestFiles)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldStreamAppendBatchRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
 }
 
 // EffectiveWait is the Wait that counts: more than writer_wait_ms_max is writer_wait_ms_max.
@@ -3908,6 +4081,9 @@ type StreamFetchReply struct {
 	Removed uint64
 	// The records; at most stream_read_items_max items, at most reply_value_max bytes.
 	Records []StreamFetchedRecord
+	// The large bodies and attachments of the records; at most attachment_list_max items, on the wire only with HasFiles.
+	Files    []StreamFile
+	HasFiles bool
 }
 
 // Sizes of a StreamFetchReply on the wire, in bytes. The largest is derived from the bounds.
@@ -3941,15 +4117,23 @@ func (m *StreamFetchReply) write(w *codec.Writer) {
 	w.U64(m.End)
 	w.U64(m.Removed)
 	writeStreamFetchedRecordList(w, &fieldStreamFetchReplyRecords, codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.ReplyValueMax}, m.Records)
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeStreamFileList(w, &fieldStreamFetchReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
 }
 
 // StreamFetchReplyView is a StreamFetchReply whose text, bytes and lists alias the value that it was read from.
 type StreamFetchReplyView struct {
-	DataID  uint64
-	Next    uint64
-	End     uint64
-	Removed uint64
-	Records StreamFetchedRecordList
+	DataID   uint64
+	Next     uint64
+	End      uint64
+	Removed  uint64
+	Records  StreamFetchedRecordList
+	Files    StreamFileList
+	HasFiles bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -3964,11 +4148,13 @@ func (v *StreamFetchReplyView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *StreamFetchReplyView) Owned() StreamFetchReply {
 	return StreamFetchReply{
-		DataID:  v.DataID,
-		Next:    v.Next,
-		End:     v.End,
-		Removed: v.Removed,
-		Records: v.Records.Owned(),
+		DataID:   v.DataID,
+		Next:     v.Next,
+		End:      v.End,
+		Removed:  v.Removed,
+		Records:  v.Records.Owned(),
+		Files:    v.Files.Owned(),
+		HasFiles: v.HasFiles,
 	}
 }
 
@@ -3980,6 +4166,12 @@ func (v *StreamFetchReplyView) read(r *codec.Reader) {
 	v.End = r.U64(&fieldStreamFetchReplyEnd)
 	v.Removed = r.U64(&fieldStreamFetchReplyRemoved)
 	v.Records.read(r, &fieldStreamFetchReplyRecords, codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.ReplyValueMax})
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldStreamFetchReplyFiles)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldStreamFetchReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
 }
 
 // StreamDeleteRequest asks for stream.delete (message 612). Remove a resource with all its records.
@@ -4733,6 +4925,63 @@ func (l *StreamFetchedRecordList) read(r *codec.Reader, f *codec.Field, shape co
 }
 
 func writeStreamFetchedRecordList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []StreamFetchedRecord) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// StreamFileList is a list inside a received value. It was checked when it was read.
+type StreamFileList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l StreamFileList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l StreamFileList) All() iter.Seq[StreamFileView] {
+	return func(yield func(StreamFileView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item StreamFileView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l StreamFileList) Owned() []StreamFile {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]StreamFile, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *StreamFileList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, StreamFileMinSize, shape)
+	for walk.Next(r) {
+		var item StreamFileView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeStreamFileList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []StreamFile) {
 	start := w.Offset()
 	if !w.ListStart(f, len(items), shape) {
 		return

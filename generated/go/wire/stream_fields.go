@@ -112,6 +112,15 @@ var (
 	fieldStreamFetchedRecordMetadata       = codec.Field{Name: "stream.fetched_record.metadata", Bound: "record_value_max"}
 )
 
+// Fields of StreamFile as errors name them.
+var (
+	valueStreamFile       = codec.Field{Name: "stream.file"}
+	fieldStreamFileIndex  = codec.Field{Name: "stream.file.index"}
+	fieldStreamFileIsBody = codec.Field{Name: "stream.file.is_body"}
+	fieldStreamFileID     = codec.Field{Name: "stream.file.id"}
+	fieldStreamFileSize   = codec.Field{Name: "stream.file.size"}
+)
+
 // Fields of StreamItemContentStored as errors name them.
 var (
 	valueStreamItemContentStored      = codec.Field{Name: "stream.item_content.stored"}
@@ -222,6 +231,7 @@ var (
 	fieldStreamAppendRequestBody           = codec.Field{Name: "stream.append.body", Bound: "record_value_max", Clause: rulesStreamAppendRequest}
 	fieldStreamAppendRequestMetadata       = codec.Field{Name: "stream.append.metadata", Bound: "record_value_max", Clause: rulesStreamAppendRequest}
 	fieldStreamAppendRequestDiscriminator  = codec.Field{Name: "stream.append.discriminator", Bound: "stream_discriminator_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamAppendRequest}
+	fieldStreamAppendRequestFiles          = codec.Field{Name: "stream.append.files", Bound: "attachment_list_max", Clause: rulesStreamAppendRequest}
 )
 
 const rulesStreamAppendReply = "S-11, S-12, S-13, S-36"
@@ -290,6 +300,7 @@ var (
 	statusStreamReadReply       = codec.Field{Name: "stream.read.reply.status", Clause: rulesStreamReadReply}
 	fieldStreamReadReplyVersion = codec.Field{Name: "stream.read.reply.version", Clause: rulesStreamReadReply}
 	fieldStreamReadReplyPage    = codec.Field{Name: "stream.read.reply.page", Bound: "record_value_max", Clause: rulesStreamReadReply}
+	fieldStreamReadReplyFiles   = codec.Field{Name: "stream.read.reply.files", Bound: "attachment_list_max", Clause: rulesStreamReadReply}
 )
 
 const rulesStreamReadGlobalRequest = "S-20, S-21, S-32, S-33"
@@ -314,6 +325,7 @@ var (
 	statusStreamReadGlobalReply       = codec.Field{Name: "stream.read_global.reply.status", Clause: rulesStreamReadGlobalReply}
 	fieldStreamReadGlobalReplyVersion = codec.Field{Name: "stream.read_global.reply.version", Clause: rulesStreamReadGlobalReply}
 	fieldStreamReadGlobalReplyPage    = codec.Field{Name: "stream.read_global.reply.page", Bound: "record_value_max", Clause: rulesStreamReadGlobalReply}
+	fieldStreamReadGlobalReplyFiles   = codec.Field{Name: "stream.read_global.reply.files", Bound: "attachment_list_max", Clause: rulesStreamReadGlobalReply}
 )
 
 const rulesStreamLastRequest = "S-40, S-41"
@@ -331,6 +343,7 @@ var (
 	valueStreamLastReply      = codec.Field{Name: "stream.last.reply", Clause: rulesStreamLastReply}
 	statusStreamLastReply     = codec.Field{Name: "stream.last.reply.status", Clause: rulesStreamLastReply}
 	fieldStreamLastReplyEntry = codec.Field{Name: "stream.last.reply.entry", Clause: rulesStreamLastReply}
+	fieldStreamLastReplyFiles = codec.Field{Name: "stream.last.reply.files", Bound: "attachment_list_max", Clause: rulesStreamLastReply}
 )
 
 const rulesStreamGetMetadataRequest = "S-40, S-41, S-42"
@@ -394,6 +407,7 @@ var (
 	fieldStreamAppendBatchRequestExpectedOffset = codec.Field{Name: "stream.append_batch.expected_offset", Clause: rulesStreamAppendBatchRequest}
 	fieldStreamAppendBatchRequestSync           = codec.Field{Name: "stream.append_batch.sync", Clause: rulesStreamAppendBatchRequest}
 	fieldStreamAppendBatchRequestWait           = codec.Field{Name: "stream.append_batch.wait", Bound: "writer_wait_ms_max", Clause: rulesStreamAppendBatchRequest}
+	fieldStreamAppendBatchRequestFiles          = codec.Field{Name: "stream.append_batch.files", Bound: "attachment_list_max", Clause: rulesStreamAppendBatchRequest}
 )
 
 const rulesStreamAppendBatchReply = "S-70, S-71, S-72"
@@ -432,6 +446,7 @@ var (
 	fieldStreamFetchReplyEnd     = codec.Field{Name: "stream.fetch.reply.end", Clause: rulesStreamFetchReply}
 	fieldStreamFetchReplyRemoved = codec.Field{Name: "stream.fetch.reply.removed", Clause: rulesStreamFetchReply}
 	fieldStreamFetchReplyRecords = codec.Field{Name: "stream.fetch.reply.records", Bound: "stream_read_items_max", BytesBound: "reply_value_max", Clause: rulesStreamFetchReply}
+	fieldStreamFetchReplyFiles   = codec.Field{Name: "stream.fetch.reply.files", Bound: "attachment_list_max", Clause: rulesStreamFetchReply}
 )
 
 const rulesStreamDeleteRequest = "S-76"

@@ -462,6 +462,39 @@ var layoutStreamFetchedRecord = codec.Layout{
 	},
 }
 
+var layoutStreamFile = codec.Layout{
+	Name:  "stream.file",
+	Doc:   "A payload that travels in blocks and belongs to an item of this message.",
+	Value: &valueStreamFile,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldStreamFileIndex,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:  "is_body",
+			Field: &fieldStreamFileIsBody,
+			Type:  codec.TypeBool,
+			Doc:   "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment.",
+		},
+		{
+			Name:  "id",
+			Field: &fieldStreamFileID,
+			Type:  codec.TypeUUID,
+			Doc:   "The ID from CREATE.",
+		},
+		{
+			Name:  "size",
+			Field: &fieldStreamFileSize,
+			Type:  codec.TypeU64,
+			Doc:   "Its length, or 0 for an attachment in a pipe.",
+			Unit:  "bytes",
+		},
+	},
+}
+
 var layoutStreamItemContentStored = codec.Layout{
 	Name:  "stream.item_content.stored",
 	Doc:   "A record.",
@@ -742,6 +775,15 @@ var layoutStreamAppendRequest = codec.Layout{
 			MaxBytes: bounds.StreamDiscriminatorBytesMax,
 			Presence: codec.Flagged,
 		},
+		{
+			Name:     "files",
+			Field:    &fieldStreamAppendRequestFiles,
+			Type:     codec.TypeList,
+			Doc:      "Its large body and its attachment.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamAppendRequestFiles, Type: codec.TypePart, Doc: "Its large body and its attachment.", Part: &layoutStreamFile},
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -935,6 +977,15 @@ var layoutStreamReadReply = codec.Layout{
 			MaxBytes: bounds.RecordValueMax,
 			Part:     &layoutStreamPage,
 		},
+		{
+			Name:     "files",
+			Field:    &fieldStreamReadReplyFiles,
+			Type:     codec.TypeList,
+			Doc:      "The large bodies and attachments of the page's items.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamReadReplyFiles, Type: codec.TypePart, Doc: "The large bodies and attachments of the page's items.", Part: &layoutStreamFile},
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -1026,6 +1077,15 @@ var layoutStreamReadGlobalReply = codec.Layout{
 			MaxBytes: bounds.RecordValueMax,
 			Part:     &layoutStreamGlobalPage,
 		},
+		{
+			Name:     "files",
+			Field:    &fieldStreamReadGlobalReplyFiles,
+			Type:     codec.TypeList,
+			Doc:      "The large bodies and attachments of the page's items.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamReadGlobalReplyFiles, Type: codec.TypePart, Doc: "The large bodies and attachments of the page's items.", Part: &layoutStreamFile},
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -1064,6 +1124,15 @@ var layoutStreamLastReply = codec.Layout{
 			Doc:      "The record, when there is one.",
 			Part:     &layoutStreamEntry,
 			Presence: codec.Tail,
+		},
+		{
+			Name:     "files",
+			Field:    &fieldStreamLastReplyFiles,
+			Type:     codec.TypeList,
+			Doc:      "Its large body and its attachment.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamLastReplyFiles, Type: codec.TypePart, Doc: "Its large body and its attachment.", Part: &layoutStreamFile},
+			Presence: codec.TailFlagged,
 		},
 	},
 }
@@ -1225,6 +1294,15 @@ var layoutStreamAppendBatchRequest = codec.Layout{
 			Doc:   "How long to wait for an open append session to end.",
 			Unit:  "ms",
 		},
+		{
+			Name:     "files",
+			Field:    &fieldStreamAppendBatchRequestFiles,
+			Type:     codec.TypeList,
+			Doc:      "The large bodies and attachments of the records.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamAppendBatchRequestFiles, Type: codec.TypePart, Doc: "The large bodies and attachments of the records.", Part: &layoutStreamFile},
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -1366,6 +1444,15 @@ var layoutStreamFetchReply = codec.Layout{
 			Doc:   "The records.",
 			List:  codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.ReplyValueMax},
 			Elem:  &codec.LayoutField{Name: "records", Field: &fieldStreamFetchReplyRecords, Type: codec.TypePart, Doc: "The records.", Part: &layoutStreamFetchedRecord},
+		},
+		{
+			Name:     "files",
+			Field:    &fieldStreamFetchReplyFiles,
+			Type:     codec.TypeList,
+			Doc:      "The large bodies and attachments of the records.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamFetchReplyFiles, Type: codec.TypePart, Doc: "The large bodies and attachments of the records.", Part: &layoutStreamFile},
+			Presence: codec.TailFlagged,
 		},
 	},
 }

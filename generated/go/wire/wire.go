@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.1.0"
-	SpecFingerprint uint64 = 0x79ad2313c83584bf
+	SpecFingerprint uint64 = 0x865efb4a2e40bcee
 	HelloVersion           = 1
 )
 

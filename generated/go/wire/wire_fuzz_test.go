@@ -29,7 +29,7 @@ func FuzzCorrelated(f *testing.F) {
 }
 
 func FuzzServerHello(f *testing.F) {
-	fuzzValue(f, &layoutServerHello, newValue[ServerHello], newView[ServerHelloView], "000500fb000f0028000102030405060708090a0b0c0d0e0f000000000000000500100000000027100000000000000005")
+	fuzzValue(f, &layoutServerHello, newValue[ServerHello], newView[ServerHelloView], "000501ff000f0028000102030405060708090a0b0c0d0e0f000000000000000500100000000027100000000000000005")
 }
 
 func FuzzSessionMetadata(f *testing.F) {
@@ -37,7 +37,7 @@ func FuzzSessionMetadata(f *testing.F) {
 }
 
 func FuzzClientHello(f *testing.F) {
-	fuzzValue(f, &layoutClientHello, newValue[ClientHello], newView[ClientHelloView], "00fb000f0000000873646b2d6e616d6500000005312e302e300000000000000005")
+	fuzzValue(f, &layoutClientHello, newValue[ClientHello], newView[ClientHelloView], "01ff000f0000000873646b2d6e616d6500000005312e302e300000000000000005")
 }
 
 func FuzzPing(f *testing.F) {
@@ -53,7 +53,7 @@ func FuzzGoaway(f *testing.F) {
 }
 
 func FuzzSubEnded(f *testing.F) {
-	fuzzValue(f, &layoutSubEnded, newValue[SubEnded], newView[SubEndedView], "0800000000000000050000238d000000000000000500000006726561736f6e")
+	fuzzValue(f, &layoutSubEnded, newValue[SubEnded], newView[SubEndedView], "0900000000000000050000238d000000000000000500000006726561736f6e")
 }
 
 func FuzzCancel(f *testing.F) {
@@ -196,6 +196,10 @@ func FuzzRPCBudgetExt(f *testing.F) {
 	fuzzValue(f, &layoutRPCBudgetExt, newValue[RPCBudgetExt], newView[RPCBudgetExtView], "010100002710")
 }
 
+func FuzzRPCFile(f *testing.F) {
+	fuzzValue(f, &layoutRPCFile, newValue[RPCFile], newView[RPCFileView], "0000000501000102030405060708090a0b0c0d0e0f0000000000100000")
+}
+
 func FuzzRPCNoteGiveUp(f *testing.F) {
 	fuzzValue(f, &layoutRPCNoteGiveUp, newValue[RPCNoteGiveUp], newView[RPCNoteGiveUpView], "000102030405060708090a0b0c0d0e0f01")
 }
@@ -213,7 +217,7 @@ func FuzzRPCSignalOutcome(f *testing.F) {
 }
 
 func FuzzRPCSubscribeWorkerRequest(f *testing.F) {
-	fuzzValue(f, &layoutRPCSubscribeWorkerRequest, newValue[RPCSubscribeWorkerRequest], newView[RPCSubscribeWorkerRequestView], "000000127270633a2f2f7265616c6d2f617265612f2a000000050101")
+	fuzzValue(f, &layoutRPCSubscribeWorkerRequest, newValue[RPCSubscribeWorkerRequest], newView[RPCSubscribeWorkerRequestView], "000000127270633a2f2f7265616c6d2f617265612f2a0000000501010101")
 }
 
 func FuzzRPCSubscribeWorkerReply(f *testing.F) {
@@ -229,15 +233,15 @@ func FuzzRPCUnsubscribeWorkerReply(f *testing.F) {
 }
 
 func FuzzRPCCallRequest(f *testing.F) {
-	fuzzValue(f, &layoutRPCCallRequest, newValue[RPCCallRequest], newView[RPCCallRequestView], "000102030405060708090a0b0c0d0e0f000000197270633a2f2f7265616c6d2f617265612f7265736f7572636500000003010203010100002710")
+	fuzzValue(f, &layoutRPCCallRequest, newValue[RPCCallRequest], newView[RPCCallRequestView], "000102030405060708090a0b0c0d0e0f000000197270633a2f2f7265616c6d2f617265612f7265736f7572636500000003010203010100002710010101000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzRPCInvoke(f *testing.F) {
-	fuzzValue(f, &layoutRPCInvoke, newValue[RPCInvoke], newView[RPCInvokeView], "000102030405060708090a0b0c0d0e0f000000197270633a2f2f7265616c6d2f617265612f7265736f7572636500000003010203010100002710")
+	fuzzValue(f, &layoutRPCInvoke, newValue[RPCInvoke], newView[RPCInvokeView], "000102030405060708090a0b0c0d0e0f000000197270633a2f2f7265616c6d2f617265612f7265736f757263650000000301020301010000271001000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzRPCResponse(f *testing.F) {
-	fuzzValue(f, &layoutRPCResponse, newValue[RPCResponse], newView[RPCResponseView], "000102030405060708090a0b0c0d0e0f00000000000000050100000003010203")
+	fuzzValue(f, &layoutRPCResponse, newValue[RPCResponse], newView[RPCResponseView], "000102030405060708090a0b0c0d0e0f0000000000000005010000000301020301000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzRPCCancel(f *testing.F) {
@@ -258,6 +262,10 @@ func FuzzKVPair(f *testing.F) {
 
 func FuzzKVCommitExt(f *testing.F) {
 	fuzzValue(f, &layoutKVCommitExt, newValue[KVCommitExt], newView[KVCommitExtView], "00")
+}
+
+func FuzzKVFile(f *testing.F) {
+	fuzzValue(f, &layoutKVFile, newValue[KVFile], newView[KVFileView], "0000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzKVBeginRequest(f *testing.F) {
@@ -289,11 +297,11 @@ func FuzzKVGetRequest(f *testing.F) {
 }
 
 func FuzzKVGetReply(f *testing.F) {
-	fuzzValue(f, &layoutKVGetReply, newValue[KVGetReply], newView[KVGetReplyView], "000100000003010203")
+	fuzzValue(f, &layoutKVGetReply, newValue[KVGetReply], newView[KVGetReplyView], "00010000000301020301000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzKVPutRequest(f *testing.F) {
-	fuzzValue(f, &layoutKVPutRequest, newValue[KVPutRequest], newView[KVPutRequestView], "0000000000000005000000186b763a2f2f7265616c6d2f617265612f7265736f757263650000000301020300000003010203")
+	fuzzValue(f, &layoutKVPutRequest, newValue[KVPutRequest], newView[KVPutRequestView], "0000000000000005000000186b763a2f2f7265616c6d2f617265612f7265736f75726365000000030102030000000301020301000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzKVPutReply(f *testing.F) {
@@ -301,7 +309,7 @@ func FuzzKVPutReply(f *testing.F) {
 }
 
 func FuzzKVInsertRequest(f *testing.F) {
-	fuzzValue(f, &layoutKVInsertRequest, newValue[KVInsertRequest], newView[KVInsertRequestView], "0000000000000005000000186b763a2f2f7265616c6d2f617265612f7265736f757263650000000301020300000003010203")
+	fuzzValue(f, &layoutKVInsertRequest, newValue[KVInsertRequest], newView[KVInsertRequestView], "0000000000000005000000186b763a2f2f7265616c6d2f617265612f7265736f75726365000000030102030000000301020301000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzKVInsertReply(f *testing.F) {
@@ -329,7 +337,7 @@ func FuzzKVScanRequest(f *testing.F) {
 }
 
 func FuzzKVScanReply(f *testing.F) {
-	fuzzValue(f, &layoutKVScanReply, newValue[KVScanReply], newView[KVScanReplyView], "0000000001000000030102030000000301020301")
+	fuzzValue(f, &layoutKVScanReply, newValue[KVScanReply], newView[KVScanReplyView], "000000000100000003010203000000030102030101000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzKVSubscribeRequest(f *testing.F) {
@@ -353,11 +361,11 @@ func FuzzKVReadRequest(f *testing.F) {
 }
 
 func FuzzKVReadReply(f *testing.F) {
-	fuzzValue(f, &layoutKVReadReply, newValue[KVReadReply], newView[KVReadReplyView], "00010000000000000005000000030102030000000000000005")
+	fuzzValue(f, &layoutKVReadReply, newValue[KVReadReply], newView[KVReadReplyView], "0001000000000000000500000003010203000000000000000501000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzKVWriteRequest(f *testing.F) {
-	fuzzValue(f, &layoutKVWriteRequest, newValue[KVWriteRequest], newView[KVWriteRequestView], "000000186b763a2f2f7265616c6d2f617265612f7265736f757263650000000301020300000003010203000100002710010000000000002710010000000000000005")
+	fuzzValue(f, &layoutKVWriteRequest, newValue[KVWriteRequest], newView[KVWriteRequestView], "000000186b763a2f2f7265616c6d2f617265612f7265736f75726365000000030102030000000301020300010000271001000000000000271001000000000000000501000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzKVWriteReply(f *testing.F) {
@@ -404,8 +412,12 @@ func FuzzQueueMessageInfo(f *testing.F) {
 	fuzzValue(f, &layoutQueueMessageInfo, newValue[QueueMessageInfo], newView[QueueMessageInfoView], "00000000000000050000000005000000000000000501000000000000000500000001000000036b65790000000576616c75650000000a6c6173742d6572726f72000000050100000003010203")
 }
 
+func FuzzQueueFile(f *testing.F) {
+	fuzzValue(f, &layoutQueueFile, newValue[QueueFile], newView[QueueFileView], "0000000501000102030405060708090a0b0c0d0e0f0000000000100000")
+}
+
 func FuzzQueueEnqueueRequest(f *testing.F) {
-	fuzzValue(f, &layoutQueueEnqueueRequest, newValue[QueueEnqueueRequest], newView[QueueEnqueueRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f757263650000000301020301000000000000001e0100000001000000036b65790000000576616c7565010000000501000000000000001e01000000036b6579010000000000000005")
+	fuzzValue(f, &layoutQueueEnqueueRequest, newValue[QueueEnqueueRequest], newView[QueueEnqueueRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f757263650000000301020301000000000000001e0100000001000000036b65790000000576616c7565010000000501000000000000001e01000000036b6579010000000000000005010101000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzQueueEnqueueReply(f *testing.F) {
@@ -461,7 +473,7 @@ func FuzzQueueUnsubscribeReply(f *testing.F) {
 }
 
 func FuzzQueueEnqueueBatchRequest(f *testing.F) {
-	fuzzValue(f, &layoutQueueEnqueueBatchRequest, newValue[QueueEnqueueBatchRequest], newView[QueueEnqueueBatchRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f75726365000000010000000301020301000000000000001e0100000001000000036b65790000000576616c7565010000000501000000000000001e01000000036b6579010000000000000005")
+	fuzzValue(f, &layoutQueueEnqueueBatchRequest, newValue[QueueEnqueueBatchRequest], newView[QueueEnqueueBatchRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f75726365000000010000000301020301000000000000001e0100000001000000036b65790000000576616c7565010000000501000000000000001e01000000036b6579010000000000000005010101000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzQueueEnqueueBatchReply(f *testing.F) {
@@ -469,11 +481,11 @@ func FuzzQueueEnqueueBatchReply(f *testing.F) {
 }
 
 func FuzzQueueTakeRequest(f *testing.F) {
-	fuzzValue(f, &layoutQueueTakeRequest, newValue[QueueTakeRequest], newView[QueueTakeRequestView], "0000001471756575653a2f2f7265616c6d2f617265612f2a000000000000001e00000005000000000000001e01")
+	fuzzValue(f, &layoutQueueTakeRequest, newValue[QueueTakeRequest], newView[QueueTakeRequestView], "0000001471756575653a2f2f7265616c6d2f617265612f2a000000000000001e00000005000000000000001e010101")
 }
 
 func FuzzQueueTakeReply(f *testing.F) {
-	fuzzValue(f, &layoutQueueTakeReply, newValue[QueueTakeReply], newView[QueueTakeReplyView], "00000000000000271000000001010000001b71756575653a2f2f7265616c6d2f617265612f7265736f75726365000000000000000500000000000000050000000500000000000000050100000001000000036b65790000000576616c7565010000000a6c6173742d6572726f720100000003010203")
+	fuzzValue(f, &layoutQueueTakeReply, newValue[QueueTakeReply], newView[QueueTakeReplyView], "00000000000000271000000001010000001b71756575653a2f2f7265616c6d2f617265612f7265736f75726365000000000000000500000000000000050000000500000000000000050100000001000000036b65790000000576616c7565010000000a6c6173742d6572726f72010000000301020301000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzQueueKeepRequest(f *testing.F) {
@@ -513,7 +525,7 @@ func FuzzQueueReadBodyRequest(f *testing.F) {
 }
 
 func FuzzQueueReadBodyReply(f *testing.F) {
-	fuzzValue(f, &layoutQueueReadBodyReply, newValue[QueueReadBodyReply], newView[QueueReadBodyReplyView], "0000000003010203")
+	fuzzValue(f, &layoutQueueReadBodyReply, newValue[QueueReadBodyReply], newView[QueueReadBodyReplyView], "000000000301020301000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzQueueNotify(f *testing.F) {
@@ -562,6 +574,10 @@ func FuzzStreamNewRecord(f *testing.F) {
 
 func FuzzStreamFetchedRecord(f *testing.F) {
 	fuzzValue(f, &layoutStreamFetchedRecord, newValue[StreamFetchedRecord], newView[StreamFetchedRecordView], "0000001c73747265616d3a2f2f7265616c6d2f617265612f7265736f7572636500000000000000050000000000000005000000000000000501000000000000000500000000000000050000000301020300000003010203")
+}
+
+func FuzzStreamFile(f *testing.F) {
+	fuzzValue(f, &layoutStreamFile, newValue[StreamFile], newView[StreamFileView], "0000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzStreamItemContentStored(f *testing.F) {
@@ -613,7 +629,7 @@ func FuzzStreamBeginReply(f *testing.F) {
 }
 
 func FuzzStreamAppendRequest(f *testing.F) {
-	fuzzValue(f, &layoutStreamAppendRequest, newValue[StreamAppendRequest], newView[StreamAppendRequestView], "00000000000000050000000000000005000000030102030100000003010203010000000d6469736372696d696e61746f72")
+	fuzzValue(f, &layoutStreamAppendRequest, newValue[StreamAppendRequest], newView[StreamAppendRequestView], "00000000000000050000000000000005000000030102030100000003010203010000000d6469736372696d696e61746f7201000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzStreamAppendReply(f *testing.F) {
@@ -641,7 +657,7 @@ func FuzzStreamReadRequest(f *testing.F) {
 }
 
 func FuzzStreamReadReply(f *testing.F) {
-	fuzzValue(f, &layoutStreamReadReply, newValue[StreamReadReply], newView[StreamReadReplyView], "000000000071000000010000001c73747265616d3a2f2f7265616c6d2f617265612f7265736f757263650000000000000000050100000000000000050100000000000000050000000301020301000000030102030000000000000005000000000000000501000000000000000501000000000000000501")
+	fuzzValue(f, &layoutStreamReadReply, newValue[StreamReadReply], newView[StreamReadReplyView], "000000000071000000010000001c73747265616d3a2f2f7265616c6d2f617265612f7265736f75726365000000000000000005010000000000000005010000000000000005000000030102030100000003010203000000000000000500000000000000050100000000000000050100000000000000050101000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzStreamReadGlobalRequest(f *testing.F) {
@@ -649,7 +665,7 @@ func FuzzStreamReadGlobalRequest(f *testing.F) {
 }
 
 func FuzzStreamReadGlobalReply(f *testing.F) {
-	fuzzValue(f, &layoutStreamReadGlobalReply, newValue[StreamReadGlobalReply], newView[StreamReadGlobalReplyView], "000000000095000000010000001c73747265616d3a2f2f7265616c6d2f617265612f7265736f757263650000000000000000050100000000000000050100000000000000050100000000000000050000000301020301000000030102030000000000000005000000000000000501000000000000000501000000000000000501000000000000000501010000000000000005010000000000000005")
+	fuzzValue(f, &layoutStreamReadGlobalReply, newValue[StreamReadGlobalReply], newView[StreamReadGlobalReplyView], "000000000095000000010000001c73747265616d3a2f2f7265616c6d2f617265612f7265736f75726365000000000000000005010000000000000005010000000000000005010000000000000005000000030102030100000003010203000000000000000500000000000000050100000000000000050100000000000000050100000000000000050101000000000000000501000000000000000501000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzStreamLastRequest(f *testing.F) {
@@ -657,7 +673,7 @@ func FuzzStreamLastRequest(f *testing.F) {
 }
 
 func FuzzStreamLastReply(f *testing.F) {
-	fuzzValue(f, &layoutStreamLastReply, newValue[StreamLastReply], newView[StreamLastReplyView], "0000000000000000050100000000000000050100000000000000050000000301020301000000030102030000000000000005")
+	fuzzValue(f, &layoutStreamLastReply, newValue[StreamLastReply], newView[StreamLastReplyView], "000000000000000005010000000000000005010000000000000005000000030102030100000003010203000000000000000501000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzStreamGetMetadataRequest(f *testing.F) {
@@ -685,7 +701,7 @@ func FuzzStreamUnsubscribeReply(f *testing.F) {
 }
 
 func FuzzStreamAppendBatchRequest(f *testing.F) {
-	fuzzValue(f, &layoutStreamAppendBatchRequest, newValue[StreamAppendBatchRequest], newView[StreamAppendBatchRequestView], "0000001c73747265616d3a2f2f7265616c6d2f617265612f7265736f757263650000000100000003010203000000030102030000000d6469736372696d696e61746f720100000000000000050100002710")
+	fuzzValue(f, &layoutStreamAppendBatchRequest, newValue[StreamAppendBatchRequest], newView[StreamAppendBatchRequestView], "0000001c73747265616d3a2f2f7265616c6d2f617265612f7265736f757263650000000100000003010203000000030102030000000d6469736372696d696e61746f72010000000000000005010000271001000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzStreamAppendBatchReply(f *testing.F) {
@@ -697,7 +713,7 @@ func FuzzStreamFetchRequest(f *testing.F) {
 }
 
 func FuzzStreamFetchReply(f *testing.F) {
-	fuzzValue(f, &layoutStreamFetchReply, newValue[StreamFetchReply], newView[StreamFetchReplyView], "000000000000000005000000000000000500000000000000050000000000000005000000010000001c73747265616d3a2f2f7265616c6d2f617265612f7265736f7572636500000000000000050000000000000005000000000000000501000000000000000500000000000000050000000301020300000003010203")
+	fuzzValue(f, &layoutStreamFetchReply, newValue[StreamFetchReply], newView[StreamFetchReplyView], "000000000000000005000000000000000500000000000000050000000000000005000000010000001c73747265616d3a2f2f7265616c6d2f617265612f7265736f757263650000000000000005000000000000000500000000000000050100000000000000050000000000000005000000030102030000000301020301000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzStreamDeleteRequest(f *testing.F) {
@@ -824,6 +840,10 @@ func FuzzCommitHeader(f *testing.F) {
 	fuzzValue(f, &layoutCommitHeader, newValue[CommitHeader], newView[CommitHeaderView], "000000036b65790000000576616c7565")
 }
 
+func FuzzCommitFile(f *testing.F) {
+	fuzzValue(f, &layoutCommitFile, newValue[CommitFile], newView[CommitFileView], "0000000501000102030405060708090a0b0c0d0e0f0000000000100000")
+}
+
 func FuzzCommitPartPut(f *testing.F) {
 	fuzzValue(f, &layoutCommitPartPut, newValue[CommitPartPut], newView[CommitPartPutView], "00000005726f7574650000000301020300000003010203010000000000002710010000000000000005")
 }
@@ -861,11 +881,51 @@ func FuzzCommitVerdictRejected(f *testing.F) {
 }
 
 func FuzzCommitApplyRequest(f *testing.F) {
-	fuzzValue(f, &layoutCommitApplyRequest, newValue[CommitApplyRequest], newView[CommitApplyRequestView], "000000010000000005726f75746500000003010203000000030102030100000000000027100100000000000000050100000005726f7574650000000000000005000102030405060708090a0b0c0d0e0f00002710")
+	fuzzValue(f, &layoutCommitApplyRequest, newValue[CommitApplyRequest], newView[CommitApplyRequestView], "000000010000000005726f75746500000003010203000000030102030100000000000027100100000000000000050100000005726f7574650000000000000005000102030405060708090a0b0c0d0e0f0000271001000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
 func FuzzCommitApplyReply(f *testing.F) {
 	fuzzValue(f, &layoutCommitApplyReply, newValue[CommitApplyReply], newView[CommitApplyReplyView], "0000000000010000000000000005")
+}
+
+func FuzzCommitSyncRequest(f *testing.F) {
+	fuzzValue(f, &layoutCommitSyncRequest, newValue[CommitSyncRequest], newView[CommitSyncRequestView], "00")
+}
+
+func FuzzCommitSyncReply(f *testing.F) {
+	fuzzValue(f, &layoutCommitSyncReply, newValue[CommitSyncReply], newView[CommitSyncReplyView], "00")
+}
+
+func FuzzAttachmentCreateRequest(f *testing.F) {
+	fuzzValue(f, &layoutAttachmentCreateRequest, newValue[AttachmentCreateRequest], newView[AttachmentCreateRequestView], "00000005726f75746501")
+}
+
+func FuzzAttachmentCreateReply(f *testing.F) {
+	fuzzValue(f, &layoutAttachmentCreateReply, newValue[AttachmentCreateReply], newView[AttachmentCreateReplyView], "00000102030405060708090a0b0c0d0e0f000102030405060708090a0b0c0d0e0f")
+}
+
+func FuzzAttachmentWriteRequest(f *testing.F) {
+	fuzzValue(f, &layoutAttachmentWriteRequest, newValue[AttachmentWriteRequest], newView[AttachmentWriteRequestView], "000102030405060708090a0b0c0d0e0f000000050000000500000003010203")
+}
+
+func FuzzAttachmentWriteReply(f *testing.F) {
+	fuzzValue(f, &layoutAttachmentWriteReply, newValue[AttachmentWriteReply], newView[AttachmentWriteReplyView], "00")
+}
+
+func FuzzAttachmentReadRequest(f *testing.F) {
+	fuzzValue(f, &layoutAttachmentReadRequest, newValue[AttachmentReadRequest], newView[AttachmentReadRequestView], "000102030405060708090a0b0c0d0e0f00000005")
+}
+
+func FuzzAttachmentReadReply(f *testing.F) {
+	fuzzValue(f, &layoutAttachmentReadReply, newValue[AttachmentReadReply], newView[AttachmentReadReplyView], "000000000500000003010203")
+}
+
+func FuzzAttachmentDropRequest(f *testing.F) {
+	fuzzValue(f, &layoutAttachmentDropRequest, newValue[AttachmentDropRequest], newView[AttachmentDropRequestView], "000102030405060708090a0b0c0d0e0f")
+}
+
+func FuzzAttachmentDropReply(f *testing.F) {
+	fuzzValue(f, &layoutAttachmentDropReply, newValue[AttachmentDropReply], newView[AttachmentDropReplyView], "00")
 }
 
 func FuzzRefusal(f *testing.F) {
