@@ -77,9 +77,11 @@ func readAll(e store.Engine) (pairs, error) {
 func contents(files vfs.FS) map[string]string {
 	all := map[string]string{}
 	names := []string{"data/VERSION"}
-	listed, _ := files.List("data/db") // it may be missing
-	for _, name := range listed {
-		names = append(names, "data/db/"+name)
+	for _, dir := range []string{"data/db/", "data/attachments/"} {
+		listed, _ := files.List(dir) // it may be missing
+		for _, name := range listed {
+			names = append(names, dir+name)
+		}
 	}
 	for _, name := range names {
 		if f, err := files.Open(name); err == nil {

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"math"
 	"strings"
+
+	"github.com/fitzwire/fitz/broker/store/filestore"
 )
 
 // ErrUnwritable is the error of a directory that holds no data and cannot be created.
@@ -14,7 +16,7 @@ var ErrUnwritable = errors.New("the data directory cannot be created")
 const Unlimited = math.MaxUint64
 
 // Engine keeps ordered keys. It is safe for concurrent use, but Apply is called by one goroutine. A read can fail with a *Corruption
-// (ST-13); every other error is final (ST-05).
+// (ST-13); Apply can return ErrEnded; every other error is final (ST-05).
 type Engine interface {
 	Source
 	// Apply makes the batches readable, all or none. With flush it returns when they and all before them survive a loss of power.
@@ -38,6 +40,8 @@ type Engine interface {
 	Usage(family uint32) int64
 	// Shrink begins to free the space of a family's removed data, if that may exceed the room that the family has left.
 	Shrink(family uint32, room int64)
+	// Directory returns what holds the files of large bodies and attachments. Space includes them; Stats and Usage do not.
+	Directory() filestore.Directory
 }
 
 // Source is an engine or one moment of it.
@@ -128,6 +132,9 @@ const (
 	Schedules        Table = 's' // path: the value of CREATE
 	ScheduleClaims   Table = 'c' // the last minute
 	ScheduleTargets  Table = 't' // path: claim, misses, policy, path of the queue
+	LeaseHorizons    Table = 'z' // in a cluster: how long a holder may trust a lease without an answer, in milliseconds
+	LeaseTokens      Table = 'f' // in a cluster: the largest fencing token that may be in use
+	FileReferences   Table = 'a' // the table and the rest of an owner's key: its large body and its attachment
 )
 
 const nameOffset = 5 // behind table and family

@@ -28,11 +28,19 @@ func Formats() History {
 		}},
 		{Adds: []Table{QueueReasons, QueueKeys, ScheduleTargets}},                                                              // 2, which also appends fields to QueueMessages and QueueBodies
 		{Adds: []Table{KVRows, KVExpiries, KVVersions, StreamTombstones, StreamScopes, StreamGaps}, Freezes: []Table{KVPairs}}, // 3
+		{Adds: []Table{LeaseHorizons, LeaseTokens}},                                                                            // 4, which also has the state of a cluster node under keys that begin with 0
+		{Adds: []Table{FileReferences}},                                                                                        // 5, which also has the files that those name
 	}
 }
 
 // Latest returns the number of the last format.
 func (h History) Latest() int { return len(h) }
+
+// Rewrites reports whether data of a format needs migration steps to reach a later one. If not,
+// only its number changes.
+func (h History) Rewrites(from, to int) bool {
+	return slices.ContainsFunc(h[from:to], func(f Format) bool { return len(f.Steps) > 0 })
+}
 
 // Tables returns the tables of a format.
 func (h History) Tables(format int) (tables []Table) {

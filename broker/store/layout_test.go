@@ -79,6 +79,7 @@ func layouts(t *testing.T) string {
 		t.Errorf("writeEveryLayout stores no row in the tables %q", missing)
 	}
 	describeIdentity(t, &out)
+	describeFiles(t, &out)
 	fmt.Fprintf(&out, "backup = %x\n", backupOf(pairs{"k1": "one", "k2": ""}))
 	var empty bytes.Buffer
 	if err := storetest.New(t, storetest.Options{Memory: true}).Store.Backup(t.Context(), &empty); err != nil {
@@ -167,7 +168,9 @@ func writeEveryLayout(t *testing.T, w *storetest.World) {
 	w.Restart(-5 * time.Second) // the next record is created before the time from which it ages
 	connect()
 	appendRecords("stream://r/a/s", 1) // retention removes the first record
-	writeDeletionLayouts(t, w, s)      // last, since it leaves a deletion unfinished
+	writeLeaseLayouts(t, w, s.FamilyNumber)
+	writeFileLayouts(t, w, s.FamilyNumber)
+	writeDeletionLayouts(t, w, s) // last, since it leaves a deletion unfinished
 }
 
 // ST-09: a table that no format adds would be rejected by fitzd restore.

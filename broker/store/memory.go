@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 
 	"github.com/tidwall/btree"
+
+	"github.com/fitzwire/fitz/broker/store/filestore"
 )
 
 // Memory returns an engine that keeps about size bytes in memory (ST-08).
@@ -21,6 +23,7 @@ type memory struct {
 	moment
 	size uint64
 	used atomic.Int64 // also by pairs that only snapshots have
+	dir  filestore.Memory
 
 	mu        sync.Mutex
 	tree      *btree.BTreeG[*pair]
@@ -128,8 +131,10 @@ func (s *memorySnapshot) Close() error {
 }
 
 func (m *memory) Space() (free, total uint64) {
-	return m.size - min(m.size, uint64(m.used.Load())), m.size
+	return m.size - min(m.size, uint64(m.used.Load()+m.dir.Bytes())), m.size
 }
+
+func (m *memory) Directory() filestore.Directory { return &m.dir }
 
 func (m *memory) Reclaim() {} // Apply has done it
 

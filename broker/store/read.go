@@ -8,6 +8,7 @@ import (
 	"iter"
 	"math"
 
+	"github.com/fitzwire/fitz/broker/store/filestore"
 	"github.com/fitzwire/fitz/internal/backup"
 )
 
@@ -67,13 +68,16 @@ func (r Reader) Each(t Table, take func(k Key, value []byte) (right bool)) (err 
 	return err
 }
 
-// Snapshot is one moment of the store. It keeps the data that changes until it is closed.
-type Snapshot struct{ Reader }
+// Snapshot is one moment of the store. It keeps the data that changes, and the files that it names, until it is closed.
+type Snapshot struct {
+	Reader
+	pin filestore.Pin
+}
 
 // Snapshot returns the present moment.
 func (s *Store) Snapshot() *Snapshot {
-	sees := s.cache.written.Load() // first, so that the snapshot is no older
-	snapshot := &Snapshot{Reader{s.engine.Snapshot(), s, sees}}
+	sees, pin := s.cache.written.Load(), s.files.Pin() // first, so that the snapshot is no older
+	snapshot := &Snapshot{Reader{s.engine.Snapshot(), s, sees}, pin}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.snapshots[snapshot] = s.clock.Now()
@@ -83,19 +87,25 @@ func (s *Store) Snapshot() *Snapshot {
 // Close ends a snapshot that is not read any more.
 func (s *Snapshot) Close() {
 	s.store.Fail(s.source.Close())
+	s.pin.Release()
 	s.store.mu.Lock()
 	defer s.store.mu.Unlock()
 	delete(s.store.snapshots, s)
 }
 
-// FlushedSnapshot waits for a moment at which everything is flushed, and returns it.
-func (s *Store) FlushedSnapshot() *Snapshot {
-	taken := make(chan *Snapshot, 1)
-	s.Submit(Change{Done: func() { taken <- s.Snapshot() }})
-	return <-taken
+// FlushedSnapshot waits for a moment at which everything is flushed, and returns it. Its only error is ErrEnded.
+func (s *Store) FlushedSnapshot() (*Snapshot, error) {
+	var snapshot *Snapshot
+	taken := make(chan struct{})
+	s.Submit(Change{Done: func() {
+		snapshot = s.Snapshot()
+		close(taken)
+	}})
+	err := s.Await(taken)
+	return snapshot, err
 }
 
-// Backup writes all data of one moment. One runs at a time, because each keeps old data from being freed; others wait until ctx ends.
+// Backup writes all rows and files of one moment. One runs at a time, because each keeps old data from being freed; others wait until ctx ends.
 func (s *Store) Backup(ctx context.Context, w io.Writer) error {
 	if reason := s.Refusal(Reading); reason != "" {
 		return errors.New(reason)
@@ -106,11 +116,26 @@ func (s *Store) Backup(ctx context.Context, w io.Writer) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	snapshot := s.FlushedSnapshot()
+	snapshot, err := s.FlushedSnapshot()
+	if err != nil {
+		return err
+	}
 	defer snapshot.Close()
 	var corrupt error
 	out := &untilError{w, &corrupt} // a backup that lacks data must not get the checksum of a whole one
-	return backup.Write(out, Formats().Latest(), snapshot.Scan([]byte{1}, []byte{lastByte}, false, &corrupt))
+	read := func(name filestore.Name, number uint32, buffer []byte) (filestore.Block, error) {
+		return s.readBlock(ctx, name, number, buffer)
+	}
+	return backup.Write(out, Formats().Latest(), func(yield func(key, value []byte) bool) {
+		for key, value := range snapshot.Scan([]byte{1}, []byte{lastByte}, false, &corrupt) {
+			if !yield(key, value) {
+				return
+			}
+		}
+		if corrupt == nil {
+			filePairs(snapshot.source, &corrupt, read)(yield)
+		}
+	})
 }
 
 // untilError is a writer that fails once *err is set.

@@ -124,6 +124,14 @@ func Describe(key []byte) string {
 		what = "an index entry, which is rebuilt"
 	case Schedules:
 		what = fmt.Sprintf("%q", "schedule://"+k.Name)
+	case FileReferences:
+		if k.Name != "" {
+			return Describe(OwnerKey(key)) + ", the names of its files"
+		}
+	case LeaseHorizons:
+		what = "the lease horizon"
+	case LeaseTokens:
+		what = "the block of fencing tokens"
 	case ScheduleTargets:
 		what = fmt.Sprintf("the queue of %q", "schedule://"+k.Name)
 	}

@@ -7,12 +7,15 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/disk"
+	"github.com/fitzwire/fitz/broker/store/storetest"
 )
 
 // salvaged returns the pairs of a salvage of the directory "data", and its list of losses.
@@ -28,7 +31,7 @@ func salvaged(tb testing.TB, files vfs.FS, keepOlder bool) (pairs, string) {
 	if !maps.Equal(contents(files), before) {
 		tb.Fatal("the salvage has changed its source")
 	}
-	if names := must(files.List("new")); len(names) != 2 {
+	if names := slices.DeleteFunc(must(files.List("new")), func(name string) bool { return name == "attachments" }); len(names) != 2 {
 		tb.Fatalf("the copy has %v", names)
 	}
 	return must(readAll(must(disk.Check(o)))), lost.String()
@@ -134,23 +137,30 @@ func TestSalvageLosesOnlyTheBadPart(t *testing.T) {
 
 // ST-16: a value that the bad block has replaced is copied only on request, and is listed either way.
 func TestSalvageOfAnOverwrittenKey(t *testing.T) {
-	whole, older, newer := vfs.NewCrashableMem(), noise(1, 300), noise(2, 300)
-	e := must(disk.Open(directory(whole)))
-	defer e.Close()
-	write(t, e, 1, older)
-	write(t, e, 2, older)
-	snapshot := e.Snapshot() // so that no compaction drops the older value
-	defer snapshot.Close()
-	apply(t, e, store.Batch{{Key: keyOf(0), Value: noise(3, 5000)}, {Key: keyOf(1), Value: append(newer, noise(4, 5000)...)}})
-	for n := range uint64(8) {
-		write(t, e, 3+n, noise(5+n, 30_000))
+	live, older, newer := vfs.NewCrashableMem(), noise(1, 300), noise(2, 300)
+	// Each start turns the log into a table. The third table would merge the first two, and drop the older value.
+	var tables atomic.Int64
+	var unmerged atomic.Pointer[vfs.MemFS]
+	watched := storetest.Watch(live, func(op errorfs.Op) error {
+		if op.Kind == errorfs.OpCreate && path.Ext(op.Path) == ".sst" && tables.Add(1) == 3 {
+			unmerged.Store(clone(live, 100))
+		}
+		return nil
+	})
+	for _, value := range [][]byte{older, newer} {
+		e := must(disk.Open(directory(watched)))
+		write(t, e, 1, value)
+		if err := e.Close(); err != nil {
+			t.Fatal(err)
+		}
 	}
-	await(t, "the tables", func() bool { return tableBytes(whole) > 60_000 && !e.Rest() })
-	for _, keepOlder := range []bool{false, true} {
-		files := clone(whole, 100)
+	defer must(disk.Open(directory(watched))).Close()
+	await(t, "the compaction", func() bool { return unmerged.Load() != nil })
+	for keepOlder, want := range map[bool]string{false: "", true: string(older)} {
+		files := clone(unmerged.Load(), 100)
 		flipIn(t, files, ".sst", newer)
 		got, lost := salvaged(t, files, keepOlder)
-		if value := got[string(keyOf(1))]; value != "" && (!keepOlder || value != string(older)) || got[string(keyOf(10))] == "" {
+		if value := got[string(keyOf(1))]; value != want || !strings.Contains(lost, "may have changed") {
 			t.Errorf("keepOlder %t: the key has %d bytes; lost: %s", keepOlder, len(value), lost)
 		}
 	}

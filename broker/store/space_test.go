@@ -183,7 +183,7 @@ func TestStartOnAFullDisk(t *testing.T) {
 
 	s = openStore(t, directory(files))
 	defer s.Close()
-	snapshot := s.FlushedSnapshot()
+	snapshot, _ := s.FlushedSnapshot()
 	expectPair(t, snapshot.Reader, 1, true)
 	if s.Refusal(store.Removing) == "" || s.DataID() != id {
 		t.Fatalf("deletes are accepted, or the identity %d has become %d", id, s.DataID())
@@ -194,6 +194,36 @@ func TestStartOnAFullDisk(t *testing.T) {
 	expectPair(t, s.Reader, 2, true)
 	expectPair(t, snapshot.Reader, 2, false)
 	await(t, "the end of the rejections", func() bool { return s.Refusal(store.Adding) == "" })
+}
+
+// ownDisk is a file system of a given size that holds only the data directory.
+type ownDisk struct {
+	vfs.FS
+	size uint64
+}
+
+func usedBytes(files vfs.FS) (total uint64) {
+	for _, content := range contents(files) {
+		total += uint64(len(content))
+	}
+	return total
+}
+
+func (d ownDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
+	return vfs.DiskUsage{AvailBytes: d.size - min(d.size, usedBytes(d.FS)), TotalBytes: d.size}, nil
+}
+
+// ST-15: with long keys an outdated list of files takes megabytes. No other program could free them, so they must not keep the store read-only.
+func TestStartFreesOutdatedListsOfFiles(t *testing.T) {
+	files, all := filled(t)
+	replace(files, "data/db/MANIFEST-000000", string(noise(0, 4<<20)))
+	e := must(disk.Open(directory(ownDisk{files, usedBytes(files)})))
+	if e.Stats().ReadOnly || e.Exhausted() {
+		t.Error("the store takes no deletes")
+	}
+	if got := must(readAll(e)); len(got) != len(all) {
+		t.Errorf("%d of %d pairs are left", len(got), len(all))
+	}
 }
 
 // ST-06: a file system that reports no size, or fails to, is not taken for full.

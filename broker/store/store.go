@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/store/filestore"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/metrics"
@@ -64,6 +65,12 @@ type Store struct {
 	engine  Engine
 	cache   *cache
 
+	files           *filestore.Store
+	sharesFiles     bool       // they belong to a cluster's node
+	replicator      Replicator // nil in a single broker
+	stopSweep       func()
+	unmeasuredFiles atomic.Int64 // bytes
+
 	identity identity
 	tenants  tenants
 
@@ -73,6 +80,9 @@ type Store struct {
 	measured      atomic.Int64 // clock.Instant
 	flusher       sync.WaitGroup
 	copying       chan struct{} // held while a backup is written
+	ended         chan struct{} // closed at ErrEnded
+	flushAlways   bool
+	volatile      bool
 
 	mu        sync.Mutex
 	work      sync.Cond
@@ -96,6 +106,7 @@ type Store struct {
 func New(limits *bounds.Limits, c clock.Clock, m *metrics.Storage, fail func(error)) *Store {
 	s := &Store{limits: limits, clock: c, metrics: m, fail: fail, writing: clock.Never, flushAt: clock.Never, snapshots: map[*Snapshot]clock.Instant{}}
 	s.work.L, s.copying, s.cache = &s.mu, make(chan struct{}, 1), newCache(limits.KVCacheBytes)
+	s.ended, s.files = make(chan struct{}), filestore.New(limits, c)
 	s.Divide(1, nil)
 	s.Log = slog.New(slog.DiscardHandler)
 	s.Refuse("the store is being opened")
@@ -116,19 +127,24 @@ type Loader interface {
 
 // Open takes over an engine, and accepts requests when the domains are loaded. Close must follow either way.
 func (s *Store) Open(e Engine, domains ...Loader) error {
+	opening := s.closed.Load()
 	s.engine, s.Reader = e, Reader{e, s, present}
+	s.volatile = e.Stats().Kind == "memory"
 	if err := s.loadIdentity(); err != nil {
 		return err
 	}
 	e.OnCorruption(func(c *Corruption) { _ = s.checked(c) }) // no request waits for it
 	s.measure()
 	s.flusher.Go(s.run)
+	if err := s.openFiles(); err != nil {
+		return err
+	}
 	for _, d := range domains {
 		if err := d.Load(); err != nil {
 			return err
 		}
 	}
-	s.closed.Store(nil)
+	s.closed.CompareAndSwap(opening, nil) // unless the lifetime has ended meanwhile
 	return nil
 }
 
@@ -154,7 +170,7 @@ func (s *Store) refusal(need Need, behind bool) string {
 	case need >= Removing && behind:
 		return "storage behind: storage_pending_bytes_max is reached"
 	case need == Adding && s.full():
-		return "storage full: less than storage_reserve_bytes is free"
+		return textReserve
 	case need >= Removing && s.engine.Exhausted():
 		return "storage full: there is no space even for deletes; free some on the file system"
 	case need >= Removing && s.exceedsRoom(s.pending.Load()):
@@ -168,7 +184,10 @@ func (s *Store) refusal(need Need, behind bool) string {
 // writeRoom is how many times its size a change can take, in logs, tables and their list, until the engine has merged it with the rest.
 const writeRoom = 8
 
-const textBehind = "storage behind: free space is too low to accept more while writes are pending"
+const (
+	textReserve = "storage full: less than storage_reserve_bytes is free"
+	textBehind  = "storage behind: free space is too low to accept more while writes are pending"
+)
 
 // exceedsRoom is false for the size of one request, so that there is always a way to remove data (ST-06).
 func (s *Store) exceedsRoom(bytes int64) bool {
@@ -227,11 +246,11 @@ func (s *Store) Submit(c Change) {
 	s.work.Signal()
 }
 
-// Flush returns when all that was submitted is flushed. It is for operators, not for the turn of a family.
-func (s *Store) Flush() {
+// Flush returns when all that was submitted is flushed. It is for operators, not for the turn of a family. Its only error is ErrEnded.
+func (s *Store) Flush() error {
 	done := make(chan struct{})
 	s.Submit(Change{Flushed: func() { close(done) }})
-	<-done
+	return s.Await(done)
 }
 
 // run is the flusher.
@@ -274,7 +293,10 @@ func (s *Store) write(group []Change, flush bool) {
 	if len(batches) > 0 {
 		s.makeRoom(bytes)
 	}
-	s.apply(batches, flush || within == 0)
+	s.apply(batches, flush || within == 0 || s.flushAlways)
+	if s.hasEnded() {
+		return
+	}
 	s.flushWithin(within)
 	s.account(bytes)
 	s.tenants.noteWritten(group)
@@ -302,19 +324,25 @@ func (s *Store) makeRoom(bytes int64) {
 	for s.free.Load() < s.reserve.Load()/2+writeRoom*uint64(bytes) {
 		s.apply(nil, true) // what is answered already must not wait (ST-03)
 		rested := s.engine.Rest()
-		if s.measure(); !rested {
+		if s.measure(); !rested || s.hasEnded() {
 			return
 		}
 	}
 }
 
 func (s *Store) apply(batches []Batch, flush bool) {
+	if s.hasEnded() {
+		return
+	}
 	s.unflushed += len(batches)
 	if flush = flush && s.unflushed > 0; !flush && len(batches) == 0 {
 		return
 	}
 	began := s.clock.Now()
-	s.cache.around(batches, func() { s.Fail(s.engine.Apply(batches, flush)) })
+	s.cache.around(batches, func() { s.endOrFail(s.engine.Apply(batches, flush)) })
+	if ChangesFiles(batches) {
+		s.files.Changed()
+	}
 	if flush {
 		s.metrics.FlushSeconds.Observe(s.clock.Now().Sub(began).Seconds())
 		s.metrics.FlushBatches.Observe(float64(s.unflushed))
@@ -361,6 +389,7 @@ func (s *Store) Close() {
 	if s.engine != nil {
 		s.engine.StopWaiting()
 	}
+	s.closeFiles()
 	s.mu.Lock()
 	s.ending = true
 	s.mu.Unlock()
@@ -386,7 +415,7 @@ func (s *Store) Status() adminapi.Storage {
 	}
 	return adminapi.Storage{
 		Kind: stats.Kind, Problem: problem, Corruption: s.findings.text(),
-		Bytes: stats.Bytes, Files: stats.Files, FreeBytes: free, ReserveBytes: s.reserve.Load(), DataID: s.DataID(),
+		Bytes: stats.Bytes + uint64(s.files.Total().Bytes), Files: stats.Files, FreeBytes: free, ReserveBytes: s.reserve.Load(), DataID: s.DataID(),
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
-	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -22,15 +21,38 @@ type tenants struct {
 	quotas   Quotas
 	queued   *share.Pool  // of storage_pending_bytes_max
 	written  atomic.Int64 // bytes since the start
+	rooms    []room       // by family; index 0 is for all that are not configured
 
 	dividing sync.Mutex
 	division atomic.Pointer[division]
+}
+
+// room lets Recheck and HasFiles follow a family without asking the engine.
+type room struct {
+	added       atomic.Int64  // bytes that the family has set since the start
+	quota, disk atomic.Int64  // the values of added that use up the quota and the share of the disk, as Full last found them
+	owners      atomic.Uint64 // the tables whose rows may have files, by ownerBit
+}
+
+// plenty is a room that cannot be used up, and to which bytes can be added without an overflow.
+const plenty = 1 << 62
+
+func (t *tenants) roomOf(family uint32) *room {
+	if family > t.families {
+		family = 0
+	}
+	return &t.rooms[family]
 }
 
 // Divide sets the number of families and their quotas. It is called before the store is used.
 func (s *Store) Divide(families uint32, quotas Quotas) {
 	s.tenants.families, s.tenants.quotas = families, quotas
 	s.tenants.queued = share.NewPool(s.limits.StoragePendingBytesMax, families)
+	s.tenants.rooms = make([]room, families+1)
+	for i := range s.tenants.rooms {
+		s.tenants.rooms[i].quota.Store(plenty)
+		s.tenants.rooms[i].disk.Store(plenty)
+	}
 }
 
 // Families returns the number of configured families.
@@ -45,10 +67,20 @@ func (b Batch) Family() uint32 {
 }
 
 func familyOf(key []byte) uint32 {
-	if len(key) < nameOffset {
+	if len(key) < nameOffset || key[0] == 0 { // keys outside the tables belong to no family
 		return 0
 	}
 	return binary.BigEndian.Uint32(key[1:])
+}
+
+// added returns the bytes of the pairs that the batch sets.
+func (b Batch) added() (bytes int64) {
+	for _, op := range b {
+		if op.Verb == Set {
+			bytes += int64(len(op.Key) + len(op.Value))
+		}
+	}
+	return bytes
 }
 
 // noteWritten takes applied changes out of their families' pending bytes.
@@ -56,6 +88,7 @@ func (t *tenants) noteWritten(group []Change) {
 	for _, c := range group {
 		size := c.Batch.size()
 		t.written.Add(size)
+		t.roomOf(c.Batch.Family()).added.Add(c.Batch.added())
 		t.queued.Release(c.Batch.Family(), size)
 	}
 }
@@ -72,8 +105,8 @@ func (s *Store) For(family uint32) Tenant { return Tenant{s, family} }
 // Quota returns the family's quota in bytes, or 0 if it has none.
 func (t Tenant) Quota() int64 { return t.tenants.quotas[t.family] }
 
-// Usage returns the bytes that the family's data takes. The store must be open.
-func (t Tenant) Usage() int64 { return t.engine.Usage(t.family) }
+// Usage returns the bytes that the family's rows and files take. The store must be open.
+func (t Tenant) Usage() int64 { return t.engine.Usage(t.family) + t.files.Usage(t.family).Bytes }
 
 // Refusal is Store.Refusal for a request of the family. Only Adding is limited by a quota or a share of the disk.
 func (t Tenant) Refusal(need Need) string {
@@ -87,21 +120,45 @@ func (t Tenant) Refusal(need Need) string {
 	return cmp.Or(t.Full(), t.crowds(0))
 }
 
+// Recheck is Refusal for a write that was accepted and then parked. Meanwhile the store may have closed or fallen behind, or the
+// family may have used up its room. It reads nothing from the disk, so the caller may hold a lock.
+func (t Tenant) Recheck(need Need) string {
+	if reason := t.Refusal(Removing); reason != "" || need != Adding {
+		return reason
+	}
+	r, pending := t.tenants.roomOf(t.family), t.tenants.queued.UsedBy(t.family)
+	added := r.added.Load() // after pending, so that a write that completes meanwhile is not missed
+	return t.usedUp(r.quota.Load()-added-pending, r.disk.Load()-added-pending)
+}
+
 // Full returns why the family's quota or share of the disk allows no more data, or the empty string. The store must be open.
-func (t Tenant) Full() string {
+// It may read the disk, so the caller holds no lock.
+func (t Tenant) Full() string { return t.fullWith(0) }
+
+// fullWith is Full as it would be with that many bytes more.
+func (t Tenant) fullWith(bytes int64) string {
 	quota := t.Quota()
 	if quota == 0 && t.tenants.families <= 1 {
 		return ""
 	}
-	inQuota, onDisk, pending := int64(math.MaxInt64), t.diskRoom(), t.tenants.queued.UsedBy(t.family)
+	r := t.tenants.roomOf(t.family)
+	added := r.added.Load()
+	inQuota, onDisk, pending := int64(plenty), t.diskRoom(), t.tenants.queued.UsedBy(t.family)
 	if quota > 0 { // after pending, so that a write that completes meanwhile is not missed
-		inQuota = quota - t.Usage()
+		inQuota = min(quota-t.Usage(), plenty)
 	}
+	r.quota.Store(added + inQuota)
+	r.disk.Store(added + onDisk)
 	t.engine.Shrink(t.family, min(inQuota, onDisk)-pending)
+	return t.usedUp(inQuota-pending-bytes, onDisk-pending-bytes)
+}
+
+// usedUp returns the reason of a rejection for the bytes that are left of the quota and of the share of the disk, or the empty string.
+func (t Tenant) usedUp(inQuota, onDisk int64) string {
 	switch {
-	case inQuota <= pending:
-		return fmt.Sprintf("storage full: the family has reached its storage_quota of %d bytes", quota)
-	case onDisk <= pending:
+	case inQuota <= 0:
+		return fmt.Sprintf("storage full: the family has reached its storage_quota of %d bytes", t.Quota())
+	case onDisk <= 0:
 		return "storage full: the remaining space is reserved for other families"
 	}
 	return ""
@@ -134,7 +191,7 @@ func (t Tenant) diskRoom() int64 {
 	if d := t.divided(); d != nil && int64(t.family) < int64(len(d.room)) {
 		return d.room[t.family]
 	}
-	return math.MaxInt64
+	return plenty
 }
 
 // division is the free space as it was divided at one moment.
@@ -167,14 +224,14 @@ func (s *Store) divide() *division {
 	d := &division{measured: s.measured.Load(), until: t.written.Load()}
 	s.measure()
 	free, reserve := s.free.Load(), s.reserve.Load()
-	spare := int64(min(free-min(free, reserve), 1<<62))
-	if uint64(spare) > s.engine.Stats().Bytes { // more than half is free, and the shares are a quarter
+	spare := int64(min(free-min(free, reserve), plenty))
+	if uint64(spare) > s.engine.Stats().Bytes+uint64(s.files.Total().Bytes) { // more than half is free, and the shares are a quarter
 		d.until += spare / divisionsPerShare
 		return d
 	}
 	usage, capacity := make([]int64, t.families+1), spare
 	for family := uint32(1); family <= t.families; family++ {
-		usage[family] = s.engine.Usage(family)
+		usage[family] = s.For(family).Usage()
 		capacity += usage[family]
 	}
 	pool, each, most := share.NewPool(capacity, t.families), share.Of(capacity, t.families), slices.Max(usage)

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/internal/rawclient"
@@ -27,10 +28,19 @@ var familyNumbers = []uint32{1, 258}
 
 var brokerEnv = []string{settings.SettingHmacSecret.Env + "=" + secret, settings.SettingAdminToken.Env + "=" + secret}
 
+func environment(name string) string {
+	for _, entry := range brokerEnv {
+		if value, found := strings.CutPrefix(entry, name+"="); found {
+			return value
+		}
+	}
+	return ""
+}
+
 func brokerArgs(dir string, attempts int) []string {
 	args := []string{
 		"--data-dir", dir, "--tcp", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--http", "off",
-		"--auth", "token", "--families", "258", "--family", "f1=1,f258=258", "--limit", fmt.Sprint("queue_attempts_max=", attempts),
+		"--auth", "token", "--families", "258", "--family", "f1=1,f2=2,f257=257,f258=258", "--limit", fmt.Sprint("queue_attempts_max=", attempts),
 	}
 	for _, name := range []string{"command_deadline_kv_ms", "command_deadline_stream_ms", "connect_wait_ms"} {
 		args = append(args, "--limit", name+"=60000") // for a busy machine
@@ -60,22 +70,29 @@ type client struct {
 	conn   net.Conn
 }
 
-func (s site) dial(family uint32) *client {
+func (s site) dial(family uint32) *client { return s.dialWith(family, 0) }
+
+// dialWith negotiates capabilities, unless there are none.
+func (s site) dialWith(family uint32, capabilities wire.Capabilities) *client {
 	c := &client{s, family, must(net.Dial("tcp", s["tcp"]))}
 	token := must(devtoken.Mint([]byte(secret), devtoken.Claims{
 		Subject: "fixture", Audience: []string{"fitz"}, Expires: time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC),
-		Family: fmt.Sprint("f", family), Permissions: []string{"kv://**#*", "queue://**#*", "stream://**#*", "schedule://**#*"},
+		Family: fmt.Sprint("f", family), Permissions: []string{"kv://**#*", "queue://**#*", "stream://**#*", "schedule://**#*", "lease://**#*"},
 	}))
-	c.exchange(wire.TypeConnect, []byte(token))
+	records := rawclient.Record(wire.TypeConnect, []byte(token))
+	if capabilities != 0 {
+		hello := wire.ClientHello{Capabilities: capabilities, SDKName: "fixture", SDKVersion: "1"}
+		records = append(records, rawclient.Record(wire.TypeClientHello, must(hello.AppendValue(nil)))...)
+	}
+	c.exchange(records)
 	return c
 }
 
 func (c *client) close() { check(c.conn.Close()) }
 
-func (c *client) exchange(typ wire.MessageType, value []byte) []byte {
+func (c *client) exchange(records []byte) []byte {
 	check(c.conn.SetDeadline(time.Now().Add(patience)))
-	record := rawclient.Record(typ, value)
-	must(c.conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(record))), record...)))
+	must(c.conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(records))), records...)))
 	var size uint32
 	check(binary.Read(c.conn, binary.BigEndian, &size))
 	payload := make([]byte, size)
@@ -85,7 +102,7 @@ func (c *client) exchange(typ wire.MessageType, value []byte) []byte {
 
 // call sends a request that must succeed. The reply may be nil.
 func (c *client) call(typ wire.MessageType, request rawclient.Encoder, reply interface{ DecodeValue([]byte) error }) {
-	value := c.exchange(typ, must(request.AppendValue(nil)))
+	value := c.exchange(rawclient.Record(typ, must(request.AppendValue(nil))))
 	if value[0] != 0 {
 		check(fmt.Errorf("%v is rejected: %q", typ, value))
 	}

@@ -119,6 +119,7 @@ func expectContents(t *testing.T, formats store.History, dir, fixture string) {
 	want = want[3:]
 
 	found, messages := make([]facts, len(familyNumbers)), make([][]*message, len(familyNumbers))
+	var got []string
 	for _, probe := range probes {
 		// Two minutes early, so that the first broker shows which minute was claimed.
 		serve(formats, dir, written.Add(probe-2*time.Minute), func(s site) {
@@ -134,6 +135,11 @@ func expectContents(t *testing.T, formats store.History, dir, fixture string) {
 				c.readJobs(&found[i], probe)
 				messages[i] = append(messages[i], c.readReadyMessages(probe)...)
 			}
+			for _, number := range fileFamilies {
+				if probe == 0 {
+					got = append(got, readFiles(s, number)...)
+				}
+			}
 			if probe == probes[len(probes)-1] {
 				c := s.dial(familyNumbers[0])
 				defer c.close()
@@ -143,9 +149,9 @@ func expectContents(t *testing.T, formats store.History, dir, fixture string) {
 			}
 		})
 	}
+	readLeases(dir, want, found)
 	fitzd(formats, "check", dir)
 
-	var got []string
 	for i := range found {
 		found[i].addMessages(messages[i])
 		got = append(got, found[i].lines...)
@@ -164,15 +170,6 @@ func expectContents(t *testing.T, formats store.History, dir, fixture string) {
 			t.Log("unexpected: " + line)
 		}
 	}
-}
-
-func environment(name string) string {
-	for _, entry := range brokerEnv {
-		if value, found := strings.CutPrefix(entry, name+"="); found {
-			return value
-		}
-	}
-	return ""
 }
 
 // fitzd runs a command that must succeed, and returns its log.

@@ -54,12 +54,16 @@ func run(bin string) (err error) {
 	}
 
 	w := newWorkload()
+	w.files = writeFiles(p.site, fileFamilies[0])
 	w.each(p.site, (*family).writeFirst)
 	p.stop() // the next start moves the log into table files
+	w.writeLeases(dir)
 	p = startProcess(bin, dir)
+	w.files = append(w.files, writeFiles(p.site, fileFamilies[1])...)
 	w.each(p.site, (*family).writeSecond)
 	w.awaitOccurrence(p.site)
 	w.each(p.site, (*family).leaveInFlight)
+	w.each(p.site, (*family).leaveUploadInFlight)
 	files := map[string][]byte{"backup.gz": compress(p.backup())}
 	p.kill()
 	files["killed.tar.gz"] = compress(pack(dir))

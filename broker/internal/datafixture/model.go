@@ -30,11 +30,14 @@ type family struct {
 	next      map[string]uint64 // offsets by scope; the empty scope is the family
 	first     map[string]uint64 // offsets by stream
 	schedules map[string]wire.ScheduleEntry
+
+	fencingToken uint64
 }
 
 type workload struct {
 	families []*family
 	fired    time.Time // the minute of the only occurrence
+	files    []string  // the facts of fileFamilies
 }
 
 func newWorkload() *workload {
@@ -81,7 +84,7 @@ func (w *workload) checkSameMinute() {
 
 // contents returns the text of contents.txt.
 func (w *workload) contents(writer string) string {
-	var lines []string
+	lines := slices.Clone(w.files)
 	var highestID uint64
 	for _, f := range w.families {
 		out := facts{number: f.number}
@@ -97,6 +100,7 @@ func (w *workload) contents(writer string) string {
 		}
 		f.describeYearly(&out, w.fired)
 		out.addClaim(w.fired)
+		out.addLeases(time.Duration(leaseTTL(f.number))*time.Second, f.fencingToken)
 		lines, highestID = append(lines, out.lines...), max(highestID, f.highestID)
 	}
 	return fmt.Sprintf(header, writer, w.fired.Format(time.RFC3339), highestID) + joinLines(lines)

@@ -18,13 +18,6 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
-
 func needAIO(t *testing.T) *aio {
 	a := new(aio)
 	t.Cleanup(a.close)

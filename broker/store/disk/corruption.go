@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -73,6 +74,41 @@ func (e *engine) compactions() (least, most int) {
 	return n, n
 }
 
+// parkedPatience is the time between two looks at a manual compaction while another is parked.
+const parkedPatience = 250 * time.Millisecond
+
+// compact runs a manual compaction. If that is parked or needs the tables of a parked one, it would never return, and would hold up
+// every later one. So it is abandoned when Pebble has done nothing between two looks. Pebble reports a failure as a background error
+// too, which is where it is handled.
+func (e *engine) compact(ctx context.Context, r keyRange) {
+	ctx, abandon := context.WithCancel(ctx)
+	defer abandon()
+	returned := make(chan error, 1)
+	go func() { returned <- e.db.Compact(ctx, r.low, r.high, true) }()
+	ticker := time.NewTicker(parkedPatience)
+	defer ticker.Stop()
+	const busy = -1
+	for idleAt := int64(busy); ; { // the number of finished compactions at the last look
+		select {
+		case <-returned:
+			return
+		case <-ticker.C:
+		}
+		parked := e.watch.parked.Load()
+		if parked == 0 {
+			continue
+		}
+		switch m := e.db.Metrics(); {
+		case m.Flush.NumInProgress > 0 || m.Compact.NumInProgress > parked:
+			idleAt = busy
+		case m.Compact.Count == idleAt:
+			abandon()
+		default:
+			idleAt = m.Compact.Count
+		}
+	}
+}
+
 // statsPause is the time between Pebble's attempts to read the statistics of a corrupt table, which it would repeat without one.
 const statsPause = 10 * time.Second
 
@@ -87,25 +123,6 @@ func (e *engine) backgroundError(err error) {
 	case noSpace(err): // a compaction, which Pebble repeats
 	case pebble.ExtractDataCorruptionInfo(err) == nil: // others have been through dataCorruption
 		e.Fail(err)
-	}
-}
-
-// Writes wait for compactions while level 0 is sublevelsMax tables deep. Pebble's own limit is off, because it would also wait for a
-// compaction that is parked or has no space.
-const sublevelsMax = 24
-
-// awaitCompactions is called after a memtable was written out.
-func (e *engine) awaitCompactions() {
-	deep := func() bool {
-		stuck := e.watch.parked.Load() > 0 || e.space.sinceCompactionFailed() < 2*compactionPause
-		return !stuck && e.db.Metrics().Levels[0].Sublevels >= sublevelsMax
-	}
-	if !deep() {
-		return
-	}
-	e.stalls.Add(1)
-	for deep() {
-		time.Sleep(restTime)
 	}
 }
 

@@ -1,7 +1,8 @@
 // Package disk is the engine of the store for a directory, on Pebble. Only the broker programs import it.
 //
-//	DIR/VERSION  the format, and how many writes were flushed (witness.go)
-//	DIR/db/      the files of Pebble
+//	DIR/VERSION       the format, and how many writes were flushed (witness.go)
+//	DIR/db/           the files of Pebble
+//	DIR/attachments/  one file for each large body and attachment (attachments.go)
 package disk
 
 import (
@@ -37,6 +38,7 @@ type engine struct {
 	db            *pebble.DB
 	lock          *pebble.Lock
 	witness       *witness
+	attachments   attachments
 	format        int    // that the file VERSION names
 	writes        uint64 // calls of Apply in the life of the directory
 	ranges        int
@@ -196,7 +198,7 @@ func (e *engine) Close() (err error) {
 	if e.witness != nil {
 		err = errors.Join(err, e.witness.Sync(), e.witness.Close())
 	}
-	return errors.Join(err, e.lock.Close())
+	return errors.Join(err, e.attachments.close(), e.lock.Close())
 }
 
 // source implements store.Source.

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2"
+
 	"github.com/fitzwire/fitz/broker/store"
 )
 
@@ -20,24 +22,47 @@ type dormant struct {
 	snapshots sync.Map // of *dormantSnapshot, as keys
 }
 
-// spaceToOpen returns the free bytes that opening for writing takes: a table with the data of the logs, and a new list of files.
+// spaceToOpen returns the free bytes that opening for writing takes: a table with the data of the logs, and a new list of files, which is
+// no larger than the present one.
 func (e *engine) spaceToOpen() uint64 {
-	needs := e.db.Metrics().MemTable.Size + lastBytes
+	var list int64
 	for _, name := range e.files("MANIFEST-") {
 		if info, err := e.FS.Stat(name); err == nil {
-			needs += uint64(info.Size())
+			list = max(list, info.Size())
 		}
 	}
-	return needs
+	return e.db.Metrics().MemTable.Size + lastBytes + uint64(list)
+}
+
+// hasSpaceToOpen removes the lists of files that Pebble does not use, if their space is needed. Pebble would do so only after it has written
+// the next, and with long keys they can take a third of a small disk.
+func (e *engine) hasSpaceToOpen() bool {
+	enough := func() bool {
+		free, _ := e.available()
+		return free >= e.spaceToOpen()
+	}
+	if enough() {
+		return true
+	}
+	described, err := pebble.Peek(e.dbDir(), e.FS)
+	if err != nil || !described.Exists {
+		return false
+	}
+	for _, name := range e.files("MANIFEST-") {
+		if e.FS.PathBase(name) != e.FS.PathBase(described.ManifestFilename) {
+			_ = e.FS.Remove(name) // if it stays, the store is read-only and says so
+		}
+	}
+	return enough()
 }
 
 // sleepIfFull returns an engine for a verified directory that has no room to be opened, and otherwise nil. Data that must be migrated
 // cannot be served as it is.
 func (e *engine) sleepIfFull() store.Engine {
-	needs := e.spaceToOpen()
-	if free, _ := e.available(); free >= needs || e.migration().Pending(e.format) {
+	if e.hasSpaceToOpen() || e.migration().Pending(e.format) {
 		return nil
 	}
+	needs := e.spaceToOpen()
 	e.Log.Error("the disk is full, and the store is read-only", "dir", e.Dir, "needed_bytes", needs)
 	d := &dormant{engine: e, needs: needs, awake: make(chan struct{})}
 	e.background.Go(d.awaitSpace)
@@ -97,6 +122,14 @@ func (d *dormant) Apply(batches []store.Batch, flush bool) error {
 
 func (d *dormant) Exhausted() bool { return !d.isAwake() || d.engine.Exhausted() }
 func (d *dormant) Rest() bool      { return d.isAwake() && d.engine.Rest() }
+
+// Upgrade has nothing to do before the engine is awake: data that must be migrated never sleeps.
+func (d *dormant) Upgrade() error {
+	if !d.isAwake() {
+		return nil
+	}
+	return d.engine.Upgrade()
+}
 
 func (d *dormant) Reclaim() {
 	if d.isAwake() {

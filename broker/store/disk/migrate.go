@@ -14,6 +14,24 @@ func (e *engine) migration() store.Migration {
 	return store.Migration{Engine: e, History: e.Formats, Limits: e.Limits, Log: e.Log}
 }
 
+// migrateUnlessMember leaves a cluster's directory to its node, which calls Upgrade.
+func (e *engine) migrateUnlessMember() error {
+	if member, err := store.IsMember(e); err != nil || member {
+		return err
+	}
+	return e.migrate()
+}
+
+// Upgrade implements store.Upgrader.
+func (e *engine) Upgrade() error {
+	if e.format < e.Formats.Latest() {
+		if err := e.markLatest(); err != nil {
+			return err
+		}
+	}
+	return e.migrate()
+}
+
 // migrate brings an open directory to the latest format (ST-10).
 func (e *engine) migrate() error {
 	if err := e.migration().Run(e.format, e.markLatest); err != nil {

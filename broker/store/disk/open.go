@@ -17,6 +17,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/internal/processors"
 )
 
 // Options describe a data directory.
@@ -47,6 +48,9 @@ func Open(o Options) (store.Engine, error) {
 			return err
 		}
 		e.warnOfUnknownSize()
+		if err := e.attachments.recover(); err != nil { // first, because it may free the space that the start needs
+			return err
+		}
 		if exists {
 			if sleeping = e.sleepIfFull(); sleeping != nil {
 				return nil
@@ -55,7 +59,7 @@ func Open(o Options) (store.Engine, error) {
 		if err := e.openForWriting(exists); err != nil {
 			return refused(err)
 		}
-		if err := e.migrate(); err != nil {
+		if err := e.migrateUnlessMember(); err != nil {
 			return err
 		}
 		e.serving.Store(true)
@@ -136,6 +140,7 @@ func (o Options) withDefaults() Options {
 func own(o Options, create bool, start func(*engine) error) (_ store.Engine, err error) {
 	o = o.withDefaults()
 	e := &engine{Options: o, format: o.Formats.Latest(), closing: make(chan struct{}), space: space{impatient: make(chan struct{})}}
+	e.attachments = attachments{files: o.FS, dir: o.attachmentsDir(), readOnly: !create}
 	if _, err := o.FS.Stat(o.dbDir()); err != nil && !create {
 		return nil, fmt.Errorf("%s is not a data directory: %w", o.Dir, err)
 	}
@@ -267,8 +272,15 @@ func (e *engine) tuning(readOnly bool) *pebble.Options {
 		FlushDelayDeleteRange: reclaimDelay, MaxOpenFiles: bounds.StorageOpenFilesMax, DisableTableStats: readOnly,
 		EventListener: &pebble.EventListener{
 			WriteStallBegin: func(pebble.WriteStallBeginInfo) { e.stalls.Add(1) },
-			FlushBegin:      func(pebble.FlushInfo) { e.meter.flushBegins() },
-			CompactionEnd:   func(pebble.CompactionInfo) { e.meter.filesChanged() },
+			FlushBegin: func(pebble.FlushInfo) {
+				processors.BeginWork()
+				e.meter.flushBegins()
+			},
+			CompactionBegin: func(pebble.CompactionInfo) { processors.BeginWork() },
+			CompactionEnd: func(pebble.CompactionInfo) {
+				processors.EndWork()
+				e.meter.filesChanged()
+			},
 			WALCreated: func(pebble.WALCreateInfo) { // with each memtable
 				e.deleted.Store(0)
 				e.meter.memtableCloses()
@@ -276,6 +288,7 @@ func (e *engine) tuning(readOnly bool) *pebble.Options {
 			BackgroundError: e.backgroundError,
 			DataCorruption:  e.dataCorruption,
 			FlushEnd: func(pebble.FlushInfo) {
+				processors.EndWork()
 				e.meter.flushEnds()
 				e.deeper.Store(true)
 			},

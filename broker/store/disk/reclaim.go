@@ -78,8 +78,7 @@ func (e *engine) maintain() {
 	}
 }
 
-// reclaimRound needs no memory of earlier rounds, so it also finishes what was deleted before a restart. Pebble reports a failure as a
-// background error too, which is where it is handled.
+// reclaimRound needs no memory of earlier rounds, so it also finishes what was deleted before a restart.
 func (e *engine) reclaimRound(ctx context.Context) {
 	if e.Exhausted() {
 		return
@@ -91,15 +90,15 @@ func (e *engine) reclaimRound(ctx context.Context) {
 		}
 	}
 	for _, first := range e.tablesWithDeletes() {
-		// A compaction of this range may have taken the table along. One that meets a parked compaction would wait forever.
+		// A compaction of this range may have taken the table along.
 		present := slices.ContainsFunc(e.tablesWithDeletes(), func(t pebble.SSTableInfo) bool { return t.FileNum == first.FileNum })
-		if !present || e.watch.parked.Load() > 0 || ctx.Err() != nil {
+		if !present || ctx.Err() != nil {
 			continue
 		}
 		low, high := first.Smallest.UserKey, append(slices.Clone(first.Largest.UserKey), 0)
 		rewrites, err := e.db.EstimateDiskUsage(low, high)
 		if free, _ := e.Space(); err == nil && rewrites <= worthShare*freedBy(first) && rewrites-min(rewrites, freedBy(first)) < free/2 {
-			_ = e.db.Compact(ctx, low, high, true)
+			e.compact(ctx, keyRange{low, high})
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -24,7 +25,8 @@ func create(o Options, fill func(*engine) error) error {
 	e, err := own(o, true, func(e *engine) error {
 		o = e.Options
 		names, err := e.FS.List(e.dbDir())
-		if _, absent := e.FS.Stat(e.witnessFile()); err != nil || absent == nil || len(names) > 1 { // beside the lock
+		files, _ := e.attachments.names()                                                                             // if they cannot be listed, none can be written either
+		if _, absent := e.FS.Stat(e.witnessFile()); err != nil || absent == nil || len(files) > 0 || len(names) > 1 { // beside the lock
 			return fmt.Errorf("%s holds data; move it away, or name another directory", e.Dir)
 		}
 		fresh = true
@@ -33,7 +35,7 @@ func create(o Options, fill func(*engine) error) error {
 	if err == nil {
 		return e.Close()
 	} else if fresh {
-		return errors.Join(err, o.FS.RemoveAll(o.dbDir()))
+		return errors.Join(err, o.FS.RemoveAll(o.dbDir()), o.FS.RemoveAll(o.attachmentsDir()))
 	}
 	return err
 }
@@ -74,12 +76,21 @@ func (e *engine) markRestored() error {
 	return e.createWitness()
 }
 
-// copyRows stores and syncs the rows of a backup. It rejects a table that the backup's format does
-// not have, because no domain would read it (ST-11).
+// copyRows stores and syncs the rows and files of a backup. It rejects a table that the backup's format
+// does not have, because no domain would read it (ST-11).
 func (e *engine) copyRows(r *backup.Reader) error {
 	tables := e.Formats.Tables(r.Format)
+	files, err := e.openFiles()
+	if err != nil {
+		return err
+	}
+	defer files.Close()
+	receiver := store.NewFileReceiver(files)
 	var batch store.Batch
-	err := r.Each(func(key, value []byte) error {
+	err = r.Each(func(key, value []byte) error {
+		if store.IsFileKey(key) && slices.Contains(tables, store.FileReferences) {
+			return receiver.Take(key, value)
+		}
 		if !slices.Contains(tables, store.Table(key[0])) {
 			return fmt.Errorf("the table %q is unknown in format %d: the backup is corrupt, or another program wrote it", key[0], r.Format)
 		}
@@ -91,7 +102,7 @@ func (e *engine) copyRows(r *backup.Reader) error {
 		batch = nil
 		return e.Apply([]store.Batch{full}, false)
 	})
-	if err != nil {
+	if err := cmp.Or(err, receiver.Close()); err != nil {
 		return err
 	}
 	return e.Apply([]store.Batch{batch}, true)

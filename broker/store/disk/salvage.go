@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/store/filestore"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
@@ -51,6 +52,7 @@ type salvaging struct {
 	Salvage
 	source *engine
 	pile   *pile
+	files  *filestore.Store // of the source
 
 	holes []hole
 	// How far the tables have come: the last write, and the last sequence number.
@@ -74,6 +76,10 @@ func (s Salvage) copy(source, to *engine) (err error) {
 	if err != nil {
 		return err
 	}
+	if run.files, err = source.openFiles(); err != nil {
+		return err
+	}
+	defer run.files.Close()
 	if run.pile, err = openPile(to); err != nil {
 		return err
 	}
@@ -93,10 +99,22 @@ func (s Salvage) copy(source, to *engine) (err error) {
 	if err := to.migration().Run(source.format, func() error { return nil }); err != nil {
 		return err
 	}
+	return run.repair(to)
+}
+
+// repair copies the files, and makes the copy keep every invariant.
+func (s *salvaging) repair(to *engine) error {
+	files, err := to.openFiles()
+	if err != nil {
+		return err
+	}
+	defer files.Close()
 	repair := store.NewRepair(to, time.Now(), s.Lost)
+	store.SalvageFiles(repair, s.files, files)
 	for _, domain := range s.Repairs {
 		domain(repair)
 	}
+	store.SalvageReferences(repair)
 	return repair.Finish()
 }
 

@@ -89,8 +89,7 @@ func (e *engine) nextToShrink() (family uint32, found bool) {
 	return family, found
 }
 
-// compactFamily merges a family's recent changes with its older data. Pebble reports a failure as a
-// background error too, which is where it is handled.
+// compactFamily merges a family's recent changes with its older data.
 func (e *engine) compactFamily(ctx context.Context, family uint32) {
 	flushed, err := e.db.AsyncFlush()
 	if err != nil {
@@ -107,7 +106,8 @@ func (e *engine) compactFamily(ctx context.Context, family uint32) {
 		if free, _ := e.Space(); err != nil || bytes == 0 || bytes > free/2 {
 			continue
 		}
-		if e.db.Compact(ctx, r.low, r.high, true) != nil {
+		e.compact(ctx, r)
+		if ctx.Err() != nil {
 			return
 		}
 	}

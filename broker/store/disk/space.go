@@ -3,13 +3,12 @@ package disk
 import (
 	"errors"
 	"math"
-	"runtime"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/store/filestore"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
@@ -35,10 +34,7 @@ type space struct {
 	stop      sync.Once
 }
 
-func noSpace(err error) bool {
-	const windowsDiskFull = syscall.Errno(112)
-	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || runtime.GOOS == "windows" && errors.Is(err, windowsDiskFull)
-}
+func noSpace(err error) bool { return filestore.IsFull(err) }
 
 // available returns the free and total bytes of the file system, or store.Unlimited for both if it does not tell.
 func (e *engine) available() (free, total uint64) {

@@ -156,6 +156,7 @@ func (s *Session) CatchUp() {
 // End ends the session.
 func (s *Session) End() {
 	s.Close(wire.CloseGoingAway)
+	s.world.Attachment.CloseSession(s)
 	for _, d := range s.world.domains() {
 		d.(served).CloseSession(s)
 	}

@@ -15,8 +15,10 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/fitzwire/fitz/broker/attachment"
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/commit"
 	"github.com/fitzwire/fitz/broker/domain"
@@ -42,17 +44,22 @@ type Options struct {
 	Seed      uint64       // of what a power cut keeps
 	CutStart  int          // as World.CutStart, for the first lifetime
 	Log       *slog.Logger // nil discards the lines
+	Families  uint32       // that share the limits; 0 is one
+	Quotas    store.Quotas
+	// Before is called in front of each operation that changes the disk. It may wait, or return the result of the operation.
+	Before func(errorfs.Op) error
 }
 
 // World is one broker lifetime after another. Restart and PowerCut replace its fields.
 type World struct {
-	Limits   bounds.Limits
-	Clock    *clock.Manual
-	Store    *store.Store
-	KV       *kv.Domain
-	Queue    *queue.Domain
-	Stream   *stream.Domain
-	Schedule *schedule.Domain
+	Limits     bounds.Limits
+	Clock      *clock.Manual
+	Store      *store.Store
+	KV         *kv.Domain
+	Queue      *queue.Domain
+	Stream     *stream.Domain
+	Schedule   *schedule.Domain
+	Attachment *attachment.Domain
 
 	tb       testing.TB
 	options  Options
@@ -89,20 +96,28 @@ func (w *World) open(files *vfs.MemFS, wall time.Time) {
 	w.gate.opened.L = &w.gate.mu
 	if !w.options.Memory {
 		var err error
-		if w.gate.Engine, err = disk.Open(disk.Options{Dir: "data", Limits: &w.Limits, FS: Watch(files, w.power.count), Fail: fail}); err != nil {
+		watched := Watch(files, w.power.count)
+		if w.options.Before != nil {
+			watched = Watch(watched, w.options.Before)
+		}
+		if w.gate.Engine, err = disk.Open(disk.Options{Dir: "data", Limits: &w.Limits, FS: watched, Fail: fail}); err != nil {
 			w.tb.Fatalf("seed %d: %v", w.options.Seed, err)
 		}
 	}
 	w.Clock, w.registry = clock.NewManual(wall), prometheus.NewRegistry()
 	w.Store = store.New(&w.Limits, w.Clock, metrics.NewStorage(w.registry), fail)
+	w.Store.Divide(max(w.options.Families, 1), w.options.Quotas)
 	w.Store.Log = cmp.Or(w.options.Log, w.Store.Log)
 	env := domain.NewEnv(&w.Limits, w.Clock, w.Store, w.Store.Log)
+	w.Attachment = attachment.New(env, metrics.NewAttachment(w.registry))
 	w.KV = kv.New(env, metrics.NewKV(w.registry))
 	w.Queue = queue.New(env, metrics.NewQueue(w.registry), [32]byte{byte(w.random.Uint32())})
 	w.Stream = stream.New(env, metrics.NewStream(w.registry), w.options.Retention, "auto")
 	w.Schedule = schedule.New(env, metrics.NewSchedule(w.registry), w.Queue)
 	w.commit = commit.New(env, metrics.NewCommit(w.registry), commit.Domains{KV: w.KV, Stream: w.Stream, Queue: w.Queue})
-	w.table = dispatch.New(w.Limits, dispatch.Handlers{KV: w.KV, Queue: w.Queue, Stream: w.Stream, Schedule: w.Schedule, Commit: w.commit})
+	w.table = dispatch.New(w.Limits, dispatch.Handlers{
+		KV: w.KV, Queue: w.Queue, Stream: w.Stream, Schedule: w.Schedule, Commit: w.commit, Attachment: w.Attachment,
+	})
 	if err := w.Store.Open(w.gate, w.domains()...); err != nil {
 		w.tb.Fatalf("seed %d: %v", w.options.Seed, err)
 	}
@@ -119,10 +134,14 @@ type served interface {
 func (w *World) Close() {
 	if w.Store != nil {
 		w.gate.stall(false)
+		w.Attachment.Close()
 		w.Store.Close()
 		w.Store = nil
 	}
 }
+
+// Disk returns the file system of the present lifetime, whose data directory is "data".
+func (w *World) Disk() *vfs.MemFS { return w.power.files }
 
 // Restart ends the lifetime in order, and begins the next after that time. Older sessions must not be used any more.
 func (w *World) Restart(after time.Duration) {
@@ -152,7 +171,7 @@ func (w *World) Repair(damage store.Batch) (lost []string) {
 	}
 	r := store.NewRepair(e, w.Clock.Wall(), func(line string) { lost = append(lost, line) })
 	r.Change(damage...)
-	for _, repair := range []func(*store.Repair){kv.Salvage, queue.Salvage, stream.Salvage, schedule.Salvage} {
+	for _, repair := range []func(*store.Repair){kv.Salvage, queue.Salvage, stream.Salvage, schedule.Salvage, store.SalvageReferences} {
 		repair(r)
 	}
 	if err := errors.Join(r.Finish(), e.Close()); err != nil {
@@ -213,8 +232,9 @@ func (w *World) Leave(free uint64) { w.gate.used.Store(diskBytes - free) }
 // Settle returns when nothing is left to do at the present time, but for a write that is stalled.
 func (w *World) Settle() {
 	for {
+		_, filesIdle := w.Attachment.Idle() // first, because the sweep submits changes
 		before, idle := w.Store.Idle()
-		quiet := idle || w.gate.holds()
+		quiet := idle && filesIdle || w.gate.holds()
 		for _, d := range w.domains() {
 			for d.(served).ServeTurn() {
 				quiet = false
@@ -253,12 +273,16 @@ func (w *World) Check() {
 			w.tb.Fatalf("seed %d: %v", w.options.Seed, err)
 		}
 	}
+	if _, err := w.Store.CheckFiles(); err != nil {
+		w.tb.Fatalf("seed %d: %v", w.options.Seed, err)
+	}
 }
 
 // Metric returns the sum of the series of a counter or gauge, or the count of a histogram.
 func (w *World) Metric(name string) (sum float64) {
 	w.tb.Helper()
 	w.Store.Sample()
+	w.Attachment.Sample()
 	for _, d := range w.domains() {
 		d.(served).Sample()
 	}
@@ -283,6 +307,7 @@ type gate struct {
 	stalled, holding bool
 	used             atomic.Uint64
 	onRead           atomic.Pointer[func(key []byte)]
+	follower         atomic.Pointer[func([]store.Batch)]
 	corrupt          sync.Map // keys, as strings
 }
 
@@ -298,6 +323,9 @@ func (g *gate) Apply(batches []store.Batch, flush bool) error {
 	}
 	g.holding = false
 	g.mu.Unlock()
+	if f := g.follower.Load(); f != nil {
+		defer (*f)(batches)
+	}
 	return g.Engine.Apply(batches, flush)
 }
 

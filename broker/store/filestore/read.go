@@ -1,0 +1,97 @@
+package filestore
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"syscall"
+)
+
+// Damage is the error of a file that is missing, or not as it was written.
+type Damage struct{ Path, What string }
+
+func (d *Damage) Error() string { return Redact(d.Path) + " is corrupt: " + d.What }
+
+// Read returns a block of a complete file in a buffer of BlockBytes, and restarts the file's idle time. A block after the last one is
+// empty. It waits for the disk. The error is ErrUnknown, a *Damage, or one of the OS.
+func (s *Store) Read(name Name, number uint32, buffer []byte) (Block, error) {
+	s.mu.Lock()
+	f := s.files[name]
+	if f != nil && f.state == complete {
+		f.used = s.clock.Now()
+	}
+	s.mu.Unlock()
+	return s.read(name, number, buffer, false)
+}
+
+// ReadWritten is Read that also returns the full blocks of an unfinished file, and leaves the idle time as it is.
+func (s *Store) ReadWritten(name Name, number uint32, buffer []byte) (Block, error) {
+	return s.read(name, number, buffer, true)
+}
+
+func (s *Store) read(name Name, number uint32, buffer []byte, unfinished bool) (Block, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f := s.files[name]
+	switch {
+	case f == nil:
+		return nil, ErrUnknown
+	case f.state == writing && unfinished && DataLength(f.size, number) == dataBytes:
+	case f.state != complete && f.owned:
+		return nil, &Damage{s.dir.Path(name), "it is missing"}
+	case f.state != complete:
+		return nil, ErrUnknown
+	case uint64(number) >= Blocks(f.size):
+		return NewBlock(buffer, Checksum(number, nil), nil), nil
+	}
+	block := Block(buffer[:crcBytes+DataLength(f.size, number)])
+	err := s.use(f, func(open File) error {
+		if n, err := open.ReadAt(block, int64(number)*BlockBytes); n < len(block) {
+			return cmp.Or(err, io.EOF)
+		}
+		if !block.Valid(number) {
+			return errChecksum
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, s.describe(name, number, err)
+	}
+	return block, nil
+}
+
+var errChecksum = errors.New("wrong checksum")
+
+// describe tells a loss of data from an error that may pass, such as a lack of descriptors.
+func (s *Store) describe(name Name, number uint32, err error) error {
+	what := ""
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		what = "it is missing"
+	case errors.Is(err, errChecksum):
+		what = fmt.Sprintf("block %d has a wrong checksum", number)
+	case errors.Is(err, syscall.EIO), errors.Is(err, syscall.EBADMSG):
+		what = fmt.Sprintf("block %d cannot be read", number)
+	case errors.Is(err, io.EOF):
+		what = fmt.Sprintf("it ends before the end of block %d", number)
+	default:
+		return err
+	}
+	return &Damage{s.dir.Path(name), what}
+}
+
+// Each calls take for every block of a complete file, each valid until take returns. It leaves the idle time as it is.
+func (s *Store) Each(name Name, take func(number uint32, block Block) error) error {
+	buffer := make([]byte, BlockBytes)
+	for number := uint32(0); ; number++ {
+		block, err := s.read(name, number, buffer, false)
+		if err == nil {
+			err = take(number, block)
+		}
+		if err != nil || block.Last() {
+			return err
+		}
+	}
+}
