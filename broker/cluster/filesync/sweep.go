@@ -1,0 +1,132 @@
+package filesync
+
+import (
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/cluster/link"
+	"github.com/fitzwire/fitz/broker/store/filestore"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+)
+
+// A follower cannot tell from its own rows that a file is garbage: the leader may let a message name it
+// at any time, or has done so in an entry that is not applied here. But a leader's lifetime knows every
+// file that can still be named. So a follower removes a file when the leader has forgotten it (CL-17).
+
+// askFiles is how many files fit one request.
+const askFiles = bounds.ClusterMessageBytesMax / 128
+
+// sweepsPerIdle is how often a node sweeps within attachment_idle_ms.
+const sweepsPerIdle = 4
+
+func (s *Sync) runSweeper() {
+	for s.pause(max(time.Duration(s.Limits.AttachmentIdleMs)*time.Millisecond/sweepsPerIdle, retryPause), nil) {
+		s.mu.Lock()
+		untidy := s.untidy
+		s.untidy = false
+		s.mu.Unlock()
+		if untidy && !s.sweep() {
+			s.mu.Lock()
+			s.untidy = true
+			s.mu.Unlock()
+		}
+	}
+}
+
+// sweep reports whether there was nothing to remove.
+func (s *Sync) sweep() (tidy bool) {
+	if _, _, serving := s.Cluster.Leader(); serving { // its lifetime sweeps the complete files
+		unfinished := s.unowned(nil)
+		for _, name := range unfinished {
+			s.abortIncoming(name)
+		}
+		return len(unfinished) == 0
+	}
+	unowned := s.unowned(s.Files.Names())
+	term, leader, _ := s.Cluster.Leader() // after the listing, so that no listed file is of a later term
+	for names := range slices.Chunk(unowned, askFiles) {
+		for _, name := range s.forgotten(term, leader, names) {
+			s.abortIncoming(name)
+			if err := s.Files.Forget(name); err != nil {
+				s.Log.Error("an attachment cannot be removed", "error", err)
+			}
+		}
+	}
+	return len(unowned) == 0
+}
+
+// unowned returns those of the complete and the incoming files that no applied row names.
+func (s *Sync) unowned(complete []filestore.Name) []filestore.Name {
+	names := map[filestore.Name]bool{}
+	for _, name := range complete {
+		names[name] = true
+	}
+	s.mu.Lock()
+	for name := range s.incoming {
+		names[name] = true
+	}
+	s.mu.Unlock()
+	if len(names) > 0 {
+		s.eachNamed(func(name filestore.Name) { delete(names, name) })
+	}
+	return slices.Collect(maps.Keys(names))
+}
+
+func (s *Sync) abortIncoming(name filestore.Name) {
+	if in, err := s.claim(s.ctx, name); err == nil {
+		in.abort()
+		s.release(in)
+	}
+}
+
+// forgotten asks the leader about files, and returns those that no entry which this node has yet to
+// apply can name. After any failure it returns none.
+func (s *Sync) forgotten(term, leader uint64, names []filestore.Name) (forgotten []filestore.Name) {
+	r := request{Verb: verbAsk, Term: term}
+	for _, name := range names {
+		r.Files = append(r.Files, file(name))
+	}
+	var answer verdict
+	err := s.exchange(s.ctx, leader, r, func(in io.Reader, _ io.Writer) error { return link.ReadJSON(in, &answer) })
+	if err != nil || len(answer.Forgotten) == 0 || !s.awaitApplied(answer.Applied) {
+		return nil
+	}
+	for i, name := range names {
+		if slices.Contains(answer.Forgotten, i) {
+			forgotten = append(forgotten, name)
+		}
+	}
+	return forgotten
+}
+
+func (s *Sync) awaitApplied(index uint64) bool {
+	for deadline := time.Now().Add(s.patience()); s.replica.Report().Applied < index; {
+		if time.Now().After(deadline) || !s.pause(retryPause, nil) {
+			return false
+		}
+	}
+	return true
+}
+
+// judge answers a follower's question. Only a lifetime of the follower's term forgets a file.
+func (s *Sync) judge(r request) (answer verdict) {
+	serves := func() bool {
+		term, _, serving := s.Cluster.Leader()
+		return serving && term == r.Term
+	}
+	if !serves() {
+		return verdict{}
+	}
+	for i, f := range r.Files {
+		if !s.Files.Knows(filestore.Name(f)) {
+			answer.Forgotten = append(answer.Forgotten, i)
+		}
+	}
+	answer.Applied = s.replica.Report().Applied
+	if !serves() {
+		return verdict{}
+	}
+	return answer
+}

@@ -1,0 +1,156 @@
+package cluster
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/cluster/link"
+	"github.com/fitzwire/fitz/broker/cluster/replica"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+)
+
+// On a control or appends connection, each item begins with one of these bytes.
+const (
+	itemKeepAlive byte = iota
+	itemReport
+	itemMessage
+)
+
+// reportEvery is the time between two reports to each node.
+const reportEvery = bounds.ClusterConfirmMs * time.Millisecond
+
+// The pause between two attempts to connect doubles between these.
+const (
+	redialFirst = 50 * time.Millisecond
+	redialMax   = 500 * time.Millisecond
+)
+
+// outbound is this node's connections to a peer. When that for control or for appends fails, all are
+// closed.
+type outbound struct {
+	name, address    string
+	ctx              context.Context
+	control, appends chan replica.Message
+	lent             chan struct{}   // a semaphore for the connections for files
+	idle             chan *link.Conn // those that are not lent
+}
+
+// keepConnected runs until the node stops, or until a peer that is not listed is gone.
+func (m *mesh) keepConnected(p *peer) {
+	logged := ""
+	for attempt, pause := 0, redialFirst; m.ctx.Err() == nil; attempt++ {
+		address, known := m.addressOf(p, attempt)
+		if !known {
+			return
+		}
+		connected, err := m.connect(p, address)
+		m.noteRejection(p, err)
+		// While a node is down, only the first error is logged, and each new rejection.
+		rejected := errors.As(err, new(*link.Rejection))
+		if m.ctx.Err() == nil && (connected || logged == "" || rejected && logged != err.Error()) {
+			m.log.Warn("node unreachable", "node", p.name, "address", address, "error", err)
+			logged = err.Error()
+		}
+		if pause = min(2*pause, redialMax); connected {
+			attempt, pause = -1, redialFirst
+		}
+		select {
+		case <-time.After(pause):
+		case <-p.wake:
+		case <-m.ctx.Done():
+		}
+	}
+}
+
+// addressOf alternates between the address that a peer has announced and the listed one, because
+// either can be out of date. It forgets a peer that is neither listed nor connected.
+func (m *mesh) addressOf(p *peer, attempt int) (address string, known bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	switch {
+	case p.listed == "" && p.in == nil:
+		delete(m.peers, p.name)
+		return "", false
+	case attempt%2 == 0:
+		return cmp.Or(p.hello.Address, p.listed), true
+	}
+	return cmp.Or(p.listed, p.hello.Address), true
+}
+
+// connect sends to a peer until a connection fails, and returns why.
+func (m *mesh) connect(p *peer, address string) (connected bool, err error) {
+	ctx, fail := context.WithCancelCause(m.ctx)
+	defer fail(nil)
+	control, err := m.dial(ctx, p.name, address, link.Control, nil)
+	if err != nil {
+		return false, err
+	}
+	control.CloseWith(ctx)
+	out := &outbound{
+		name: p.name, address: address, ctx: ctx,
+		control: make(chan replica.Message, bounds.ClusterQueueMessagesMax),
+		appends: make(chan replica.Message, bounds.ClusterQueueMessagesMax),
+		lent:    make(chan struct{}, link.FileConns), idle: make(chan *link.Conn, link.FileConns),
+	}
+	var parts sync.WaitGroup
+	defer parts.Wait()
+	parts.Go(func() { fail(control.Watch()) })
+	parts.Go(func() { fail(m.send(ctx, control, out.control, reportEvery, m.writeReport)) })
+	appends, err := m.dial(ctx, p.name, address, link.Appends, nil)
+	if err != nil {
+		fail(err)
+		return false, err
+	}
+	appends.CloseWith(ctx)
+	parts.Go(func() { fail(appends.Watch()) })
+	m.setOutbound(p, out)
+	defer m.setOutbound(p, nil)
+	m.noteRejection(p, nil)
+	m.log.Info("node connected", "node", p.name, "address", address)
+	fail(m.send(ctx, appends, out.appends, link.KeepAlive, func(w *bufio.Writer) error { return w.WriteByte(itemKeepAlive) }))
+	return true, context.Cause(ctx)
+}
+
+func (m *mesh) setOutbound(p *peer, out *outbound) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	p.out = out
+}
+
+func (m *mesh) writeReport(w *bufio.Writer) error {
+	_ = w.WriteByte(itemReport) // an error stays in the buffer
+	return link.WriteJSON(w, m.replica.Report())
+}
+
+// sendBuffer holds a typical group of writes, so that it takes one system call.
+const sendBuffer = 64 << 10
+
+// send writes the queued messages, and calls regularly at the start and then at an interval.
+func (m *mesh) send(
+	ctx context.Context, c *link.Conn, queue <-chan replica.Message, every time.Duration, regularly func(*bufio.Writer) error,
+) error {
+	w, ticker := bufio.NewWriterSize(c, sendBuffer), time.NewTicker(every)
+	defer ticker.Stop()
+	begin := func() { _ = w.WriteByte(itemMessage) } // an error stays in the buffer
+	err := regularly(w)
+	for err == nil {
+		if len(queue) == 0 {
+			if err := w.Flush(); err != nil {
+				return err
+			}
+		}
+		select {
+		case message := <-queue:
+			err = m.replica.Write(w, message, begin)
+		case <-ticker.C:
+			err = regularly(w)
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return err
+}
