@@ -25,6 +25,7 @@ func million1(b *testing.B, n int) *population {
 		clear(sharedPopulation)
 		before := heapBytes()
 		p := populate(b, n)
+		p.buildOrders()
 		sharedPopulation[n] = p
 		p.h.TB = b
 		bytes := float64(heapBytes()-before) - float64(n)*(16+8) // the tables of the population itself
@@ -230,11 +231,12 @@ func encode(b testing.TB, v value) []byte {
 func BenchmarkCapture(b *testing.B) {
 	for _, n := range []int{1_000, 100_000} {
 		p := populate(b, n)
+		p.buildOrders()
 		masks := mustSelector(b, "lease://**/x/**").Masks()
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
-				p.f.tree.complete().keep(masks)
+				p.f.orders.complete().keep(masks)
 			}
 		})
 	}

@@ -21,6 +21,7 @@ import (
 // is listed exactly once, in any shape.
 func TestPagesBesideChanges(t *testing.T) {
 	h := newHarness(t)
+	h.domain.orderBatch = 16
 	stable := h.session("stable")
 	stable.fill(7)
 	var stop atomic.Bool
@@ -61,6 +62,10 @@ func TestPagesBesideChanges(t *testing.T) {
 				}
 			}
 		}
+		if round%3 == 0 { // this listing builds its orders while the leases change
+			box := h.domain.Mailbox(1)
+			box.Do(func() { box.Family.orders.dropIdle(clock.Never) })
+		}
 		seen := map[string]bool{}
 		for _, path := range reader.collect(shape, 13) {
 			if seen[path] {
@@ -85,6 +90,7 @@ func TestEverythingAtOnce(t *testing.T) {
 	limits.FanoutSliceMax, limits.LeaseFanoutJobsMax, limits.LeaseExpirySliceMax, limits.LeaseSnapshotsMax = 3, 8, 4, 5
 	h := &harness{TB: t, metrics: newHarnessMetrics()}
 	h.domain = New(Options{Limits: limits, Clock: clock.System(), Lifetime: lifetime, Metrics: h.metrics})
+	h.domain.orderBatch = 2
 	h.table = dispatch.New(limits, dispatch.Handlers{Lease: h.domain})
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
@@ -123,6 +129,9 @@ func TestEverythingAtOnce(t *testing.T) {
 					if l := f.Family.leases["lease://"+path]; l != nil {
 						token.Store(l.token)
 					}
+					if rng.IntN(8) == 0 {
+						f.Family.orders.dropIdle(clock.Never)
+					}
 					f.Unlock()
 					s.release(path, "w", token.Load())
 				case 6:
@@ -146,6 +155,9 @@ func TestEverythingAtOnce(t *testing.T) {
 		}()
 	}
 	wait.Wait()
+	cancel()
+	running.Wait()
+	h.serve() // listings that still wait for an order
 	for family := range uint32(2) {
 		box := h.domain.Mailbox(family)
 		box.Lock()
@@ -159,8 +171,6 @@ func TestEverythingAtOnce(t *testing.T) {
 	if n := len(h.domain.snapshots.kept); n != 0 {
 		t.Errorf("%d snapshots are left", n)
 	}
-	cancel()
-	running.Wait()
 	h.domain.Stop()
 }
 

@@ -463,6 +463,7 @@ func TestListingsThatAreReadOnFinish(t *testing.T) {
 		for _, r := range reading {
 			request := wire.LeaseListRequest{Selector: "lease://**", Limit: bounds.LeaseListPageMax, Cursor: r.next, HasCursor: r.next.Offset > 0}
 			p.h.table.Dispatch(r, peer.Call{Type: wire.TypeLeaseList}, encode(t, &request))
+			p.h.serve() // the first listing waits for its order
 			switch {
 			case r.refused != "":
 				refused[r.refused]++

@@ -10,8 +10,19 @@
 //	ownership.go  ACQUIRE, RENEW, RELEASE, QUERY, expiry
 //	waiters.go    lines, deferred replies, CANCEL
 //	fanout.go     SUBSCRIBE, UNSUBSCRIBE, NOTIFY, sliced fan-outs
-//	inventory.go  the ordered maps, pages
+//	orders.go     the ordered maps, kept only while listings need them
+//	builder.go    the sort that builds one in batches
+//	postponed.go  listings that wait for it
+//	inventory.go  listings, pages
 //	snapshots.go  kept listings, cursors, budgets
 //	domain.go     handlers, Stop, admin listing
 //	status.go     what the domain holds
+//
+// In a cluster the domain also keeps two kinds of numbers in the store, so that a failover never yields two holders:
+//
+//	failover.go   loading, and the wait of a request for its commit
+//	horizon.go    how long a family's holders may trust their leases
+//	withheld.go   waiters while the horizon of an earlier lifetime runs
+//	blocks.go     blocks of fencing tokens
+//	rows.go       the stored rows, check and salvage
 package lease

@@ -68,6 +68,7 @@ func New(o Options) *Domain {
 	}
 	d := &Domain{clock: o.Clock, log: o.Log, lifetime: o.Lifetime}
 	d.limits = o.Limits
+	d.orderBatch = orderBatch
 	d.metrics = newInstruments(o.Metrics)
 	d.snapshots = newSnapshots(&d.limits, o.Families, o.Clock, d.metrics, o.Lifetime)
 	d.feed = &domain.Feed{
@@ -76,21 +77,32 @@ func New(o Options) *Domain {
 	}
 	d.Families = domain.NewFamilies(domain.Options[*family]{
 		Limits: &d.limits, Clock: o.Clock, Patience: time.Duration(o.Limits.CommandDeadlineControlMs) * time.Millisecond,
-		New:   func(number uint32, _ *domain.Mailbox[*family]) *family { return newFamily(&d.shared, number) },
-		Serve: d.serve,
+		New: d.newFamily, Serve: d.serve,
 	})
 	d.pages.New = func() any { return new([]byte) }
 	return d
 }
 
+func (d *Domain) newFamily(number uint32, b *mailbox) *family {
+	f := newFamily(&d.shared, number)
+	if d.failover != nil {
+		f.horizon = &horizon{store: d.failover.store, mailbox: b, family: number}
+	}
+	return f
+}
+
 // moment returns the time for a command that starts now.
 func (d *Domain) moment() moment { return moment{d.clock.Now(), d.clock} }
 
-// serve is one turn: a slice of the unfinished fan-outs, then a slice of the due deadlines (L-17, L-18, L-92).
+// serve is one turn: a slice of the unfinished fan-outs, then a slice of the due deadlines (L-17, L-18, L-92), then a batch
+// of work on the orders.
 func (d *Domain) serve(b *mailbox) {
 	b.Family.serve()
 	budget := int(d.limits.LeaseExpirySliceMax)
-	b.Family.expire(d.moment(), &budget)
+	at := d.moment()
+	b.Family.expire(at, &budget)
+	b.Family.horizon.lower(at.now)
+	d.serveOrders(b.Family)
 }
 
 // Stop ends the domain (E-12): waiting requests and all later ones are refused, LIST never answers an empty page, registrations of
@@ -198,7 +210,7 @@ func (c *command) end() {
 
 // Acquire implements dispatch.LeaseHandler (L-20 to L-26).
 func (d *Domain) Acquire(s peer.Session, call peer.Call, r pattern.Route, req wire.LeaseAcquireRequestView) {
-	if c, ok := d.begin(s, call, len(req.Route)+len(req.OwnerID)); ok {
+	if c, ok := d.beginGrant(s, call, len(req.Route)+len(req.OwnerID), req.TTL); ok {
 		defer c.end()
 		c.family.acquire(s, call, r, req.OwnerID, req.TTL, req.Wait, c.at)
 	}
@@ -206,7 +218,7 @@ func (d *Domain) Acquire(s peer.Session, call peer.Call, r pattern.Route, req wi
 
 // Renew implements dispatch.LeaseHandler (L-40 to L-46).
 func (d *Domain) Renew(s peer.Session, call peer.Call, r pattern.Route, req wire.LeaseRenewRequestView) {
-	if c, ok := d.begin(s, call, len(req.Route)+len(req.OwnerID)); ok {
+	if c, ok := d.beginGrant(s, call, len(req.Route)+len(req.OwnerID), req.TTL); ok {
 		defer c.end()
 		c.family.renew(s, call, r, req.OwnerID, req.FencingToken, req.TTL, c.at)
 	}
@@ -264,25 +276,44 @@ func (d *Domain) Cancel(s peer.Session, call peer.Call) bool {
 
 // List implements dispatch.LeaseHandler: one page (lease.md section 8).
 func (d *Domain) List(s peer.Session, call peer.Call, sel pattern.Selector, req wire.LeaseListRequestView) {
-	buffer := d.pages.Get().(*[]byte)
-	p := page{
-		clock: d.clock,
-		live:  s.LiveInventory(),
-		limit: int(req.EffectiveLimit()),
-		most:  int(d.limits.LeaseListExaminedMax),
-		slice: time.Duration(d.limits.LeaseListSliceMs) * time.Millisecond,
-	}
-	p.begin(*buffer)
+	p := d.newPage(s, int(req.EffectiveLimit()))
+	defer d.recycle(&p)
 	if req.HasCursor {
 		d.nextPage(s, call, sel, req.Cursor, &p)
-	} else if c, ok := d.begin(s, call, len(req.Selector)); ok {
-		p.builtAt = c.at.now
-		c.family.list(s, call, sel, &p)
-		c.end()
+		return
 	}
-	d.metrics.paged(&p)
-	*buffer = p.value
-	d.pages.Put(buffer)
+	c, ok := d.begin(s, call, len(req.Selector))
+	if !ok {
+		return
+	}
+	if !c.family.readyToList(sel, c.at.now) {
+		c.postpone(s, sel, p.limit)
+		return
+	}
+	p.builtAt = c.at.now
+	c.family.list(s, call, sel, &p)
+	c.end()
+}
+
+// newPage returns an empty page for at most limit items. The caller recycles it.
+func (d *Domain) newPage(s peer.Session, limit int) page {
+	p := page{
+		clock:  d.clock,
+		live:   s.LiveInventory(),
+		limit:  limit,
+		most:   int(d.limits.LeaseListExaminedMax),
+		slice:  time.Duration(d.limits.LeaseListSliceMs) * time.Millisecond,
+		buffer: d.pages.Get().(*[]byte),
+	}
+	p.begin(*p.buffer)
+	return p
+}
+
+// recycle counts the work of a page and returns its memory to the pool.
+func (d *Domain) recycle(p *page) {
+	d.metrics.paged(p)
+	*p.buffer = p.value
+	d.pages.Put(p.buffer)
 }
 
 // nextPage builds a page from a kept snapshot, outside the lock of the family (L-93).
@@ -319,7 +350,8 @@ func (d *Domain) takeSnapshot(s peer.Session, sel pattern.Selector, cursor wire.
 	return d.snapshots.take(cursor, s.Family(), s.Number(), sel.Text(), now)
 }
 
-// list builds the first page of a listing and keeps its snapshot if there is a second one (L-50 to L-55, L-64).
+// list builds the first page of a listing and keeps its snapshot if there is a second one (L-50 to L-55, L-64). The caller
+// has checked readyToList.
 func (f *family) list(p peer.Session, call peer.Call, sel pattern.Selector, page *page) {
 	if r, point := sel.Point(); point {
 		page.examined = 1
@@ -329,14 +361,14 @@ func (f *family) list(p peer.Session, call peer.Call, sel pattern.Selector, page
 		p.Reply(call, page.finish(wire.LeaseCursor{}, false, f.revision))
 		return
 	}
-	g := listing{trees: f.tree.complete(), masks: sel.Masks(), captured: page.builtAt, sequence: f.sequence, revision: f.revision}
+	g := listing{trees: f.orders.complete(), masks: sel.Masks(), captured: page.builtAt, sequence: f.sequence, revision: f.revision}
 	if !g.fill(page) {
 		p.Reply(call, page.finish(wire.LeaseCursor{}, false, f.revision))
 		return
 	}
 	owned := sel.Clone()
 	g.masks = owned.Masks()
-	g.trees = f.tree.complete().keep(g.masks[g.mask:])
+	g.trees = g.trees.keep(g.masks[g.mask:])
 	next, bound := f.snapshots.keep(&snapshot{
 		family: f.number, session: p.Number(), selector: owned.Text(), churn: &f.churn, listing: g, offset: uint32(page.examined),
 	}, page.builtAt)
@@ -352,8 +384,8 @@ func (f *family) list(p peer.Session, call peer.Call, sel pattern.Selector, page
 }
 
 // Inventory yields the leases of a family that match the selector, held at one instant, for the admin interface. Fields that change
-// are those of the moment of the call. It holds the lock only to take a snapshot; yield may take its time. One listing runs at a
-// time; others wait for it. The error is that of ctx or ErrStopped.
+// are those of the moment of the call. It holds the lock only to build orders in batches and to take a snapshot; yield may take its
+// time. One listing runs at a time; others wait for it. The error is that of ctx or ErrStopped.
 func (d *Domain) Inventory(ctx context.Context, number uint32, sel pattern.Selector, yield func(Item) bool) error {
 	end, err := d.BeginListing(ctx)
 	if err != nil {
@@ -367,15 +399,48 @@ func (d *Domain) Inventory(ctx context.Context, number uint32, sel pattern.Selec
 	case b == nil:
 		return nil
 	}
-	b.Lock()
-	if b.Family == nil {
-		b.Unlock()
-		return ErrStopped
+	g, err := d.capture(ctx, b, sel)
+	if err != nil {
+		return err
 	}
-	g := listing{masks: sel.Masks(), captured: d.clock.Now(), sequence: b.Family.sequence}
-	g.trees = b.Family.tree.complete().keep(g.masks)
-	b.Unlock()
 	return g.each(ctx, d.clock, yield)
+}
+
+// capture takes a snapshot for the admin interface. It builds missing orders itself, and lets commands run between the batches.
+func (d *Domain) capture(ctx context.Context, b *mailbox, sel pattern.Selector) (listing, error) {
+	b.Lock()
+	defer b.Leave()
+	for b.Family != nil {
+		if g, ok := b.Family.capture(sel, d.clock.Now()); ok {
+			return g, nil
+		}
+		if err := ctx.Err(); err != nil {
+			return listing{}, err
+		}
+		b.Family.orders.build(d.orderBatch)
+		b.Leave()
+		runtime.Gosched()
+		b.Lock()
+		b.Yield()
+	}
+	return listing{}, ErrStopped
+}
+
+// capture returns a snapshot for the admin interface, or false while an order is incomplete. A point selector needs no order.
+func (f *family) capture(sel pattern.Selector, now clock.Instant) (g listing, ok bool) {
+	g = listing{masks: sel.Masks(), captured: now, sequence: f.sequence}
+	if r, point := sel.Point(); point {
+		g.trees[0] = newTree(0)
+		if l := f.leases[r.Text()]; l != nil {
+			g.trees[0].Set(l)
+		}
+		return g, true
+	}
+	if !f.needOrders(g.masks, now.Add(adminOrderIdle)) {
+		return g, false
+	}
+	g.trees = f.orders.complete().keep(g.masks)
+	return g, true
 }
 
 // Capacities are the sizes of tables that must not exist for a session that uses none of their features (invariant 12).

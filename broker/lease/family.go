@@ -28,13 +28,16 @@ type shared struct {
 	feed      *domain.Feed
 	metrics   *instruments
 	snapshots *snapshots
+	failover  *failover // nil in a single broker
+
+	orderBatch int // the constant, except in tests
 }
 
-// nextToken returns the next fencing token of the broker lifetime, false when they are used up (L-49).
+// nextToken returns the next fencing token of the broker lifetime, false when they are used up (L-49) or, in a cluster, not reserved yet.
 func (sh *shared) nextToken() (uint64, bool) {
 	for {
 		last := sh.tokens.Load()
-		if last == ^uint64(0) {
+		if last == ^uint64(0) || sh.failover != nil && last >= sh.failover.blocks.committed.Load() {
 			return 0, false
 		}
 		if sh.tokens.CompareAndSwap(last, last+1) {
@@ -50,7 +53,7 @@ type family struct {
 	*shared
 	number   uint32
 	leases   map[string]*lease // the authority; every key is the text of its lease
-	tree     heldSet
+	orders   orders
 	sessions map[uint64]*session // those with a lease, waiter or registration
 	revision uint64              // changes of the held set so far (LI-01)
 	sequence uint64              // ends of sessions so far
@@ -58,12 +61,14 @@ type family struct {
 	bytes    int64               // of leases, waiters and registrations of open sessions
 	waiting  int
 	churn    churn
+	horizon  *horizon // nil in a single broker
 
 	expiries      domain.Wheel[*lease]
 	timeouts      *domain.Wheel[*waiter] // nil until a request waits
 	registrations domain.Registrations
 	index         *subscription.Index[peer.Session] // nil until a session registers
 	fanout        domain.Fanout[job]
+	postponed     domain.Queue[postponedList]
 	pushes        int64  // notifications so far
 	scratch       []byte // for values that are copied when they are enqueued
 	replies       replies
@@ -81,7 +86,6 @@ type replies struct {
 func newFamily(sh *shared, number uint32) *family {
 	f := &family{shared: sh, number: number, leases: map[string]*lease{}, sessions: map[uint64]*session{}}
 	f.registrations = domain.NewRegistrations(sh.feed, f)
-	f.tree.maps = newInventory()
 	f.churn.alarm.Store(noAlarm)
 	f.churn.rang = sh.snapshots.changed
 	return f
@@ -195,6 +199,7 @@ func inSegmentOrder(leases []*lease) {
 // stop ends the family, which is not used afterwards (E-12): waiting requests are refused, registrations of negotiated sessions
 // get SUB_ENDED.
 func (f *family) stop() {
+	f.refusePostponed()
 	for _, s := range f.sessionsInOrder() {
 		for s.waiters != nil {
 			w := s.waiters

@@ -80,10 +80,10 @@ func (j *job) appendChanged(dst []byte, id uint64) []byte {
 
 // Due is part of domain.Family.
 func (f *family) Due() clock.Instant {
-	if f.fanout.Len() > 0 {
+	if f.fanout.Len() > 0 || f.postponed.Len() > 0 {
 		return 0
 	}
-	return f.nextDeadline()
+	return min(f.nextDeadline(), f.orders.due())
 }
 
 // Paused reports whether so many fan-outs are unfinished that the family takes no further command (lease_fanout_jobs_max).

@@ -158,6 +158,8 @@ func (s *fakeSession) SettleRefusal(c peer.Call, code wire.Code, text string) bo
 	return s.put(refusal(c, "*", code, text))
 }
 
+func (s *fakeSession) Hold(c peer.Call) peer.Call { return c }
+
 func (s *fakeSession) Wait(peer.Call) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -383,8 +385,20 @@ func (s *fakeSession) close() {
 	s.h.domain.CloseSession(s)
 }
 
-// page requests one page and returns it decoded.
+// page requests one page and returns it decoded. If the request waits for an order, it serves the domain meanwhile.
 func (s *fakeSession) page(path string, limit uint32, from *wire.LeaseListReply) (reply wire.LeaseListReply, refused string) {
+	s.h.Helper()
+	catch := s.requestPage(path, limit, from)
+	for !catch.answered() {
+		if !s.h.domain.ServeTurn() {
+			s.h.Fatalf("LIST %s is not answered", path)
+		}
+	}
+	return catch.decode()
+}
+
+// requestPage sends a LIST and returns what catches its reply.
+func (s *fakeSession) requestPage(path string, limit uint32, from *wire.LeaseListReply) *pageCatcher {
 	s.h.Helper()
 	req := wire.LeaseListRequest{Selector: "lease://" + path, Limit: limit}
 	if from != nil {
@@ -396,13 +410,7 @@ func (s *fakeSession) page(path string, limit uint32, from *wire.LeaseListReply)
 	}
 	catch := &pageCatcher{fakeSession: s}
 	s.h.table.Dispatch(catch, peer.Call{Type: wire.TypeLeaseList}, encoded)
-	if catch.refused != "" {
-		return reply, catch.refused
-	}
-	if err := reply.DecodeValue(catch.value); err != nil {
-		s.h.Fatalf("page: %v", err)
-	}
-	return reply, ""
+	return catch
 }
 
 // pageCatcher keeps the value of a LIST reply instead of rendering it.
@@ -410,6 +418,19 @@ type pageCatcher struct {
 	*fakeSession
 	value   []byte
 	refused string
+}
+
+func (p *pageCatcher) answered() bool { return p.value != nil || p.refused != "" }
+
+func (p *pageCatcher) decode() (reply wire.LeaseListReply, refused string) {
+	p.h.Helper()
+	if p.refused != "" {
+		return reply, p.refused
+	}
+	if err := reply.DecodeValue(p.value); err != nil {
+		p.h.Fatalf("page: %v", err)
+	}
+	return reply, ""
 }
 
 func (p *pageCatcher) Reply(_ peer.Call, value []byte) bool {
@@ -510,11 +531,7 @@ func (f *family) verify(t testing.TB) {
 		t.Fatalf("family counts %d leases, %d waiters, %d bytes, %d deadlines; has %d (+%d doomed), %d, %d, %d",
 			f.held, f.waiting, f.bytes, f.expiries.Len(), held, doomed, waiting, bytes, len(f.leases))
 	}
-	for i, tree := range f.tree.complete() {
-		if tree.Len() != len(f.leases) {
-			t.Fatalf("map %d has %d leases, want %d", i, tree.Len(), len(f.leases))
-		}
-	}
+	f.verifyOrders(t)
 	if f.timeouts != nil && f.timeouts.Len() != f.waiting {
 		t.Fatalf("%d waiter deadlines, %d waiters", f.timeouts.Len(), f.waiting)
 	}

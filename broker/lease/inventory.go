@@ -14,66 +14,11 @@ import (
 )
 
 // inventory is the held set as three ordered maps: by (realm, area, resource), (area, resource, realm) and (resource, realm, area).
-// Every selector shape is a prefix of one of them (L-50). A renewal touches none (L-53).
+// Every selector shape is a prefix of one of them (L-50). A renewal touches none (L-53). A map that is not built is nil.
 //
 // The maps are copy-on-write: a copy takes constant time and is a snapshot of the membership that can be read while the original
 // changes (L-50, L-93).
 type inventory [depth]*btree.BTreeG[*lease]
-
-// heldSet is the inventory of a family. The latest grants wait outside of its maps, so that a lease that is held for a moment costs them nothing.
-type heldSet struct {
-	maps    inventory
-	added   [depth]btree.PathHint // neighbours are often granted one after the other,
-	removed [depth]btree.PathHint // and end so
-
-	recent      [bounds.LeaseRecentGrantsMax]*lease // a ring; nil where a lease has ended
-	first, next uint64                              // of the places that are in use, counted without end
-}
-
-func newInventory() (v inventory) {
-	for first := range depth {
-		less := func(a, b *lease) bool { return compareFrom(first, a, b) < 0 }
-		v[first] = btree.NewBTreeGOptions(less, btree.Options{NoLocks: true})
-	}
-	return v
-}
-
-func (h *heldSet) add(l *lease) {
-	if h.next-h.first == bounds.LeaseRecentGrantsMax {
-		h.fileOldest()
-	}
-	l.place = uint16(h.next % bounds.LeaseRecentGrantsMax)
-	h.recent[l.place] = l
-	h.next++
-}
-
-func (h *heldSet) fileOldest() {
-	if l := h.recent[h.first%bounds.LeaseRecentGrantsMax]; l != nil {
-		h.recent[l.place] = nil
-		for i, tree := range h.maps {
-			tree.SetHint(l, &h.added[i])
-		}
-	}
-	h.first++
-}
-
-func (h *heldSet) remove(l *lease) {
-	if h.recent[l.place] == l {
-		h.recent[l.place] = nil
-		return
-	}
-	for i, tree := range h.maps {
-		tree.DeleteHint(l, &h.removed[i])
-	}
-}
-
-// complete returns the maps with every held lease in them.
-func (h *heldSet) complete() inventory {
-	for h.first < h.next {
-		h.fileOldest()
-	}
-	return h.maps
-}
 
 // keep returns copies of the maps that the masks need.
 func (v inventory) keep(masks []pattern.Mask) (kept inventory) {
@@ -142,6 +87,7 @@ type page struct {
 	examined  int
 	most      int           // identities examined
 	slice     time.Duration // time for it
+	buffer    *[]byte       // of the pool that value came from
 	value     []byte
 	items     int
 	itemBytes int

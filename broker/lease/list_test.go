@@ -347,7 +347,8 @@ func TestListSlice(t *testing.T) {
 		}
 		p.begin(nil)
 		f := h.family(1)
-		g := listing{trees: f.tree.complete(), masks: mustSelector(t, "lease://**").Masks(), captured: p.builtAt, sequence: f.sequence}
+		f.readyToList(mustSelector(t, "lease://**"), p.builtAt)
+		g := listing{trees: f.orders.complete(), masks: mustSelector(t, "lease://**").Masks(), captured: p.builtAt, sequence: f.sequence}
 		if more := g.fill(&p); !more || p.examined != c.want {
 			t.Errorf("%v per look: %d examined, more %v", c.step, p.examined, more)
 		}

@@ -45,6 +45,9 @@ func populate(t testing.TB, n int, change ...func(*bounds.Limits)) *population {
 	return p
 }
 
+// buildOrders builds all three orders, as a listing that needs them would.
+func (p *population) buildOrders() { p.h.session("lister").collect("**/none/**", 0) }
+
 // populationRoute makes groups of 10,000 resources: a group is one percent of a million.
 func populationRoute(i int) string {
 	return fmt.Sprintf("lease://realm-%02d/area-%02d/document-%06d", i/100_000, i/10_000%10, i%10_000)

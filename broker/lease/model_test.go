@@ -357,6 +357,14 @@ func TestFamilyAgreesWithTheModel(t *testing.T) {
 				h.pass(d)
 				same(true)
 			},
+			"orders are dropped": func(*rapid.T) {
+				if rapid.IntRange(0, 3).Draw(rt, "often") == 0 {
+					m.pass(orderIdle)
+					h.pass(orderIdle)
+					same(true)
+					h.expectOrders()
+				}
+			},
 			"break": func(*rapid.T) { // the session is closing, the domain was not notified yet
 				if rapid.IntRange(0, 3).Draw(rt, "often") == 0 {
 					who().closing = true
@@ -386,7 +394,8 @@ func TestFamilyAgreesWithTheModel(t *testing.T) {
 }
 
 // Paging under churn: whatever happens between the pages, a listing returns exactly the leases that matched at its capture, each
-// once, in the same order as every other listing of that selector over that snapshot (L-51, L-53).
+// once, in the same order as every other listing of that selector over that snapshot (L-51, L-53). Orders are built and dropped
+// in between (L-50).
 // AC-I07.
 func TestPagingUnderChurn(t *testing.T) {
 	segment := rapid.SampledFrom([]string{"a", "b", "c"})
@@ -399,14 +408,16 @@ func TestPagingUnderChurn(t *testing.T) {
 		want     []string
 		got      []string
 		last     wireListReply
+		first    *pageCatcher
 	}
 	rapid.Check(t, func(rt *rapid.T) {
 		h := newHarness(t)
 		h.domain.limits.LeaseListExaminedMax = rapid.Int64Range(1, 8).Draw(rt, "examined")
+		h.domain.orderBatch = rapid.IntRange(1, 4).Draw(rt, "batch")
 		reader := h.session("reader")
 		held := map[string]clock.Instant{}
 		owner := h.session("w")
-		var open []*listing
+		var open, unanswered []*listing
 		members := func(selector string) []string {
 			var all []string
 			sel := mustSelector(t, "lease://"+selector)
@@ -432,13 +443,66 @@ func TestPagingUnderChurn(t *testing.T) {
 			}
 			return true
 		}
+		// takeFirstPages is called before anything changes after a turn, so that the model is that of the capture.
+		takeFirstPages := func() {
+			unanswered = slices.DeleteFunc(unanswered, func(l *listing) bool {
+				if !l.first.answered() {
+					return false
+				}
+				reply, refused := l.first.decode()
+				if refused != "" {
+					rt.Fatal(refused)
+				}
+				l.want = members(l.selector)
+				if !take(l, reply) {
+					open = append(open, l)
+				}
+				return true
+			})
+		}
+		serve := func() {
+			h.serve()
+			takeFirstPages()
+			if len(unanswered) > 0 {
+				rt.Fatalf("LIST %s is not answered", unanswered[0].selector)
+			}
+		}
+		grant := func(rt *rapid.T) {
+			path, ttl := pathOf(rt), rapid.SampledFrom([]uint64{1, 2, 3, 5, 9, 3600, 36000}).Draw(rt, "ttl")
+			if held[path] <= h.clock.Now() {
+				owner.acquire(path, "w", ttl, 0)
+				held[path] = h.clock.Now().Add(seconds(ttl))
+			}
+		}
+		for range 20 {
+			grant(rt)
+		}
+		f := h.family(1)
+		f.orders.fileRecent(rapid.IntRange(0, 20).Draw(rt, "old grants"))
 		rt.Repeat(map[string]func(*rapid.T){
-			"": func(*rapid.T) { h.drain() },
-			"grant": func(rt *rapid.T) {
-				path, ttl := pathOf(rt), rapid.Uint64Range(1, 9).Draw(rt, "ttl")
-				if held[path] <= h.clock.Now() {
-					owner.acquire(path, "w", ttl, 0)
-					held[path] = h.clock.Now().Add(seconds(ttl))
+			"": func(*rapid.T) {
+				takeFirstPages()
+				f.verify(t)
+				h.drain()
+			},
+			"grant":           grant,
+			"grants grow old": func(rt *rapid.T) { f.orders.fileRecent(rapid.IntRange(1, 4).Draw(rt, "grants")) },
+			"turns": func(rt *rapid.T) {
+				for range rapid.IntRange(1, 8).Draw(rt, "turns") {
+					h.domain.ServeTurn()
+				}
+			},
+			"orders are idle": func(rt *rapid.T) {
+				if rapid.IntRange(0, 1).Draw(rt, "often") == 0 {
+					h.clock.Advance(orderIdle)
+					open = nil // their snapshots have expired
+					h.domain.ServeTurn()
+				}
+			},
+			"admin": func(rt *rapid.T) {
+				selector := selectors.Draw(rt, "selector")
+				if got, want := slices.Sorted(slices.Values(h.inventory(selector))), members(selector); !slices.Equal(got, want) {
+					rt.Fatalf("admin listing of %s: %v, want %v", selector, got, want)
 				}
 			},
 			"release": func(rt *rapid.T) {
@@ -458,6 +522,7 @@ func TestPagingUnderChurn(t *testing.T) {
 			"time": func(rt *rapid.T) {
 				d := time.Duration(rapid.IntRange(1, 30).Draw(rt, "span")) * 100 * time.Millisecond
 				if rapid.Bool().Draw(rt, "swept") {
+					serve()
 					h.pass(d)
 				} else {
 					h.clock.Advance(d)
@@ -471,18 +536,12 @@ func TestPagingUnderChurn(t *testing.T) {
 				}
 			},
 			"open": func(rt *rapid.T) {
-				if len(open) == 8 {
+				if len(open)+len(unanswered) == 8 {
 					return
 				}
 				l := &listing{selector: selectors.Draw(rt, "selector")}
-				l.want = members(l.selector)
-				reply, refused := reader.page(l.selector, rapid.Uint32Range(1, 4).Draw(rt, "limit"), nil)
-				if refused != "" {
-					rt.Fatal(refused)
-				}
-				if !take(l, reply) {
-					open = append(open, l)
-				}
+				l.first = reader.requestPage(l.selector, rapid.Uint32Range(1, 4).Draw(rt, "limit"), nil)
+				unanswered = append(unanswered, l)
 			},
 			"next": func(rt *rapid.T) {
 				if len(open) == 0 {
@@ -502,5 +561,7 @@ func TestPagingUnderChurn(t *testing.T) {
 				}
 			},
 		})
+		serve()
+		f.verify(t)
 	})
 }

@@ -41,6 +41,9 @@ const (
 // waiters whose time is over (lease.md section 5 step 7, L-41, L-45). Its frames come before the reply of the command (W-45).
 // The result is the lease that is held at now, nil if there is none.
 func (f *family) settle(text string, at moment) (*lease, standing) {
+	if f.horizon != nil {
+		f.settleWithheld(text, at)
+	}
 	was := standingNow
 	l := f.leases[text]
 	for l != nil && l.over(at.now) {
@@ -64,6 +67,8 @@ func (f *family) settle(text string, at moment) (*lease, standing) {
 func (f *family) acquire(p peer.Session, call peer.Call, r pattern.Route, owner []byte, ttl uint64, wait uint32, at moment) {
 	l, _ := f.settle(r.Text(), at)
 	switch {
+	case f.horizon.withholds(at.now):
+		f.acquireWithheld(p, call, r.Text(), owner, ttl, wait, at)
 	case l == nil:
 		f.acquireFree(p, call, r, owner, ttl, at)
 	case l.ownedBy(p, owner):
@@ -133,7 +138,7 @@ func (f *family) encodeEarly(text string, owner []byte, h *holder, at moment) []
 func (f *family) grant(s *session, early []byte, token uint64, expiry clock.Instant) *lease {
 	l := newLease(early, s.holder, token, expiry)
 	f.leases[l.text] = l
-	f.tree.add(l)
+	f.orders.add(l)
 	f.expiries.Add(l)
 	if l.nextOfSession = s.leases; s.leases != nil {
 		s.leases.prevOfSession = l
@@ -150,7 +155,7 @@ func (f *family) grant(s *session, early []byte, token uint64, expiry clock.Inst
 // remove takes a lease out of the held set. The caller notifies and then advances the queue, which stays at the lease.
 func (f *family) remove(l *lease) {
 	delete(f.leases, l.text)
-	f.tree.remove(l)
+	f.orders.remove(l)
 	f.expiries.Remove(l)
 	f.changed(l)
 	l.ended.Store(f.revision)
@@ -181,6 +186,11 @@ func (f *family) changed(l *lease) {
 
 // end is what happens to a lease that ends without a request of its owner: remove, NOTIFY, advance (L-45, L-80).
 func (f *family) end(l *lease, at moment) {
+	if l.placeholder() {
+		f.dropPlaceholder(l)
+		f.advance(l, at)
+		return
+	}
 	if !l.closed() {
 		f.metrics.expired(at.now.Sub(l.expiry()))
 	}
@@ -286,7 +296,7 @@ func (f *family) expire(at moment, budget *int) {
 
 // nextDeadline returns when expire should be called again, clock.Never when nothing has a deadline.
 func (f *family) nextDeadline() clock.Instant {
-	next := f.expiries.Next()
+	next := min(f.expiries.Next(), f.horizon.due())
 	if f.timeouts != nil {
 		next = min(next, f.timeouts.Next())
 	}

@@ -178,6 +178,9 @@ func (f *family) take(w *waiter) {
 	}
 	if q.count--; q.count == 0 && q.lease != nil {
 		q.lease.queue = nil
+		if q.lease.placeholder() {
+			f.dropPlaceholder(q.lease)
+		}
 	}
 
 	s := w.session

@@ -1,0 +1,100 @@
+package lease
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+)
+
+// failover is what the domain needs in a cluster, where holders of an earlier lifetime may still
+// trust their leases. A single broker has none.
+type failover struct {
+	domain  *Domain
+	store   *store.Store
+	opensAt clock.Instant // earlier leaders have stopped answering
+	blocks  tokenBlocks
+}
+
+// Failover makes the domain keep horizons and token blocks in a store (CL-08 to CL-10). Earlier
+// leaders have stopped answering at opensAt. The result must load before the first request.
+func (d *Domain) Failover(s *store.Store, opensAt clock.Instant) store.Loader {
+	d.failover = &failover{domain: d, store: s, opensAt: opensAt}
+	return d.failover
+}
+
+// driftDivisor allows another machine's clock to run 2 % slower.
+const driftDivisor = 50
+
+// Load continues the fencing tokens, and withholds grants in each family that has a horizon. It
+// writes nothing.
+func (x *failover) Load() error {
+	rows, err := readRows(x.store)
+	if err != nil {
+		return err
+	}
+	d := x.domain
+	// A single broker's tokens are not stored, and a backup lacks the later blocks. Both are below
+	// the time in microseconds.
+	last := max(rows.tokenLimit, uint64(max(d.clock.Wall().UnixMicro(), 0)))
+	d.tokens.Store(last)
+	x.blocks.committed.Store(last)
+	for number, length := range rows.horizons {
+		b := d.Mailbox(number)
+		b.Do(func() { b.Family.horizon.inherit(length, x.opensAt.Add(length).Add(length/driftDivisor)) })
+	}
+	return nil
+}
+
+// trust returns how long a session may trust a lease with that ttl without any answer (W-66, L-80).
+func (d *Domain) trust(s peer.Session, ttl uint64) time.Duration {
+	silenceMs := d.limits.SessionIdleMs
+	if s.Negotiated() && d.limits.HeartbeatMs > 0 {
+		silenceMs = d.limits.HeartbeatMs * bounds.SDKPeerTimeoutMs / bounds.HeartbeatMs
+	}
+	return min(seconds(ttl), milliseconds(uint64(silenceMs)))
+}
+
+// beginGrant is begin for a request that may grant or renew a lease. In a cluster it first waits,
+// without the lock, until the family's horizon covers the lease and a fencing token is reserved.
+// The session's later requests wait too, so they keep their order.
+func (d *Domain) beginGrant(s peer.Session, call peer.Call, bytes int, ttl uint64) (command, bool) {
+	c, ok := d.begin(s, call, bytes)
+	for ok && d.failover != nil {
+		horizon := c.family.horizon.cover(d.trust(s, ttl))
+		pending := cmp.Or(d.failover.reserveTokens(), horizon)
+		if pending == nil {
+			break
+		}
+		c.mailbox.Leave()
+		if ok = d.failover.store.Await(pending) == nil; ok {
+			_, c.at.now, ok = c.mailbox.Enter(bytes)
+		}
+		if !ok {
+			d.refuseUnaccepted(s, call)
+		}
+	}
+	return c, ok
+}
+
+// ClearHorizons removes the horizon of each family without holders, so that the next leader grants
+// at once. A draining broker calls it before it closes the remaining sessions.
+func (d *Domain) ClearHorizons() {
+	if d.failover == nil {
+		return
+	}
+	for _, b := range d.All {
+		if f := b.Family; f.held == 0 && f.waiting == 0 {
+			f.horizon.clear(d.clock.Now())
+		}
+	}
+}
+
+// textWithheld is the message for an ACQUIRE without a wait while grants are withheld.
+func textWithheld(left time.Duration) string {
+	return fmt.Sprintf("no lease is granted for another %d ms after a failover; retry, or acquire with a wait", left.Milliseconds())
+}
