@@ -20,9 +20,9 @@ function typeOf(schema) {
 function printAdmin() {
   const { paths, components } = JSON.parse(readFileSync('../../generated/docs/openapi.json', 'utf8'));
   const lines = [notice];
-  for (const [path, { get }] of Object.entries(paths)) {
-    const name = get?.operationId.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
-    if (name) lines.push(`export const ${name}Path = '${path}';`);
+  for (const [path, { get, post }] of Object.entries(paths)) {
+    const name = (get ?? post).operationId.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
+    lines.push(`export const ${name}Path = '${path}';`);
   }
   const answers = Object.entries(components.schemas).map(([name, schema]) => `  ${name}: ${typeOf(schema)};`);
   lines.push('export interface Answers {', ...answers, '}', '');
@@ -38,7 +38,7 @@ function script() {
 
 printAdmin();
 if (process.argv.includes('--tests')) {
-  const entryPoints = ['test/page.test.ts', 'test/trace.ts'];
+  const entryPoints = ['test/page.test.ts', 'test/console.test.ts', 'test/trace.ts'];
   const external = ['playwright-core', 'axe-core'];
   buildSync({ entryPoints, bundle: true, format: 'esm', platform: 'node', target: 'node20', external, outdir: 'dist' });
 } else if (!process.argv.includes('--compare')) {

@@ -7,8 +7,12 @@ import { type Answers, pageAccessPath, pageSessionPath } from './gen/admin.js';
 /** The admin token opens the admin listener, that of a client a session with its family and permissions. */
 type TokenKind = 'admin' | 'client';
 
-const questions: Record<TokenKind, readonly [title: string, why: string]> = {
+/** With unlock, the user has chosen to enter the admin token, and the page works without it. */
+type Question = TokenKind | 'unlock';
+
+const questions: Record<Question, readonly [title: string, why: string]> = {
   admin: ['Admin token', 'This admin listener asks for its token before it shows anything.'],
+  unlock: ['Admin token', 'It unlocks bodies, values and changes. ./task up prints the token of the demo.'],
   client: [
     'Client token',
     'This broker asks clients for a token. Leases and notices are shown as far as it may read them.',
@@ -19,6 +23,22 @@ const questions: Record<TokenKind, readonly [title: string, why: string]> = {
 const retryMs = 2000;
 const requestTimeoutMs = 10_000;
 
+/** The most rows that a view loads. */
+export const rowsMax = 10_000;
+
+/** Parameters of a request. Empty ones are left out. */
+export type Query = Readonly<Record<string, string>>;
+
+/** An error response of the admin interface. */
+export class AdminError extends Error {
+  readonly code: string;
+
+  constructor(code: string, message: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
 /** Returns the address of a path. It is relative, so that a proxy may put the page into a folder. */
 function address(path: string): URL {
   return new URL(`.${path}`, location.href);
@@ -28,24 +48,53 @@ function address(path: string): URL {
 export class Connection {
   /** Undefined until there was a session. */
   client: Client | undefined;
-  readonly #changed: () => void;
+  readonly #changed: (what: 'token' | 'client') => void;
   readonly #tokens: Record<TokenKind, string> = { admin: '', client: '' };
   readonly #form = find<HTMLFormElement>('#token');
   readonly #input = find<HTMLInputElement>('input', this.#form);
-  #asking: TokenKind | undefined;
+  readonly #lockButton = find('#lock');
+  readonly #decline = find('[name=decline]', this.#form);
+  #asking: Question | undefined;
   #access: Answers['page_access'] | undefined;
+  #optional = false; // the broker shows most things without the admin token
   #life = new AbortController();
 
   /** Changed is called when the client or a token is another one. */
-  constructor(changed: () => void) {
+  constructor(changed: (what: 'token' | 'client') => void) {
     this.#changed = changed;
     this.#form.addEventListener('submit', (event) => {
       event.preventDefault();
       // No token has a character that this escapes, and a header could not hold every one.
-      if (this.#asking) this.#tokens[this.#asking] = encodeURI(this.#input.value.trim().toWellFormed());
+      this.#tokens[this.#asking === 'client' ? 'client' : 'admin'] = encodeURI(this.#input.value.trim().toWellFormed());
       this.#stopAsking();
       this.open();
     });
+    this.#decline.addEventListener('click', () => this.#stopAsking());
+    this.#lockButton.addEventListener('click', () => {
+      if (this.#tokens.admin === '') return this.unlock();
+      this.#tokens.admin = '';
+      this.open();
+    });
+  }
+
+  /** Asks for the admin token. */
+  unlock(): void {
+    this.#ask('unlock', '');
+  }
+
+  /** Returns how this broker lets the page in. */
+  async access(signal: AbortSignal): Promise<Answers['page_access']> {
+    const access = this.#access ?? (await this.get<Answers['page_access']>(pageAccessPath, {}, signal));
+    this.#access = access;
+    this.#optional = access.admin_token !== 'required';
+    this.#lockButton.hidden = access.admin_token === 'none';
+    return access;
+  }
+
+  /** Returns whether the page has the admin token, could have it, or the broker has none. */
+  async lock(signal: AbortSignal): Promise<'open' | 'locked' | 'none'> {
+    if ((await this.access(signal)).admin_token === 'none') return 'none';
+    return this.#tokens.admin ? 'open' : 'locked';
   }
 
   /** Whether every request would be refused. */
@@ -58,26 +107,79 @@ export class Connection {
     this.#life.abort();
     this.#life = new AbortController();
     void this.client?.close();
-    this.client = undefined;
+    this.client = this.#access = undefined;
+    this.#showLock();
     this.#show('connecting', undefined);
-    this.#changed();
+    this.#changed('token');
     this.#run(this.#life.signal).catch(() => {}); // only the signal ends it with an error
   }
 
-  /** Returns an answer of the admin interface. This is the only request that the page makes, and it cannot change data. */
-  async get<A>(path: string, query: Record<string, string>, signal: AbortSignal): Promise<A> {
+  /** Returns an answer of the admin interface. */
+  async get<A>(path: string, query: Query, signal: AbortSignal): Promise<A> {
+    const limited = AbortSignal.any([signal, AbortSignal.timeout(requestTimeoutMs)]);
+    const answer = await this.#request<A>(path, query, { signal: limited }, 'the admin listener does not answer');
+    signal.throwIfAborted();
+    return answer;
+  }
+
+  /** Returns up to most items of a listing, from as many pages as it takes. Key is the member that has them. */
+  async list<T>(
+    path: string,
+    key: string,
+    query: Query,
+    most: number,
+    signal: AbortSignal,
+    cursor = 'after',
+  ): Promise<{ items: T[]; more: boolean }> {
+    const items: T[] = [];
+    for (let from: Query = {}; ; ) {
+      const limit = String(most - items.length);
+      const page = await this.get<Record<string, T[]> & { next?: string }>(path, { ...query, ...from, limit }, signal);
+      items.push(...(page[key] ?? []));
+      if (page.next === undefined || items.length >= most) return { items, more: page.next !== undefined };
+      from = { [cursor]: page.next };
+    }
+  }
+
+  /** Makes a change, and waits for it however long it takes. */
+  change(path: string, query: Query): Promise<Answers['changed']> {
+    // Under the page's policy, no-referrer, a browser may send the Origin "null", which the broker rejects.
+    const init: RequestInit = { method: 'POST', referrerPolicy: 'same-origin' };
+    return this.#request(path, query, init, 'the broker did not answer, and may have made the change');
+  }
+
+  async #request<A>(path: string, query: Query, init: RequestInit, unanswered: string): Promise<A> {
     const url = address(path);
-    url.search = new URLSearchParams(query).toString();
+    url.search = new URLSearchParams(Object.entries(query).filter(([, value]) => value !== '')).toString();
     const token = this.#tokens.admin;
     const headers = token ? { Authorization: `Bearer ${token}` } : {};
-    const limited = AbortSignal.any([signal, AbortSignal.timeout(requestTimeoutMs)]);
-    const response = await fetch(url, { headers, cache: 'no-store', signal: limited }).catch(() => {
-      throw new Error('the admin listener does not answer');
+    const response = await fetch(url, { ...init, headers, cache: 'no-store' }).catch(() => {
+      throw new Error(unanswered);
     });
     if (response.ok) return response.json();
-    if (response.status === 401) this.#ask('admin', token && 'The broker does not accept this token.');
+    if (response.status === 401 && token === this.#tokens.admin) this.#rejected(token);
     const failure: Partial<Answers['failure']> = await response.json().catch(() => ({})); // a proxy has words of its own
-    throw new Error(failure.error?.message ?? `the admin listener answers with the status ${response.status}`);
+    const { code = '', message = `the admin listener answers with the status ${response.status}` } =
+      failure.error ?? {};
+    throw new AdminError(code, message);
+  }
+
+  /** Forgets an admin token that the broker has rejected, and asks for one. */
+  #rejected(token: string): void {
+    this.#tokens.admin = '';
+    this.#showLock();
+    if (token) this.#ask(this.#optional ? 'unlock' : 'admin', 'The broker does not accept this token.');
+    else if (this.#asking !== 'admin') this.#ask('admin', '');
+  }
+
+  #showLock(): void {
+    setText(this.#lockButton, this.#tokens.admin ? 'Lock' : 'Unlock');
+    this.#lockButton.title = this.#tokens.admin ? 'Forget the admin token' : 'Enter the admin token';
+  }
+
+  /** Whether there is no session without an answer to the question. */
+  get #blocked(): boolean {
+    return this.#asking === 'admin' || this.#asking === 'client';
   }
 
   async #run(signal: AbortSignal): Promise<void> {
@@ -91,22 +193,21 @@ export class Connection {
       } catch (error) {
         signal.throwIfAborted();
         this.#show('connecting', error);
-        if (this.#asking) return; // the form opens it again
+        if (this.#blocked) return; // the form opens it again
         await pause(retryMs, signal);
       }
     }
-    this.#changed();
+    this.#changed('client');
     for await (const { state, reason } of this.client.statusChanges({ signal })) this.#show(state, reason);
   }
 
   /** Returns the token of the next session. The broker is asked each time, because the next one may have other settings. */
   async #token(signal: AbortSignal): Promise<string> {
     this.#access = undefined;
-    this.#access = await this.get<Answers['page_access']>(pageAccessPath, {}, signal);
-    const { auth, problem } = this.#access;
+    const { auth, problem } = await this.access(signal);
     if (auth === 'none') throw new Error(problem);
     if (auth === 'token' && this.#tokens.client === '') {
-      this.#ask('client', '');
+      if (this.#asking !== 'unlock') this.#ask('client', '');
       throw new Error('there is no token yet');
     }
     return auth === 'token' ? this.#tokens.client : '';
@@ -120,16 +221,16 @@ export class Connection {
   };
 
   #show(state: ConnState, reason: unknown): void {
-    if (state === 'ready') this.#stopAsking();
+    if (state === 'ready' && this.#blocked) this.#stopAsking();
     if (reason instanceof AuthError) this.#ask('client', `The broker refuses this token: ${explain(reason)}.`);
     const chip = find('#connection');
     let problem = '';
-    if (this.#asking) {
+    if (this.#blocked) {
       setChip(chip, 'wait', 'needs a token');
     } else if (this.#access?.auth === 'none') {
       setChip(chip, 'wait', 'no session');
       problem = `Leases and notices cannot be shown: ${this.#access.problem}.`;
-    } else if (reason === undefined) {
+    } else if (reason === undefined || this.#asking === 'unlock') {
       setChip(chip, state === 'ready' ? 'good' : 'wait', state === 'ready' ? 'connected' : state);
     } else {
       setChip(chip, state === 'draining' ? 'wait' : 'bad', state);
@@ -138,7 +239,7 @@ export class Connection {
     setText(find('#problem'), problem);
   }
 
-  #ask(kind: TokenKind, mistake: string): void {
+  #ask(kind: Question, mistake: string): void {
     const [title, why] = questions[kind];
     setText(find('#token-title'), title);
     setText(find('#token-why'), why);
@@ -147,6 +248,8 @@ export class Connection {
     this.#asking = kind;
     this.#input.value = ''; // what was typed was for the other question
     this.#form.hidden = false;
+    this.#decline.hidden = kind === 'admin';
+    setText(find('[type=submit]', this.#form), kind === 'unlock' ? 'Unlock' : 'Connect');
     this.#input.focus();
   }
 

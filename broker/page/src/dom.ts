@@ -13,6 +13,36 @@ export function element<K extends keyof HTMLElementTagNameMap>(
   return made;
 }
 
+/** Is element for SVG. */
+export function svg(tag: string, attributes: Readonly<Record<string, string>> = {}, ...children: Node[]): SVGElement {
+  const made = document.createElementNS('http://www.w3.org/2000/svg', tag);
+  for (const [name, value] of Object.entries(attributes)) made.setAttribute(name, value);
+  made.append(...children);
+  return made;
+}
+
+export function button(label: string, click: () => void, className = ''): HTMLButtonElement {
+  const made = element('button', { type: 'button', class: className }, label);
+  made.addEventListener('click', click);
+  return made;
+}
+
+/** Returns a short text on a colour. */
+export function badge(tone: Tone | 'busy' | 'plain', text: string): HTMLElement {
+  return element('span', { class: 'badge', 'data-tone': tone }, text);
+}
+
+/** The share from which a meter warns, as the broker's findings do. */
+const nearlyFull = 0.8;
+
+/** Returns a bar that is filled to a share from 0 to 1. */
+export function meter(share: number): HTMLElement {
+  const bar = element('span', { class: 'meter' });
+  bar.style.setProperty('--value', String(share));
+  if (share >= nearlyFull) bar.dataset.tone = share >= 1 ? 'bad' : 'wait';
+  return bar;
+}
+
 /** Returns an element of index.html. */
 export function find<E extends HTMLElement = HTMLElement>(query: string, within: ParentNode = document): E {
   const found = within.querySelector<E>(query);
@@ -44,20 +74,43 @@ export function pause(ms: number, signal: AbortSignal): Promise<void> {
   );
 }
 
-const toastMs = 3000;
+/** What is typed takes effect after a pause of this length. */
+const typingMs = 400;
+
+/** Calls take with the text of a field on Enter, or when the user pauses. */
+export function onTyped(input: HTMLInputElement, take: (text: string) => void): void {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const now = (): void => {
+    clearTimeout(timer);
+    timer = undefined;
+    take(input.value);
+  };
+  input.addEventListener('input', () => {
+    clearTimeout(timer);
+    timer = setTimeout(now, typingMs);
+  });
+  input.addEventListener('keydown', ({ key }) => key === 'Enter' && now());
+  input.addEventListener('blur', () => timer !== undefined && now());
+}
+
+const toastMs = 5000;
 let toastTimer: ReturnType<typeof setTimeout> | undefined;
+
+/** Shows a message for a moment, or if it stays until the user closes it. */
+export function toast(message: string | Node, stays = false): void {
+  const shown = find('#toast');
+  const close = (): void => shown.replaceChildren();
+  clearTimeout(toastTimer);
+  shown.replaceChildren(message, stays ? button('Close', close) : '');
+  if (!stays) toastTimer = setTimeout(close, toastMs);
+}
 
 /** Puts a text on the clipboard. A page without TLS on another machine has none: it shows the text instead. */
 export async function copy(text: string): Promise<void> {
-  const toast = find('#toast');
-  clearTimeout(toastTimer);
   try {
     await navigator.clipboard.writeText(text);
-    toast.textContent = `Copied ${printable(text)}`;
-    toastTimer = setTimeout(() => toast.replaceChildren(), toastMs);
+    toast(`Copied ${printable(text)}`);
   } catch {
-    const close = element('button', { type: 'button' }, 'Close');
-    close.addEventListener('click', () => toast.replaceChildren());
-    toast.replaceChildren('No clipboard here. Copy it by hand: ', element('code', {}, printable(text)), close);
+    toast(element('span', {}, 'No clipboard here. Copy it by hand: ', element('code', {}, printable(text))), true);
   }
 }

@@ -11,6 +11,17 @@ export function count(n: number): string {
   return numbers.format(n);
 }
 
+/** Returns a number with a noun. */
+export function counted(n: number, noun: string): string {
+  return `${count(n)} ${noun}${n === 1 ? '' : 's'}`;
+}
+
+/** Returns a short time in the unit that suits it. */
+export function latency(seconds: number): string {
+  if (seconds >= 1) return `${count(seconds)} s`;
+  return seconds >= 0.001 || seconds === 0 ? `${count(seconds * 1000)} ms` : `${Math.round(seconds * 1e6)} µs`;
+}
+
 export function size(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
   const power = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), units.length - 1);
@@ -30,7 +41,20 @@ const dayMs = 86_400_000;
 
 /** Returns the local time of an instant, or its day when that would be ambiguous. */
 export function instant(ms: number): string {
-  return (Date.now() - ms < dayMs ? times : days).format(ms);
+  return (Math.abs(Date.now() - ms) < dayMs ? times : days).format(ms);
+}
+
+const moments = new Intl.DateTimeFormat('en', { dateStyle: 'medium', timeStyle: 'long', hourCycle: 'h23' });
+
+/** Returns the local date and time of an RFC 3339 time. */
+export function moment(time: string): string {
+  return moments.format(Date.parse(time)).replace(/\s/g, ' ');
+}
+
+/** Returns how far an instant is from now. */
+export function relative(ms: number): string {
+  const distance = duration(Math.abs(ms - Date.now()) / 1000);
+  return ms > Date.now() ? `in ${distance}` : `${distance} ago`;
 }
 
 /** Returns the text of an error. */

@@ -1,52 +1,91 @@
-// The live page: it only reads, and the broker lets its session do nothing else (A-39).
+// The live page. Its session can only read (A-39); changes are requests to the admin interface, with the admin token.
 import { Connection } from './connection.js';
 import { find } from './dom.js';
-import { LeasesTab } from './leases.js';
-import { ListingTab, queues, streams } from './listings.js';
-import { NoticesTab } from './notices.js';
-import type { Tab } from './tab.js';
+import { ListingView } from './listing.js';
+import type { View } from './view.js';
+import { ClientView } from './views/client.js';
+import { ClientsView } from './views/clients.js';
+import { ConnectorsView } from './views/connectors.js';
+import { JobsView } from './views/jobs.js';
+import { KeysView } from './views/keys.js';
+import { keyspaces } from './views/kv.js';
+import { LeasesView } from './views/leases.js';
+import { NoticesView } from './views/notices.js';
+import { OverviewView } from './views/overview.js';
+import { queues } from './views/queues.js';
+import { RecordsView } from './views/records.js';
+import { rpc } from './views/rpc.js';
+import { schedules } from './views/schedules.js';
+import { streams } from './views/streams.js';
 
-const connection = new Connection(() => {
-  for (const tab of tabs) tab.restart();
+const connection = new Connection((changed) => {
+  for (const view of changed === 'token' ? views : withSession) view.restart();
 });
-const leases = new LeasesTab(connection);
-const tabs: Tab[] = [
-  leases,
-  new ListingTab(connection, queues),
-  new ListingTab(connection, streams),
-  new NoticesTab(connection),
+const withSession = [new LeasesView(connection), new NoticesView(connection)];
+const overview = new OverviewView(connection);
+const views: View[] = [
+  overview,
+  new ListingView(connection, queues),
+  new JobsView(connection),
+  new ListingView(connection, schedules),
+  new ListingView(connection, streams),
+  new RecordsView(connection),
+  new ListingView(connection, keyspaces),
+  new KeysView(connection),
+  new ListingView(connection, rpc),
+  ...withSession,
+  new ConnectorsView(connection),
+  new ClientsView(connection),
+  new ClientView(connection),
 ];
+const tabs = views.filter(({ name, tab }) => name === tab);
 
-function buttonOf({ name }: Tab): HTMLElement {
-  return find(`#${name}-tab`);
+function buttonOf({ tab }: View): HTMLElement {
+  return find(`#${tab}-tab`);
 }
 
-function show(chosen: Tab, settings?: URLSearchParams): void {
+function show(chosen: View, settings?: URLSearchParams): void {
+  const losesFocus = views.some((view) => view !== chosen && view.panel.contains(document.activeElement));
+  for (const view of views) view.panel.hidden = view !== chosen;
   for (const tab of tabs) {
-    tab.panel.hidden = tab !== chosen;
-    buttonOf(tab).setAttribute('aria-selected', String(tab === chosen));
-    buttonOf(tab).tabIndex = tab === chosen ? 0 : -1;
+    buttonOf(tab).setAttribute('aria-selected', String(tab.name === chosen.tab));
+    buttonOf(tab).tabIndex = tab.name === chosen.tab ? 0 : -1;
   }
+  buttonOf(chosen).setAttribute('aria-controls', chosen.name);
+  buttonOf(chosen).scrollIntoView({ block: 'nearest', inline: 'center' });
   document.title = `${buttonOf(chosen).textContent} · Fitz · ${location.host}`;
   chosen.open(settings);
+  if (losesFocus) chosen.panel.focus({ preventScroll: true });
 }
 
-/** Shows what the address names: #/tab?settings. Without the slash the browser would scroll to the panel. */
+/** Shows what the address names: #/view?settings. Without the slash the browser would scroll to the panel. */
 function followLink(): void {
   const [, name, query] = /^#\/(\w*)\??(.*)/.exec(location.hash) ?? [];
-  show(tabs.find((tab) => tab.name === name) ?? leases, new URLSearchParams(query));
+  show(views.find((view) => view.name === name) ?? overview, new URLSearchParams(query));
+}
+
+/** Opens a tab as it was left, and lets the browser's Back return to the present view. */
+function visit(tab: View): void {
+  if (tab.panel.hidden) history.pushState(null, '', location.href);
+  show(tab);
 }
 
 tabs.forEach((tab, i) => {
-  buttonOf(tab).addEventListener('click', () => show(tab));
+  buttonOf(tab).addEventListener('click', () => visit(tab));
   buttonOf(tab).addEventListener('keydown', (event) => {
-    const place = { ArrowRight: (i + 1) % tabs.length, ArrowLeft: i - 1, Home: 0, End: -1 }[event.key];
+    const [next, previous] = [(i + 1) % tabs.length, i - 1];
+    const place = { ArrowDown: next, ArrowRight: next, ArrowUp: previous, ArrowLeft: previous, Home: 0, End: -1 }[
+      event.key
+    ];
     if (place === undefined || event.altKey || event.metaKey) return;
-    const next = tabs.at(place) as Tab;
+    const chosen = tabs.at(place) as View;
     event.preventDefault();
-    show(next);
-    buttonOf(next).focus();
+    show(chosen);
+    buttonOf(chosen).focus();
   });
+  for (const back of document.querySelectorAll(`.back[data-tab=${tab.name}]`)) {
+    back.addEventListener('click', () => visit(tab));
+  }
 });
 addEventListener('hashchange', followLink);
 find('#host').textContent = location.host;

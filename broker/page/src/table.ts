@@ -16,6 +16,11 @@ export interface Column<T> {
   /** Makes the column one to sort by. */
   readonly compare?: (a: T, b: T) => number;
   readonly numeric?: boolean;
+  /** Its track in the grid. Without one, the style sheet lays out the table. */
+  readonly width?: string;
+  /** A minor column is left out on narrow screens. On a phone, the lead column has a line of its own. */
+  readonly minor?: boolean;
+  readonly lead?: boolean;
 }
 
 export interface TableOptions<T> {
@@ -26,6 +31,8 @@ export interface TableOptions<T> {
   readonly order: (a: T, b: T) => number;
   /** Gets the item of a row on Enter, and when a button of the row is clicked. */
   readonly activate: (item: T) => void;
+  /** Whether a click anywhere in a row activates it. */
+  readonly opens?: boolean;
   /** Gets what the user has chosen to sort by. */
   readonly sorted?: (by: string) => void;
 }
@@ -62,6 +69,7 @@ export class Table<T extends Item> {
   #by = '';
   #emptyText = '';
   #active: T | undefined; // that the keyboard is at
+  #selected: string | undefined; // key of the row whose details are shown
   #anchor: T | undefined; // first in view, unless that is the top
   // Measures are kept, because reading them after a change would make the browser lay out the page.
   #rowHeight = 1;
@@ -77,6 +85,8 @@ export class Table<T extends Item> {
     this.#head.append(...options.columns.map((column) => this.#header(column)));
     const head = element('div', { role: 'rowgroup', class: 'head' }, this.#head);
     this.element = element('div', { role: 'grid', tabindex: '0', 'aria-label': options.label }, head, this.#body);
+    this.element.classList.toggle('opens', options.opens === true);
+    layOut(this.element, options.columns);
     parent.append(this.element, this.#empty);
     new ResizeObserver(() => this.#measure()).observe(this.element);
     this.element.addEventListener('scroll', () => this.#follow(), { passive: true });
@@ -123,6 +133,12 @@ export class Table<T extends Item> {
   set empty(text: string) {
     this.#emptyText = text;
     this.refresh();
+  }
+
+  /** Marks the row of a key. */
+  set selected(key: string | undefined) {
+    this.#selected = key;
+    this.#paintNext();
   }
 
   /** Sorts by the name of a column, backwards when a minus is before it. Any other text is the order of the options. */
@@ -238,7 +254,7 @@ export class Table<T extends Item> {
     this.#active = row.item;
     this.element.focus({ preventScroll: true });
     this.#paintNext();
-    if (target.closest('button')) this.#options.activate(row.item);
+    if (this.#options.opens || target.closest('button')) this.#options.activate(row.item);
   }
 
   // Painting.
@@ -300,20 +316,34 @@ export class Table<T extends Item> {
     return row;
   }
 
-  #paintCells({ element, values, item }: Row<T>): void {
+  #paintCells({ element: row, values, item }: Row<T>): void {
     this.#options.columns.forEach((column, i) => {
       const value = column.value(item);
       if (value === values[i]) return;
       values[i] = value;
-      element.children[i]?.replaceChildren(...(column.draw?.(value, item) ?? [value]));
+      row.children[i]?.replaceChildren(
+        ...(column.draw?.(value, item) ?? [element('span', column.numeric ? {} : { title: value }, value)]),
+      );
     });
+    setAttribute(row, 'aria-selected', item.key === this.#selected ? 'true' : undefined);
     // Only the row that a screen reader is at has its number: that of every row would change with each arrival above it.
-    setAttribute(element, 'aria-rowindex', item.key === this.#active?.key ? String(this.#place(item) + 2) : undefined);
+    setAttribute(row, 'aria-rowindex', item.key === this.#active?.key ? String(this.#place(item) + 2) : undefined);
   }
 }
 
-function classOf({ name, numeric }: Pick<Column<never>, 'name' | 'numeric'>): string {
-  return numeric ? `${name} numeric` : name;
+function classOf({ name, numeric, minor, lead }: Column<never>): string {
+  return [name, numeric && 'numeric', minor && 'minor', lead && 'lead'].filter(Boolean).join(' ');
+}
+
+/** Gives the style sheet the tracks of a table for wide screens, narrow ones and phones. */
+function layOut(table: HTMLElement, columns: readonly Column<never>[]): void {
+  if (columns.some(({ width }) => width === undefined)) return;
+  const tracks = (some: typeof columns): string => some.map(({ width }) => `minmax(0, ${width})`).join(' ');
+  const major = columns.filter(({ minor }) => !minor);
+  table.classList.add('laid-out');
+  table.style.setProperty('--wide', tracks(columns));
+  table.style.setProperty('--narrow', tracks(major));
+  table.style.setProperty('--phone', `repeat(${major.filter(({ lead }) => !lead).length}, minmax(0, 1fr))`);
 }
 
 /** Writes or removes an attribute if it differs. */

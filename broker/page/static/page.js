@@ -9,7 +9,7 @@ var CodecError = class extends Error {
     this.offset = offset;
   }
 };
-function codec(write, read, open = false) {
+function codec(write, read2, open = false) {
   return {
     encode(value) {
       const w = new Writer();
@@ -20,7 +20,7 @@ function codec(write, read, open = false) {
     },
     decode(bytes) {
       const r = new Reader(bytes);
-      const value = r.part(bytes.length, bytes.length, read, open);
+      const value = r.part(bytes.length, bytes.length, read2, open);
       r.finish();
       return value;
     }
@@ -40,8 +40,8 @@ var Checks = class {
     return value;
   }
   /** Checks a number of a closed enumeration. */
-  known(value, names2) {
-    if (!Object.values(names2).includes(value)) this.mistake("bad enum");
+  known(value, names3) {
+    if (!Object.values(names3).includes(value)) this.mistake("bad enum");
     return value;
   }
 };
@@ -164,12 +164,12 @@ var Reader = class extends Checks {
     return "";
   }
   /** Reads a part of so many bytes. The size was the last field. */
-  part(size2, max, read, open = false) {
+  part(size2, max, read2, open = false) {
     const outer = this.#end;
     if (size2 > outer - this.#next) this.mistake("truncated");
     if (size2 > max) this.mistake("too large", true);
     this.#end = this.#next + size2;
-    const value = read(this);
+    const value = read2(this);
     if (this.more && !open) this.mistake("trailing", false, this.#next);
     this.#next = this.#end;
     this.#end = outer;
@@ -179,13 +179,13 @@ var Reader = class extends Checks {
    * Reads a list. The count in front of it was the last field; a list without one goes on as long as `more` is true.
    * A count is compared with what is there before anything is read (D-2).
    */
-  list(count2, min, max, maxBytes, read) {
-    const counted = typeof count2 === "number";
-    const at = counted ? this.#at : this.#next;
+  list(count2, min, max, maxBytes, read2) {
+    const counted2 = typeof count2 === "number";
+    const at = counted2 ? this.#at : this.#next;
     const start = this.#next;
-    if (counted && count2 > Math.floor((this.#end - start) / min)) this.mistake("bad count");
+    if (counted2 && count2 > Math.floor((this.#end - start) / min)) this.mistake("bad count");
     const items = [];
-    while (counted ? items.length < count2 : count2()) items.push(read(this));
+    while (counted2 ? items.length < count2 : count2()) items.push(read2(this));
     if (items.length > max || this.#next - start > maxBytes) this.mistake("too large", true, at);
     return items;
   }
@@ -332,7 +332,7 @@ function encodeRecord(type, value) {
 function splitRecords(message2, max) {
   const byte = (at2) => message2[at2] ?? Number.NaN;
   const u16 = (at2) => byte(at2) * 256 + byte(at2 + 1);
-  const records2 = [];
+  const records3 = [];
   let at = 0;
   do {
     const wide2 = byte(at) === escaped;
@@ -340,11 +340,11 @@ function splitRecords(message2, max) {
     if (wide2 && type < escaped) throw new CodecError("bad record", at);
     const start = at + (wide2 ? 5 : 3);
     const end = start + u16(start - 2);
-    if (!(end <= message2.length) || records2.length === max) throw new CodecError("bad frame", at);
-    records2.push({ type, value: message2.subarray(start, end) });
+    if (!(end <= message2.length) || records3.length === max) throw new CodecError("bad frame", at);
+    records3.push({ type, value: message2.subarray(start, end) });
     at = end;
   } while (at < message2.length);
-  return records2;
+  return records3;
 }
 function concat(parts) {
   const whole = new Uint8Array(parts.reduce((size2, part) => size2 + part.length, 0));
@@ -400,11 +400,11 @@ var FitzError = class extends Error {
   }
   /** Names of the class of this error and of those above it. @internal */
   get "~classes"() {
-    const names2 = [];
+    const names3 = [];
     for (let type = this.constructor; type.class; type = Object.getPrototypeOf(type)) {
-      names2.push(type.class);
+      names3.push(type.class);
     }
-    return names2;
+    return names3;
   }
   static [Symbol.hasInstance](value) {
     return value?.["~classes"]?.includes(this.class) ?? false;
@@ -464,6 +464,9 @@ var leaseListPageBytesMax = 6e4;
 var obsViewItemsMax = 1e5;
 var obsChangeBuffer = 256;
 var noticeBodyMax = 65519;
+var attachmentBlockBytes = 61440;
+var attachmentWindowMax = 64;
+var sdkTransferIdleMs = 3e4;
 var rpcResponseBodyMax = 65506;
 
 // ../../generated/typescript/src/gen/errors.ts
@@ -529,6 +532,12 @@ var ScheduleError = class extends ServerError {
 };
 var CommitError = class extends ServerError {
   static class = "CommitError";
+};
+var AttachmentError = class extends ServerError {
+  static class = "AttachmentError";
+};
+var LevelUnreachableError = class extends CommitError {
+  static class = "LevelUnreachable";
 };
 var KvVersionConflictError = class extends KvError {
   static class = "KvVersionConflict";
@@ -665,6 +674,7 @@ var refusals = {
   8002: { code: "commit.busy", type: BrokerUnavailableError, retry: "backoff", outcome: "rejected" },
   8003: { code: "commit.backend_error", type: CommitError, retry: "never", outcome: "unknown" },
   8004: { code: "commit.fenced", type: LeaseFencedError, retry: "never", outcome: "rejected" },
+  8005: { code: "commit.level_unreachable", type: LevelUnreachableError, retry: "never", outcome: "rejected" },
   8009: { code: "commit.unauthorized", type: UnauthorizedError, retry: "never", outcome: "rejected" },
   9001: { code: "request.cancelled", type: RequestCancelledError, retry: "never", outcome: "rejected" },
   9002: { code: "storage.corrupt", type: StorageCorruptError, retry: "never", outcome: "rejected" },
@@ -676,7 +686,17 @@ var refusals = {
   9204: { code: "token.expired", type: AuthError, retry: "reauth", outcome: "rejected" },
   9205: { code: "token.not_yet_valid", type: AuthError, retry: "backoff", outcome: "rejected" },
   9206: { code: "token.key_unknown", type: AuthError, retry: "backoff", outcome: "rejected" },
-  9207: { code: "token.family_unknown", type: AuthError, retry: "reauth", outcome: "rejected" }
+  9207: { code: "token.family_unknown", type: AuthError, retry: "reauth", outcome: "rejected" },
+  10001: { code: "attachment.bad_request", type: AttachmentError, retry: "never", outcome: "rejected" },
+  10002: { code: "attachment.busy", type: BrokerUnavailableError, retry: "backoff", outcome: "rejected" },
+  10003: { code: "attachment.not_found", type: AttachmentError, retry: "never", outcome: "rejected" },
+  10004: { code: "attachment.corrupt", type: AttachmentError, retry: "never", outcome: "rejected" },
+  10005: { code: "attachment.too_large", type: AttachmentError, retry: "never", outcome: "rejected" },
+  10006: { code: "attachment.full", type: AttachmentError, retry: "backoff", outcome: "rejected" },
+  10007: { code: "attachment.aborted", type: AttachmentError, retry: "never", outcome: "rejected" },
+  10008: { code: "attachment.backend_error", type: AttachmentError, retry: "never", outcome: "rejected" },
+  10009: { code: "attachment.unauthorized", type: UnauthorizedError, retry: "never", outcome: "rejected" },
+  10010: { code: "attachment.unsupported", type: AttachmentError, retry: "never", outcome: "rejected" }
 };
 var conditions = {
   "config.invalid": { code: "config.invalid", type: ConfigError, retry: "never", outcome: "rejected" },
@@ -702,12 +722,13 @@ var domainErrors = {
   lease: LeaseError,
   rpc: RpcError,
   schedule: ScheduleError,
-  commit: CommitError
+  commit: CommitError,
+  attachment: AttachmentError
 };
 
 // ../../generated/typescript/src/operation.ts
-function message(type, write, read, open = false) {
-  return { type, ...codec(write, read, open) };
+function message(type, write, read2, open = false) {
+  return { type, ...codec(write, read2, open) };
 }
 
 // ../../generated/typescript/src/pattern.ts
@@ -789,17 +810,17 @@ var Pattern = class {
 function matches(pattern, path) {
   let at = 0;
   let next2 = 0;
-  let retry = 0;
+  let retry2 = 0;
   let retryNext = 0;
   while (next2 < path.length) {
     if (pattern[at] === "**") {
-      retry = ++at;
+      retry2 = ++at;
       retryNext = next2;
     } else if (at < pattern.length && (pattern[at] === "*" || pattern[at] === path[next2])) {
       at++;
       next2++;
-    } else if (retry > 0) {
-      at = retry;
+    } else if (retry2 > 0) {
+      at = retry2;
       next2 = ++retryNext;
     } else {
       return false;
@@ -1010,8 +1031,8 @@ function readLeaseAcquireRequest(r) {
   const route = r.route(routeBytesMax);
   const ownerId = r.text(leaseOwnerBytesMax);
   const ttl = r.range(r.u64(), 1, leaseTtlSecsMax);
-  const wait = r.more ? r.range(r.u32(), 0, leaseWaitSecsMax) : void 0;
-  return { route, ownerId, ttl, wait };
+  const wait2 = r.more ? r.range(r.u32(), 0, leaseWaitSecsMax) : void 0;
+  return { route, ownerId, ttl, wait: wait2 };
 }
 function writeLeaseAcquireReply(w, v) {
   w.u8(0);
@@ -1266,7 +1287,7 @@ var Capability = {
   lifecycle: 65536,
   /** Changes of the held set come with their lease and a revision. */
   liveInventory: 131072,
-  /** Reserved for streamed payloads. */
+  /** Attachments and large bodies, which travel in blocks. */
   transfer: 262144,
   /** Queue messages with options and history, stored reservations and outcomes. */
   jobs: 524288,
@@ -1280,7 +1301,9 @@ var Capability = {
    */
   oneRequest: 4194304,
   /** One commit across keyspaces, streams and queues. */
-  commits: 8388608
+  commits: 8388608,
+  /** SYNC, and queue messages that are answered once they are accepted. */
+  levels: 16777216
 };
 function decodeRefusal(value) {
   return readRefusal(value, [[1, true], [1, false], [2, true]], errorMessageMax);
@@ -1442,13 +1465,13 @@ function violation(what, cause) {
   return failure("protocol.violation", cause === void 0 ? what : `${what}: ${textOf(cause)}`, cause);
 }
 function leaseLost(route, reason, cause) {
-  const { retry, outcome } = conditions["lease.lost"];
-  return new LeaseLostError({ code: "lease.lost", retry, outcome, route, reason, text: reason, cause });
+  const { retry: retry2, outcome } = conditions["lease.lost"];
+  return new LeaseLostError({ code: "lease.lost", retry: retry2, outcome, route, reason, text: reason, cause });
 }
 function subscriptionLost(selector, reason, dropped, cause) {
-  const { retry, outcome } = conditions["sub.lost"];
+  const { retry: retry2, outcome } = conditions["sub.lost"];
   const text = dropped > 0 ? `${reason}, ${dropped} dropped` : reason;
-  return new SubscriptionLostError({ code: "sub.lost", retry, outcome, route: selector, reason, dropped, text, cause });
+  return new SubscriptionLostError({ code: "sub.lost", retry: retry2, outcome, route: selector, reason, dropped, text, cause });
 }
 function refused(type, domain2, { code: number, message: text }, fromBroker = true) {
   if (number === void 0) {
@@ -1467,6 +1490,12 @@ function refused(type, domain2, { code: number, message: text }, fromBroker = tr
     Type = ServerError;
   }
   return new Type({ ...known, number, text, fromBroker });
+}
+function ownRefusal(code, message2, cause) {
+  return changed(refused(0, "", { code: numberOf(code), message: message2 }, false), { cause });
+}
+function numberOf(code) {
+  return Number(Object.entries(refusals).find(([, meaning]) => meaning.code === code)?.[0]);
 }
 function named(operation, route, error) {
   if (!(error instanceof FitzError) || error.operation !== void 0) return error;
@@ -1501,7 +1530,7 @@ function textOf(problem) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.1.0";
-var specFingerprint = 0x79ad2313c83584bfn;
+var specFingerprint = 0x865efb4a2e40bceen;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -1513,6 +1542,8 @@ var maxFrame = 1048576;
 var inFlight = 256;
 var queue = 1024;
 var subscriptionBuffer = 1024;
+var bodyMax = 16777216;
+var transfers = 16;
 var acquireWaitMs = 3e4;
 var releaseTimeoutMs = 5e3;
 var renewFraction = 3;
@@ -1530,6 +1561,7 @@ var reconcileJitter = 0.2;
 var tokenBackoff = { firstMs: 1e3, capMs: 3e4, factor: 2 };
 var gapBackoff = { firstMs: 250, capMs: 5e3, factor: 2 };
 var gapBackoffResetMs = 6e4;
+var contentionBackoff = { firstMs: 2, capMs: 100, factor: 2 };
 var observerPage = 500;
 
 // ../../generated/typescript/src/address.ts
@@ -1541,17 +1573,49 @@ var schemes = {
   "ws:": [true, false],
   "wss:": [true, true]
 };
-function parseAddress(text) {
+function endpointOf(target) {
+  const host = target.ip ?? target.host;
+  return target.socket ?? `${host.includes(":") ? `[${host}]` : host}:${target.port}`;
+}
+function parseAddresses(text) {
   if (typeof text !== "string") throw invalid("address: the first argument is the url, the second is the options");
+  const list = text.split(/, *(?=[a-z]+:\/\/)/i).map(parsePinned);
+  if (list.every(({ tls }) => tls === list[0]?.tls)) return list;
+  throw invalid("address: a list must not mix addresses with and without TLS");
+}
+function parsePinned(text) {
+  const [, front, key2, rest] = /^([a-z]+:\/\/)(sha256(?::[^@/]*)?)@(.*)/is.exec(text) ?? [];
+  if (key2 === void 0) return parseAddress(text);
+  const pin = key2.toLowerCase();
+  if (!/^sha256:[0-9a-f]{64}$/.test(pin)) throw invalid("address: a pinned key is sha256: and 64 hex digits");
+  const address2 = parseAddress(`${front}${rest}`);
+  if (!address2.tls) throw invalid("address: a pinned key needs TLS");
+  return { ...address2, pin };
+}
+function parseSocket({ host, pathname, search, hash }) {
+  let socket = "";
+  try {
+    socket = decodeURIComponent(pathname);
+  } catch {
+    throw invalid("address: not a URL");
+  }
+  if (host || search || hash || !/^\/[^\0]+$/.test(socket)) {
+    throw invalid("address: a Unix socket is unix:///absolute/path");
+  }
+  return { webSocket: false, tls: false, host: "", port: 0, url: "", socket };
+}
+function parseAddress(text) {
+  if (/^[a-z]+:\/\/[^/?#]*,/i.test(text)) throw invalid("address: each address of a list needs its scheme");
   let url;
   try {
     url = new URL(text);
   } catch {
     throw invalid("address: not a URL");
   }
+  if (url.protocol === "unix:") return parseSocket(url);
   const kind = schemes[url.protocol];
   if (kind === void 0) {
-    throw invalid(`address: the scheme must be ${scheme}, tcp or ws, or with TLS ${scheme}s, tls or wss`);
+    throw invalid(`address: the scheme must be ${scheme}, tcp, ws or unix, or with TLS ${scheme}s, tls or wss`);
   }
   const [webSocket, tls] = kind;
   const plain = url.pathname === "" || url.pathname === "/";
@@ -1614,14 +1678,14 @@ function onAbort(signal, fn) {
 }
 var isAborted = Object.getOwnPropertyDescriptor(AbortSignal.prototype, "aborted")?.get;
 function lookFirst(signal, look) {
-  const aborted = () => {
+  const aborted2 = () => {
     look();
     return isAborted.call(signal);
   };
   const throwIfAborted = () => {
-    if (aborted()) throw signal.reason;
+    if (aborted2()) throw signal.reason;
   };
-  Object.defineProperties(signal, { aborted: { get: aborted }, throwIfAborted: { value: throwIfAborted } });
+  Object.defineProperties(signal, { aborted: { get: aborted2 }, throwIfAborted: { value: throwIfAborted } });
 }
 async function underBoth(a, b, fn) {
   if (b === void 0) return fn(a);
@@ -1804,7 +1868,9 @@ var limits = {
   queue,
   queueBytes: sdkQueueBytesMax,
   maxFrame,
-  statusEvents: sdkStatusEvents
+  statusEvents: sdkStatusEvents,
+  bodyMax,
+  transfers
 };
 function limitsOf(options) {
   const all = { ...limits };
@@ -2102,7 +2168,7 @@ async function grant(client, terms) {
         leftMs -= turnMs2;
         continue;
       }
-      if (code === "lease.held" && waitMs > 0) throw ownRefusal("lease.timeout", "the wait timed out");
+      if (code === "lease.held" && waitMs > 0) throw ownRefusal2("lease.timeout", "the wait timed out");
       throw error;
     }
     let token = reply.fencingToken;
@@ -2191,7 +2257,7 @@ function lostBy(error) {
   }
   return void 0;
 }
-function ownRefusal(code, text) {
+function ownRefusal2(code, text) {
   const [number] = Object.entries(refusals).find(([, meaning]) => meaning.code === code) ?? [];
   return refused(leaseAcquire.type, "lease", { code: Number(number), message: text }, false);
 }
@@ -2451,8 +2517,19 @@ function bytesOf(body, name = "body") {
 }
 
 // ../../generated/typescript/src/method.ts
+function checked(operation, route, read2) {
+  try {
+    return read2();
+  } catch (error) {
+    throw named(operation, route, error);
+  }
+}
 function ask2(client, op, route, make, signal) {
   return client.operation(op, route, () => client.exchange(op, make(), signal));
+}
+function encodeWord(name, word, numbers2) {
+  if (Object.hasOwn(numbers2, word)) return numbers2[word];
+  throw invalid(`${name} must be one of ${Object.keys(numbers2).join(", ")}, not ${word}`);
 }
 
 // ../../generated/typescript/src/gen/lease_methods.ts
@@ -3194,8 +3271,8 @@ var LeaseClient = class extends LeaseMethods {
         if (lease.lost !== void 0) throw lease.lost;
         return result;
       } catch (error) {
-        const aborted = error === lease.lost || error?.name === "AbortError";
-        throw lease.lost !== void 0 && aborted ? lease.lost : error;
+        const aborted2 = error === lease.lost || error?.name === "AbortError";
+        throw lease.lost !== void 0 && aborted2 ? lease.lost : error;
       } finally {
         await lease.release().catch(() => {
         });
@@ -3276,7 +3353,7 @@ var LeaseClient = class extends LeaseMethods {
       this.#lines.set(id, []);
       return;
     }
-    if (waitMs === 0) throw ownRefusal("lease.held", "this client holds the lease itself, or waits for it");
+    if (waitMs === 0) throw ownRefusal2("lease.held", "this client holds the lease itself, or waits for it");
     if (line.length >= client.limits.queue) throw failure("request.overload", "too many waiters for this lease");
     const turn = new Deferred();
     line.push(turn);
@@ -3288,7 +3365,7 @@ var LeaseClient = class extends LeaseMethods {
     };
     const stopTimer = client.clock.setTimer(
       waitMs,
-      () => giveUp(ownRefusal("lease.timeout", "this client still holds the lease itself"))
+      () => giveUp(ownRefusal2("lease.timeout", "this client still holds the lease itself"))
     );
     const stopSignal = onAbort(signal, () => giveUp(signal?.reason));
     const stopClosed = onAbort(client.life, () => giveUp(client.life.reason));
@@ -3311,6 +3388,186 @@ var LeaseClient = class extends LeaseMethods {
 function idOf({ route, owner }) {
   return `${route}
 ${owner}`;
+}
+
+// ../../generated/typescript/src/gen/commit.ts
+var CommitLevel = {
+  /** The broker has applied it and can still lose it in a crash. */
+  accepted: 0,
+  /** It is flushed to disk. */
+  stored: 1,
+  /** A majority of a cluster has flushed it. */
+  replicated: 2
+};
+function writeCommitSyncRequest(w, v) {
+  w.field("level", "").u8(w.known(v.level, CommitLevel));
+}
+function readCommitSyncRequest(r) {
+  const level = r.known(r.u8(), CommitLevel);
+  return { level };
+}
+function writeCommitSyncReply(w) {
+  w.u8(0);
+}
+function readCommitSyncReply(r) {
+  r.constant(r.u8(), 0);
+  return {};
+}
+var commitSync = {
+  name: "commit.sync",
+  domain: "commit",
+  type: 801,
+  readOnly: false,
+  subject: () => "",
+  check: () => {
+  },
+  needs: () => Capability.levels,
+  request: /* @__PURE__ */ codec(writeCommitSyncRequest, readCommitSyncRequest),
+  reply: /* @__PURE__ */ codec(writeCommitSyncReply, readCommitSyncReply)
+};
+
+// ../../generated/typescript/src/levels.ts
+var syncRequest = { ...commitSync, name: "sync", readOnly: true };
+function levelOf(level) {
+  return encodeWord("level", level, CommitLevel);
+}
+var Writes = class {
+  /** How many have succeeded. */
+  count = 0;
+  #covered = 0;
+  // by a sync
+  #doubtful = false;
+  /** Notes that the broker has restarted. */
+  lifetimeChanged() {
+    this.#doubtful ||= this.count > this.#covered;
+    this.#covered = this.count;
+  }
+  sync(client, level, signal) {
+    return client.operation(syncRequest, "", async () => {
+      const { count: count2 } = this;
+      await client.exchange(syncRequest, { level: levelOf(level) }, signal);
+      if (level === "accepted") return;
+      this.#covered = Math.max(this.#covered, count2);
+      if (!this.#doubtful) return;
+      this.#doubtful = false;
+      throw failure("conn.lost", "the broker has restarted since writes that no sync has covered");
+    });
+  }
+};
+
+// ../../generated/typescript/src/places.ts
+var Places = class {
+  #free;
+  #line = /* @__PURE__ */ new Set();
+  constructor(count2) {
+    this.#free = count2;
+  }
+  /** Waits for a place. */
+  async enter(signal) {
+    if (this.#free > 0) {
+      this.#free--;
+      return;
+    }
+    const turn = new Deferred();
+    this.#line.add(turn);
+    const stop = onAbort(signal, () => {
+      if (this.#line.delete(turn)) turn.reject(signal.reason);
+    });
+    await turn.promise.finally(stop);
+  }
+  /** Runs a function in a slot. */
+  async within(signal, run) {
+    await this.enter(signal);
+    try {
+      return await run();
+    } finally {
+      this.leave();
+    }
+  }
+  leave() {
+    const [next2] = this.#line;
+    if (next2 === void 0) this.#free++;
+    else this.#line.delete(next2);
+    next2?.resolve();
+  }
+};
+
+// ../../generated/typescript/src/race.ts
+var headStartMs = 500;
+var racersMax = 16;
+function race({ addresses, previous, clock, enter }, signal) {
+  const first = previous === void 0 ? 0 : previous.member + (previous.ip === void 0 ? 1 : 0);
+  const members = addresses.map((address2, member) => ({ ...address2, member }));
+  const waiting = [...members.slice(first), ...members.slice(0, first)];
+  const started = [];
+  const running = /* @__PURE__ */ new Set();
+  let stopTimer = () => {
+  };
+  const cancel3 = (racer, reason) => {
+    running.delete(racer);
+    racer.error = reason;
+    racer.stop.abort(reason);
+  };
+  const expand = (name, ips) => {
+    const places = [...new Set(ips)].map((ip) => ({ ...name, ip }));
+    const next2 = places.findIndex(({ member, ip }) => member === previous?.member && ip === previous.ip) + 1;
+    waiting.unshift(...places.slice(next2));
+    waiting.push(...places.slice(0, next2));
+  };
+  return new Promise((resolve, reject) => {
+    const end = (reason = new Error("another address has answered")) => {
+      stopTimer();
+      stopSignal();
+      for (const racer of running) cancel3(racer, reason);
+    };
+    const startNext = () => {
+      stopTimer();
+      const place = waiting.shift();
+      if (place === void 0) {
+        if (running.size > 0) return;
+        end();
+        return reject(failureOf(started));
+      }
+      if (running.size === racersMax) cancel3([...running][0], new Error("no answer"));
+      const racer = { place, stop: new AbortController() };
+      started.push(racer);
+      running.add(racer);
+      if (waiting.length > 0) stopTimer = clock.setTimer(headStartMs, startNext);
+      enter(place, racer.stop.signal).then(
+        (result) => {
+          if (!running.delete(racer)) return;
+          if (Array.isArray(result)) {
+            expand(place, result);
+            return startNext();
+          }
+          end();
+          resolve([result, place]);
+        },
+        (error) => {
+          if (!running.delete(racer)) return;
+          racer.error = error;
+          if (codeOf(error) !== "auth.rejected" && codeOf(error) !== "config.invalid") return startNext();
+          end();
+          reject(error);
+        }
+      );
+    };
+    if (signal.aborted) return reject(signal.reason);
+    const stopSignal = onAbort(signal, () => {
+      end(signal.reason);
+      reject(failureOf(started));
+    });
+    startNext();
+  });
+}
+function failureOf(started) {
+  const failed = started.filter(({ error }) => error !== void 0);
+  const errors = failed.map(({ error }) => error);
+  if (errors.length === 1) return errors[0];
+  const texts = failed.map(
+    ({ place, error }) => `${endpointOf(place)}: ${error instanceof FitzError ? error.text : textOf(error)}`
+  );
+  return errors.find((error) => codeOf(error) === "conn.unsupported") ?? new AggregateError(errors, texts.join("; "));
 }
 
 // ../../generated/typescript/src/gen/registry.ts
@@ -3404,7 +3661,12 @@ var classes = {
   708: "request",
   709: "request",
   710: "push",
-  800: "request"
+  800: "request",
+  801: "request",
+  950: "request",
+  951: "request",
+  952: "request",
+  953: "request"
 };
 function recordClass(type) {
   return classes[type];
@@ -3578,7 +3840,7 @@ function idOf2(push) {
 
 // ../../generated/typescript/src/session.ts
 var wanted = [Capability.correlation, Capability.lifecycle, Capability.liveInventory];
-var optional = Capability.scheduleJobs | Capability.slowHandlers | Capability.oneRequest | Capability.commits;
+var optional = Capability.scheduleJobs | Capability.slowHandlers | Capability.oneRequest | Capability.commits | Capability.transfer | Capability.levels;
 var silence = sdkPeerTimeoutMs / heartbeatMs;
 var Lane = class {
   inFlight = 0;
@@ -3628,6 +3890,9 @@ var Session = class {
   /** Whether consumers may take messages in the session. */
   taking = true;
   #token;
+  #second;
+  // it carries the blocks of transfers
+  #counts;
   #transport;
   #greeted = new Deferred();
   // until the hello has come
@@ -3653,8 +3918,10 @@ var Session = class {
   #goaway = 0;
   // the code of it
   #disconnected = new Deferred();
-  constructor(client, token) {
+  constructor(client, token, second) {
     this.client = client;
+    this.#second = second;
+    this.#counts = second ? { ...client.counts } : client.counts;
     this.#token = token;
     this.#answered = client.clock.now();
     this.#greeted?.promise.catch(() => {
@@ -3667,10 +3934,10 @@ var Session = class {
   /**
    * Sends the first message, which holds CONNECT and directly behind it CLIENT_HELLO, and waits for the answer (W-31).
    */
-  async greet(transport, signal) {
+  async greet(transport) {
     this.#transport = transport;
     const greeted = this.#greeted;
-    const stop = onAbort(signal, () => this.end(signal.reason));
+    if (this.over !== void 0) throw this.over;
     const capabilities = wanted.reduce((all, one) => all | one) | optional;
     transport.send([
       concat([
@@ -3683,11 +3950,7 @@ var Session = class {
         })
       ])
     ]);
-    try {
-      await greeted.promise;
-    } finally {
-      stop();
-    }
+    await greeted.promise;
   }
   // Requests.
   /** Sends a request and returns the value of its last reply, a refusal included. */
@@ -3703,7 +3966,9 @@ var Session = class {
       });
       const madeAt = clock.now();
       const timeOut = () => this.#giveUp(call, failure("request.timeout", "no reply in time"));
-      let stopTimer = clock.setTimer((request.waitMs ?? 0) + limits2.requestTimeoutMs, timeOut);
+      const timeoutMs = (request.waitMs ?? 0) + limits2.requestTimeoutMs;
+      let stopTimer = timeoutMs === Infinity ? () => {
+      } : clock.setTimer(timeoutMs, timeOut);
       call.extend = (ms) => {
         stopTimer();
         stopTimer = clock.setTimer(Math.max(madeAt + ms - clock.now(), 0), timeOut);
@@ -3794,7 +4059,8 @@ var Session = class {
     }
     call.late = true;
     this.#givenUp++;
-    this.#vacate(call);
+    if (call.lane === this.#lane && this.#givenUp > this.client.limits.inFlight) this.settle();
+    else this.#vacate(call);
     call.settle(reason);
     if (call.request.queued !== void 0 || call.request.writerWaitMs !== void 0) {
       this.#write(record(cancel, { correlationId: BigInt(call.label) }));
@@ -3822,7 +4088,7 @@ var Session = class {
   #parked(label) {
     const call = this.#pending.get(label);
     const waitMs = call?.request.writerWaitMs;
-    if (call?.lane === void 0 || waitMs === void 0) return;
+    if (call?.lane === void 0 || call.late || waitMs === void 0) return;
     const { lane } = call;
     call.lane = void 0;
     call.parked = true;
@@ -3833,7 +4099,7 @@ var Session = class {
   #replied(label, type, value) {
     const call = this.#pending.get(label);
     if (call === void 0) {
-      this.client.counts.lateReplies++;
+      this.#counts.lateReplies++;
       return;
     }
     const { request } = call;
@@ -3849,7 +4115,7 @@ var Session = class {
     this.#pending.delete(label);
     if (call.late) {
       this.#givenUp--;
-      this.client.counts.lateReplies++;
+      this.#counts.lateReplies++;
     }
     request.arrived?.(value, call.late);
     if (!call.late) call.settle(void 0, value);
@@ -3868,7 +4134,7 @@ var Session = class {
   settle() {
     if (this.#quiet === void 0 || this.calls?.busy || this.transactions > 0 || this.#held.size > 0) return;
     for (const call of this.#pending.values())
-      if (call.parked || call.lane !== void 0 && call.request.type !== leaseRenew.type) return;
+      if (call.parked || call.lane !== void 0 && !call.late && call.request.type !== leaseRenew.type) return;
     this.#quiet.resolve();
     this.#quiet = void 0;
   }
@@ -3878,7 +4144,7 @@ var Session = class {
    */
   async exchange(op, request, signal, more = {}) {
     try {
-      if (op.needs !== void 0) this.#require(op.needs(request));
+      if (op.needs !== void 0) this.require(op.needs(request));
       const value = await this.call({ type: op.type, value: encode(op, request), ...more }, signal);
       const refusal = decodeRefusal(value);
       if (refusal !== void 0) throw refused(op.type, op.domain, refusal);
@@ -3893,7 +4159,8 @@ var Session = class {
       throw named(op.name, op.subject(request), error);
     }
   }
-  #require(capabilities) {
+  /** Throws unless the broker has these capabilities. */
+  require(capabilities) {
     const lacking = capabilities & ~this.hello.capabilities;
     const missing = lacking === 0 ? void 0 : Object.entries(Capability).find(([, bit]) => (lacking & bit) !== 0);
     if (missing === void 0) return;
@@ -3903,15 +4170,15 @@ var Session = class {
   // Reading and writing.
   received(message2) {
     try {
-      let records2 = splitRecords(message2, recordsPerFrameMax);
+      let records3 = splitRecords(message2, recordsPerFrameMax);
       if (this.#greeted !== void 0) {
-        this.#greet(records2[0]?.type, records2[0]?.value ?? message2);
-        records2 = records2.slice(1);
+        this.#greet(records3[0]?.type, records3[0]?.value ?? message2);
+        records3 = records3.slice(1);
         this.#greeted.resolve();
         this.#greeted = void 0;
       }
       let label = 0;
-      for (const { type, value } of records2) {
+      for (const { type, value } of records3) {
         if (label === 0 && type === correlated.type) {
           label = Number(decode(correlated, value, "a label").id);
           continue;
@@ -3945,7 +4212,7 @@ var Session = class {
   #handle(label, type, value) {
     const kind = recordClass(type);
     if (kind === void 0) {
-      this.client.counts.unknownRecords++;
+      this.#counts.unknownRecords++;
       return;
     }
     if (label !== 0) return this.#replied(label, type, value);
@@ -3982,6 +4249,7 @@ var Session = class {
   checkBacklog(what) {
     let most = Math.max(this.client.limits.queueBytes, 2 * sdkPublishWindowBytes);
     for (const { concurrency } of this.client.workers) most += concurrency * rpcResponseBodyMax;
+    if (this.#second) most += this.#pending.size * recordValueMax2;
     if ((this.#transport?.unsent ?? 0) > most) throw violation(`${what} whose answers are not read`);
   }
   /** Hands a message to the transport, together with all others of this turn. */
@@ -4053,7 +4321,7 @@ var Session = class {
     this.#givenUp = 0;
     const unknown = reason instanceof FitzError ? changed(reason, { outcome: "unknown" }) : reason;
     this.calls?.end(unknown);
-    for (const worker of this.client.workers) worker.sessionChanged?.();
+    if (!this.#second) for (const worker of this.client.workers) worker.sessionChanged?.();
     this.settle();
     for (const call of pending) if (!call.late) call.settle(unknown);
     for (const call of line) {
@@ -4097,33 +4365,734 @@ function record(message2, value) {
   return encodeRecord(message2.type, message2.encode(value));
 }
 
-// ../../generated/typescript/src/client.ts
-var Places = class {
-  #free;
-  #line = /* @__PURE__ */ new Set();
-  constructor(count2) {
-    this.#free = count2;
+// ../../generated/typescript/src/attachment.ts
+function checkAttachment(attachment) {
+  const { id, size: size2 } = attachment ?? {};
+  const sized = typeof size2 === "bigint" && BigInt.asUintN(64, size2) === size2;
+  if (sized && typeof id === "string" && /^[0-9a-f]{32}$/.test(id)) return { id, size: size2 };
+  throw invalid("attachment must have an id of 32 lowercase hex digits, and a size that is a bigint");
+}
+
+// ../../generated/typescript/src/durable/sequence.ts
+var Sequence = class extends Stream {
+  #left = new AbortController();
+  #asked = 0;
+  // reads without an item
+  #resume;
+  // while the function waits for a read
+  #ended;
+  constructor(signal, produce) {
+    const run = (either) => produce((item) => this.#emit(item, either), either);
+    const end = (error) => this.end(error);
+    const start = () => {
+      this.#ended = underBoth(this.#left.signal, signal, run).then(end, end);
+    };
+    super(
+      Infinity,
+      () => [],
+      () => this.#leave(),
+      start
+    );
   }
-  /** Waits for a place. */
-  async enter(signal) {
-    if (this.#free > 0) {
-      this.#free--;
-      return;
-    }
-    const turn = new Deferred();
-    this.#line.add(turn);
-    const stop = onAbort(signal, () => {
-      if (this.#line.delete(turn)) turn.reject(signal.reason);
-    });
-    await turn.promise.finally(stop);
+  async #emit(item, signal) {
+    signal.throwIfAborted();
+    this.put([item]);
+    if (--this.#asked > 0) return true;
+    this.#resume = new Deferred();
+    return await orAbort(this.#resume.promise, signal);
   }
-  leave() {
-    const [next2] = this.#line;
-    if (next2 === void 0) this.#free++;
-    else this.#line.delete(next2);
-    next2?.resolve();
+  /** A function that waits for a read ends in order, so that a loop which is left is no failure in telemetry. */
+  #leave() {
+    if (this.#resume === void 0) this.#left.abort();
+    else this.#resume.resolve(false);
+  }
+  next() {
+    this.#asked++;
+    this.#resume?.resolve(true);
+    this.#resume = void 0;
+    return super.next();
+  }
+  async return() {
+    const result = await super.return();
+    await this.#ended;
+    return result;
   }
 };
+
+// ../../generated/typescript/src/gen/attachment.ts
+function writeAttachmentCreateRequest(w, v) {
+  w.field("route", "route_bytes_max").text(v.route, routeBytesMax);
+  w.bool(v.pipe);
+}
+function readAttachmentCreateRequest(r) {
+  const route = r.text(routeBytesMax);
+  const pipe = r.bool();
+  return { route, pipe };
+}
+function writeAttachmentCreateReply(w, v) {
+  w.u8(0);
+  w.uuid(v.id);
+  w.uuid(v.key);
+}
+function readAttachmentCreateReply(r) {
+  r.constant(r.u8(), 0);
+  const id = r.uuid();
+  const key2 = r.uuid();
+  return { id, key: key2 };
+}
+function writeAttachmentWriteRequest(w, v) {
+  w.uuid(v.key);
+  w.field("block", "").u32(v.block);
+  w.field("crc", "").u32(v.crc);
+  w.field("data", "attachment_block_bytes").bytes(v.data, attachmentBlockBytes);
+}
+function readAttachmentWriteRequest(r) {
+  const key2 = r.uuid();
+  const block = r.u32();
+  const crc = r.u32();
+  const data = r.bytes(attachmentBlockBytes);
+  return { key: key2, block, crc, data };
+}
+function writeAttachmentWriteReply(w) {
+  w.u8(0);
+}
+function readAttachmentWriteReply(r) {
+  r.constant(r.u8(), 0);
+  return {};
+}
+function writeAttachmentReadRequest(w, v) {
+  w.uuid(v.id);
+  w.field("block", "").u32(v.block);
+}
+function readAttachmentReadRequest(r) {
+  const id = r.uuid();
+  const block = r.u32();
+  return { id, block };
+}
+function writeAttachmentReadReply(w, v) {
+  w.u8(0);
+  w.field("crc", "").u32(v.crc);
+  w.field("data", "attachment_block_bytes").bytes(v.data, attachmentBlockBytes);
+}
+function readAttachmentReadReply(r) {
+  r.constant(r.u8(), 0);
+  const crc = r.u32();
+  const data = r.bytes(attachmentBlockBytes);
+  return { crc, data };
+}
+function writeAttachmentDropRequest(w, v) {
+  w.uuid(v.id);
+}
+function readAttachmentDropRequest(r) {
+  const id = r.uuid();
+  return { id };
+}
+function writeAttachmentDropReply(w) {
+  w.u8(0);
+}
+function readAttachmentDropReply(r) {
+  r.constant(r.u8(), 0);
+  return {};
+}
+var attachmentCreate = {
+  name: "attachment.create",
+  domain: "attachment",
+  type: 950,
+  readOnly: false,
+  subject: () => "",
+  check: () => {
+  },
+  needs: () => Capability.transfer,
+  request: /* @__PURE__ */ codec(writeAttachmentCreateRequest, readAttachmentCreateRequest),
+  reply: /* @__PURE__ */ codec(writeAttachmentCreateReply, readAttachmentCreateReply)
+};
+var attachmentWrite = {
+  name: "attachment.write",
+  domain: "attachment",
+  type: 951,
+  readOnly: false,
+  subject: () => "",
+  check: () => {
+  },
+  needs: () => Capability.transfer,
+  request: /* @__PURE__ */ codec(writeAttachmentWriteRequest, readAttachmentWriteRequest),
+  reply: /* @__PURE__ */ codec(writeAttachmentWriteReply, readAttachmentWriteReply)
+};
+var attachmentRead = {
+  name: "attachment.read",
+  domain: "attachment",
+  type: 952,
+  readOnly: false,
+  subject: () => "",
+  check: () => {
+  },
+  needs: () => Capability.transfer,
+  request: /* @__PURE__ */ codec(writeAttachmentReadRequest, readAttachmentReadRequest),
+  reply: /* @__PURE__ */ codec(writeAttachmentReadReply, readAttachmentReadReply)
+};
+var attachmentDrop = {
+  name: "attachment.drop",
+  domain: "attachment",
+  type: 953,
+  readOnly: false,
+  subject: () => "",
+  check: () => {
+  },
+  needs: () => Capability.transfer,
+  request: /* @__PURE__ */ codec(writeAttachmentDropRequest, readAttachmentDropRequest),
+  reply: /* @__PURE__ */ codec(writeAttachmentDropReply, readAttachmentDropReply)
+};
+
+// ../../generated/typescript/src/notice/subscription.ts
+function notices(push, routes, content = () => ({})) {
+  return {
+    [push.type](value) {
+      const fields = push.decode(value);
+      const route = fields.concreteRoute;
+      parseRoute(routes, route);
+      return [fields.subscriptionId, { kind: "notice", route, body: empty, ...content(fields) }];
+    }
+  };
+}
+var empty = new Uint8Array();
+function subscribe(client, source2, pattern, options, merged = false) {
+  return client.operation(source2.feed.subscribe, pattern, () => {
+    checkSubject(source2.feed.subscribe, pattern);
+    return new NoticeSubscription(client, source2, pattern, bufferOf(options), merged).start(options.signal);
+  });
+}
+function gapFor(oldest2) {
+  let reason = "overflow";
+  let lost = 0;
+  for (const item of oldest2) {
+    lost += item.kind === "gap" ? item.lost : 1;
+    if (item.kind === "gap" && reason === "overflow") reason = item.reason;
+  }
+  return { kind: "gap", reason, lost };
+}
+var NoticeSubscription = class {
+  /** What was subscribed to. */
+  pattern;
+  #client;
+  #source;
+  #merged;
+  #items;
+  #life = new AbortController();
+  #leave;
+  // the latest registration
+  #since = 0;
+  // when that was made
+  #attempts = 0;
+  // to make it again
+  /** @internal */
+  constructor(client, source2, pattern, buffer, merged) {
+    this.pattern = pattern;
+    this.#client = client;
+    this.#source = source2;
+    this.#merged = merged;
+    const keep = (unread, items) => unread.concat(items);
+    this.#items = new Stream(buffer, keep, () => {
+      this.#life.abort();
+      this.#leave?.();
+    });
+  }
+  /** Makes the first registration. @internal */
+  async start(signal) {
+    const { life } = this.#client;
+    for (; ; ) {
+      const session = await this.#client.ready(signal);
+      try {
+        await this.#register(session, signal);
+        break;
+      } catch (error) {
+        if (!isUnsent(error)) throw error;
+      }
+    }
+    const stop = onAbort(life, () => this.#items.end(subscriptionLost(this.pattern, "client_closed", 0, life.reason)));
+    onAbort(this.#life.signal, stop);
+    return this;
+  }
+  /** Subscribes in one session. The gap comes in front of its notices. */
+  #register({ registrations }, signal, gap) {
+    const items = this.#items;
+    const add = (item) => {
+      if (!this.#merged || items.unread === 0) items.offer(item, gapFor);
+    };
+    const watcher = {
+      source: this.#source,
+      began: () => {
+        this.#since = this.#client.clock.now();
+        if (gap !== void 0) add(gap);
+      },
+      // Others share the registration.
+      pushed: (item) => add(item.kind === "gap" ? item : { ...item, body: item.body.slice() }),
+      ended: (lost) => void this.#restore(lost),
+      get unread() {
+        return items.unread;
+      }
+    };
+    this.#leave = () => registrations.unwatch(this.pattern, watcher);
+    return registrations.watch(this.pattern, watcher, signal);
+  }
+  /** Registers again, until that succeeds or is refused for good (N-15). */
+  async #restore({ reason, dropped: lost }) {
+    const client = this.#client;
+    const { signal } = this.#life;
+    if (client.clock.now() - this.#since >= gapBackoffResetMs) this.#attempts = 0;
+    while (!signal.aborted) {
+      const attempt = this.#attempts++;
+      try {
+        if (attempt > 0) await sleep(client.clock, client.delay(gapBackoff, attempt - 1), signal);
+        while (client.usable === void 0) {
+          await client.changed(signal);
+          signal.throwIfAborted();
+        }
+        return await this.#register(client.usable, signal, { kind: "gap", reason, lost });
+      } catch (error) {
+        const final = error instanceof FitzError && error.fromBroker && error.retry === "never";
+        if (final && error.class !== "Unauthorized") this.#items.end(error);
+      }
+    }
+  }
+  /**
+   * Returns the next notice or gap, or waits for it. Behind the last one it rejects with a SubscriptionLostError when
+   * the client was closed, or with the refusal that keeps the subscription from coming back.
+   */
+  async next() {
+    const result = await this.#items.next();
+    if (result.value?.kind === "gap") {
+      const { reason, lost: count2 } = result.value;
+      const error = subscriptionLost(this.pattern, reason, count2);
+      this.#client.event({ name: "fitz.subscription.lost", route: this.pattern, count: count2, error });
+    }
+    return result;
+  }
+  /** Closes the subscription, as leaving a loop does. */
+  return() {
+    return this.#items.return();
+  }
+  /** Ends the subscription at once. */
+  async close() {
+    await this.return();
+  }
+  [Symbol.asyncIterator]() {
+    return this;
+  }
+  [Symbol.asyncDispose]() {
+    return this.close();
+  }
+};
+
+// ../../generated/typescript/src/durable/requests.ts
+function insist(session, op, request, attempt = 0) {
+  const { client } = session;
+  const arrived = (reply) => {
+    const refusal = decodeRefusal(reply);
+    if (refusal === void 0 || !isTransient(refused(op.type, op.domain, refusal))) return;
+    client.later(client.delay(retryBackoff, attempt), () => insist(session, op, request, attempt + 1));
+  };
+  session.post({ type: op.type, value: op.request.encode(request), arrived });
+}
+function whenLate(op, undo) {
+  return (reply, late) => {
+    try {
+      if (late) undo(op.reply.decode(reply));
+    } catch {
+    }
+  };
+}
+
+// ../../generated/typescript/src/transfer/link.ts
+function linkOf(client) {
+  client.link ??= new Link(client);
+  return client.link;
+}
+function stalled(cause) {
+  if (codeOf(cause) === "attachment.busy") return cause;
+  const why = cause === void 0 ? "" : `: ${textOf(cause)}`;
+  return failure("request.timeout", `the transfer makes no progress${why}`, cause, "rejected");
+}
+var Link = class {
+  client;
+  // Separate limits, so that no transfer waits for a slot that its own other end holds.
+  uploads;
+  downloads;
+  calls;
+  /** How many transfers are moving blocks. */
+  flows = 0;
+  #running = 0;
+  #idle;
+  #session;
+  #goingAway = false;
+  // the broker has announced the end of the session
+  #dialing;
+  #leaving;
+  #stopTimer = () => {
+  };
+  constructor(client) {
+    this.client = client;
+    this.uploads = new Places(client.limits.transfers);
+    this.downloads = new Places(client.limits.transfers);
+    this.calls = new Places(client.limits.transfers);
+  }
+  /** Runs a transfer as an operation, and keeps the session open meanwhile. */
+  run(name, route, signal, body) {
+    const { client } = this;
+    return client.operation({ name, domain: attachmentDrop.domain }, route, async () => {
+      client.require(Capability.transfer);
+      this.#running++;
+      this.#stopTimer();
+      try {
+        return await underBoth(client.life, signal, (either) => body({ link: this, name, route, signal: either }));
+      } finally {
+        this.#running--;
+        this.#rest();
+      }
+    });
+  }
+  /** Fulfilled when no transfer runs. It is undefined if none does. */
+  get idle() {
+    if (this.#running > 0) this.#idle ??= new Deferred();
+    return this.#idle?.promise;
+  }
+  get #live() {
+    return this.#session?.over === void 0 ? this.#session : void 0;
+  }
+  /** Returns the session, or dials until the request timeout. */
+  async session(signal) {
+    const { client } = this;
+    const { clock } = client;
+    const until = clock.now() + client.limits.requestTimeoutMs;
+    let cause;
+    for (let attempt = 0; ; attempt++) {
+      signal.throwIfAborted();
+      if (this.#live !== void 0) return this.#live;
+      if (attempt > 1) await sleep(clock, client.delay(retryBackoff, attempt - 2), signal);
+      if (clock.now() >= until) throw stalled(cause);
+      try {
+        if (this.#live === void 0) this.#dialing ??= this.#dial();
+        if (this.#dialing !== void 0) await atMost(clock, until - clock.now(), this.#dialing, signal);
+      } catch (error) {
+        if (signal.aborted || codeOf(error) !== "conn.refused") throw error;
+        cause = error;
+      }
+    }
+  }
+  async #dial() {
+    try {
+      const session = await this.client.dialSecond();
+      if (this.client.life.aborted) return session.end(this.client.life.reason);
+      this.#session = session;
+      this.#goingAway = false;
+      void session.leaving.promise.then(() => {
+        this.#goingAway = true;
+        this.#rest();
+      });
+      this.#rest();
+    } finally {
+      this.#dialing = void 0;
+    }
+  }
+  /** Cancels a pipe or an unfinished upload, and does not wait. Without a session the broker's idle limit does that. */
+  drop(id) {
+    if (this.#live !== void 0) insist(this.#live, attachmentDrop, { id });
+  }
+  /** Ends a session with an earlier broker process, which may be frozen or unreachable. */
+  lifetimeChanged(lifetime) {
+    if (this.#live?.lifetime !== lifetime) this.#live?.end(failure("conn.lost", "the broker has restarted"));
+  }
+  /** Plans the end of a session that no transfer uses. */
+  #rest() {
+    if (this.#running > 0) return;
+    this.#idle?.resolve();
+    this.#idle = void 0;
+    this.#stopTimer();
+    if (this.#live === void 0) return;
+    if (this.#goingAway) this.#leave();
+    else this.#stopTimer = this.client.clock.setTimer(sdkTransferIdleMs, () => this.#leave());
+  }
+  #leave() {
+    this.#leaving = this.#live?.leave(failure("conn.closed", "the client was closed")) ?? this.#leaving;
+  }
+  /** Ends the session of a client whose life has ended, and waits for that. */
+  async close() {
+    this.#stopTimer();
+    this.#leave();
+    await Promise.allSettled([this.#leaving, this.#dialing]);
+  }
+};
+
+// ../../generated/typescript/src/transfer/flow.ts
+var windowMin = 2;
+var sharedBlocks = 2 * attachmentWindowMax;
+var slowMs = 1e3;
+var atOnce = { labelled: () => {
+} };
+var withoutTimeout = { ...atOnce, waitMs: Infinity };
+function partOf({ name, route }, op) {
+  return { ...op, name, subject: () => route };
+}
+function isResumable(error) {
+  const code = codeOf(error);
+  return code === "conn.lost" || code === "attachment.busy" || isUnsent(error);
+}
+var Flow = class {
+  #transfer;
+  #op;
+  #pipe;
+  #session;
+  #sent = [];
+  // the oldest first
+  #window = windowMin;
+  constructor(transfer, session, op, pipe) {
+    this.#transfer = transfer;
+    this.#session = session;
+    this.#op = partOf(transfer, op);
+    this.#pipe = pipe;
+    transfer.link.flows++;
+  }
+  end() {
+    this.#transfer.link.flows--;
+  }
+  /** How many replies `next` has not returned. */
+  get size() {
+    return this.#sent.length;
+  }
+  get full() {
+    return this.size >= Math.max(Math.min(this.#window, sharedBlocks / this.#transfer.link.flows), windowMin);
+  }
+  /** Whether the oldest request has a result, or needs another session. */
+  get ready() {
+    return this.size > 0 && (this.#sent[0]?.result !== void 0 || this.#session.over !== void 0);
+  }
+  send(request) {
+    const { clock } = this.#session.client;
+    const sentAt = clock.now();
+    const sent = {
+      request,
+      arrived: this.#session.exchange(this.#op, request, void 0, withoutTimeout).then(
+        (reply) => {
+          const window = clock.now() - sentAt < slowMs ? this.#window + 1 : this.#window >> 1;
+          this.#window = Math.min(Math.max(window, windowMin), attachmentWindowMax);
+          sent.result = { reply };
+        },
+        (error) => {
+          sent.result = { error };
+        }
+      )
+    };
+    this.#sent.push(sent);
+  }
+  /** Returns the reply to the oldest request. */
+  async next() {
+    const { link: link2, signal } = this.#transfer;
+    const { client } = link2;
+    const { clock, limits: limits2 } = client;
+    const until = clock.now() + limits2.requestTimeoutMs;
+    for (let attempt = 0; ; attempt++) {
+      const oldest2 = this.#sent[0];
+      if (oldest2.result === void 0) {
+        const { arrived } = oldest2;
+        await (this.#pipe ? orAbort(arrived, signal) : atMost(clock, limits2.requestTimeoutMs, arrived, signal));
+      }
+      signal.throwIfAborted();
+      const { result } = oldest2;
+      if (result === void 0) throw stalled();
+      if ("reply" in result) {
+        this.#sent.shift();
+        return result.reply;
+      }
+      const error = isUnsent(result.error) ? this.#session.over : result.error;
+      if (this.#pipe) throw error;
+      if (!isResumable(error)) throw error instanceof FitzError ? changed(error, { outcome: "rejected" }) : error;
+      if (clock.now() >= until) throw stalled(error);
+      if (attempt > 0) await sleep(clock, client.delay(retryBackoff, attempt - 1), signal);
+      this.#session = await link2.session(signal);
+      for (const { request } of this.#sent.splice(0)) this.send(request);
+    }
+  }
+};
+
+// ../../generated/typescript/src/transfer/read.ts
+async function copy(transfer, { id, size: size2 }, pipe, emit) {
+  const { link: link2, signal } = transfer;
+  const total = Number(size2) || Infinity;
+  const flow2 = new Flow(transfer, await link2.session(signal), attachmentRead, pipe);
+  let whole = false;
+  try {
+    for (let block = 0, asked = 0; !whole; block++) {
+      for (; !flow2.full && asked * attachmentBlockBytes <= total; asked++) flow2.send({ id, block: asked });
+      const { crc, data } = await flow2.next();
+      if (crc !== link2.client.platform.crc32(data, block)) {
+        throw ownRefusal("attachment.corrupt", `block ${block} does not match its checksum`);
+      }
+      if (size2 > 0 && data.length !== Math.min(total - block * attachmentBlockBytes, attachmentBlockBytes)) {
+        throw ownRefusal("attachment.corrupt", `block ${block} does not match the size of ${size2} bytes`);
+      }
+      whole = data.length < attachmentBlockBytes;
+      if (data.length > 0 && !await orAbort(emit(data), signal)) return;
+    }
+  } finally {
+    flow2.end();
+    if (pipe && !whole) link2.drop(id);
+  }
+}
+function read(client, route, payload, signal, emit, pipe = payload.size === 0n) {
+  return linkOf(client).run("attachment.download", route, signal, (transfer) => {
+    const run = () => copy(transfer, payload, pipe, emit);
+    return pipe ? run() : transfer.link.downloads.within(transfer.signal, run);
+  });
+}
+function download(client, attachment, signal) {
+  const blocks = new Sequence(signal, (emit, either) => {
+    const payload = checked("attachment.download", "", () => {
+      if (client.closed !== void 0) throw client.closed;
+      return checkAttachment(attachment);
+    });
+    return read(client, "", payload, either, emit);
+  });
+  return new ReadableStream(
+    {
+      async pull(controller) {
+        const { done, value } = await blocks.next();
+        if (done) controller.close();
+        else controller.enqueue(value);
+      },
+      async cancel() {
+        await blocks.return();
+      }
+    },
+    { highWaterMark: 0 }
+  );
+}
+
+// ../../generated/typescript/src/transfer/blocks.ts
+function aborted(what, cause) {
+  return ownRefusal("attachment.aborted", `the ${what} has failed: ${textOf(cause)}`, cause);
+}
+function chunksOf(source2) {
+  if (ArrayBuffer.isView(source2)) return [bytesOf(source2, "source")].values();
+  if (typeof source2 === "object" && source2 !== null) {
+    if ("getReader" in source2 && !source2.locked) {
+      const reader = source2.getReader();
+      return { next: () => reader.read(), return: () => reader.cancel() };
+    }
+    if (Symbol.asyncIterator in source2 && !("getReader" in source2)) return source2[Symbol.asyncIterator]();
+    if ("stream" in source2) return chunksOf(source2.stream());
+  }
+  throw invalid("source must be an unlocked ReadableStream, an async iterable, a Blob or a Uint8Array");
+}
+var Blocks = class {
+  /** The block that is being read. Reading starts at once, because Node crashes on a stream's unobserved error. */
+  current;
+  #chunks;
+  #rest = new Uint8Array();
+  // of the latest chunk
+  #ended = false;
+  constructor(source2) {
+    this.#chunks = chunksOf(source2);
+    this.current = this.#start();
+  }
+  /** Starts to read the next block. */
+  advance() {
+    this.current = this.#start();
+  }
+  #start() {
+    const block = this.#read();
+    block.catch(() => {
+    });
+    return block;
+  }
+  async #read() {
+    const block = new Uint8Array(attachmentBlockBytes);
+    let size2 = 0;
+    try {
+      while (size2 < block.length) {
+        if (this.#rest.length === 0) {
+          const { done, value } = await this.#chunks.next();
+          this.#ended ||= done === true;
+          if (this.#ended) break;
+          this.#rest = bytesOf(value, "a chunk");
+        }
+        const part = this.#rest.subarray(0, block.length - size2);
+        block.set(part, size2);
+        size2 += part.length;
+        this.#rest = this.#rest.subarray(part.length);
+      }
+    } catch (error) {
+      throw aborted("source", error);
+    }
+    return block.subarray(0, size2);
+  }
+  /** Cancels a source that has not ended, and does not wait for it. */
+  close() {
+    if (this.#ended) return;
+    this.#ended = true;
+    void (async () => this.#chunks.return?.())().catch(() => {
+    });
+  }
+};
+
+// ../../generated/typescript/src/transfer/write.ts
+async function create(transfer, pipe) {
+  const { link: link2, route, signal } = transfer;
+  const { client } = link2;
+  const until = client.clock.now() + client.limits.requestTimeoutMs;
+  const more = { ...atOnce, arrived: whenLate(attachmentCreate, ({ id }) => link2.drop(id)) };
+  for (let attempt = 0; ; attempt++) {
+    const session = await link2.session(signal);
+    try {
+      const created = await session.exchange(partOf(transfer, attachmentCreate), { route, pipe }, signal, more);
+      return { ...created, session, pipe };
+    } catch (error) {
+      signal.throwIfAborted();
+      if (!isResumable(error)) throw error instanceof FitzError ? changed(error, { outcome: "rejected" }) : error;
+      if (client.clock.now() >= until) throw stalled(error);
+    }
+    await sleep(client.clock, client.delay(contentionBackoff, attempt), signal);
+  }
+}
+async function fill(transfer, { session, key: key2, pipe }, blocks) {
+  const flow2 = new Flow(transfer, session, attachmentWrite, pipe);
+  try {
+    for (let block = 0; ; block++) {
+      const data = await orAbort(blocks.current, transfer.signal);
+      while (flow2.full || flow2.ready) await flow2.next();
+      flow2.send({ key: key2, block, crc: session.client.platform.crc32(data, block), data });
+      if (data.length < attachmentBlockBytes) {
+        while (flow2.size > 0) await flow2.next();
+        return BigInt(block * attachmentBlockBytes + data.length);
+      }
+      blocks.advance();
+    }
+  } finally {
+    flow2.end();
+  }
+}
+function upload(client, route, source2, signal) {
+  return linkOf(client).run("attachment.upload", route, signal, async (transfer) => {
+    const { link: link2 } = transfer;
+    const blocks = new Blocks(source2);
+    try {
+      await orAbort(blocks.current, transfer.signal);
+      return await link2.uploads.within(transfer.signal, () => store(transfer, blocks));
+    } finally {
+      blocks.close();
+    }
+  });
+}
+async function store(transfer, blocks) {
+  const file = await create(transfer, false);
+  try {
+    return { id: file.id, size: await fill(transfer, file, blocks) };
+  } catch (error) {
+    transfer.link.drop(file.id);
+    throw error;
+  }
+}
+
+// ../../generated/typescript/src/client.ts
+var failoverSessionMs = 1e3;
 var Client = class {
   /** The operations on leases. */
   lease;
@@ -4137,6 +5106,8 @@ var Client = class {
   hooks;
   /** @internal */
   platform;
+  /** The addresses in errors and telemetry. @internal */
+  server;
   /** @internal */
   counts = {
     unknownRecords: 0,
@@ -4150,12 +5121,26 @@ var Client = class {
   workers = /* @__PURE__ */ new Set();
   /** Made by the first domain that needs it. @internal */
   window;
+  /** Made by the first transfer. @internal */
+  link;
+  /** @internal */
+  writes = new Writes();
+  /** @internal */
+  outboxes = /* @__PURE__ */ new Set();
+  /** @internal */
+  outboxLosses = {
+    unknown: 0,
+    unsent: 0,
+    dropped: 0
+  };
+  /** Why outboxes take no more messages. @internal */
+  finishing;
   /** By the type of their requests. @internal */
   senders = /* @__PURE__ */ new Map();
   /** The operations of domains that are imports of their own, by name. @internal */
   domains = /* @__PURE__ */ new Map();
   #options;
-  #address;
+  #addresses;
   #random;
   #life = new AbortController();
   #readers = /* @__PURE__ */ new Set();
@@ -4166,6 +5151,8 @@ var Client = class {
   // for new calls
   #latest;
   // also while it takes no new calls
+  #reached;
+  // of the latest session
   #closed;
   // why no new call begins any more
   #closing;
@@ -4186,7 +5173,8 @@ var Client = class {
     this.platform = platform2;
     this.#options = options;
     this.hooks = options.hooks;
-    this.#address = parseAddress(url || platform2.url || defaultUrl);
+    this.#addresses = parseAddresses(url || platform2.url || defaultUrl);
+    this.server = this.#addresses.map(endpointOf).join();
     this.clock = options.clock ?? platform2.clock;
     this.limits = limitsOf(options);
     this.#random = options.random ?? Math.random;
@@ -4225,6 +5213,7 @@ var Client = class {
   }
   /** Keeps a session until the client is closed. */
   async #run(session) {
+    let previous = session.lifetime;
     for (let failures = 0; !this.life.aborted; failures++) {
       const opened = this.clock.now();
       const reason = await this.#stay(session);
@@ -4233,7 +5222,9 @@ var Client = class {
       this.#setStatus({ state: "reconnecting", reason });
       await session.leave(reason);
       this.event({ name: "fitz.connection_lost", error: reason });
-      if (this.clock.now() - opened >= reconnectBackoffResetMs) failures = 0;
+      const enoughMs = session.lifetime === previous ? reconnectBackoffResetMs : failoverSessionMs;
+      if (this.clock.now() - opened >= enoughMs) failures = 0;
+      previous = session.lifetime;
       try {
         session = await this.#redial(reason, failures);
       } catch {
@@ -4274,6 +5265,10 @@ var Client = class {
   }
   /** Makes a session the current one. */
   #open(session) {
+    if (session.lifetime !== this.#latest?.lifetime) {
+      this.writes.lifetimeChanged();
+      this.link?.lifetimeChanged(session.lifetime);
+    }
     this.#current = this.#latest = session;
     const sessions = this.#status.sessions + 1;
     this.#setStatus({ state: "ready", sessions, brokerLifetime: session.lifetime });
@@ -4312,8 +5307,12 @@ var Client = class {
   spread(ms, jitter) {
     return ms * (1 + jitter * (2 * this.#random() - 1));
   }
+  /** Opens the session that carries transfers. @internal */
+  dialSecond() {
+    return this.#dial(true);
+  }
   /** Opens a session, within the connect timeout. */
-  async #dial() {
+  async #dial(second = false) {
     const life = this.life;
     const attempt = new AbortController();
     const stopTimer = this.clock.setTimer(
@@ -4322,11 +5321,11 @@ var Client = class {
     );
     const stopSignal = onAbort(life, () => attempt.abort(life.reason));
     try {
-      const session = await this.#attempt(attempt.signal);
-      this.#refused(void 0);
+      const session = await this.#attempt(attempt.signal, second);
+      if (!second) this.#refused(void 0);
       return session;
     } catch (error) {
-      this.#refused(error);
+      if (!second) this.#refused(error);
       if (life.aborted) throw life.reason;
       switch (codeOf(error)) {
         case "config.invalid":
@@ -4347,13 +5346,32 @@ var Client = class {
     this.#refusals = refused2 ? this.#refusals + 1 : 0;
     this.#again = refused2 && !this.#again && error.retry === "backoff";
   }
-  async #attempt(signal) {
-    if (!this.#again) this.#token = await this.#askToken(signal);
-    const session = new Session(this, this.#token);
-    const dial = this.#options.dial ?? this.platform.dial;
-    const transport = await dial(this.#address, session, { maxFrame: this.limits.maxFrame, signal });
+  async #attempt(signal, second) {
+    const addresses = second ? this.#nearestFirst : this.#addresses;
+    if (this.#options.dial === void 0) addresses.forEach(this.platform.check);
+    else if (addresses.some(({ pin }) => pin)) throw invalid("address: the option dial cannot check a pinned key");
+    if (second || !this.#again) this.#token = await this.#askToken(signal);
+    const enter = this.#enter.bind(this, second);
+    const course = { addresses, previous: second ? void 0 : this.#reached, clock: this.clock, enter };
+    const [session, reached] = await race(course, signal);
+    if (!second) this.#reached = reached;
+    return session;
+  }
+  /** The target of the latest session, then the other addresses. A name stays, because it may have further targets. */
+  get #nearestFirst() {
+    const reached = this.#reached;
+    return [reached, ...this.#addresses.filter((_, member) => member !== reached.member || reached.ip !== void 0)];
+  }
+  /** Resolves the name of a target, or opens a session at it. */
+  async #enter(second, target, signal) {
+    const { dial = this.platform.dial } = this.#options;
+    const ips = dial === this.platform.dial && target.ip === void 0 && this.platform.lookup?.(target.host);
+    if (ips) return ips;
+    const session = new Session(this, this.#token, second);
+    onAbort(signal, () => session.end(signal.reason));
+    const transport = await dial(target, session, { maxFrame: this.limits.maxFrame, signal });
     try {
-      await session.greet(transport, signal);
+      await session.greet(transport);
       return session;
     } catch (error) {
       transport.close();
@@ -4394,10 +5412,45 @@ var Client = class {
   async commit(commit, { signal } = {}) {
     return await checkCommit(commit).applyIn(this, signal);
   }
-  /** Host and port of the broker. @internal */
-  get server() {
-    const { host, port } = this.#address;
-    return `${host.includes(":") ? `[${host}]` : host}:${port}`;
+  /**
+   * Stores a payload of any size for a route of a queue, keyspace or stream, and returns it as an attachment. Send that
+   * within a minute (attachment_idle_ms), or the broker removes it. Memory use does not depend on the size.
+   *
+   * The transfer resumes after a lost connection. It rejects with `attachment.aborted` if the source fails, and with
+   * `attachment.not_found` if the broker restarts.
+   */
+  async upload(route, source2, { signal } = {}) {
+    if (this.#closed !== void 0) throw named("attachment.upload", route, this.#closed);
+    return await upload(this, route, source2, signal);
+  }
+  /**
+   * Returns the content of an attachment. The transfer starts with the first read, is never far ahead of the reader, and
+   * resumes after a lost connection. The stream ends only after the whole payload: any failure is its error.
+   *
+   * Read it to the end or cancel it. The attachment of a call can be read once, and does not resume.
+   */
+  download(attachment, { signal } = {}) {
+    return download(this, attachment, signal);
+  }
+  /**
+   * Waits until every write that has succeeded so far, including buffered ones, has reached a level. It rejects with
+   * `commit.level_unreachable` if this broker cannot reach the level. If the broker has restarted since writes that no
+   * sync has covered, it rejects once with `conn.lost` and the outcome `unknown`.
+   */
+  sync(level, { signal } = {}) {
+    return this.writes.sync(this, level, signal);
+  }
+  /** Reports whether the broker of the latest session has a capability. @internal */
+  offers(capability) {
+    return ((this.#latest?.hello.capabilities ?? 0) & capability) !== 0;
+  }
+  /** Throws unless the broker of the latest session has a capability. @internal */
+  require(capability) {
+    this.#latest?.require(capability);
+  }
+  /** The largest transport message that the broker of the latest session takes. @internal */
+  get frameBytesMax() {
+    return this.#latest?.hello.lifecycle?.maxFrameBytes || Infinity;
   }
   /** Aborts when the client is closed. @internal */
   get life() {
@@ -4543,25 +5596,37 @@ var Client = class {
       leases: session?.leases.size ?? 0,
       acquiring: this.lease.acquiring,
       sessions: this.#status.sessions,
-      ...this.counts
+      ...this.counts,
+      outboxUnknown: this.outboxLosses.unknown,
+      outboxUnsent: this.outboxLosses.unsent,
+      outboxDropped: this.outboxLosses.dropped
     };
   }
-  /** Lets nothing new begin, and closes the observers and workers. */
+  /** Lets nothing new begin, and closes the outboxes, observers and workers. */
   #refuse() {
     this.#closed ??= failure("conn.closed", "the client was closed");
+    this.finishing = this.#closed;
+    for (const outbox of this.outboxes) outbox.close(this.#closed);
     this.#wake();
     return Promise.all([...this.observers, ...this.workers].map((open) => open.close()));
   }
   /**
-   * Closes the client in order: its workers and consumers are drained; then nothing new begins, which fails with
-   * `conn.closed`; requests, calls and transactions that are under way are waited for, but no acquire in line and no
-   * receive that waits, and then the leases are released. When the signal aborts, what still runs is given up.
+   * Closes the client in order: its workers and consumers are drained, and then its outboxes; then nothing new begins,
+   * which fails with `conn.closed`; requests, calls, transfers and transactions in flight are waited for, but no acquire
+   * in line and no receive that waits, and then the leases are released. When the signal aborts, what still runs is
+   * given up.
    */
   async drain({ signal } = {}) {
     if (this.#latest !== void 0) this.#latest.taking = false;
     if (this.workers.size > 0) {
       const drained = Promise.all([...this.workers].map((worker) => worker.drain()));
       await underBoth(this.life, signal, (either) => orAbort(drained, either)).catch(() => {
+      });
+    }
+    const closed = failure("conn.closed", "the client was closed");
+    this.finishing ??= closed;
+    if (this.outboxes.size > 0) {
+      await orAbort(Promise.all([...this.outboxes].map((outbox) => outbox.drain(closed))), signal).catch(() => {
       });
     }
     void this.#refuse();
@@ -4571,7 +5636,16 @@ var Client = class {
       await orAbort(Promise.race([session.quiet(), session.ended.promise]), signal).catch(() => {
       });
     }
+    if (this.offers(Capability.transfer)) await orAbort(this.#transfersEnded(), signal).catch(() => {
+    });
     await orAbort(this.close(), signal);
+  }
+  /** Waits until no transfer runs. A reply or a transfer may lead to another one, which starts in the same turn. */
+  async #transfersEnded() {
+    do {
+      await this.link?.idle;
+      await new Promise(nextTurn);
+    } while (this.link?.idle !== void 0);
   }
   /**
    * Releases the client's leases and its consumers' messages, ends its subscriptions and its session, and waits for
@@ -4591,17 +5665,17 @@ var Client = class {
       await Promise.all([this.#release(session, most), this.#until(session, most, confirmed)]);
     }
     this.#life.abort(closed);
-    await session?.leave(closed);
+    await Promise.all([session?.leave(closed), this.link?.close()]);
     await this.#running;
     this.#setStatus({ state: "closed", reason: closed });
   }
   /** Releases what a session holds. It waits at most for that time, and no longer than the leases would last. */
   async #release(session, most) {
-    const leases2 = [...session.leases];
-    const left = Math.max(0, ...leases2.map((lease) => lease.deadline - this.clock.now()));
-    const released2 = leases2.map((lease) => lease.release(this.#closed)?.catch(() => {
+    const leases = [...session.leases];
+    const left = Math.max(0, ...leases.map((lease) => lease.deadline - this.clock.now()));
+    const released2 = leases.map((lease) => lease.release(this.#closed)?.catch(() => {
     }));
-    if (leases2.length > 0)
+    if (leases.length > 0)
       await this.#until(
         session,
         Math.min(most, left),
@@ -4636,8 +5710,8 @@ function follow(readers, max, current, over, signal) {
     readers,
     max,
     (unread, items) => {
-      const [oldest, next2, ...rest] = [...unread, ...items];
-      return [{ ...next2, missed: (oldest.missed ?? 0) + 1 }, ...rest];
+      const [oldest2, next2, ...rest] = [...unread, ...items];
+      return [{ ...next2, missed: (oldest2.missed ?? 0) + 1 }, ...rest];
     },
     (stream) => {
       stream.put([current()]);
@@ -4645,6 +5719,22 @@ function follow(readers, max, current, over, signal) {
     },
     signal
   );
+}
+
+// ../../generated/typescript/src/transfer/crc.ts
+var polynomial = 3988292384;
+var table;
+function entryOf(byte) {
+  let crc = byte;
+  for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? polynomial ^ crc >>> 1 : crc >>> 1;
+  return crc;
+}
+function crc32(data, initial) {
+  table ??= Int32Array.from({ length: 256 }, (_, byte) => entryOf(byte));
+  const entries = table;
+  let crc = ~initial;
+  for (let i = 0; i < data.length; i++) crc = entries[(crc ^ data[i]) & 255] ^ crc >>> 8;
+  return ~crc >>> 0;
 }
 
 // ../../generated/typescript/src/websocket.ts
@@ -4705,9 +5795,11 @@ async function connect2(url, options = {}) {
   return new Client(platform, url, options).start();
 }
 var platform = {
-  dial: async (address2, receiver, options) => {
-    if (!address2.webSocket) throw invalid("address: a browser connects to ws:// and wss:// only");
-    return openWebSocket(new WebSocket(address2.url), receiver, options);
+  dial: async (address2, receiver, options) => openWebSocket(new WebSocket(address2.url), receiver, options),
+  crc32,
+  check: ({ webSocket, pin }) => {
+    if (!webSocket) throw invalid("address: a browser connects to ws:// and wss:// only");
+    if (pin !== void 0) throw invalid("address: a browser cannot check a pinned key");
   },
   clock: platformClock(() => performance.now()),
   host: "browser",
@@ -4731,6 +5823,13 @@ var numbers = new Intl.NumberFormat("en", { maximumFractionDigits: 1 });
 function count(n) {
   return numbers.format(n);
 }
+function counted(n, noun) {
+  return `${count(n)} ${noun}${n === 1 ? "" : "s"}`;
+}
+function latency(seconds) {
+  if (seconds >= 1) return `${count(seconds)} s`;
+  return seconds >= 1e-3 || seconds === 0 ? `${count(seconds * 1e3)} ms` : `${Math.round(seconds * 1e6)} \xB5s`;
+}
 function size(bytes) {
   const units = ["B", "KiB", "MiB", "GiB", "TiB"];
   const power = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), units.length - 1);
@@ -4745,7 +5844,15 @@ var times = new Intl.DateTimeFormat("en", { timeStyle: "medium", hourCycle: "h23
 var days = new Intl.DateTimeFormat("en", { month: "short", day: "numeric" });
 var dayMs = 864e5;
 function instant(ms) {
-  return (Date.now() - ms < dayMs ? times : days).format(ms);
+  return (Math.abs(Date.now() - ms) < dayMs ? times : days).format(ms);
+}
+var moments = new Intl.DateTimeFormat("en", { dateStyle: "medium", timeStyle: "long", hourCycle: "h23" });
+function moment(time) {
+  return moments.format(Date.parse(time)).replace(/\s/g, " ");
+}
+function relative(ms) {
+  const distance = duration(Math.abs(ms - Date.now()) / 1e3);
+  return ms > Date.now() ? `in ${distance}` : `${distance} ago`;
 }
 function explain(error) {
   if (error instanceof FitzError) return printable(error.text || error.code);
@@ -4758,6 +5865,27 @@ function element(tag, attributes = {}, ...children) {
   for (const [name, value] of Object.entries(attributes)) made.setAttribute(name, value);
   made.append(...children);
   return made;
+}
+function svg(tag, attributes = {}, ...children) {
+  const made = document.createElementNS("http://www.w3.org/2000/svg", tag);
+  for (const [name, value] of Object.entries(attributes)) made.setAttribute(name, value);
+  made.append(...children);
+  return made;
+}
+function button(label, click, className = "") {
+  const made = element("button", { type: "button", class: className }, label);
+  made.addEventListener("click", click);
+  return made;
+}
+function badge(tone, text) {
+  return element("span", { class: "badge", "data-tone": tone }, text);
+}
+var nearlyFull = 0.8;
+function meter(share2) {
+  const bar = element("span", { class: "meter" });
+  bar.style.setProperty("--value", String(share2));
+  if (share2 >= nearlyFull) bar.dataset.tone = share2 >= 1 ? "bad" : "wait";
+  return bar;
 }
 function find2(query, within = document) {
   const found = within.querySelector(query);
@@ -4779,31 +5907,66 @@ function pause(ms, signal) {
     signal
   );
 }
-var toastMs = 3e3;
+var typingMs = 400;
+function onTyped(input, take) {
+  let timer;
+  const now = () => {
+    clearTimeout(timer);
+    timer = void 0;
+    take(input.value);
+  };
+  input.addEventListener("input", () => {
+    clearTimeout(timer);
+    timer = setTimeout(now, typingMs);
+  });
+  input.addEventListener("keydown", ({ key: key2 }) => key2 === "Enter" && now());
+  input.addEventListener("blur", () => timer !== void 0 && now());
+}
+var toastMs = 5e3;
 var toastTimer;
-async function copy(text) {
-  const toast = find2("#toast");
+function toast(message2, stays = false) {
+  const shown = find2("#toast");
+  const close = () => shown.replaceChildren();
   clearTimeout(toastTimer);
+  shown.replaceChildren(message2, stays ? button("Close", close) : "");
+  if (!stays) toastTimer = setTimeout(close, toastMs);
+}
+async function copy2(text) {
   try {
     await navigator.clipboard.writeText(text);
-    toast.textContent = `Copied ${printable(text)}`;
-    toastTimer = setTimeout(() => toast.replaceChildren(), toastMs);
+    toast(`Copied ${printable(text)}`);
   } catch {
-    const close = element("button", { type: "button" }, "Close");
-    close.addEventListener("click", () => toast.replaceChildren());
-    toast.replaceChildren("No clipboard here. Copy it by hand: ", element("code", {}, printable(text)), close);
+    toast(element("span", {}, "No clipboard here. Copy it by hand: ", element("code", {}, printable(text))), true);
   }
 }
 
 // src/gen/admin.ts
+var clusterPath = "/v1/cluster";
+var connectorsPath = "/v1/connectors";
+var historyPath = "/v1/history";
+var kvKeysPath = "/v1/kv/keys";
+var kvRoutesPath = "/v1/kv/routes";
+var overviewPath = "/v1/overview";
 var pageAccessPath = "/v1/page";
 var queuesPath = "/v1/queues";
+var queueCancelPath = "/v1/queues/cancel";
+var deadDropPath = "/v1/queues/dead/drop";
+var deadRetryPath = "/v1/queues/dead/retry";
+var queueMessagesPath = "/v1/queues/messages";
+var queuePurgePath = "/v1/queues/purge";
+var rpcRoutesPath = "/v1/rpc/routes";
+var schedulesPath = "/v1/schedules";
+var sessionsPath = "/v1/sessions";
+var sessionHoldingsPath = "/v1/sessions/holdings";
+var statusPath = "/v1/status";
 var streamsPath = "/v1/streams";
+var streamRecordsPath = "/v1/streams/records";
 var pageSessionPath = "/ws";
 
 // src/connection.ts
 var questions = {
   admin: ["Admin token", "This admin listener asks for its token before it shows anything."],
+  unlock: ["Admin token", "It unlocks bodies, values and changes. ./task up prints the token of the demo."],
   client: [
     "Client token",
     "This broker asks clients for a token. Leases and notices are shown as far as it may read them."
@@ -4811,6 +5974,14 @@ var questions = {
 };
 var retryMs = 2e3;
 var requestTimeoutMs2 = 1e4;
+var rowsMax = 1e4;
+var AdminError = class extends Error {
+  code;
+  constructor(code, message2) {
+    super(message2);
+    this.code = code;
+  }
+};
 function address(path) {
   return new URL(`.${path}`, location.href);
 }
@@ -4821,18 +5992,45 @@ var Connection = class {
   #tokens = { admin: "", client: "" };
   #form = find2("#token");
   #input = find2("input", this.#form);
+  #lockButton = find2("#lock");
+  #decline = find2("[name=decline]", this.#form);
   #asking;
   #access;
+  #optional = false;
+  // the broker shows most things without the admin token
   #life = new AbortController();
   /** Changed is called when the client or a token is another one. */
   constructor(changed2) {
     this.#changed = changed2;
     this.#form.addEventListener("submit", (event) => {
       event.preventDefault();
-      if (this.#asking) this.#tokens[this.#asking] = encodeURI(this.#input.value.trim().toWellFormed());
+      this.#tokens[this.#asking === "client" ? "client" : "admin"] = encodeURI(this.#input.value.trim().toWellFormed());
       this.#stopAsking();
       this.open();
     });
+    this.#decline.addEventListener("click", () => this.#stopAsking());
+    this.#lockButton.addEventListener("click", () => {
+      if (this.#tokens.admin === "") return this.unlock();
+      this.#tokens.admin = "";
+      this.open();
+    });
+  }
+  /** Asks for the admin token. */
+  unlock() {
+    this.#ask("unlock", "");
+  }
+  /** Returns how this broker lets the page in. */
+  async access(signal) {
+    const access = this.#access ?? await this.get(pageAccessPath, {}, signal);
+    this.#access = access;
+    this.#optional = access.admin_token !== "required";
+    this.#lockButton.hidden = access.admin_token === "none";
+    return access;
+  }
+  /** Returns whether the page has the admin token, could have it, or the broker has none. */
+  async lock(signal) {
+    if ((await this.access(signal)).admin_token === "none") return "none";
+    return this.#tokens.admin ? "open" : "locked";
   }
   /** Whether every request would be refused. */
   get needsAdminToken() {
@@ -4843,26 +6041,64 @@ var Connection = class {
     this.#life.abort();
     this.#life = new AbortController();
     void this.client?.close();
-    this.client = void 0;
+    this.client = this.#access = void 0;
+    this.#showLock();
     this.#show("connecting", void 0);
-    this.#changed();
+    this.#changed("token");
     this.#run(this.#life.signal).catch(() => {
     });
   }
-  /** Returns an answer of the admin interface. This is the only request that the page makes, and it cannot change data. */
+  /** Returns an answer of the admin interface. */
   async get(path, query, signal) {
+    const limited = AbortSignal.any([signal, AbortSignal.timeout(requestTimeoutMs2)]);
+    const answer = await this.#request(path, query, { signal: limited }, "the admin listener does not answer");
+    signal.throwIfAborted();
+    return answer;
+  }
+  /** Returns up to most items of a listing, from as many pages as it takes. Key is the member that has them. */
+  async list(path, key2, query, most, signal, cursor = "after") {
+    const items = [];
+    for (let from = {}; ; ) {
+      const limit = String(most - items.length);
+      const page = await this.get(path, { ...query, ...from, limit }, signal);
+      items.push(...page[key2] ?? []);
+      if (page.next === void 0 || items.length >= most) return { items, more: page.next !== void 0 };
+      from = { [cursor]: page.next };
+    }
+  }
+  /** Makes a change, and waits for it however long it takes. */
+  change(path, query) {
+    const init = { method: "POST", referrerPolicy: "same-origin" };
+    return this.#request(path, query, init, "the broker did not answer, and may have made the change");
+  }
+  async #request(path, query, init, unanswered) {
     const url = address(path);
-    url.search = new URLSearchParams(query).toString();
+    url.search = new URLSearchParams(Object.entries(query).filter(([, value]) => value !== "")).toString();
     const token = this.#tokens.admin;
     const headers = token ? { Authorization: `Bearer ${token}` } : {};
-    const limited = AbortSignal.any([signal, AbortSignal.timeout(requestTimeoutMs2)]);
-    const response = await fetch(url, { headers, cache: "no-store", signal: limited }).catch(() => {
-      throw new Error("the admin listener does not answer");
+    const response = await fetch(url, { ...init, headers, cache: "no-store" }).catch(() => {
+      throw new Error(unanswered);
     });
     if (response.ok) return response.json();
-    if (response.status === 401) this.#ask("admin", token && "The broker does not accept this token.");
+    if (response.status === 401 && token === this.#tokens.admin) this.#rejected(token);
     const failure2 = await response.json().catch(() => ({}));
-    throw new Error(failure2.error?.message ?? `the admin listener answers with the status ${response.status}`);
+    const { code = "", message: message2 = `the admin listener answers with the status ${response.status}` } = failure2.error ?? {};
+    throw new AdminError(code, message2);
+  }
+  /** Forgets an admin token that the broker has rejected, and asks for one. */
+  #rejected(token) {
+    this.#tokens.admin = "";
+    this.#showLock();
+    if (token) this.#ask(this.#optional ? "unlock" : "admin", "The broker does not accept this token.");
+    else if (this.#asking !== "admin") this.#ask("admin", "");
+  }
+  #showLock() {
+    setText(this.#lockButton, this.#tokens.admin ? "Lock" : "Unlock");
+    this.#lockButton.title = this.#tokens.admin ? "Forget the admin token" : "Enter the admin token";
+  }
+  /** Whether there is no session without an answer to the question. */
+  get #blocked() {
+    return this.#asking === "admin" || this.#asking === "client";
   }
   async #run(signal) {
     const url = address(pageSessionPath);
@@ -4875,21 +6111,20 @@ var Connection = class {
       } catch (error) {
         signal.throwIfAborted();
         this.#show("connecting", error);
-        if (this.#asking) return;
+        if (this.#blocked) return;
         await pause(retryMs, signal);
       }
     }
-    this.#changed();
+    this.#changed("client");
     for await (const { state, reason } of this.client.statusChanges({ signal })) this.#show(state, reason);
   }
   /** Returns the token of the next session. The broker is asked each time, because the next one may have other settings. */
   async #token(signal) {
     this.#access = void 0;
-    this.#access = await this.get(pageAccessPath, {}, signal);
-    const { auth, problem } = this.#access;
+    const { auth, problem } = await this.access(signal);
     if (auth === "none") throw new Error(problem);
     if (auth === "token" && this.#tokens.client === "") {
-      this.#ask("client", "");
+      if (this.#asking !== "unlock") this.#ask("client", "");
       throw new Error("there is no token yet");
     }
     return auth === "token" ? this.#tokens.client : "";
@@ -4901,16 +6136,16 @@ var Connection = class {
     return openWebSocket(socket, receiver, options);
   };
   #show(state, reason) {
-    if (state === "ready") this.#stopAsking();
+    if (state === "ready" && this.#blocked) this.#stopAsking();
     if (reason instanceof AuthError) this.#ask("client", `The broker refuses this token: ${explain(reason)}.`);
     const chip = find2("#connection");
     let problem = "";
-    if (this.#asking) {
+    if (this.#blocked) {
       setChip(chip, "wait", "needs a token");
     } else if (this.#access?.auth === "none") {
       setChip(chip, "wait", "no session");
       problem = `Leases and notices cannot be shown: ${this.#access.problem}.`;
-    } else if (reason === void 0) {
+    } else if (reason === void 0 || this.#asking === "unlock") {
       setChip(chip, state === "ready" ? "good" : "wait", state === "ready" ? "connected" : state);
     } else {
       setChip(chip, state === "draining" ? "wait" : "bad", state);
@@ -4927,6 +6162,8 @@ var Connection = class {
     this.#asking = kind;
     this.#input.value = "";
     this.#form.hidden = false;
+    this.#decline.hidden = kind === "admin";
+    setText(find2("[type=submit]", this.#form), kind === "unlock" ? "Unlock" : "Connect");
     this.#input.focus();
   }
   #stopAsking() {
@@ -4941,34 +6178,38 @@ var Connection = class {
 function byRoute(a, b) {
   return compareRoutes(a.route, b.route);
 }
-var routeColumn = {
+function drawRoute(route) {
+  const title = printable(route);
+  const last = title.lastIndexOf("/") + 1;
+  const path = title.indexOf("/") + 2;
+  return element(
+    "span",
+    { title },
+    element("span", { class: "unseen" }, title.slice(0, path)),
+    element("span", {}, title.slice(path, last)),
+    element("b", {}, title.slice(last))
+  );
+}
+var linkedRouteColumn = {
   name: "route",
   title: "Route",
+  lead: true,
   value: ({ route }) => route,
+  draw: (route) => [drawRoute(route)]
+};
+var routeColumn = {
+  ...linkedRouteColumn,
   draw(route) {
-    if (route === "") return [];
-    const title = printable(route);
-    const last = title.lastIndexOf("/") + 1;
-    const path = title.indexOf("/") + 2;
-    const text = element(
-      "span",
-      { title },
-      element("span", { class: "unseen" }, title.slice(0, path)),
-      element("span", {}, title.slice(path, last)),
-      element("b", {}, title.slice(last))
-    );
-    return [
-      text,
-      element("button", {
-        type: "button",
-        class: "copy",
-        tabindex: "-1",
-        "aria-label": "Copy",
-        title: "Copy the route"
-      })
-    ];
+    const attributes = { type: "button", class: "copy", tabindex: "-1", "aria-label": "Copy", title: "Copy the route" };
+    return route === "" ? [] : [drawRoute(route), element("button", attributes)];
   }
 };
+function codeColumn(name, title, value) {
+  return { name, title, width: "1fr", lead: true, value, draw: (text) => [element("code", {}, text)] };
+}
+function alarmColumn(name, title, of) {
+  return { ...numberColumn(name, title, of), draw: (text, item) => [of(item) > 0 ? badge("bad", text) : text] };
+}
 function numberColumn(name, title, of, format = count) {
   return { name, title, numeric: true, value: (item) => format(of(item)), compare: (a, b) => of(a) - of(b) };
 }
@@ -4983,11 +6224,198 @@ function barColumn(name, title, of, hue) {
     }
   };
 }
-function scaleBars(table, values) {
+function scaleBars(table2, values) {
   const most = values.reduce((a, b) => Math.max(a, b), 0);
-  table.style.setProperty("--most", String(Math.max(most, 1)));
+  table2.style.setProperty("--most", String(Math.max(most, 1)));
   return [values.reduce((a, b) => Math.min(a, b), most), most];
 }
+
+// src/view.ts
+var restFactor = 4;
+var restMaxMs = 1e4;
+function link(view, settings = {}) {
+  const given = [...new URLSearchParams(settings)].filter(([, value]) => value !== "");
+  const query = new URLSearchParams(given).toString().replace(/%3A|%2F/g, decodeURIComponent);
+  return query ? `#/${view}?${query}` : `#/${view}`;
+}
+var View = class {
+  name;
+  /** The view whose tab stands for this one. */
+  tab;
+  panel;
+  connection;
+  #figures = /* @__PURE__ */ new Map();
+  #settings = new URLSearchParams();
+  #running;
+  // undefined: it was never opened
+  #wake = () => {
+  };
+  constructor(name, connection2, tab = name) {
+    this.name = name;
+    this.tab = tab;
+    this.connection = connection2;
+    this.panel = find2(`#${name}`);
+    const state = element("p", { class: "state", role: "status" }, element("span", { class: "chip" }), " ");
+    state.append(element("span", { class: "reason" }));
+    find2(".heading", this.panel).append(state);
+    document.addEventListener("visibilitychange", () => this.refresh());
+  }
+  /** Starts the view with the settings of a link. Without them, or with the same, it continues as it was. */
+  open(settings = this.#settings) {
+    if (this.#running === void 0 || String(settings) !== String(this.#settings)) {
+      this.#settings = settings;
+      this.#running ??= new AbortController();
+      this.restart();
+    }
+    this.refresh();
+    this.#link();
+  }
+  /** Begins anew, if the view was ever opened. */
+  restart() {
+    if (this.#running === void 0) return;
+    this.#running.abort();
+    this.#running = new AbortController();
+    const { signal } = this.#running;
+    for (const figure of this.#figures.values()) setText(figure, "\u2013");
+    this.run(signal).catch((error) => signal.aborted || this.state("bad", "failed", `${explain(error)}.`));
+  }
+  get(name) {
+    return this.#settings.get(name) ?? "";
+  }
+  set(name, value) {
+    if (value === "") this.#settings.delete(name);
+    else this.#settings.set(name, value);
+    this.#link();
+  }
+  /** Returns the family that the settings name, or that of anonymous clients. */
+  async family(signal) {
+    return this.get("family") || String((await this.connection.access(signal)).anonymous_family);
+  }
+  /** Calls look again and again while the view is seen. It returns a remark for the state line, which shows its errors too. */
+  async poll(signal, everyMs, look) {
+    this.state("wait", "loading", "");
+    while (!signal.aborted) {
+      const { promise: woken, resolve } = withResolver();
+      this.#wake = resolve;
+      const began = performance.now();
+      if (this.seen) await this.#lookOnce(signal, look);
+      const timer = setTimeout(
+        resolve,
+        Math.max(everyMs, Math.min(restFactor * (performance.now() - began), restMaxMs))
+      );
+      await woken;
+      clearTimeout(timer);
+    }
+  }
+  /** Has poll look at once. */
+  refresh() {
+    this.#wake();
+  }
+  /** Shows whether what the view has is current, and why not. */
+  state(tone, name, reason) {
+    const line = find2(".state", this.panel);
+    setChip(line, tone, name);
+    setText(find2(".reason", line), reason);
+    this.panel.classList.toggle("stale", tone !== "good");
+  }
+  /** Shows a number above the tables. */
+  figure(title, value, alarming = false) {
+    let figure = this.#figures.get(title);
+    if (figure === void 0) {
+      figure = element("dd");
+      this.#figures.set(title, figure);
+      find2(".figures", this.panel).append(element("div", { class: "card" }, element("dt", {}, title), figure));
+    }
+    setText(figure, value);
+    figure.classList.toggle("alarming", alarming);
+  }
+  /** Whether it is worth asking the broker. */
+  get seen() {
+    return !this.panel.hidden && !document.hidden;
+  }
+  async #lookOnce(signal, look) {
+    if (this.connection.needsAdminToken) return this.state("wait", "waiting", "There is no admin token yet.");
+    try {
+      this.state("good", "ready", await look());
+    } catch (error) {
+      if (!signal.aborted) this.state("wait", "stale", `The last request has failed: ${explain(error)}.`);
+    }
+  }
+  #link() {
+    if (!this.panel.hidden) history.replaceState(null, "", link(this.name, this.#settings));
+  }
+};
+function withResolver() {
+  let resolve = () => {
+  };
+  const promise = new Promise((settle) => {
+    resolve = settle;
+  });
+  return { promise, resolve };
+}
+
+// src/selector.ts
+var SelectorView = class extends View {
+  form;
+  #grammar;
+  #input;
+  constructor(name, grammar, connection2) {
+    super(name, connection2);
+    this.#grammar = grammar;
+    find2(".heading", this.panel).after(find2("#filter").content.cloneNode(true));
+    this.form = find2("form", this.panel);
+    this.#input = find2("[name=selector]", this.form);
+    find2(".mistake", this.form).id = `${name}-mistake`;
+    this.#input.setAttribute("aria-describedby", `${name}-mistake`);
+    onTyped(this.#input, (text) => this.select(text));
+    this.form.addEventListener("submit", (event) => event.preventDefault());
+    find2("[name=all]", this.form).addEventListener("click", () => {
+      this.set("holder", "");
+      this.select("");
+    });
+    find2("[name=link]", this.form).addEventListener("click", () => void copy2(location.href));
+  }
+  async run(signal) {
+    const selector = this.get("selector") || this.#everything;
+    if (document.activeElement !== this.#input) this.#input.value = selector;
+    if (!this.#check(selector)) return this.state("bad", "stopped", "The link has a selector with a mistake.");
+    await this.watch(selector, signal).catch((error) => {
+      if (signal.aborted) return;
+      const denied = `The token may not read all of ${selector}. Enter a selector that one of its permissions contains.`;
+      this.#mistake(error instanceof UnauthorizedError ? denied : `This selector cannot be shown: ${explain(error)}.`);
+      this.state("bad", "failed", "Nothing is followed.");
+    });
+  }
+  /** Follows another selector. One with a mistake is explained and changes nothing else. */
+  select(text) {
+    if (!this.#check(text || this.#everything)) return;
+    this.set("selector", text === this.#everything ? "" : text);
+    this.restart();
+  }
+  get #everything() {
+    return `${this.#grammar.scheme}://**`;
+  }
+  /** Reports whether the grammar of the SDK accepts a selector, and explains why not. */
+  #check(selector) {
+    try {
+      parseSelector(this.#grammar, selector);
+      this.#mistake("");
+      return true;
+    } catch (error) {
+      const { scheme: scheme2, depth } = this.#grammar;
+      const segments = ["realm", "area", "resource", "operation"].slice(0, depth).join("/") || "some/segments";
+      const problem = explain(error).replace(/^\w+/, (word) => word.replaceAll("_", " "));
+      this.#mistake(
+        `Not a selector (${problem}). A route is ${scheme2}://${segments}; * stands for one segment and ** for any number.`
+      );
+      return false;
+    }
+  }
+  #mistake(text) {
+    setText(find2(".mistake", this.form), text);
+    this.#input.setAttribute("aria-invalid", String(text !== ""));
+  }
+};
 
 // src/table.ts
 var paintEveryMs = 100;
@@ -5011,6 +6439,8 @@ var Table = class {
   #emptyText = "";
   #active;
   // that the keyboard is at
+  #selected;
+  // key of the row whose details are shown
   #anchor;
   // first in view, unless that is the top
   // Measures are kept, because reading them after a change would make the browser lay out the page.
@@ -5023,9 +6453,11 @@ var Table = class {
   constructor(parent, options) {
     this.#options = options;
     this.#compare = options.order;
-    this.#head.append(...options.columns.map((column) => this.#header(column)));
+    this.#head.append(...options.columns.map((column2) => this.#header(column2)));
     const head = element("div", { role: "rowgroup", class: "head" }, this.#head);
     this.element = element("div", { role: "grid", tabindex: "0", "aria-label": options.label }, head, this.#body);
+    this.element.classList.toggle("opens", options.opens === true);
+    layOut(this.element, options.columns);
     parent.append(this.element, this.#empty);
     new ResizeObserver(() => this.#measure()).observe(this.element);
     this.element.addEventListener("scroll", () => this.#follow(), { passive: true });
@@ -5067,15 +6499,20 @@ var Table = class {
     this.#emptyText = text;
     this.refresh();
   }
+  /** Marks the row of a key. */
+  set selected(key2) {
+    this.#selected = key2;
+    this.#paintNext();
+  }
   /** Sorts by the name of a column, backwards when a minus is before it. Any other text is the order of the options. */
   sortBy(by) {
-    const { columns, order } = this.#options;
+    const { columns: columns3, order } = this.#options;
     const sign = by.startsWith("-") ? -1 : 1;
-    const chosen = columns.find(({ name }) => name === by.replace(/^-/, ""));
+    const chosen = columns3.find(({ name }) => name === by.replace(/^-/, ""));
     const compare = chosen?.compare ?? order;
-    columns.forEach((column, i) => {
+    columns3.forEach((column2, i) => {
       const header = this.#head.children[i];
-      if (column === chosen) header.setAttribute("aria-sort", sign > 0 ? "ascending" : "descending");
+      if (column2 === chosen) header.setAttribute("aria-sort", sign > 0 ? "ascending" : "descending");
       else header.removeAttribute("aria-sort");
     });
     this.#by = by;
@@ -5087,19 +6524,19 @@ var Table = class {
   refresh() {
     this.#timer ??= setTimeout(() => this.#paintNext(), paintEveryMs);
   }
-  #header(column) {
-    const header = element("div", { role: "columnheader", class: classOf(column) });
-    if (column.compare === void 0) {
-      header.append(column.title);
+  #header(column2) {
+    const header = element("div", { role: "columnheader", class: classOf(column2) });
+    if (column2.compare === void 0) {
+      header.append(column2.title);
       return header;
     }
-    const button = element("button", { type: "button" }, column.title);
-    const [first, second] = column.numeric ? ["-", ""] : ["", "-"];
-    button.addEventListener("click", () => {
-      this.sortBy((this.#by === first + column.name ? second : first) + column.name);
+    const button2 = element("button", { type: "button" }, column2.title);
+    const [first, second] = column2.numeric ? ["-", ""] : ["", "-"];
+    button2.addEventListener("click", () => {
+      this.sortBy((this.#by === first + column2.name ? second : first) + column2.name);
       this.#options.sorted?.(this.#by);
     });
-    header.append(button);
+    header.append(button2);
     return header;
   }
   /** Returns the place that an item has or would have. */
@@ -5168,7 +6605,7 @@ var Table = class {
     this.#active = row.item;
     this.element.focus({ preventScroll: true });
     this.#paintNext();
-    if (target.closest("button")) this.#options.activate(row.item);
+    if (this.#options.opens || target.closest("button")) this.#options.activate(row.item);
   }
   // Painting.
   #paintNext() {
@@ -5198,9 +6635,9 @@ var Table = class {
     setText(this.#empty, this.#items.length === 0 ? this.#emptyText : "");
   }
   #paintRows(items) {
-    const keys = new Set(items.map(({ key: key2 }) => key2));
+    const keys3 = new Set(items.map(({ key: key2 }) => key2));
     for (const [key2, row] of this.#rows) {
-      const gone = !keys.has(key2) || this.#arrived.has(key2);
+      const gone = !keys3.has(key2) || this.#arrived.has(key2);
       if (gone || this.#moved.has(key2)) row.element.remove();
       if (gone) this.#rows.delete(key2);
     }
@@ -5216,194 +6653,210 @@ var Table = class {
     this.#arrived.clear();
   }
   #newRow(item) {
-    const cells = this.#options.columns.map((column) => element("div", { role: "gridcell", class: classOf(column) }));
+    const cells = this.#options.columns.map((column2) => element("div", { role: "gridcell", class: classOf(column2) }));
     const row = { element: element("div", { role: "row", id: `row-${++rowIds}` }, ...cells), values: [], item };
     row.element.classList.toggle("arrived", this.#arrived.has(item.key));
     this.#rows.set(item.key, row);
     return row;
   }
-  #paintCells({ element: element2, values, item }) {
-    this.#options.columns.forEach((column, i) => {
-      const value = column.value(item);
+  #paintCells({ element: row, values, item }) {
+    this.#options.columns.forEach((column2, i) => {
+      const value = column2.value(item);
       if (value === values[i]) return;
       values[i] = value;
-      element2.children[i]?.replaceChildren(...column.draw?.(value, item) ?? [value]);
+      row.children[i]?.replaceChildren(
+        ...column2.draw?.(value, item) ?? [element("span", column2.numeric ? {} : { title: value }, value)]
+      );
     });
-    setAttribute(element2, "aria-rowindex", item.key === this.#active?.key ? String(this.#place(item) + 2) : void 0);
+    setAttribute(row, "aria-selected", item.key === this.#selected ? "true" : void 0);
+    setAttribute(row, "aria-rowindex", item.key === this.#active?.key ? String(this.#place(item) + 2) : void 0);
   }
 };
-function classOf({ name, numeric }) {
-  return numeric ? `${name} numeric` : name;
+function classOf({ name, numeric, minor, lead }) {
+  return [name, numeric && "numeric", minor && "minor", lead && "lead"].filter(Boolean).join(" ");
+}
+function layOut(table2, columns3) {
+  if (columns3.some(({ width }) => width === void 0)) return;
+  const tracks = (some) => some.map(({ width }) => `minmax(0, ${width})`).join(" ");
+  const major = columns3.filter(({ minor }) => !minor);
+  table2.classList.add("laid-out");
+  table2.style.setProperty("--wide", tracks(columns3));
+  table2.style.setProperty("--narrow", tracks(major));
+  table2.style.setProperty("--phone", `repeat(${major.filter(({ lead }) => !lead).length}, minmax(0, 1fr))`);
 }
 function setAttribute(target, name, value) {
   if (value === void 0) target.removeAttribute(name);
   else if (target.getAttribute(name) !== value) target.setAttribute(name, value);
 }
 
-// src/feed.ts
-var feedMax = 500;
-var Feed = class extends Table {
-  #added = 0;
-  constructor(parent, label, columns) {
-    super(parent, {
-      label: `${label}, newest first. Enter copies the route.`,
-      columns: [{ name: "at", title: "Time", value: ({ at }) => instant(at) }, ...columns],
-      order: (a, b) => b.number - a.number,
-      activate: ({ route }) => route && void copy(route)
+// src/listing.ts
+var ListingView = class extends SelectorView {
+  #listing;
+  #table;
+  #family = find2("[name=family]", this.form);
+  #answeredAt = 0;
+  constructor(connection2, listing) {
+    super(listing.name, listing.grammar, connection2);
+    this.#listing = listing;
+    const { opens } = listing;
+    this.#table = new Table(find2(".main", this.panel), {
+      label: `${find2("h2", this.panel).textContent}. Enter ${opens ? "opens the row" : "copies the route"}.`,
+      columns: [{ ...opens ? linkedRouteColumn : routeColumn, compare: byRoute, width: "1.6fr" }, ...listing.columns],
+      order: byRoute,
+      opens: opens !== void 0,
+      activate: (row) => opens ? location.assign(opens(row, this.get("family"))) : void copy2(row.route),
+      sorted: (by) => this.set("sort", by)
     });
-  }
-  add(event) {
-    const number = ++this.#added;
-    this.put({ ...event, key: String(number), number, at: Date.now() });
-    this.delete(String(number - feedMax));
-  }
-};
-
-// src/tab.ts
-var typingMs = 400;
-var Tab = class {
-  name;
-  panel;
-  connection;
-  form;
-  #grammar;
-  #input;
-  #figures = /* @__PURE__ */ new Map();
-  #settings = new URLSearchParams();
-  #watching;
-  // undefined: it was never opened
-  #typing;
-  constructor(name, grammar, connection2) {
-    this.name = name;
-    this.connection = connection2;
-    this.#grammar = grammar;
-    this.panel = find2(`#${name}`);
-    this.panel.prepend(find2("#filter").content.cloneNode(true));
-    this.form = find2("form", this.panel);
-    this.#input = find2("[name=selector]", this.form);
-    find2(".mistake", this.form).id = `${name}-mistake`;
-    this.#input.setAttribute("aria-describedby", `${name}-mistake`);
-    this.#input.addEventListener("input", () => {
-      clearTimeout(this.#typing);
-      this.#typing = setTimeout(() => this.select(this.#input.value), typingMs);
-    });
-    this.#input.addEventListener("keydown", ({ key: key2 }) => key2 === "Enter" && this.select(this.#input.value));
-    this.form.addEventListener("submit", (event) => event.preventDefault());
-    find2("[name=all]", this.form).addEventListener("click", () => {
-      this.set("holder", "");
-      this.select("");
-    });
-    find2("[name=link]", this.form).addEventListener("click", () => void copy(location.href));
-  }
-  /** Starts the tab with the settings of a link. Without them it goes on as it was. */
-  open(settings) {
-    if (settings !== void 0 || this.#watching === void 0) {
-      this.#settings = settings ?? this.#settings;
-      this.#input.value = this.#selector;
-      this.#watching ??= new AbortController();
+    find2(".family", this.form).hidden = false;
+    this.#family.addEventListener("change", () => {
+      this.set("family", this.#family.value);
       this.restart();
-    }
-    this.#link();
-  }
-  /** Begins anew, if the tab was ever opened. */
-  restart() {
-    if (this.#watching === void 0) return;
-    this.#watching.abort();
-    this.#watching = new AbortController();
-    const { signal } = this.#watching;
-    const selector = this.#selector;
-    if (!this.#check(selector)) {
-      this.state("bad", "stopped", "The link has a selector with a mistake.");
-      return;
-    }
-    this.watch(selector, signal).catch((error) => {
-      if (signal.aborted) return;
-      const denied = `The token may not read all of ${selector}. Enter a selector that one of its permissions contains.`;
-      this.#mistake(error instanceof UnauthorizedError ? denied : `This selector cannot be shown: ${explain(error)}.`);
-      this.state("bad", "failed", "Nothing is followed.");
     });
   }
-  /** Follows another selector. One with a mistake is explained and changes nothing else. */
-  select(text) {
-    clearTimeout(this.#typing);
-    if (text !== "" || document.activeElement !== this.#input) this.#input.value = text || this.#everything;
-    if (!this.#check(text || this.#everything)) return;
-    this.set("selector", text === this.#everything ? "" : text);
-    this.restart();
+  watch(selector, signal) {
+    const { path, items, parameter, everyMs, figures } = this.#listing;
+    this.#table.reset([]);
+    this.#table.empty = "";
+    this.#table.sortBy(this.get("sort") || routeColumn.name);
+    this.#family.value = this.get("family");
+    for (const title of Object.keys(figures)) this.figure(title, "\u2013");
+    return this.poll(signal, everyMs, async () => {
+      const family = await this.family(signal);
+      this.#family.placeholder = family;
+      const answer = await this.connection.list(path, items, { family, [parameter]: selector }, rowsMax, signal);
+      this.#show(answer.items);
+      return answer.more ? `Only the first ${count(rowsMax)} are shown and counted: narrow the selector.` : "";
+    });
   }
-  get(name) {
-    return this.#settings.get(name) ?? "";
-  }
-  set(name, value) {
-    if (value === "") this.#settings.delete(name);
-    else this.#settings.set(name, value);
-    this.#link();
-  }
-  /** Shows whether what the tab has is current, and why not. */
-  state(tone, name, reason) {
-    setChip(this.form, tone, name);
-    setText(find2(".reason", this.form), reason);
-    this.panel.classList.toggle("stale", tone !== "good");
-  }
-  /** Shows a number above the tables. */
-  figure(title, value) {
-    let figure = this.#figures.get(title);
-    if (figure === void 0) {
-      figure = element("dd");
-      this.#figures.set(title, figure);
-      find2(".figures", this.panel).append(element("div", { class: "card" }, element("dt", {}, title), figure));
+  #show(items) {
+    const { route, derive, bar, figures, empty: empty2, everyMs } = this.#listing;
+    const seconds = (performance.now() - this.#answeredAt) / 1e3;
+    this.#answeredAt = performance.now();
+    const unbroken = seconds * 1e3 < 30 * everyMs;
+    const rows = items.map((item) => {
+      const key2 = route(item);
+      return { ...item, ...derive(item, unbroken ? this.#table.get(key2) : void 0, seconds), key: key2, route: key2 };
+    });
+    this.#table.reset(rows);
+    this.#table.empty = empty2;
+    if (bar) scaleBars(this.#table.element, items.map(bar));
+    for (const [title, { of, format = count, alarming }] of Object.entries(figures)) {
+      const sum2 = rows.reduce((sum3, row) => sum3 + of(row), 0);
+      this.figure(title, format(sum2), alarming && sum2 > 0);
     }
-    setText(figure, value);
-  }
-  /** Whether it is worth asking the broker. */
-  get seen() {
-    return !this.panel.hidden && !document.hidden;
-  }
-  get #everything() {
-    return `${this.#grammar.scheme}://**`;
-  }
-  get #selector() {
-    return this.get("selector") || this.#everything;
-  }
-  #link() {
-    if (this.panel.hidden) return;
-    const query = this.#settings.toString().replace(/%3A|%2F/g, decodeURIComponent);
-    history.replaceState(null, "", query ? `#/${this.name}?${query}` : `#/${this.name}`);
-  }
-  /** Reports whether the grammar of the SDK accepts a selector, and explains why not. */
-  #check(selector) {
-    try {
-      parseSelector(this.#grammar, selector);
-      this.#mistake("");
-      return true;
-    } catch (error) {
-      const { scheme: scheme2, depth } = this.#grammar;
-      const form = depth > 0 ? `A route is ${scheme2}://realm/area/resource` : `A route is ${scheme2}://some/segments`;
-      const problem = explain(error).replace(/^\w+/, (word) => word.replaceAll("_", " "));
-      this.#mistake(`Not a selector (${problem}). ${form}; * stands for one segment and ** for any number.`);
-      return false;
-    }
-  }
-  #mistake(text) {
-    setText(find2(".mistake", this.form), text);
-    this.#input.setAttribute("aria-invalid", String(text !== ""));
   }
 };
 
-// src/leases.ts
-var reasons = {
-  disconnected: "The connection was lost.",
-  subscription_ended: "The broker has ended the subscription.",
-  broker_restarted: "The broker has restarted.",
-  decode_error: "A change could not be read.",
-  no_recent_pass: "No listing has succeeded for a while.",
-  failed: "The observer has failed.",
-  closed: "The observer was closed."
-};
-var tickMs = 250;
-var listMinMs = 2e3;
-var listMsPerLease = 1;
-var names = new Intl.Collator("en", { numeric: true });
+// src/bytes.ts
+var previewMax = 200;
+function fromBase64(text) {
+  return Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+}
+function asText(bytes, cut = false) {
+  try {
+    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes, { stream: cut });
+  } catch {
+    return void 0;
+  }
+}
+function hex(bytes) {
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join(" ");
+}
+function preview(bytes, size2 = bytes.length) {
+  const part = bytes.subarray(0, previewMax);
+  const cut = part.length < size2;
+  const text = asText(part, cut);
+  return (text === void 0 ? hex(part) : printable(text)) + (cut ? "\u2026" : "");
+}
+function printableLines(text) {
+  return text.replace(/[^\n\t]+/g, printable);
+}
+var dumpWidth = 8;
+function hexDump(bytes) {
+  const lines = [];
+  for (let at = 0; at < bytes.length; at += dumpWidth) {
+    const line = bytes.subarray(at, at + dumpWidth);
+    const letters = Array.from(line, (byte) => byte >= 32 && byte < 127 ? String.fromCharCode(byte) : ".");
+    lines.push(`${at.toString(16).padStart(4, "0")}  ${hex(line).padEnd(3 * dumpWidth)} ${letters.join("")}`);
+  }
+  return lines.join("\n");
+}
+var indentMax = 16;
+function indentJson(text) {
+  try {
+    JSON.parse(text);
+  } catch {
+    return void 0;
+  }
+  let depth = 0;
+  const newLine = (step) => {
+    depth += step;
+    return `
+${"  ".repeat(Math.min(depth, indentMax))}`;
+  };
+  return text.replace(/"(?:[^"\\]|\\.)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g, (token) => {
+    if (token === "{" || token === "[") return token + newLine(1);
+    if (token === "}" || token === "]") return newLine(-1) + token;
+    if (token === ",") return token + newLine(0);
+    return token === ":" ? ": " : token.trim();
+  });
+}
+
+// src/inspector.ts
+function factList(facts) {
+  const rows = facts.map(
+    ([label, value]) => element(
+      "div",
+      {},
+      element("dt", {}, printable(label)),
+      element("dd", {}, typeof value === "string" ? printable(value) : value)
+    )
+  );
+  return element("dl", { class: "facts" }, ...rows);
+}
+var preferred;
+function viewer(title, base64, subject) {
+  const bytes = fromBase64(base64);
+  const text = asText(bytes);
+  const json = text && indentJson(text);
+  const forms = { Text: text, JSON: json || void 0, Hex: hexDump(bytes) };
+  const shown = element("pre", { tabindex: "0", role: "region", "aria-label": title });
+  const choose = (chosen) => {
+    shown.textContent = printableLines(forms[chosen] ?? "");
+    shown.dataset.form = chosen;
+    for (const one of buttons) one.setAttribute("aria-pressed", String(one.textContent === chosen));
+  };
+  const buttons = ["Text", "JSON", "Hex"].map((form) => {
+    const one = button(form, () => {
+      preferred = { subject, form };
+      choose(form);
+    });
+    one.disabled = forms[form] === void 0;
+    return one;
+  });
+  if (preferred?.subject === subject && forms[preferred.form] !== void 0) choose(preferred.form);
+  else if (text === void 0) choose("Hex");
+  else choose(json && /^[[{]/.test(json) ? "JSON" : "Text");
+  const heading = element("h4", {}, title, " ", element("span", {}, size(bytes.length)));
+  const choices = element("div", { class: "choices", role: "group", "aria-label": `Form of ${title}` }, ...buttons);
+  return element("div", { class: "viewer" }, element("div", {}, heading, choices), shown);
+}
+function drawDetail({ title, badge: badge2, actions = [], error, facts, headers = [], contents }) {
+  const top = element("div", { class: "top" }, element("h3", {}, title), badge2 ?? "");
+  const parts = [top, element("div", { class: "fields actions" }, ...actions)];
+  if (error) {
+    parts.push(
+      element("div", { class: "error" }, element("h4", {}, "Last error"), element("p", {}, printableLines(error)))
+    );
+  }
+  parts.push(factList(facts));
+  if (headers.length > 0) {
+    parts.push(element("div", { class: "headers" }, element("h4", {}, "Headers"), factList(headers)));
+  }
+  return [...parts, ...Object.entries(contents).map(([name, base64]) => viewer(name, base64, `${title} ${name}`))];
+}
+
+// src/holder.ts
 var hues = /* @__PURE__ */ new Map();
 var huesMax = 1e3;
 var goldenAngle = 137.5;
@@ -5416,11 +6869,966 @@ function hueOf(owner) {
   }
   return hues.get(owner);
 }
+var tailLength = 6;
 function drawHolder(owner) {
   const dot = element("span", { class: "dot" });
   dot.style.setProperty("--hue", String(hueOf(owner)));
-  return [dot, element("span", { title: printable(owner) }, printable(owner))];
+  const title = printable(owner);
+  const characters = [...title];
+  const tail = characters.length > 2 * tailLength ? characters.splice(-tailLength) : [];
+  const parts = [element("span", {}, characters.join("")), element("span", {}, tail.join(""))];
+  return [dot, element("span", { class: "name", title }, ...parts)];
 }
+
+// src/views/clients.ts
+var pollMs = 2e3;
+var nouns = {
+  leases: "lease",
+  lease_waits: "awaited lease",
+  messages: "job",
+  receives: "waiting receive",
+  transactions: "transaction",
+  append_sessions: "append session",
+  workers: "RPC worker",
+  calls: "running call",
+  subscriptions: "subscription"
+};
+function holdsOf({ holds }) {
+  const kinds2 = Object.keys(nouns);
+  return kinds2.flatMap((kind) => holds[kind] > 0 ? [counted(holds[kind], nouns[kind])] : []).join(", ") || "\u2013";
+}
+function nameOf({ service, owners, identity, listener, id }) {
+  if (listener === "admin") return "live page";
+  return service || owners.join(", ") || identity || `client ${id.slice(0, 6)}`;
+}
+function sdkOf({ sdk, sdk_version }) {
+  return `${sdk} ${sdk_version}`.trim() || "unknown";
+}
+var names = new Intl.Collator("en", { numeric: true });
+function textColumn(name, title, width, of) {
+  return {
+    name,
+    title,
+    width,
+    value: (client) => printable(of(client)),
+    compare: (a, b) => names.compare(of(a), of(b))
+  };
+}
+var columns = [
+  {
+    ...textColumn("client", "Name", "1fr", ({ name }) => name),
+    lead: true,
+    value: ({ name, session }) => `${session.state} ${name}`,
+    draw: (_, { name, session: { state } }) => [
+      ...drawHolder(name),
+      ...state === "connected" ? [] : [badge("wait", state)]
+    ]
+  },
+  textColumn("holds", "Holds", "1.6fr", ({ holds }) => holds),
+  { ...textColumn("sdk", "SDK", "1fr", ({ session }) => sdkOf(session)), minor: true },
+  { ...textColumn("identity", "Identity", "0.7fr", ({ session }) => session.identity || "anonymous"), minor: true },
+  textColumn("address", "Address", "0.9fr", ({ session }) => session.address),
+  { ...numberColumn("tenant", "Family", ({ session }) => session.family), width: "3.2rem", minor: true },
+  {
+    ...numberColumn("since", "Age", ({ session }) => session.age_seconds, duration),
+    width: "3.4rem",
+    minor: true
+  }
+];
+var ClientsView = class extends View {
+  #search = find2("[name=search]", this.panel);
+  #table = new Table(find2(".main", this.panel), {
+    label: "Clients. Enter shows what one holds.",
+    columns,
+    order: (a, b) => a.key < b.key ? -1 : Number(a.key > b.key),
+    opens: true,
+    activate: ({ key: key2 }) => location.assign(link("client", { id: key2 })),
+    sorted: (by) => this.set("sort", by)
+  });
+  #clients = [];
+  constructor(connection2) {
+    super("clients", connection2);
+    onTyped(this.#search, (text) => {
+      this.set("search", text);
+      this.#show();
+    });
+  }
+  run(signal) {
+    this.#search.value = this.get("search");
+    this.#table.reset([]);
+    this.#table.sortBy(this.get("sort") || "-since");
+    return this.poll(signal, pollMs, async () => {
+      const { items, more } = await this.connection.list(sessionsPath, "sessions", {}, rowsMax, signal);
+      this.#clients = items.map((session) => ({
+        key: session.id,
+        session,
+        name: nameOf(session),
+        holds: holdsOf(session)
+      }));
+      const sum2 = (of) => items.reduce((total, item) => total + of(item), 0);
+      const paused = sum2(({ state }) => Number(state === "paused"));
+      this.figure("Clients", count(items.length));
+      this.figure("Leases held", count(sum2(({ holds }) => holds.leases)));
+      this.figure("Jobs reserved", count(sum2(({ holds }) => holds.messages)));
+      this.figure("Not reading replies", count(paused), paused > 0);
+      this.#show();
+      return more ? `Only ${count(rowsMax)} are shown and counted. "fitz sessions" lists all.` : "";
+    });
+  }
+  #show() {
+    const wanted2 = this.get("search").toLowerCase();
+    const matches2 = ({ key: key2, name, session }) => [key2, name, sdkOf(session), session.identity, session.address].some(
+      (text) => text.toLowerCase().includes(wanted2)
+    );
+    this.#table.reset(this.#clients.filter(matches2));
+    this.#table.empty = wanted2 ? "No client matches." : "No client is connected.";
+  }
+};
+
+// src/chart.ts
+var leastSpanMs = 6e4;
+function ceiling(n) {
+  const power = 10 ** Math.floor(Math.log10(n));
+  return power * ([1, 2, 4, 6].find((step) => step * power >= n) ?? 10);
+}
+var Chart = class {
+  #format;
+  #least;
+  #values;
+  #when = element("span", { class: "when" });
+  #scale = element("div", { class: "scale", "aria-hidden": "true" });
+  #span = element("span");
+  #lines = svg("g");
+  #cursor = svg("line", { y1: "0", y2: "1", class: "cursor", visibility: "hidden" });
+  #points = [];
+  #pointer;
+  // from 0 at the left to 1 at the right
+  /** The scale reaches at least to least. */
+  constructor(parent, series, format, least) {
+    this.#format = format;
+    this.#least = least;
+    this.#values = series.map(() => element("b"));
+    const legend = series.map(
+      (name, i) => element("span", { class: `series-${i}` }, `${name} `, this.#values[i] ?? "")
+    );
+    const attributes = { viewBox: "0 0 1 1", preserveAspectRatio: "none", "aria-hidden": "true" };
+    const grid = svg("path", { d: "M0 0H1M0 .5H1M0 1H1", class: "grid" });
+    const picture = svg("svg", attributes, grid, this.#lines, this.#cursor);
+    const axis = element("div", { class: "axis", "aria-hidden": "true" }, this.#span, element("span", {}, "now"));
+    parent.append(
+      element("p", { class: "legend" }, ...legend, this.#when),
+      element("div", { class: "plot" }, this.#scale, picture, axis)
+    );
+    picture.addEventListener("pointermove", ({ clientX }) => {
+      const { left, width } = picture.getBoundingClientRect();
+      this.#point((clientX - left) / width);
+    });
+    picture.addEventListener("pointerleave", () => this.#point(void 0));
+  }
+  show(points) {
+    this.#points = points;
+    const most = ceiling(Math.max(this.#least, ...points.flatMap(({ values }) => values)));
+    this.#scale.replaceChildren(...[most, most / 2, 0].map((value) => element("span", {}, this.#format(value))));
+    setText(this.#span, `${duration(this.#spanMs / 1e3)} ago`);
+    const [first] = points;
+    const lines = this.#values.map((_, i) => {
+      const line = points.map((point) => `${this.#x(point)},${1 - (point.values[i] ?? 0) / most}`).join(" ");
+      const area = svg("polygon", { points: first ? `${this.#x(first)},1 ${line} 1,1` : "" });
+      return svg("g", { class: `series-${i}` }, area, svg("polyline", { points: line }));
+    });
+    this.#lines.replaceChildren(...lines);
+    this.#point(this.#pointer);
+  }
+  get #spanMs() {
+    return Math.max((this.#points.at(-1)?.at ?? 0) - (this.#points[0]?.at ?? 0), leastSpanMs);
+  }
+  #x({ at }) {
+    return 1 - ((this.#points.at(-1)?.at ?? at) - at) / this.#spanMs;
+  }
+  #point(pointer) {
+    this.#pointer = pointer;
+    const under = pointer === void 0 ? void 0 : this.#points.find((point2) => this.#x(point2) >= pointer);
+    const point = under ?? this.#points.at(-1);
+    for (const [i, value] of this.#values.entries()) setText(value, point ? this.#format(point.values[i] ?? 0) : "\u2013");
+    setText(this.#when, under ? instant(under.at) : "");
+    this.#cursor.setAttribute("visibility", under ? "visible" : "hidden");
+    if (under) this.#cursor.setAttribute("transform", `translate(${this.#x(under)})`);
+  }
+};
+
+// src/trend.ts
+var trendMax = 60;
+function extend(before, value) {
+  return [...before?.trend ?? [], value].slice(-trendMax);
+}
+var smoothingSeconds = 5;
+function rate(grown, seconds, before) {
+  const present = Math.max(grown, 0) / seconds;
+  return before === void 0 ? present : before + (present - before) * (1 - Math.exp(-seconds / smoothingSeconds));
+}
+function trendColumn(title, width = "0.6fr") {
+  return {
+    name: "trend",
+    title,
+    width,
+    minor: true,
+    value: ({ trend }) => trend.join(),
+    draw(_, { trend }) {
+      const most = Math.max(...trend, Number.MIN_VALUE);
+      const points = trend.map((value, i) => `${trendMax - trend.length + i},${1 - value / most}`).join(" ");
+      const attributes = {
+        viewBox: `0 0 ${trendMax - 1} 1`,
+        preserveAspectRatio: "none",
+        role: "img",
+        "aria-label": `from ${count(trend[0] ?? 0)} to ${count(trend.at(-1) ?? 0)}`
+      };
+      return [svg("svg", attributes, svg("polyline", { points }))];
+    }
+  };
+}
+
+// src/views/traffic.ts
+var samplesMax = 300;
+var recentSamples = 30;
+var domainViews = {
+  queue: ["Queues", "queues"],
+  schedule: ["Schedules", "schedules"],
+  stream: ["Streams", "streams"],
+  kv: ["KV", "kv"],
+  rpc: ["RPC", "rpc"],
+  lease: ["Leases", "leases"],
+  notice: ["Notices", "notices"],
+  commit: ["Commits"]
+};
+var sum = (values) => values.reduce((a, b) => a + b, 0);
+var measured = (seconds) => seconds > 0 ? latency(seconds) : "\u2013";
+function rate2(samples, of) {
+  return sum(samples.flatMap(({ domains }) => domains.map(of))) / sum(samples.map(({ seconds }) => seconds));
+}
+var pointsMax = 60;
+function grouped(samples) {
+  const length = Math.ceil(samples.length / pointsMax);
+  const groups2 = [];
+  for (const sample of samples) {
+    if (groups2.length === 0 || sample.number % length === 0) groups2.push([]);
+    groups2.at(-1)?.push(sample);
+  }
+  return groups2;
+}
+function processing({ domains }) {
+  return Math.max(0, ...domains.filter(({ domain: domain2 }) => domain2 !== "rpc").map(({ p99_seconds }) => p99_seconds));
+}
+function summarise(key2, place, samples) {
+  const recent = samples.slice(-recentSamples);
+  const seconds = sum(recent.map((sample) => sample.seconds)) || 1;
+  const own = recent.flatMap((sample) => sample.domains.filter(({ domain: domain2 }) => domain2 === key2));
+  const medians = own.map(({ p50_seconds }) => p50_seconds).sort((a, b) => a - b);
+  return {
+    key: key2,
+    place,
+    trend: samples.slice(-2 * recentSamples).map((sample) => rate2([sample], (d) => d.domain === key2 ? d.requests : 0)),
+    requests: sum(own.map(({ requests }) => requests)) / seconds,
+    failures: sum(own.map(({ failures }) => failures)) / seconds,
+    median: medians[medians.length >> 1] ?? 0,
+    worst: Math.max(0, ...own.map(({ p99_seconds }) => p99_seconds))
+  };
+}
+var Traffic = class {
+  #requests;
+  #latencies;
+  #table;
+  #samples = [];
+  constructor(panel) {
+    this.#requests = new Chart(find2(".requests", panel), ["All", "Rejected"], count, 2);
+    this.#latencies = new Chart(find2(".latencies", panel), ["Disk sync", "Processing"], latency, 1e-3);
+    const number = (name, title, of, format = count) => {
+      const { compare: _, ...unsorted } = numberColumn(name, title, of, format);
+      return { ...unsorted, width: "4.3rem" };
+    };
+    this.#table = new Table(find2(".domains", panel), {
+      label: "The traffic of each domain in the last minute. Enter opens its view.",
+      columns: [
+        {
+          name: "domain",
+          title: "Domain",
+          width: "4.8rem",
+          lead: true,
+          value: ({ key: key2 }) => domainViews[key2]?.[0] ?? key2
+        },
+        trendColumn("Trend", "1fr"),
+        number("rate", "Requests/s", ({ requests }) => requests),
+        number("rejected", "Rejected/s", ({ failures }) => failures),
+        number("median", "Median", ({ median }) => median, measured),
+        number("worst", "Worst p99", ({ worst }) => worst, measured)
+      ],
+      order: (a, b) => a.place - b.place,
+      opens: true,
+      activate({ key: key2 }) {
+        const view = domainViews[key2]?.[1];
+        if (view) location.assign(link(view));
+      }
+    });
+  }
+  /** The number of the latest sample, or 0. */
+  get latest() {
+    return this.#samples.at(-1)?.number ?? 0;
+  }
+  get requestsPerSecond() {
+    return sum(this.#table.items.map(({ requests }) => requests));
+  }
+  clear() {
+    this.#samples = [];
+  }
+  add(samples) {
+    this.#samples = [...this.#samples, ...samples].slice(-samplesMax);
+    const points = (of) => grouped(this.#samples).map((group) => ({ at: Date.parse(group.at(-1)?.at ?? ""), values: of(group) }));
+    const worst = (group, of) => Math.max(...group.map(of));
+    this.#requests.show(points((group) => [rate2(group, (d) => d.requests), rate2(group, (d) => d.failures)]));
+    this.#latencies.show(points((group) => [worst(group, (s) => s.fsync_p99_seconds), worst(group, processing)]));
+    this.#table.reset(Object.keys(domainViews).map((key2, place) => summarise(key2, place, this.#samples)));
+  }
+};
+
+// src/views/client.ts
+var pollMs2 = 1e3;
+var kinds = {
+  lease: "Holds the lease",
+  lease_wait: "Waits for the lease",
+  message: "Has reserved a job",
+  receive: "Waits for a job",
+  transaction: "Has a transaction",
+  append_session: "Is appending",
+  worker: "Serves calls",
+  subscription: "Subscribes to"
+};
+function detailOf({ kind, detail }) {
+  if (kind === "message") return `job ${detail}`;
+  return kind.startsWith("lease") ? `as ${printable(detail)}` : detail;
+}
+var ClientView = class extends View {
+  #facts = find2(".about", this.panel);
+  #table = new Table(find2(".main", this.panel), {
+    label: "What the client holds. Enter opens the view of a row.",
+    columns: [
+      { name: "kind", title: "Activity", width: "9rem", value: ({ kind }) => kinds[kind] },
+      codeColumn("held", "Route", ({ route }) => printable(route)),
+      { name: "detail", title: "Detail", width: "0.5fr", value: detailOf }
+    ],
+    order: (a, b) => a.kind.localeCompare(b.kind) || byRoute(a, b) || (a.key < b.key ? -1 : Number(a.key > b.key)),
+    opens: true,
+    activate: (holding) => this.#open(holding)
+  });
+  #family = "";
+  constructor(connection2) {
+    super("client", connection2, "clients");
+  }
+  run(signal) {
+    this.#table.reset([]);
+    this.#table.empty = "";
+    this.#facts.replaceChildren();
+    setText(find2(".subject", this.panel), printable(this.get("id")));
+    return this.poll(signal, pollMs2, async () => {
+      try {
+        return this.#show(await this.connection.get(sessionHoldingsPath, { id: this.get("id") }, signal));
+      } catch (error) {
+        if (!(error instanceof AdminError && error.code === "session.unknown")) throw error;
+        this.#table.reset([]);
+        this.#table.empty = "The session has ended, and holds nothing.";
+        return "The session has ended.";
+      }
+    });
+  }
+  #show({ session, holdings, truncated }) {
+    this.#family = String(session.family);
+    setText(find2(".subject", this.panel), printable(nameOf(session)));
+    const facts = Object.entries({
+      Session: session.id,
+      State: `${session.state}, ${duration(session.age_seconds)} old`,
+      SDK: sdkOf(session),
+      Identity: session.identity || "anonymous",
+      Family: this.#family,
+      Address: session.address,
+      Listener: `${session.listener} (${session.transport})`,
+      Holds: holdsOf(session)
+    });
+    if (!this.#facts.hasChildNodes()) this.#facts.append(factList(facts));
+    for (const [i, value] of this.#facts.querySelectorAll("dd").entries())
+      setText(value, printable(facts[i]?.[1] ?? ""));
+    const seen = /* @__PURE__ */ new Map();
+    const keyed = (holding) => {
+      const text = JSON.stringify(holding);
+      seen.set(text, (seen.get(text) ?? 0) + 1);
+      return { ...holding, key: `${text}${seen.get(text)}` };
+    };
+    this.#table.reset(holdings.map(keyed));
+    this.#table.empty = "It holds nothing.";
+    return truncated ? `Only the first ${count(holdings.length)} are shown.` : "";
+  }
+  #open({ kind, route }) {
+    const family = this.#family;
+    const view = domainViews[route.slice(0, route.indexOf(":"))]?.[1] ?? "overview";
+    const isJob = kind === "message";
+    location.assign(
+      isJob ? link("jobs", { route, family, state: "reserved" }) : link(view, { selector: route, family })
+    );
+  }
+};
+
+// src/views/connectors.ts
+var pollMs3 = 2e3;
+var tones = { running: "good", stopped: "bad", invalid: "bad" };
+var stateOf = ({ state, stale }) => stale && state !== "invalid" ? "stale" : state;
+var lagOf = ({ lag, lag_precision, stale }) => stale || lag_precision === "unknown" ? -1 : lag;
+function pathOf({ role, kind, endpoint, queue: queue2 }) {
+  const ends = [`${kind} ${endpoint}`, queue2.replace("queue://", "")];
+  return kind === "" ? "\u2013" : (role === "sink" ? ends.reverse() : ends).join(" \u2192 ");
+}
+function guaranteeOf(connector) {
+  const { state, reason, updated_at, delivery, level, duplicates } = connector;
+  if (stateOf(connector) === "stale") {
+    return updated_at === "" ? "no time of report" : `last report ${relative(Date.parse(updated_at))}: ${state}`;
+  }
+  if (state !== "running") return reason || "\u2013";
+  return `${delivery.replaceAll("_", " ")}, ${level === "none" ? "unacknowledged" : level}, duplicates ${duplicates}`;
+}
+function textColumn2(name, title, width, of) {
+  return {
+    name,
+    title,
+    width,
+    value: (row) => printable(of(row)),
+    draw: (text) => [element("span", { title: text }, text)],
+    compare: (a, b) => of(a).localeCompare(of(b), "en")
+  };
+}
+var columns2 = [
+  {
+    ...textColumn2("connector", "Name", "0.7fr", ({ name }) => name),
+    lead: true,
+    draw: (name) => [element("b", { title: name }, name)]
+  },
+  {
+    ...textColumn2("condition", "State", "5.6rem", stateOf),
+    draw: (state) => [badge(tones[state] ?? "wait", state)]
+  },
+  { ...textColumn2("path", "Moves", "1.3fr", pathOf), minor: true },
+  textColumn2("guarantee", "Guarantee or problem", "1.7fr", guaranteeOf),
+  {
+    ...numberColumn("lag", "Lag", lagOf),
+    width: "4rem",
+    value: (row) => lagOf(row) < 0 ? "\u2013" : `${count(row.lag)}${row.lag_precision === "at_least" ? "+" : ""}`
+  },
+  { ...numberColumn("moved", "Moved", ({ moved }) => moved), width: "5rem", minor: true },
+  { ...alarmColumn("dead", "Dead", ({ dead }) => dead), width: "3.4rem", minor: true }
+];
+var ConnectorsView = class extends View {
+  #family = find2("[name=family]", this.panel);
+  #table = new Table(find2(".main", this.panel), {
+    label: "Connectors. Enter shows the jobs of its queue, or its dead letters if it has any.",
+    columns: columns2,
+    order: (a, b) => a.key < b.key ? -1 : Number(a.key > b.key),
+    opens: true,
+    activate: (row) => this.#openJobs(row),
+    sorted: (by) => this.set("sort", by)
+  });
+  constructor(connection2) {
+    super("connectors", connection2);
+    this.#family.addEventListener("change", () => {
+      this.set("family", this.#family.value);
+      this.restart();
+    });
+  }
+  run(signal) {
+    this.#family.value = this.get("family");
+    this.#table.reset([]);
+    this.#table.empty = "";
+    this.#table.sortBy(this.get("sort") || "connector");
+    return this.poll(signal, pollMs3, async () => {
+      const family = await this.family(signal);
+      this.#family.placeholder = family;
+      const { items, more } = await this.connection.list(
+        connectorsPath,
+        "connectors",
+        { family },
+        rowsMax,
+        signal
+      );
+      this.#show(items.map((item) => ({ ...item, key: item.name })));
+      return more ? `Only ${count(rowsMax)} are shown and counted. "fitz connector ls" lists all.` : "";
+    });
+  }
+  #show(rows) {
+    const sum2 = (of) => rows.reduce((total, row) => total + of(row), 0);
+    const idle = sum2((row) => Number(stateOf(row) !== "running"));
+    const dead = sum2((row) => row.dead);
+    this.figure("Connectors", count(rows.length));
+    this.figure("Not running", count(idle), idle > 0);
+    this.figure("Known lag", count(sum2((row) => Math.max(lagOf(row), 0))));
+    this.figure("Dead-lettered", count(dead), dead > 0);
+    this.#table.reset(rows);
+    this.#table.empty = 'This family has no connectors. "fitz-connect apply" creates one.';
+  }
+  #openJobs({ name, role, queue: queue2, dead }) {
+    const route = dead > 0 && role === "source" ? `queue://fitz-connect/dead/${name}` : queue2;
+    if (route !== "")
+      location.assign(link("jobs", { route, state: dead > 0 ? "dead" : "", family: this.get("family") }));
+  }
+};
+
+// src/confirm.ts
+function confirm({ title, text, verb, destroys }) {
+  const dialog = find2("#confirm");
+  const [no, yes] = [find2("[value=no]", dialog), find2("[value=yes]", dialog)];
+  setText(find2("h2", dialog), title);
+  setText(find2("p", dialog), text);
+  setText(yes, verb);
+  yes.className = destroys ? "primary danger" : "primary";
+  dialog.showModal();
+  return new Promise((resolve) => {
+    const answer = (confirmed) => () => {
+      dialog.close();
+      resolve(confirmed);
+    };
+    no.onclick = dialog.oncancel = answer(false);
+    yes.onclick = answer(true);
+  });
+}
+
+// src/content.ts
+var pollMs4 = 1e3;
+var firstRows = 100;
+var moreFactor = 10;
+var ContentView = class extends View {
+  #content;
+  #table;
+  #inspector;
+  #more;
+  #filter;
+  #wanted = firstRows;
+  #chosen;
+  #drawn = "";
+  // the item in the inspector, as JSON
+  #signal = AbortSignal.abort();
+  constructor(connection2, content) {
+    super(content.name, connection2, content.tab);
+    this.#content = content;
+    this.panel.append(find2("#content").content.cloneNode(true));
+    this.#inspector = find2(".inspector", this.panel);
+    this.#table = new Table(find2(".main", this.panel), {
+      label: `The ${content.noun}. Enter shows the details of a row.`,
+      columns: content.columns,
+      order: (a, b) => content.order(a.item, b.item),
+      opens: true,
+      activate: (entry) => void this.#choose(entry).then(() => this.#inspector.scrollIntoView({ block: "nearest" }))
+    });
+    this.#more = find2("[name=more]", this.panel);
+    find2(".main", this.panel).append(find2(".foot", this.panel));
+    this.#more.addEventListener("click", () => {
+      this.#wanted = Math.min(this.#wanted * moreFactor, rowsMax);
+      this.#table.element.focus();
+      this.refresh();
+    });
+    this.#filter = find2(`[name=${content.filter}]`, this.panel);
+    onTyped(this.#filter, (text) => {
+      this.set(content.filter, text);
+      this.restart();
+    });
+    find2("[name=unlock]", this.panel).addEventListener("click", () => connection2.unlock());
+    find2(".heading .copy", this.panel).addEventListener("click", () => void copy2(this.get("route")));
+  }
+  /** Shows what needs no admin token, and returns further parameters of the listing. */
+  async prepare(_family, _signal) {
+    return {};
+  }
+  run(signal) {
+    const { path, items, noun, filter, cursor, key: key2 } = this.#content;
+    this.#signal = signal;
+    this.#wanted = firstRows;
+    this.#clear();
+    setText(find2(".subject", this.panel), printable(this.get("route")));
+    if (document.activeElement !== this.#filter) this.#filter.value = this.get(filter);
+    return this.poll(signal, pollMs4, async () => {
+      const family = await this.family(signal);
+      const query = { ...await this.prepare(family, signal), family, route: this.get("route") };
+      if (!await this.#unlocked(signal)) return "";
+      const cut = { ...query, [filter]: this.get(filter), max_bytes: String(previewMax) };
+      const answer = await this.connection.list(path, items, cut, this.#wanted, signal, cursor);
+      this.#table.reset(answer.items.map((item) => ({ key: key2(item), item })));
+      this.#table.empty = `There are no ${noun} here.`;
+      this.#more.hidden = !answer.more || this.#wanted === rowsMax;
+      const total = `${count(answer.items.length)} shown`;
+      setText(find2(".foot span", this.panel), answer.more ? `${total}, and more follow` : total);
+      await this.#follow();
+      return "";
+    });
+  }
+  /** Shows the lock in place of the content, unless the page has the admin token. */
+  async #unlocked(signal) {
+    const lock = await this.connection.lock(signal);
+    this.panel.dataset.lock = lock;
+    if (lock !== "open") this.#clear();
+    return lock === "open";
+  }
+  #clear() {
+    this.#table.reset([]);
+    this.#table.empty = "";
+    this.#table.selected = this.#chosen = void 0;
+    this.#drawn = "";
+    this.#more.hidden = true;
+    setText(find2(".foot span", this.panel), "");
+    this.#inspector.replaceChildren();
+  }
+  /** Keeps the inspector current. A row that has gone stays readable, without its actions. */
+  async #follow() {
+    const entry = this.#chosen === void 0 ? this.#table.items[0] : this.#table.get(this.#chosen);
+    if (entry) return this.#choose(entry);
+    if (this.#drawn === "") return;
+    this.#drawn = "";
+    const actions = find2(".actions", this.#inspector);
+    if (actions.contains(document.activeElement)) this.#table.element.focus();
+    this.#inspector.querySelector(".top .badge")?.remove();
+    actions.replaceChildren(element("p", { class: "note" }, "It has left this list. This is how it was last seen."));
+  }
+  async #choose({ key: key2, item }) {
+    const json = JSON.stringify(item);
+    this.#table.selected = this.#chosen = key2;
+    if (json === this.#drawn) return;
+    this.#drawn = json;
+    const signal = this.#signal;
+    let parts;
+    try {
+      parts = drawDetail(this.describe(await this.#complete(item, signal)));
+    } catch (error) {
+      if (this.#drawn !== json || signal.aborted) return;
+      this.#drawn = "";
+      this.#inspector.replaceChildren(element("p", { class: "note" }, `It cannot be shown: ${explain(error)}.`));
+      return;
+    }
+    if (this.#drawn !== json || signal.aborted) return;
+    if (this.#inspector.contains(document.activeElement)) this.#inspector.focus();
+    this.#inspector.replaceChildren(...parts);
+  }
+  /** Returns an item with all its bytes. The table has only the first of them. */
+  async #complete(item, signal) {
+    const { path, items, key: key2, at } = this.#content;
+    const mayBeCut = (value) => typeof value === "string" && value.length > previewMax;
+    if (!Object.values(item).some(mayBeCut)) return item;
+    const query = { family: await this.family(signal), route: this.get("route"), ...at(item) };
+    const [found] = (await this.connection.list(path, items, query, 1, signal)).items;
+    if (found === void 0 || key2(found) !== key2(item)) throw new Error("it was removed meanwhile");
+    return found;
+  }
+};
+
+// src/payload.ts
+function isLarge(item) {
+  return item.large_body === true || item.large_value === true;
+}
+function bodyCell(base64, item) {
+  const body = isLarge(item) ? `(${size(item.size)}, too large to show)` : preview(fromBase64(base64), item.size);
+  return item.has_attachment ? `(${size(item.attachment_size ?? 0)} attached) ${body}` : body;
+}
+function payloadFacts(title, item) {
+  const facts = [];
+  if (isLarge(item)) facts.push([title, `${size(item.size)}, too large to show`]);
+  if (item.has_attachment) facts.push(["Attachment", size(item.attachment_size ?? 0)]);
+  return facts;
+}
+function bodyContent(title, base64, item) {
+  return isLarge(item) ? {} : { [title]: base64 };
+}
+
+// src/views/queues.ts
+function flow(queue2, before, seconds) {
+  return {
+    inRate: before && rate(queue2.sent - before.sent, seconds, before.inRate),
+    outRate: before && rate(queue2.removed - before.removed, seconds, before.outRate)
+  };
+}
+function oldest({ ready, oldest_seconds }) {
+  return ready > 0 ? duration(oldest_seconds) : "\u2013";
+}
+var column = (name, title, width, of) => ({
+  ...numberColumn(name, title, of, count),
+  width
+});
+var queues = {
+  name: "queues",
+  path: queuesPath,
+  items: "queues",
+  parameter: "selector",
+  grammar: queueRoutes,
+  everyMs: 1e3,
+  empty: "This family has no queues here.",
+  route: ({ route }) => route,
+  columns: [
+    trendColumn("Backlog"),
+    column("share", "Ready", "4rem", ({ ready }) => ready),
+    { ...column("delayed", "Delayed", "4rem", ({ delayed }) => delayed), minor: true },
+    column("reserved", "Reserved", "4.2rem", ({ reserved }) => reserved),
+    { ...alarmColumn("dead", "Dead", ({ dead }) => dead), width: "3.4rem" },
+    { ...column("oldest", "Oldest", "3.6rem", (queue2) => queue2.oldest_seconds), value: oldest },
+    { ...column("in", "In/s", "3.2rem", ({ inRate = 0 }) => inRate), minor: true },
+    { ...column("out", "Out/s", "3.2rem", ({ outRate = 0 }) => outRate), minor: true },
+    column("consumers", "Consumers", "4.8rem", ({ consumers }) => consumers)
+  ],
+  figures: {
+    Queues: { of: () => 1 },
+    Ready: { of: ({ ready }) => ready },
+    Reserved: { of: ({ reserved }) => reserved },
+    "Dead letters": { of: ({ dead }) => dead, alarming: true },
+    "In per second": { of: ({ inRate = 0 }) => inRate },
+    "Out per second": { of: ({ outRate = 0 }) => outRate }
+  },
+  derive: (queue2, before, seconds) => ({ ...flow(queue2, before, seconds), trend: extend(before, queue2.ready) }),
+  opens: ({ route, dead }, family) => link("jobs", { route, family, state: dead > 0 ? "dead" : "" })
+};
+
+// src/views/jobs.ts
+var tones2 = { ready: "good", delayed: "plain", reserved: "busy", dead: "bad" };
+var jobs = {
+  name: "jobs",
+  tab: "queues",
+  path: queueMessagesPath,
+  items: "messages",
+  noun: "jobs",
+  filter: "after",
+  cursor: "after",
+  key: ({ id }) => id,
+  order: (a, b) => a.id.length - b.id.length || (a.id < b.id ? -1 : Number(a.id > b.id)),
+  at: ({ id }) => ({ after: String(BigInt(id) - 1n) }),
+  columns: [
+    { name: "id", title: "ID", width: "0.45fr", value: ({ item }) => item.id },
+    {
+      name: "job-state",
+      title: "State",
+      width: "4.8rem",
+      value: ({ item }) => item.state,
+      draw: (state, { item }) => [badge(tones2[item.state], state)]
+    },
+    { name: "at", title: "Sent", width: "4.2rem", value: ({ item }) => instant(Date.parse(item.sent_at)) },
+    { name: "attempts", title: "Attempts", width: "3.6rem", numeric: true, value: ({ item }) => count(item.attempts) },
+    codeColumn("body", "Body", ({ item }) => bodyCell(item.body, item)),
+    { name: "why", title: "Last error", width: "1fr", minor: true, value: ({ item }) => printable(item.last_error) }
+  ]
+};
+var retry = {
+  path: deadRetryPath,
+  verb: "Retry",
+  done: "Requeued",
+  effect: "A retried job is ready at once, with its attempts reset.",
+  destroys: false
+};
+var drop = {
+  path: deadDropPath,
+  verb: "Drop",
+  done: "Dropped",
+  effect: "A dropped job is removed for good.",
+  destroys: true
+};
+var cancel2 = {
+  path: queueCancelPath,
+  verb: "Cancel",
+  done: "Cancelled",
+  effect: "A cancelled job is removed for good, unless a worker has taken it by then.",
+  destroys: true
+};
+var purge = {
+  path: queuePurgePath,
+  verb: "Purge",
+  done: "Purged",
+  effect: "Every job is removed for good: ready, delayed, reserved and dead ones.",
+  destroys: true
+};
+var JobsView = class extends ContentView {
+  #states = [...this.panel.querySelectorAll(".choices button")];
+  #queue;
+  #answeredAt = 0;
+  constructor(connection2) {
+    super(connection2, jobs);
+    for (const choice of this.#states) {
+      choice.addEventListener("click", () => {
+        this.set("state", choice.value);
+        this.restart();
+      });
+    }
+    const all = (name, change, what, query) => find2(`[name=${name}]`, this.panel).addEventListener("click", () => void this.#change(change, what, query));
+    all("retry", retry, "all dead letters", { ids: "all" });
+    all("drop", drop, "all dead letters", { ids: "all" });
+    all("purge", purge, "the queue", {});
+  }
+  async prepare(family, signal) {
+    const [route, state] = [this.get("route"), this.get("state")];
+    for (const choice of this.#states) choice.setAttribute("aria-pressed", String(choice.value === state));
+    const query = { family, selector: route };
+    const [queue2] = (await this.connection.list(queuesPath, "queues", query, 1, signal)).items;
+    const seconds = (performance.now() - this.#answeredAt) / 1e3;
+    this.#answeredAt = performance.now();
+    const before = this.#queue?.route === queue2?.route ? this.#queue : void 0;
+    this.#queue = queue2 && { ...queue2, ...flow(queue2, before, seconds) };
+    this.#showQueue(state);
+    return { state };
+  }
+  #showQueue(state) {
+    const queue2 = this.#queue;
+    const { ready = 0, delayed = 0, reserved = 0, dead = 0, consumers = 0, inRate = 0, outRate = 0 } = queue2 ?? {};
+    const counts = { "": ready + delayed + reserved + dead, ready, delayed, reserved, dead };
+    for (const choice of this.#states) setText(find2("b", choice), count(counts[choice.value] ?? 0));
+    find2("[value=dead] b", this.panel).classList.toggle("alarming", dead > 0);
+    for (const name of ["retry", "drop"]) find2(`[name=${name}]`, this.panel).hidden = state !== "dead" || dead === 0;
+    this.figure("In per second", count(inRate));
+    this.figure("Out per second", count(outRate));
+    this.figure("Consumers", count(consumers), consumers === 0 && ready > 0);
+    this.figure("Oldest ready job", queue2 ? oldest(queue2) : "\u2013");
+  }
+  describe(job) {
+    const facts = [
+      ["Sent", moment(job.sent_at)],
+      ["Failed attempts", count(job.attempts)],
+      ...payloadFacts("Body", job)
+    ];
+    if (job.ready_at) facts.push(["Ready at", moment(job.ready_at)]);
+    if (job.session) {
+      facts.push(["Reserved by", element("a", { href: link("client", { id: job.session }) }, `client ${job.session}`)]);
+    }
+    const changes = { dead: [retry, drop], ready: [cancel2], delayed: [cancel2], reserved: [] }[job.state];
+    const action = (change) => {
+      const run = () => void this.#change(change, `job ${job.id}`, { ids: job.id });
+      return button(`${change.verb} job`, run, change.destroys ? "danger" : "primary");
+    };
+    return {
+      title: `Job ${job.id}`,
+      badge: badge(tones2[job.state], job.state),
+      actions: changes.map(action),
+      error: job.last_error,
+      facts,
+      headers: job.headers.map(({ name, value }) => [name, value]),
+      contents: job.corrupt ? {} : bodyContent("Body", job.body, job)
+    };
+  }
+  async #change({ path, verb, done, effect, destroys }, what, query) {
+    const [route, signal] = [this.get("route"), new AbortController().signal];
+    try {
+      const family = await this.family(signal);
+      const text = `${printable(route)}, family ${printable(family)}. ${effect}`;
+      const question = { title: `${verb} ${what}?`, text, verb: `${verb} ${what}`, destroys };
+      if (!await confirm(question)) return;
+      const changed2 = await this.connection.change(path, { ...query, family, route });
+      toast(changed2.count > 0 ? `${done} ${counted(changed2.count, "job")}.` : "Nothing was changed: no job qualified.");
+    } catch (error) {
+      toast(`${verb} ${what} failed: ${explain(error)}.`, true);
+    }
+    this.refresh();
+  }
+};
+
+// src/views/keys.ts
+var keys = {
+  name: "keys",
+  tab: "kv",
+  path: kvKeysPath,
+  items: "keys",
+  noun: "keys",
+  filter: "prefix",
+  cursor: "after",
+  key: ({ key: key2 }) => key2,
+  order: (a, b) => atob(a.key) < atob(b.key) ? -1 : Number(a.key !== b.key),
+  at: ({ key: key2 }) => ({ from: key2 }),
+  columns: [
+    codeColumn("key", "Key", ({ item }) => preview(fromBase64(item.key))),
+    {
+      ...codeColumn("value", "Value", ({ item }) => bodyCell(item.value, item)),
+      lead: false
+    },
+    { name: "version", title: "Version", width: "0.5fr", numeric: true, value: ({ item }) => item.version },
+    {
+      name: "expires",
+      title: "Expires",
+      width: "4.8rem",
+      numeric: true,
+      value: ({ item }) => item.expires_at ? relative(Date.parse(item.expires_at)) : "never"
+    },
+    { name: "bytes", title: "Size", width: "4.2rem", numeric: true, value: ({ item }) => size(item.size) }
+  ]
+};
+var KeysView = class extends ContentView {
+  constructor(connection2) {
+    super(connection2, keys);
+  }
+  describe(item) {
+    const { key: key2, value, version, expires_at } = item;
+    const bytes = fromBase64(key2);
+    return {
+      title: preview(bytes) || "The empty key",
+      facts: [
+        ["Version", version],
+        ["Expires", expires_at ? moment(expires_at) : "never"],
+        ...payloadFacts("Value", item)
+      ],
+      contents: { ...bodyContent("Value", value, item), ...bytes.length > previewMax ? { Key: key2 } : {} }
+    };
+  }
+};
+
+// src/views/kv.ts
+var keys2 = (keyspace) => keyspace.keys;
+var keyspaces = {
+  name: "kv",
+  path: kvRoutesPath,
+  items: "routes",
+  parameter: "selector",
+  grammar: kvRoutes,
+  everyMs: 15e3,
+  // the broker reads every key to count them
+  empty: "This family has no keys here.",
+  route: ({ route }) => route,
+  columns: [
+    { ...barColumn("share", "Keys", keys2), width: "1fr" },
+    { ...numberColumn("bytes", "Size", ({ bytes }) => bytes, size), width: "6rem" }
+  ],
+  figures: {
+    Keyspaces: { of: () => 1 },
+    Keys: { of: keys2 },
+    Size: { of: ({ bytes }) => bytes, format: size }
+  },
+  derive: () => ({}),
+  bar: keys2,
+  opens: ({ route }, family) => link("keys", { route, family })
+};
+
+// src/feed.ts
+var feedMax = 500;
+var Feed = class extends Table {
+  #added = 0;
+  constructor(parent, label, columns3) {
+    super(parent, {
+      label: `${label}, newest first. Enter copies the route.`,
+      columns: [{ name: "at", title: "Time", value: ({ at }) => instant(at) }, ...columns3],
+      order: (a, b) => b.number - a.number,
+      activate: ({ route }) => route && void copy2(route)
+    });
+  }
+  add(event) {
+    const number = ++this.#added;
+    this.put({ ...event, key: String(number), number, at: Date.now() });
+    this.delete(String(number - feedMax));
+  }
+};
+
+// src/views/leases.ts
+var reasons = {
+  disconnected: "The connection was lost.",
+  subscription_ended: "The broker has ended the subscription.",
+  broker_restarted: "The broker has restarted.",
+  decode_error: "A change could not be read.",
+  no_recent_pass: "No listing has succeeded for a while.",
+  failed: "The observer has failed.",
+  closed: "The observer was closed."
+};
+var tickMs = 250;
+var listMinMs = 2e3;
+var listMsPerLease = 1;
+var names2 = new Intl.Collator("en", { numeric: true });
 var holderColumn = {
   name: "holder",
   title: "Holder",
@@ -5437,7 +7845,7 @@ function areaOf({ route }) {
   return route.slice(`${leaseRoutes.scheme}://`.length, route.lastIndexOf("/"));
 }
 function groups(parent, title, activate, coloured) {
-  const order = (a, b) => names.compare(a.name, b.name) || (a.key < b.key ? -1 : Number(a.key > b.key));
+  const order = (a, b) => names2.compare(a.name, b.name) || (a.key < b.key ? -1 : Number(a.key > b.key));
   const draw = (name) => {
     const content = coloured ? drawHolder(name) : [element("span", { title: printable(name) }, printable(name))];
     return [element("button", { type: "button", tabindex: "-1" }, ...content)];
@@ -5446,18 +7854,18 @@ function groups(parent, title, activate, coloured) {
     label: `Leases by ${title.toLowerCase()}. Enter shows only those of the row.`,
     columns: [
       { name: "group", title, value: ({ name }) => name, draw, compare: order },
-      barColumn("share", "Leases", ({ leases: leases2 }) => leases2, coloured ? ({ name }) => hueOf(name) : void 0)
+      barColumn("share", "Leases", ({ leases }) => leases, coloured ? ({ name }) => hueOf(name) : void 0)
     ],
     order,
     activate
   });
 }
-function tally(table, key2, name, step) {
-  const leases2 = (table.get(key2)?.leases ?? 0) + step;
-  if (leases2 > 0) table.put({ key: key2, name, leases: leases2 });
-  else table.delete(key2);
+function tally(table2, key2, name, step) {
+  const leases = (table2.get(key2)?.leases ?? 0) + step;
+  if (leases > 0) table2.put({ key: key2, name, leases });
+  else table2.delete(key2);
 }
-var LeasesTab = class extends Tab {
+var LeasesView = class extends SelectorView {
   #leases = /* @__PURE__ */ new Map();
   // the table may have those of one holder only
   #narrowed = find2(".narrowed", this.panel);
@@ -5465,7 +7873,7 @@ var LeasesTab = class extends Tab {
     label: "Held leases. Enter copies the route.",
     columns: [
       { ...routeColumn, compare: byRoute },
-      { ...holderColumn, compare: (a, b) => names.compare(a.ownerId, b.ownerId) },
+      { ...holderColumn, compare: (a, b) => names2.compare(a.ownerId, b.ownerId) },
       numberColumn("since", "Since", ({ acquiredAt }) => acquiredAt.getTime(), instant),
       numberColumn("renewals", "Renewals", ({ renewals }) => renewals),
       numberColumn(
@@ -5476,7 +7884,7 @@ var LeasesTab = class extends Tab {
       )
     ],
     order: byRoute,
-    activate: ({ route }) => void copy(route),
+    activate: ({ route }) => void copy2(route),
     sorted: (by) => this.set("sort", by)
   });
   #holders = groups(find2(".holders", this.panel), "Holder", ({ name }) => this.#narrow(name), true);
@@ -5510,9 +7918,9 @@ var LeasesTab = class extends Tab {
   async watch(selector, signal) {
     this.#synced = false;
     this.#leases.clear();
-    for (const table of [this.#table, this.#holders, this.#areas, this.#moves]) {
-      table.reset([]);
-      table.empty = "";
+    for (const table2 of [this.#table, this.#holders, this.#areas, this.#moves]) {
+      table2.reset([]);
+      table2.empty = "";
     }
     this.#table.sortBy(this.get("sort") || routeColumn.name);
     this.#narrow(this.get("holder"));
@@ -5616,7 +8024,7 @@ var LeasesTab = class extends Tab {
     return seconds < 0 ? "renewed" : duration(seconds);
   }
   #tick() {
-    const sizes = (table) => table.items.map(({ leases: leases2 }) => leases2);
+    const sizes = (table2) => table2.items.map(({ leases }) => leases);
     const [least, most] = scaleBars(this.#holders.element, sizes(this.#holders));
     scaleBars(this.#areas.element, sizes(this.#areas));
     const known = (text) => this.#synced ? text : "\u2013";
@@ -5625,145 +8033,6 @@ var LeasesTab = class extends Tab {
     this.figure("Spread per holder", known(least === most ? count(most) : `${count(least)} to ${count(most)}`));
     this.figure("Areas", known(count(this.#areas.items.length)));
     this.#table.refresh();
-  }
-};
-
-// src/listings.ts
-var pollMs = 1e3;
-var listingMax = 1e3;
-var trendMax = 60;
-function trendColumn(title) {
-  return {
-    name: "trend",
-    title,
-    value: ({ trend }) => trend.join(),
-    draw(_, { trend }) {
-      const most = Math.max(...trend, Number.MIN_VALUE);
-      const points = trend.map((value, i) => `${trendMax - trend.length + i},${1 - value / most}`);
-      const space = "http://www.w3.org/2000/svg";
-      const picture = document.createElementNS(space, "svg");
-      picture.setAttribute("viewBox", `0 0 ${trendMax - 1} 1`);
-      picture.setAttribute("preserveAspectRatio", "none");
-      picture.setAttribute("role", "img");
-      picture.setAttribute("aria-label", `from ${count(trend[0] ?? 0)} to ${count(trend.at(-1) ?? 0)}`);
-      picture.appendChild(document.createElementNS(space, "polyline")).setAttribute("points", points.join(" "));
-      return [picture];
-    }
-  };
-}
-var queues = {
-  name: "queues",
-  path: queuesPath,
-  grammar: queueRoutes,
-  columns: [
-    barColumn("share", "Ready", ({ ready }) => ready),
-    trendColumn("Last minute"),
-    numberColumn("reserved", "Reserved", ({ reserved }) => reserved),
-    numberColumn("delayed", "Delayed", ({ delayed }) => delayed),
-    numberColumn("dead", "Dead", ({ dead }) => dead),
-    numberColumn("oldest", "Oldest", (queue2) => queue2.oldest_seconds, duration)
-  ],
-  sample: ({ ready }) => ready,
-  bar: ({ ready }) => ready,
-  figures: {
-    Queues: [() => 1],
-    Ready: [({ ready }) => ready],
-    Reserved: [({ reserved }) => reserved],
-    "Dead letters": [({ dead }) => dead]
-  }
-};
-var records = ({ first, next: next2 }) => next2 - first;
-var growth = ({ trend }) => trend.at(-1) ?? 0;
-var streams = {
-  name: "streams",
-  path: streamsPath,
-  grammar: streamRoutes,
-  columns: [
-    barColumn("share", "Records", records),
-    trendColumn("Growth, last minute"),
-    numberColumn("growth", "Per second", growth),
-    numberColumn("next", "Next offset", ({ next: next2 }) => next2),
-    numberColumn("bytes", "Size", ({ bytes }) => bytes, size),
-    numberColumn("oldest", "Oldest", (stream) => stream.oldest_seconds, duration)
-  ],
-  sample: ({ next: next2 }, before, seconds) => before && Math.max(next2 - before.next, 0) / seconds,
-  bar: records,
-  figures: {
-    Streams: [() => 1],
-    Records: [records],
-    "Records per second": [growth],
-    Size: [({ bytes }) => bytes, size]
-  }
-};
-var ListingTab = class extends Tab {
-  #listing;
-  #table;
-  #family = find2("[name=family]", this.form);
-  #answeredAt = 0;
-  constructor(connection2, listing) {
-    super(listing.name, listing.grammar, connection2);
-    this.#listing = listing;
-    this.#table = new Table(find2(".main", this.panel), {
-      label: `${find2("h2", this.panel).textContent}. Enter copies the route.`,
-      columns: [{ ...routeColumn, compare: byRoute }, ...listing.columns],
-      order: byRoute,
-      activate: ({ route }) => void copy(route),
-      sorted: (by) => this.set("sort", by)
-    });
-    find2(".family", this.form).hidden = false;
-    this.#family.addEventListener("change", () => {
-      this.set("family", this.#family.value);
-      this.restart();
-    });
-  }
-  async watch(selector, signal) {
-    this.#table.reset([]);
-    this.#table.empty = "";
-    this.#table.sortBy(this.get("sort") || routeColumn.name);
-    for (const title of Object.keys(this.#listing.figures)) this.figure(title, "\u2013");
-    this.state("wait", "starting", "The admin interface is being asked.");
-    let family = this.get("family");
-    this.#family.value = family;
-    for (; ; await pause(pollMs, signal)) {
-      if (!this.seen) continue;
-      if (this.connection.needsAdminToken) {
-        this.state("wait", "waiting", "There is no admin token yet.");
-        continue;
-      }
-      try {
-        if (family === "") {
-          family = String(
-            (await this.connection.get(pageAccessPath, {}, signal)).anonymous_family
-          );
-          this.#family.value = family;
-        }
-        await this.#poll({ family, selector, limit: String(listingMax) }, signal);
-      } catch (error) {
-        signal.throwIfAborted();
-        this.state("wait", "stale", `The last request has failed: ${explain(error)}.`);
-      }
-    }
-  }
-  async #poll(query, signal) {
-    const { name, path, sample, bar, figures } = this.#listing;
-    const answer = await this.connection.get(path, query, signal);
-    const seconds = (performance.now() - this.#answeredAt) / 1e3;
-    this.#answeredAt = performance.now();
-    const unbroken = seconds * 1e3 < 5 * pollMs;
-    const rows = answer[name].map((item) => {
-      const before = unbroken ? this.#table.get(item.route) : void 0;
-      const value = sample(item, before, seconds);
-      const trend = value === void 0 ? [] : [...before?.trend ?? [], value].slice(-trendMax);
-      return { ...item, key: item.route, trend };
-    });
-    this.#table.reset(rows);
-    this.#table.empty = `This family has no ${name} here.`;
-    scaleBars(this.#table.element, rows.map(bar));
-    for (const [title, [of, format = count]] of Object.entries(figures)) {
-      this.figure(title, format(rows.reduce((sum, row) => sum + of(row), 0)));
-    }
-    const more = answer.truncated ? ` Only the first ${count(listingMax)} are shown and counted: narrow the selector.` : "";
-    this.state("good", "ready", `From the admin interface, every second. No client token limits it.${more}`);
   }
 };
 
@@ -5833,146 +8102,6 @@ var Publisher = class {
   }
 };
 
-// ../../generated/typescript/src/notice/subscription.ts
-function notices(push, routes, content = () => ({})) {
-  return {
-    [push.type](value) {
-      const fields = push.decode(value);
-      const route = fields.concreteRoute;
-      parseRoute(routes, route);
-      return [fields.subscriptionId, { kind: "notice", route, body: empty, ...content(fields) }];
-    }
-  };
-}
-var empty = new Uint8Array();
-function subscribe(client, source2, pattern, options, merged = false) {
-  return client.operation(source2.feed.subscribe, pattern, () => {
-    checkSubject(source2.feed.subscribe, pattern);
-    return new NoticeSubscription(client, source2, pattern, bufferOf(options), merged).start(options.signal);
-  });
-}
-function gapFor(oldest) {
-  let reason = "overflow";
-  let lost = 0;
-  for (const item of oldest) {
-    lost += item.kind === "gap" ? item.lost : 1;
-    if (item.kind === "gap" && reason === "overflow") reason = item.reason;
-  }
-  return { kind: "gap", reason, lost };
-}
-var NoticeSubscription = class {
-  /** What was subscribed to. */
-  pattern;
-  #client;
-  #source;
-  #merged;
-  #items;
-  #life = new AbortController();
-  #leave;
-  // the latest registration
-  #since = 0;
-  // when that was made
-  #attempts = 0;
-  // to make it again
-  /** @internal */
-  constructor(client, source2, pattern, buffer, merged) {
-    this.pattern = pattern;
-    this.#client = client;
-    this.#source = source2;
-    this.#merged = merged;
-    const keep = (unread, items) => unread.concat(items);
-    this.#items = new Stream(buffer, keep, () => {
-      this.#life.abort();
-      this.#leave?.();
-    });
-  }
-  /** Makes the first registration. @internal */
-  async start(signal) {
-    const { life } = this.#client;
-    for (; ; ) {
-      const session = await this.#client.ready(signal);
-      try {
-        await this.#register(session, signal);
-        break;
-      } catch (error) {
-        if (!isUnsent(error)) throw error;
-      }
-    }
-    const stop = onAbort(life, () => this.#items.end(subscriptionLost(this.pattern, "client_closed", 0, life.reason)));
-    onAbort(this.#life.signal, stop);
-    return this;
-  }
-  /** Subscribes in one session. The gap comes in front of its notices. */
-  #register({ registrations }, signal, gap) {
-    const items = this.#items;
-    const add = (item) => {
-      if (!this.#merged || items.unread === 0) items.offer(item, gapFor);
-    };
-    const watcher = {
-      source: this.#source,
-      began: () => {
-        this.#since = this.#client.clock.now();
-        if (gap !== void 0) add(gap);
-      },
-      // Others share the registration.
-      pushed: (item) => add(item.kind === "gap" ? item : { ...item, body: item.body.slice() }),
-      ended: (lost) => void this.#restore(lost),
-      get unread() {
-        return items.unread;
-      }
-    };
-    this.#leave = () => registrations.unwatch(this.pattern, watcher);
-    return registrations.watch(this.pattern, watcher, signal);
-  }
-  /** Registers again, until that succeeds or is refused for good (N-15). */
-  async #restore({ reason, dropped: lost }) {
-    const client = this.#client;
-    const { signal } = this.#life;
-    if (client.clock.now() - this.#since >= gapBackoffResetMs) this.#attempts = 0;
-    while (!signal.aborted) {
-      const attempt = this.#attempts++;
-      try {
-        if (attempt > 0) await sleep(client.clock, client.delay(gapBackoff, attempt - 1), signal);
-        while (client.usable === void 0) {
-          await client.changed(signal);
-          signal.throwIfAborted();
-        }
-        return await this.#register(client.usable, signal, { kind: "gap", reason, lost });
-      } catch (error) {
-        const final = error instanceof FitzError && error.fromBroker && error.retry === "never";
-        if (final && error.class !== "Unauthorized") this.#items.end(error);
-      }
-    }
-  }
-  /**
-   * Returns the next notice or gap, or waits for it. Behind the last one it rejects with a SubscriptionLostError when
-   * the client was closed, or with the refusal that keeps the subscription from coming back.
-   */
-  async next() {
-    const result = await this.#items.next();
-    if (result.value?.kind === "gap") {
-      const { reason, lost: count2 } = result.value;
-      const error = subscriptionLost(this.pattern, reason, count2);
-      this.#client.event({ name: "fitz.subscription.lost", route: this.pattern, count: count2, error });
-    }
-    return result;
-  }
-  /** Closes the subscription, as leaving a loop does. */
-  return() {
-    return this.#items.return();
-  }
-  /** Ends the subscription at once. */
-  async close() {
-    await this.return();
-  }
-  [Symbol.asyncIterator]() {
-    return this;
-  }
-  [Symbol.asyncDispose]() {
-    return this.close();
-  }
-};
-
 // ../../generated/typescript/src/notice.ts
 var { domain } = noticePublish;
 var source = {
@@ -5985,6 +8114,14 @@ var source = {
     }
   }
 };
+function encodeNotice(route, body) {
+  try {
+    return encode(noticePublish, { route, body });
+  } catch (error) {
+    if (body.length <= noticeBodyMax - textBytes(route)) throw error;
+    throw invalid(`${textOf(error.cause)}: store the payload in KV and publish its key`);
+  }
+}
 function notice(client) {
   if (!client.domains.has(domain)) client.domains.set(domain, new NoticeClient(client));
   return client.domains.get(domain);
@@ -6005,7 +8142,7 @@ var NoticeClient = class extends NoticeMethods {
    */
   publish(route, body, options = {}) {
     return this.#client.operation(noticePublish, route, () => {
-      const value = encode(noticePublish, { route, body: bytesOf(body) });
+      const value = encodeNotice(route, bytesOf(body));
       return this.#publisher.publish(encodeRecord(noticePublish.type, value), options.signal);
     });
   }
@@ -6028,23 +8165,11 @@ var NoticeClient = class extends NoticeMethods {
   }
 };
 
-// src/notices.ts
-var previewMax = 200;
-function preview(body) {
-  const part = body.subarray(0, previewMax);
-  const cut = part.length < body.length;
-  let text;
-  try {
-    text = printable(new TextDecoder("utf-8", { fatal: true }).decode(part, { stream: cut }));
-  } catch {
-    text = Array.from(part, (byte) => byte.toString(16).padStart(2, "0")).join(" ");
-  }
-  return cut ? `${text}\u2026` : text;
-}
+// src/views/notices.ts
 function describe({ reason, lost }) {
   return `Gap: ${lost > 0 ? `${count(lost)} notices are` : "notices may be"} missing (${reason.replaceAll("_", " ")})`;
 }
-var NoticesTab = class extends Tab {
+var NoticesView = class extends SelectorView {
   #feed = new Feed(find2(".main", this.panel), "Notices", [
     routeColumn,
     {
@@ -6099,43 +8224,363 @@ var NoticesTab = class extends Tab {
   }
 };
 
+// src/views/nodes.ts
+function nodeTable(parent) {
+  const known = (of) => (node) => node.reachable ? of(node) : "\u2013";
+  return new Table(parent, {
+    label: "The nodes of the cluster.",
+    columns: [
+      { name: "node", title: "Node", width: "1fr", lead: true, value: ({ name }) => printable(name) },
+      {
+        name: "role",
+        title: "Role",
+        width: "1fr",
+        value: ({ role, reachable }) => reachable || role === "absent" ? role : `${role}, unreachable`,
+        draw(text, { role, reachable }) {
+          if (!reachable) return [badge("bad", text)];
+          return [badge(role === "leader" ? "busy" : "plain", text)];
+        }
+      },
+      { name: "address", title: "Address", width: "1fr", minor: true, value: ({ address: address2 }) => printable(address2) },
+      {
+        name: "release",
+        title: "Version",
+        width: "0.6fr",
+        minor: true,
+        value: known(({ version }) => printable(version))
+      },
+      {
+        name: "free",
+        title: "Free disk",
+        width: "6rem",
+        numeric: true,
+        value: known(({ free_bytes }) => size(free_bytes))
+      },
+      { name: "lag", title: "Lag in entries", width: "6rem", numeric: true, value: ({ lag }) => count(lag) }
+    ],
+    order: (a, b) => a.key < b.key ? -1 : Number(a.key > b.key),
+    activate: () => {
+    }
+  });
+}
+var noLeader = {
+  severity: "critical",
+  kind: "state",
+  message: "the cluster has no leader, and serves no client"
+};
+
+// src/views/overview.ts
+var pollMs5 = 2e3;
+var verdicts = { ok: "Healthy", warning: "Needs attention", critical: "Critical" };
+var remedies = {
+  dead_letters: ["Show the queues", link("queues", { sort: "-dead" })],
+  slow_clients: ["Show the clients", link("clients")]
+};
+var share = ({ used, limit }) => used / limit;
+function amount({ name, used, limit }) {
+  const format = /_bytes_|_quota$/.test(name) ? size : count;
+  return `${format(used)} of ${format(limit)}`;
+}
+var OverviewView = class extends View {
+  #traffic = new Traffic(this.panel);
+  #nodes = nodeTable(find2(".nodes", this.panel));
+  #limits = new Table(find2(".limits", this.panel), {
+    label: "The limits that are closest to full.",
+    columns: [
+      { name: "limit", title: "Limit", width: "1.45fr", lead: true, value: ({ name }) => name },
+      { name: "scope", title: "Of", width: "3.9rem", value: ({ family }) => family ? `family ${family}` : "broker" },
+      { name: "amount", title: "Used", width: "1fr", numeric: true, value: amount },
+      {
+        name: "full",
+        title: "Full",
+        width: "4.4rem",
+        numeric: true,
+        value: (limit) => `${Math.floor(100 * share(limit))}%`,
+        draw: (text, limit) => [meter(share(limit)), element("span", {}, text)]
+      }
+    ],
+    order: (a, b) => share(b) - share(a) || (a.key < b.key ? -1 : Number(a.key > b.key)),
+    activate: () => {
+    }
+  });
+  #lifetime = "";
+  #single = false;
+  // the broker has said that it is no node of a cluster
+  #findings = "";
+  constructor(connection2) {
+    super("overview", connection2);
+  }
+  run(signal) {
+    const get = (path, query = {}) => this.connection.get(path, query, signal);
+    return this.poll(signal, pollMs5, async () => {
+      await this.#showCluster(signal);
+      const [status, overview2] = await Promise.all([get(statusPath), get(overviewPath)]);
+      if (status.lifetime !== this.#lifetime) {
+        this.#traffic.clear();
+        this.#single &&= this.#lifetime === "";
+      }
+      this.#lifetime = status.lifetime;
+      this.#traffic.add((await get(historyPath, { after: String(this.#traffic.latest) })).samples);
+      this.#showHealth(overview2.findings);
+      this.#showStatus(status);
+      this.#showStorage(status);
+      this.#limits.reset(overview2.limits.map((limit) => ({ ...limit, key: `${limit.family} ${limit.name}` })));
+      return "";
+    });
+  }
+  async #showCluster(signal) {
+    let cluster;
+    try {
+      if (!this.#single) cluster = await this.connection.get(clusterPath, {}, signal);
+    } catch (error) {
+      this.#single = error instanceof AdminError && error.code === "cluster.none";
+      if (!this.#single) throw error;
+    }
+    const card = find2(".nodes", this.panel);
+    card.hidden = cluster === void 0;
+    card.style.setProperty("--rows", String(cluster?.nodes.length ?? 0));
+    this.#nodes.reset(cluster?.nodes.map((node) => ({ ...node, key: `${node.name} ${node.id}` })) ?? []);
+    if (cluster?.leader === "") this.#showHealth([noLeader]);
+  }
+  #showHealth(findings) {
+    if (JSON.stringify(findings) === this.#findings) return;
+    this.#findings = JSON.stringify(findings);
+    const card = find2(".health", this.panel);
+    const health = findings.some(({ severity }) => severity === "critical") ? "critical" : findings[0]?.severity ?? "ok";
+    card.dataset.health = health;
+    setText(find2("h3", card), verdicts[health]);
+    const lines = findings.map(({ severity, kind, message: message2 }) => {
+      const [text, href] = remedies[kind] ?? [];
+      const sentence = printable(message2).replace(/^./, (first) => first.toUpperCase());
+      const remedy = text && href ? element("a", { href }, text) : "";
+      return element("li", {}, badge(severity === "critical" ? "bad" : "wait", severity), ` ${sentence}. `, remedy);
+    });
+    const fine = element("li", {}, "The broker accepts clients and writes, and no limit is close to full.");
+    find2("ul", card).replaceChildren(...lines.length > 0 ? lines : [fine]);
+  }
+  #showStatus({ program, version, uptime_seconds, sessions, queue: queue2, leases }) {
+    setText(find2(".build", this.panel), `${program} ${version}, up for ${duration(uptime_seconds)}`);
+    this.figure("Requests/s", count(Math.round(this.#traffic.requestsPerSecond)));
+    this.figure("Clients", count(sessions.tcp + sessions.websocket));
+    this.figure("Jobs ready", count(queue2.ready));
+    this.figure("Jobs reserved", count(queue2.reserved));
+    this.figure("Dead letters", count(queue2.dead), queue2.dead > 0);
+    this.figure("Leases held", count(leases.held));
+  }
+  #showStorage({ storage }) {
+    const { kind, bytes, files, free_bytes, reserve_bytes } = storage;
+    const facts = [["Data", size(bytes)]];
+    if (kind === "local") facts.push(["Files", count(files)]);
+    else facts.push(["Kept", kind === "memory" ? "in memory only" : "nowhere: the store is not open"]);
+    const parts = [];
+    if (free_bytes + reserve_bytes > 0) {
+      facts.push(["Free", size(free_bytes)], ["Reserve", size(reserve_bytes)]);
+      parts.push(meter(bytes / Math.max(bytes + Math.max(free_bytes - reserve_bytes, 0), 1)));
+    }
+    find2(".disk > div", this.panel).replaceChildren(factList(facts), ...parts);
+  }
+};
+
+// src/views/records.ts
+var records = {
+  name: "records",
+  tab: "streams",
+  path: streamRecordsPath,
+  items: "records",
+  noun: "records",
+  filter: "before",
+  cursor: "before",
+  key: ({ offset }) => String(offset),
+  order: (a, b) => b.offset - a.offset,
+  at: ({ offset }) => ({ before: String(offset + 1) }),
+  columns: [
+    { name: "id", title: "Offset", width: "4.6rem", value: ({ key: key2 }) => key2 },
+    { name: "at", title: "Time", width: "4.2rem", value: ({ item }) => instant(Date.parse(item.created_at)) },
+    { name: "type", title: "Type", width: "0.4fr", value: ({ item }) => printable(item.discriminator) || "\u2013" },
+    codeColumn("body", "Body", ({ item }) => bodyCell(item.body, item)),
+    { name: "bytes", title: "Size", width: "4.2rem", numeric: true, value: ({ item }) => size(item.size) }
+  ]
+};
+var RecordsView = class extends ContentView {
+  constructor(connection2) {
+    super(connection2, records);
+  }
+  describe(item) {
+    const { offset, created_at, discriminator, metadata, body } = item;
+    return {
+      title: `Record ${offset}`,
+      facts: [["Committed", moment(created_at)], ["Type", discriminator || "\u2013"], ...payloadFacts("Body", item)],
+      contents: { ...bodyContent("Body", body, item), ...metadata ? { Metadata: metadata } : {} }
+    };
+  }
+};
+
+// src/views/rpc.ts
+var wait = (seconds) => seconds > 0 ? latency(seconds) : "\u2013";
+var rpc = {
+  name: "rpc",
+  path: rpcRoutesPath,
+  items: "routes",
+  parameter: "pattern",
+  grammar: rpcRoutes,
+  everyMs: 1e3,
+  empty: "No worker serves a route here.",
+  route: ({ pattern }) => pattern,
+  columns: [
+    trendColumn("Calls in flight"),
+    { ...numberColumn("workers", "Workers", ({ workers }) => workers), width: "5rem" },
+    { ...numberColumn("credit", "Slots", ({ credit }) => credit), width: "5rem" },
+    { ...numberColumn("running", "Running", ({ running }) => running), width: "5rem" },
+    { ...alarmColumn("waiting", "Waiting", ({ waiting }) => waiting), width: "5rem" },
+    { ...numberColumn("oldest", "Oldest", (row) => row.oldest_seconds, wait), width: "5rem" }
+  ],
+  figures: {
+    Routes: { of: () => 1 },
+    Workers: { of: ({ workers }) => workers },
+    "Running calls": { of: ({ running }) => running },
+    "Routes with waiting calls": { of: ({ waiting }) => Number(waiting > 0), alarming: true }
+  },
+  derive: ({ running, waiting }, before) => ({ trend: extend(before, running + waiting) })
+};
+
+// src/views/schedules.ts
+function runColumn(name, title, of) {
+  const time = (schedule) => Date.parse(of(schedule) ?? "") || 0;
+  return {
+    name,
+    title,
+    width: "5.6rem",
+    numeric: true,
+    value: (schedule) => time(schedule) ? relative(time(schedule)) : "\u2013",
+    draw: (text, schedule) => [element("span", time(schedule) ? { title: moment(of(schedule) ?? "") } : {}, text)],
+    compare: (a, b) => time(a) - time(b)
+  };
+}
+var deliveries = { broadcast: "every subscriber", single: "one subscriber" };
+var schedules = {
+  name: "schedules",
+  path: schedulesPath,
+  items: "schedules",
+  parameter: "selector",
+  grammar: scheduleRoutes,
+  everyMs: 1e3,
+  empty: "This family has no schedules here.",
+  route: ({ route }) => route,
+  columns: [
+    { ...codeColumn("cron", "Cron", ({ cron }) => printable(cron)), width: "0.6fr", lead: false },
+    { name: "zone", title: "Time zone", width: "0.55fr", minor: true, value: ({ time_zone }) => time_zone },
+    {
+      name: "target",
+      title: "Goes to",
+      width: "1.5fr",
+      minor: true,
+      value: ({ queue: queue2, mode }) => printable(queue2 ?? deliveries[mode] ?? mode)
+    },
+    runColumn("last", "Last run", ({ last_at }) => last_at),
+    runColumn("next", "Next run", ({ next_at }) => next_at),
+    { ...alarmColumn("missed", "Missed", ({ misses }) => misses), width: "4rem" }
+  ],
+  figures: {
+    Schedules: { of: () => 1 },
+    "With a queue": { of: ({ queue: queue2 }) => Number(queue2 !== void 0) },
+    "Missed runs": { of: ({ misses }) => misses, alarming: true }
+  },
+  derive: () => ({})
+};
+
+// src/views/streams.ts
+var records2 = ({ first, next: next2 }) => next2 - first;
+var growth = ({ trend }) => trend.at(-1) ?? 0;
+var streams = {
+  name: "streams",
+  path: streamsPath,
+  items: "streams",
+  parameter: "selector",
+  grammar: streamRoutes,
+  everyMs: 1e3,
+  empty: "This family has no streams here.",
+  route: ({ route }) => route,
+  columns: [
+    trendColumn("Growth"),
+    { ...barColumn("share", "Records", records2), width: "0.9fr" },
+    { ...numberColumn("growth", "Per second", growth), width: "5rem" },
+    { ...numberColumn("next", "Next offset", ({ next: next2 }) => next2), width: "5.4rem", minor: true },
+    { ...numberColumn("bytes", "Size", ({ bytes }) => bytes, size), width: "4.8rem" },
+    { ...numberColumn("oldest", "Oldest", (stream) => stream.oldest_seconds, duration), width: "4rem" }
+  ],
+  figures: {
+    Streams: { of: () => 1 },
+    Records: { of: records2 },
+    "Records per second": { of: growth },
+    Size: { of: ({ bytes }) => bytes, format: size }
+  },
+  derive: ({ next: next2 }, before, seconds) => ({
+    trend: before ? extend(before, rate(next2 - before.next, seconds, before.trend.at(-1))) : []
+  }),
+  bar: records2,
+  opens: ({ route }, family) => link("records", { route, family })
+};
+
 // src/main.ts
-var connection = new Connection(() => {
-  for (const tab of tabs) tab.restart();
+var connection = new Connection((changed2) => {
+  for (const view of changed2 === "token" ? views : withSession) view.restart();
 });
-var leases = new LeasesTab(connection);
-var tabs = [
-  leases,
-  new ListingTab(connection, queues),
-  new ListingTab(connection, streams),
-  new NoticesTab(connection)
+var withSession = [new LeasesView(connection), new NoticesView(connection)];
+var overview = new OverviewView(connection);
+var views = [
+  overview,
+  new ListingView(connection, queues),
+  new JobsView(connection),
+  new ListingView(connection, schedules),
+  new ListingView(connection, streams),
+  new RecordsView(connection),
+  new ListingView(connection, keyspaces),
+  new KeysView(connection),
+  new ListingView(connection, rpc),
+  ...withSession,
+  new ConnectorsView(connection),
+  new ClientsView(connection),
+  new ClientView(connection)
 ];
-function buttonOf({ name }) {
-  return find2(`#${name}-tab`);
+var tabs = views.filter(({ name, tab }) => name === tab);
+function buttonOf({ tab }) {
+  return find2(`#${tab}-tab`);
 }
 function show(chosen, settings) {
+  const losesFocus = views.some((view) => view !== chosen && view.panel.contains(document.activeElement));
+  for (const view of views) view.panel.hidden = view !== chosen;
   for (const tab of tabs) {
-    tab.panel.hidden = tab !== chosen;
-    buttonOf(tab).setAttribute("aria-selected", String(tab === chosen));
-    buttonOf(tab).tabIndex = tab === chosen ? 0 : -1;
+    buttonOf(tab).setAttribute("aria-selected", String(tab.name === chosen.tab));
+    buttonOf(tab).tabIndex = tab.name === chosen.tab ? 0 : -1;
   }
+  buttonOf(chosen).setAttribute("aria-controls", chosen.name);
+  buttonOf(chosen).scrollIntoView({ block: "nearest", inline: "center" });
   document.title = `${buttonOf(chosen).textContent} \xB7 Fitz \xB7 ${location.host}`;
   chosen.open(settings);
+  if (losesFocus) chosen.panel.focus({ preventScroll: true });
 }
 function followLink() {
   const [, name, query] = /^#\/(\w*)\??(.*)/.exec(location.hash) ?? [];
-  show(tabs.find((tab) => tab.name === name) ?? leases, new URLSearchParams(query));
+  show(views.find((view) => view.name === name) ?? overview, new URLSearchParams(query));
+}
+function visit(tab) {
+  if (tab.panel.hidden) history.pushState(null, "", location.href);
+  show(tab);
 }
 tabs.forEach((tab, i) => {
-  buttonOf(tab).addEventListener("click", () => show(tab));
+  buttonOf(tab).addEventListener("click", () => visit(tab));
   buttonOf(tab).addEventListener("keydown", (event) => {
-    const place = { ArrowRight: (i + 1) % tabs.length, ArrowLeft: i - 1, Home: 0, End: -1 }[event.key];
+    const [next2, previous] = [(i + 1) % tabs.length, i - 1];
+    const place = { ArrowDown: next2, ArrowRight: next2, ArrowUp: previous, ArrowLeft: previous, Home: 0, End: -1 }[event.key];
     if (place === void 0 || event.altKey || event.metaKey) return;
-    const next2 = tabs.at(place);
+    const chosen = tabs.at(place);
     event.preventDefault();
-    show(next2);
-    buttonOf(next2).focus();
+    show(chosen);
+    buttonOf(chosen).focus();
   });
+  for (const back of document.querySelectorAll(`.back[data-tab=${tab.name}]`)) {
+    back.addEventListener("click", () => visit(tab));
+  }
 });
 addEventListener("hashchange", followLink);
 find2("#host").textContent = location.host;

@@ -6,8 +6,11 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
+import type { TestContext } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import axe from 'axe-core';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { type Client, type ConnectOptions, connect, type Lease } from 'sdk/browser.js';
 import { queueEnqueue } from 'sdk/gen/queue.js';
@@ -41,8 +44,12 @@ async function kill(child: ChildProcess): Promise<void> {
 export class World {
   readonly #folder = mkdtempSync(join(tmpdir(), 'fitz-page-'));
   readonly #ends: (() => Promise<unknown>)[] = [];
-  /** What no page may do: throw, break its policy, or send anything but a GET to its own origin. */
+  /** What no page may do: throw, break its policy, or send a request to another origin. */
   readonly #offences: string[] = [];
+  /** The requests of the pages that are no GET, unless a test has taken them. */
+  readonly changes: string[] = [];
+  /** The lines of the broker's log, or of the demo's output. */
+  readonly log: string[] = [];
   #addresses = { tcp: '127.0.0.1:0', http: '127.0.0.1:0', admin: '127.0.0.1:0' };
   #environment: Record<string, string> = {};
   #broker: ChildProcess | undefined;
@@ -56,15 +63,33 @@ export class World {
     const flags = ['--storage=memory', '--log-format=json', `--addresses-file=${file}`];
     const broker = spawn('../../bin/fitzd', flags, { env, stdio: ['ignore', 'ignore', 'pipe'] });
     this.#broker = broker;
-    const seen: string[] = [];
-    for await (const line of createInterface({ input: broker.stderr })) {
-      seen.push(line);
-      if (!line.includes('"msg":"started"')) continue;
-      broker.stderr.resume();
-      this.#addresses = JSON.parse(readFileSync(file, 'utf8'));
-      return;
-    }
-    throw new Error(`fitzd has ended: ${seen.join('\n')}`);
+    await this.#read(broker, broker.stderr, /"msg":"started"/);
+    this.#addresses = JSON.parse(readFileSync(file, 'utf8'));
+  }
+
+  /** Starts what ./task up or up:cluster starts, on free ports, and returns the admin token that it prints. */
+  async up(kind: 'single' | 'cluster' = 'single'): Promise<string> {
+    const place = kind === 'single' ? '--data-dir' : '--cluster';
+    const ports = ['--tcp', '--http', '--admin'].flatMap((flag) => [flag, '127.0.0.1:0']);
+    const demo = spawn('../../bin/fitz-up', [place, join(this.#folder, 'data'), ...ports], {
+      env: Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('FITZ_'))),
+      stdio: ['ignore', 'pipe', 'ignore'],
+    });
+    this.#ends.push(async () => demo.kill('SIGTERM') && once(demo, 'exit'));
+    const output = await this.#read(demo, demo.stdout, /^Ctrl-C/);
+    this.#addresses.admin = /live page +http:..(\S+)\//.exec(output)?.[1] ?? '';
+    return /admin token (\S+)/.exec(output)?.[1] ?? '';
+  }
+
+  /** Collects the lines of a program in the log. Returns them when one matches. */
+  #read(program: ChildProcess, input: Readable, last: RegExp): Promise<string> {
+    return new Promise((resolve, reject) => {
+      program.once('close', () => reject(new Error(`${program.spawnfile} has ended: ${this.log.join('\n')}`)));
+      createInterface({ input }).on('line', (line) => {
+        this.log.push(line);
+        if (last.test(line)) resolve(this.log.join('\n'));
+      });
+    });
   }
 
   async kill(): Promise<void> {
@@ -113,8 +138,8 @@ export class World {
       (line) => /Content.Security.Policy|Trusted/.test(line.text()) && this.#offences.push(line.text()),
     );
     page.on('request', (request) => {
-      if (request.method() !== 'GET' || !request.url().startsWith(`${this.origin}/`))
-        this.#offences.push(request.url());
+      if (!request.url().startsWith(`${this.origin}/`)) this.#offences.push(request.url());
+      if (request.method() !== 'GET') this.changes.push(decodeURIComponent(request.url().slice(this.origin.length)));
     });
     await page.goto(`${this.origin}/${link}`);
     return page;
@@ -124,7 +149,7 @@ export class World {
     await this.kill(); // first, so that no client has leases to release
     await Promise.all(this.#ends.map((end) => end()));
     rmSync(this.#folder, { recursive: true });
-    assert.deepEqual(this.#offences, []);
+    assert.deepEqual([...this.#offences, ...this.changes], []);
   }
 }
 
@@ -173,7 +198,7 @@ export function rows(page: Page, card: string, ...columns: string[]): Promise<st
 
 /** Returns a number above the tables of the open tab. */
 export function figure(page: Page, title: string): Promise<string> {
-  return page.locator(`section:not([hidden]) dt:text-is("${title}") + dd`).innerText();
+  return page.locator(`[role=tabpanel]:not([hidden]) .figures dt:text-is("${title}") + dd`).innerText();
 }
 
 /** The changes of the document within an element. */
@@ -204,4 +229,37 @@ export async function countWrites(page: Page, within: string): Promise<() => Pro
       seen.count = 0;
       return taken;
     });
+}
+
+/** Starts a broker that ends with the test. */
+export async function start(t: TestContext, environment: Record<string, string> = {}): Promise<World> {
+  const world = new World();
+  t.after(() => world.end());
+  await world.start(environment);
+  return world;
+}
+
+export const text = (page: Page, query: string) => () => page.locator(query).innerText();
+
+/** Expects no violation of the rules of axe, which cover roles, names, focus and contrast, and no sideways scrolling. */
+export async function expectAccessible(page: Page): Promise<void> {
+  if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(axe.source);
+  const found = await page.evaluate(async () => {
+    const { violations } = await (window as unknown as { axe: typeof axe }).axe.run({ resultTypes: ['violations'] });
+    return violations.flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html}: ${node.failureSummary}`));
+  });
+  assert.deepEqual(found, []);
+  assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= document.documentElement.clientWidth));
+}
+
+/** Is expectAccessible on a dark phone and on a light desktop. */
+export async function expectAccessibleTwice(page: Page): Promise<void> {
+  for (const [colorScheme, width] of [
+    ['dark', 360],
+    ['light', 1440],
+  ] as const) {
+    await page.emulateMedia({ colorScheme });
+    await page.setViewportSize({ width, height: 800 });
+    await expectAccessible(page);
+  }
 }

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { after, type TestContext, test } from 'node:test';
-import axe from 'axe-core';
+import { after, test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { notice } from 'sdk/notice.js';
 import {
@@ -8,40 +7,24 @@ import {
   countWrites,
   enqueue,
   eventually,
+  expectAccessible,
+  expectAccessibleTwice,
   figure,
   hold,
   holdMany,
   launch,
   numbered,
   rows,
-  World,
+  start,
+  text,
 } from './harness.js';
 
 const browser = await launch();
 after(() => browser.close());
 
-async function start(t: TestContext, environment: Record<string, string> = {}): Promise<World> {
-  const world = new World();
-  t.after(() => world.end());
-  await world.start(environment);
-  return world;
-}
-
 const held = '#leases .main';
-const text = (page: Page, query: string) => () => page.locator(query).innerText();
 const routes = (page: Page) => () => rows(page, held, 'route');
 const clipboard = (page: Page) => () => page.evaluate(() => navigator.clipboard.readText());
-
-/** Expects no violation of the rules of axe, which cover roles, names, focus and contrast, and no sideways scrolling. */
-async function expectAccessible(page: Page): Promise<void> {
-  if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(axe.source);
-  const found = await page.evaluate(async () => {
-    const { violations } = await (window as unknown as { axe: typeof axe }).axe.run({ resultTypes: ['violations'] });
-    return violations.flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html}: ${node.failureSummary}`));
-  });
-  assert.deepEqual(found, []);
-  assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= document.documentElement.clientWidth));
-}
 
 test('the demo fleet moves', async (t) => {
   const world = await start(t);
@@ -67,7 +50,7 @@ test('the demo fleet moves', async (t) => {
   await eventually(() => rows(page, held, 'renewals'), /[1-9]/); // which only a listing shows
 });
 
-test('the shop of the demo shows in every tab', async (t) => {
+test('the shop of the demo shows in the tabs', async (t) => {
   const world = await start(t);
   const page = await world.open(browser, '#/notices');
   await eventually(text(page, '#notices .state'), /^ready/);
@@ -84,7 +67,7 @@ test('the shop of the demo shows in every tab', async (t) => {
 test('a restart of the broker shows stale, and the page recovers', async (t) => {
   const world = await start(t);
   await hold(await world.client(), 'lease://acme/a/before');
-  const page = await world.open(browser);
+  const page = await world.open(browser, '#/leases');
   await eventually(routes(page), ['lease://acme/a/before']);
   await eventually(text(page, '#leases .state'), /^ready/);
 
@@ -107,7 +90,7 @@ test('a bad selector is explained, and a link keeps the filter', async (t) => {
   const [ada, bob] = [await world.client({ ownerId: 'ada' }), await world.client({ ownerId: '<b>bob\u202e' })];
   const all = ['lease://acme/a/1', 'lease://acme/a/2', 'lease://acme/a/3', 'lease://acme/b/1'] as const;
   await Promise.all([hold(ada, all[0]), hold(bob, all[1]), hold(ada, all[2]), hold(ada, all[3])]);
-  const page = await world.open(browser);
+  const page = await world.open(browser, '#/leases');
   await eventually(() => rows(page, held, 'holder'), ['ada', '<b>bob\\u{202e}', 'ada', 'ada']);
 
   const selector = page.getByRole('textbox', { name: 'Selector' });
@@ -148,7 +131,7 @@ test('among 10,000 rows a change touches only those that are visible and changed
   const world = await start(t);
   const client = await world.client({ ownerId: 'ada' });
   const leases = await holdMany([client], 10_000);
-  const page = await world.open(browser, '', { reducedMotion: 'reduce' });
+  const page = await world.open(browser, '#/leases', { reducedMotion: 'reduce' });
   const grid = page.getByRole('grid', { name: 'Held leases' });
   /** Waits until the table has painted so many leases. */
   const painted = (count: number) => eventually(() => grid.getAttribute('aria-rowcount'), String(count + 1));
@@ -211,7 +194,7 @@ test('the form asks for both tokens, which stay in memory', async (t) => {
     hold(ops, 'lease://other/a/ops'),
     hold(dev, 'lease://acme/a/dev'),
   ]);
-  const page = await world.open(browser);
+  const page = await world.open(browser, '#/leases');
   const enter = async (name: string, token: string): Promise<void> => {
     await page.getByRole('form', { name }).waitFor();
     await page.keyboard.insertText(token); // the field has the focus
@@ -251,20 +234,10 @@ test('without a WebSocket listener the page explains what it cannot show', async
   await eventually(() => figure(page, 'Queues'), '0');
 });
 
-test('queues, streams and notices follow the broker; every tab is accessible in both themes and on a phone', async (t) => {
+test('queues, streams and notices follow the broker; they are accessible in both themes and on a phone', async (t) => {
   const world = await start(t);
   const client = await world.client();
-  const page = await world.open(browser);
-  const expectAccessibleTwice = async (): Promise<void> => {
-    for (const [colorScheme, width] of [
-      ['dark', 360],
-      ['light', 1440],
-    ] as const) {
-      await page.emulateMedia({ colorScheme });
-      await page.setViewportSize({ width, height: 800 });
-      await expectAccessible(page);
-    }
-  };
+  const page = await world.open(browser, '#/leases');
   const animation = () =>
     page.locator(`${held} [role=row].arrived`).evaluate((row) => getComputedStyle(row).animationName);
   await eventually(text(page, '#leases .state'), /^ready/);
@@ -272,22 +245,24 @@ test('queues, streams and notices follow the broker; every tab is accessible in 
   assert.equal(await animation(), 'arrive');
   await page.emulateMedia({ reducedMotion: 'reduce' });
   assert.equal(await animation(), 'none');
-  await expectAccessibleTwice();
+  await expectAccessibleTwice(page);
 
-  await page.getByRole('tab', { name: 'Leases' }).press('ArrowRight');
+  await page.getByRole('tab', { name: 'Leases' }).press('Home');
+  await page.keyboard.press('ArrowDown');
   const backlog = () => rows(page, '#queues', 'route', 'share');
   await enqueue(client, 'queue://acme/jobs/mail');
   await eventually(backlog, ['queue://acme/jobs/mail 1']);
   await enqueue(client, 'queue://acme/jobs/mail');
-  await expectAccessibleTwice();
+  await expectAccessibleTwice(page);
   await eventually(backlog, ['queue://acme/jobs/mail 2']);
 
+  await page.keyboard.press('ArrowRight');
   await page.keyboard.press('ArrowRight');
   const growth = () => rows(page, '#streams', 'route', 'share', 'bytes');
   await append(client, 'stream://acme/orders/1', 0);
   await eventually(growth, ['stream://acme/orders/1 1 100 B']);
   await append(client, 'stream://acme/orders/1', 1);
-  await expectAccessibleTwice();
+  await expectAccessibleTwice(page);
   await eventually(growth, ['stream://acme/orders/1 2 200 B']);
 
   await page.goto(`${world.origin}/#/notices?selector=notice://acme/**`);
@@ -299,5 +274,5 @@ test('queues, streams and notices follow the broker; every tab is accessible in 
     () => rows(page, '#notices', 'route', 'body'),
     ['notice://acme/raw ff 01', 'notice://acme/builds <img src=x>'],
   );
-  await expectAccessibleTwice();
+  await expectAccessibleTwice(page);
 });

@@ -23,7 +23,7 @@ try {
   await world.start();
   const clients = await Promise.all(Array.from({ length: 20 }, (_, i) => world.client({ ownerId: `worker-${i}` })));
   const leases = await holdMany(clients, leaseCount);
-  const page = await world.open(browser);
+  const page = await world.open(browser, '#/leases');
   await eventually(() => figure(page, 'Leases'), leaseCount.toLocaleString('en'));
   const [table, all] = [await countWrites(page, '#leases .main'), await countWrites(page, 'body')];
 

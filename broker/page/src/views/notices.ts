@@ -2,12 +2,13 @@ import type { Client } from 'sdk/browser.js';
 import { onAbort } from 'sdk/clock.js';
 import { noticeRoutes } from 'sdk/gen/routes.js';
 import { type NoticeGap, notice } from 'sdk/notice.js';
-import { routeColumn } from './columns.js';
-import type { Connection } from './connection.js';
-import { element, find } from './dom.js';
-import { Feed } from './feed.js';
-import { count, printable, size } from './format.js';
-import { Tab } from './tab.js';
+import { preview } from '../bytes.js';
+import { routeColumn } from '../columns.js';
+import type { Connection } from '../connection.js';
+import { element, find } from '../dom.js';
+import { Feed } from '../feed.js';
+import { count, size } from '../format.js';
+import { SelectorView } from '../selector.js';
 
 /** A notice, or without a route a gap. */
 interface Line {
@@ -16,28 +17,12 @@ interface Line {
   readonly bytes: number;
 }
 
-/** Bytes of a body that are kept and shown. */
-const previewMax = 200;
-
-/** Returns the beginning of a body as text, or in hexadecimal digits when it is no UTF-8. */
-function preview(body: Uint8Array): string {
-  const part = body.subarray(0, previewMax);
-  const cut = part.length < body.length;
-  let text: string;
-  try {
-    text = printable(new TextDecoder('utf-8', { fatal: true }).decode(part, { stream: cut }));
-  } catch {
-    text = Array.from(part, (byte) => byte.toString(16).padStart(2, '0')).join(' ');
-  }
-  return cut ? `${text}…` : text;
-}
-
 function describe({ reason, lost }: NoticeGap): string {
   return `Gap: ${lost > 0 ? `${count(lost)} notices are` : 'notices may be'} missing (${reason.replaceAll('_', ' ')})`;
 }
 
 /** The notices that match a pattern, from the moment at which the tab is opened. */
-export class NoticesTab extends Tab {
+export class NoticesView extends SelectorView {
   readonly #feed = new Feed<Line>(find('.main', this.panel), 'Notices', [
     routeColumn,
     {

@@ -1,13 +1,14 @@
 import type { InventoryChange, InventoryObserver, LeaseEntry, ObserverStatus, StaleReason } from 'sdk/browser.js';
 import { leaseRoutes } from 'sdk/gen/routes.js';
 import { sameHolding } from 'sdk/inventory.js';
-import { barColumn, byRoute, numberColumn, routeColumn, scaleBars } from './columns.js';
-import type { Connection } from './connection.js';
-import { copy, element, find, pause } from './dom.js';
-import { Feed } from './feed.js';
-import { count, duration, explain, instant, printable } from './format.js';
-import { Tab } from './tab.js';
-import { type Column, Table } from './table.js';
+import { barColumn, byRoute, numberColumn, routeColumn, scaleBars } from '../columns.js';
+import type { Connection } from '../connection.js';
+import { copy, element, find, pause } from '../dom.js';
+import { Feed } from '../feed.js';
+import { count, duration, explain, instant, printable } from '../format.js';
+import { drawHolder, hueOf } from '../holder.js';
+import { SelectorView } from '../selector.js';
+import { type Column, Table } from '../table.js';
 
 interface Lease extends LeaseEntry {
   readonly key: string;
@@ -43,28 +44,6 @@ const listMinMs = 2000;
 const listMsPerLease = 1;
 
 const names = new Intl.Collator('en', { numeric: true });
-
-/** Colours of the latest owner ids. Each is the golden angle away from the one before, so that a few differ clearly. */
-const hues = new Map<string, number>();
-const huesMax = 1000;
-const goldenAngle = 137.5;
-let nextHue = 265;
-
-/** Returns the colour by which a holder is recognised in all tables. */
-function hueOf(owner: string): number {
-  if (!hues.has(owner)) {
-    if (hues.size === huesMax) hues.delete(hues.keys().next().value as string);
-    hues.set(owner, nextHue);
-    nextHue = (nextHue + goldenAngle) % 360;
-  }
-  return hues.get(owner) as number;
-}
-
-function drawHolder(owner: string): Node[] {
-  const dot = element('span', { class: 'dot' });
-  dot.style.setProperty('--hue', String(hueOf(owner)));
-  return [dot, element('span', { title: printable(owner) }, printable(owner))];
-}
 
 const holderColumn: Column<Pick<LeaseEntry, 'ownerId'>> = {
   name: 'holder',
@@ -114,7 +93,7 @@ function tally(table: Table<Group>, key: string, name: string, step: number): vo
 }
 
 /** The inventory, as an observer of the SDK has it. */
-export class LeasesTab extends Tab {
+export class LeasesView extends SelectorView {
   readonly #leases = new Map<string, Lease>(); // the table may have those of one holder only
   readonly #narrowed = find('.narrowed', this.panel);
   readonly #table = new Table<Lease>(find('.main', this.panel), {

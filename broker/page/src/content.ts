@@ -1,0 +1,169 @@
+// The views of stored content: jobs, keys and records. They need the admin token.
+import { previewMax } from './bytes.js';
+import { type Connection, type Query, rowsMax } from './connection.js';
+import { copy, element, find, onTyped, setText } from './dom.js';
+import { count, explain, printable } from './format.js';
+import { type Detail, drawDetail } from './inspector.js';
+import { type Column, Table } from './table.js';
+import { View } from './view.js';
+
+const pollMs = 1000;
+/** Rows that are asked for at first. Each "Show more" multiplies them. */
+const firstRows = 100;
+const moreFactor = 10;
+
+/** An item under its key in the table. */
+export interface Entry<T> {
+  readonly key: string;
+  readonly item: T;
+}
+
+/** What differs between the kinds of content. */
+export interface Content<T> {
+  readonly name: string;
+  readonly tab: string;
+  readonly path: string;
+  /** The member of the answer that has the items, and what people call them. */
+  readonly items: string;
+  readonly noun: string;
+  /** The setting of the view's text field, which is also a parameter of the path. */
+  readonly filter: string;
+  readonly cursor: 'after' | 'before';
+  readonly key: (item: T) => string;
+  readonly order: (a: T, b: T) => number;
+  readonly columns: readonly Column<Entry<T>>[];
+  /** Returns the parameters of a page that begins with the item. */
+  readonly at: (item: T) => Query;
+}
+
+/** A table of the content of one route, beside the details of the chosen row. */
+export abstract class ContentView<T> extends View {
+  readonly #content: Content<T>;
+  readonly #table: Table<Entry<T>>;
+  readonly #inspector: HTMLElement;
+  readonly #more: HTMLElement;
+  readonly #filter: HTMLInputElement;
+  #wanted = firstRows;
+  #chosen: string | undefined;
+  #drawn = ''; // the item in the inspector, as JSON
+  #signal = AbortSignal.abort();
+
+  constructor(connection: Connection, content: Content<T>) {
+    super(content.name, connection, content.tab);
+    this.#content = content;
+    this.panel.append(find<HTMLTemplateElement>('#content').content.cloneNode(true));
+    this.#inspector = find('.inspector', this.panel);
+    this.#table = new Table<Entry<T>>(find('.main', this.panel), {
+      label: `The ${content.noun}. Enter shows the details of a row.`,
+      columns: content.columns,
+      order: (a, b) => content.order(a.item, b.item),
+      opens: true,
+      activate: (entry) => void this.#choose(entry).then(() => this.#inspector.scrollIntoView({ block: 'nearest' })),
+    });
+    this.#more = find('[name=more]', this.panel);
+    find('.main', this.panel).append(find('.foot', this.panel));
+    this.#more.addEventListener('click', () => {
+      this.#wanted = Math.min(this.#wanted * moreFactor, rowsMax);
+      this.#table.element.focus();
+      this.refresh();
+    });
+    this.#filter = find(`[name=${content.filter}]`, this.panel);
+    onTyped(this.#filter, (text) => {
+      this.set(content.filter, text);
+      this.restart();
+    });
+    find('[name=unlock]', this.panel).addEventListener('click', () => connection.unlock());
+    find('.heading .copy', this.panel).addEventListener('click', () => void copy(this.get('route')));
+  }
+
+  protected abstract describe(item: T): Detail;
+
+  /** Shows what needs no admin token, and returns further parameters of the listing. */
+  protected async prepare(_family: string, _signal: AbortSignal): Promise<Query> {
+    return {};
+  }
+
+  protected run(signal: AbortSignal): Promise<void> {
+    const { path, items, noun, filter, cursor, key } = this.#content;
+    this.#signal = signal;
+    this.#wanted = firstRows;
+    this.#clear();
+    setText(find('.subject', this.panel), printable(this.get('route')));
+    if (document.activeElement !== this.#filter) this.#filter.value = this.get(filter);
+    return this.poll(signal, pollMs, async () => {
+      const family = await this.family(signal);
+      const query = { ...(await this.prepare(family, signal)), family, route: this.get('route') };
+      if (!(await this.#unlocked(signal))) return '';
+      const cut = { ...query, [filter]: this.get(filter), max_bytes: String(previewMax) };
+      const answer = await this.connection.list<T>(path, items, cut, this.#wanted, signal, cursor);
+      this.#table.reset(answer.items.map((item) => ({ key: key(item), item })));
+      this.#table.empty = `There are no ${noun} here.`;
+      this.#more.hidden = !answer.more || this.#wanted === rowsMax;
+      const total = `${count(answer.items.length)} shown`;
+      setText(find('.foot span', this.panel), answer.more ? `${total}, and more follow` : total);
+      await this.#follow();
+      return '';
+    });
+  }
+
+  /** Shows the lock in place of the content, unless the page has the admin token. */
+  async #unlocked(signal: AbortSignal): Promise<boolean> {
+    const lock = await this.connection.lock(signal);
+    this.panel.dataset.lock = lock;
+    if (lock !== 'open') this.#clear();
+    return lock === 'open';
+  }
+
+  #clear(): void {
+    this.#table.reset([]);
+    this.#table.empty = '';
+    this.#table.selected = this.#chosen = undefined;
+    this.#drawn = '';
+    this.#more.hidden = true;
+    setText(find('.foot span', this.panel), '');
+    this.#inspector.replaceChildren();
+  }
+
+  /** Keeps the inspector current. A row that has gone stays readable, without its actions. */
+  async #follow(): Promise<void> {
+    const entry = this.#chosen === undefined ? this.#table.items[0] : this.#table.get(this.#chosen);
+    if (entry) return this.#choose(entry);
+    if (this.#drawn === '') return;
+    this.#drawn = '';
+    const actions = find('.actions', this.#inspector);
+    if (actions.contains(document.activeElement)) this.#table.element.focus();
+    this.#inspector.querySelector('.top .badge')?.remove();
+    actions.replaceChildren(element('p', { class: 'note' }, 'It has left this list. This is how it was last seen.'));
+  }
+
+  async #choose({ key, item }: Entry<T>): Promise<void> {
+    const json = JSON.stringify(item);
+    this.#table.selected = this.#chosen = key;
+    if (json === this.#drawn) return;
+    this.#drawn = json;
+    const signal = this.#signal;
+    let parts: Node[];
+    try {
+      parts = drawDetail(this.describe(await this.#complete(item, signal)));
+    } catch (error) {
+      if (this.#drawn !== json || signal.aborted) return;
+      this.#drawn = '';
+      this.#inspector.replaceChildren(element('p', { class: 'note' }, `It cannot be shown: ${explain(error)}.`));
+      return;
+    }
+    if (this.#drawn !== json || signal.aborted) return;
+    if (this.#inspector.contains(document.activeElement)) this.#inspector.focus();
+    this.#inspector.replaceChildren(...parts);
+  }
+
+  /** Returns an item with all its bytes. The table has only the first of them. */
+  async #complete(item: T, signal: AbortSignal): Promise<T> {
+    const { path, items, key, at } = this.#content;
+    const mayBeCut = (value: unknown): boolean => typeof value === 'string' && value.length > previewMax;
+    if (!Object.values(item as object).some(mayBeCut)) return item;
+    const query = { family: await this.family(signal), route: this.get('route'), ...at(item) };
+    const [found] = (await this.connection.list<T>(path, items, query, 1, signal)).items;
+    if (found === undefined || key(found) !== key(item)) throw new Error('it was removed meanwhile');
+    return found;
+  }
+}

@@ -1,0 +1,65 @@
+import { queueRoutes } from 'sdk/gen/routes.js';
+import { alarmColumn, numberColumn } from '../columns.js';
+import { count, duration } from '../format.js';
+import { type Answers, queuesPath } from '../gen/admin.js';
+import type { Listing, Row } from '../listing.js';
+import { extend, rate, type Trending, trendColumn } from '../trend.js';
+import { link } from '../view.js';
+
+type Queue = Answers['queue'];
+
+/** Jobs per second; undefined until there are two answers. */
+export interface Flow {
+  readonly inRate: number | undefined;
+  readonly outRate: number | undefined;
+}
+
+export function flow(queue: Queue, before: (Queue & Flow) | undefined, seconds: number): Flow {
+  return {
+    inRate: before && rate(queue.sent - before.sent, seconds, before.inRate),
+    outRate: before && rate(queue.removed - before.removed, seconds, before.outRate),
+  };
+}
+
+export function oldest({ ready, oldest_seconds }: Queue): string {
+  return ready > 0 ? duration(oldest_seconds) : '–';
+}
+
+type QueueRow = Row<Queue, Flow & Trending>;
+
+const column = (name: string, title: string, width: string, of: (row: QueueRow) => number) => ({
+  ...numberColumn(name, title, of, count),
+  width,
+});
+
+export const queues: Listing<Queue, Flow & Trending> = {
+  name: 'queues',
+  path: queuesPath,
+  items: 'queues',
+  parameter: 'selector',
+  grammar: queueRoutes,
+  everyMs: 1000,
+  empty: 'This family has no queues here.',
+  route: ({ route }) => route,
+  columns: [
+    trendColumn('Backlog'),
+    column('share', 'Ready', '4rem', ({ ready }) => ready),
+    { ...column('delayed', 'Delayed', '4rem', ({ delayed }) => delayed), minor: true },
+    column('reserved', 'Reserved', '4.2rem', ({ reserved }) => reserved),
+    { ...alarmColumn('dead', 'Dead', ({ dead }) => dead), width: '3.4rem' },
+    { ...column('oldest', 'Oldest', '3.6rem', (queue) => queue.oldest_seconds), value: oldest },
+    { ...column('in', 'In/s', '3.2rem', ({ inRate = 0 }) => inRate), minor: true },
+    { ...column('out', 'Out/s', '3.2rem', ({ outRate = 0 }) => outRate), minor: true },
+    column('consumers', 'Consumers', '4.8rem', ({ consumers }) => consumers),
+  ],
+  figures: {
+    Queues: { of: () => 1 },
+    Ready: { of: ({ ready }) => ready },
+    Reserved: { of: ({ reserved }) => reserved },
+    'Dead letters': { of: ({ dead }) => dead, alarming: true },
+    'In per second': { of: ({ inRate = 0 }) => inRate },
+    'Out per second': { of: ({ outRate = 0 }) => outRate },
+  },
+  derive: (queue, before, seconds) => ({ ...flow(queue, before, seconds), trend: extend(before, queue.ready) }),
+  opens: ({ route, dead }, family) => link('jobs', { route, family, state: dead > 0 ? 'dead' : '' }),
+};
