@@ -22,6 +22,7 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/internal/history"
 	"github.com/fitzwire/fitz/broker/kv"
 	"github.com/fitzwire/fitz/broker/lease"
 	"github.com/fitzwire/fitz/broker/notice"
@@ -73,14 +74,18 @@ type Broker struct {
 	random io.Reader
 	// droppedLines counts lines of the log that were dropped; nil when nothing counts them.
 	droppedLines  func() int64
+	keepsHistory  bool
 	openDisk      func() (store.Engine, error)
 	storageFailed func(error)
 	listen        func(context.Context, config.Listener) ([]net.Listener, error)
+
+	term *Term // nil unless the broker is one lifetime of a cluster
 
 	durable
 	keys     keys
 	observed *observed
 	scraper  *scrape
+	history  *history.History
 	hub      *session.Hub
 	domains  domain.List
 	lease    *lease.Domain
@@ -211,16 +216,19 @@ func (b *Broker) assemble() error {
 	}
 	b.lifetime, b.started, b.startedAt = options.Lifetime, b.clock.Now(), b.clock.Wall()
 	b.scraper = &scrape{b: b}
+	b.history = history.New(b.observed.registry, b.clock)
 	options.Metrics = b.observed.session
 	options.Auth = b.observed.auth
 	b.lease = lease.New(lease.Options{
 		Limits: limits, Families: b.families(), Clock: b.clock, Lifetime: options.Lifetime, Metrics: metrics.NewLease(b.observed.registry), Log: b.log})
 	b.notice = notice.New(limits, b.clock, metrics.NewNotice(b.observed.registry))
-	b.rpc = rpc.New(limits, b.families(), b.clock, metrics.NewRPC(b.observed.registry))
 	b.assembleDurable(tokenSeed)
-	b.domains = domain.List{b.kv, b.notice, b.rpc, b.stream, b.schedule, b.lease, b.queue, b.commit}
+	b.rpc = rpc.New(limits, b.families(), b.clock, metrics.NewRPC(b.observed.registry))
+	b.rpc.Payloads = b.attachment
+	b.domains = domain.List{b.kv, b.notice, b.rpc, b.stream, b.schedule, b.lease, b.queue, b.commit, b.attachment}
 	options.Domains = domains{dispatch.New(limits, dispatch.Handlers{
-		KV: b.kv, Notice: b.notice, RPC: b.rpc, Stream: b.stream, Schedule: b.schedule, Lease: b.lease, Queue: b.queue, Commit: b.commit}), b.domains}
+		KV: b.kv, Notice: b.notice, RPC: b.rpc, Stream: b.stream, Schedule: b.schedule, Lease: b.lease, Queue: b.queue, Commit: b.commit,
+		Attachment: b.attachment}), b.domains}
 	b.slots = transport.NewSlots(b.connections)
 	b.slots.Addresses = transport.NewAddresses(limits.ConnectionsPerAddressMax, b.observed.broker.AddressRefusalsTotal.Inc)
 	b.adminSlots = transport.NewSlots(bounds.AdminConnectionsMax)
@@ -265,8 +273,10 @@ func (b *Broker) serve(start context.Context) error {
 			serveHTTP(i)
 		}
 	}
-	if err := b.awaitDependencies(start, serveHTTP); err != nil {
-		return err
+	if b.term == nil { // a node's Front does this once for all lifetimes
+		if err := b.awaitDependencies(start, serveHTTP); err != nil {
+			return err
+		}
 	}
 	if err := b.openStore(); err != nil {
 		return err
@@ -274,12 +284,11 @@ func (b *Broker) serve(start context.Context) error {
 	for _, d := range b.domains {
 		b.accepting.Go(func() { d.Run(ctx) })
 	}
-	if b.keys.authority != nil {
-		b.accepting.Go(func() {
-			if err := b.keys.authority.Run(ctx); err != nil {
-				b.log.Error("key sets are not refreshed any more", "error", err)
-			}
-		})
+	if b.keepsHistory && len(b.admins) > 0 {
+		b.accepting.Go(func() { b.history.Run(ctx) })
+	}
+	if b.term == nil {
+		b.refreshKeys(ctx)
 	}
 	b.state.Store(adminapi.StatusStateReady)
 	close(b.becameReady)
@@ -288,11 +297,29 @@ func (b *Broker) serve(start context.Context) error {
 			b.accepting.Go(func() { b.acceptTCP(listeners[i], b.sessionDoor(d.config)) })
 		}
 	}
-	for _, d := range b.doors {
-		b.log.Info("listening", "listener", d.config.Name, "transport", d.config.Transport, "address", d.socket.Addr().String(),
-			"auth", b.asks(d.config), "tls", d.config.TLS != nil)
+	if b.term == nil {
+		b.logListeners()
 	}
 	return nil
+}
+
+// refreshKeys keeps the key sets current until ctx ends.
+func (b *Broker) refreshKeys(ctx context.Context) {
+	if b.keys.authority == nil {
+		return
+	}
+	b.accepting.Go(func() {
+		if err := b.keys.authority.Run(ctx); err != nil {
+			b.log.Error("key sets are not refreshed any more", "error", err)
+		}
+	})
+}
+
+func (b *Broker) logListeners() {
+	for _, d := range b.doors {
+		b.log.Info("listening", "listener", d.config.Name, "transport", d.config.Kind(), "address", d.socket.Addr().String(),
+			"auth", b.asks(d.config), "tls", d.config.TLS != nil)
+	}
 }
 
 // sessionDoor returns what sessions need to know of their listener.
@@ -300,6 +327,9 @@ func (b *Broker) sessionDoor(l config.Listener) session.Door {
 	door := session.Door{Hello: l.Hello, Name: l.Name}
 	if l.Auth == config.AuthToken {
 		door.Authority = b.keys.authority
+	}
+	if l.Auth == config.AuthPeer {
+		door.Principals = b.keys.principals
 	}
 	return door
 }
@@ -310,14 +340,15 @@ func (b *Broker) ready() bool { return b.state.Load() == adminapi.StatusStateRea
 
 // admin returns the admin interface of a listener. The store is not closed under one of its requests.
 func (b *Broker) admin(d door) http.Handler {
-	handler := admin.Handler(admin.Options{
+	handler := b.adminHandler(admin.Options{
 		Ready: b.ready, Metrics: b.scraper, Status: b.Status, Log: b.log, Refused: b.adminRefused,
 		Port: d.socket.Addr().(*net.TCPAddr).AddrPort().Port(), Token: b.keys.adminToken, AnyHost: !d.config.Loopback(),
 		Inventory: b.inventory, Subscriptions: b.notice.Subscriptions, Workers: b.rpc.Workers,
-		Page: b.page(d.config),
+		Page: b.page(d.config), Console: b.console(), OpenReads: b.config.AdminOpenReads,
 		Data: admin.Data{
 			Backup: b.store.Backup, KVRoutes: b.kv.Routes, Streams: b.stream.Streams, DropRecords: b.stream.Drop, Schedules: b.schedule.Schedules,
 			Queues: b.queue.Queues, DeadLetters: b.queue.DeadLetters, RetryDead: b.queue.Retry, DropDead: b.queue.DropDead, Purge: b.queue.Purge,
+			Cancel: b.queue.CancelWaiting,
 		},
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -341,7 +372,9 @@ func (b *Broker) secureDoors() []*transport.Listener {
 			preauth.Grace = 0
 		}
 		listeners[i] = transport.Listen(d.socket, slots, preauth, b.acceptFailed(d.config.Name))
-		b.guard(listeners[i], d.config)
+		if b.term == nil || d.config.Transport != config.TransportAdmin { // the node that took the request has ended its TLS
+			b.guard(listeners[i], d.config)
+		}
 		d.socket = listeners[i]
 	}
 	return listeners
@@ -355,17 +388,17 @@ func (b *Broker) acceptTCP(listener *transport.Listener, door session.Door) {
 		}
 		accepted := nc.(*transport.Accepted)
 		conn := transport.NewTCP(accepted, int(b.config.Limits.FrameRecvMax), b.inbound)
-		b.session(conn, accepted.Entry, door)
+		b.session(conn, accepted, door)
 	}
 }
 
 // session serves a new connection in its own goroutine.
-func (b *Broker) session(conn transport.Conn, entry *transport.Entry, door session.Door) {
+func (b *Broker) session(conn transport.Conn, accepted *transport.Accepted, door session.Door) {
 	if !b.serving.enter() {
 		conn.Abort() // the broker has ended
 		return
 	}
-	s := b.hub.Open(conn, entry, door)
+	s := b.openSession(conn, accepted, door)
 	go func() {
 		s.Run()
 		b.serving.leave()
@@ -441,7 +474,7 @@ func (b *Broker) upgrade(w http.ResponseWriter, r *http.Request, origins []strin
 		return
 	}
 	accepted := r.Context().Value(acceptedKey{}).(*transport.Accepted)
-	b.session(conn, accepted.Entry, door)
+	b.session(conn, accepted, door)
 }
 
 // serveHTTP serves a listener until its server is closed.
@@ -497,6 +530,8 @@ type Load struct {
 	Leases, Waiters, Registrations, Snapshots int
 	// What sessions have in the domains on the store.
 	Transactions, Reservations, Parked, AppendSessions int
+	// Transfers counts unfinished uploads and open pipes, and Files how many times requests, transactions and calls hold a file.
+	Transfers, Files int
 	// Changes counts what was submitted to the store since the start.
 	Changes uint64
 	// Preauth counts connections without a complete first record.
@@ -513,6 +548,7 @@ func (b *Broker) Load() Load {
 		Registrations: int(s.Leases.Subscriptions + s.Notices.Subscriptions + s.RPC.Workers +
 			s.KV.Subscriptions + s.Queue.Subscriptions + s.Stream.Subscriptions + s.Schedule.Subscriptions),
 		Transactions: int(s.KV.Transactions), Reservations: int(s.Queue.Reserved), Parked: int(s.Queue.Parked), AppendSessions: int(s.Stream.AppendSessions),
+		Transfers: int(s.Attachments.Uploads + s.Attachments.Pipes), Files: b.store.FileStore().Holds(),
 		Preauth: b.preauth.Len(), Changes: changes,
 	}
 }
@@ -580,6 +616,7 @@ func (b *Broker) shutdown(ctx context.Context, why session.Farewell) {
 		}
 		b.log.Info("draining", "sessions", b.hub.Len())
 		b.hub.Drain(ctx, why)
+		b.lease.ClearHorizons()
 	})
 	b.finish()
 }
@@ -609,7 +646,7 @@ func (b *Broker) finish() {
 		b.store.Close()
 		b.queue.FlushLog()
 		b.adminSlots.End()
-		if b.state.Load() != adminapi.StatusStateStarting { // a start that fails logs only its reason (ST-07)
+		if b.state.Load() != adminapi.StatusStateStarting && b.term == nil { // a start that fails logs only its reason (ST-07)
 			b.log.Info("stopped")
 		}
 	})

@@ -15,7 +15,13 @@ func (b *Broker) countDescriptors() error {
 		reserved += bounds.StorageOpenFilesMax
 	}
 	most, limited := descriptors()
-	if !limited || most >= uint64(b.connections)+reserved {
+	if !limited {
+		return nil
+	}
+	if b.onDisk() {
+		b.fitOpenFiles(most - min(most, uint64(b.connections)+reserved))
+	}
+	if most >= uint64(b.connections)+reserved {
 		return nil
 	}
 	if most <= reserved {
@@ -27,4 +33,15 @@ func (b *Broker) countDescriptors() error {
 		"connections_max", b.connections, "connections", most-reserved)
 	b.connections = int(most - reserved)
 	return nil
+}
+
+// attachmentsReserved is how many of descriptors_reserved are for attachments.
+const attachmentsReserved = 32
+
+// fitOpenFiles lowers attachment_open_max to the descriptors that connections leave. Transfers then reopen their files more often, and
+// a broker without attachments loses no connection to them.
+func (b *Broker) fitOpenFiles(spare uint64) {
+	if most := &b.config.Limits.AttachmentOpenMax; uint64(*most) > attachmentsReserved && uint64(*most)-attachmentsReserved > spare {
+		*most = int64(attachmentsReserved + spare)
+	}
 }

@@ -18,7 +18,8 @@ import (
 
 // keys are what the broker proves itself and others with. All of it is read before the first address is bound.
 type keys struct {
-	authority *auth.Authority // nil: no listener asks for tokens
+	authority  *auth.Authority  // nil: no listener asks for tokens
+	principals *auth.Principals // nil: no listener has auth peer
 	// adminToken returns what the admin interface asks for; nil: nothing.
 	adminToken func() string
 	secure     map[config.Listener]*transport.TLS // of listeners with TLS
@@ -51,23 +52,7 @@ func (b *Broker) openKeys() error {
 	if err := b.openAdminToken(); err != nil {
 		return err
 	}
-	for _, l := range listeners {
-		if l.Auth == config.AuthToken {
-			return b.openAuthority()
-		}
-	}
-	return nil
-}
-
-func (b *Broker) openAuthority() error {
-	authority, err := auth.New(auth.Options{
-		Config: b.config.Auth, Limits: b.config.Limits, Clock: b.clock, Log: b.log, Metrics: b.observed.auth, Reload: b.observed.reload,
-		FetchLater: true})
-	if err != nil {
-		return placed(b.config.AuthFrom, err)
-	}
-	b.keys.authority = authority
-	return nil
+	return b.openClientAuth(listeners)
 }
 
 // placed puts the place before an error; an empty place is one that was not given.
@@ -91,7 +76,8 @@ func (b *Broker) openTLS(l config.Listener) error {
 	opened, err := transport.OpenTLS(transport.TLSOptions{
 		CertFile: l.TLS.CertFile, KeyFile: l.TLS.KeyFile, ClientCAFile: l.TLS.ClientCAFile,
 		RequireClient: l.TLS.ClientAuth == config.ClientAuthRequired, Min: tlsVersions[l.TLS.MinVersion],
-		HTTP: l.Transport != config.TransportTCP, Clock: b.clock, Reload: b.reloading, Log: log,
+		AnyClientKey: l.Auth == config.AuthPeer,
+		HTTP:         l.Transport != config.TransportTCP, Clock: b.clock, Reload: b.reloading, Log: log,
 		Done:   m.HandshakesTotal.WithLabelValues(l.Name).Inc,
 		Failed: func(reason string) { m.HandshakeFailuresTotal.WithLabelValues(reason).Inc() },
 		Loaded: func(until time.Time) { expiry.Set(float64(until.Unix())) },
@@ -152,7 +138,7 @@ func (b *Broker) warnOfClearTokens(l config.Listener) {
 	case l.Loopback() || l.TLS != nil:
 	case l.Transport == config.TransportAdmin && b.keys.adminToken != nil:
 		b.log.Warn("the admin token crosses the network in clear text: give the listener TLS or a loopback address", "listener", l.Name)
-	case l.Auth == config.AuthToken:
+	case l.Auth == config.AuthToken, l.Auth == config.AuthPeer:
 		b.log.Warn("tokens cross the network in clear text unless something in front of this listener speaks TLS", "listener", l.Name)
 	}
 }

@@ -139,3 +139,30 @@ func TestOutboundLimitEndsEverything(t *testing.T) {
 		expectGrant(t, other, 1, wire.LeaseGrantKindAcquired)
 	}, "--limit", "session_notify_frames_max=1", "--limit", "heartbeat_ms=1000") // so that it takes no longer when the peer is late
 }
+
+// L-50, W-41: the first LIST of a family too large to be sorted at once is answered, with or without a correlation ID, and a later
+// uncorrelated LIST that needs no order is answered after it.
+func TestFirstListOfALargeFamily(t *testing.T) {
+	const batches, batch = 50, 100
+	c := rawclient.Dial(t, rawclient.WebSocket, address(start(t), rawclient.WebSocket))
+	c.Connect()
+	for area := range batches {
+		for i := range batch {
+			c.Request(0, wire.TypeLeaseAcquire, &wire.LeaseAcquireRequest{Route: fmt.Sprintf("lease://r/a%d/k%d", area, i), OwnerID: "w", TTL: 600})
+		}
+		for range batch {
+			expectGrant(t, c, 0, wire.LeaseGrantKindAcquired)
+		}
+	}
+	if page := list(t, c, wire.LeaseListRequest{Selector: "lease://*/a7/*", Limit: 500}); len(page.Items) != batch || page.HasNext {
+		t.Errorf("%d leases in one area, next %v", len(page.Items), page.HasNext)
+	}
+	c.Request(0, wire.TypeLeaseList, &wire.LeaseListRequest{Selector: "lease://*/*/k7", Limit: 500})
+	c.Request(0, wire.TypeLeaseList, &wire.LeaseListRequest{Selector: "lease://r/a7/k7"})
+	for _, want := range []int{batches, 1} {
+		var page wire.LeaseListReply
+		if err := page.DecodeValue(c.Expect(0, wire.TypeLeaseList)); err != nil || len(page.Items) != want {
+			t.Fatalf("%d leases, want %d: %v", len(page.Items), want, err)
+		}
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/transport"
 )
 
 // Addresses of the name localhost, in the order in which they are bound.
@@ -23,6 +24,13 @@ const portAttempts = 16
 // listen opens the sockets of a listener: one, or for localhost one for each loopback address that this machine has, with the
 // same port.
 func listen(ctx context.Context, l config.Listener) ([]net.Listener, error) {
+	if l.Path != "" {
+		socket, err := transport.ListenUnix(l.Path, l.Mode)
+		if err != nil {
+			return nil, placed(l.From, err)
+		}
+		return []net.Listener{socket}, nil
+	}
 	if l.Host != "localhost" {
 		socket, err := open(ctx, l.Host, l.Port)
 		if err != nil {

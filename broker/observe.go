@@ -21,6 +21,7 @@ import (
 // observed are the metrics of a broker: the groups of metrics.yaml that belong to no domain, and what Go and the system report about the process.
 type observed struct {
 	registry *prometheus.Registry
+	process  *prometheus.Registry // apart, because it is too costly to gather for the history
 	broker   *metrics.Broker
 	session  *metrics.Session
 	auth     *metrics.Auth
@@ -29,10 +30,10 @@ type observed struct {
 }
 
 func newObserved() *observed {
-	r := prometheus.NewRegistry()
-	r.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	r, process := prometheus.NewRegistry(), prometheus.NewRegistry()
+	process.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	o := &observed{
-		registry: r, broker: metrics.NewBroker(r), session: metrics.NewSession(r),
+		registry: r, process: process, broker: metrics.NewBroker(r), session: metrics.NewSession(r),
 		auth: metrics.NewAuth(r), reload: metrics.NewReload(r), tls: metrics.NewTls(r),
 	}
 	built := version.Of(programName, wire.SpecVersion, wire.SpecFingerprint)
@@ -76,12 +77,17 @@ func (s *scrape) Gather() ([]*dto.MetricFamily, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.b.sample()
+	return s.gatherSampled()
+}
+
+// gatherSampled gathers after a look. The lock is held.
+func (s *scrape) gatherSampled() ([]*dto.MetricFamily, error) {
 	if s.b.droppedLines != nil {
 		n := s.b.droppedLines()
 		s.b.observed.broker.LogDroppedLinesTotal.Add(float64(n - s.dropped))
 		s.dropped = n
 	}
-	return s.b.observed.registry.Gather()
+	return prometheus.Gatherers{s.b.observed.registry, s.b.observed.process}.Gather()
 }
 
 // sample brings the metrics up to date that are looked at on request.
@@ -95,6 +101,7 @@ func (b *Broker) sample() {
 	b.hub.Sample()
 	b.store.Sample()
 	b.sampleTenants()
+	b.queue.SampleRoutes(b.families(), b.config.QueueMetrics)
 	for _, d := range b.domains {
 		d.Sample()
 	}

@@ -30,6 +30,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/generated/go/wire"
+	"github.com/fitzwire/fitz/internal/connectors"
 )
 
 // described is the description of the admin interface for tools.
@@ -208,6 +209,8 @@ func TestOpenAPI(t *testing.T) {
 	d.checkDraining(b.Shutdown, at, client)
 	d.checkAlone()
 	d.checkData()
+	d.checkConsole()
+	d.checkCluster()
 	for path, operations := range d.document.Paths {
 		if len(operations) != 1 {
 			t.Errorf("%s: only one method is served", path)
@@ -390,7 +393,9 @@ func (d *described) checkAlone() {
 // dataPaths are those of the store and its domains.
 var dataPaths = []string{
 	settings.AdminPathBackup, settings.AdminPathKVRoutes, settings.AdminPathQueues, settings.AdminPathDeadLetters, settings.AdminPathStreams,
+	settings.AdminPathKVKeys, settings.AdminPathQueueMessages, settings.AdminPathStreamRecords,
 	settings.AdminPathSchedules, settings.AdminPathDeadRetry, settings.AdminPathDeadDrop, settings.AdminPathQueuePurge, settings.AdminPathStreamDrop,
+	settings.AdminPathQueueCancel, settings.AdminPathConnectors,
 }
 
 // checkData asks each of them with the examples of its parameters: a broker with one of everything, and one without a store.
@@ -432,6 +437,10 @@ func (d *described) checkData() {
 		if len(query) > 0 {
 			d.check(path, ask(filled, method, path, nil, http.StatusBadRequest), true)
 		}
+		delete(query, "prefix") // any text is one
+		if path == settings.AdminPathConnectors {
+			delete(query, "after") // likewise
+		}
 		for name := range query {
 			wrong := maps.Clone(query)
 			wrong.Set(name, "wrong")
@@ -440,7 +449,7 @@ func (d *described) checkData() {
 	}
 }
 
-// storeOneOfEach stores a key, a dead letter, a record and a definition.
+// storeOneOfEach stores a key, a connector's status, a dead letter, a record and a definition.
 func storeOneOfEach(t *testing.T, b *broker.Broker) {
 	t.Helper()
 	client := rawclient.Dial(t, rawclient.TCP, address(b, rawclient.TCP))
@@ -452,8 +461,11 @@ func storeOneOfEach(t *testing.T, b *broker.Broker) {
 		value wire.Value
 	}{
 		{wire.TypeKVBegin, &wire.KVBeginRequest{Route: keys, Mode: wire.KVTxModeReadWrite}},
-		{wire.TypeKVPut, &wire.KVPutRequest{Tx: first, Route: keys}},
+		{wire.TypeKVPut, &wire.KVPutRequest{Tx: first, Route: keys, Key: []byte("user/7")}},
 		{wire.TypeKVCommit, &wire.KVCommitRequest{Tx: first, Route: keys}},
+		{wire.TypeKVBegin, &wire.KVBeginRequest{Route: connectors.Statuses, Mode: wire.KVTxModeReadWrite}},
+		{wire.TypeKVPut, &wire.KVPutRequest{Tx: first + 1, Route: connectors.Statuses, Key: []byte("orders-in")}},
+		{wire.TypeKVCommit, &wire.KVCommitRequest{Tx: first + 1, Route: connectors.Statuses}},
 		{wire.TypeStreamBegin, &wire.StreamBeginRequest{Route: "stream://acme/a/b"}},
 		{wire.TypeStreamAppend, &wire.StreamAppendRequest{AppendSession: first}},
 		{wire.TypeStreamCommit, &wire.StreamCommitRequest{AppendSession: first, Sync: true}},

@@ -37,7 +37,7 @@ func (b *Broker) page(l config.Listener) admin.Page {
 
 // pageAccess returns the authentication of the strictest WebSocket listener, so that the page is never the easier way in.
 func (b *Broker) pageAccess(l config.Listener) adminapi.PageAccess {
-	access := adminapi.PageAccess{Auth: adminapi.PageAccessAuthNone, AnonymousFamily: settings.AnonymousFamily}
+	access := adminapi.PageAccess{Auth: adminapi.PageAccessAuthNone, AnonymousFamily: settings.AnonymousFamily, AdminToken: b.adminTokenUse(l)}
 	exists := func(has func(config.Listener) bool) bool {
 		return slices.ContainsFunc(b.doors, func(d door) bool { return d.config.Transport == config.TransportWebSocket && has(d.config) })
 	}
@@ -46,12 +46,25 @@ func (b *Broker) pageAccess(l config.Listener) adminapi.PageAccess {
 		access.Problem = "the broker has no WebSocket listener"
 	case exists(func(ws config.Listener) bool { return requiredCA(ws) != "" && requiredCA(ws) != requiredCA(l) }):
 		access.Problem = "a WebSocket listener requires client certificates that the admin listener does not require"
+	case exists(func(ws config.Listener) bool { return ws.Auth == config.AuthPeer }):
+		access.Problem = "a WebSocket listener has auth peer, which the page cannot use"
 	case exists(func(ws config.Listener) bool { return ws.Auth == config.AuthToken }):
 		access.Auth = adminapi.PageAccessAuthToken
 	default:
 		access.Auth = adminapi.PageAccessAuthAnonymous
 	}
 	return access
+}
+
+// adminTokenUse returns whether an admin listener has a token, and whether it needs one for reading.
+func (b *Broker) adminTokenUse(l config.Listener) string {
+	switch {
+	case b.keys.adminToken == nil:
+		return adminapi.PageAccessAdminTokenNone
+	case b.config.AdminOpenReads && l.Loopback():
+		return adminapi.PageAccessAdminTokenOptional
+	}
+	return adminapi.PageAccessAdminTokenRequired
 }
 
 // requiredCA returns the file whose certificates must have signed that of a client, or the empty text.

@@ -171,6 +171,8 @@ func TestOperatorChangesAQueue(t *testing.T) {
 		t.Helper()
 		var page adminapi.Queues
 		ask(http.MethodGet, settings.AdminPathQueues+listed, markAdmin, http.StatusOK, &page)
+		want.Consumers, want.Sent = want.Reserved, 7 // one session has the one reservation
+		want.Removed = want.Sent - want.Ready - want.Delayed - want.Reserved - want.Dead
 		if want.Route, want.OldestSeconds = jobQueue, page.Queues[0].OldestSeconds; len(page.Queues) != 1 || page.Queues[0] != want {
 			t.Fatalf("%+v, want %+v", page, want)
 		}

@@ -30,6 +30,7 @@ var fillers = map[string]filler{
 	"stream_batch_total_bytes_max":   {limits: "stream_batch_total_bytes_max=1MiB", fill: fillAppendSessions},
 	"storage_pending_bytes_max":      {limits: "storage_pending_bytes_max=256KiB", fill: fillPendingWrites},
 	"storage_memory_bytes_max":       {limits: "storage_memory_bytes_max=4MiB", fill: fillStorage},
+	"attachment_pipe_bytes_max":      {limits: fmt.Sprint("attachment_pipe_bytes_max=", 16*bounds.AttachmentWindowMax*bounds.AttachmentBlockBytes), fill: fillPipes},
 	"storage_reserve_bytes":          {limits: "storage_memtable_bytes=1MiB", disk: 8 << 20, fill: fillStorage},
 }
 
@@ -81,6 +82,10 @@ func (c tenant) work() {
 	}
 	commitRecords(t, c.Client, streamRoute, true, string(noise(large)))
 	c.must(wire.TypeQueueEnqueue, &wire.QueueEnqueueRequest{Route: jobQueue, Body: noise(large)}, nil)
+	c.must(wire.TypeAttachmentCreate, newPipe, nil)
+	if refusal := c.upload(noise(large / 4)); refusal != "" {
+		t.Errorf("upload: %s", refusal)
+	}
 }
 
 func (c tenant) call(route string, id byte) {

@@ -32,7 +32,7 @@ func (b *Broker) Status() adminapi.Status {
 	}
 	for _, d := range b.doors {
 		s.Listeners = append(s.Listeners, adminapi.Listener{
-			Name: d.config.Name, Transport: d.config.Transport, Address: d.socket.Addr().String(), Auth: b.asks(d.config), Tls: d.config.TLS != nil})
+			Name: d.config.Name, Transport: d.config.Kind(), Address: d.socket.Addr().String(), Auth: b.asks(d.config), Tls: d.config.TLS != nil})
 	}
 	for _, d := range b.domains {
 		d.Status(&s)
@@ -43,8 +43,11 @@ func (b *Broker) Status() adminapi.Status {
 
 // asks reports whether clients of a listener must show a token.
 func (b *Broker) asks(l config.Listener) string {
-	if l.Auth == config.AuthToken || l.Transport == config.TransportAdmin && b.keys.adminToken != nil {
+	if l.Auth == config.AuthToken || l.Transport == config.TransportAdmin && b.adminTokenUse(l) == adminapi.PageAccessAdminTokenRequired {
 		return adminapi.ListenerAuthToken
+	}
+	if l.Auth == config.AuthPeer {
+		return adminapi.ListenerAuthPeer
 	}
 	return adminapi.ListenerAuthAnonymous
 }
@@ -62,5 +65,6 @@ func (b *Broker) boundsInUse(outbound int64, calls adminapi.RPC) []adminapi.Boun
 		use("outbound_total_bytes_max", outbound, limits.OutboundTotalBytesMax),
 		use("rpc_pending_max", int64(calls.Waiting), limits.RPCPendingMax),
 		use("rpc_running_max", int64(calls.Running), limits.RPCRunningMax),
+		use("attachment_pipe_bytes_max", b.attachment.PipeBytes(), limits.AttachmentPipeBytesMax),
 	}
 }

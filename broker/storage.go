@@ -4,10 +4,13 @@ import (
 	"errors"
 	"io"
 
+	"github.com/fitzwire/fitz/broker/attachment"
+	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/commit"
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/kv"
+	"github.com/fitzwire/fitz/broker/lease"
 	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/broker/schedule"
 	"github.com/fitzwire/fitz/broker/store"
@@ -24,12 +27,16 @@ func WithStorageFailure(fail func(error)) Option { return func(b *Broker) { b.st
 
 // durable is the store with the domains on it.
 type durable struct {
-	store    *store.Store
-	kv       *kv.Domain
-	queue    *queue.Domain
-	stream   *stream.Domain
-	schedule *schedule.Domain
-	commit   *commit.Domain
+	store      *store.Store
+	kv         *kv.Domain
+	queue      *queue.Domain
+	stream     *stream.Domain
+	schedule   *schedule.Domain
+	commit     *commit.Domain
+	attachment *attachment.Domain
+
+	opensAt *clock.Instant // of WithFailover; nil in a single broker
+	standby *Standby       // of WithStandby
 }
 
 // assembleDurable makes domains that refuse every request until openStore has succeeded.
@@ -38,16 +45,30 @@ func (b *Broker) assembleDurable(tokenSeed [32]byte) {
 	b.store = store.New(&c.Limits, b.clock, metrics.NewStorage(registry), b.storageFailed)
 	b.store.Divide(b.families(), c.StorageQuotas)
 	b.store.Log = b.log
+	if b.opensAt != nil {
+		b.store.FlushAlways()
+	}
+	if b.term != nil && b.term.Files != nil {
+		b.store.UseFiles(b.term.Files, b.term.Replicator)
+	}
 	env := domain.NewEnv(&c.Limits, b.clock, b.store, b.log)
+	b.attachment = attachment.New(env, metrics.NewAttachment(registry))
 	b.kv = kv.New(env, metrics.NewKV(registry))
 	b.queue = queue.New(env, metrics.NewQueue(registry), tokenSeed)
+	if b.standby != nil {
+		b.queue.TakeOver(b.standby.take)
+	}
 	b.stream = stream.New(env, metrics.NewStream(registry), c.StreamRetention, c.StreamErrorForm)
 	b.schedule = schedule.New(env, metrics.NewSchedule(registry), b.queue)
 	b.commit = commit.New(env, metrics.NewCommit(registry), commit.Domains{KV: b.kv, Stream: b.stream, Queue: b.queue, Lease: b.lease})
 }
 
-func (d *durable) open(e store.Engine) error {
-	return d.store.Open(e, d.kv, d.queue, d.stream, d.schedule)
+func (b *Broker) open(e store.Engine) error {
+	loaders := []store.Loader{b.kv, b.queue, b.stream, b.schedule}
+	if b.opensAt != nil {
+		loaders = append(loaders, b.lease.Failover(b.store, *b.opensAt))
+	}
+	return b.store.Open(e, loaders...)
 }
 
 func (b *Broker) onDisk() bool { return b.openDisk != nil && b.config.Storage == config.StorageLocal }
@@ -55,6 +76,9 @@ func (b *Broker) onDisk() bool { return b.openDisk != nil && b.config.Storage ==
 // openStore is ST-07 and ST-08.
 func (b *Broker) openStore() error {
 	c := b.config
+	if b.term != nil {
+		return b.open(b.term.Engine)
+	}
 	if !b.onDisk() {
 		return b.open(store.Memory(uint64(c.Limits.StorageMemoryBytesMax)))
 	}
@@ -65,7 +89,7 @@ func (b *Broker) openStore() error {
 		return nil
 	}
 	if err == nil {
-		err = placed(c.DataDir, b.open(engine))
+		err = placed(c.DataDir, b.openAlone(engine))
 	}
 	if err == nil {
 		b.log.Info("store opened", "dir", c.DataDir)
@@ -73,9 +97,21 @@ func (b *Broker) openStore() error {
 	return placed(c.DataDirFrom, err)
 }
 
+// openAlone opens a directory that belongs to no cluster.
+func (b *Broker) openAlone(engine store.Engine) error {
+	member, err := store.IsMember(engine)
+	if member {
+		err = store.ErrMember
+	}
+	if err != nil {
+		return errors.Join(err, engine.Close())
+	}
+	return b.open(engine)
+}
+
 // Repairs are those of all domains, for a salvage.
 func Repairs() []func(*store.Repair) {
-	return []func(*store.Repair){kv.Salvage, queue.Salvage, stream.Salvage, schedule.Salvage}
+	return []func(*store.Repair){kv.Salvage, queue.Salvage, stream.Salvage, schedule.Salvage, lease.Salvage}
 }
 
 // CheckData checks every invariant of every domain in an engine, and closes it. It writes a line for each domain.
@@ -86,9 +122,10 @@ func CheckData(c *config.Config, engine store.Engine, out io.Writer, options ...
 	if err := b.open(engine); err != nil {
 		return err
 	}
-	for _, d := range []domain.Stored{b.kv, b.queue, b.stream, b.schedule} {
-		summary, err := d.Check()
-		if err == nil {
+	checkLeases := func() (string, error) { return lease.Check(b.store) }
+	for _, check := range []func() (string, error){b.kv.Check, b.queue.Check, b.stream.Check, b.schedule.Check, checkLeases, b.store.CheckFiles} {
+		summary, err := check()
+		if err == nil && summary != "" {
 			_, err = io.WriteString(out, summary+"\n")
 		}
 		if err != nil {

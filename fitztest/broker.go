@@ -39,7 +39,7 @@ func WithWebSocket() Option {
 }
 
 // WithPersistentData makes a broker whose keys, queues, streams and schedules outlast Stop, Shutdown and Restart, as
-// they do with a data directory. They are still in memory.
+// they do with a data directory. They are still in memory. Sync and an outbox need it for the level stored.
 func WithPersistentData() Option {
 	return func(o *options) { o.stored = true }
 }
@@ -49,6 +49,13 @@ type disk struct{ store.Engine }
 
 // Close leaves the data to the next broker.
 func (disk) Close() error { return nil }
+
+// Stats reports a disk, so that writes can reach the level stored.
+func (d disk) Stats() store.Stats {
+	stats := d.Engine.Stats()
+	stats.Kind = "local"
+	return stats
+}
 
 // WithManualClock makes a broker whose time moves only in Broker.Advance. Its time of day begins at wall. Such a broker asks for no
 // heartbeat and closes no idle session, because clients live in another time.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -23,8 +24,8 @@ const (
 // BrokerProcess is a fitzd process with memory storage on free loopback ports. Use it where Start does not fit: for a
 // program under test that opens its own sockets, or to test against an installed release.
 type BrokerProcess struct {
-	URL          string // address of the TCP listener
-	WebSocketURL string // address of the WebSocket listener
+	URL          string // address of the Unix socket if there is one, else of the TCP listener
+	WebSocketURL string // address of the WebSocket listener, or empty without one
 
 	command *exec.Cmd
 	exited  chan struct{}
@@ -33,6 +34,8 @@ type BrokerProcess struct {
 // StartProcess starts fitzd with the given extra arguments, waits until it accepts connections, and stops it when the
 // test ends. The program is the one that FITZ_BROKER_BINARY names, or else fitzd on PATH. It inherits no FITZ_*
 // variable. StartProcess fails the test if there is no such program. Do not call it in a testing/synctest bubble.
+//
+// With --unix=PATH the broker listens on that socket and on no port. It exits when this process does, however that ends.
 func StartProcess(tb testing.TB, args ...string) *BrokerProcess {
 	tb.Helper()
 	p, err := startProcess(tb.TempDir(), args)
@@ -57,9 +60,17 @@ func startProcess(folder string, args []string) (*BrokerProcess, error) {
 		return nil, err
 	}
 	defer func() { _ = log.Close() }() // the process has its own descriptor
+	port := "127.0.0.1:0"
+	if slices.ContainsFunc(args, func(arg string) bool { return arg == "--unix" || strings.HasPrefix(arg, "--unix=") }) {
+		port = "off"
+	}
 	command := exec.Command(binary, append([]string{
-		"--tcp=127.0.0.1:0", "--http=127.0.0.1:0", "--admin=off", "--storage=memory", "--addresses-file=" + addresses,
+		"--tcp=" + port, "--http=" + port, "--admin=off", "--storage=memory", "--addresses-file=" + addresses,
+		"--exit-with-stdin",
 	}, args...)...)
+	if _, err := command.StdinPipe(); err != nil { // Wait closes it
+		return nil, err
+	}
 	command.Env = slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "FITZ_") })
 	command.Stderr = log
 	if err := command.Start(); err != nil {
@@ -83,10 +94,7 @@ func (p *BrokerProcess) readAddresses(name string) error {
 	late := time.After(startTimeout)
 	for {
 		if text, err := os.ReadFile(name); err == nil {
-			var bound struct{ TCP, HTTP string }
-			err := json.Unmarshal(text, &bound)
-			p.URL, p.WebSocketURL = "fitz://"+bound.TCP, "ws://"+bound.HTTP+"/ws"
-			return err
+			return p.setURLs(text)
 		}
 		select {
 		case <-p.exited:
@@ -96,4 +104,22 @@ func (p *BrokerProcess) readAddresses(name string) error {
 		case <-time.After(startPoll):
 		}
 	}
+}
+
+// setURLs reads the content of the addresses file.
+func (p *BrokerProcess) setURLs(text []byte) error {
+	var bound struct{ TCP, HTTP, Unix string }
+	if err := json.Unmarshal(text, &bound); err != nil {
+		return err
+	}
+	if bound.HTTP != "" {
+		p.WebSocketURL = "ws://" + bound.HTTP + "/ws"
+	}
+	if bound.Unix == "" {
+		p.URL = "fitz://" + bound.TCP
+		return nil
+	}
+	path, err := filepath.Abs(bound.Unix)
+	p.URL = (&url.URL{Scheme: "unix", Path: path}).String()
+	return err
 }

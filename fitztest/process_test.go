@@ -3,6 +3,7 @@ package fitztest_test
 import (
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
@@ -69,4 +70,24 @@ func TestBrokerProcess(t *testing.T) {
 	if _, err := fitz.Connect(t.Context(), broker.URL); !errors.Is(err, fitz.ErrConnRefused) {
 		t.Errorf("after Stop: %v", err)
 	}
+	if runtime.GOOS != "windows" {
+		checkUnixSocket(t)
+	}
+}
+
+func checkUnixSocket(t *testing.T) {
+	folder, err := os.MkdirTemp("", "fitz") // short, unlike t.TempDir
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(folder)
+	broker := fitztest.StartProcess(t, "--unix", filepath.Join(folder, "a b"))
+	if !strings.HasSuffix(broker.URL, "/a%20b") || broker.WebSocketURL != "" {
+		t.Errorf("%+v", broker)
+	}
+	client, err := fitz.Connect(t.Context(), broker.URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	client.Close()
 }

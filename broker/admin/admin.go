@@ -2,13 +2,11 @@
 package admin
 
 import (
-	"bufio"
 	"context"
 	"encoding/json"
 	"fmt"
 	"log/slog"
 	"maps"
-	"math"
 	"net"
 	"net/http"
 	"net/netip"
@@ -39,6 +37,8 @@ type Options struct {
 	Workers       Lister[adminapi.RPCWorker]
 	Data
 	Page
+	Console
+	Cluster Cluster
 	// Log gets the changes and the backups.
 	Log *slog.Logger
 	// Status looks at the broker.
@@ -49,8 +49,14 @@ type Options struct {
 	Port uint16
 	// Token returns the bearer token that every request must carry but those for health. nil: none is asked for.
 	Token func() string
+	// OpenReads lets requests without a token have every path that is not guarded. It has no effect with AnyHost.
+	OpenReads bool
 	// AnyHost means that the listener can be reached from other machines, under names that it does not know. It needs a Token.
 	AnyHost bool
+	// Forwarded means that every request comes through Forwarding on some node, which has checked its Host header.
+	Forwarded bool
+
+	probes map[string]http.Handler // of a cluster's node; they replace the broker's
 }
 
 // Handler returns the admin interface. Requests whose Host header is not a loopback name or address with the bound port are
@@ -63,21 +69,24 @@ func Handler(o Options) http.Handler {
 		refused = func(string) {}
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !(o.AnyHost && o.Token != nil) && !local(r.Host, o.Port) {
+		if !o.acceptsHost(r) {
 			refused(RefusedHost)
 			refuse(w, http.StatusForbidden, "host.invalid", "", "the Host header must name this machine")
 			return
 		}
-		if r.URL.Path == settings.AdminPathPageSession && !sameOrigin(r) {
+		page, path := pages[r.URL.Path], settings.AdminPaths[r.URL.Path]
+		if (path.Changes || r.URL.Path == settings.AdminPathPageSession) && !sameOrigin(r) {
 			refused(RefusedOrigin)
 			refuse(w, http.StatusForbidden, "origin.invalid", "", "the Origin header must be that of the live page")
 			return
 		}
-		page, path := pages[r.URL.Path], settings.AdminPaths[r.URL.Path]
 		if text := o.checkToken(r, path); text != "" {
 			refused(RefusedToken)
 			unauthorized(w, text)
 			return
+		}
+		if path.Guarded {
+			w.Header().Set("Cache-Control", "no-store")
 		}
 		switch {
 		case page == nil: // a multiplexer would answer it, and the next one, in words of its own
@@ -111,7 +120,10 @@ func (o Options) pages() map[string]http.Handler {
 		settings.AdminPathRPCWorkers:          listPage[adminapi.RPCWorker]{"workers", "pattern", inventoryUnavailable, &route.RPC, o.Workers},
 	}
 	maps.Copy(pages, Probes(o.state))
+	maps.Copy(pages, o.probes)
 	maps.Copy(pages, o.dataPages())
+	maps.Copy(pages, o.clusterPages())
+	maps.Copy(pages, o.consolePages())
 	maps.Copy(pages, o.livePages())
 	return pages
 }
@@ -125,6 +137,10 @@ func answer(w http.ResponseWriter, status int, text string) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.WriteHeader(status)
 	_, _ = fmt.Fprintln(w, text) // the client may be gone
+}
+
+func (o Options) acceptsHost(r *http.Request) bool {
+	return o.Forwarded || o.AnyHost && o.Token != nil || local(r.Host, o.Port)
 }
 
 // local reports whether a Host header names a loopback name or address with that port.
@@ -152,91 +168,4 @@ func answerJSON(w http.ResponseWriter, status int, body any) {
 	w.WriteHeader(status)
 	text, _ := json.Marshal(body)                        // of types that always can be
 	_, _ = w.Write(append(plainjson.Escape(text), '\n')) // the client may be gone
-}
-
-const inventoryUnavailable = "inventory.unavailable"
-
-// listPage serves the items that a selector selects in a family.
-type listPage[T any] struct {
-	key       string // of the items in the answer
-	parameter string // that has the selector
-	failure   string // code of a listing that cannot begin
-	grammar   *pattern.Grammar
-	list      Lister[T]
-}
-
-// ServeHTTP streams the items: memory is bounded by one of them, and a client that reads slowly holds no lock.
-func (p listPage[T]) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	query := r.URL.Query()
-	family, wrong := positive(query, "family")
-	selector, err := p.grammar.ParseSelector(query.Get(p.parameter))
-	if wrong == nil && err != nil {
-		wrong = &mistake{p.parameter, err}
-	}
-	stream := &listing{key: p.key, w: w, out: bufio.NewWriter(&steadyWriter{w: w}), limit: math.MaxUint64}
-	if wrong == nil && query.Has("limit") {
-		var limit uint32
-		limit, wrong = positive(query, "limit")
-		stream.limit = uint64(limit)
-	}
-	if wrong != nil {
-		wrong.refuse(w)
-		return
-	}
-	if err := p.list(r.Context(), family, selector, func(item T) bool { return stream.add(item) }); err != nil && !stream.begun {
-		code, text := p.failure, "inventory unavailable"
-		if p.failure == storageUnavailable {
-			code, text = storageCode(err), err.Error()
-		}
-		refuse(w, http.StatusServiceUnavailable, code, "", text)
-		return
-	} else if err != nil {
-		panic(http.ErrAbortHandler) // the way of net/http to show the client that the body is not complete
-	}
-	stream.end()
-}
-
-// listing writes {key:[...],"truncated":...} while the items come.
-type listing struct {
-	key       string
-	w         http.ResponseWriter
-	out       *bufio.Writer
-	begun     bool
-	written   uint64
-	limit     uint64
-	truncated bool
-}
-
-func (l *listing) begin() {
-	if l.begun {
-		return
-	}
-	l.begun = true
-	l.w.Header().Set("Content-Type", "application/json")
-	_, _ = fmt.Fprintf(l.out, "{%q:[", l.key) // errors stay in the buffer and show in add
-}
-
-func (l *listing) add(value any) bool {
-	l.begin()
-	if l.written == l.limit {
-		l.truncated = true
-		return false
-	}
-	item, err := json.Marshal(value)
-	if err != nil {
-		return false
-	}
-	item = plainjson.Escape(item)
-	if l.written > 0 {
-		_ = l.out.WriteByte(',')
-	}
-	l.written++
-	_, err = l.out.Write(item)
-	return err == nil
-}
-
-func (l *listing) end() {
-	l.begin()
-	_, _ = fmt.Fprintf(l.out, "],\"truncated\":%t}\n", l.truncated)
-	_ = l.out.Flush()
 }

@@ -30,12 +30,12 @@ type Data struct {
 	Streams     Lister[adminapi.Stream]
 	Schedules   Lister[adminapi.Schedule]
 
-	RetryDead, DropDead DeadChange
-	Purge               func(ctx context.Context, family uint32, queue pattern.Route) (adminapi.Changed, error)
-	DropRecords         func(ctx context.Context, family uint32, sel pattern.Selector, offset uint64, at time.Time, dry bool) (adminapi.Changed, error)
+	RetryDead, DropDead, Cancel DeadChange
+	Purge                       func(ctx context.Context, family uint32, queue pattern.Route) (adminapi.Changed, error)
+	DropRecords                 func(ctx context.Context, family uint32, sel pattern.Selector, offset uint64, at time.Time, dry bool) (adminapi.Changed, error)
 }
 
-// DeadChange changes the chosen dead letters of a queue.
+// DeadChange changes the chosen messages of a queue.
 type DeadChange func(ctx context.Context, family uint32, queue pattern.Route, chosen func(id uint64) bool) (adminapi.Changed, error)
 
 // storageUnavailable is the code of what the store does not take.
@@ -52,13 +52,14 @@ func storageCode(err error) string {
 func (o Options) dataPages() map[string]http.Handler {
 	return map[string]http.Handler{
 		settings.AdminPathBackup:      http.HandlerFunc(o.backup),
-		settings.AdminPathKVRoutes:    listPage[adminapi.KVRoute]{"routes", "selector", storageUnavailable, &route.KV, o.KVRoutes},
-		settings.AdminPathQueues:      listPage[adminapi.Queue]{"queues", "selector", storageUnavailable, &route.Queue, o.Queues},
+		settings.AdminPathKVRoutes:    byRoute("routes", &route.KV, o.KVRoutes, func(x adminapi.KVRoute) string { return x.Route }),
+		settings.AdminPathQueues:      byRoute("queues", &route.Queue, o.Queues, func(x adminapi.Queue) string { return x.Route }),
 		settings.AdminPathDeadLetters: listPage[adminapi.DeadLetter]{"messages", "selector", storageUnavailable, &route.Queue, o.DeadLetters},
-		settings.AdminPathStreams:     listPage[adminapi.Stream]{"streams", "selector", storageUnavailable, &route.Stream, o.Streams},
-		settings.AdminPathSchedules:   listPage[adminapi.Schedule]{"schedules", "selector", storageUnavailable, &route.Schedule, o.Schedules},
+		settings.AdminPathStreams:     byRoute("streams", &route.Stream, o.Streams, func(x adminapi.Stream) string { return x.Route }),
+		settings.AdminPathSchedules:   byRoute("schedules", &route.Schedule, o.Schedules, func(x adminapi.Schedule) string { return x.Route }),
 		settings.AdminPathDeadRetry:   changePage{o.Log, o.RetryDead.run},
 		settings.AdminPathDeadDrop:    changePage{o.Log, o.DropDead.run},
+		settings.AdminPathQueueCancel: changePage{o.Log, o.Cancel.run},
 		settings.AdminPathQueuePurge:  changePage{o.Log, o.purge},
 		settings.AdminPathStreamDrop:  changePage{o.Log, o.dropRecords},
 	}
@@ -87,6 +88,21 @@ func positive(query url.Values, name string) (uint32, *mistake) {
 	return uint32(n), nil
 }
 
+// strictQuery returns the parameters of a change. It rejects what it does not understand, because that part may be the
+// one that limits the change, such as dry_run.
+func strictQuery(r *http.Request) (url.Values, *mistake) {
+	query, err := url.ParseQuery(r.URL.RawQuery)
+	for name, values := range query {
+		if len(values) > 1 || !slices.Contains(settings.AdminPaths[r.URL.Path].Parameters, name) {
+			err = fmt.Errorf("the parameter %q is unknown or given twice", name)
+		}
+	}
+	if err != nil {
+		return nil, &mistake{"query", err}
+	}
+	return query, nil
+}
+
 // changePage serves a change in a family, and logs it.
 type changePage struct {
 	log *slog.Logger
@@ -94,15 +110,10 @@ type changePage struct {
 }
 
 func (p changePage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	query, err := url.ParseQuery(r.URL.RawQuery)
-	family, wrong := positive(query, "family")
-	for name, values := range query {
-		if len(values) > 1 || !slices.Contains(settings.AdminPaths[r.URL.Path].Parameters, name) {
-			err = fmt.Errorf("the parameter %q is unknown or given twice", name)
-		}
-	}
-	if err != nil { // the part that is not understood may be the one that limits the change, such as dry_run
-		wrong = &mistake{"query", err}
+	var family uint32
+	query, wrong := strictQuery(r)
+	if wrong == nil {
+		family, wrong = positive(query, "family")
 	}
 	if wrong != nil {
 		wrong.refuse(w)

@@ -23,10 +23,18 @@ func (o Options) checkToken(r *http.Request, path settings.AdminPath) string {
 	case o.Token == nil && path.Guarded:
 		return "this path requires the admin token, and the broker has none; start it with " + settings.SettingAdminToken.Env +
 			" or --" + settings.SettingAdminTokenFile.Flag
+	case o.OpenReads && !o.AnyHost && !path.Guarded && !showsToken(r):
 	case o.Token != nil && !path.Open && !authorized(r, o.Token()):
 		return "the admin token is missing or wrong"
 	}
 	return ""
+}
+
+// showsToken reports whether a request claims to have the token. A wrong one is rejected even where none is needed, so that its
+// sender learns of it.
+func showsToken(r *http.Request) bool {
+	_, offered := offeredToken(r)
+	return offered || r.Header.Get("Authorization") != ""
 }
 
 // authorized reports whether a request carries the token. It takes as long for a wrong token as for the right one, however much of it

@@ -45,6 +45,11 @@ type Config struct {
 	ScopePrefixes []string
 }
 
+// HasKeys reports whether there is anything to verify a JWT with.
+func (c Config) HasKeys() bool {
+	return len(c.HMACSecret) > 0 || c.HMACSecretFile != "" || len(c.JWKS) > 0
+}
+
 // withDefaults fills in what was left out as the settings do.
 func (c Config) withDefaults() Config {
 	if len(c.Audiences) == 0 {
@@ -68,6 +73,26 @@ type Options struct {
 	// FetchLater makes New leave key sets with a URL to [Authority.Fetch]. Until that has succeeded,
 	// tokens of their issuers are rejected.
 	FetchLater bool
+	// VerifyOnly is for an Authority whose JWTs only identify principals, and so need no FamilyMap.
+	VerifyOnly bool
+}
+
+func (o Options) withDefaults() Options {
+	o.Config = o.Config.withDefaults()
+	if o.Log == nil {
+		o.Log = slog.New(slog.DiscardHandler)
+	}
+	if o.Metrics == nil {
+		o.Metrics = metrics.NewAuth(nil)
+	}
+	if o.Reload == nil {
+		o.Reload = metrics.NewReload(nil)
+	}
+	return o
+}
+
+func (o Options) reloading(kind string) reload.Options {
+	return reload.Options{Clock: o.Clock, Every: fileCheck, Again: fileRecheck, Log: o.Log, Kind: kind}.Counted(o.Reload)
 }
 
 // Authority verifies tokens. It is safe for concurrent use.
@@ -89,21 +114,13 @@ type Authority struct {
 // New loads the keys. Its error names the setting, and the file or URL, that is wrong. Key sets with a URL are fetched, because keys must
 // be there before the first client is: who is refused for want of a key does not come back.
 func New(o Options) (*Authority, error) {
-	a := &Authority{config: o.Config.withDefaults(), limits: o.Limits, clock: o.Clock, log: o.Log, metrics: o.Metrics, reload: o.Reload}
-	if a.log == nil {
-		a.log = slog.New(slog.DiscardHandler)
-	}
-	if a.metrics == nil {
-		a.metrics = metrics.NewAuth(nil)
-	}
-	if a.reload == nil {
-		a.reload = metrics.NewReload(nil)
-	}
+	o = o.withDefaults()
+	a := &Authority{config: o.Config, limits: o.Limits, clock: o.Clock, log: o.Log, metrics: o.Metrics, reload: o.Reload}
 	a.audiences, a.issuers = setOf(a.config.Audiences), setOf(a.config.Issuers)
 	if len(a.issuers) == 0 {
 		a.issuers[""] = true
 	}
-	if err := a.checkFamilies(); err != nil {
+	if err := a.checkFamilies(); err != nil && !o.VerifyOnly {
 		return nil, err
 	}
 	if err := a.loadKeys(); err != nil {
@@ -172,12 +189,17 @@ func (a *Authority) loadKeys() error {
 // at times for a file.
 func (a *Authority) Connect(token []byte) (*Access, error) {
 	access, reason := a.connect(token)
+	return access, count(a.metrics, reason)
+}
+
+// count records the outcome of a CONNECT, and returns its *Refusal or nil.
+func count(m *metrics.Auth, reason Reason) error {
 	if reason != "" {
-		a.metrics.RefusalsTotal.WithLabelValues(string(reason)).Inc()
-		return nil, &Refusal{reason}
+		m.RefusalsTotal.WithLabelValues(string(reason)).Inc()
+		return &Refusal{reason}
 	}
-	a.metrics.AcceptsTotal.Inc()
-	return access, nil
+	m.AcceptsTotal.Inc()
+	return nil
 }
 
 func (a *Authority) connect(token []byte) (*Access, Reason) {
@@ -194,6 +216,16 @@ func (a *Authority) connect(token []byte) (*Access, Reason) {
 		return nil, reason
 	}
 	return a.shared.access(family, grants), ""
+}
+
+// Subject returns the claim sub of a token that Connect has accepted.
+func (a *Authority) Subject(token []byte) string {
+	t, reason := open(token, a.limits.TokenBytesMax, a.limits.TokenJSONDepthMax)
+	if reason != "" || t.decodeClaims(a.limits.TokenJSONDepthMax) != "" {
+		return ""
+	}
+	subject, _ := text(t.Claims, "sub")
+	return subject
 }
 
 // Verify checks everything of a token but family and permissions. The reason is "" when it is valid.
@@ -339,7 +371,7 @@ func (a *Authority) warnOfShortSecret(secret []byte) {
 }
 
 func (a *Authority) reloading(kind string) reload.Options {
-	return reload.Options{Clock: a.clock, Every: fileCheck, Again: fileRecheck, Log: a.log, Kind: kind}.Counted(a.reload)
+	return Options{Clock: a.clock, Log: a.log, Reload: a.reload}.reloading(kind)
 }
 
 // Run fetches key sets again until ctx ends.

@@ -24,13 +24,15 @@ const (
 	ReasonPermissionsMissing   Reason = "permissions missing"
 	ReasonPermissionsMalformed Reason = "permissions malformed"
 	ReasonTooManyPermissions   Reason = "too many permissions"
+	ReasonNoIdentity           Reason = "no identity: present a client certificate or a JWT"
+	ReasonNoPrincipal          Reason = "no principal matches"
 )
 
 // Reasons are all of them.
 var Reasons = []Reason{
 	ReasonTokenMissing, ReasonTokenTooLong, ReasonTokenMalformed, ReasonAlgorithm, ReasonIssuer, ReasonKey, ReasonSignature,
 	ReasonExpiryMissing, ReasonExpired, ReasonNotYetValid, ReasonAudience, ReasonSubject, ReasonFamily, ReasonPermissionsMissing,
-	ReasonPermissionsMalformed, ReasonTooManyPermissions,
+	ReasonPermissionsMalformed, ReasonTooManyPermissions, ReasonNoIdentity, ReasonNoPrincipal,
 }
 
 // Refusal is the error of a token that was refused.

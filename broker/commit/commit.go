@@ -19,6 +19,7 @@ type commit struct {
 	call     peer.Call
 	deadline clock.Instant // of waiting for routes
 	parts    int
+	files    domain.ItemFiles // by part
 	bytes    int
 	need     store.Need
 
@@ -47,7 +48,8 @@ func (c *commit) shares() (shares []domain.Share) {
 func (c *commit) attempt() {
 	shares := c.shares()
 	busy := c.domain.Store.For(c.session.Family()).Refusal(c.need)
-	var rejection *domain.Rejection
+	holds, rejection := c.holdFiles()
+	defer holds.Release()
 	for _, share := range shares {
 		if busy == "" && rejection == nil {
 			rejection = share.Prepare()
@@ -69,13 +71,22 @@ func (c *commit) attempt() {
 		default:
 			c.decide(f, shares)
 		}
-		if c.kv != nil {
-			c.kv.EndAttempt()
-		}
-		if c.stream != nil {
-			c.stream.EndAttempt()
+		for _, share := range shares {
+			share.EndAttempt()
 		}
 	})
+}
+
+// holdFiles keeps the files of all parts for one attempt, or rejects the first part that cannot name its own.
+func (c *commit) holdFiles() (holds domain.Holds, rejection *domain.Rejection) {
+	for part, files := range c.files {
+		hold, code, text := domain.HoldItems(c.domain.Store.For(c.session.Family()), files)
+		if code != 0 {
+			return holds, &domain.Rejection{Part: part, Code: code, Text: text}
+		}
+		holds.Add(hold)
+	}
+	return holds, nil
 }
 
 // decide runs under all locks, so the fence holds at the moment when the batch enters the commit order.
@@ -121,7 +132,7 @@ type line interface {
 
 // wait parks the commit behind the writer of one route. It holds nothing meanwhile, so commits cannot deadlock.
 func (c *commit) wait(l line, occupied *domain.Rejection) {
-	w := &domain.Writer{Session: c.session, Call: c.call, Deadline: c.deadline, Bytes: c.bytes}
+	w := &domain.Writer{Session: c.session, Call: c.call, Deadline: c.deadline, Bytes: c.bytes, Files: c.files}
 	w.Start = func() {
 		c.call = w.Call
 		l.Lock().Then(func() { c.session.Resume(c.attempt) })

@@ -11,6 +11,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/storetest"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -223,7 +224,25 @@ func TestKeepsItsTurn(t *testing.T) {
 	}
 }
 
-// the same holds for a stream.
+// K-46, X-04: BEGIN does not wait in the line, and must not take the turn of a commit that has waited.
+func TestBeginDoesNotTakeTheTurnOfACommit(t *testing.T) {
+	w := storetest.New(t, storetest.Options{Memory: true})
+	c, holder := connect(t, w), connect(t, w)
+	c.Slow = true
+	var tx wire.KVBeginReply
+	begin := &wire.KVBeginRequest{Route: keyspace, Mode: wire.KVTxModeReadWrite}
+	holder.must(wire.TypeKVBegin, begin, &tx)
+	waiting := c.start(put(keyspace, "a", "commit"))
+	holder.must(wire.TypeKVRollback, &wire.KVRollbackRequest{Tx: tx.Tx, Route: keyspace}, nil)
+	if code := holder.Call(wire.TypeKVBegin, begin, nil); code != wire.CodeKVIsolationConflict {
+		t.Fatalf("BEGIN gets %v", code)
+	}
+	c.CatchUp()
+	c.committed(waiting)
+	holder.must(wire.TypeKVBegin, begin, &tx)
+}
+
+// a transaction does not overtake a commit at a stream either.
 func TestKeepsItsTurnAtAStream(t *testing.T) {
 	w := storetest.New(t, storetest.Options{Memory: true})
 	c, holder := connect(t, w), connect(t, w)
@@ -237,6 +256,31 @@ func TestKeepsItsTurnAtAStream(t *testing.T) {
 	}
 	c.committed(waiting)
 	w.Check()
+}
+
+// X-02, ST-13: a part that needs corrupt data rejects its commit, which changes nothing and holds up no other.
+func TestCorruptionFailsOnlyItsCommit(t *testing.T) {
+	w := storetest.New(t, storetest.Options{})
+	c := connect(t, w)
+	removed := record("x")
+	removed.Append.Route = log + "2"
+	c.committed(c.start(put(keyspace, "a", "1"), put(keyspace, "bad", "x"), removed))
+	c.must(wire.TypeStreamDelete, &wire.StreamDeleteRequest{Route: removed.Append.Route}, nil)
+	w.Advance(time.Minute)
+	w.Restart(0)
+	c = connect(t, w)
+	w.Corrupt(store.KVRows.Key(1, "r/a/k", []byte("bad")))
+	w.Corrupt(store.StreamTombstones.Key(1, "r/a/s2", nil))
+	insert := wire.CommitPart{Kind: wire.CommitPartKindInsert, Insert: wire.CommitPartInsert{Route: keyspace, Key: []byte("bad")}}
+	for _, bad := range []wire.CommitPart{check("bad", 0), insert, removed} {
+		c.rejected(c.start(put(keyspace, "a", "2"), record("r"), bad, send(jobs, "m")), 2, wire.CodeStorageCorrupt)
+		c.expect("1[] []")
+	}
+	if found := w.Metric("fitz_storage_corruptions_total"); found != 3 {
+		t.Errorf("%v findings are counted", found)
+	}
+	c.committed(c.start(put(keyspace, "a", "3"), record("r"), put(keyspace, "bad", "overwritten"), send(jobs, "m")))
+	c.expect("3[r] [m]")
 }
 
 // X-01, ST-06

@@ -63,7 +63,12 @@ func (d *Domain) Apply(s peer.Session, call peer.Call, req wire.CommitApplyReque
 		d.Refuse(s, call, "", wire.CodeCommitBusy, reason)
 		return
 	}
-	c := &commit{domain: d, session: s, call: call, need: store.Removing, deadline: d.Clock.Now().Add(domain.Ms(int64(req.Wait)))}
+	files, code, text := domain.ParseFiles(req.Files.Owned(), req.Parts.Len())
+	if code != 0 {
+		d.Refuse(s, call, "", code, text)
+		return
+	}
+	c := &commit{domain: d, session: s, call: call, files: files, need: store.Removing, deadline: d.Clock.Now().Add(domain.Ms(int64(req.Wait)))}
 	if req.HasFence {
 		if code, text := c.addFence(req.Fence); code != 0 {
 			d.Refuse(s, call, "", code, text)

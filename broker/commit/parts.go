@@ -92,6 +92,7 @@ func (c *commit) addKV(routeText []byte, m kv.Mutation) *domain.Rejection {
 		c.kv = c.domain.others.KV.NewShare(c.session.Family())
 	}
 	c.count(len(routeText)+len(m.Key)+len(m.Value), m.Verb == kv.Put || m.Verb == kv.Insert)
+	m.Files = c.files.Of(c.parts)
 	return c.kv.Add(c.parts, r, len(routeText), m)
 }
 
@@ -104,7 +105,7 @@ func (c *commit) addAppend(p *wire.CommitPartAppendView) *domain.Rejection {
 		c.stream = c.domain.others.Stream.NewShare(c.session.Family())
 	}
 	c.count(len(p.Route)+len(p.Body)+len(p.Metadata)+len(p.Discriminator), true)
-	return c.stream.Add(c.parts, r, p.Owned())
+	return c.stream.Add(c.parts, r, p.Owned(), c.files.Of(c.parts))
 }
 
 func (c *commit) queueRoute(text []byte) (pattern.Route, *domain.Rejection) {
@@ -126,13 +127,16 @@ func (c *commit) addSend(p *wire.CommitPartSendView) *domain.Rejection {
 		size += len(h.Key) + len(h.Value)
 	}
 	c.count(size, true)
-	return c.queue.AddSend(c.parts, r, entry)
+	return c.queue.AddSend(c.parts, r, entry, c.files.Of(c.parts))
 }
 
 func (c *commit) addComplete(p *wire.CommitPartCompleteView) *domain.Rejection {
 	r, rejection := c.queueRoute(p.Route)
 	if rejection != nil {
 		return rejection
+	}
+	if c.files.Of(c.parts).Any() {
+		return &domain.Rejection{Part: c.parts, Code: wire.CodeAttachmentBadRequest, Text: "a completion takes no files"}
 	}
 	c.count(len(p.Route), false)
 	return c.queue.AddComplete(c.parts, r, p.MessageID, p.SentAt)

@@ -17,6 +17,7 @@ import (
 const (
 	AuthAnonymous = "anonymous"
 	AuthToken     = "token"
+	AuthPeer      = "peer"
 )
 
 // aliasAuthRequired is the alias that asks for tokens with true and false.
@@ -40,6 +41,7 @@ func (b *builder) defaultAuth() given {
 		return v
 	case err != nil:
 		b.problem(name, "%v", err)
+	case tokens && mode == AuthPeer: // which requires authentication too
 	case tokens:
 		v = given{text: AuthToken, from: name}
 	default:
@@ -175,11 +177,11 @@ func (b *builder) familyMap(families uint32) map[string]uint32 {
 // checkTokens looks at what token listeners cannot do without, and at what is there for nothing.
 func (b *builder) checkTokens() {
 	c := &b.config.Auth
-	keys := len(c.HMACSecret) > 0 || c.HMACSecretFile != "" || len(c.JWKS) > 0 ||
+	keys := c.HasKeys() ||
 		b.missing(settings.SettingHmacSecret) || b.missing(settings.SettingHmacSecretFile) || b.missing(settings.SettingJwks)
 	i := slices.IndexFunc(b.config.Listeners, func(l Listener) bool { return l.Auth == AuthToken })
 	if i < 0 {
-		if keys {
+		if keys && b.config.PrincipalsFile == "" {
 			b.config.Warnings = append(b.config.Warnings, b.config.AuthFrom+" has no effect: no listener asks for tokens")
 		}
 		return

@@ -164,7 +164,7 @@ func TestTokenMistakes(t *testing.T) {
 		{"wrong secret of a token listener", file("auth: token\nhmac_secret: 12345\nfamily_map: {dev: 1}\n"), nil, ":2: hmac_secret must be text"},
 		{"wrong map of a token listener", file("auth: token\nhmac_secret: hush\nfamily_map: [dev]\n"), nil, ":3: family_map must be a mapping"},
 		{"families that are none", []string{"--families", "1_0"}, nil, "--families: families: "},
-		{"other way", []string{"--auth", "none"}, nil, `--auth: auth "none" is not one of anonymous, token`},
+		{"other way", []string{"--auth", "none"}, nil, `--auth: auth "none" is not one of anonymous, token, peer`},
 		{"other word of the alias", nil, map[string]string{"FITZ_AUTH_REQUIRED": "maybe"}, `FITZ_AUTH_REQUIRED: "maybe" is not true or false`},
 		{"way of an admin listener", file("listeners:\n  - {transport: admin, address: \"localhost:1\", auth: token}\n"), keyed(), ":2: auth is for clients; an admin listener asks for admin_token"},
 		{"secret that is a number", file("hmac_secret: 12345\n"), nil, ":1: hmac_secret must be text"},

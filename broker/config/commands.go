@@ -27,6 +27,8 @@ type commands struct {
 	Check       checkCommand      `cmd:"" help:"Verify every checksum and invariant of a data directory that is not in use."`
 	Restore     restoreCommand    `cmd:"" help:"Create a data directory from a backup, and check it."`
 	Salvage     salvageCommand    `cmd:"" help:"Copy what is intact in a corrupt data directory to a new one, and list what is lost."`
+	Cluster     clusterCommand    `cmd:"" help:"Prepare a cluster of three or five nodes."`
+	Key         keyCommand        `cmd:"" help:"Make or show a key that clients pin, or that identifies a client."`
 	Completion  completionCommand `cmd:"" help:"Print the completion script of a shell."`
 	Man         manCommand        `cmd:"" help:"Print a manual page."`
 }
@@ -46,6 +48,36 @@ type salvageCommand struct {
 	KeepOlder bool   `name:"keep-older" help:"Copy the older value of a KV key or schedule whose last change may be lost, instead of leaving it out."`
 }
 
+type clusterCommand struct {
+	Init  initCommand  `cmd:"" help:"Found a cluster in a data directory that is empty, restored or a single broker's. Run it once, for one node."`
+	Certs certsCommand `cmd:"" help:"Issue a certificate for each named node, for mutual TLS between nodes. A CA is created if the directory has none."`
+}
+
+type initCommand struct {
+	Dir     string `arg:"" type:"file" completes:"files" help:"The data directory, which must not be in use."`
+	Recover bool   `help:"Found a new cluster from a surviving node's directory after the majority is lost for good. Acknowledged writes may be missing."`
+}
+
+type certsCommand struct {
+	Dir   string   `arg:"" type:"file" completes:"files" help:"The directory of the CA. Each node's files go into a subdirectory with its name."`
+	Names []string `arg:"" name:"name" help:"The names of the nodes."`
+}
+
+type keyCommand struct {
+	New  newKeyCommand  `cmd:"" help:"Create a private key and a self-signed certificate, and print the key's hash or the pinned address."`
+	Show showKeyCommand `cmd:"" help:"Print the hash of a certificate's key, or the address that pins it."`
+}
+
+type newKeyCommand struct {
+	Name string `arg:"" type:"file" completes:"files" help:"The path without an extension: NAME.key and NAME.pem are created."`
+	Host string `arg:"" optional:"" help:"HOST or HOST:PORT at which clients reach the broker. Omit it for a client's key."`
+}
+
+type showKeyCommand struct {
+	File string `arg:"" type:"file" completes:"files" help:"The certificate or chain in PEM."`
+	Host string `arg:"" optional:"" help:"HOST or HOST:PORT at which clients reach the broker. Omit it for a client's key."`
+}
+
 type completionCommand struct {
 	Shell string `arg:"" enum:"${shells}" help:"The shell."`
 }
@@ -56,8 +88,19 @@ type manCommand struct {
 
 // perform prints what a command prints that needs no configuration, and returns what is left to do.
 func (c *commands) perform(parser *kong.Kong, chosen string, out io.Writer) (Action, error) {
-	name, _, _ := strings.Cut(chosen, " ")
+	name, _, _ := strings.Cut(chosen, " <")
 	switch name {
+	case "cluster init":
+		if c.Cluster.Init.Recover {
+			return RecoverCluster, nil
+		}
+		return InitCluster, nil
+	case "cluster certs":
+		return IssueCerts, nil
+	case "key new":
+		return NewKey, nil
+	case "key show":
+		return ShowKey, nil
 	case "version":
 		return Version, nil
 	case "healthcheck":
@@ -104,7 +147,7 @@ func manual(program *kong.Application, section string) cliref.Page {
 			{Term: "0", Text: "The broker shut down after a signal, or the command succeeded."},
 			{Term: "1", Text: "The command failed. For healthcheck, the broker does not answer; for check and restore, the data is corrupt; for salvage, no usable copy was made."},
 			{Term: "2", Text: "The command line or configuration is invalid, an address is taken or forbidden, or the data directory " +
-				"is corrupt, in use or not writable. Each problem is reported on one line."},
+				"is corrupt, in use or not writable, or the other nodes of the cluster reject this one. Each problem is reported on one line."},
 			{Term: "3", Text: "A write to the data directory has failed, or a read for another reason than corruption. The next start recovers from what is on disk."}}})
 	return page
 }
@@ -151,7 +194,9 @@ func fileParts() []cliref.Part {
 	synopsis := cliref.Part{Heading: "SYNOPSIS", Lines: []string{"fitzd --config FILE"}}
 	description := cliref.Part{Heading: "DESCRIPTION", Text: "The configuration file of fitzd(8) is YAML. \"fitzd --check-config\" validates it without starting the " +
 		"broker, \"fitzd --print-config\" prints the effective configuration in the same format, without secrets."}
-	return []cliref.Part{synopsis, description, keys, listenersPart(), limits}
+	cluster := cliref.Part{Heading: "CLUSTER", Text: "The keys that begin with cluster_ may also be written as a section:\n\n" +
+		"\tcluster:\n\t  nodes: {a: \"a.example:4193\", b: \"b.example:4193\", c: \"c.example:4193\"}\n\t  tls: {ca: ca.pem, cert: node.pem, key: node.key}"}
+	return []cliref.Part{synopsis, description, keys, listenersPart(), cluster, limits}
 }
 
 // listenersExample is checked by a test.
@@ -168,8 +213,9 @@ func listenersPart() cliref.Part {
 		part.Text += "\n\t" + strings.TrimSuffix(line, "\n")
 	}
 	part.Items = []cliref.Item{
-		{Term: "transport", Text: strings.Join([]string{TransportTCP, TransportWebSocket, TransportAdmin}, ", ") + "."},
-		{Term: "address", Of: " HOST:PORT", Text: "Port 0 picks a free one."},
+		{Term: "transport", Text: strings.Join(kinds, ", ") + "."},
+		{Term: "address", Of: " HOST:PORT", Text: "Port 0 picks a free one. The address of a Unix socket is its path."},
+		{Term: "mode", Text: "File mode of a Unix socket; the default is the key " + settings.SettingUnixMode.Name + "."},
 		{Term: "auth", Text: strings.Join(settings.SettingAuth.Values, " or ") + "; the default is the key " + settings.SettingAuth.Name + "."},
 		{Term: "hello", Text: "The default is the key " + settings.SettingHello.Name + "."},
 	}

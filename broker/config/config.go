@@ -4,6 +4,7 @@ package config
 
 import (
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"net"
 	"net/netip"
@@ -16,6 +17,7 @@ import (
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/stream"
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/internal/input"
 )
@@ -27,6 +29,9 @@ const (
 	TransportAdmin     = "admin"
 )
 
+// kinds are the values of the key transport in the file.
+var kinds = []string{TransportTCP, KindUnix, TransportWebSocket, TransportAdmin}
+
 // AddressOff is the address that switches a default listener off.
 const AddressOff = "off"
 
@@ -36,7 +41,10 @@ type Listener struct {
 	Transport string
 	Host      string // localhost, an IP address, or empty for all interfaces
 	Port      uint16 // 0 picks a free one
-	// Auth is anonymous or token; empty for an admin listener. AuthFrom is where it was given.
+	// Path is the absolute path of a Unix socket, in place of Host and Port, and Mode its file mode.
+	Path string
+	Mode fs.FileMode
+	// Auth is anonymous, token or peer; empty for an admin listener. AuthFrom is where it was given.
 	Auth, AuthFrom string
 	Hello          session.Hello
 	TLS            *TLS // nil: none
@@ -46,12 +54,17 @@ type Listener struct {
 	Change string
 }
 
-// Address returns host and port in the form that is listened at.
-func (l Listener) Address() string { return net.JoinHostPort(l.Host, strconv.Itoa(int(l.Port))) }
+// Address returns host and port in the form that is listened at, or the path of a Unix socket.
+func (l Listener) Address() string {
+	if l.Path != "" {
+		return l.Path
+	}
+	return net.JoinHostPort(l.Host, strconv.Itoa(int(l.Port)))
+}
 
 // Loopback reports whether only this machine can reach the listener.
 func (l Listener) Loopback() bool {
-	if l.Host == localhost {
+	if l.Host == localhost || l.Path != "" {
 		return true
 	}
 	ip, err := netip.ParseAddr(l.Host)
@@ -66,13 +79,18 @@ type Config struct {
 	Limits            bounds.Limits
 	Origins           []string // as browsers send them (W-24)
 	InsecureAnonymous bool
+	ExitWithStdin     bool
 	// Auth is how tokens are checked. AuthFrom is where their keys were given; empty when there are none.
 	Auth     auth.Config
 	AuthFrom string
+	// PrincipalsFile is the table of listeners with auth peer, and PrincipalsFrom where it was given.
+	PrincipalsFile, PrincipalsFrom string
 	// AdminToken, or the content of AdminTokenFile, is what the admin interface asks for; both are empty when it asks for nothing.
 	AdminToken, AdminTokenFile string
 	AdminTokenFrom             string
-	AddressesFile              string // empty: none
+	AdminOpenReads             bool               // on loopback, only the guarded paths ask for the admin token
+	QueueMetrics               []pattern.Selector // the queues that have metrics of their own
+	AddressesFile              string             // empty: none
 	LogLevel                   slog.Level
 	LogJSON                    bool
 	// Storage is local or memory. DataDirFrom is where the directory was named; empty for the default.
@@ -83,6 +101,13 @@ type Config struct {
 	Backup                        string // the file of Restore
 	SalvageFrom                   string // the directory that Salvage reads
 	KeepOlder                     bool   // of Salvage
+	// Cluster is nil for a single broker.
+	Cluster *Cluster
+	// CertDir and CertNodes are the arguments of IssueCerts.
+	CertDir   string
+	CertNodes []string
+	// KeyPath and KeyHost are the arguments of NewKey and ShowKey.
+	KeyPath, KeyHost string
 	// Warnings name settings that have no effect or were adjusted, one line each.
 	Warnings []string
 
@@ -105,7 +130,17 @@ const (
 	CheckData        // check DataDir, which the command line names
 	Restore          // make DataDir of Backup
 	Salvage          // make DataDir of SalvageFrom
+
+	InitCluster    // make DataDir the first directory of a new cluster
+	RecoverCluster // the same with the directory of a node whose cluster has lost its majority
+	IssueCerts     // write certificates for CertNodes into CertDir
+
+	NewKey  // write a key and its certificate to KeyPath
+	ShowKey // print the hash of the key in the certificate at KeyPath
 )
+
+// serves reports whether the action runs a broker, or shows or checks the configuration for one.
+func (a Action) serves() bool { return a == Serve || a == Check || a == Print }
 
 // Problem is one mistake: where it is and what is wrong.
 type Problem struct{ Where, What string }
@@ -145,6 +180,7 @@ type builder struct {
 	file     *file
 	config   *Config
 	problems Problems
+	embedded bool // the program connects in memory, so no listener is needed
 }
 
 func (b *builder) problem(where, format string, args ...any) {
@@ -316,6 +352,9 @@ func (b *builder) build() {
 	hello := b.hello(b.setting(settings.SettingHello))
 	c.values[settings.SettingHello.Name] = helloText(hello)
 	c.InsecureAnonymous = b.boolean(settings.SettingInsecureAnonymous)
+	key := b.flags.key // at most one command is set
+	c.KeyPath, c.KeyHost = key.New.Name+key.Show.File, key.New.Host+key.Show.Host
+	c.ExitWithStdin = b.boolean(settings.SettingExitWithStdin)
 	c.AddressesFile = b.setting(settings.SettingAddressesFile).text
 	c.LogJSON = b.enum(settings.SettingLogFormat) == "json"
 	if err := c.LogLevel.UnmarshalText([]byte(b.enum(settings.SettingLogLevel))); err != nil {
@@ -324,24 +363,32 @@ func (b *builder) build() {
 	b.origins()
 	b.aliases()
 	b.storage()
+	b.cluster()
 	b.limits()
 	b.tokens()
+	principals := b.setting(settings.SettingPrincipalsFile)
+	c.PrincipalsFile, c.PrincipalsFrom = principals.text, principals.from
 	b.quotas()
 	b.adminToken()
+	c.AdminOpenReads = b.boolean(settings.SettingAdminOpenReads)
+	b.queueMetrics()
 	standard := Listener{Hello: hello, TLS: b.defaultTLS()}
 	mode := b.defaultAuth()
 	standard.Auth, standard.AuthFrom = mode.text, mode.from
 	for _, l := range settings.Listeners {
 		b.defaultListener(l, standard)
 	}
+	b.unixListener(standard)
 	for _, l := range b.file.listeners {
 		b.fileListener(l, standard)
 	}
-	if a := b.flags.action; a == Health || a == CheckData || a == Restore || a == Salvage {
+	if !b.flags.action.serves() {
 		return // they serve no client, and in a container they run without the broker's keys
 	}
 	b.checkTokens()
+	b.checkPrincipals()
 	b.checkListeners()
+	b.checkCluster()
 	b.warnOfBlockedPorts()
 }
 
@@ -457,11 +504,11 @@ func (b *builder) withAliases(v given, inFile bool, portName string) given {
 // fileListener adds a listener of the file. standard has its defaults.
 func (b *builder) fileListener(l fileListener, standard Listener) {
 	where := l.from
-	l.Transport.text = spelled([]string{TransportTCP, TransportWebSocket, TransportAdmin}, l.Transport.text)
+	l.Transport.text = spelled(kinds, l.Transport.text)
 	l.Auth.text = spelled(settings.SettingAuth.Values, l.Auth.text)
 	switch {
-	case l.Transport.text != TransportTCP && l.Transport.text != TransportWebSocket && l.Transport.text != TransportAdmin:
-		b.problem(orPlace(l.Transport.from, where), "transport %q is not tcp, websocket or admin", l.Transport.text)
+	case !slices.Contains(kinds, l.Transport.text):
+		b.problem(orPlace(l.Transport.from, where), "transport %q is not tcp, unix, websocket or admin", l.Transport.text)
 		return
 	case l.Address.text == "":
 		b.problem(where, "listener without an address")
@@ -478,12 +525,22 @@ func (b *builder) fileListener(l fileListener, standard Listener) {
 		b.problem(l.Auth.from, "%s is for clients; an admin listener asks for %s", settings.SettingAuth.Name, settings.SettingAdminToken.Name)
 	case isAdmin:
 		listener.Auth, listener.AuthFrom = "", ""
-	case l.Auth.text == AuthAnonymous || l.Auth.text == AuthToken:
+	case slices.Contains(settings.SettingAuth.Values, l.Auth.text):
 		listener.Auth, listener.AuthFrom = l.Auth.text, l.Auth.from
 	case l.Auth.text != "":
-		b.problem(l.Auth.from, "auth %q is not anonymous or token", l.Auth.text)
+		b.problem(l.Auth.from, "auth %q is not anonymous, token or peer", l.Auth.text)
 	}
-	b.add(listener, l.Address.text)
+	switch isUnix := l.Transport.text == KindUnix; {
+	case isUnix && l.tls.from != "" && !l.tls.off:
+		b.problem(l.tls.from, "a Unix socket has no TLS")
+	case isUnix:
+		listener.Transport = TransportTCP
+		b.addUnix(listener, b.path("address", l.Address), l.Mode)
+	case l.Mode.text != "":
+		b.problem(l.Mode.from, "mode is for a listener with the transport %s", KindUnix)
+	default:
+		b.add(listener, l.Address.text)
+	}
 }
 
 func orPlace(place, otherwise string) string {
@@ -539,12 +596,12 @@ func (b *builder) checkListeners() {
 			b.problem(l.From, "anonymous listener %s can be reached from other machines; use a loopback address or --%s",
 				l.Address(), settings.SettingInsecureAnonymous.Flag)
 		}
-		if other, twice := seen[l.Address()]; twice && l.Port != 0 {
+		if other, twice := seen[l.Address()]; twice && (l.Port != 0 || l.Path != "") {
 			b.problem(l.From, "address %s is already used by listener %s (%s)", l.Address(), other.Name, other.From)
 		}
 		seen[l.Address()] = l
 	}
-	if clients == 0 && len(b.problems) == 0 {
+	if clients == 0 && !b.embedded && len(b.problems) == 0 {
 		b.problem("", "all client listeners are off")
 	}
 }

@@ -91,6 +91,13 @@ func TestListFlagsSplitAsTheirVariables(t *testing.T) {
 		if s.Name == settings.SettingStorageQuota.Name {
 			value = "default=1GiB, 2=off"
 		}
+		if s.Name == settings.SettingQueueMetrics.Name {
+			value = "queue://a/**, queue://b/*/c"
+		}
+		more := []string{"--families", "2"}
+		if s.Name == settings.SettingClusterNodes.Name {
+			value, more = "a=localhost:1, b=localhost:2, c=localhost:3", []string{"--node", "a"}
+		}
 		first, second, _ := strings.Cut(value, ", ")
 		var printed []string
 		for _, source := range []struct {
@@ -98,7 +105,7 @@ func TestListFlagsSplitAsTheirVariables(t *testing.T) {
 			env  map[string]string
 		}{{nil, map[string]string{s.Env: value}}, {[]string{"--" + s.Flag, value}, nil}, {[]string{"--" + s.Flag, first, "--" + s.Flag, second}, nil}} {
 			var out bytes.Buffer
-			if err := load(t, append(source.args, "--families", "2"), source.env).Print(&out); err != nil {
+			if err := load(t, append(source.args, more...), source.env).Print(&out); err != nil {
 				t.Fatal(err)
 			}
 			printed = append(printed, strings.NewReplacer(" # --"+s.Flag, "", " # "+s.Env, "").Replace(out.String()))
@@ -259,12 +266,12 @@ addresses_file:
 		":14: connections_max is repeated, first in line 13",
 		":15: frame_recv_max must be a number, a size or a duration",
 		":16: unknown key config",
-		`:18: transport "udp" is not tcp, websocket or admin`,
+		`:18: transport "udp" is not tcp, unix, websocket or admin`,
 		":19: listener without an address",
 		":20: a token listener needs an entry in hmac_secret, hmac_secret_file or jwks",
 		":20: a token listener needs an entry in family_map",
 		":21: TLS needs both cert and key",
-		`:22: auth "maybe" is not anonymous or token`,
+		`:22: auth "maybe" is not anonymous, token or peer`,
 		`:22: hello "later" is not`,
 		":22: unknown key extra",
 		":23: listeners[5] must be a mapping",

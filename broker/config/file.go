@@ -37,6 +37,7 @@ type fileListener struct {
 	name                            string
 	from                            string
 	Transport, Address, Auth, Hello given
+	Mode                            given
 	tls                             fileTLS
 }
 
@@ -172,6 +173,10 @@ func (r *reader) root(n *yaml.Node) {
 			r.listenerList(value)
 			return
 		}
+		if key == keyCluster {
+			r.section(key, value)
+			return
+		}
 		if i := slices.IndexFunc(settings.Listeners, func(l settings.Listener) bool { return l.Name == key }); i >= 0 {
 			if value.Tag == "!!bool" && isOff(value.Value) {
 				r.out.values[key] = given{text: AddressOff, from: r.place(value)}
@@ -189,8 +194,42 @@ func (r *reader) root(n *yaml.Node) {
 	})
 }
 
+// section reads a mapping whose keys are the names of settings without the section's name: tls.ca in the section
+// cluster is the setting cluster_tls_ca.
+func (r *reader) section(name string, n *yaml.Node) {
+	if isEmpty(n) {
+		return
+	}
+	var keys []string
+	for _, s := range settings.All {
+		if rest, ok := strings.CutPrefix(s.Name, name+"_"); ok {
+			key, _, _ := strings.Cut(rest, "_")
+			keys = append(keys, key)
+		}
+	}
+	r.mapping(n, name, func(key string, at, value *yaml.Node) {
+		full := name + "_" + key
+		switch i := slices.IndexFunc(settings.All, func(s settings.Setting) bool { return s.Name == full }); {
+		case i >= 0:
+			r.setting(settings.All[i], value)
+		case slices.Contains(keys, key):
+			r.section(full, value)
+		default:
+			r.unknownKey(at, keys...)
+		}
+	})
+}
+
 func (r *reader) setting(s settings.Setting, n *yaml.Node) {
+	if first, ok := r.out.values[s.Name]; ok { // once in a section and once at the top
+		r.problem(n, "%s is repeated, first at %s", s.Name, first.from)
+		return
+	}
 	if isEmpty(n) && slices.Contains([]string{"limits", typeTextMap, typeNumberMap}, s.Type) {
+		return
+	}
+	if s.Name == settings.SettingUnixMode.Name { // octal also without quotes
+		r.scalar(s.Name, n, tagAny, "a file mode such as 0660")
 		return
 	}
 	switch s.Type {
@@ -320,8 +359,10 @@ func (r *reader) listenerKey(l *fileListener, key string, at, value *yaml.Node) 
 	case key == "tls":
 		l.tls.from = r.place(at)
 		r.listenerTLS(&l.tls, value)
+	case key == "mode":
+		l.Mode, _ = r.text(key, value, tagAny, "a file mode such as 0660")
 	case target == nil:
-		r.unknownKey(at, "transport", "address", "auth", "hello", "tls")
+		r.unknownKey(at, "transport", "address", "auth", "hello", "tls", "mode")
 	default:
 		if v, ok := r.text(key, value, "!!str", "text"); ok {
 			*target = v

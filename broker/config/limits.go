@@ -60,6 +60,9 @@ func (b *builder) limits() {
 		}
 		set[name] = from
 	}
+	if b.config.Cluster != nil {
+		b.config.Limits.HeartbeatMs, b.config.Limits.DrainGraceMs = clusterHeartbeatMs, clusterDrainGraceMs
+	}
 	for _, l := range b.file.limits {
 		apply(l.name, l.value.text, l.value.from)
 	}
@@ -113,7 +116,7 @@ func (b *builder) pairs(items []string, from string, apply func(name, value, fro
 func (b *builder) checkLimits(set map[string]string) {
 	l := &b.config.Limits
 	for _, name := range []string{"session_idle_ms", "session_read_timeout_ms", "session_write_timeout_ms"} {
-		if _, ok := set[name]; ok || l.HeartbeatMs == 0 {
+		if _, ok := set[name]; ok || set["heartbeat_ms"] == "" || l.HeartbeatMs == 0 {
 			continue
 		}
 		usual, _ := l.Get(name)

@@ -20,8 +20,10 @@ import (
 type flags struct {
 	values      map[string][]string
 	action      Action
-	dir, backup string // arguments of check, restore and salvage
+	dir, backup string // arguments of check, restore, salvage and cluster init
 	salvage     salvageCommand
+	certs       certsCommand
+	key         keyCommand
 }
 
 // Flags that are no settings.
@@ -41,17 +43,23 @@ func Load(args []string, env func(name string) string, out io.Writer) (*Config, 
 	if given.action == Help || given.action == Version {
 		return nil, given.action, nil
 	}
+	b := newBuilder(given, env)
+	b.build()
+	if len(b.problems) > 0 {
+		return nil, given.action, b.problems
+	}
+	return b.config, given.action, nil
+}
+
+// newBuilder reads the configuration file that the flags or the environment name.
+func newBuilder(given *flags, env func(name string) string) *builder {
 	b := &builder{flags: given, env: env, config: &Config{Limits: bounds.Default(), values: map[string]string{}, secrets: map[string]string{}}}
 	b.file = &file{}
 	path, _ := b.lookup(settings.SettingConfig)
 	path.text = b.path(settings.SettingConfig.Name, path)
 	b.config.file = path.text
 	b.file = readFile(path.text, &b.problems)
-	b.build()
-	if len(b.problems) > 0 {
-		return nil, given.action, b.problems
-	}
-	return b.config, given.action, nil
+	return b
 }
 
 // parseFlags makes a command line of the settings table and parses args with it.
@@ -81,7 +89,8 @@ func parseFlags(args []string, out io.Writer) (*flags, error) {
 	if err != nil {
 		return nil, err
 	}
-	return collect(line.Elem(), &flags{action: action, dir: given.Check.Dir + given.Restore.Dir + given.Salvage.New, backup: given.Restore.File, salvage: given.Salvage})
+	dir := given.Check.Dir + given.Restore.Dir + given.Salvage.New + given.Cluster.Init.Dir // at most one is set
+	return collect(line.Elem(), &flags{action: action, dir: dir, backup: given.Restore.File, salvage: given.Salvage, certs: given.Cluster.Certs, key: given.Key})
 }
 
 // commandLine returns a struct type with one field for each flag, as kong wants it.

@@ -68,18 +68,21 @@ func printed(s settings.Setting, value string) string {
 func (c *Config) printListeners(out io.Writer) {
 	first := true
 	for _, l := range c.Listeners {
-		if slices.ContainsFunc(settings.Listeners, func(d settings.Listener) bool { return d.Name == l.Name }) {
+		if l.Name == settings.SettingUnix.Name || slices.ContainsFunc(settings.Listeners, func(d settings.Listener) bool { return d.Name == l.Name }) {
 			continue
 		}
 		if first {
 			fmt.Fprintf(out, "%s:\n", keyListeners)
 			first = false
 		}
-		auth := ""
+		more := ""
 		if l.Auth != "" {
-			auth = ", auth: " + l.Auth
+			more = ", auth: " + l.Auth
 		}
-		fmt.Fprintf(out, "  - {transport: %s, address: %q%s, hello: %q, tls: %s}\n", l.Transport, l.Address(), auth, helloText(l.Hello), l.TLS.text())
+		if l.Path != "" {
+			more += fmt.Sprintf(", mode: %#o", l.Mode)
+		}
+		fmt.Fprintf(out, "  - {transport: %s, address: %q%s, hello: %q, tls: %s}\n", l.Kind(), l.Address(), more, helloText(l.Hello), l.TLS.text())
 	}
 }
 

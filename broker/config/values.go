@@ -98,7 +98,7 @@ func unknownLimit(name string) error {
 
 // rootKeys returns the keys at the top of the configuration file.
 func rootKeys() []string {
-	keys := []string{keyListeners}
+	keys := []string{keyListeners, keyCluster}
 	for _, l := range settings.Listeners {
 		keys = append(keys, l.Name)
 	}

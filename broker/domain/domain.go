@@ -9,6 +9,7 @@
 //	mailbox.go        the turn of one family, bounds of waiting commands
 //	registrations.go  SUBSCRIBE with its caps, and the ends of registrations
 //	listing.go        listings for the admin interface
+//	inspect.go        what a session holds and how full the limits are, for the same
 //	fanout.go         events that are pushed in slices and in order
 //	requests.go       refusals, metrics of requests
 //	wheel.go          deadlines
@@ -16,6 +17,7 @@
 //	durable.go        what the domains on the store share
 //	base.go           and their families: hints, requests that wait for the store
 //	writers.go        requests that wait for a route
+//	files.go          large bodies and attachments in requests, replies and rows
 //	share.go          a domain's parts of a commit across domains
 package domain
 

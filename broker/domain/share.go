@@ -32,6 +32,9 @@ type Share interface {
 	Check() *Rejection
 	// Apply adds the parts to a batch and sets results[part] for each. The batch is submitted before the lock is released.
 	Apply(batch *store.Batch, results []uint64)
+	// EndAttempt releases what the share holds, so that a commit holds nothing while it waits. It ends every attempt, under the
+	// locks and after the batch is submitted, even if Prepare was not called.
+	EndAttempt()
 	// Publish makes the parts visible and notifies. It follows the fsync, under the same locks, and reads nothing from the store.
 	Publish()
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -15,12 +16,15 @@ type Writer struct {
 	Call     peer.Call // to reply with; WaitFor replaces it
 	Deadline clock.Instant
 	Bytes    int // that it keeps while it waits
+	// Files are held while it waits, which can take longer than attachment_idle_ms.
+	Files ItemFiles
 	// Start is for the domain to call on what NextWriter returns.
 	Start func()
 	// Fail ends the wait with an error, also when the session ends. If it is nil, the error is the reply.
 	Fail func(code wire.Code, text string)
 
 	path  string
+	hold  *store.Hold
 	place *list.Element
 	links WheelLinks[*Writer]
 }
@@ -70,6 +74,7 @@ func (b *Base) WaitFor(path string, w *Writer) {
 		t.sessions[session] = map[*Writer]struct{}{}
 	}
 	w.path, w.place = path, t.lines[path].PushBack(w)
+	w.hold, _, _ = HoldItems(b.Store, w.Files...) // a file that cannot be named fails the request at its turn
 	t.sessions[session][w] = struct{}{}
 	t.wheel.Add(w)
 	t.count++
@@ -136,6 +141,7 @@ func (t *writers) remove(w *Writer) {
 	if delete(t.sessions[session], w); len(t.sessions[session]) == 0 {
 		delete(t.sessions, session)
 	}
+	w.hold.Release()
 	t.wheel.Remove(w)
 	t.count--
 	t.bytes -= w.charge()

@@ -73,7 +73,9 @@ func (d *Domain) Check() (string, error) {
 				return false
 			}
 		}
-		return valid(k, r.value) && r.version > legacyVersion && r.version <= d.versions.highest()
+		reference, err := d.Store.Files(store.KVRows.Join(k))
+		failed = cmp.Or(failed, err)
+		return valid(k, r.value) && r.files == reference && r.version > legacyVersion && r.version <= d.versions.highest()
 	})
 	indexErr := d.Store.Each(store.KVExpiries, func(k store.Key, value []byte) bool {
 		_, ok := decodeExpiry(k, value)
@@ -92,7 +94,10 @@ func (d *Domain) Routes(ctx context.Context, number uint32, sel pattern.Selector
 		return err
 	}
 	defer end()
-	snapshot := d.Store.FlushedSnapshot()
+	snapshot, err := d.Store.FlushedSnapshot()
+	if err != nil {
+		return err
+	}
 	defer snapshot.Close()
 	all := rows{reader: snapshot.Reader, legacy: true}
 	for path := nextPath(all, number, "", &err); path != "" && ctx.Err() == nil; path = nextPath(all, number, path, &err) {
@@ -107,7 +112,7 @@ func (d *Domain) Routes(ctx context.Context, number uint32, sel pattern.Selector
 			}
 			if d.live(found).present() {
 				item.Keys++
-				item.Bytes += uint64(len(key) - len(prefix) + len(found.value))
+				item.Bytes += uint64(len(key)-len(prefix)+len(found.value)) + domain.FileBytes(found.files)
 			}
 		}
 		if err != nil || item.Keys > 0 && !yield(item) {

@@ -7,6 +7,7 @@ package kv
 
 import (
 	"cmp"
+	"errors"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
@@ -164,11 +165,16 @@ func (d *Domain) Get(s peer.Session, call peer.Call, req wire.KVGetRequestView, 
 		}
 		g := lookups.Get().(*lookup)
 		g.bytes = store.KVRows.AppendKey(g.bytes[:0], t.family.Number, t.route.Path(), req.Key)
-		var err error
-		if g.get.Value, g.get.HasValue, err = t.get(g.bytes); err != nil {
+		found, err := t.get(g.bytes)
+		if err != nil {
 			d.DeclineCorrupt(s, call, "the key")
 			return
 		}
+		files, ok := t.family.listFiles(s, call, found)
+		if !ok {
+			return
+		}
+		g.get = wire.KVGetReply{Value: found.value, HasValue: found.present(), Files: files, HasFiles: len(files) > 0}
 		g.bytes = domain.Append(g.bytes[:0], &g.get)
 		s.Reply(call, g.bytes)
 		g.get.Value = nil
@@ -183,9 +189,12 @@ func (d *Domain) Scan(s peer.Session, call peer.Call, req wire.KVScanRequestView
 			d.DeclineBound(s, call, beyondBound)
 			return
 		}
-		if page, err := t.page(&req); err != nil {
+		switch page, err := t.page(&req); {
+		case errors.Is(err, domain.ErrUnfetchable):
+			d.Decline(s, call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
+		case err != nil:
 			d.DeclineCorrupt(s, call, "the next key of the range")
-		} else {
+		default:
 			s.Reply(call, domain.Encode(page))
 		}
 	})
@@ -193,22 +202,24 @@ func (d *Domain) Scan(s peer.Session, call peer.Call, req wire.KVScanRequestView
 
 // Put is K-07.
 func (d *Domain) Put(s peer.Session, call peer.Call, req wire.KVPutRequestView, beyondBound error) {
-	d.use(s, call, req.Tx, req.Route, func(t *transaction) { t.mutate(call, store.Set, req.Key, req.Value, beyondBound) })
+	d.use(s, call, req.Tx, req.Route, func(t *transaction) { t.put(call, len(req.Route), req.Key, req.Value, req.Files, beyondBound) })
 }
 
 // Insert is K-08.
 func (d *Domain) Insert(s peer.Session, call peer.Call, req wire.KVInsertRequestView, beyondBound error) {
-	d.use(s, call, req.Tx, req.Route, func(t *transaction) { t.mutate(call, store.Set, req.Key, req.Value, beyondBound) })
+	d.use(s, call, req.Tx, req.Route, func(t *transaction) { t.put(call, len(req.Route), req.Key, req.Value, req.Files, beyondBound) })
 }
 
 // Delete is K-08.
 func (d *Domain) Delete(s peer.Session, call peer.Call, req wire.KVDeleteRequestView, beyondBound error) {
-	d.use(s, call, req.Tx, req.Route, func(t *transaction) { t.mutate(call, store.Delete, req.Key, nil, beyondBound) })
+	d.use(s, call, req.Tx, req.Route, func(t *transaction) { t.mutate(call, store.Delete, req.Key, nil, store.Files{}, beyondBound) })
 }
 
 // DeleteRange is K-09.
 func (d *Domain) DeleteRange(s peer.Session, call peer.Call, req wire.KVDeleteRangeRequestView, beyondBound error) {
-	d.use(s, call, req.Tx, req.Route, func(t *transaction) { t.mutate(call, store.DeleteRange, req.Start, req.End, beyondBound) })
+	d.use(s, call, req.Tx, req.Route, func(t *transaction) {
+		t.mutate(call, store.DeleteRange, req.Start, req.End, store.Files{}, beyondBound)
+	})
 }
 
 // Subscribe is W-91 to W-93.

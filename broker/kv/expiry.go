@@ -136,6 +136,7 @@ func (f *family) sweep(from, until uint64) {
 			}
 			if e.cell.row.version == e.of.version {
 				batch.DeleteSized(e.key, versionSize+len(stored[i].value))
+				f.Store.DeleteFiles(&batch, e.key)
 				f.written(e.cell, row{})
 				removed = append(removed, e)
 			}

@@ -88,6 +88,9 @@ func (f *family) begin(t *transaction, call peer.Call) {
 		f.afterWrites(t.session, call, func(call peer.Call) { f.add(t, call) })
 	case t.readOnly:
 		f.add(t, call)
+	case k != nil && k.pausedFor != nil: // it is the turn of a commit that has waited
+		k.rejected = true
+		f.Decline(t.session, call, wire.CodeKVIsolationConflict, textOccupied)
 	case k == nil || k.writer == nil:
 		f.take(t, call)
 	case k.writer.id == 0: // whether that one opens is not decided yet
@@ -181,6 +184,7 @@ func (f *family) commit(t *transaction, call peer.Call, batch store.Batch) {
 		if op.Verb == store.Set {
 			stamp(op.Value, version)
 		}
+		f.changeFiles(&batch, op)
 	}
 	k.committing, f.barrier = t, nil
 	k.unfinished++
@@ -215,6 +219,7 @@ func (f *family) end(t *transaction) {
 	f.wheel.Remove(t)
 	f.open--
 	f.domain.bytes.Release(f.Number, t.charged)
+	t.holds.Release()
 	if t.readOnly {
 		f.Then(t.snapshot.Close)
 	} else {

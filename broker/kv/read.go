@@ -47,24 +47,38 @@ func (d *Domain) Read(s peer.Session, call peer.Call, r pattern.Route, req wire.
 			return
 		}
 	}
-	l.read = readReply(d.live(found))
+	f.answerRead(s, call, l, found)
+}
+
+// answerRead replies with a row unless that has expired. It needs no lock.
+func (f *family) answerRead(s peer.Session, call peer.Call, l *lookup, r row) {
+	r = f.domain.live(r)
+	files, ok := f.listFiles(s, call, r)
+	if !ok {
+		return
+	}
+	l.read = wire.KVReadReply{
+		Row: wire.KVRow{Version: r.version, Value: r.value}, HasRow: r.present(), ExpiresAt: r.expiresMs, Files: files, HasFiles: len(files) > 0,
+	}
 	l.bytes = domain.Append(l.bytes[:0], &l.read)
 	l.read.Row.Value = nil
 	s.Reply(call, l.bytes)
+}
+
+// listFiles returns the list files of a GET or READ. False: the session cannot fetch the value, and the request is answered.
+func (f *family) listFiles(s peer.Session, call peer.Call, r row) (list []wire.KVFile, ok bool) {
+	files, ok := f.FilesFor(s, r.files)
+	if !ok {
+		f.Decline(s, call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
+	}
+	return domain.ListFiles(list, 0, files), ok
 }
 
 // readInFlight answers a READ with the result of the key's latest write once that is done, and reports whether there is one.
 func (f *family) readInFlight(s peer.Session, call peer.Call, path string, key []byte) bool {
 	latest, found := f.inFlight(path, key)
 	if found {
-		f.afterWrites(s, call, func(call peer.Call) {
-			reply := readReply(f.domain.live(latest))
-			s.Reply(call, domain.Encode(&reply))
-		})
+		f.afterWrites(s, call, func(call peer.Call) { f.answerRead(s, call, new(lookup), latest) })
 	}
 	return found
-}
-
-func readReply(r row) wire.KVReadReply {
-	return wire.KVReadReply{Row: wire.KVRow{Version: r.version, Value: r.value}, HasRow: r.present(), ExpiresAt: r.expiresMs}
 }

@@ -6,6 +6,7 @@ import (
 	"iter"
 	"math"
 
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/store"
 )
 
@@ -13,7 +14,8 @@ import (
 type row struct {
 	version   uint64
 	expiresMs uint64 // Unix time; 0 without a time to live
-	value     []byte
+	value     []byte // empty if files has the body
+	files     store.Files
 }
 
 // legacyVersion is the version of every key in store.KVPairs. The counter starts above it.
@@ -25,9 +27,15 @@ const versionSize = 8
 // unstamped represents the version of a row that is not committed yet.
 const unstamped = math.MaxUint64
 
+// hasFiles is set in the stored expiry of a row whose value is preceded by its files.
+const hasFiles = 1 << 63
+
 // encodeRow returns a stored row that awaits its version.
-func encodeRow(expiresMs uint64, value []byte) []byte {
+func encodeRow(expiresMs uint64, value []byte, files store.Files) []byte {
 	stored := binary.BigEndian.AppendUint64(make([]byte, 0, versionSize+binary.MaxVarintLen64+len(value)), unstamped)
+	if files.Any() {
+		return append(domain.AppendStoredFiles(binary.AppendUvarint(stored, expiresMs|hasFiles), files), value...)
+	}
 	return append(binary.AppendUvarint(stored, expiresMs), value...)
 }
 
@@ -39,10 +47,15 @@ func decodeRow(stored []byte) (r row) {
 		return row{}
 	}
 	value, ok := store.ReadNumbers(stored[versionSize:], &r.expiresMs)
-	if !ok {
+	if !ok || r.expiresMs&hasFiles != 0 && len(value) < domain.StoredFilesSize {
 		return row{}
 	}
-	return row{binary.BigEndian.Uint64(stored), r.expiresMs, value}
+	if r.expiresMs&hasFiles != 0 {
+		r.expiresMs &^= hasFiles
+		r.files, value = domain.StoredFiles(value), value[domain.StoredFilesSize:]
+	}
+	r.version, r.value = binary.BigEndian.Uint64(stored), value
+	return r
 }
 
 func (r row) present() bool { return r.version != 0 }
@@ -122,5 +135,17 @@ func (x rows) change(batch *store.Batch, op store.Op) {
 		batch.DeleteRange(legacyKey(op.Key), legacyKey(op.Value))
 	default:
 		batch.Delete(legacyKey(op.Key))
+	}
+}
+
+// changeFiles adds to a batch what an operation on store.KVRows does to the references. It adds nothing in a family without files.
+func (f *family) changeFiles(batch *store.Batch, op store.Op) {
+	switch op.Verb {
+	case store.Set:
+		f.Store.SetFiles(batch, op.Key, decodeRow(op.Value).files)
+	case store.Delete:
+		f.Store.DeleteFiles(batch, op.Key)
+	case store.DeleteRange:
+		f.Store.DeleteFilesRange(batch, op.Key, op.Value)
 	}
 }

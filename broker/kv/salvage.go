@@ -22,6 +22,13 @@ func Salvage(r *store.Repair) {
 			return
 		}
 		highest = max(highest, stored.version)
+		if key := store.KVRows.Join(k); !stored.files.Any() && domain.SalvagedFiles(r, key).Any() { // its removal is what was lost
+			r.Change(store.Op{Verb: store.Delete, Key: store.ReferenceKey(key)})
+		} else if stored.files.Any() && stored.files != domain.SalvagedFiles(r, key) {
+			r.Lost(k.Family, "%q key %q, whose file is unknown", "kv://"+k.Name, k.Suffix)
+			r.Delete(store.KVRows, k)
+			return
+		}
 		if stored.expiresMs != 0 {
 			r.Set(expiryKey(k.Family, stored), expiryValue(k.Name, []byte(k.Suffix)))
 		}

@@ -20,7 +20,7 @@ var (
 	pairFrame = len(domain.Encode(&wire.KVPair{}))
 )
 
-// page is K-11. A page ends in front of corruption, and fails only if it begins there.
+// page is K-11. A page ends in front of corruption or a large value that its session cannot fetch, and fails only if it begins there.
 func (t *transaction) page(req *wire.KVScanRequestView) (*wire.KVScanReply, error) {
 	limit := bounds.KVScanPageMax
 	if req.Limit > 0 {
@@ -28,11 +28,16 @@ func (t *transaction) page(req *wire.KVScanRequestView) (*wire.KVScanReply, erro
 	}
 	page, room, prefix := &wire.KVScanReply{}, bounds.ReplyValueMax-pageFrame, len(t.key(nil))
 	low, high := t.rangeOf(req)
-	err := t.scan(low, high, req.Reverse, func(key, value []byte) bool {
+	err := t.scan(low, high, req.Reverse, func(key []byte, r row) bool {
 		key = key[prefix:]
-		room -= pairFrame + len(key) + len(value)
-		if page.HasMore = room < 0 || len(page.Pairs) == limit; !page.HasMore {
-			both := slices.Concat(key, value)
+		room -= pairFrame + len(key) + len(r.value)
+		files, fetchable := t.family.FilesFor(t.session, r.files)
+		if files.Any() {
+			room -= domain.ListedBytes
+		}
+		if page.HasMore = room < 0 || len(page.Pairs) == limit || !fetchable; !page.HasMore {
+			page.Files = domain.ListFiles(page.Files, len(page.Pairs), files)
+			both := slices.Concat(key, r.value)
 			page.Pairs = append(page.Pairs, wire.KVPair{Key: both[:len(key)], Value: both[len(key):]})
 		}
 		return !page.HasMore
@@ -40,7 +45,10 @@ func (t *transaction) page(req *wire.KVScanRequestView) (*wire.KVScanReply, erro
 	if err != nil && len(page.Pairs) == 0 {
 		return nil, err
 	}
-	page.HasMore = page.HasMore || err != nil
+	if page.HasMore && len(page.Pairs) == 0 { // the first pair always fits
+		return nil, domain.ErrUnfetchable
+	}
+	page.HasMore, page.HasFiles = page.HasMore || err != nil, len(page.Files) > 0
 	return page, nil
 }
 
@@ -62,7 +70,7 @@ func (t *transaction) rangeOf(req *wire.KVScanRequestView) (low, high []byte) {
 }
 
 // scan yields the writes of the transaction over the committed pairs (K-04).
-func (t *transaction) scan(low, high []byte, reverse bool, yield func(key, value []byte) bool) (err error) {
+func (t *transaction) scan(low, high []byte, reverse bool, yield func(key []byte, r row) bool) (err error) {
 	own := t.writes.Iter()
 	more, next, later := false, own.Next, 1
 	if !reverse {
@@ -79,14 +87,14 @@ func (t *transaction) scan(low, high []byte, reverse bool, yield func(key, value
 			if key != nil && bytes.Compare(op.Key, key) == later {
 				break
 			}
-			if replaced = bytes.Equal(op.Key, key); op.Verb == store.Set && !yield(op.Key, decodeRow(op.Value).value) {
+			if replaced = bytes.Equal(op.Key, key); op.Verb == store.Set && !yield(op.Key, decodeRow(op.Value)) {
 				return false, false
 			}
 		}
 		return replaced, true
 	}
-	for key, value := range t.uncleared(low, high, reverse, &err) {
-		if replaced, wanted := upTo(key); !wanted || !replaced && !yield(key, value) {
+	for key, r := range t.uncleared(low, high, reverse, &err) {
+		if replaced, wanted := upTo(key); !wanted || !replaced && !yield(key, r) {
 			return nil
 		}
 	}
@@ -97,8 +105,8 @@ func (t *transaction) scan(low, high []byte, reverse bool, yield func(key, value
 }
 
 // uncleared yields the committed pairs that have not expired and are outside the deleted ranges, and jumps over those.
-func (t *transaction) uncleared(low, high []byte, reverse bool, failed *error) iter.Seq2[[]byte, []byte] {
-	return func(yield func(key, value []byte) bool) {
+func (t *transaction) uncleared(low, high []byte, reverse bool, failed *error) iter.Seq2[[]byte, row] {
+	return func(yield func([]byte, row) bool) {
 	jump:
 		for {
 			for key, found := range t.committed.scan(low, high, reverse, failed) {
@@ -109,7 +117,7 @@ func (t *transaction) uncleared(low, high []byte, reverse bool, failed *error) i
 				case inside:
 					low = []byte(end)
 					continue jump
-				case t.family.domain.live(found).present() && !yield(key, found.value):
+				case t.family.domain.live(found).present() && !yield(key, found):
 					return
 				}
 			}

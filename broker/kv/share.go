@@ -36,6 +36,9 @@ func (s *Share) Add(index int, r pattern.Route, routeBytes int, m Mutation) *dom
 	if problem != "" {
 		return &domain.Rejection{Part: index, Code: wire.CodeKVInvalidRoute, Text: problem}
 	}
+	if problem := m.checkFiles(routeBytes); problem != "" {
+		return &domain.Rejection{Part: index, Code: wire.CodeAttachmentBadRequest, Text: problem}
+	}
 	s.parts = append(s.parts, part{w, index})
 	return nil
 }
@@ -88,8 +91,7 @@ func (s *Share) Apply(batch *store.Batch, results []uint64) {
 	}
 }
 
-// EndAttempt gives back what the share holds, so that a commit holds nothing while it waits. It is called with the lock, after
-// the batch is submitted, if there is one.
+// EndAttempt is part of domain.Share. It unpins the cells, and passes on the keyspace that was kept for the commit.
 func (s *Share) EndAttempt() {
 	f := s.mailbox.Family
 	if s.pinned {

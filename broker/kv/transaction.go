@@ -38,8 +38,9 @@ type transaction struct {
 	cleared          btree.Map[string, string]   // deleted ranges, which do not touch: the end by the start
 	writes           btree.Map[string, store.Op] // over them
 	need             store.Need
-	mutations, bytes int64 // K-16
-	charged          int64 // K-24
+	mutations, bytes int64        // K-16
+	charged          int64        // K-24
+	holds            domain.Holds // of the files that its writes name
 }
 
 func (t *transaction) Links() *domain.WheelLinks[*transaction] { return &t.links }
@@ -63,18 +64,19 @@ func (t *transaction) outcome(key []byte) (r row, changed bool) {
 	return row{}, changed
 }
 
-func (t *transaction) get(key []byte) (value []byte, found bool, err error) {
+func (t *transaction) get(key []byte) (r row, err error) {
 	r, changed := t.outcome(key)
 	if !changed {
 		r, err = t.committed.get(key)
 		r = t.family.domain.live(r)
 	}
-	return r.value, r.present(), err
+	return r, err
 }
 
 // declineInsert answers an INSERT whose key exists or cannot be read, and reports whether it has.
 func (t *transaction) declineInsert(call peer.Call, key []byte) bool {
-	_, found, err := t.get(t.key(key))
+	r, err := t.get(t.key(key))
+	found := r.present()
 	if err != nil {
 		t.family.DeclineCorrupt(t.session, call, "the key")
 	} else if found {
@@ -92,10 +94,23 @@ func (t *transaction) clearedAround(key []byte) (low, high string, inside bool) 
 	return low, high, inside
 }
 
+// put executes a PUT or INSERT, whose route was sent with that many bytes.
+func (t *transaction) put(call peer.Call, routeBytes int, key, value []byte, list wire.KVFileList, beyondBound error) {
+	files, code, text := domain.ParseItemFiles(list.Owned(), len(value), valueRoom(routeBytes, key))
+	if code != 0 && !t.readOnly && beyondBound == nil {
+		t.family.Decline(t.session, call, code, text)
+		return
+	}
+	t.mutate(call, store.Set, key, value, files, beyondBound)
+}
+
 // mutate makes the last four checks of K-23, and executes 104 to 107. value is the end of a range.
-func (t *transaction) mutate(call peer.Call, verb store.Verb, key, value []byte, beyondBound error) {
+func (t *transaction) mutate(call peer.Call, verb store.Verb, key, value []byte, files store.Files, beyondBound error) {
 	f, s := t.family, t.session
 	size := int64(len(key) + len(value) + bounds.KVMutationOverhead)
+	if files.Any() {
+		size += bounds.AttachmentListBytes
+	}
 	switch {
 	case t.readOnly:
 		f.Decline(s, call, wire.CodeKVWriteInReadonly, "the transaction is read-only")
@@ -108,15 +123,21 @@ func (t *transaction) mutate(call peer.Call, verb store.Verb, key, value []byte,
 		f.Do(func() { f.rollBack(t, overBudget) })
 		f.Decline(s, call, wire.CodeKVTransactionAborted, "the transaction exceeds kv_tx_mutations_max or kv_tx_bytes_max and is rolled back")
 	default:
+		hold, ok := f.HoldFiles(s, call, files)
+		if !ok {
+			return
+		}
 		if reason := t.admit(verb, size); reason != "" {
+			hold.Release()
 			f.Decline(s, call, wire.CodeKVBusy, reason)
 			return
 		}
+		t.holds.Add(hold)
 		switch key = t.key(key); verb {
 		case store.DeleteRange:
 			t.clear(string(key), string(t.key(value)))
 		case store.Set:
-			t.writes.Set(codec.Alias(key), store.Op{Verb: verb, Key: key, Value: encodeRow(0, value)})
+			t.writes.Set(codec.Alias(key), store.Op{Verb: verb, Key: key, Value: encodeRow(0, value, files)})
 		default:
 			t.writes.Set(codec.Alias(key), store.Op{Verb: verb, Key: key})
 		}

@@ -31,7 +31,8 @@ const (
 type Mutation struct {
 	Verb        Verb
 	Key, Value  []byte
-	TTLMs       uint64 // 0: none
+	Files       store.Files // of a put or insert
+	TTLMs       uint64      // 0: none
 	Conditional bool
 	IfVersion   uint64 // 0: the key must be absent
 }
@@ -46,9 +47,20 @@ type write struct {
 	after  row    // what apply has made of the key
 }
 
+// valueRoom returns the most bytes that a value can have inline.
+func valueRoom(routeBytes int, key []byte) int { return bounds.KVValueBytesMax - routeBytes - len(key) }
+
+// checkFiles returns why a mutation cannot have its files, or the empty string.
+func (m *Mutation) checkFiles(routeBytes int) string {
+	if m.Files.Any() && m.Verb != Put && m.Verb != Insert {
+		return "only a put or an insert takes files"
+	}
+	return domain.CheckItem(m.Files, len(m.Value), valueRoom(routeBytes, m.Key))
+}
+
 // newWrite validates and copies a mutation. routeBytes is the length of the route as it was sent.
 func (d *Domain) newWrite(family uint32, r pattern.Route, routeBytes int, m Mutation) (w *write, problem string) {
-	switch most := bounds.KVValueBytesMax - routeBytes - len(m.Key); {
+	switch most := valueRoom(routeBytes, m.Key); {
 	case len(r.Canonical()) > bounds.RouteBytesMax:
 		return nil, textRouteTooLong
 	case int64(len(m.Key)) > d.Limits.KVKeyBytesMax:
@@ -65,7 +77,7 @@ func (d *Domain) newWrite(family uint32, r pattern.Route, routeBytes int, m Muta
 	w = &write{Mutation: m, route: r.Clone(), key: store.KVRows.Key(family, r.Path(), m.Key)}
 	w.Key = w.key[len(w.key)-len(m.Key):]
 	if w.Value = nil; m.Verb == Put || m.Verb == Insert {
-		w.stored = encodeRow(0, m.Value)
+		w.stored = encodeRow(0, m.Value, m.Files)
 		w.Value = w.stored[len(w.stored)-len(m.Value):]
 	}
 	return w, ""
@@ -117,15 +129,18 @@ func (f *family) apply(batch *store.Batch, w *write) (version uint64) {
 	} else if !c.loaded || c.row.present() {
 		f.rows.change(batch, store.Op{Verb: store.Delete, Key: w.key})
 	}
+	if w.Files.Any() || !c.loaded || c.row.files.Any() {
+		f.Store.SetFiles(batch, w.key, w.Files)
+	}
 	f.written(c, w.after)
 	return w.after.version
 }
 
 func (f *family) applyPut(batch *store.Batch, w *write) {
-	w.after = row{version: f.domain.versions.next(f.domain.Store), value: w.Value}
+	w.after = row{version: f.domain.versions.next(f.domain.Store), value: w.Value, files: w.Files}
 	if w.TTLMs > 0 {
 		w.after.expiresMs = uint64(max(0, f.Clock.Wall().Add(time.Millisecond-1).UnixMilli())) + w.TTLMs
-		w.stored = encodeRow(w.after.expiresMs, w.Value)
+		w.stored = encodeRow(w.after.expiresMs, w.Value, w.Files)
 		batch.Set(expiryKey(f.Number, w.after), expiryValue(w.route.Path(), w.Key))
 	}
 	stamp(w.stored, w.after.version)
@@ -147,11 +162,22 @@ func (f *family) notify(r pattern.Route, mutations uint64) {
 
 // Write puts, inserts or deletes one key (K-41).
 func (d *Domain) Write(s peer.Session, call peer.Call, r pattern.Route, req wire.KVWriteRequestView) {
-	w, problem := d.newWrite(s.Family(), r, len(req.Route), Mutation{
-		Verb: Verb(req.Verb), Key: req.Key, Value: req.Value, TTLMs: req.TTL, Conditional: req.HasIfVersion, IfVersion: req.IfVersion,
-	})
+	files, code, text := domain.ParseFiles(req.Files.Owned(), 1)
+	if code != 0 {
+		d.Refuse(s, call, "", code, text)
+		return
+	}
+	m := Mutation{
+		Verb: Verb(req.Verb), Key: req.Key, Value: req.Value, Files: files.Of(0),
+		TTLMs: req.TTL, Conditional: req.HasIfVersion, IfVersion: req.IfVersion,
+	}
+	w, problem := d.newWrite(s.Family(), r, len(req.Route), m)
 	if problem != "" {
 		d.Refuse(s, call, "", wire.CodeKVInvalidRoute, problem)
+		return
+	}
+	if problem := m.checkFiles(len(req.Route)); problem != "" {
+		d.Refuse(s, call, "", wire.CodeAttachmentBadRequest, problem)
 		return
 	}
 	request := writeRequest{write: w, session: s, call: call, sync: req.Sync}
@@ -204,16 +230,13 @@ func (f *family) admit(request writeRequest) {
 
 func (f *family) park(request writeRequest) {
 	waiter := &domain.Writer{Session: request.session, Call: request.call, Deadline: request.deadline, Bytes: request.size()}
+	waiter.Files = domain.ItemFiles{request.Files}
 	waiter.Fail = func(code wire.Code, text string) {
 		f.unpin(request.cell)
 		f.Decline(request.session, waiter.Call, code, text)
 	}
 	waiter.Start = func() {
-		reason := f.Store.Refusal(store.Removing) // a long line must not outrun the store or the quota
-		if reason == "" && request.need() == store.Adding {
-			reason = f.Store.Full()
-		}
-		if reason != "" {
+		if reason := f.Store.Recheck(request.need()); reason != "" {
 			waiter.Fail(wire.CodeKVBusy, reason)
 			return
 		}
@@ -234,6 +257,11 @@ func (f *family) execute(request writeRequest) {
 		}
 		return
 	}
+	hold, ok := f.HoldFiles(request.session, request.call, w.Files)
+	if !ok {
+		return
+	}
+	defer hold.Release()
 	batch := make(store.Batch, 0, 1)
 	version, pending := f.apply(&batch, w), f.Hold(request.session, request.call)
 	f.Submit(batch, within(request.sync), func() {

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"strconv"
@@ -15,8 +16,9 @@ import (
 
 func (q *queue) describe(now time.Time) adminapi.Queue {
 	item := adminapi.Queue{Route: q.route.Text(), Ready: q.counts[ready], Delayed: q.counts[delayed], Reserved: q.counts.inflight(), Dead: q.counts[dead]}
-	if q.ready.Len() > 0 {
-		item.OldestSeconds = float64(max(now.UnixMilli()-q.ready.First().lastDueMs(), 0)) / 1000
+	item.Sent, item.Removed = q.sent, q.removed
+	if first := q.firstReady(domain.Attachment); first != nil {
+		item.OldestSeconds = float64(max(now.UnixMilli()-first.lastDueMs(), 0)) / 1000
 	}
 	return item
 }
@@ -30,6 +32,16 @@ func (d *Domain) Status(status *adminapi.Status) {
 		s.Ready, s.Delayed = s.Ready+f.counts[ready], s.Delayed+f.counts[delayed]
 		s.Reserved, s.Dead = s.Reserved+f.counts.inflight(), s.Dead+f.counts[dead]
 	}
+}
+
+// FamiliesWithDeadLetters returns the numbers of the families that have dead letters, in ascending order.
+func (d *Domain) FamiliesWithDeadLetters() (numbers []uint32) {
+	for number, b := range d.All {
+		if b.Family.counts[dead] > 0 {
+			numbers = append(numbers, number)
+		}
+	}
+	return numbers
 }
 
 // oldest returns the largest age of a first ready message. Others get the lock of a family between two slices of its queues.
@@ -57,13 +69,17 @@ func (d *Domain) Sample() {
 	for state, n := range map[string]uint64{"ready": s.Ready, "delayed": s.Delayed, "reserved": s.Reserved, "dead": s.Dead} {
 		d.metrics.Messages.WithLabelValues(state).Set(float64(n))
 	}
-	var keys, kept uint64
+	var keys, kept, largeBodies, attachments uint64
 	for _, b := range d.All {
 		keys += uint64(len(b.Family.keys))
 		kept += b.Family.kept
+		largeBodies += b.Family.readyWith[domain.LargeBody]
+		attachments += b.Family.readyWith[domain.Attachment]
 	}
 	d.metrics.Keys.Set(float64(keys))
 	d.metrics.Kept.Set(float64(kept))
+	d.metrics.ReadyWithFiles.WithLabelValues("large_body").Set(float64(largeBodies))
+	d.metrics.ReadyWithFiles.WithLabelValues("attachment").Set(float64(attachments))
 }
 
 // exportLabels creates the labelled counters at 0, so that a rate shows their first event.
@@ -80,8 +96,17 @@ func queuesOf(f *family) domain.Ordered[*queue] { return f.queues }
 
 // Queues lists queues for the admin interface.
 func (d *Domain) Queues(ctx context.Context, number uint32, sel pattern.Selector, yield func(adminapi.Queue) bool) error {
-	return domain.ListTable(ctx, d.Durable, number, yield, queuesOf, func(q *queue) (adminapi.Queue, bool) {
-		return q.describe(d.Clock.Wall()), sel.Matches(q.route)
+	holders, from := d.holders(number), ""
+	return domain.Slices(ctx, d.Durable, number, yield, func(f *family) (items []adminapi.Queue, more bool) {
+		from, more = f.queueSlice(from, func(q *queue) int {
+			if !sel.Matches(q.route) {
+				return 0
+			}
+			item, receivers := q.describeWith(holders)
+			items = append(items, item)
+			return receivers
+		})
+		return items, more
 	})
 }
 
@@ -117,26 +142,23 @@ func (q *queue) deadFrom(id uint64) (m *message, d *details) {
 }
 
 func deadLetter(m *message, d *details, c content) adminapi.DeadLetter {
-	format := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(domain.MilliTime) }
-	item := adminapi.DeadLetter{
+	return adminapi.DeadLetter{
 		Route: m.queue.route.Text(), ID: strconv.FormatUint(m.id, 10), Attempts: d.attempts, Reason: c.reason,
-		DueAt: format(m.dueMs), SentAt: format(d.sentMs(m.dueMs)), Body: base64.StdEncoding.EncodeToString(c.body),
-		Headers: make([]adminapi.MessageHeader, len(c.headers)),
+		DueAt: domain.FormatMs(m.dueMs), SentAt: domain.FormatMs(d.sentMs(m.dueMs)), Body: base64.StdEncoding.EncodeToString(c.body),
+		Headers: c.adminHeaders(), Size: uint64(m.size) + uint64(d.largeBody),
+		LargeBody: d.largeBody > 0, HasAttachment: d.attached, AttachmentSize: c.files.Attachment.Size,
 	}
-	for i, h := range c.headers {
-		item.Headers[i] = adminapi.MessageHeader{Name: h.Key, Value: h.Value}
-	}
-	return item
 }
 
 // operation is what an operator does to messages of a queue.
 type operation struct {
 	table  func(*queue) *messages
 	chosen func(id uint64) bool
-	to     state // ready or gone
+	to     state // ready or gone; or completing, which cancels those that are ready or delayed
 }
 
 func deadOf(q *queue) *messages { return &q.dead }
+func allOf(q *queue) *messages  { return &q.messages }
 
 // Retry makes the chosen dead letters of a queue ready again.
 func (d *Domain) Retry(ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool) (adminapi.Changed, error) {
@@ -150,7 +172,20 @@ func (d *Domain) DropDead(ctx context.Context, number uint32, r pattern.Route, c
 
 // Purge removes the messages of a queue.
 func (d *Domain) Purge(ctx context.Context, number uint32, r pattern.Route) (adminapi.Changed, error) {
-	return d.change(ctx, number, r, operation{func(q *queue) *messages { return &q.messages }, func(uint64) bool { return true }, gone})
+	return d.change(ctx, number, r, operation{allOf, func(uint64) bool { return true }, gone})
+}
+
+// CancelWaiting removes the chosen messages of a queue that are ready or delayed.
+func (d *Domain) CancelWaiting(ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool) (adminapi.Changed, error) {
+	return d.change(ctx, number, r, operation{allOf, chosen, completing})
+}
+
+// appliesTo reports whether the operation changes a message.
+func (o operation) appliesTo(m *message) bool {
+	if o.to == completing && m.state != ready && m.state != delayed {
+		return false
+	}
+	return m.state != storing && !m.erased && o.chosen(m.id)
 }
 
 // change applies an operation to the messages that a queue has now, in slices with a flush behind each. One runs at a time.
@@ -159,14 +194,15 @@ func (d *Domain) change(ctx context.Context, number uint32, r pattern.Route, o o
 		return total, err
 	}
 	var from, last uint64
-	count := func(slice []*message) bool {
-		d.Store.Flush()
-		for _, m := range slice {
-			total.Count, total.Bytes = total.Count+1, total.Bytes+uint64(m.size)
+	var ended error
+	count := func(slice adminapi.Changed) bool {
+		if ended = d.Store.Flush(); ended != nil {
+			return false
 		}
+		total.Count, total.Bytes = total.Count+slice.Count, total.Bytes+slice.Bytes
 		return true
 	}
-	err = domain.Slices(ctx, d.Durable, number, count, func(f *family) (_ [][]*message, more bool) {
+	err = domain.Slices(ctx, d.Durable, number, count, func(f *family) (_ []adminapi.Changed, more bool) {
 		q, known := f.queues.Get(r.Path())
 		if !known {
 			return nil, false
@@ -175,19 +211,24 @@ func (d *Domain) change(ctx context.Context, number uint32, r pattern.Route, o o
 			last, _, _ = o.table(q).Max()
 		}
 		var slice []*message
+		var bytes uint64
 		it := o.table(q).Iter()
 		more = it.Seek(from) && it.Key() <= last
 		for seen := 0; more && seen < bounds.StorageSliceMax; seen++ {
-			if m := it.Value(); m.state != storing && !m.erased && o.chosen(m.id) {
-				slice = append(slice, m)
+			if m := it.Value(); o.appliesTo(m) {
+				slice, bytes = append(slice, m), bytes+m.bodySize()
 			}
 			from = it.Key() + 1
 			more = it.Next() && it.Key() <= last
 		}
-		f.force(slice, o.to)
-		return [][]*message{slice}, more
+		if o.to == completing {
+			f.cancelMessages(slice)
+		} else {
+			f.force(slice, o.to)
+		}
+		return []adminapi.Changed{{Count: uint64(len(slice)), Bytes: bytes}}, more
 	})
-	return total, err
+	return total, cmp.Or(ended, err)
 }
 
 // force removes messages, or makes dead letters ready. Until that is flushed they are what they were (ST-04).
@@ -214,11 +255,25 @@ func (f *family) force(slice []*message, to state) {
 	})
 }
 
+// cancelMessages removes messages and hides them at once, so that no worker starts a job that counts as cancelled.
+func (f *family) cancelMessages(slice []*message) {
+	var batch store.Batch
+	for _, m := range slice {
+		m.erase(&batch)
+		f.move(m, completing)
+	}
+	f.Submit(batch, 0, func() {
+		for _, m := range slice {
+			f.move(m, gone)
+		}
+	})
+}
+
 // revived returns the details of a requeued dead letter: at its original position, without attempts,
 // losses and lifetime.
 func (d *details) revived() *details {
 	return share(details{
 		delaySecs: d.delaySecs, maxAttempts: d.maxAttempts, headerBytes: d.headerBytes,
-		reasonBytes: d.reasonBytes, cause: d.cause,
+		reasonBytes: d.reasonBytes, cause: d.cause, largeBody: d.largeBody, attached: d.attached,
 	})
 }

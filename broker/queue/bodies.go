@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"sync/atomic"
 
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -68,11 +69,30 @@ func (m *message) body(ahead bool) (body []byte, found bool, err error) {
 	return body, found, err
 }
 
+// files reads the reference of a message without the lock, unless its details announce none. False: the message was removed
+// meanwhile.
+func (m *message) files(d *details) (files store.Files, found bool, err error) {
+	if d.payload() == domain.Inline {
+		return files, true, nil
+	}
+	f := m.queue.family
+	if files, err = f.Store.Files(m.bodyKey()); err != nil || d.matches(files) {
+		return files, err == nil, err
+	}
+	var erased bool
+	f.Do(func() { erased = m.erased })
+	if !erased {
+		err = f.Store.Corrupt(store.ReferenceKey(m.bodyKey()))
+	}
+	return store.Files{}, false, err
+}
+
 // content is what the store has of a message besides its row.
 type content struct {
 	body    []byte
 	headers []wire.QueueHeader
 	reason  string
+	files   store.Files
 }
 
 // read is body with the headers, and the reason of the given details. If a later failure has
@@ -87,7 +107,11 @@ func (m *message) read(d *details, ahead bool) (c content, found bool, err error
 	if !ok {
 		return c, false, f.Store.Corrupt(m.bodyKey())
 	}
-	c = content{body, headers, d.cause.String()}
+	files, found, err := m.files(d)
+	if !found {
+		return c, false, err
+	}
+	c = content{body, headers, d.cause.String(), files}
 	if d.reasonBytes == 0 {
 		return c, true, nil
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // Check is part of domain.Stored: every message has an id of its own, its body with valid headers,
-// and the reason that its row announces. No body or reason is without its message.
+// and the reason and files that its row announces. No body or reason is without its message.
 func (d *Domain) Check() (string, error) {
 	messages, failed := map[uint64]*message{}, map[uint64]*message{}
 	for _, b := range d.All {
@@ -27,7 +27,8 @@ func (d *Domain) Check() (string, error) {
 	summary := fmt.Sprintf("queue: %d messages", len(messages))
 	err := d.checkRows(store.QueueBodies, messages, func(m *message, value []byte) bool {
 		_, headers, ok := splitBody(value, m.size, m.headerBytes)
-		return ok && checkHeaders(headers) == nil
+		files, err := d.Store.Files(m.bodyKey())
+		return ok && checkHeaders(headers) == nil && err == nil && m.matches(files)
 	})
 	if err != nil {
 		return "", err

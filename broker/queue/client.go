@@ -94,7 +94,7 @@ func (f *family) hasRoom(c *client) bool { return f.credit(c) > 0 && !c.session.
 func (f *family) skip(c *client) {
 	c.skipped = true
 	for _, r := range c.parked {
-		f.line.Remove(&r.filed)
+		f.lines[r.takes].Remove(&r.filed)
 	}
 	f.askAgain(c)
 }
@@ -111,14 +111,14 @@ func (f *family) readmit(c *client) {
 		f.askAgain(c)
 		return
 	}
-	if at := slices.IndexFunc(c.parked, func(r *request) bool { return f.nextReady(r.filed.Selector) != nil }); at >= 0 {
+	if at := slices.IndexFunc(c.parked, func(r *request) bool { return f.nextReady(r) != nil }); at >= 0 {
 		f.grant(c.parked[at], nil)
 		f.visit(c)
 		return
 	}
 	c.skipped = false
 	for _, r := range c.parked {
-		f.line.Add(&r.filed)
+		f.lines[r.takes].Add(&r.filed)
 	}
 }
 

@@ -53,6 +53,9 @@ func (r *request) size(m *message, d *details) (bytes int, withBody bool) {
 	if r.routed() {
 		bytes += lengthBytes + route
 	}
+	if d.payload() != domain.Inline {
+		bytes += domain.ListedBytes
+	}
 	if bytes+lengthBytes+body > r.room() {
 		return bytes, false
 	}
@@ -115,6 +118,7 @@ func (f *family) deliver(r *request, taken []reservation, waited time.Duration) 
 	}
 	d.plain.Messages, d.routed.Messages = emptied(d.plain.Messages), emptied(d.routed.Messages)
 	d.detailed.Deliveries = emptied(d.detailed.Deliveries)
+	d.detailed.Files, d.detailed.HasFiles = d.detailed.Files[:0], false
 	deliveries.Put(d)
 }
 
@@ -148,6 +152,9 @@ func (d *delivery) addDetailed(r *request, x reservation) error {
 	}
 	if _, withBody := r.size(m, x.details); withBody {
 		item.Body, item.HasBody = c.body, true
+	}
+	if c.files.Any() {
+		d.detailed.Files, d.detailed.HasFiles = domain.ListFiles(d.detailed.Files, len(d.detailed.Deliveries), c.files), true
 	}
 	d.detailed.Deliveries = append(d.detailed.Deliveries, item)
 	return nil

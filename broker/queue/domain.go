@@ -27,6 +27,7 @@ type Domain struct {
 
 	draining atomic.Bool
 	bodies   cache
+	standby  func() *Mirror // of TakeOver
 
 	ids             sync.Mutex
 	lastID, idLimit uint64
@@ -85,7 +86,7 @@ func (d *Domain) Reserve(s peer.Session, call peer.Call, sel pattern.Selector, r
 // Take is Reserve with a reply that has the history of each message.
 func (d *Domain) Take(s peer.Session, call peer.Call, sel pattern.Selector, req wire.QueueTakeRequestView) {
 	r := newRequest(req.Reservation, req.Batch, req.Wait)
-	r.settles = req.Settles
+	r.settles, r.takes = req.Settles, domain.Takes(s, req.Attachments)
 	d.request(s, call, sel, r)
 }
 
@@ -156,6 +157,9 @@ func (d *Domain) Unsubscribe(s peer.Session, call peer.Call, sel pattern.Selecto
 // grants the grace period too. It must precede GOAWAY, which clients answer with KEEP.
 func (d *Domain) Drain() { d.draining.Store(true) }
 
+// TakeOver makes Load use the index that take returns instead of reading it, unless that is nil.
+func (d *Domain) TakeOver(take func() *Mirror) { d.standby = take }
+
 // Load is part of domain.Stored.
 func (d *Domain) Load() error {
 	err := d.Store.Each(store.QueueIDs, func(_ store.Key, value []byte) bool {
@@ -166,10 +170,16 @@ func (d *Domain) Load() error {
 		return err
 	}
 	d.lastID = d.idLimit
+	if d.standby != nil {
+		if index := d.standby(); index != nil {
+			d.adopt(index)
+			return nil
+		}
+	}
 	now, wall := d.Clock.Now(), d.Clock.Wall()
 	err = d.Store.Each(store.QueueMessages, func(k store.Key, value []byte) (right bool) {
-		m, right := decode(k, value)
-		if !right || m.id > d.idLimit || m.position > d.idLimit {
+		m, right := d.decodeStored(k, value)
+		if !right {
 			return false
 		}
 		b := d.Mailbox(k.Family)
@@ -180,6 +190,12 @@ func (d *Domain) Load() error {
 		return err
 	}
 	return d.loadKeys(now, wall)
+}
+
+// decodeStored is decode for a message whose ids must have been issued.
+func (d *Domain) decodeStored(k store.Key, value []byte) (m *message, ok bool) {
+	m, ok = decode(k, value)
+	return m, ok && m.id <= d.idLimit && m.position <= d.idLimit
 }
 
 // load adds a stored message in the state that it has at a start. A clock that was set back

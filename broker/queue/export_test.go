@@ -5,7 +5,9 @@ import "unsafe"
 // LooksAtParked returns how many entries of the index of parked requests were looked at.
 func (d *Domain) LooksAtParked() (n uint64) {
 	for _, b := range d.All {
-		n += b.Family.line.Work().Examined
+		for _, line := range b.Family.lines {
+			n += line.Work().Examined
+		}
 	}
 	return n
 }

@@ -17,35 +17,49 @@ import (
 // family has the queues of one family. It belongs to the lock of its mailbox.
 type family struct {
 	domain.Base
-	domain     *Domain
+	backlog
+	domain   *Domain
+	clients  map[uint64]*client                             // by number of the session
+	lines    [domain.Payloads]*subscription.Index[*request] // parked requests by what they take, but for those that are skipped
+	parked   uint64                                         // with those
+	moves    uint64                                         // of messages, by which the work of a turn is bounded
+	parkedOn map[string]int64                               // requests without a wildcard, by path
+	aroused  []*queue                                       // in which messages have become ready in this step
+	busy     domain.Queue[*client]                          // with work that is left to a later step
+	secret   [sha256.Size]byte                              // from which tokens are drawn
+	keeping  map[*message]int                               // KEEP requests whose write is not durable yet
+	deadLog  deadLog
+}
+
+// backlog is the part of a family that follows from the stored rows. A Mirror hands it over whole.
+type backlog struct {
 	queues     *domain.Table[*queue]
 	groups     map[pattern.Mask]*group
-	clients    map[uint64]*client            // by number of the session
-	line       *subscription.Index[*request] // parked requests, but for those that are skipped
-	parked     uint64                        // with those
 	counts     census
-	moves      uint64                // of messages, by which the work of a turn is bounded
-	parkedOn   map[string]int64      // requests without a wildcard, by path
-	aroused    []*queue              // in which messages have become ready in this step
-	busy       domain.Queue[*client] // with work that is left to a later step
+	readyWith  [domain.Payloads]uint64 // ready messages with files
 	wheel      domain.Wheel[timed]
-	secret     [sha256.Size]byte // from which tokens are drawn
-	sequence   uint64            // orders parked requests, and queues in their groups
-	indexBytes int64
+	sequence   uint64 // orders parked requests, and queues in their groups
+	indexBytes int64
 	keys       map[keyName]*key
-	kept       uint64           // reservations
-	keeping    map[*message]int // KEEP requests whose write is not durable yet
-	deadLog    deadLog
+	kept       uint64 // reservations
+}
+
+func newBacklog() backlog {
+	return backlog{queues: domain.NewTable[*queue](), groups: map[pattern.Mask]*group{}, keys: map[keyName]*key{}}
 }
 
 // newFamily is called for one family at a time.
 func (d *Domain) newFamily() *family {
 	d.seed = sha256.Sum256(d.seed[:])
-	return &family{
-		domain: d, queues: domain.NewTable[*queue](), groups: map[pattern.Mask]*group{}, clients: map[uint64]*client{},
-		line: subscription.New[*request](), parkedOn: map[string]int64{}, secret: sha256.Sum256(append(d.seed[:], 0)),
-		keys: map[keyName]*key{}, keeping: map[*message]int{},
+	f := &family{
+		domain: d, backlog: newBacklog(), clients: map[uint64]*client{},
+		parkedOn: map[string]int64{}, secret: sha256.Sum256(append(d.seed[:], 0)),
+		keeping: map[*message]int{},
 	}
+	for p := range f.lines {
+		f.lines[p] = subscription.New[*request]()
+	}
+	return f
 }
 
 // token returns one that nobody can guess from others.
@@ -83,11 +97,11 @@ type queue struct {
 	family         *family
 	route          pattern.Route
 	messages, dead messages
-	ready          readyMessages
+	ready          lane                       // of the messages without files
+	withFiles      [domain.Payloads - 1]*lane // by payload, from domain.LargeBody on
 	counts         census
 	bytes          int64
-	members        [groupsPerQueue]member
-	joined         uint64 // when, by family.sequence
+	sent, removed  uint64 // messages so far, for rates
 	aroused        bool
 }
 
@@ -132,7 +146,7 @@ func (f *family) arouse(q *queue) {
 func (f *family) announce() {
 	for _, q := range f.aroused {
 		q.aroused = false
-		if f.serveParked(q); q.ready.Len() > 0 {
+		if f.serveParked(q); q.counts[ready] > 0 {
 			f.Notify(q.route, func() domain.Message {
 				return &wire.QueueNotify{ConcreteRoute: q.route.Text(), Ready: q.counts[ready], Delayed: q.counts[delayed], Inflight: q.counts.inflight()}
 			})

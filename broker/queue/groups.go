@@ -3,6 +3,7 @@ package queue
 import (
 	"strings"
 
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 )
 
@@ -11,11 +12,27 @@ const groupsPerQueue = 1<<3 - 1
 
 // group has the queues of one such mask, so that a wildcard RESERVE looks only at those from which it takes.
 type group struct {
-	queues int64
-	ready  member // head of the ring of those with a ready message, the longest unserved first
+	queues    int64
+	ready     member                       // head of the ring of those with a ready message, the longest unserved first
+	withFiles *[domain.Payloads - 1]member // the same for the other lanes; nil until one of them joins
 }
 
-// member is a queue in one group.
+// ring returns the head of the ring for a payload.
+func (g *group) ring(p domain.Payload) *member {
+	if p == domain.Inline {
+		return &g.ready
+	}
+	if g.withFiles == nil {
+		g.withFiles = new([domain.Payloads - 1]member)
+		for i := range g.withFiles {
+			head := &g.withFiles[i]
+			head.next, head.prev = head, head
+		}
+	}
+	return &g.withFiles[p-1]
+}
+
+// member is a lane of a queue in one group.
 type member struct {
 	group      *group
 	queue      *queue
@@ -26,7 +43,7 @@ func (q *queue) mask(i int) pattern.Mask { return q.route.Mask(uint8(i + 1)) }
 
 // enrol counts a new queue in its groups.
 func (q *queue) enrol() {
-	for i := range q.members {
+	for i := range q.ready.members {
 		g := q.family.groups[q.mask(i)]
 		if g == nil {
 			g = &group{}
@@ -34,7 +51,7 @@ func (q *queue) enrol() {
 			q.family.groups[owned(q.mask(i))] = g
 		}
 		g.queues++
-		q.members[i] = member{group: g, queue: q}
+		q.ready.members[i] = member{group: g, queue: q}
 	}
 }
 
@@ -48,45 +65,49 @@ func owned(m pattern.Mask) pattern.Mask {
 
 // withdraw undoes enrol.
 func (q *queue) withdraw() {
-	for i, m := range q.members {
+	for i, m := range q.ready.members {
 		if m.group.queues--; m.group.queues == 0 {
 			delete(q.family.groups, q.mask(i))
 		}
 	}
 }
 
-// joinGroups puts the queue at the end of the ready ones.
-func (q *queue) joinGroups() {
+// joinGroups puts a lane of the queue at the end of the ready ones.
+func (q *queue) joinGroups(p domain.Payload) {
+	l := q.lane(p)
 	q.family.sequence++
-	q.joined = q.family.sequence
-	for i := range q.members {
-		m := &q.members[i]
-		m.next, m.prev = &m.group.ready, m.group.ready.prev
+	l.joined = q.family.sequence
+	for i := range l.members {
+		m, head := &l.members[i], q.ready.members[i].group.ring(p)
+		m.queue, m.next, m.prev = q, head, head.prev
 		m.next.prev, m.prev.next = m, m
 	}
 }
 
 // leaveGroups undoes joinGroups.
-func (q *queue) leaveGroups() {
-	for i := range q.members {
-		m := &q.members[i]
+func (l *lane) leaveGroups() {
+	for i := range l.members {
+		m := &l.members[i]
 		m.next.prev, m.prev.next = m.prev, m.next
 		m.next, m.prev = nil, nil
 	}
 }
 
-// nextReady returns the matching queue whose turn it is, or nil.
-func (f *family) nextReady(sel pattern.Selector) (next *queue) {
-	if r, one := sel.Point(); one {
-		if q, known := f.queues.Get(r.Path()); known && q.ready.Len() > 0 {
+// nextReady returns the queue with a message for a request whose turn it is, or nil.
+func (f *family) nextReady(r *request) (next *queue) {
+	sel := r.filed.Selector
+	if route, one := sel.Point(); one {
+		if q, known := f.queues.Get(route.Path()); known && q.hasReady(r.takes) {
 			return q
 		}
 		return nil
 	}
+	var joined uint64
 	for _, mask := range sel.Masks() {
-		if g := f.groups[mask]; g != nil {
-			if q := g.ready.next.queue; q != nil && (next == nil || q.joined < next.joined) {
-				next = q
+		g := f.groups[mask]
+		for p := domain.Inline; g != nil && p <= r.takes && (p == domain.Inline || g.withFiles != nil); p++ {
+			if q := g.ring(p).next.queue; q != nil && (next == nil || q.lane(p).joined < joined) {
+				next, joined = q, q.lane(p).joined
 			}
 		}
 	}

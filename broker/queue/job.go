@@ -6,6 +6,8 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -15,6 +17,7 @@ import (
 type Job struct {
 	value   []byte // as stored: the body, then the headers
 	options details
+	files   store.Files
 }
 
 // NewJob validates a message for a queue and copies it. It needs no lock.
@@ -28,9 +31,16 @@ func NewJob(r pattern.Route, e wire.QueueEntry) (Job, error) {
 	if err := checkHeaders(e.Headers); err != nil {
 		return Job{}, err
 	}
-	return Job{joinBody(e.Body, e.Headers), details{
+	return Job{value: joinBody(e.Body, e.Headers), options: details{
 		delaySecs: e.Delay, lifetimeSecs: e.ExpiresAfter, maxAttempts: e.MaxAttempts, headerBytes: uint16(headerBytes(e.Headers)),
 	}}, nil
+}
+
+// attach gives a job its files. It returns why the job cannot have them, or the empty string.
+func (j *Job) attach(r pattern.Route, files store.Files) (problem string) {
+	j.files = files
+	j.options.noteFiles(files)
+	return domain.CheckItem(files, len(j.value)-int(j.options.headerBytes), bounds.QueueBodyMax-len(r.Text()))
 }
 
 // checkHeaders returns why a delivery could not carry the headers, or nil.

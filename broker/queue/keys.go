@@ -94,10 +94,14 @@ func (f *family) rememberKey(name keyName, until clock.Instant) *key {
 	return k
 }
 
-// expire forgets a key.
-func (k *key) expire(f *family) {
+func (f *family) dropKey(k *key) {
 	delete(f.keys, k.keyName)
 	f.indexBytes -= k.charge()
+}
+
+// expire forgets a key.
+func (k *key) expire(f *family) {
+	f.dropKey(k)
 	var batch store.Batch
 	batch.Delete(k.row(f))
 	f.submitBuffered(batch)
@@ -111,24 +115,37 @@ func decodeKey(row store.Key, value []byte) (sequence, firstID, usedMs uint64, o
 
 // loadKeys reads the keys at a start. Those whose time has passed are left to their timers.
 func (d *Domain) loadKeys(now clock.Instant, wall time.Time) error {
-	lifetime, path := domain.Ms(d.Limits.QueueKeyMs), ""
-	return d.Store.Each(store.QueueKeys, func(row store.Key, value []byte) bool {
-		if path == "" || row.Name != path { // the keys of a queue share its path
-			if _, valid := domain.RouteOf(&route.Queue, row.Name); !valid {
-				return false
-			}
-			path = strings.Clone(row.Name)
-		}
-		sequence, firstID, usedMs, ok := decodeKey(row, value)
-		if !ok || firstID > d.idLimit {
-			return false
-		}
-		left := min(time.UnixMilli(int64(usedMs)).Add(lifetime).Sub(wall), lifetime)
+	var paths keyPaths
+	return d.Store.Each(store.QueueKeys, func(row store.Key, value []byte) (valid bool) {
 		b := d.Mailbox(row.Family)
-		b.Do(func() {
-			k := b.Family.rememberKey(keyName{path, strings.Clone(row.Suffix)}, now.Add(max(left, 0)))
-			k.sequence, k.firstID = sequence, firstID
-		})
-		return true
+		b.Do(func() { valid = b.Family.loadKey(&paths, row, value, now, wall) })
+		return valid
 	})
+}
+
+// keyPaths lets consecutive keys of a queue share its path.
+type keyPaths struct{ last string }
+
+func (p *keyPaths) of(row store.Key) (path string, valid bool) {
+	if p.last == "" || row.Name != p.last {
+		if _, valid := domain.RouteOf(&route.Queue, row.Name); !valid {
+			return "", false
+		}
+		p.last = strings.Clone(row.Name)
+	}
+	return p.last, true
+}
+
+// loadKey adds a stored key, and reports whether its row is valid.
+func (f *family) loadKey(paths *keyPaths, row store.Key, value []byte, now clock.Instant, wall time.Time) bool {
+	path, valid := paths.of(row)
+	sequence, firstID, usedMs, ok := decodeKey(row, value)
+	if !valid || !ok || firstID > f.domain.idLimit {
+		return false
+	}
+	lifetime := domain.Ms(f.Limits.QueueKeyMs)
+	left := min(time.UnixMilli(int64(usedMs)).Add(lifetime).Sub(wall), lifetime)
+	k := f.rememberKey(keyName{path, strings.Clone(row.Suffix)}, now.Add(max(left, 0)))
+	k.sequence, k.firstID = sequence, firstID
+	return true
 }

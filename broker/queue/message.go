@@ -51,9 +51,11 @@ type details struct {
 	readyMs                  int64         // Unix time at which it is ready after it was requeued
 	holdMs                   int64         // the length of that delay, or of a kept reservation
 	attempts, maxAttempts    uint32
+	largeBody                uint32 // the size of a body that is a file, or 0
 	headerBytes, reasonBytes uint16 // both texts are only in the store
 	losses                   uint8  // counted up to queue_suspect_losses
 	cause                    cause  // replaces the reason
+	attached                 bool   // it has an attachment; the IDs of files are only in the store
 }
 
 var noDetails = &details{}
@@ -65,6 +67,27 @@ func share(d details) *details {
 	}
 	own := d // so that only this path allocates
 	return &own
+}
+
+// payload returns what a consumer must take to be given the message.
+func (d *details) payload() domain.Payload {
+	switch {
+	case d.attached:
+		return domain.Attachment
+	case d.largeBody > 0:
+		return domain.LargeBody
+	}
+	return domain.Inline
+}
+
+// noteFiles records what kind of files a message has.
+func (d *details) noteFiles(f store.Files) {
+	d.largeBody, d.attached = uint32(f.Body.Size), f.Attachment.Present()
+}
+
+// matches reports whether a reference is as the details announce it.
+func (d *details) matches(f store.Files) bool {
+	return uint64(d.largeBody) == f.Body.Size && d.attached == f.Attachment.Present()
 }
 
 func (d *details) expired(now clock.Instant) bool { return d.lifetimeSecs > 0 && d.expiry <= now }
@@ -82,6 +105,9 @@ func (m *message) lastDueMs() int64 {
 
 // name identifies the message in an error.
 func (m *message) name() string { return fmt.Sprintf("message %d", m.id) }
+
+// bodySize returns the length of its body, whether that is inline or a file.
+func (m *message) bodySize() uint64 { return uint64(m.size) + uint64(m.largeBody) }
 
 func (m *message) charge() int64 {
 	return int64(m.size) + int64(m.headerBytes) + bounds.QueueMessageOverhead
@@ -107,9 +133,7 @@ func (f *family) moveWith(m *message, to state, d *details) {
 	f.wheel.Remove(m)
 	switch m.state {
 	case ready:
-		if q.ready.Delete(m); q.ready.Len() == 0 {
-			q.leaveGroups()
-		}
+		q.deleteReady(m)
 	case dead:
 		q.dead.Delete(m.id)
 	case reserved:
@@ -118,6 +142,7 @@ func (f *family) moveWith(m *message, to state, d *details) {
 	}
 	if m.state < completing && to >= completing { // an ENQUEUE that takes the room is flushed behind the COMPLETE (W-40)
 		q.bytes -= m.charge()
+		q.removed++
 		f.indexBytes -= bounds.QueueMessageOverhead
 	}
 	q.counts[m.state]--
@@ -128,9 +153,7 @@ func (f *family) moveWith(m *message, to state, d *details) {
 	m.state, m.details = to, d
 	switch to {
 	case ready:
-		if q.ready.Add(m); q.ready.Len() == 1 {
-			q.joinGroups()
-		}
+		q.addReady(m)
 		if m.lifetimeSecs > 0 {
 			m.at = m.expiry
 			f.wheel.Add(m)
@@ -164,13 +187,19 @@ func (m *message) expire(f *family) {
 		f.lose(m, reservationExpired, f.blameFor(m))
 	case m.expired(f.Clock.Now()):
 		f.decide(m, expiredFate(*m.details))
-	case m.position == 0:
-		f.release(m, m.details)
 	default:
-		d := *m.details
-		d.position = f.domain.highestID()
-		f.release(m, &d)
+		f.release(m, f.afterDelay(m.details))
 	}
+}
+
+// afterDelay returns the details of a message whose delay has expired. A requeued one goes behind all others.
+func (f *family) afterDelay(before *details) *details {
+	if before.position == 0 {
+		return before
+	}
+	d := *before
+	d.position = f.domain.highestID()
+	return &d
 }
 
 // find returns a message that clients can know of, or nil.

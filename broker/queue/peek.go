@@ -82,7 +82,7 @@ func (q *queue) page(req *wire.QueuePeekRequestView) (p page) {
 }
 
 func (m *message) info() wire.QueueMessageInfo {
-	info := wire.QueueMessageInfo{ID: m.id, Attempts: m.attempts, SentAt: uint64(m.sentMs(m.dueMs)), Size: uint32(m.size)}
+	info := wire.QueueMessageInfo{ID: m.id, Attempts: m.attempts, SentAt: uint64(m.sentMs(m.dueMs)), Size: uint32(m.bodySize())}
 	switch m.state {
 	case ready:
 		info.State = wire.QueueMessageStateReady
@@ -121,7 +121,7 @@ func (p page) read() (value []byte, corrupt *message) {
 		if info.HasReadyAt {
 			size += 8
 		}
-		if size <= pageRoom && found {
+		if size <= pageRoom && found && item.details.largeBody == 0 {
 			info.Body, info.HasBody = c.body, true
 		}
 		room -= min(size, pageRoom)
@@ -142,15 +142,27 @@ func (d *Domain) ReadBody(s peer.Session, call peer.Call, r pattern.Route, req w
 		if m == nil {
 			return
 		}
-		f.Then(func() {
-			switch value, found, err := m.body(false); {
-			case err != nil:
-				f.DeclineCorrupt(s, call, m.name())
-			case found:
-				s.Reply(call, domain.Encode(&wire.QueueReadBodyReply{Body: value[:m.size]}))
-			default:
-				f.notFound(s, call)
-			}
-		})
+		history := m.details
+		f.Then(func() { f.answerBody(s, call, m, history) })
 	})
+}
+
+// answerBody runs without the lock.
+func (f *family) answerBody(s peer.Session, call peer.Call, m *message, d *details) {
+	var files store.Files
+	value, found, err := m.body(false)
+	if found {
+		files, found, err = m.files(d)
+	}
+	switch files, fetchable := f.FilesFor(s, files); {
+	case err != nil:
+		f.DeclineCorrupt(s, call, m.name())
+	case !found:
+		f.notFound(s, call)
+	case !fetchable:
+		f.Decline(s, call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
+	default:
+		list := domain.ListFiles[wire.QueueFile](nil, 0, files)
+		s.Reply(call, domain.Encode(&wire.QueueReadBodyReply{Body: value[:m.size], Files: list, HasFiles: files.Any()}))
+	}
 }

@@ -21,9 +21,10 @@ type request struct {
 	call       peer.Call
 	time, wait time.Duration
 	batch      int
-	after      *message // the last ENQUEUE of its session that it must see (ST-04)
-	waited     bool     // it has outlasted its command
-	settles    bool     // of TAKE
+	after      *message       // the last ENQUEUE of its session that it must see (ST-04)
+	waited     bool           // it has outlasted its command
+	settles    bool           // of TAKE
+	takes      domain.Payload // the greatest that it may be given
 }
 
 func newRequest(reservationSecs uint64, batch uint32, waitSecs uint64) *request {
@@ -125,12 +126,12 @@ func (f *family) pick(r *request, only *queue) (taken []reservation, cutShort bo
 	for want := min(r.batch, f.credit(r.client)); len(taken) < want && setAside < bounds.StorageSliceMax; {
 		q := only
 		if q == nil {
-			q = f.nextReady(r.filed.Selector)
+			q = f.nextReady(r)
 		}
-		if q == nil || q.ready.Len() == 0 {
+		if q == nil || !q.hasReady(r.takes) {
 			break
 		}
-		m := q.ready.First()
+		m := q.firstReady(r.takes)
 		f.domain.metrics.ExaminedTotal.Inc()
 		if f.setAside(r, m, now) {
 			setAside++
@@ -142,9 +143,9 @@ func (f *family) pick(r *request, only *queue) (taken []reservation, cutShort bo
 		}
 		m.session, m.token, m.at, m.settles = r.client.session.Number(), f.token(), now.Add(r.time), r.settles
 		taken = append(taken, reservation{m, m.details, m.token, m.leadsBacklog()})
-		if f.move(m, reserved); r.routed() && q.ready.Len() > 0 {
-			q.leaveGroups()
-			q.joinGroups()
+		f.move(m, reserved)
+		if r.routed() {
+			q.rotate(r.takes)
 		}
 	}
 	return taken, setAside == bounds.StorageSliceMax
@@ -177,7 +178,7 @@ func (f *family) park(r *request) {
 	r.call, r.filed.ID, r.at = r.client.session.Park(r.call), f.sequence, f.Clock.Now().Add(r.wait)
 	r.client.parked = append(r.client.parked, r)
 	if f.parked++; !r.client.skipped {
-		f.line.Add(&r.filed)
+		f.lines[r.takes].Add(&r.filed)
 	}
 	f.wheel.Add(r)
 	if !r.routed() {
@@ -188,7 +189,7 @@ func (f *family) park(r *request) {
 func (f *family) unpark(r *request) {
 	r.client.parked = slices.DeleteFunc(r.client.parked, func(other *request) bool { return other == r })
 	f.parked--
-	f.line.Remove(&r.filed)
+	f.lines[r.takes].Remove(&r.filed)
 	f.wheel.Remove(r)
 	if unlabelled(r) && len(r.client.behind) > 0 {
 		f.visit(r.client) // in a step of its own, behind the requests that were parked before
@@ -204,19 +205,28 @@ func (f *family) unpark(r *request) {
 
 // serveParked gives the ready messages of a queue to parked requests, first in, first out.
 func (f *family) serveParked(q *queue) {
-	var matches subscription.Matches[*request]
-	for q.ready.Len() > 0 {
-		domain.Match(f.line, &matches, q.route, 0, math.MaxUint64)
-		next := matches.Next()
-		if next == nil {
-			return
-		}
-		if r := next.Value; f.hasRoom(r.client) {
+	for r := f.firstParked(q); r != nil; r = f.firstParked(q) {
+		if f.hasRoom(r.client) {
 			f.grant(r, q)
 		} else {
 			f.skip(r.client)
 		}
 	}
+}
+
+// firstParked returns the request that has waited longest among those for which a queue has a message, or nil.
+func (f *family) firstParked(q *queue) (first *request) {
+	var matches subscription.Matches[*request]
+	for takes, line := range f.lines {
+		if line.Len() == 0 || !q.hasReady(domain.Payload(takes)) {
+			continue
+		}
+		domain.Match(line, &matches, q.route, 0, math.MaxUint64)
+		if next := matches.Next(); next != nil && (first == nil || next.ID < first.filed.ID) {
+			first = next.Value
+		}
+	}
+	return first
 }
 
 // withdraw removes a request that is not examined yet.

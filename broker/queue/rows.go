@@ -4,14 +4,16 @@ import (
 	"encoding/binary"
 	"math"
 
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // This file has the stored layout of a message. Its row has five numbers: due time, size, attempts,
-// state and delay. Ten more follow if it has any other details. Its body is followed by its headers,
-// and a worker's reason is a row of its own.
+// state and delay. Ten more follow if it has any other details, and after those two if it has files: the
+// size of its large body, and 1 for an attachment. Its body is followed by its headers, and owns the
+// reference to its files. A worker's reason is a row of its own.
 
 func (m *message) key() []byte {
 	return store.QueueMessages.At(m.queue.family.Number, m.queue.route.Path(), m.id)
@@ -35,6 +37,13 @@ func (m *message) save(batch *store.Batch, s state, d *details) {
 		row = store.AppendNumbers(row, d.lifetimeSecs, uint64(d.maxAttempts), uint64(d.headerBytes), uint64(d.reasonBytes),
 			uint64(d.cause), uint64(d.losses), d.position, uint64(d.readyMs), uint64(d.holdMs), token)
 	}
+	if d.payload() != domain.Inline {
+		var attached uint64
+		if d.attached {
+			attached = 1
+		}
+		row = store.AppendNumbers(row, uint64(d.largeBody), attached)
+	}
 	batch.Set(m.key(), row)
 	if m.reasonBytes > 0 && d.reasonBytes == 0 {
 		batch.Delete(m.reasonKey())
@@ -46,6 +55,9 @@ func (m *message) erase(batch *store.Batch) {
 	m.erased = true
 	batch.Delete(m.key())
 	batch.DeleteSized(m.bodyKey(), int(m.size)+int(m.headerBytes))
+	if m.payload() != domain.Inline {
+		batch.Delete(store.ReferenceKey(m.bodyKey()))
+	}
 	if m.reasonBytes > 0 || m.state == settling { // whose reason is not in its details yet
 		batch.Delete(m.reasonKey())
 	}
@@ -62,16 +74,22 @@ func decode(k store.Key, value []byte) (m *message, ok bool) {
 	} else if attempts > 0 {
 		why = uint64(notCompleted)
 	}
+	var largeBody, attached uint64
+	if len(rest) > 0 {
+		rest, ok = store.ReadNumbers(rest, &largeBody, &attached)
+	}
 	id, _ := k.Number()
 	switch {
 	case !ok, len(rest) > 0, id == 0, stored > uint64(reserved), stored == uint64(reserved) && holdMs == 0,
 		size > bounds.RecordValueMax, headerBytes > bounds.QueueHeadersBytesMax, reasonBytes > bounds.QueueReasonBytesMax,
 		max(attempts, maxAttempts) > math.MaxUint32, losses > math.MaxUint8, holdMs > math.MaxInt64,
+		largeBody > bounds.AttachmentBodyBytesMax, largeBody > 0 && size > 0, attached > 1,
 		why >= uint64(len(causeTexts)), why > 0 && reasonBytes > 0:
 		return nil, false
 	}
 	d.attempts, d.maxAttempts, d.losses = uint32(attempts), uint32(maxAttempts), uint8(losses)
 	d.headerBytes, d.reasonBytes, d.cause = uint16(headerBytes), uint16(reasonBytes), cause(why)
+	d.largeBody, d.attached = uint32(largeBody), attached == 1
 	d.readyMs, d.holdMs = int64(readyMs), int64(holdMs)
 	return &message{details: share(d), id: id, dueMs: int64(due), size: uint16(size), state: state(stored), token: token}, true
 }

@@ -58,7 +58,7 @@ func detachedQueue(number uint32, r pattern.Route) *queue {
 	return &queue{route: r, family: &family{Base: domain.Base{Number: number}}}
 }
 
-// message keeps a message if it has its body.
+// message keeps a message if it has its body and its files.
 func (s *salvage) message(k store.Key, value []byte) {
 	m, ok := decode(k, value)
 	r, valid := domain.RouteOf(&route.Queue, k.Name)
@@ -69,6 +69,7 @@ func (s *salvage) message(k store.Key, value []byte) {
 	m.queue, s.highestID = detachedQueue(k.Family, r), max(s.highestID, m.id, m.position)
 	var batch store.Batch
 	body, found := s.Get(m.bodyKey())
+	found = found && m.matches(domain.SalvagedFiles(s.Repair, m.bodyKey()))
 	if _, headers, whole := splitBody(body, m.size, m.headerBytes); !found || !whole || checkHeaders(headers) != nil {
 		s.Lost(k.Family, "%q message %d", r.Text(), m.id)
 		m.erase(&batch)
@@ -100,7 +101,13 @@ func (s *salvage) body(k store.Key, value []byte) {
 		s.Lost(k.Family, "the queue of message %d; its body is a dead letter of %s", id, r.Text())
 		m := &message{details: noDetails, queue: detachedQueue(k.Family, r), id: id, size: uint16(len(value)), dueMs: s.Time.UnixMilli()}
 		var batch store.Batch
-		m.save(&batch, dead, &details{cause: unreadable})
+		d := details{cause: unreadable}
+		d.noteFiles(domain.SalvagedFiles(s.Repair, m.bodyKey()))
+		if d.largeBody > 0 { // the row has only the headers
+			m.size = 0
+			batch.Set(m.bodyKey(), nil)
+		}
+		m.save(&batch, dead, &d)
 		s.Change(batch...)
 		s.highestID = max(s.highestID, id)
 	}

@@ -30,7 +30,7 @@ func (d *Domain) Enqueue(s peer.Session, call peer.Call, r pattern.Route, req wi
 		d.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
 		return
 	}
-	d.send(s, call, r, []Job{job}, key)
+	d.send(s, call, r, []Job{job}, req.Files, key, d.syncWithin(req.Buffered))
 }
 
 // EnqueueBatch is Enqueue for several messages, which are stored all or none.
@@ -44,7 +44,7 @@ func (d *Domain) EnqueueBatch(s peer.Session, call peer.Call, r pattern.Route, r
 		d.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
 		return
 	}
-	d.send(s, call, r, jobs, key)
+	d.send(s, call, r, jobs, req.Files, key, d.syncWithin(req.Buffered))
 }
 
 func newJobs(r pattern.Route, entries wire.QueueEntryList) ([]Job, error) {
@@ -71,8 +71,26 @@ func valueBytes(jobs []Job) (n int) {
 	return n
 }
 
+// syncWithin returns how long after its reply a message may still be unsynced.
+func (d *Domain) syncWithin(buffered bool) time.Duration {
+	if buffered {
+		return store.Buffered
+	}
+	return domain.Ms(d.Limits.QueueLossWindowMs)
+}
+
 // send executes an ENQUEUE or ENQUEUE_BATCH.
-func (d *Domain) send(s peer.Session, call peer.Call, r pattern.Route, jobs []Job, key keyUse) {
+func (d *Domain) send(s peer.Session, call peer.Call, r pattern.Route, jobs []Job, list wire.QueueFileList, key keyUse, within time.Duration) {
+	files, code, text := domain.ParseFiles(list.Owned(), len(jobs))
+	for i := 0; code == 0 && i < len(files); i++ {
+		if text = jobs[i].attach(r, files[i]); text != "" {
+			code = wire.CodeAttachmentBadRequest
+		}
+	}
+	if code != 0 {
+		d.Refuse(s, call, "", code, text)
+		return
+	}
 	d.Execute(s, call, store.Adding, len(r.Text())+valueBytes(jobs), func(f *family, now clock.Instant) {
 		f.Serve(now)
 		switch v := f.check(r, jobs, key); {
@@ -81,18 +99,23 @@ func (d *Domain) send(s peer.Session, call peer.Call, r pattern.Route, jobs []Jo
 		case v.duplicate:
 			d.metrics.DuplicatesTotal.Inc()
 			request, firstID := f.Hold(s, call), v.firstID
-			f.Submit(nil, domain.Ms(f.Limits.QueueLossWindowMs), func() { receipt(request, firstID, true) }) // after the original
-		default:
+			f.Submit(nil, within, func() { receipt(request, firstID, true) }) // after the original
+		default: // only now, because the files of a duplicate may have gone with its original
+			hold, ok := f.HoldFiles(s, call, files...)
+			if !ok {
+				return
+			}
+			defer hold.Release()
 			batch := make(store.Batch, 0, 2*len(jobs))
 			sent := f.apply(&batch, r, jobs, key)
-			f.submitSent(batch, sent, f.client(s), f.Hold(s, call))
+			f.submitSent(batch, within, sent, f.client(s), f.Hold(s, call))
 		}
 	})
 }
 
-func (f *family) submitSent(batch store.Batch, sent sent, c *client, request *domain.Pending) {
+func (f *family) submitSent(batch store.Batch, within time.Duration, sent sent, c *client, request *domain.Pending) {
 	c.storing[sent.last.queue] = sent.last
-	f.Submit(batch, domain.Ms(f.Limits.QueueLossWindowMs), func() {
+	f.Submit(batch, within, func() {
 		receipt(request, sent.firstID, false)
 		f.publish(sent)
 		f.announce()
@@ -146,11 +169,14 @@ func (f *family) growthBy(r pattern.Route, jobs []Job, first bool) growth {
 	return g
 }
 
+// depth returns how many messages count for queue_depth_max.
+func (q *queue) depth() int64 { return int64(q.messages.Len()) - int64(q.counts[completing]) }
+
 // full returns the limit that leaves no room for a growth, or the empty string.
 func (f *family) full(r pattern.Route, g growth) (limit string) {
 	depth, bytes, index := g.depth, g.bytes, f.indexBytes+g.index
 	if q, known := f.queues.Get(r.Path()); known {
-		depth += int64(q.messages.Len()) - int64(q.counts[completing])
+		depth += q.depth()
 		bytes += q.bytes
 	}
 	switch {
@@ -189,6 +215,9 @@ func (f *family) apply(batch *store.Batch, r pattern.Route, jobs []Job, key keyU
 		}
 		m.save(batch, first, m.details)
 		batch.Set(m.bodyKey(), jobs[i].value)
+		if jobs[i].files.Any() {
+			f.Store.SetFiles(batch, m.bodyKey(), jobs[i].files)
+		}
 		if first == ready && q.counts[ready]+q.counts[storing] <= shortQueue {
 			f.domain.bodies.put(m.id, jobs[i].value)
 		}
@@ -222,6 +251,7 @@ func dueMs(wall time.Time, delay time.Duration) int64 {
 // publish makes messages visible whose batch is durable. The step ends with announce.
 func (f *family) publish(s sent) {
 	now := f.Clock.Now()
+	s.last.queue.sent += s.last.id - s.firstID + 1
 	for id := s.firstID; id <= s.last.id; id++ {
 		m := s.last
 		if id < m.id {

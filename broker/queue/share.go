@@ -37,13 +37,16 @@ type completePart struct {
 func (d *Domain) NewShare(family uint32) *Share { return &Share{mailbox: d.Mailbox(family), domain: d} }
 
 // AddSend validates and copies a message.
-func (s *Share) AddSend(index int, r pattern.Route, e wire.QueueEntry) *domain.Rejection {
+func (s *Share) AddSend(index int, r pattern.Route, e wire.QueueEntry, files store.Files) *domain.Rejection {
 	if max(e.Delay, e.ExpiresAfter) > uint64(s.domain.Limits.QueueDelaySecsMax) {
 		return &domain.Rejection{Part: index, Code: wire.CodeQueueBadRequest, Text: "delay or expires_after exceeds queue_delay_secs_max"}
 	}
 	job, err := NewJob(r, e)
 	if err != nil {
 		return &domain.Rejection{Part: index, Code: wire.CodeQueueBadRequest, Text: err.Error()}
+	}
+	if problem := job.attach(r, files); problem != "" {
+		return &domain.Rejection{Part: index, Code: wire.CodeAttachmentBadRequest, Text: problem}
 	}
 	s.sends = append(s.sends, sendPart{index: index, route: r, job: job})
 	return nil
@@ -105,6 +108,9 @@ func (s *Share) Apply(batch *store.Batch, results []uint64) {
 		results[p.index] = p.sent.firstID
 	}
 }
+
+// EndAttempt is part of domain.Share. Queues hold nothing for a commit.
+func (s *Share) EndAttempt() {}
 
 // Publish is part of domain.Share.
 func (s *Share) Publish() {

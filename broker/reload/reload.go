@@ -23,10 +23,11 @@ const (
 	KindJWKS        = "jwks"
 	KindHMACSecret  = "hmac_secret"
 	KindAdminToken  = "admin_token"
+	KindPrincipals  = "principals"
 )
 
 // Kinds are all of them.
-var Kinds = []string{KindCertificate, KindClientCA, KindJWKS, KindHMACSecret, KindAdminToken}
+var Kinds = []string{KindCertificate, KindClientCA, KindJWKS, KindHMACSecret, KindAdminToken, KindPrincipals}
 
 // Options are what a Source needs. Clock, Every and Kind are required.
 type Options struct {

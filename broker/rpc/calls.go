@@ -33,10 +33,10 @@ type family struct {
 	now    clock.Instant // of this turn
 
 	parties     map[uint64]*party
-	calls       map[key]*call    // that have a caller
-	invocations map[key]*call    // that have a worker
-	waiting     []*call          // by number
-	lines       map[string]*line // by the path of their route
+	calls       map[key]*call // that have a caller
+	invocations map[key]*call // that have a worker
+	waiting     []*call       // by number
+	lines       map[lineKey]*line
 	deadlines   domain.Wheel[*call]
 	retry       clock.Instant // for stalled workers and woken pools
 	unfinished  bool          // the last turn ran out of steps
@@ -62,6 +62,7 @@ type call struct {
 	domain.WheelLinks[*call]
 	came, deadline clock.Instant // that of a cancelled call is the end of its grace
 	budgeted       bool
+	transfer       *transfer // nil in a call without payloads
 
 	caller  *party
 	id      uuid
@@ -86,7 +87,7 @@ func (c *call) Links() *domain.WheelLinks[*call] { return &c.WheelLinks }
 func newFamily(d *Domain, number uint32) *family {
 	f := &family{
 		domain: d, number: number, index: index{limits: &d.limits, pools: map[string]*pool{}, workers: map[uint64]*worker{}},
-		parties: map[uint64]*party{}, calls: map[key]*call{}, invocations: map[key]*call{}, lines: map[string]*line{}, retry: clock.Never,
+		parties: map[uint64]*party{}, calls: map[key]*call{}, invocations: map[key]*call{}, lines: map[lineKey]*line{}, retry: clock.Never,
 	}
 	f.Registrations = domain.NewRegistrations(d.feed, &f.index)
 	return f
@@ -144,10 +145,17 @@ func (f *family) begin(s peer.Session, came clock.Instant, r pattern.Route, req 
 	if c.budgeted {
 		c.deadline = came.Add(milliseconds(min(timeout, int64(req.Ext.Budget))))
 	}
+	if req.Attachments || req.Files.Len() > 0 {
+		if problem := f.beginTransfer(c, req); problem != "" {
+			return wire.CodeRPCBackendError, problem
+		}
+	}
 	code, text := f.place(c, r, req.Body)
 	if code == 0 {
 		f.calls[name], c.calling = c, c.caller.calling.PushBack(c)
 		f.deadlines.Add(c)
+	} else {
+		c.transfer.each(abort)
 	}
 	return code, text
 }
@@ -157,35 +165,45 @@ func (f *family) forward(s peer.Session, m *wire.RPCResponseView) {
 	c := f.invocations[key{s.Number(), m.CallID}]
 	if c == nil || c.caller == nil {
 		f.domain.metrics.FramesDroppedTotal.Inc()
+		f.dropFrame(m)
 		return
 	}
 	if m.Sequence != c.sequence {
 		f.domain.fail(c.caller.session, c.id, wire.CodeRPCInvalidSequence, "the worker skipped or repeated a frame")
+		f.dropFrame(m)
 		f.end(c)
 		return
 	}
 	c.sequence++
 	frame := wire.RPCResponse{CallID: c.id, Sequence: m.Sequence, Last: m.Last, Body: m.Body}
+	if m.Files.Len() > 0 {
+		if problem := f.linkFrame(c, m, &frame); problem != "" {
+			f.refuseFrame(c, m.Last, problem)
+			return
+		}
+	}
 	f.value = encoded(frame.AppendValue(f.value[:0]))
 	if caller := c.caller.session; !caller.Wants(wire.CapOneRequest) {
 		answer(caller, wire.TypeRPCResponse, f.value)
 	} else if caller.Relay(wire.TypeRPCResponse, f.value) == peer.Full {
-		f.overflow(c, m.Last)
+		f.refuseFrame(c, m.Last, "the response arrives faster than the caller reads it (session_rpc_bytes_max)")
 		return
 	}
 	if m.Last {
 		f.domain.requests.Answered(wire.TypeRPCCall, f.now.Sub(c.came))
+		c.finishTransfer(m.Body)
 		f.end(c)
+	} else if c.transfer != nil {
+		f.progressed(c, f.now)
 	} else if !c.budgeted {
 		c.deadline = f.now.Add(milliseconds(f.domain.limits.RPCTimeoutMs)) // P-20
 	}
 }
 
-// overflow fails a call whose caller has no room for a response frame, and stops its handler unless
-// that frame was the last. The caller keeps its session (P-19).
-func (f *family) overflow(c *call, last bool) {
-	f.domain.fail(c.caller.session, c.id, wire.CodeRPCBackendError,
-		"the response arrives faster than the caller reads it (session_rpc_bytes_max)")
+// refuseFrame fails a call whose caller cannot take a response frame, and stops its handler unless
+// that frame was the last. The caller keeps its session (P-19, T-33).
+func (f *family) refuseFrame(c *call, last bool, text string) {
+	f.domain.fail(c.caller.session, c.id, wire.CodeRPCBackendError, text)
 	if last {
 		f.end(c)
 		return
@@ -199,6 +217,9 @@ func (f *family) expire(c *call) {
 		c.worker.session.Close(wire.CloseCancelGraceExceeded) // which ends the call
 		return
 	}
+	if f.postponed(c) {
+		return
+	}
 	f.domain.fail(c.caller.session, c.id, wire.CodeRPCTimeout, f.timeoutText(c))
 	f.abandon(c, wire.RPCStopReasonBrokerDeadline)
 }
@@ -207,6 +228,8 @@ func (f *family) expire(c *call) {
 func (f *family) timeoutText(c *call) string {
 	limits := &f.domain.limits
 	switch {
+	case c.transfer != nil && c.transfer.ends > f.now:
+		return fmt.Sprintf("no block or frame has moved for the broker's rpc_timeout_ms (%d)", limits.RPCTimeoutMs)
 	case c.budgeted && c.deadline.Sub(c.came) < milliseconds(limits.RPCDeadlineMs):
 		return textBudget
 	case c.budgeted && limits.RPCDeadlineMs != limits.RPCTimeoutMs:
@@ -298,6 +321,7 @@ func (f *family) close(s peer.Session) {
 func (f *family) detach(c *call) {
 	p := c.caller
 	c.caller = nil
+	c.transfer.each(abort) // unless finishTransfer has released them
 	unlist(&p.calling, &c.calling)
 	delete(f.calls, key{p.session.Number(), c.id})
 	if int64(len(p.finished)) < f.domain.limits.CancelMemoryMax {

@@ -8,14 +8,22 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fitzwire/fitz/broker/attachment"
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// line has the waiting calls of one route.
+// lineKey names a line. Calls with a greater payload have lines of their own, so that others can pass them (T-31).
+type lineKey struct {
+	path    string
+	payload domain.Payload
+}
+
+// line has the waiting calls of one route with one kind of payload.
 type line struct {
 	route pattern.Route
 	calls list.List // of *call, the oldest first
@@ -29,20 +37,25 @@ func (f *family) place(c *call, r pattern.Route, body []byte) (wire.Code, string
 		return wire.CodeRPCBackpressure, "too many patterns to search"
 	case len(f.matched) == 0:
 		return wire.CodeRPCRouteNotRegistered, "no worker serves the route"
+	case c.transfer != nil && !slices.ContainsFunc(f.matched, func(p *pool) bool { return p.takers[c.payload()] > 0 }):
+		return wire.CodeRPCRouteNotRegistered, textsNoTaker[c.payload()]
 	case c.deadline <= f.now:
 		return wire.CodeRPCTimeout, textBudget
 	}
-	limits, l := &f.domain.limits, f.lines[r.Path()]
+	limits, l := &f.domain.limits, f.lines[lineKey{r.Path(), c.payload()}]
 	if l == nil && f.dispatch(c, r, body, f.matched...) == dispatched {
 		return 0, ""
 	}
-	if l != nil && int64(l.calls.Len()) >= limits.RPCPendingPerRouteMax || c.caller.waiting >= limits.RPCPendingPerSessionMax ||
+	if c.crowdsPipes() {
+		return wire.CodeRPCBackpressure, "no worker is free, and waiting calls may use only three quarters of attachment_pipe_bytes_max"
+	}
+	if f.waitingOn(r) >= limits.RPCPendingPerRouteMax || c.caller.waiting >= limits.RPCPendingPerSessionMax ||
 		!f.domain.waiting.Take(f.number, 1) {
 		return wire.CodeRPCBackpressure, "too many calls are waiting for a worker"
 	}
 	if l == nil {
 		l = &line{route: r.Clone()}
-		f.lines[l.route.Path()] = l
+		f.lines[lineKey{l.route.Path(), c.payload()}] = l
 	}
 	f.serial++
 	c.line, c.number, c.body = l, f.serial, slices.Clone(body) // D-8
@@ -57,6 +70,21 @@ func (f *family) place(c *call, r pattern.Route, body []byte) (wire.Code, string
 		f.index.wake(p)
 	}
 	return 0, ""
+}
+
+var textsNoTaker = [domain.Payloads]string{
+	domain.LargeBody:  "no worker of the route can fetch a body that is larger than one record",
+	domain.Attachment: "no worker of the route has asked for attachments",
+}
+
+// waitingOn returns the number of calls that wait on a route.
+func (f *family) waitingOn(r pattern.Route) (n int64) {
+	for p := range domain.Payloads {
+		if l := f.lines[lineKey{r.Path(), p}]; l != nil {
+			n += int64(l.calls.Len())
+		}
+	}
+	return n
 }
 
 // match finds the pools of a route. False: that takes too long (P-05).
@@ -84,7 +112,7 @@ func (f *family) leaveLine(c *call) {
 		f.waiting = slices.Delete(f.waiting, at, at+1)
 	}
 	if unlist(&c.line.calls, &c.inLine); c.line.calls.Len() == 0 {
-		delete(f.lines, c.line.route.Path())
+		delete(f.lines, lineKey{c.line.route.Path(), c.payload()})
 	} else if c.passedOver { // those behind it may have had a worker all along
 		f.match(c.line.route)
 		for _, p := range f.matched {
@@ -176,9 +204,13 @@ func (f *family) dispatch(c *call, r pattern.Route, body []byte, pools ...*pool)
 		if w.cancellation {
 			m.CallID, m.HasExt, m.Ext.Budget = f.freshID(w), c.budgeted, uint32(c.deadline.Sub(f.now).Milliseconds())
 		}
+		if c.transfer != nil {
+			f.nameFiles(c, &m)
+		}
 		f.value = encoded(m.AppendValue(f.value[:0]))
 		if w.session.Relay(wire.TypeRPCInvoke, f.value) == peer.Enqueued {
 			f.index.takeCredit(w)
+			c.transfer.each((*attachment.Link).Start)
 			c.worker, c.invocation, c.serving = w, m.CallID, f.party(w.session).serving.PushBack(c)
 			f.invocations[key{w.session.Number(), m.CallID}] = c
 			return dispatched
@@ -193,7 +225,7 @@ func (f *family) dispatch(c *call, r pattern.Route, body []byte, pools ...*pool)
 func (f *family) choose(c *call, pools []*pool) (next *worker) {
 	for _, p := range pools {
 		e := p.ready.Front()
-		for e != nil && f.confuses(c, e.Value.(*worker)) {
+		for e != nil && (e.Value.(*worker).takes < c.payload() || f.confuses(c, e.Value.(*worker))) {
 			e = e.Next()
 		}
 		if e != nil && (next == nil || e.Value.(*worker).since < next.since) {

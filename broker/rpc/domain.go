@@ -3,6 +3,8 @@
 //	domain.go    what dispatch and the broker call
 //	calls.go     the life of a call: frames, deadlines, cancellation, ends of sessions
 //	dispatch.go  which worker gets a call, and the calls that wait
+//	inspect.go   the load of routes and sessions, for the admin interface
+//	transfer.go  the large bodies and attachments of a call, and their progress
 //	workers.go   registrations and their credit
 package rpc
 
@@ -11,6 +13,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/fitzwire/fitz/broker/attachment"
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
@@ -33,6 +36,9 @@ var (
 // Domain implements domain.Domain and dispatch.RPCHandler.
 type Domain struct {
 	*domain.Families[*family]
+	// Payloads has the pipes and files that calls can name. It is set before the first call.
+	Payloads *attachment.Domain
+
 	limits           bounds.Limits
 	clock            clock.Clock
 	metrics          *metrics.RPC
@@ -130,7 +136,7 @@ func (d *Domain) SubscribeWorker(s peer.Session, call peer.Call, sel pattern.Sel
 		return
 	}
 	if !d.admit(s, len(req.Pattern), func(f *family, came clock.Instant) {
-		f.index.joining = terms{credit: req.MaxConcurrent, cancellation: req.Ext.Cancellation, label: call.Label}
+		f.index.joining = terms{credit: req.MaxConcurrent, cancellation: req.Ext.Cancellation, label: call.Label, takes: domain.Takes(s, req.Attachments)}
 		f.Subscribe(s, call, sel)
 		d.answered(call.Type, came)
 	}) {

@@ -15,7 +15,8 @@ import (
 type terms struct {
 	credit       uint32
 	cancellation bool
-	label        uint64 // P-10
+	label        uint64         // P-10
+	takes        domain.Payload // the greatest that its calls may have
 }
 
 // worker is one registration. It outlasts a 301 for as long as its calls run.
@@ -33,12 +34,19 @@ type worker struct {
 type pool struct {
 	entry   subscription.Registration[*pool]
 	workers int
-	ready   list.List // of *worker, the next to get a call first (P-05)
+	takers  [domain.Payloads]int // of those, by a payload that they take
+	ready   list.List            // of *worker, the next to get a call first (P-05)
 	// No waiting call whose number is outside from to until matches the pattern; until is 0 when none does. So a pool looks at a call
 	// of another pool at most once.
 	from, until uint64
 	resume      uint64 // where a pass goes on that ran out of steps
 	woken       *list.Element
+}
+
+func (p *pool) countTaker(w *worker, change int) {
+	for payload := range w.takes + 1 {
+		p.takers[payload] += change
+	}
 }
 
 // index has the workers of a family. It implements domain.Registrar.
@@ -70,6 +78,7 @@ func (x *index) Add(r *domain.Registration) {
 	w := &worker{terms: x.joining, session: r.Value, pool: p}
 	x.workers[r.ID] = w
 	p.workers++
+	p.countTaker(w, 1)
 	x.bytes += subscription.TrieCharge(r.Selector)
 	x.free += uint64(w.credit)
 	x.offer(w)
@@ -81,6 +90,7 @@ func (x *index) Remove(r *domain.Registration) {
 	unlist(&p.ready, &w.ready)
 	unlist(&x.stalled, &w.stalled)
 	w.pool = nil
+	p.countTaker(w, -1)
 	delete(x.workers, r.ID)
 	x.bytes -= subscription.TrieCharge(r.Selector)
 	x.free -= uint64(w.credit - w.running)

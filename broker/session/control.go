@@ -31,9 +31,11 @@ type Hello struct {
 // Door is what a listener decides for the sessions that come through it.
 type Door struct {
 	Hello Hello
-	// Authority verifies the token of CONNECT, which must be the first record (W-31). nil: the listener is anonymous, and tokens are not
-	// examined.
+	// Authority verifies the token of CONNECT, which must be the first record (W-31). With neither it nor Principals the
+	// listener is anonymous, and tokens are not examined.
 	Authority *auth.Authority
+	// Principals, when set, decides in place of Authority.
+	Principals *auth.Principals
 	// ReadOnly leaves sessions only the permissions that change nothing.
 	ReadOnly bool
 	// Name is that of the listener, for logs.
@@ -98,7 +100,7 @@ func (s *Session) connect(value, rest []byte, first bool) bool {
 	if mistake != nil {
 		return s.refuseToken(auth.ReasonTokenTooLong, negotiates)
 	}
-	if s.door.Authority != nil && !s.authenticate(message.Token, negotiates) {
+	if s.door.authenticates() && !s.authenticate(message.Token, negotiates) {
 		return false
 	}
 	mode := s.door.Hello.Mode
@@ -111,11 +113,14 @@ func (s *Session) connect(value, rest []byte, first bool) bool {
 
 // authenticate makes the session that of its token. False: the session ends (W-34).
 func (s *Session) authenticate(token []byte, negotiates bool) bool {
-	access, err := s.door.Authority.Connect(token)
+	access, err := s.accessOf(token)
 	if err != nil {
 		return s.refuseToken(err.(*auth.Refusal).Reason, negotiates)
 	}
 	s.grant(access)
+	if s.door.Principals == nil {
+		s.remember(&s.profile.subject, s.door.Authority.Subject(token))
+	}
 	s.conn.SetMaxMessage(int(s.hub.limits.FrameRecvMax))
 	return s.join()
 }
@@ -129,6 +134,9 @@ func (s *Session) refuseToken(why auth.Reason, negotiates bool) bool {
 	if negotiates {
 		var code wire.Code
 		code, text = disclosed(why)
+		if why == auth.ReasonNoPrincipal {
+			text = s.unmatched()
+		}
 		s.sendControl(wire.TypeGoaway, &wire.Goaway{Code: code, Reason: text})
 	}
 	end.reason.Text += text
@@ -148,6 +156,8 @@ func disclosed(why auth.Reason) (wire.Code, string) {
 		return wire.CodeTokenKeyUnknown, string(why)
 	case auth.ReasonFamily:
 		return wire.CodeTokenFamilyUnknown, string(why)
+	case auth.ReasonNoIdentity:
+		return wire.CodeTokenNotAccepted, string(why)
 	default:
 		return wire.CodeTokenNotAccepted, wire.TextTokenNotAccepted
 	}
@@ -197,7 +207,7 @@ func (s *Session) helloLocked() {
 	}
 }
 
-// metadata is SESSION_METADATA: a name for people. It is looked at and not kept; a bad one is dropped and counted (W-07).
+// metadata is SESSION_METADATA: a name for people. A bad one is dropped and counted (W-07).
 func (s *Session) metadata(value []byte) bool {
 	if !s.Announced(wire.CapSessionMetadata) {
 		return s.refuse(wire.CloseUnsupportedMessageType)
@@ -205,7 +215,9 @@ func (s *Session) metadata(value []byte) bool {
 	var message wire.SessionMetadataView
 	if message.DecodeValue(value) != nil || !displayable(string(message.ServiceName)) {
 		s.hub.droppedRecord()
+		return true
 	}
+	s.remember(&s.profile.service, strings.TrimSpace(string(message.ServiceName)))
 	return true
 }
 
@@ -229,6 +241,8 @@ func (s *Session) clientHello(value []byte) bool {
 	if !allowed {
 		return s.refuse(wire.CloseBadControlRecord)
 	}
+	s.remember(&s.profile.sdk, string(message.SDKName))
+	s.remember(&s.profile.sdkVersion, string(message.SDKVersion))
 	if message.Capabilities&announced&wire.CapLifecycle == 0 {
 		return true
 	}

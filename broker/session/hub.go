@@ -171,7 +171,7 @@ func (h *Hub) Open(conn transport.Conn, entry *transport.Entry, door Door) *Sess
 // admit gives an anonymous session what it may do. One that must show a token may do nothing yet, and its first message is bounded
 // until then (W-10).
 func (h *Hub) admit(s *Session) {
-	if s.door.Authority == nil {
+	if !s.door.authenticates() {
 		s.grant(h.anonymous)
 		return
 	}
@@ -319,6 +319,9 @@ func (h *Hub) Drain(ctx context.Context, why Farewell) {
 		h.ended.Wait()
 	}
 }
+
+// SendAway sends GOAWAY to one session, whose client is connected through a node that shuts down.
+func (s *Session) SendAway() { s.goaway(Shutdown.message(milliseconds(s.hub.limits.DrainGraceMs))) }
 
 // Close ends every session with `going away`, also those that come later, and waits until all have ended.
 func (h *Hub) Close() {

@@ -55,7 +55,8 @@ type Session struct {
 	// turn lets one record execute at a time while some are postponed. It then guards malformed too.
 	turn sync.Mutex
 
-	access atomic.Pointer[auth.Access] // nil before the CONNECT of a token listener
+	access   atomic.Pointer[auth.Access] // nil before the CONNECT of a token listener
+	identity atomic.Pointer[string]      // nil unless the door has principals
 
 	mu        sync.Mutex
 	progress  sync.Cond // the queue shrank, a write ended, or the session ends
@@ -67,6 +68,7 @@ type Session struct {
 	held      held
 	postponed postponed
 	watch     watch
+	profile   profile
 	// announced are the capabilities of the hello, once it is enqueued (W-50, W-60).
 	announced wire.Capabilities
 	helloDue  bool
@@ -347,10 +349,10 @@ func (s *Session) record(typ wire.MessageType, value, rest []byte) bool {
 		s.entry.Leave()
 		s.opened()
 	}
-	if first && typ != wire.TypeConnect && s.door.Authority != nil {
+	if first && typ != wire.TypeConnect && s.door.authenticates() {
 		return s.refuse(wire.CloseConnectRequired) // W-31
 	}
-	if first && s.door.Authority == nil && !s.join() { // with a token, the family is known after CONNECT
+	if first && !s.door.authenticates() && !s.join() { // with a token, the family is known after CONNECT
 		return false
 	}
 	if typ == wire.TypeCorrelate {
@@ -463,7 +465,11 @@ func (s *Session) logEnd() {
 	s.mu.Lock()
 	why, bytesOut := s.why, s.bytesOut
 	s.mu.Unlock()
-	s.hub.log.LogAttrs(s.hub.context, slog.LevelInfo, "session ended",
+	log := s.hub.log
+	if identity := s.Identity(); identity != "" {
+		log = log.With("identity", identity)
+	}
+	log.LogAttrs(s.hub.context, slog.LevelInfo, "session ended",
 		slog.String("reason", why.name),
 		slog.String("detail", why.detail),
 		slog.String("listener", s.door.Name),

@@ -30,10 +30,20 @@ func (r record) fitsReply(route pattern.Route) bool {
 	return len(route.Text())+len(metadata)+len(body) <= bounds.StreamRecordBytesMax
 }
 
+// checkFiles returns why a record cannot have its files, or the empty string.
+func (r record) checkFiles(route pattern.Route) string {
+	if !r.hasFiles() {
+		return ""
+	}
+	_, metadata, body := r.parts()
+	return domain.CheckItem(r.files(), len(body), bounds.StreamRecordBytesMax-len(route.Text())-len(metadata))
+}
+
 // write is an append without an append session: an APPEND_BATCH, or one part of a commit across domains.
 type write struct {
 	route       pattern.Route
 	records     []record
+	files       domain.ItemFiles // of an APPEND_BATCH; a commit holds its own
 	bytes       uint64
 	expected    uint64
 	hasExpected bool
@@ -50,6 +60,9 @@ func (w *write) checkSize(limits *bounds.Limits) *domain.Rejection {
 	for _, rec := range w.records {
 		if !rec.fitsReply(w.route) {
 			return &domain.Rejection{Code: wire.CodeStreamRecordTooLarge, Text: textRecordTooLarge}
+		}
+		if problem := rec.checkFiles(w.route); problem != "" {
+			return &domain.Rejection{Code: wire.CodeAttachmentBadRequest, Text: problem}
 		}
 	}
 	if int64(len(w.records)) > limits.StreamBatchEventsMax || int64(w.bytes) > limits.StreamBatchBytesMax {
@@ -103,8 +116,14 @@ func (f *family) applyWrite(w *write, r *resource, batch *store.Batch) *resource
 // AppendBatch appends records in one request. It holds nothing while it waits for its fsync, so appends to one resource share it (S-70, S-71).
 func (d *Domain) AppendBatch(s peer.Session, call peer.Call, r pattern.Route, req wire.StreamAppendBatchRequestView) {
 	w := &write{route: r.Clone(), records: make([]record, 0, req.Records.Len()), expected: req.ExpectedOffset, hasExpected: req.HasExpectedOffset}
+	files, code, text := domain.ParseFiles(req.Files.Owned(), req.Records.Len())
+	if code != 0 {
+		d.Reject(s, call, code, text)
+		return
+	}
+	w.files = files
 	for rec := range req.Records.All() {
-		w.add(newRecord(rec.Discriminator, rec.Metadata, rec.Body))
+		w.add(newRecord(rec.Discriminator, rec.Metadata, rec.Body, files.Of(len(w.records))))
 	}
 	if no := w.checkSize(d.Limits); no != nil {
 		d.Reject(s, call, no.Code, no.Text)
@@ -120,7 +139,7 @@ func (d *Domain) AppendBatch(s peer.Session, call peer.Call, r pattern.Route, re
 		f.lookUp(s, call, inResource, path, func(p past) {
 			w.past = p
 			if r, _ := f.resources.Get(path); f.taken(r) {
-				f.await(r, s, call, now.Add(wait), bytes, func(call peer.Call) { f.appendBatch(s, call, w, r, sync) })
+				f.await(r, s, call, now.Add(wait), bytes, files, func(call peer.Call) { f.appendBatch(s, call, w, r, sync) })
 			} else {
 				f.appendBatch(s, call, w, r, sync)
 			}
@@ -140,13 +159,18 @@ func (f *family) appendBatch(s peer.Session, call peer.Call, w *write, r *resour
 		return
 	}
 	reason := f.Store.NoRoom(batch)
-	if call.Parked { // the store may have closed or fallen behind, or the family reached its quota, since the request came
-		reason = cmp.Or(f.Store.Refusal(store.Removing), f.Store.Full(), reason)
+	if call.Parked {
+		reason = cmp.Or(f.Store.Recheck(store.Adding), reason)
 	}
 	if reason != "" {
 		f.Decline(s, call, wire.CodeStreamBusy, reason)
 		return
 	}
+	hold, ok := f.HoldFiles(s, call, w.files...)
+	if !ok {
+		return
+	}
+	defer hold.Release()
 	r = f.applyWrite(w, r, &batch)
 	f.submitCommit(r, batch, f.Hold(s, call), reply, sync)
 	f.evictVacant()

@@ -167,7 +167,7 @@ func (w *world) share(parts ...batch) (*stream.Share, *domain.Rejection) {
 	for i, b := range parts {
 		r, _ := route.Stream.ParseRoute(b.Route)
 		part := wire.CommitPartAppend{Body: b.Records[0].Body, ExpectedOffset: b.ExpectedOffset, HasExpectedOffset: b.HasExpectedOffset}
-		equal(w.t, "Add", s.Add(i, r, part), nil)
+		equal(w.t, "Add", s.Add(i, r, part, store.Files{}), nil)
 	}
 	equal(w.t, "Prepare", s.Prepare(), nil)
 	s.Lock().Lock()

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/fitzwire/fitz/broker/domain"
@@ -103,6 +104,9 @@ func (f *family) check(r *resource) (records uint64, err error) {
 		if !rec.whole() || rec.before(ms) {
 			return 0, store.Damage(key)
 		}
+		if reference, err := f.Store.Files(key); err != nil || reference != rec.files() {
+			return 0, cmp.Or(err, store.Damage(key))
+		}
 		at := rec.offsets(key)
 		if open == 0 && at[inResource] <= gapsBefore {
 			want[inResource] = at[inResource]
@@ -110,7 +114,7 @@ func (f *family) check(r *resource) (records uint64, err error) {
 		if at[inResource] != want[inResource] || open > 0 && at != want || at[inArea] < want[inArea] || at[inRealm] < want[inRealm] || at[global] < want[global] {
 			return 0, store.Damage(r.key(f, want[inResource]))
 		}
-		want, ms, size, open = at.plus(1), rec.agesFromMs(), size+rec.size(), open+1
+		want, ms, size, open = at.plus(1), rec.agesFromMs(), size+rec.sizeWithFiles(), open+1
 		if at[inResource] < r.deleted {
 			deletedSize = size
 		} else {

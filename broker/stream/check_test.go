@@ -24,7 +24,7 @@ type image struct{ store.Batch }
 func recordKey(path string, offset uint64) []byte { return store.StreamRecords.At(1, path, offset) }
 
 func (m *image) record(path string, at offsets, ms uint64, ends byte) {
-	rec := newRecord(nil, nil, []byte("b"))
+	rec := newRecord(nil, nil, []byte("b"), store.Files{})
 	rec.stamp(at, ms, ms)
 	rec[endsCommit] = ends
 	m.Set(recordKey(path, at[inResource]), rec)

@@ -109,7 +109,7 @@ func TestLookupOfATombstoneIsOvertaken(t *testing.T) {
 		w.Advance(time.Second)
 		s := w.Stream.NewShare(1)
 		r, _ := w.selector(log).Point()
-		s.Add(0, r, wire.CommitPartAppend{ExpectedOffset: 2, HasExpectedOffset: true})
+		s.Add(0, r, wire.CommitPartAppend{ExpectedOffset: 2, HasExpectedOffset: true}, store.Files{})
 		s.Prepare()
 		w.put(to(log, "b"))
 		w.must(w.delete(log))

@@ -70,7 +70,12 @@ func (d *Domain) use(s peer.Session, call peer.Call, need store.Need, id uint64,
 
 // Append is S-11 to S-13, S-16 and S-36.
 func (d *Domain) Append(s peer.Session, call peer.Call, req wire.StreamAppendRequestView) {
-	value := newRecord(req.Discriminator, req.Metadata, req.Body)
+	files, code, text := domain.ParseFiles(req.Files.Owned(), 1)
+	if code != 0 {
+		d.Reject(s, call, code, text)
+		return
+	}
+	value := newRecord(req.Discriminator, req.Metadata, req.Body, files.Of(0))
 	d.use(s, call, store.Adding, req.AppendSession, len(value), func(f *family, a *appender) { f.append(a, call, req.ExpectedOffset, value) })
 }
 

@@ -65,8 +65,9 @@ type appender struct {
 	resource *resource
 	next     uint64
 	records  store.Batch
-	bytes    uint64 // S-13
-	charged  int64  // S-36
+	bytes    uint64       // S-13
+	charged  int64        // S-36
+	holds    domain.Holds // of the files that its records name
 
 	links   domain.WheelLinks[*appender]
 	idleAt  clock.Instant
@@ -86,7 +87,7 @@ func (f *family) begin(s peer.Session, call peer.Call, route pattern.Route, dead
 		case call.Type == wire.TypeStreamBegin && r.session != nil && r.session.opening:
 			r.session.behind.Add(f.Postpone(s, call), func(call peer.Call) { f.begin(s, call, route, deadline) })
 		default:
-			f.await(r, s, call, deadline, len(route.Text()), func(call peer.Call) { f.open(s, call, route, r, p) })
+			f.await(r, s, call, deadline, len(route.Text()), nil, func(call peer.Call) { f.open(s, call, route, r, p) })
 		}
 	})
 }
@@ -145,11 +146,16 @@ func (a *appender) opened(request wire.MessageType) domain.Message {
 func (f *family) append(a *appender, call peer.Call, expected uint64, rec record) {
 	route := a.resource.route
 	charge := int64(len(rec) + len(route.Path()) + store.Overhead)
-	switch s := a.session; {
+	hold, code, text := domain.HoldItems(f.Store, rec.files())
+	switch s, problem := a.session, rec.checkFiles(route); {
 	case expected != a.next:
 		f.Decline(s, call, wire.CodeStreamConcurrencyConflict, textConflict(a.next, expected))
 	case !rec.fitsReply(route):
 		f.Decline(s, call, wire.CodeStreamRecordTooLarge, textRecordTooLarge)
+	case problem != "":
+		f.Decline(s, call, wire.CodeAttachmentBadRequest, problem)
+	case code != 0:
+		f.Decline(s, call, code, text)
 	case int64(len(a.records)) >= f.Limits.StreamBatchEventsMax || int64(a.bytes+rec.size()) > f.Limits.StreamBatchBytesMax:
 		f.Decline(s, call, wire.CodeStreamRecordTooLarge, textCommitTooLarge)
 	case !f.domain.bytes.Take(f.Number, charge):
@@ -157,8 +163,11 @@ func (f *family) append(a *appender, call peer.Call, expected uint64, rec record
 	default:
 		a.records.Set(store.StreamRecords.At(f.Number, route.Path(), a.next), rec)
 		a.next, a.bytes, a.charged = a.next+1, a.bytes+rec.size(), a.charged+charge
+		a.holds.Add(hold)
 		s.Reply(call, domain.Encode(&wire.StreamAppendReply{AssignedOffset: expected}))
+		return
 	}
+	hold.Release()
 }
 
 var committed = domain.Encode(&wire.StreamCommitReply{})
@@ -191,7 +200,14 @@ const commitOps = int(inResource) + 1
 // accept makes one commit of the last records in a batch. The caller submits the batch before it releases the lock, lowers
 // resource.writing when that is done, and publishes the commit when it is flushed.
 func (f *family) accept(r *resource, batch *store.Batch, count int, bytes uint64) {
-	c := f.number(r, (*batch)[len(*batch)-count:], bytes)
+	records := (*batch)[len(*batch)-count:]
+	for _, op := range records {
+		if rec := record(op.Value); rec.hasFiles() {
+			f.Store.SetFiles(batch, op.Key, rec.files())
+			bytes += domain.FileBytes(rec.files())
+		}
+	}
+	c := f.number(r, records, bytes)
 	value := c.encode()
 	for axis := range inResource {
 		batch.Set(c.key(f.Number, axis), value)
@@ -288,6 +304,7 @@ func (f *family) end(a *appender) {
 	delete(f.sessions[a.session.Number()], a.id)
 	f.idle.Remove(a)
 	f.domain.bytes.Release(f.Number, a.charged)
+	a.holds.Release()
 	r.session = nil
 	f.admit(r)
 }

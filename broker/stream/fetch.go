@@ -163,5 +163,7 @@ func (p *page) fetchReply() domain.Message {
 			GlobalOffset: e.GlobalOffset, HasGlobalOffset: p.axis == global, CreatedAt: e.CreatedAt, Body: e.Body, Metadata: e.Metadata,
 		})
 	}
-	return &wire.StreamFetchReply{DataID: p.family.Store.DataID(), Next: p.next, End: p.end, Removed: p.removed, Records: p.fetched}
+	return &wire.StreamFetchReply{
+		DataID: p.family.Store.DataID(), Next: p.next, End: p.end, Removed: p.removed, Records: p.fetched, Files: p.files, HasFiles: len(p.files) > 0,
+	}
 }

@@ -18,6 +18,7 @@ import (
 // page is one READ or FETCH. It is gathered in the form of the global scope, which has every field.
 type page struct {
 	family          *family
+	reader          peer.Session // nil if the page is not sent
 	mask            pattern.Mask
 	axis            axis
 	scope           *scope // nil on the axis of a resource
@@ -33,12 +34,13 @@ type page struct {
 	endsAt  clock.Instant
 
 	*buffers
-	last     offsets // of the last examined record
-	next     uint64  // on the axis
-	bytes    uint64  // that the items take at most
-	examined int64
-	removed  uint64 // offsets before next; only a FETCH counts them
-	corrupt  error  // that has ended the page
+	last        offsets // of the last examined record
+	next        uint64  // on the axis
+	bytes       uint64  // that the items take at most
+	examined    int64
+	removed     uint64 // offsets before next; only a FETCH counts them
+	corrupt     error  // that has ended the page
+	unfetchable bool   // a large body that the reader cannot fetch has ended it
 
 	records, recordBytes uint64 // that are returned
 }
@@ -48,6 +50,7 @@ type buffers struct {
 	items         []wire.StreamGlobalPageItem
 	narrowed      []wire.StreamPageItem
 	fetched       []wire.StreamFetchedRecord
+	files         []wire.StreamFile
 	copies, value []byte // the records of the items, and the reply
 }
 
@@ -58,7 +61,7 @@ var (
 	pageFrame = len(domain.Encode(&wire.StreamReadGlobalReply{Page: wire.StreamGlobalPage{
 		HasLastArea: true, HasLastRealm: true, HasLastGlobal: true, HasFingerprint: true, HasWatermark: true}}))
 	recordFrame = len(domain.Encode(&wire.StreamGlobalPageItem{Content: wire.StreamGlobalItemContent{
-		Stored: wire.StreamGlobalItemContentStored{Entry: entry(offsets{}, newRecord(nil, []byte{0}, nil))}}})) - 1
+		Stored: wire.StreamGlobalItemContentStored{Entry: entry(offsets{}, newRecord(nil, []byte{0}, nil, store.Files{}))}}})) - 1
 	rangeFrame = len(domain.Encode(&wire.StreamGlobalPageItem{Content: wire.StreamGlobalItemContent{Kind: wire.StreamGlobalItemContentKindSkippedRange}}))
 )
 
@@ -74,7 +77,7 @@ func (p *page) answer(s peer.Session, call peer.Call) {
 // gather reads the page into buffers, which release gives back.
 func (p *page) gather() {
 	p.buffers = spare.Get().(*buffers)
-	p.items, p.narrowed, p.copies = p.items[:0], p.narrowed[:0], p.copies[:0]
+	p.items, p.narrowed, p.copies, p.files = p.items[:0], p.narrowed[:0], p.copies[:0], p.files[:0]
 	if p.limit > 0 && p.from < p.frontier {
 		p.read()
 	}
@@ -82,10 +85,15 @@ func (p *page) gather() {
 
 func (p *page) release() { spare.Put(p.buffers) }
 
-// fill gathers a page for a client. A page ends in front of corruption, and fails only if it begins there (ST-13): fill then rejects the
-// request and returns false.
+// fill gathers a page for a client. A page ends in front of corruption or a large body that the client cannot fetch, and fails only if it
+// begins there (ST-13, T-23): fill then rejects the request and returns false.
 func (p *page) fill(s peer.Session, call peer.Call) bool {
+	p.reader = s
 	p.gather()
+	if p.unfetchable && p.next == p.from {
+		p.family.Decline(s, call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
+		return false
+	}
 	if p.corrupt != nil && p.next == p.from {
 		p.family.DeclineCorrupt(s, call, fmt.Sprint("the first record from offset ", p.from, " on"))
 		return false
@@ -256,14 +264,36 @@ func (p *page) add(key []byte, rec record) bool {
 		if p.fetch == nil && !p.skip(at[p.axis]) {
 			return false
 		}
+	case rec.hasFiles() && p.reader != nil:
+		if !p.addWithFiles(at, rec) {
+			return false
+		}
 	case !p.fits(recordFrame + len(metadata) + len(body)):
 		return false
 	default:
-		p.records, p.recordBytes, p.copies = p.records+1, p.recordBytes+rec.size(), append(p.copies, rec...)
-		p.items = append(p.items, wire.StreamGlobalPageItem{ConcreteRoute: p.route.Text(), Content: wire.StreamGlobalItemContent{
-			Stored: wire.StreamGlobalItemContentStored{Entry: entry(at, p.copies[len(p.copies)-len(rec):])}}})
+		p.addStored(at, rec)
 	}
 	p.pass(at)
+	return true
+}
+
+// addStored adds the item of a record that fits.
+func (p *page) addStored(at offsets, rec record) {
+	p.records, p.recordBytes, p.copies = p.records+1, p.recordBytes+rec.sizeWithFiles(), append(p.copies, rec...)
+	p.items = append(p.items, wire.StreamGlobalPageItem{ConcreteRoute: p.route.Text(), Content: wire.StreamGlobalItemContent{
+		Stored: wire.StreamGlobalItemContentStored{Entry: entry(at, p.copies[len(p.copies)-len(rec):])}}})
+}
+
+// addWithFiles adds a record and names its files. False: the page ends before it.
+func (p *page) addWithFiles(at offsets, rec record) bool {
+	_, metadata, body := rec.parts()
+	files, fetchable := p.family.FilesFor(p.reader, rec.files())
+	p.unfetchable = !fetchable
+	if !fetchable || !p.fits(recordFrame+len(metadata)+len(body)+domain.ListedBytes) {
+		return false
+	}
+	p.files = domain.ListFiles(p.files, len(p.items), files)
+	p.addStored(at, rec)
 	return true
 }
 
@@ -308,7 +338,7 @@ func (p *page) reply() domain.Message {
 	more := p.limit > 0 && p.next < p.frontier
 	p.last[p.axis] = max(p.next, 1) - 1
 	if p.axis == global {
-		return &wire.StreamReadGlobalReply{Page: wire.StreamGlobalPage{
+		return &wire.StreamReadGlobalReply{Files: p.files, HasFiles: len(p.files) > 0, Page: wire.StreamGlobalPage{
 			Items: p.items, LastResource: p.last[inResource], LastArea: p.last[inArea], LastRealm: p.last[inRealm], LastGlobal: p.last[global],
 			HasLastArea: has(inArea), HasLastRealm: has(inRealm), HasLastGlobal: has(global) && p.limit > 0, HasMore: more,
 			Fingerprint: p.fingerprint(), HasFingerprint: true, Watermark: p.frontier, HasWatermark: true,
@@ -321,7 +351,7 @@ func (p *page) reply() domain.Message {
 			Skipped: wire.StreamItemContentSkipped(c.Skipped), SkippedRange: wire.StreamItemContentSkippedRange(c.SkippedRange),
 		}})
 	}
-	return &wire.StreamReadReply{Page: wire.StreamPage{
+	return &wire.StreamReadReply{Files: p.files, HasFiles: len(p.files) > 0, Page: wire.StreamPage{
 		Items: p.narrowed, LastResource: p.last[inResource], LastArea: p.last[inArea], LastRealm: p.last[inRealm],
 		HasLastArea: has(inArea), HasLastRealm: has(inRealm), HasMore: more,
 	}}

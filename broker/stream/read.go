@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
+	"errors"
 	"slices"
 	"sort"
 	"strings"
@@ -155,9 +156,12 @@ func (d *Domain) inspect(s peer.Session, call peer.Call, sel pattern.Selector, a
 				reply = answer(f, r)
 			}
 			f.whenFlushed(s, call, r.next[inResource] > r.readable, func(call peer.Call) {
-				if m, err := reply(); err != nil {
+				switch m, err := reply(); {
+				case errors.Is(err, domain.ErrUnfetchable):
+					f.Decline(s, call, wire.CodeAttachmentUnsupported, err.Error())
+				case err != nil:
 					f.DeclineCorrupt(s, call, "a record of the stream")
-				} else {
+				default:
 					s.Reply(call, domain.Encode(m))
 				}
 			})
@@ -194,7 +198,12 @@ func (d *Domain) Last(s peer.Session, call peer.Call, sel pattern.Selector, _ wi
 			if !ok || last < first {
 				return &wire.StreamLastReply{}, err
 			}
-			return &wire.StreamLastReply{HasEntry: true, Entry: narrow(entry(at, rec))}, nil
+			files, fetchable := f.FilesFor(s, rec.files())
+			if !fetchable {
+				return nil, domain.ErrUnfetchable
+			}
+			list := domain.ListFiles[wire.StreamFile](nil, 0, files)
+			return &wire.StreamLastReply{HasEntry: true, Entry: narrow(entry(at, rec)), Files: list, HasFiles: files.Any()}, nil
 		}
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"math/bits"
 	"strings"
 
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 )
@@ -55,24 +56,31 @@ func (a axis) name(path string) string {
 	return path
 }
 
-// record is a value of store.StreamRecords: a header, the discriminator, the metadata and the body. The header has a fixed size, so that
-// COMMIT fills it in without a copy of the rest.
+// record is a value of store.StreamRecords: a header, its files if it has any, the discriminator, the metadata and the body. The header
+// has a fixed size, so that COMMIT fills it in without a copy of the rest.
 type record []byte
 
 // The parts of the header. It begins with the offsets on the three wider axes.
 const (
 	createdAt         = 8 * int(inResource) // u64, Unix ms
 	agesFrom          = createdAt + 8       // the same, but never before that of the record in front of it, whatever the clock does (S-29)
-	discriminatorSize = agesFrom + 8        // u16
+	discriminatorSize = agesFrom + 8        // u16, with hasFiles
 	metadataSize      = discriminatorSize + 2
 	endsCommit        = metadataSize + 2 // 1 in the record to which the references point
 	headerSize        = endsCommit + 1
 )
 
-func newRecord(discriminator, metadata, body []byte) record {
+// hasFiles is set in the first byte of discriminatorSize if files follow the header.
+const hasFiles = 0x80
+
+func newRecord(discriminator, metadata, body []byte, files store.Files) record {
 	r := make(record, headerSize, headerSize+len(discriminator)+len(metadata)+len(body))
 	binary.BigEndian.PutUint16(r[discriminatorSize:], uint16(len(discriminator)))
 	binary.BigEndian.PutUint16(r[metadataSize:], uint16(len(metadata)))
+	if files.Any() {
+		r[discriminatorSize] |= hasFiles
+		r = domain.AppendStoredFiles(r, files)
+	}
 	return append(append(append(r, discriminator...), metadata...), body...)
 }
 
@@ -100,17 +108,42 @@ func (r record) before(ms uint64) bool { return r.agesFromMs() < ms }
 
 func (r record) agesFromMs() uint64 { return binary.BigEndian.Uint64(r[agesFrom:]) }
 
-// size returns the bytes that count for a batch and for retention.
-func (r record) size() uint64 { return uint64(len(r) - headerSize) }
+func (r record) hasFiles() bool { return r[discriminatorSize]&hasFiles != 0 }
+
+func (r record) files() store.Files {
+	if !r.hasFiles() {
+		return store.Files{}
+	}
+	return domain.StoredFiles(r[headerSize:])
+}
+
+// size returns the bytes that count for a batch.
+func (r record) size() uint64 { return uint64(len(r) - r.start()) }
+
+// sizeWithFiles returns the bytes that count for retention.
+func (r record) sizeWithFiles() uint64 {
+	if !r.hasFiles() {
+		return r.size()
+	}
+	return r.size() + domain.FileBytes(r.files())
+}
+
+// start returns where the discriminator begins.
+func (r record) start() int {
+	if r.hasFiles() {
+		return headerSize + domain.StoredFilesSize
+	}
+	return headerSize
+}
 
 func (r record) cuts() (metadata, body int) {
-	metadata = headerSize + int(binary.BigEndian.Uint16(r[discriminatorSize:]))
+	metadata = r.start() + int(binary.BigEndian.Uint16(r[discriminatorSize:])&^(hasFiles<<8))
 	return metadata, metadata + int(binary.BigEndian.Uint16(r[metadataSize:]))
 }
 
 func (r record) parts() (discriminator, metadata, body []byte) {
 	i, j := r.cuts()
-	return r[headerSize:i], r[i:j], r[j:]
+	return r[r.start():i], r[i:j], r[j:]
 }
 
 func (r record) whole() bool {

@@ -190,7 +190,7 @@ func (f *family) retain(now clock.Instant) {
 // retained applies a cut of retention, and charges it to the budget.
 func (f *family) retained(c *cut, began clock.Instant) {
 	r := f.backlog.Pop()
-	work := c.bytes + (c.to-c.from+1)*uint64(store.Overhead+len(r.route.Path()))
+	work := c.rowBytes + (c.to-c.from+1)*uint64(store.Overhead+len(r.route.Path()))
 	f.cutAt = began.Add(time.Duration(work) * time.Second / time.Duration(f.Limits.StreamRetentionBytesPerSec))
 	f.cutting += work
 	var finished uint64 // the deletion whose last records this cut removes
@@ -218,6 +218,7 @@ type cut struct {
 	horizon        horizon
 
 	to, bytes, oldestMs uint64 // what read has found
+	rowBytes            uint64 // bytes without the files, which cost nothing to read or delete
 	more                bool   // the slice has ended before the cut
 	corrupt             error  // that has ended it
 	batch               store.Batch
@@ -246,11 +247,14 @@ func (c *cut) read(f *family) {
 			c.oldestMs = datedMs
 			goes = goes || dated < c.end && datedMs < c.horizon.expired
 		}
-		if c.more = goes && (c.to-c.from >= bounds.StorageSliceMax || c.bytes >= cutBytesMax); c.more || !goes {
+		if c.more = goes && (c.to-c.from >= bounds.StorageSliceMax || c.rowBytes >= cutBytesMax); c.more || !goes {
 			stays = true
 			break
 		}
-		c.to, c.bytes = at[inResource]+1, c.bytes+rec.size()
+		c.to, c.bytes, c.rowBytes = at[inResource]+1, c.bytes+rec.sizeWithFiles(), c.rowBytes+rec.size()
+		if rec.hasFiles() {
+			f.Store.DeleteFiles(&c.batch, r.key(f, at[inResource]))
+		}
 		for a := range inResource * axis(rec[endsCommit]) {
 			c.batch.Delete(reference{last: at, path: r.route.Path()}.key(f.Number, a))
 		}
@@ -263,7 +267,7 @@ func (c *cut) read(f *family) {
 		return
 	}
 	for offset := c.from; offset < c.to; offset++ {
-		c.batch.DeleteSized(r.key(f, offset), headerSize+int(c.bytes/(c.to-c.from)))
+		c.batch.DeleteSized(r.key(f, offset), headerSize+int(c.rowBytes/(c.to-c.from)))
 	}
 }
 
@@ -306,7 +310,9 @@ func (d *Domain) Drop(ctx context.Context, number uint32, sel pattern.Selector, 
 			if c.read(f); !dry {
 				written := make(chan struct{})
 				f.Do(func() { f.apply(c, func() { close(written) }) })
-				<-written
+				if d.Store.Await(written) != nil {
+					return false // the last Flush reports it
+				}
 			}
 			total.Count, total.Bytes, from, more = total.Count+c.to-c.from, total.Bytes+c.bytes, c.to, c.more
 			corrupt = cmp.Or(corrupt, c.corrupt)
@@ -316,8 +322,9 @@ func (d *Domain) Drop(ctx context.Context, number uint32, sel pattern.Selector, 
 	if err := d.Available(store.Removing); err != nil {
 		return total, err
 	}
-	d.Store.Flush() // what was answered before counts
+	if err := d.Store.Flush(); err != nil { // what was answered before counts
+		return total, err
+	}
 	err = domain.ListTable(ctx, d.Durable, number, each, resourcesOf, func(r *resource) (*resource, bool) { return r, r.exists() && sel.Matches(r.route) })
-	d.Store.Flush()
-	return total, cmp.Or(err, corrupt)
+	return total, cmp.Or(d.Store.Flush(), err, corrupt)
 }

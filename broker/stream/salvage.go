@@ -105,6 +105,9 @@ func (x *salvaged) add(k store.Key, rec record) bool {
 	case offset < x.first: // its removal is what was lost
 		x.Delete(store.StreamRecords, k)
 		return true
+	case rec.hasFiles() && rec.files() != domain.SalvagedFiles(x.Repair, store.StreamRecords.Join(k)):
+		x.Delete(store.StreamRecords, k) // its file is unknown, and its gap is reported
+		return true
 	case rec.before(x.lastMs) || at[inArea] < x.want[inArea] || at[inRealm] < x.want[inRealm] || at[global] < x.want[global]:
 		return false
 	case x.records == 0:
@@ -121,7 +124,7 @@ func (x *salvaged) add(k store.Key, rec record) bool {
 	}
 	x.records++
 	x.open++
-	x.want, x.lastMs, x.bytes = at.plus(1), rec.agesFromMs(), x.bytes+rec.size()
+	x.want, x.lastMs, x.bytes = at.plus(1), rec.agesFromMs(), x.bytes+rec.sizeWithFiles()
 	if offset < x.deleted {
 		x.deletedBytes = x.bytes
 	}

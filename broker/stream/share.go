@@ -29,9 +29,9 @@ func (d *Domain) NewShare(family uint32) *Share {
 }
 
 // Add adds a part whose route is authorized, unless its record is too large. Several parts may name one stream.
-func (s *Share) Add(part int, r pattern.Route, record wire.CommitPartAppend) *domain.Rejection {
+func (s *Share) Add(part int, r pattern.Route, record wire.CommitPartAppend, files store.Files) *domain.Rejection {
 	w := write{route: r.Clone(), expected: record.ExpectedOffset, hasExpected: record.HasExpectedOffset}
-	w.add(newRecord([]byte(record.Discriminator), record.Metadata, record.Body))
+	w.add(newRecord([]byte(record.Discriminator), record.Metadata, record.Body, files))
 	if no := w.checkSize(s.family.Limits); no != nil {
 		no.Part = part
 		return no
@@ -58,7 +58,7 @@ func (s *Share) Prepare() *domain.Rejection {
 	})
 	for _, p := range unread {
 		if f.readPast(&p.past) != nil {
-			return &domain.Rejection{Part: p.index, Code: wire.CodeStorageCorrupt, Text: "storage corrupt: the offsets of a removed stream cannot be read"}
+			return &domain.Rejection{Part: p.index, Code: wire.CodeStorageCorrupt, Text: domain.TextCorrupt("the offsets of a removed stream")}
 		}
 	}
 	return nil
@@ -105,7 +105,7 @@ func (s *Share) WaitFor(path string, w *domain.Writer) {
 	f.WaitFor(path, w)
 }
 
-// EndAttempt passes on the stream that was kept for the commit. It is called with the lock.
+// EndAttempt is part of domain.Share. It passes on the stream that was kept for the commit.
 func (s *Share) EndAttempt() {
 	if kept := s.kept; kept != nil {
 		s.kept = nil

@@ -13,8 +13,10 @@ func (f *family) taken(r *resource) bool {
 }
 
 // await parks a writer of a resource that is taken. The resource stays in memory until start has returned.
-func (f *family) await(r *resource, s peer.Session, call peer.Call, deadline clock.Instant, bytes int, start func(peer.Call)) {
-	w := &domain.Writer{Session: s, Call: call, Deadline: deadline, Bytes: bytes}
+func (f *family) await(
+	r *resource, s peer.Session, call peer.Call, deadline clock.Instant, bytes int, files domain.ItemFiles, start func(peer.Call),
+) {
+	w := &domain.Writer{Session: s, Call: call, Deadline: deadline, Bytes: bytes, Files: files}
 	w.Start = func() { start(w.Call) }
 	f.WaitFor(r.route.Path(), w)
 }

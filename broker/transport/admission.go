@@ -433,6 +433,9 @@ type Accepted struct {
 	over   atomic.Bool        // the peer has ended the connection, or it is broken
 }
 
+// Raw returns the connection as its listener accepted it.
+func (a *Accepted) Raw() net.Conn { return a.raw }
+
 // Read is part of net.Conn. Like every connection it has one reader at a time.
 func (a *Accepted) Read(p []byte) (int, error) {
 	n, err := a.Conn.Read(p)

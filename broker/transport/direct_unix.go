@@ -27,11 +27,12 @@ type direct struct {
 
 // openDirect returns nil for a connection without a descriptor.
 func openDirect(s *stream) *direct {
-	tcp, ok := s.Conn.(*net.TCPConn)
-	if !ok {
+	switch s.Conn.(type) {
+	case *net.TCPConn, *net.UnixConn:
+	default: // a wrapper's descriptor would bypass the wrapper
 		return nil
 	}
-	conn, err := tcp.SyscallConn()
+	conn, err := s.Conn.(syscall.Conn).SyscallConn()
 	if err != nil {
 		return nil
 	}

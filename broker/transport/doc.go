@@ -70,6 +70,8 @@ type Conn interface {
 	Transport() string
 	// RemoteAddr is the address of the peer.
 	RemoteAddr() net.Addr
+	// Proof returns what the connection proves about the peer. The reading goroutine calls it after a message.
+	Proof() Proof
 	// Bind sets the hooks. It is called once, before the first read.
 	Bind(h Hooks)
 	// ReadMessage waits for one complete transport message and returns its payload, which stays valid until the next call. An

@@ -31,7 +31,7 @@ type socket struct {
 
 var longAgo = time.Unix(1, 0)
 
-func (s *socket) RemoteAddr() net.Addr { return s.nc.RemoteAddr() }
+func (s *socket) RemoteAddr() net.Addr { return shownAddress(s.nc.RemoteAddr()) }
 
 // open sets the connection.
 func (s *socket) open(nc net.Conn, in *Inbound) {

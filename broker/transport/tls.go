@@ -64,6 +64,8 @@ type TLSOptions struct {
 	ClientCAFile string
 	// RequireClient refuses clients that show none. Without it one that is shown must still be right.
 	RequireClient bool
+	// AnyClientKey asks for a certificate even without ClientCAFile, and then accepts any whose key the client holds.
+	AnyClientKey bool
 	// Min is the oldest version, tls.VersionTLS12 or later.
 	Min uint16
 	// HTTP means that the listener speaks HTTP/1.1.
@@ -115,6 +117,9 @@ func OpenTLS(o TLSOptions) (*TLS, error) {
 	}
 	if o.HTTP {
 		t.base.NextProtos = []string{protocolHTTP}
+	}
+	if o.AnyClientKey { // without resumption, so that every connection proves its key
+		t.base.ClientAuth, t.base.SessionTicketsDisabled = tls.RequestClientCert, true
 	}
 	t.config = t.base
 	if o.ClientCAFile == "" {

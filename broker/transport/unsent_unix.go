@@ -10,8 +10,11 @@ import (
 
 // LimitUnsent is part of Conn. TCP_NOTSENT_LOWAT leaves the bytes in flight unlimited, unlike a small
 // send buffer, so it costs no throughput on a long link.
-func (s *socket) LimitUnsent(bytes int) {
-	tcp, ok := s.stream.Conn.(*net.TCPConn)
+func (s *socket) LimitUnsent(bytes int) { LimitUnsent(s.stream.Conn, bytes) }
+
+// LimitUnsent is Conn.LimitUnsent for any connection. It affects only TCP.
+func LimitUnsent(nc net.Conn, bytes int) {
+	tcp, ok := nc.(*net.TCPConn)
 	if !ok {
 		return
 	}

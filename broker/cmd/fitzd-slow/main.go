@@ -1,5 +1,5 @@
-// Command fitzd-slow is fitzd on a disk that is slow on command, for the soak. Each line of its standard input is a
-// duration such as 50ms or 0, by which every write and flush of the data directory is delayed from then on.
+// Command fitzd-slow is fitzd on a disk that is slow on command, for the soak and the cluster tests. Each line of its
+// standard input is a duration such as 50ms or 0, by which every write and flush of the data directory is delayed from then on.
 package main
 
 import (

@@ -6,11 +6,13 @@
 //	--control ADDRESS   loopback address of the control port, default 127.0.0.1:0; its address is in the addresses file as "control"
 //	--seed NUMBER       seed of the lifetime id and of the incarnation key, default a random one
 //	--wall TIME         time of day at the start, RFC 3339, default 2030-01-01T00:00:00Z
+//	--embedded PATH     run package embedded, and bridge this Unix socket to its in-memory connections; without --control, in real time
 //
 // After a second signal its clock follows the real time, so that the end is bounded. Package broker/internal/control describes the port.
 package main
 
 import (
+	"cmp"
 	crand "crypto/rand"
 	"encoding/binary"
 	"fmt"
@@ -18,12 +20,14 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/signal"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/embedded"
 	"github.com/fitzwire/fitz/broker/internal/control"
 	"github.com/fitzwire/fitz/broker/internal/program"
 )
@@ -37,9 +41,9 @@ func main() {
 
 // own are the flags that fitzd does not have.
 type own struct {
-	control string
-	seed    uint64
-	wall    time.Time
+	control, embedded string
+	seed              uint64
+	wall              time.Time
 }
 
 // run is fitzd-test without its process: it returns the exit code.
@@ -50,8 +54,15 @@ func run(args []string, env func(string) string, stdout, stderr io.Writer, signa
 		p.Complain(stderr, err)
 		return program.ExitConfig
 	}
+	hosted := embedded.Options{Flags: slices.Clone(rest)}
+	if dir := env("FITZ_STORAGE_PATH"); dir != "" { // as a flag, so that a scenario may still choose memory
+		hosted.Flags = append(hosted.Flags, "--data-dir="+dir)
+	}
+	if flags.embedded != "" && flags.control == "" {
+		return host(&p, flags.embedded, hosted, stderr, signals)
+	}
 	manual := clock.NewManual(flags.wall)
-	port, err := control.Listen(flags.control, manual, flags.seed)
+	port, err := control.Listen(cmp.Or(flags.control, "127.0.0.1:0"), manual, flags.seed)
 	if err != nil {
 		p.Complain(stderr, fmt.Errorf("--control: %w", err))
 		return program.ExitConfig
@@ -66,12 +77,15 @@ func run(args []string, env func(string) string, stdout, stderr io.Writer, signa
 		return port.Close
 	}
 	p.Hurried = func() func() { return follow(manual) }
+	if flags.embedded != "" {
+		return host(&p, flags.embedded, hosted, stderr, signals)
+	}
 	return p.Run(rest, env, stdout, stderr, signals)
 }
 
 // parse takes the own flags out of a command line.
 func parse(args []string) (own, []string, error) {
-	flags := own{control: "127.0.0.1:0", wall: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
+	flags := own{wall: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
 	var drawn [8]byte
 	if _, err := crand.Read(drawn[:]); err != nil {
 		return flags, nil, err
@@ -105,6 +119,8 @@ func (o *own) setter(name string) func(string) error {
 	switch name {
 	case "--control":
 		return func(text string) error { o.control = text; return nil }
+	case "--embedded":
+		return func(text string) error { o.embedded = text; return nil }
 	case "--seed":
 		return func(text string) (err error) { o.seed, err = strconv.ParseUint(text, 10, 64); return err }
 	case "--wall":

@@ -7,9 +7,11 @@ import (
 	"os/signal"
 
 	"github.com/fitzwire/fitz/broker/internal/program"
+	"github.com/fitzwire/fitz/internal/processors"
 )
 
 func main() {
+	processors.Manage()
 	program.IgnoreHangup()
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, program.Signals()...)

@@ -5,6 +5,7 @@ package main
 import (
 	"crypto/rand"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	mathrand "math/rand/v2"
@@ -160,10 +161,12 @@ func (c *caller) transact(mutate func(tx uint64)) bool {
 	return c.call(wire.TypeKVCommit, &wire.KVCommitRequest{Tx: begun.Tx, Route: kvRoute}, nil)
 }
 
+var fullDisk = flag.Bool("full-disk", false, "run TestDeletesOnAFullDisk")
+
 // ST-06: a DELETE takes as much space as its key until it is merged, and frees none while a snapshot is open. Neither fills the disk.
 func TestDeletesOnAFullDisk(t *testing.T) {
-	if testing.Short() {
-		t.Skip("broker/store has the rules; this adds real files and their compactions")
+	if !*fullDisk {
+		t.Skip("needs -full-disk: broker/store has the rules; this adds real files and their compactions")
 	}
 	const keyBytes, together = 500, 100
 	small := fault{Size: 12 << 20}

@@ -42,7 +42,7 @@ type Program struct {
 	Formats store.History
 	// InitCmdline is the file with the command line of process 1, which in a container is the broker. Empty: there is none.
 	InitCmdline string
-	// Started, when not nil, is called with the running broker; what it returns is called when the broker has ended.
+	// Started, when not nil, is called with the running single broker; what it returns is called when the broker has ended.
 	Started func(b *broker.Broker) (ended func())
 	// Hurried, when not nil, is called when a second signal ends the grace of the first; what it returns is called when the broker has ended.
 	Hurried func() (ended func())
@@ -81,11 +81,17 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errorOutpu
 	for _, warning := range append(unknown, c.Warnings...) {
 		log.Warn(warning)
 	}
-	if action == config.CheckData || action == config.Serve && c.Storage == config.StorageLocal {
+	opens := action == config.CheckData || action == config.InitCluster || action == config.RecoverCluster
+	if opens || action == config.Serve && c.Storage == config.StorageLocal {
 		disk.AwaitEnd(c.DataDir) // of a broker that has just been killed
 	}
 	if action == config.Salvage {
 		disk.AwaitEnd(c.SalvageFrom)
+	}
+	if action == config.Serve && c.ExitWithStdin {
+		var stop func()
+		signals, stop = signalAtEnd(os.Stdin, signals)
+		defer stop()
 	}
 	switch action {
 	case config.Check:
@@ -98,6 +104,14 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errorOutpu
 		err = restore(c, p.directory(c, log, stderr), stdout)
 	case config.Salvage:
 		err = salvage(c, p.directory(c, log, stderr), stdout)
+	case config.NewKey:
+		err = printKey(c, newKey, stdout)
+	case config.ShowKey:
+		err = printKey(c, firstCertificate, stdout)
+	case config.IssueCerts:
+		err = issueCerts(c, stdout)
+	case config.InitCluster, config.RecoverCluster:
+		err = initCluster(p.directory(c, log, stderr), action == config.RecoverCluster, stdout)
 	default:
 		return p.serve(c, log, stderr, signals, env(notifySocket))
 	}
@@ -130,19 +144,33 @@ func Signals() []os.Signal {
 
 // check looks at the files that the configuration names.
 func (p *Program) check(c *config.Config, log *slog.Logger, stderr io.Writer) int {
-	if err := broker.Check(c, append([]broker.Option{broker.WithLog(log)}, p.Options...)...); err != nil {
+	_, linksErr := nodeTLS(c, log)
+	if err := errors.Join(linksErr, broker.Check(c, append([]broker.Option{broker.WithLog(log)}, p.Options...)...)); err != nil {
 		p.Complain(stderr, err)
 		return ExitConfig
 	}
 	return ExitDone
 }
 
+// server is a running broker or cluster node.
+type server interface {
+	Shutdown(context.Context)
+	Replace(context.Context)
+	Close()
+}
+
 // serve runs the broker until the first signal, then drains it; a second signal ends the grace at once (W-37).
 func (p *Program) serve(c *config.Config, log *slog.Logger, stderr *output, signals <-chan os.Signal, manager string) int {
 	// By default a write to a standard error that is not read any more ends the program, and every lease with it.
 	signal.Ignore(syscall.SIGPIPE)
-	options := append(onDisk(p.directory(c, log, stderr)), broker.WithLog(log), broker.WithDroppedLines(stderr.droppedLines))
-	b, first, err := start(c, append(options, p.Options...), signals)
+	dir := p.directory(c, log, stderr)
+	options := append([]broker.Option{broker.WithLog(log), broker.WithDroppedLines(stderr.droppedLines), broker.WithHistory()}, p.Options...)
+	b, first, err := start(signals, func(ctx context.Context) (server, error) {
+		if c.Cluster != nil {
+			return startNode(ctx, c, dir, options)
+		}
+		return broker.Start(ctx, c, append(onDisk(dir), options...)...)
+	})
 	if errors.Is(err, context.Canceled) {
 		log.Info("stopped")
 		return ExitDone
@@ -153,13 +181,19 @@ func (p *Program) serve(c *config.Config, log *slog.Logger, stderr *output, sign
 	}
 	built := p.built()
 	log.Info("started", "program", built.Program, "version", built.Version, "commit", built.Commit, "spec", built.Fingerprint, "go", built.Go)
-	if p.Started != nil {
-		defer p.Started(b)()
+	if single, ok := b.(*broker.Broker); ok && p.Started != nil {
+		defer p.Started(single)()
 	}
 	notify(log, manager, notifyReady)
 	shutdown := b.Shutdown
 	if first == nil {
-		first = <-signals
+		select {
+		case first = <-signals:
+		case err := <-rejection(b):
+			b.Close()
+			p.Complain(stderr, err)
+			return ExitConfig
+		}
 	}
 	if first == replacement {
 		shutdown = b.Replace
@@ -187,7 +221,7 @@ func (p *Program) serve(c *config.Config, log *slog.Logger, stderr *output, sign
 
 // start starts the broker. A signal cancels its wait for an address or an issuer, and is returned
 // in case the start completes anyway.
-func start(c *config.Config, options []broker.Option, signals <-chan os.Signal) (*broker.Broker, os.Signal, error) {
+func start(signals <-chan os.Signal, open func(context.Context) (server, error)) (server, os.Signal, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	received := make(chan os.Signal, 1)
 	go func() {
@@ -199,7 +233,7 @@ func start(c *config.Config, options []broker.Option, signals <-chan os.Signal) 
 		case <-ctx.Done():
 		}
 	}()
-	b, err := broker.Start(ctx, c, options...)
+	b, err := open(ctx)
 	cancel()
 	return b, <-received, err
 }

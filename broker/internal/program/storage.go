@@ -20,9 +20,13 @@ func (p *Program) directory(c *config.Config, log *slog.Logger, stderr *output) 
 	var first sync.Mutex // others that fail wait for the exit
 	return disk.Options{Dir: c.DataDir, Limits: &c.Limits, FS: p.FS, Log: log, Formats: p.Formats, Fail: func(err error) {
 		first.Lock()
+		status := ExitStorage
+		if c.Cluster != nil && store.IsCorruption(err) { // a restart would meet it again
+			status, err = ExitConfig, withRejoin(err, c.DataDir)
+		}
 		log.Error("the store has failed", "dir", c.DataDir, "error", err)
 		stderr.close()
-		os.Exit(ExitStorage)
+		os.Exit(status)
 	}}
 }
 

@@ -1,0 +1,73 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httputil"
+
+	"github.com/fitzwire/fitz/generated/go/settings"
+)
+
+// ownPaths are those that a cluster's node answers itself, besides the probes and the files of
+// the live page.
+var ownPaths = map[string]bool{
+	settings.AdminPathMetrics: true, settings.AdminPathCluster: true, settings.AdminPathClusterChecksum: true,
+}
+
+// Forwarding returns the admin interface of a cluster's node. It answers probes and questions about
+// the node itself, and passes every other request to the leader. Both check the token, because only this
+// node knows who can reach its listener. dial connects to the leader's interface.
+func Forwarding(o Options, probes map[string]http.Handler, dial func(context.Context) (net.Conn, error)) http.Handler {
+	o.probes = probes
+	own := Handler(o)
+	proxy := &httputil.ReverseProxy{
+		Rewrite: func(r *httputil.ProxyRequest) {
+			r.Out.URL.Scheme, r.Out.URL.Host = "http", "leader"
+			r.Out.URL.RawQuery = r.In.URL.RawQuery // the proxy would drop what is malformed, which a change must reject
+		},
+		Transport: &http.Transport{
+			DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+				leader, err := dial(ctx)
+				if err != nil {
+					return nil, ErrNoLeader
+				}
+				return leader, nil
+			},
+			DisableKeepAlives: true, DisableCompression: true,
+		},
+		ErrorLog: slog.NewLogLogger(o.Log.Handler(), slog.LevelDebug),
+		ErrorHandler: func(w http.ResponseWriter, r *http.Request, err error) {
+			if settings.AdminPaths[r.URL.Path].Changes && !errors.Is(err, ErrNoLeader) {
+				panic(http.ErrAbortHandler) // the leader may have made the change, so no answer would be true
+			}
+			extendWrite(w)
+			NoLeader(w)
+		},
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		path := settings.AdminPaths[r.URL.Path]
+		if path.Open || ownPaths[r.URL.Path] || !o.acceptsHost(r) || o.checkToken(r, path) != "" {
+			own.ServeHTTP(w, r)
+			return
+		}
+		proxy.ServeHTTP(steadyResponse{w}, r)
+	})
+}
+
+// steadyResponse lets a forwarded answer take any time, as steadyWriter does.
+type steadyResponse struct{ http.ResponseWriter }
+
+func (s steadyResponse) WriteHeader(status int) {
+	extendWrite(s.ResponseWriter)
+	s.ResponseWriter.WriteHeader(status)
+}
+
+func (s steadyResponse) Write(p []byte) (int, error) {
+	extendWrite(s.ResponseWriter)
+	return s.ResponseWriter.Write(p)
+}
+
+func (s steadyResponse) Unwrap() http.ResponseWriter { return s.ResponseWriter }

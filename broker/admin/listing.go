@@ -1,0 +1,153 @@
+package admin
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"net/http"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/internal/plainjson"
+)
+
+const inventoryUnavailable = "inventory.unavailable"
+
+// listPage serves the items that a selector selects in a family.
+type listPage[T any] struct {
+	key       string // of the items in the answer
+	parameter string // that has the selector
+	failure   string // code of a listing that cannot begin
+	grammar   *pattern.Grammar
+	list      Lister[T]
+}
+
+func (p listPage[T]) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	pager[T]{key: p.key, failure: p.failure, most: math.MaxUint64, list: p.selected}.ServeHTTP(w, r)
+}
+
+func (p listPage[T]) selected(ctx context.Context, q *parameters, yield func(T) bool) error {
+	family, selector := q.positive("family"), q.selector(p.parameter, p.grammar)
+	if q.wrong != nil {
+		return q.wrong
+	}
+	return p.list(ctx, family, selector, yield)
+}
+
+// byRoute serves a listing that is ordered by route, in pages if the request has a limit.
+func byRoute[T any](key string, g *pattern.Grammar, list Lister[T], routeOf func(T) string) http.Handler {
+	all := listPage[T]{key, "selector", storageUnavailable, g, list}
+	resume := func(ctx context.Context, q *parameters, yield func(T) bool) error {
+		if !q.Has("after") {
+			return all.selected(ctx, q, yield)
+		}
+		after, passed := q.route("after", g), false
+		return all.selected(ctx, q, func(item T) bool {
+			if !passed {
+				r, _ := g.ParseRoute(routeOf(item)) // a domain lists only valid routes
+				passed = r.Path() > after.Path()
+			}
+			return !passed || yield(item)
+		})
+	}
+	return pager[T]{key: key, failure: storageUnavailable, most: math.MaxUint64, cursor: routeOf, list: resume}
+}
+
+// paged serves a listing in pages of at most admin_page_items_max items.
+func paged[T any](key string, list func(context.Context, *parameters, func(T) bool) error, cursor func(T) string) http.Handler {
+	return pager[T]{key: key, failure: storageUnavailable, most: bounds.AdminPageItemsMax, cursor: cursor, list: list}
+}
+
+// pager serves one page of a listing.
+type pager[T any] struct {
+	key     string         // of the items in the answer
+	failure string         // code of a listing that cannot begin
+	most    uint64         // items, whatever the limit of the request
+	cursor  func(T) string // what continues the listing after an item; nil if nothing does
+	// list returns the mistake of the parameters, if they have one, before it yields.
+	list func(ctx context.Context, q *parameters, yield func(T) bool) error
+}
+
+// ServeHTTP streams the items: memory is bounded by one of them, and a client that reads slowly holds no lock.
+func (p pager[T]) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	q := &parameters{Values: r.URL.Query()}
+	stream := &listing{key: p.key, w: w, out: bufio.NewWriter(&steadyWriter{w: w}), limit: p.most, resumable: p.cursor != nil}
+	if q.Has("limit") {
+		stream.limit = min(p.most, uint64(q.positive("limit")))
+	}
+	err := p.list(r.Context(), q, func(item T) bool {
+		added := stream.add(item)
+		if added && p.cursor != nil {
+			stream.last = p.cursor(item)
+		}
+		return added
+	})
+	var wrong *mistake
+	switch {
+	case err == nil:
+		stream.end()
+	case stream.begun:
+		panic(http.ErrAbortHandler) // the way of net/http to show the client that the body is not complete
+	case errors.As(err, &wrong):
+		wrong.refuse(w)
+	case p.failure == storageUnavailable:
+		refuse(w, http.StatusServiceUnavailable, storageCode(err), "", err.Error())
+	default:
+		refuse(w, http.StatusServiceUnavailable, p.failure, "", "inventory unavailable")
+	}
+}
+
+// listing writes {key:[...],"truncated":...} while the items come.
+type listing struct {
+	key       string
+	w         http.ResponseWriter
+	out       *bufio.Writer
+	begun     bool
+	written   uint64
+	limit     uint64
+	truncated bool
+	resumable bool
+	last      string // the cursor of the last item; that of an empty key is empty
+}
+
+func (l *listing) begin() {
+	if l.begun {
+		return
+	}
+	l.begun = true
+	l.w.Header().Set("Content-Type", "application/json")
+	_, _ = fmt.Fprintf(l.out, "{%q:[", l.key) // errors stay in the buffer and show in add
+}
+
+func (l *listing) add(value any) bool {
+	l.begin()
+	if l.written == l.limit {
+		l.truncated = true
+		return false
+	}
+	item, err := json.Marshal(value)
+	if err != nil {
+		return false
+	}
+	item = plainjson.Escape(item)
+	if l.written > 0 {
+		_ = l.out.WriteByte(',')
+	}
+	l.written++
+	_, err = l.out.Write(item)
+	return err == nil
+}
+
+func (l *listing) end() {
+	l.begin()
+	_, _ = fmt.Fprintf(l.out, "],\"truncated\":%t", l.truncated)
+	if l.truncated && l.resumable {
+		next, _ := json.Marshal(l.last) // a string always can be
+		_, _ = fmt.Fprintf(l.out, ",\"next\":%s", plainjson.Escape(next))
+	}
+	_, _ = l.out.WriteString("}\n")
+	_ = l.out.Flush()
+}

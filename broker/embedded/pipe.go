@@ -1,0 +1,96 @@
+package embedded
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// pipeListener accepts the in-memory connections that dial makes.
+type pipeListener struct {
+	offered chan net.Conn
+	closed  chan struct{}
+	close   func()
+}
+
+func newPipeListener() *pipeListener {
+	closed := make(chan struct{})
+	return &pipeListener{offered: make(chan net.Conn), closed: closed, close: sync.OnceFunc(func() { close(closed) })}
+}
+
+var errStopped = errors.New("the embedded broker has stopped")
+
+// dial waits while the broker is at connections_max.
+func (l *pipeListener) dial(ctx context.Context) (net.Conn, error) {
+	brokerIn, clientOut := net.Pipe()
+	clientIn, brokerOut := net.Pipe()
+	select {
+	case l.offered <- &pipe{brokerIn, brokerOut}:
+		return &pipe{clientIn, clientOut}, nil
+	case <-l.closed:
+		return nil, errStopped
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+func (l *pipeListener) Accept() (net.Conn, error) {
+	select {
+	case nc := <-l.offered:
+		return nc, nil
+	case <-l.closed:
+		return nil, net.ErrClosed
+	}
+}
+
+func (l *pipeListener) Close() error {
+	l.close()
+	return nil
+}
+
+func (l *pipeListener) Addr() net.Addr { return pipeAddr{} }
+
+type pipeAddr struct{}
+
+func (pipeAddr) Network() string { return "memory" }
+func (pipeAddr) String() string  { return "memory" }
+
+// pipe is one end of an in-memory connection. It has a net.Pipe for each direction, so that one direction can close
+// alone, as on a socket. It buffers nothing.
+type pipe struct{ in, out net.Conn }
+
+func (p *pipe) Read(b []byte) (int, error) { return p.in.Read(b) }
+
+// Write reports a closed peer as a socket does. The broker frees a client's leases at once only on such a proof.
+func (p *pipe) Write(b []byte) (int, error) {
+	n, err := p.out.Write(b)
+	if err == io.ErrClosedPipe {
+		err = syscall.EPIPE
+	}
+	return n, err
+}
+
+func (p *pipe) CloseWrite() error    { return p.out.Close() }
+func (p *pipe) Close() error         { return errors.Join(p.out.Close(), p.in.Close()) }
+func (p *pipe) LocalAddr() net.Addr  { return pipeAddr{} }
+func (p *pipe) RemoteAddr() net.Addr { return pipeAddr{} }
+
+func (p *pipe) SetDeadline(t time.Time) error {
+	return errors.Join(p.SetReadDeadline(t), p.SetWriteDeadline(t))
+}
+
+// SetReadDeadline never fails: net.Pipe would once the peer has closed, which is for the next read to report.
+func (p *pipe) SetReadDeadline(t time.Time) error {
+	_ = p.in.SetReadDeadline(t)
+	return nil
+}
+
+// SetWriteDeadline never fails, like SetReadDeadline.
+func (p *pipe) SetWriteDeadline(t time.Time) error {
+	_ = p.out.SetWriteDeadline(t)
+	return nil
+}

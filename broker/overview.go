@@ -1,0 +1,141 @@
+package broker
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/settings"
+)
+
+const (
+	// limitsShown is how many limits the overview lists for the process and for each family.
+	limitsShown = 5
+	// familiesNamed is how many families one finding names.
+	familiesNamed = 10
+	// nearlyFull is the share of a limit from which its use is a finding.
+	nearlyFull = 0.8
+)
+
+// overview returns what needs attention, and the fullest limits.
+func (b *Broker) overview() adminapi.Overview {
+	status := b.Status()
+	process := fullness{}
+	for _, bound := range status.Bounds {
+		process.use(bound.Name, int64(bound.Used), int64(bound.Limit))
+	}
+	o := adminapi.Overview{Health: adminapi.OverviewHealthOk, Limits: process.fullest(0)}
+	for _, t := range status.Tenants {
+		family := fullness{}
+		family.use(settings.SettingStorageQuota.Name, int64(t.StorageBytes), int64(t.StorageQuotaBytes))
+		for _, d := range b.inspected() {
+			d.Usage(t.Family, family.use)
+		}
+		o.Limits = append(o.Limits, family.fullest(t.Family)...)
+	}
+	var nodes []adminapi.ClusterNode
+	if b.term != nil {
+		nodes = b.term.cluster.Describe().Nodes
+	}
+	o.Findings = findingsOf(&status, o.Limits, b.queue.FamiliesWithDeadLetters(), nodes)
+	if len(o.Findings) > 0 {
+		o.Health = o.Findings[0].Severity
+	}
+	return o
+}
+
+// fullness has the highest use of each limit, by name.
+type fullness map[string]adminapi.LimitUse
+
+func (f fullness) use(name string, used, limit int64) {
+	if limit > 0 && uint64(used) >= f[name].Used {
+		f[name] = adminapi.LimitUse{Name: name, Used: uint64(used), Limit: uint64(limit)}
+	}
+}
+
+func (f fullness) fullest(family uint32) []adminapi.LimitUse {
+	all := slices.SortedFunc(maps.Values(f), func(a, b adminapi.LimitUse) int {
+		return cmp.Or(cmp.Compare(usedShare(b), usedShare(a)), cmp.Compare(a.Name, b.Name))
+	})
+	for i := range all {
+		all[i].Family = family
+	}
+	return all[:min(len(all), limitsShown)]
+}
+
+func usedShare(l adminapi.LimitUse) float64 { return float64(l.Used) / float64(l.Limit) }
+
+// findingsOf returns what needs attention, critical findings first.
+func findingsOf(s *adminapi.Status, limits []adminapi.LimitUse, withDeadLetters []uint32, nodes []adminapi.ClusterNode) []adminapi.Finding {
+	const warning, critical = adminapi.FindingSeverityWarning, adminapi.FindingSeverityCritical
+	found := map[string][]adminapi.Finding{critical: {}}
+	add := func(severity, kind, format string, args ...any) {
+		found[severity] = append(found[severity], adminapi.Finding{Severity: severity, Kind: kind, Message: fmt.Sprintf(format, args...)})
+	}
+	if s.State != adminapi.StatusStateReady {
+		add(critical, adminapi.FindingKindState, "the broker is %s and accepts no new sessions", s.State)
+	}
+	for _, node := range nodes {
+		if !node.Reachable {
+			add(warning, adminapi.FindingKindState, "node %s is unreachable", node.Name)
+		}
+	}
+	if s.Storage.Corruption != "" {
+		add(critical, adminapi.FindingKindStorage, "%s", s.Storage.Corruption)
+	}
+	if s.Storage.Problem != "" {
+		add(critical, adminapi.FindingKindStorage, "%s", s.Storage.Problem)
+	} else if s.Storage.FreeBytes < 2*s.Storage.ReserveBytes {
+		add(warning, adminapi.FindingKindStorage, "free disk space is less than twice storage_reserve_bytes, below which writes are rejected")
+	}
+	for _, t := range s.Tenants {
+		if t.StorageProblem != "" && s.Storage.Problem == "" {
+			add(critical, adminapi.FindingKindStorage, "family %d: %s", t.Family, t.StorageProblem)
+		}
+	}
+	for _, l := range limits {
+		who := "the broker"
+		if l.Family != 0 {
+			who = fmt.Sprint("family ", l.Family)
+		}
+		if l.Used >= l.Limit {
+			add(critical, adminapi.FindingKindLimit, "%s has reached %s", who, l.Name)
+		} else if usedShare(l) >= nearlyFull {
+			add(warning, adminapi.FindingKindLimit, "%s uses %d%% of %s", who, int(100*usedShare(l)), l.Name)
+		}
+	}
+	if s.Queue.Dead > 0 && len(withDeadLetters) > 0 {
+		add(warning, adminapi.FindingKindDeadLetters, "%s in the dead letters of %s",
+			counted(s.Queue.Dead, "job is", "jobs are"), nameFamilies(withDeadLetters))
+	}
+	if s.Sessions.Paused > 0 {
+		add(warning, adminapi.FindingKindSlowClients, "%s not reading replies", counted(s.Sessions.Paused, "client is", "clients are"))
+	}
+	return append(found[critical], found[warning]...)
+}
+
+// nameFamilies returns "family 1" or "families 1, 2 and 3" for at least one number.
+func nameFamilies(numbers []uint32) string {
+	var names []string
+	for _, number := range numbers[:min(len(numbers), familiesNamed)] {
+		names = append(names, fmt.Sprint(number))
+	}
+	if rest := len(numbers) - len(names); rest > 0 {
+		names = append(names, fmt.Sprint(rest, " more"))
+	}
+	last := len(names) - 1
+	if last == 0 {
+		return "family " + names[0]
+	}
+	return "families " + strings.Join(names[:last], ", ") + " and " + names[last]
+}
+
+func counted(n uint64, one, several string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return fmt.Sprint(n, " ", several)
+}

@@ -1,0 +1,239 @@
+package queue
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+)
+
+// Mirror is the index as a start would load it now, kept current row by row. It expires delays,
+// because no row records that. It writes nothing, so what a leader would have to decide stays
+// suspended until the takeover: kept reservations, expired lifetimes and expired keys. It is
+// not safe for concurrent use.
+type Mirror struct {
+	shared   domain.Shared
+	ids      Domain // only its lastID and idLimit are used
+	families map[uint32]*mirroredFamily
+	paths    keyPaths
+	due      clock.Instant
+}
+
+type mirroredFamily struct {
+	family
+	// These are in no wheel.
+	suspended   messages
+	expiredKeys map[*key]bool
+}
+
+// mirroredTables are in the order of loading.
+var mirroredTables = []store.Table{store.QueueIDs, store.QueueMessages, store.QueueKeys}
+
+// Mirrored reports whether an operation may change a row that the index has.
+func Mirrored(op store.Op) bool {
+	return slices.ContainsFunc(mirroredTables, func(t store.Table) bool {
+		if op.Verb == store.DeleteRange {
+			return bytes.Compare(op.Key, []byte{byte(t) + 1}) < 0 && bytes.Compare(op.Value, []byte{byte(t)}) > 0
+		}
+		return len(op.Key) > 0 && store.Table(op.Key[0]) == t
+	})
+}
+
+// NewMirror returns the index of an empty store. The domain that takes it over needs the same clock.
+func NewMirror(limits *bounds.Limits, c clock.Clock) *Mirror {
+	x := &Mirror{families: map[uint32]*mirroredFamily{}, due: clock.Never}
+	x.shared.Env = domain.Env{Limits: limits, Clock: c}
+	return x
+}
+
+func (x *Mirror) family(number uint32) *mirroredFamily {
+	f := x.families[number]
+	if f == nil {
+		f = &mirroredFamily{family: family{domain: &x.ids, backlog: newBacklog()}, expiredKeys: map[*key]bool{}}
+		f.Shared, f.Number = &x.shared, number
+		x.families[number] = f
+	}
+	return f
+}
+
+// now reads both clocks at one moment. A pause between the two readings would shift deadlines.
+func (x *Mirror) now() (clock.Instant, time.Time) {
+	for c := x.shared.Clock; ; {
+		now, wall := c.Now(), c.Wall()
+		if c.Now().Sub(now) < time.Millisecond {
+			return now, wall
+		}
+	}
+}
+
+// Load reads the rows of one moment, until cancelled reports true.
+func (x *Mirror) Load(from store.Source, cancelled func() bool) (err error) {
+	now, wall := x.now()
+	for _, t := range mirroredTables {
+		failed := from.Scan([]byte{byte(t)}, []byte{byte(t) + 1}, false, func(key, value []byte) bool {
+			err = x.change(store.Op{Verb: store.Set, Key: key, Value: value}, now, wall)
+			return err == nil && !cancelled()
+		})
+		if err = cmp.Or(failed, err); err != nil {
+			return err
+		}
+		x.ids.lastID = x.ids.idLimit
+	}
+	return nil
+}
+
+// Apply follows operations for which Mirrored is true. After an error the mirror is unusable.
+func (x *Mirror) Apply(ops []store.Op) error {
+	now, wall := x.now()
+	for _, op := range ops {
+		if err := x.change(op, now, wall); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// change follows one operation. No broker deletes a range of these tables.
+func (x *Mirror) change(op store.Op, now clock.Instant, wall time.Time) error {
+	row := store.Split(op.Key)
+	if row.Family == 0 || op.Verb == store.DeleteRange {
+		return store.Damage(op.Key)
+	}
+	if store.Table(op.Key[0]) == store.QueueIDs {
+		if _, ok := store.ReadNumbers(op.Value, &x.ids.idLimit); !ok {
+			return store.Damage(op.Key)
+		}
+		return nil
+	}
+	f := x.family(row.Family)
+	var valid bool
+	if store.Table(op.Key[0]) == store.QueueKeys {
+		f.forgetKey(row)
+		valid = op.Verb == store.Delete || f.loadKey(&x.paths, row, op.Value, now, wall)
+	} else {
+		emptied := f.forgetMessage(row)
+		valid = op.Verb == store.Delete || f.loadMessage(row, op.Value, now, wall)
+		if emptied != nil { // a start has no empty queues
+			f.wheel.Remove(emptied)
+			emptied.expire(&f.family)
+		}
+	}
+	if !valid {
+		return store.Damage(op.Key)
+	}
+	x.due = min(x.due, f.wheel.Next())
+	return nil
+}
+
+func (f *mirroredFamily) forgetKey(row store.Key) {
+	if k := f.keys[keyName{row.Name, row.Suffix}]; k != nil {
+		f.wheel.Remove(k)
+		delete(f.expiredKeys, k)
+		f.dropKey(k)
+	}
+}
+
+// forgetMessage removes the message of a row, and returns its queue if that is empty then.
+func (f *mirroredFamily) forgetMessage(row store.Key) (emptied *queue) {
+	q, known := f.queues.Get(row.Name)
+	if !known {
+		return nil
+	}
+	id, _ := row.Number()
+	if m := q.find(id); m != nil {
+		f.suspended.Delete(id)
+		f.move(m, gone)
+	}
+	if q.messages.Len() > 0 {
+		return nil
+	}
+	return q
+}
+
+func (f *mirroredFamily) loadMessage(row store.Key, value []byte, now clock.Instant, wall time.Time) bool {
+	m, valid := f.domain.decodeStored(row, value)
+	if !valid {
+		return false
+	}
+	f.domain.lastID = max(f.domain.lastID, m.id, m.position)
+	if !f.load(row.Name, m, now, wall) {
+		return false
+	}
+	if m.state == reserved {
+		f.suspend(m)
+	}
+	return true
+}
+
+// Due returns when Advance has something to do, or an earlier instant.
+func (x *Mirror) Due() clock.Instant { return x.due }
+
+// Advance deals with all deadlines that have passed.
+func (x *Mirror) Advance(now clock.Instant) {
+	x.due = clock.Never
+	for _, f := range x.families {
+		for item := range f.wheel.Expired(now, math.MaxInt) {
+			switch item := item.(type) {
+			case *key:
+				f.expiredKeys[item] = true
+			case *message:
+				f.expireMessage(item, now)
+			}
+		}
+		x.due = min(x.due, f.wheel.Next())
+	}
+}
+
+func (f *mirroredFamily) expireMessage(m *message, now clock.Instant) {
+	if !m.expired(now) {
+		f.moveWith(m, ready, f.afterDelay(m.details))
+		return
+	}
+	f.move(m, delayed) // out of reach, as at a start
+	f.suspend(m)
+}
+
+func (f *mirroredFamily) suspend(m *message) {
+	f.wheel.Remove(m)
+	f.suspended.Set(m.id, m)
+}
+
+// resume files what was suspended. A kept reservation gets its whole time, because its renewals
+// write nothing.
+func (f *mirroredFamily) resume(now clock.Instant) {
+	for _, m := range f.suspended.Scan {
+		m.at = 0
+		if m.state == reserved {
+			m.at = now.Add(domain.Ms(m.holdMs))
+		}
+		f.wheel.Add(m)
+	}
+	byName := func(a, b *key) int { return cmp.Or(cmp.Compare(a.path, b.path), cmp.Compare(a.name, b.name)) }
+	for _, k := range slices.SortedFunc(maps.Keys(f.expiredKeys), byName) {
+		f.wheel.Add(k)
+	}
+}
+
+// adopt moves the index of a mirror into the domain. Its time grows with the queues and with what
+// is suspended, not with the messages.
+func (d *Domain) adopt(x *Mirror) {
+	now := d.Clock.Now()
+	x.Advance(now)
+	for _, number := range slices.Sorted(maps.Keys(x.families)) {
+		from, b := x.families[number], d.Mailbox(number)
+		from.resume(now)
+		b.Do(func() {
+			b.Family.backlog = from.backlog
+			for _, q := range b.Family.queues.All {
+				q.family = b.Family
+			}
+		})
+	}
+}

@@ -1,0 +1,39 @@
+package session
+
+import (
+	"cmp"
+	"strconv"
+
+	"github.com/fitzwire/fitz/broker/auth"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/codec"
+)
+
+// authenticates reports whether a session may do nothing until its CONNECT, the first record, is accepted (W-31).
+func (d *Door) authenticates() bool { return d.Authority != nil || d.Principals != nil }
+
+// accessOf returns what a session with that token may do. The error is an *auth.Refusal.
+func (s *Session) accessOf(token []byte) (*auth.Access, error) {
+	if s.door.Principals == nil {
+		return s.door.Authority.Connect(token)
+	}
+	proof := s.conn.Proof()
+	proved := auth.Identity{Key: proof.Key}
+	if c := proof.Credentials; c != nil {
+		proved.UID, proved.GID = strconv.FormatUint(uint64(c.UID), 10), strconv.FormatUint(uint64(c.GID), 10)
+	}
+	access, proved, err := s.door.Principals.Connect(proved, token)
+	shown := proved.String()
+	s.identity.Store(&shown)
+	return access, err
+}
+
+// Identity returns what the client proved to a listener with principals, such as "uid:1001 gid:1001". It is empty on
+// other listeners.
+func (s *Session) Identity() string { return *cmp.Or(s.identity.Load(), new(string)) }
+
+// unmatched tells a client which identity the table lacks. The client has proved it, and so learns no secret.
+func (s *Session) unmatched() string {
+	text := string(auth.ReasonNoPrincipal) + " " + s.Identity()
+	return codec.CutText(text, bounds.ReasonTextMax)
+}

@@ -1,0 +1,191 @@
+package broker
+
+import (
+	"errors"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/queue"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+)
+
+// Standby keeps the index of all queues current on a cluster node that does not serve, so that the
+// start of its next lifetime does not read the backlog. It is safe for concurrent use.
+type Standby struct {
+	limits *bounds.Limits
+	clock  clock.Clock
+	log    *slog.Logger
+
+	mu      sync.Mutex
+	indexer *indexer // nil without an index
+}
+
+// NewStandby returns a standby without an index. Of the options it uses the log and the clock, which
+// must be that of the broker that takes it over.
+func NewStandby(c *config.Config, options ...Option) *Standby {
+	b := prepare(c, options)
+	return &Standby{limits: &c.Limits, clock: b.clock, log: b.log}
+}
+
+// WithStandby makes the broker's start take over the index, which must have every change in the
+// store. If the standby has none, the start reads the store. Apply then does nothing until the next Load.
+func WithStandby(s *Standby) Option { return func(b *Broker) { b.standby = s } }
+
+// Load discards the index, and builds another from one moment of the store in the background. It
+// closes the source.
+func (s *Standby) Load(from store.Source) {
+	x := &indexer{standby: s, mirror: queue.NewMirror(s.limits, s.clock), done: make(chan struct{})}
+	x.changed.L = &x.mu
+	s.replace(x)
+	go x.run(from)
+}
+
+// Apply takes the batches that were applied after the moment of Load, in order. It waits while
+// more than storage_pending_bytes_max are not in the index yet.
+func (s *Standby) Apply(batches []store.Batch) {
+	if x := s.current(); x != nil {
+		x.enqueue(batches)
+	}
+}
+
+// Close discards the index, and returns when its source is closed.
+func (s *Standby) Close() { s.replace(nil) }
+
+func (s *Standby) current() *indexer {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.indexer
+}
+
+func (s *Standby) replace(next *indexer) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if x := s.indexer; x != nil {
+		x.cancelled.Store(true)
+		x.finish()
+	}
+	s.indexer = next
+}
+
+// take returns the index with all changes so far, or nil. The standby has none afterwards.
+func (s *Standby) take() *queue.Mirror {
+	x := s.current()
+	if x == nil {
+		return nil
+	}
+	x.finish()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.indexer != x {
+		return nil
+	}
+	s.indexer = nil
+	return x.mirror
+}
+
+// indexer is the goroutine that owns a mirror, with the changes that wait for it.
+type indexer struct {
+	standby   *Standby
+	mirror    *queue.Mirror // nil after a failure
+	cancelled atomic.Bool
+	done      chan struct{}
+
+	mu      sync.Mutex
+	changed sync.Cond
+	ops     []store.Op
+	bytes   int64 // of ops
+	due     bool  // a delay or lifetime may have expired
+	ending  bool  // no more changes are taken
+}
+
+func (x *indexer) enqueue(batches []store.Batch) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	for x.bytes > x.standby.limits.StoragePendingBytesMax && !x.ending {
+		x.changed.Wait()
+	}
+	if x.ending {
+		return
+	}
+	for _, batch := range batches {
+		for _, op := range batch {
+			if queue.Mirrored(op) {
+				op.Key, op.Value = slices.Clone(op.Key), slices.Clone(op.Value) // a row must not pin the bodies of its entry
+				x.ops = append(x.ops, op)
+				x.bytes += int64(len(op.Key) + len(op.Value) + store.Overhead)
+			}
+		}
+	}
+	if len(x.ops) > 0 {
+		x.changed.Broadcast()
+	}
+}
+
+// signal sets a flag of the indexer, and wakes all who wait for one.
+func (x *indexer) signal(flag *bool) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	*flag = true
+	x.changed.Broadcast()
+}
+
+// finish returns when the goroutine has applied the waiting changes and exited.
+func (x *indexer) finish() {
+	x.signal(&x.ending)
+	<-x.done
+}
+
+func (x *indexer) run(from store.Source) {
+	defer close(x.done)
+	err := errors.Join(x.mirror.Load(from, x.cancelled.Load), from.Close())
+	if err == nil {
+		err = x.follow()
+	}
+	if err != nil {
+		x.standby.log.Error("the standby queue index is discarded", "error", err)
+		x.mirror = nil
+		x.signal(&x.ending)
+	}
+}
+
+// follow applies changes and expires delays until the indexer ends.
+func (x *indexer) follow() error {
+	c, armed := x.standby.clock, clock.Never
+	timer := c.AfterFunc(0, func() { x.signal(&x.due) })
+	defer timer.Stop()
+	for {
+		ops, due, ending := x.next()
+		if x.cancelled.Load() {
+			return nil
+		}
+		if err := x.mirror.Apply(ops); err != nil || ending {
+			return err
+		}
+		if due {
+			x.mirror.Advance(c.Now())
+			armed = clock.Never
+		}
+		if x.mirror.Due() < armed {
+			armed = x.mirror.Due()
+			timer.Reset(max(armed.Sub(c.Now()), 0))
+		}
+	}
+}
+
+// next waits for something to do.
+func (x *indexer) next() (ops []store.Op, due, ending bool) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	for len(x.ops) == 0 && !x.due && !x.ending {
+		x.changed.Wait()
+	}
+	ops, due = x.ops, x.due
+	x.ops, x.bytes, x.due = nil, 0, false
+	x.changed.Broadcast()
+	return ops, due, x.ending
+}
