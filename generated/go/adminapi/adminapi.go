@@ -43,6 +43,8 @@ type Status struct {
 	Stream StreamStatus `json:"stream"`
 	// That domain's totals.
 	Schedule ScheduleStatus `json:"schedule"`
+	// Files and pipes of large bodies and attachments.
+	Attachments AttachmentStatus `json:"attachments"`
 	// Every configured family, by its number.
 	Tenants []Tenant `json:"tenants"`
 	// The process's limits and their current use.
@@ -64,7 +66,7 @@ type Listener struct {
 	Transport string `json:"transport"`
 	// Address that it is bound to.
 	Address string `json:"address"`
-	// Whether clients must present a token.
+	// Whether clients must present a token, or match a principal.
 	Auth string `json:"auth"`
 	// Whether it uses TLS.
 	Tls bool `json:"tls"`
@@ -75,12 +77,14 @@ const (
 	ListenerTransportTCP       = "tcp"
 	ListenerTransportWebsocket = "websocket"
 	ListenerTransportAdmin     = "admin"
+	ListenerTransportUnix      = "unix"
 )
 
 // Values of auth of listener.
 const (
 	ListenerAuthAnonymous = "anonymous"
 	ListenerAuthToken     = "token"
+	ListenerAuthPeer      = "peer"
 )
 
 // Sessions is an object: connections of clients.
@@ -251,6 +255,8 @@ type KVRoutes struct {
 	Routes []KVRoute `json:"routes"`
 	// Whether there are more than the limit.
 	Truncated bool `json:"truncated"`
+	// If truncated, the parameter after of the next page.
+	Next string `json:"next,omitempty"`
 }
 
 // Queues is an object: a listing.
@@ -259,6 +265,8 @@ type Queues struct {
 	Queues []Queue `json:"queues"`
 	// Whether there are more than the limit.
 	Truncated bool `json:"truncated"`
+	// If truncated, the parameter after of the next page.
+	Next string `json:"next,omitempty"`
 }
 
 // DeadLetters is an object: a listing.
@@ -275,6 +283,8 @@ type Streams struct {
 	Streams []Stream `json:"streams"`
 	// Whether there are more than the limit.
 	Truncated bool `json:"truncated"`
+	// If truncated, the parameter after of the next page.
+	Next string `json:"next,omitempty"`
 }
 
 // Schedules is an object: a listing.
@@ -283,6 +293,8 @@ type Schedules struct {
 	Schedules []Schedule `json:"schedules"`
 	// Whether there are more than the limit.
 	Truncated bool `json:"truncated"`
+	// If truncated, the parameter after of the next page.
+	Next string `json:"next,omitempty"`
 }
 
 // KVRoute is an object: one keyspace.
@@ -309,6 +321,12 @@ type Queue struct {
 	Dead uint64 `json:"dead"`
 	// How long its oldest ready message has been ready.
 	OldestSeconds float64 `json:"oldest_seconds"`
+	// Sessions that wait for one of its messages or have reserved one.
+	Consumers uint64 `json:"consumers"`
+	// Messages that it has accepted. The count restarts with the broker, and when the queue expires after queue_idle_secs.
+	Sent uint64 `json:"sent"`
+	// Messages that were completed, cancelled, dropped or purged, counted like sent.
+	Removed uint64 `json:"removed"`
 }
 
 // DeadLetter is an object: one dead-lettered message.
@@ -331,6 +349,14 @@ type DeadLetter struct {
 	Headers []MessageHeader `json:"headers"`
 	// True if the stored message cannot be read. Its body and headers are then empty.
 	Corrupt bool `json:"corrupt,omitempty"`
+	// Bytes of its body.
+	Size uint64 `json:"size"`
+	// True if the body is larger than one record. The member body is then empty, and a client can read it.
+	LargeBody bool `json:"large_body,omitempty"`
+	// True if it has an attachment.
+	HasAttachment bool `json:"has_attachment,omitempty"`
+	// Bytes of its attachment.
+	AttachmentSize uint64 `json:"attachment_size,omitempty"`
 }
 
 // MessageHeader is an object: one header of a message.
@@ -406,6 +432,20 @@ type Storage struct {
 	DataID uint64 `json:"data_id,omitempty"`
 }
 
+// AttachmentStatus is an object: totals of files and pipes.
+type AttachmentStatus struct {
+	// Complete files, including those that wait for the sweep.
+	Files uint64 `json:"files"`
+	// Size of complete and unfinished files.
+	Bytes uint64 `json:"bytes"`
+	// Files that stored data names and that the data directory lacks.
+	Missing uint64 `json:"missing"`
+	// Unfinished files.
+	Uploads uint64 `json:"uploads"`
+	// Open pipes.
+	Pipes uint64 `json:"pipes"`
+}
+
 // KVStatus is an object: KV totals.
 type KVStatus struct {
 	// Open transactions.
@@ -452,6 +492,469 @@ type ScheduleStatus struct {
 	Subscriptions uint64 `json:"subscriptions"`
 }
 
+// Cluster is an object: a cluster as one node sees it.
+type Cluster struct {
+	// The cluster's id; empty until this node has joined.
+	ID string `json:"id"`
+	// Name of the node that answers.
+	Node string `json:"node"`
+	// State of that node.
+	State string `json:"state"`
+	// Name of the leader; empty if none is known.
+	Leader string `json:"leader"`
+	// The Raft term.
+	Term uint64 `json:"term"`
+	// Index of the last entry known to be committed.
+	Commit uint64 `json:"commit"`
+	// Index of the last entry that this node has applied.
+	Applied uint64 `json:"applied"`
+	// The data format in use.
+	Format uint64 `json:"format"`
+	// Whether this node reaches a majority of the voters.
+	Quorum bool `json:"quorum"`
+	// Members and configured nodes, by name.
+	Nodes []ClusterNode `json:"nodes"`
+}
+
+// Values of state of cluster.
+const (
+	ClusterStateJoining    = "joining"
+	ClusterStateFollower   = "follower"
+	ClusterStateLeaderless = "leaderless"
+	ClusterStateTakingOver = "taking_over"
+	ClusterStateLeader     = "leader"
+	ClusterStateDraining   = "draining"
+)
+
+// ClusterNode is an object: one node of a cluster. Figures are the last that it reported.
+type ClusterNode struct {
+	// Its name in cluster_nodes.
+	Name string `json:"name"`
+	// Id of its data directory; empty if unknown.
+	ID string `json:"id"`
+	// Where other nodes reach it.
+	Address string `json:"address"`
+	// A learner is catching up and does not vote. An absent node is configured but not a member.
+	Role string `json:"role"`
+	// Whether the answering node reaches it.
+	Reachable bool `json:"reachable"`
+	// Index of the last entry that it has applied.
+	Applied uint64 `json:"applied"`
+	// Committed entries that it has yet to apply.
+	Lag uint64 `json:"lag"`
+	// Attachment files that its data names and that it has yet to fetch.
+	MissingFiles uint64 `json:"missing_files"`
+	// Free space on its file system.
+	FreeBytes uint64 `json:"free_bytes"`
+	// The newest data format that its program knows.
+	Format uint64 `json:"format"`
+	// Version of its program.
+	Version string `json:"version"`
+}
+
+// Values of role of cluster_node.
+const (
+	ClusterNodeRoleLeader  = "leader"
+	ClusterNodeRoleVoter   = "voter"
+	ClusterNodeRoleLearner = "learner"
+	ClusterNodeRoleAbsent  = "absent"
+)
+
+// ClusterChecksum is an object: a checksum of one node's data.
+type ClusterChecksum struct {
+	// Index of the last entry that the data includes.
+	Applied uint64 `json:"applied"`
+	// SHA-256 of the replicated data.
+	Sha256 string `json:"sha256"`
+}
+
+// ClusterHandover is an object: a handover that has begun.
+type ClusterHandover struct {
+	// The node that is to lead.
+	Node string `json:"node"`
+}
+
+// RPCRoutes is an object: one page of a listing.
+type RPCRoutes struct {
+	// The items.
+	Routes []RPCRoute `json:"routes"`
+	// Whether there are more than the limit.
+	Truncated bool `json:"truncated"`
+	// If truncated, the parameter after of the next page.
+	Next string `json:"next,omitempty"`
+}
+
+// RPCRoute is an object: the workers of one pattern, or a route whose calls have lost their workers.
+type RPCRoute struct {
+	// The pattern or route.
+	Pattern string `json:"pattern"`
+	// Registrations with exactly this pattern.
+	Workers uint64 `json:"workers"`
+	// The number of concurrent calls that they accept.
+	Credit uint64 `json:"credit"`
+	// Their running calls.
+	Running uint64 `json:"running"`
+	// Waiting calls that match. A call counts for every pattern that it matches.
+	Waiting uint64 `json:"waiting"`
+	// How long the oldest of those has waited.
+	OldestSeconds float64 `json:"oldest_seconds"`
+}
+
+// ConnectorList is an object: one page of a listing.
+type ConnectorList struct {
+	// The items.
+	Connectors []Connector `json:"connectors"`
+	// Whether there are more than the limit.
+	Truncated bool `json:"truncated"`
+	// If truncated, the parameter after of the next page.
+	Next string `json:"next,omitempty"`
+}
+
+// Connector is an object: the last report of a connector. Any client that can write its KV value chooses these strings.
+type Connector struct {
+	// Its name.
+	Name string `json:"name"`
+	// waiting (for a runner), connecting, running, retrying, stopped, drained, or invalid if the value is no report.
+	State string `json:"state"`
+	// Why it is not running, or why a message was last retried. It may be empty.
+	Reason string `json:"reason"`
+	// True if no runner has reported within 15 seconds, so that the other members may be out of date.
+	Stale bool `json:"stale"`
+	// When it was reported, RFC 3339, by the runner's clock. Empty if that is unknown.
+	UpdatedAt string `json:"updated_at"`
+	// The host and process that reported it.
+	Runner string `json:"runner"`
+	// source (into the queue) or sink (out of it).
+	Role string `json:"role"`
+	// The foreign system, such as mqtt.
+	Kind string `json:"kind"`
+	// The endpoint's name in the runner's file.
+	Endpoint string `json:"endpoint"`
+	// The queue's route.
+	Queue string `json:"queue"`
+	// What the current connection achieves: at_most_once or at_least_once. Empty without a connection, like the next two.
+	Delivery string `json:"delivery"`
+	// none, accepted, stored or replicated.
+	Level string `json:"level"`
+	// possible or suppressed.
+	Duplicates string `json:"duplicates"`
+	// Messages that wait to be moved.
+	Lag uint64 `json:"lag"`
+	// exact, at_least, or unknown if the source does not report its lag.
+	LagPrecision string `json:"lag_precision"`
+	// Messages that it has moved, including repeats.
+	Moved uint64 `json:"moved"`
+	// Messages that it has made dead letters.
+	Dead uint64 `json:"dead"`
+	// Failed connections and failed attempts to send a message.
+	Retried uint64 `json:"retried"`
+}
+
+// SessionList is an object: one page of a listing.
+type SessionList struct {
+	// The items.
+	Sessions []Session `json:"sessions"`
+	// Whether there are more than the limit.
+	Truncated bool `json:"truncated"`
+	// If truncated, the parameter after of the next page.
+	Next string `json:"next,omitempty"`
+}
+
+// Session is an object: one client session. The SDK, service and owner names are the client's own claims.
+type Session struct {
+	// Its incarnation, as in holder_incarnation of its leases.
+	ID string `json:"id"`
+	// Its family, or 0 until it has authenticated.
+	Family uint32 `json:"family"`
+	// paused while it is not read because its replies are backed up; retained while its leases outlast its connection.
+	State string `json:"state"`
+	// Name of the listener that accepted it.
+	Listener string `json:"listener"`
+	// Transport of its connection.
+	Transport string `json:"transport"`
+	// The peer's address.
+	Address string `json:"address"`
+	// The SDK's name in CLIENT_HELLO, or empty.
+	SDK string `json:"sdk"`
+	// The SDK's version in CLIENT_HELLO, or empty.
+	SDKVersion string `json:"sdk_version"`
+	// The name in SESSION_METADATA, or empty.
+	Service string `json:"service"`
+	// What it proved to a listener with auth peer, or the subject of its JWT cut to service_name_max bytes. Empty for an
+	// anonymous session.
+	Identity string `json:"identity"`
+	// Time since its connection was accepted.
+	AgeSeconds float64 `json:"age_seconds"`
+	// Up to four owner IDs of its most recent leases, sorted.
+	Owners []string `json:"owners"`
+	// What it holds.
+	Holds Holds `json:"holds"`
+}
+
+// Values of state of session.
+const (
+	SessionStateConnected = "connected"
+	SessionStatePaused    = "paused"
+	SessionStateRetained  = "retained"
+)
+
+// Holds is an object: counts of what a session holds.
+type Holds struct {
+	// Held leases.
+	Leases uint64 `json:"leases"`
+	// Leases that it waits for.
+	LeaseWaits uint64 `json:"lease_waits"`
+	// Reserved queue messages.
+	Messages uint64 `json:"messages"`
+	// Requests that wait for a queue message.
+	Receives uint64 `json:"receives"`
+	// Open KV transactions.
+	Transactions uint64 `json:"transactions"`
+	// Open append sessions.
+	AppendSessions uint64 `json:"append_sessions"`
+	// RPC worker registrations.
+	Workers uint64 `json:"workers"`
+	// RPC calls that it is serving.
+	Calls uint64 `json:"calls"`
+	// Subscriptions in all domains.
+	Subscriptions uint64 `json:"subscriptions"`
+}
+
+// SessionHoldings is an object: a session with what it holds.
+type SessionHoldings struct {
+	// The session.
+	Session Session `json:"session"`
+	// The items.
+	Holdings []Holding `json:"holdings"`
+	// Whether there are more than the limit.
+	Truncated bool `json:"truncated"`
+}
+
+// Holding is an object: one thing that a session holds or waits for.
+type Holding struct {
+	// What it is.
+	Kind string `json:"kind"`
+	// Its route, selector or pattern.
+	Route string `json:"route"`
+	// The owner ID of a lease, the ID of a message or the mode of a transaction; otherwise empty.
+	Detail string `json:"detail"`
+}
+
+// Values of kind of holding.
+const (
+	HoldingKindLease         = "lease"
+	HoldingKindLeaseWait     = "lease_wait"
+	HoldingKindMessage       = "message"
+	HoldingKindReceive       = "receive"
+	HoldingKindTransaction   = "transaction"
+	HoldingKindAppendSession = "append_session"
+	HoldingKindWorker        = "worker"
+	HoldingKindSubscription  = "subscription"
+)
+
+// Overview is an object: the health of a broker.
+type Overview struct {
+	// The highest severity of the findings, or ok without any.
+	Health string `json:"health"`
+	// What needs attention, critical findings first.
+	Findings []Finding `json:"findings"`
+	// The five fullest limits of the process, and of each family.
+	Limits []LimitUse `json:"limits"`
+}
+
+// Values of health of overview.
+const (
+	OverviewHealthOk       = "ok"
+	OverviewHealthWarning  = "warning"
+	OverviewHealthCritical = "critical"
+)
+
+// Finding is an object: something that needs attention.
+type Finding struct {
+	// critical if requests are being rejected or data is at risk.
+	Severity string `json:"severity"`
+	// What it concerns.
+	Kind string `json:"kind"`
+	// A human-readable description.
+	Message string `json:"message"`
+}
+
+// Values of severity of finding.
+const (
+	FindingSeverityWarning  = "warning"
+	FindingSeverityCritical = "critical"
+)
+
+// Values of kind of finding.
+const (
+	FindingKindState       = "state"
+	FindingKindStorage     = "storage"
+	FindingKindLimit       = "limit"
+	FindingKindDeadLetters = "dead_letters"
+	FindingKindSlowClients = "slow_clients"
+)
+
+// LimitUse is an object: the use of one limit.
+type LimitUse struct {
+	// The family that it applies to, or 0 for the whole process.
+	Family uint32 `json:"family"`
+	// Name of the limit or setting.
+	Name string `json:"name"`
+	// How much is in use. For a limit on each queue or domain, by the fullest one.
+	Used uint64 `json:"used"`
+	// Value of the limit.
+	Limit uint64 `json:"limit"`
+}
+
+// History is an object: recent traffic.
+type History struct {
+	// Consecutive intervals.
+	Samples []Sample `json:"samples"`
+}
+
+// Sample is an object: the traffic of one interval. Quantiles are interpolated from the metrics' histograms, and are 0
+// without observations.
+type Sample struct {
+	// Counts from 1 in each lifetime of the broker.
+	Number uint64 `json:"number"`
+	// The end of the interval, RFC 3339.
+	At string `json:"at"`
+	// Its length.
+	Seconds float64 `json:"seconds"`
+	// Group commits of the store.
+	Fsyncs uint64 `json:"fsyncs"`
+	// The 99th percentile of their duration.
+	FsyncP99Seconds float64 `json:"fsync_p99_seconds"`
+	// The domains that had requests, by name.
+	Domains []DomainSample `json:"domains"`
+}
+
+// DomainSample is an object: one domain's traffic in an interval.
+type DomainSample struct {
+	// Its name.
+	Domain string `json:"domain"`
+	// Requests, including rejected ones.
+	Requests uint64 `json:"requests"`
+	// Rejected requests.
+	Failures uint64 `json:"failures"`
+	// The median of fitz_DOMAIN_latency_seconds.
+	P50Seconds float64 `json:"p50_seconds"`
+	// Its 99th percentile.
+	P99Seconds float64 `json:"p99_seconds"`
+}
+
+// KVKeys is an object: one page of a listing.
+type KVKeys struct {
+	// The items.
+	Keys []KVKey `json:"keys"`
+	// Whether there are more than the limit.
+	Truncated bool `json:"truncated"`
+	// If truncated, the parameter after of the next page.
+	Next string `json:"next,omitempty"`
+}
+
+// KVKey is an object: one key.
+type KVKey struct {
+	// The key in base64.
+	Key string `json:"key"`
+	// Its value in base64, cut to max_bytes.
+	Value string `json:"value"`
+	// Bytes of the complete value.
+	Size uint64 `json:"size"`
+	// Its version in decimal digits.
+	Version string `json:"version"`
+	// When it expires, RFC 3339.
+	ExpiresAt string `json:"expires_at,omitempty"`
+	// True if the value is larger than one record. The member value is then empty, and a client can read it.
+	LargeValue bool `json:"large_value,omitempty"`
+	// True if it has an attachment.
+	HasAttachment bool `json:"has_attachment,omitempty"`
+	// Bytes of its attachment.
+	AttachmentSize uint64 `json:"attachment_size,omitempty"`
+}
+
+// QueueMessages is an object: one page of a listing.
+type QueueMessages struct {
+	// The items.
+	Messages []QueueMessage `json:"messages"`
+	// Whether there are more than the limit.
+	Truncated bool `json:"truncated"`
+	// If truncated, the parameter after of the next page.
+	Next string `json:"next,omitempty"`
+}
+
+// QueueMessage is an object: one message of a queue.
+type QueueMessage struct {
+	// Its ID in decimal digits.
+	ID string `json:"id"`
+	// Its state.
+	State string `json:"state"`
+	// Its failed attempts.
+	Attempts uint32 `json:"attempts"`
+	// When the broker accepted it, RFC 3339.
+	SentAt string `json:"sent_at"`
+	// When the delay of a delayed message ends, RFC 3339.
+	ReadyAt string `json:"ready_at,omitempty"`
+	// ID of the session that has reserved it.
+	Session string `json:"session,omitempty"`
+	// Bytes of the complete body.
+	Size uint64 `json:"size"`
+	// Its body in base64, cut to max_bytes.
+	Body string `json:"body"`
+	// The headers that it was sent with.
+	Headers []MessageHeader `json:"headers"`
+	// Why its last attempt failed, or why it is dead. It is a worker's text, and may be empty.
+	LastError string `json:"last_error"`
+	// True if the stored message cannot be read. Its body and headers are then empty.
+	Corrupt bool `json:"corrupt,omitempty"`
+	// True if the body is larger than one record. The member body is then empty, and a client can read it.
+	LargeBody bool `json:"large_body,omitempty"`
+	// True if it has an attachment.
+	HasAttachment bool `json:"has_attachment,omitempty"`
+	// Bytes of its attachment.
+	AttachmentSize uint64 `json:"attachment_size,omitempty"`
+}
+
+// Values of state of queue_message.
+const (
+	QueueMessageStateReady    = "ready"
+	QueueMessageStateDelayed  = "delayed"
+	QueueMessageStateReserved = "reserved"
+	QueueMessageStateDead     = "dead"
+)
+
+// StreamRecords is an object: one page of a listing.
+type StreamRecords struct {
+	// The items.
+	Records []StreamRecord `json:"records"`
+	// Whether there are more than the limit.
+	Truncated bool `json:"truncated"`
+	// If truncated, the parameter before of the next page.
+	Next string `json:"next,omitempty"`
+}
+
+// StreamRecord is an object: one record of a stream.
+type StreamRecord struct {
+	// Its offset in the stream.
+	Offset uint64 `json:"offset"`
+	// When it was committed, RFC 3339.
+	CreatedAt string `json:"created_at"`
+	// Its type, or empty.
+	Discriminator string `json:"discriminator"`
+	// Its metadata in base64, cut to max_bytes.
+	Metadata string `json:"metadata"`
+	// Its body in base64, cut to max_bytes.
+	Body string `json:"body"`
+	// Bytes of the complete body.
+	Size uint64 `json:"size"`
+	// True if the body is larger than one record. The member body is then empty, and a client can read it.
+	LargeBody bool `json:"large_body,omitempty"`
+	// True if it has an attachment.
+	HasAttachment bool `json:"has_attachment,omitempty"`
+	// Bytes of its attachment.
+	AttachmentSize uint64 `json:"attachment_size,omitempty"`
+}
+
 // PageAccess is an object: how the live page gets a session.
 type PageAccess struct {
 	// Whether its CONNECT needs a client JWT; none if the page gets no session.
@@ -460,6 +963,8 @@ type PageAccess struct {
 	Problem string `json:"problem,omitempty"`
 	// Family of anonymous sessions.
 	AnonymousFamily uint32 `json:"anonymous_family"`
+	// none if the broker has no admin token; optional if only content and changes need it (admin_open_reads).
+	AdminToken string `json:"admin_token"`
 }
 
 // Values of auth of page_access.
@@ -467,6 +972,13 @@ const (
 	PageAccessAuthAnonymous = "anonymous"
 	PageAccessAuthToken     = "token"
 	PageAccessAuthNone      = "none"
+)
+
+// Values of admin_token of page_access.
+const (
+	PageAccessAdminTokenNone     = "none"
+	PageAccessAdminTokenOptional = "optional"
+	PageAccessAdminTokenRequired = "required"
 )
 
 // Failure is an object: the body of every error response.

@@ -450,6 +450,48 @@ const (
 	// WritersWaitingBytesMax: bytes of the parked writes of one domain, each counted with 256 more, per family. An operator
 	// may change it. Beyond it: 1014 or 2014.
 	WritersWaitingBytesMax = 134217728
+	// AttachmentBlockBytes: bytes, per block. Beyond it: 10001.
+	AttachmentBlockBytes = 61440
+	// AttachmentListMax: payloads, per message. Beyond it: the request is malformed.
+	AttachmentListMax = 2048
+	// AttachmentListBytes: bytes, per item with an attachment. Beyond it: the item's inline body must be this much shorter
+	// than its limit.
+	AttachmentListBytes = 96
+	// AttachmentBytesMax: bytes, per file. An operator may change it. Beyond it: 10005.
+	AttachmentBytesMax = 68719476736
+	// AttachmentBodyBytesMax: bytes, per large body. Beyond it: 10001.
+	AttachmentBodyBytesMax = 1073741824
+	// AttachmentFamilyBytesMax: bytes of files, per family. An operator may change it. Beyond it: 10006.
+	AttachmentFamilyBytesMax = 274877906944
+	// AttachmentsPerFamilyMax: files and pipes, per family. An operator may change it. Beyond it: 10006.
+	AttachmentsPerFamilyMax = 100000
+	// AttachmentWindowMax: unanswered blocks, per transfer. Beyond it: 10001.
+	AttachmentWindowMax = 64
+	// AttachmentPipeBytesMax: bytes, of which each pipe reserves a window, per broker. An operator may change it. Beyond
+	// it: 10002.
+	AttachmentPipeBytesMax = 268435456
+	// AttachmentOpenMax: open files, per broker. An operator may change it. Beyond it: the least recently used file is
+	// closed.
+	AttachmentOpenMax = 256
+	// AttachmentIdleMs: ms without a block, per pipe, or file that no message names. An operator may change it. Beyond it:
+	// it is removed.
+	AttachmentIdleMs = 60000
+	// SDKAttachmentsMax: transfers, per SDK client. An operator may change it. Beyond it: wait for a transfer to end.
+	SDKAttachmentsMax = 16
+	// SDKBodyMax: bytes, per body or value, SDK. An operator may change it. Beyond it: config.invalid when sending, 10005
+	// when receiving.
+	SDKBodyMax = 16777216
+	// SDKBodyHeldBytesMax: bytes of large bodies that were fetched ahead, per SDK consumer, reader or worker. Beyond it:
+	// the next body is fetched when the program has taken one.
+	SDKBodyHeldBytesMax = 67108864
+	// SDKTransferIdleMs: ms without a transfer, per SDK client. Beyond it: the session for transfers is closed.
+	SDKTransferIdleMs = 30000
+	// SDKOutboxMessagesMax: messages that are not stored, per outbox. An operator may change it. Beyond it: the outbox
+	// blocks, fails or drops, as configured.
+	SDKOutboxMessagesMax = 1024
+	// SDKOutboxBytesMax: bytes of those messages, per outbox. An operator may change it. Beyond it: as
+	// sdk_outbox_messages_max; an empty outbox takes one message of any size.
+	SDKOutboxBytesMax = 8388608
 	// CommitPartsMax: parts, per 800. Beyond it: 8001.
 	CommitPartsMax = 256
 	// KVTTLMsMax: ms, per 113. Beyond it: 1007.
@@ -595,6 +637,63 @@ const (
 	// ScheduleJobsBytesMax: bytes of definitions, per jobs that are written at once. Beyond it: continue with the next
 	// write.
 	ScheduleJobsBytesMax = 1048576
+	// ClusterNodesMax: nodes, per cluster. Beyond it: configuration rejected.
+	ClusterNodesMax = 5
+	// ClusterEntryBytes: bytes of write batches, per log entry. Beyond it: the group commit is split into several entries;
+	// a larger batch is an entry of its own.
+	ClusterEntryBytes = 1048576
+	// ClusterBatchBytesMax: bytes, per one write batch in the log. Beyond it: the link to the sending node is closed.
+	ClusterBatchBytesMax = 1073741824
+	// ClusterAppendBytesMax: bytes of payloads, or one entry, per append message between nodes. Beyond it: further entries
+	// go in the next message.
+	ClusterAppendBytesMax = 4194304
+	// ClusterMessageBytesMax: bytes, per Raft message or hello between nodes. Beyond it: the link is closed.
+	ClusterMessageBytesMax = 65536
+	// ClusterUnwrittenBytesMax: bytes of payloads received and not written, per node. Beyond it: stop reading from the
+	// leader.
+	ClusterUnwrittenBytesMax = 67108864
+	// ClusterQueueMessagesMax: queued messages, per link to one node. Beyond it: further messages are dropped.
+	ClusterQueueMessagesMax = 1024
+	// ClusterLogBytesMax: bytes of applied entries, at most half of storage_reserve_bytes, per node. An operator may change
+	// it. Beyond it: the oldest entries are deleted, and a node that needs them gets a snapshot.
+	ClusterLogBytesMax = 1073741824
+	// ClusterLogEntriesMax: applied entries, per node. An operator may change it. Beyond it: the oldest entries are
+	// deleted, and a node that needs them gets a snapshot.
+	ClusterLogEntriesMax = 1000000
+	// ClusterSnapshotsMax: snapshots being sent, per node. Beyond it: other nodes wait.
+	ClusterSnapshotsMax = 1
+	// ClusterHandshakesMax: connections before their hello, per cluster listener. Beyond it: the oldest of them is reset.
+	ClusterHandshakesMax = 256
+	// ClusterPeersMax: node names known at once, per node. Beyond it: the link of a further name is closed.
+	ClusterPeersMax = 16
+	// ClusterElectionMs: ms without a leader's heartbeat, randomly up to twice that, per node. Beyond it: the node starts
+	// an election.
+	ClusterElectionMs = 500
+	// ClusterConfirmMs: ms, per leader. Beyond it: the leader asks a majority to confirm it again.
+	ClusterConfirmMs = 100
+	// ClusterLeaderLeaseMs: ms from the start of a confirmed round, per leader. Beyond it: output to clients waits.
+	ClusterLeaderLeaseMs = 500
+	// ClusterTakeoverMs: ms from the election, per leader. Beyond it: the new leader serves clients.
+	ClusterTakeoverMs = 510
+	// ClusterDiskWriteMs: ms, per write to the leader's disk. An operator may change it. Beyond it: the leader steps down.
+	ClusterDiskWriteMs = 2000
+	// ClusterLinkSilenceMs: ms, per link between nodes. Beyond it: the link is closed and dialled again.
+	ClusterLinkSilenceMs = 2000
+	// ClusterHoldMs: ms, per client connection to a node without a leader. Beyond it: the connection is reset.
+	ClusterHoldMs = 5000
+	// ClusterTokenBlock: fencing tokens, per reservation in the log. Beyond it: the next block is reserved.
+	ClusterTokenBlock = 65536
+	// PrincipalsMax: rows, per principals file. Beyond it: the file is rejected.
+	PrincipalsMax = 10000
+	// PrincipalsFileBytesMax: bytes, per principals file. Beyond it: the file is rejected.
+	PrincipalsFileBytesMax = 4194304
+	// QueueMetricsSeriesMax: queues with series of their own, per scrape of the metrics. An operator may change it. Beyond
+	// it: further queues count only in the totals.
+	QueueMetricsSeriesMax = 1000
+	// AdminPageItemsMax: items, per page of an admin listing. Beyond it: treated as 1,000.
+	AdminPageItemsMax = 1000
+	// AdminHistorySamplesMax: samples, per history of the admin interface. Beyond it: the oldest is dropped.
+	AdminHistorySamplesMax = 300
 )
 
 // Chooser defines whose value is compared with a bound.
@@ -829,6 +928,23 @@ var All = []Bound{
 	{Name: "writer_wait_ms_max", Default: WriterWaitMsMax, Unit: "ms", Scope: "113, 114, 610, 613, 800", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 300,000", Because: "returning less than requested is valid"},
 	{Name: "writers_waiting_per_session_max", Default: WritersWaitingPerSessionMax, Least: 1, Unit: "parked writes of one domain", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014 or 2014", Because: "only that request needs to fail"},
 	{Name: "writers_waiting_bytes_max", Default: WritersWaitingBytesMax, Least: 1, Unit: "bytes of the parked writes of one domain, each counted with 256 more", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014 or 2014", Because: "only that request needs to fail"},
+	{Name: "attachment_block_bytes", Default: AttachmentBlockBytes, Unit: "bytes", Scope: "block", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "10001", Because: "A block fits one record and is a whole number of disk pages."},
+	{Name: "attachment_list_max", Default: AttachmentListMax, Unit: "payloads", Scope: "message", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request is malformed", Because: "Each item has at most a large body and an attachment."},
+	{Name: "attachment_list_bytes", Default: AttachmentListBytes, Unit: "bytes", Scope: "item with an attachment", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the item's inline body must be this much shorter than its limit", Because: "The reply that returns the body must also name the attachment."},
+	{Name: "attachment_bytes_max", Default: AttachmentBytesMax, Least: 1, Unit: "bytes", Scope: "file", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10005", Because: "One upload must not take the whole disk."},
+	{Name: "attachment_body_bytes_max", Default: AttachmentBodyBytesMax, Unit: "bytes", Scope: "large body", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "10001", Because: "A receiver holds a body in memory."},
+	{Name: "attachment_family_bytes_max", Default: AttachmentFamilyBytesMax, Least: 1, Unit: "bytes of files", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10006", Because: "One family must not take the whole disk."},
+	{Name: "attachments_per_family_max", Default: AttachmentsPerFamilyMax, Least: 1, Unit: "files and pipes", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10006", Because: "The broker keeps an entry in memory for each."},
+	{Name: "attachment_window_max", Default: AttachmentWindowMax, Unit: "unanswered blocks", Scope: "transfer", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "10001", Because: "The broker holds the blocks of a pipe until they are read."},
+	{Name: "attachment_pipe_bytes_max", Default: AttachmentPipeBytesMax, Least: 1, Unit: "bytes, of which each pipe reserves a window", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10002", Because: "Pipes are held in memory."},
+	{Name: "attachment_open_max", Default: AttachmentOpenMax, Least: 1, Unit: "open files", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the least recently used file is closed", Because: "Connections need the file descriptors too."},
+	{Name: "attachment_idle_ms", Default: AttachmentIdleMs, Least: 1, Unit: "ms without a block", Scope: "pipe, or file that no message names", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "it is removed", Because: "Nothing else would free what a client has abandoned."},
+	{Name: "sdk_attachments_max", Default: SDKAttachmentsMax, Least: 1, Unit: "transfers", Scope: "SDK client", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "wait for a transfer to end", Because: "Each transfer holds a window of blocks."},
+	{Name: "sdk_body_max", Default: SDKBodyMax, Least: 1, Unit: "bytes", Scope: "body or value, SDK", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "config.invalid when sending, 10005 when receiving", Because: "A body is held in memory; anything larger is an attachment."},
+	{Name: "sdk_body_held_bytes_max", Default: SDKBodyHeldBytesMax, Unit: "bytes of large bodies that were fetched ahead", Scope: "SDK consumer, reader or worker", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "the next body is fetched when the program has taken one", Because: "One reply can name a thousand bodies."},
+	{Name: "sdk_transfer_idle_ms", Default: SDKTransferIdleMs, Unit: "ms without a transfer", Scope: "SDK client", ChosenBy: ChooserLocal, Reaction: ReactionClose, Beyond: "the session for transfers is closed", Because: "It counts for connections_max."},
+	{Name: "sdk_outbox_messages_max", Default: SDKOutboxMessagesMax, Least: 1, Unit: "messages that are not stored", Scope: "outbox", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "the outbox blocks, fails or drops, as configured", Because: "An outage must not exhaust the memory of a producer."},
+	{Name: "sdk_outbox_bytes_max", Default: SDKOutboxBytesMax, Least: 1, Unit: "bytes of those messages", Scope: "outbox", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "as sdk_outbox_messages_max; an empty outbox takes one message of any size", Because: "An outage must not exhaust the memory of a producer."},
 	{Name: "commit_parts_max", Default: CommitPartsMax, Unit: "parts", Scope: "800", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "8001", Because: "A commit holds the locks of several domains."},
 	{Name: "kv_ttl_ms_max", Default: KVTTLMsMax, Unit: "ms", Scope: "113", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "1007", Because: "only that request needs to fail"},
 	{Name: "kv_key_bytes_max", Default: KVKeyBytesMax, Least: 1, Unit: "bytes", Scope: "key fields", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1007", Because: "only that request needs to fail"},
@@ -897,4 +1013,29 @@ var All = []Bound{
 	{Name: "clock_step_pause_secs", Default: ClockStepPauseSecs, Unit: "s", Scope: "after a step beyond schedule_claim_ahead_secs", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "schedules with a queue and stream retention follow the new time", Because: "A clock that is wrong for a moment must not make jobs or delete records."},
 	{Name: "schedule_catch_up_max", Default: ScheduleCatchUpMax, Least: 1, Unit: "jobs", Scope: "definition with the policy all, after downtime", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "older occurrences count as missed (H-17)", Because: "A long downtime must not flood a queue."},
 	{Name: "schedule_jobs_bytes_max", Default: ScheduleJobsBytesMax, Unit: "bytes of definitions", Scope: "jobs that are written at once", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "continue with the next write", Because: "Schedules must leave storage_pending_bytes_max to requests."},
+	{Name: "cluster_nodes_max", Default: ClusterNodesMax, Unit: "nodes", Scope: "cluster", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "configuration rejected", Because: "The leader sends every write to every node."},
+	{Name: "cluster_entry_bytes", Default: ClusterEntryBytes, Unit: "bytes of write batches", Scope: "log entry", ChosenBy: ChooserLocal, Reaction: ReactionDefer, Beyond: "the group commit is split into several entries; a larger batch is an entry of its own", Because: "Small entries keep replication flowing."},
+	{Name: "cluster_batch_bytes_max", Default: ClusterBatchBytesMax, Unit: "bytes", Scope: "one write batch in the log", ChosenBy: ChooserPeer, Reaction: ReactionClose, Beyond: "the link to the sending node is closed", Because: "A node must not choose how much another buffers."},
+	{Name: "cluster_append_bytes_max", Default: ClusterAppendBytesMax, Unit: "bytes of payloads, or one entry", Scope: "append message between nodes", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "further entries go in the next message", Because: "Raft's flow control sees only the descriptors of entries."},
+	{Name: "cluster_message_bytes_max", Default: ClusterMessageBytesMax, Unit: "bytes", Scope: "Raft message or hello between nodes", ChosenBy: ChooserPeer, Reaction: ReactionClose, Beyond: "the link is closed", Because: "A node must not choose how much another buffers."},
+	{Name: "cluster_unwritten_bytes_max", Default: ClusterUnwrittenBytesMax, Unit: "bytes of payloads received and not written", Scope: "node", ChosenBy: ChooserPeer, Reaction: ReactionPause, Beyond: "stop reading from the leader", Because: "A slow disk must not fill the node's memory."},
+	{Name: "cluster_queue_messages_max", Default: ClusterQueueMessagesMax, Unit: "queued messages", Scope: "link to one node", ChosenBy: ChooserPeer, Reaction: ReactionDrop, Beyond: "further messages are dropped", Because: "Raft repeats lost messages, and a slow node must not block the others."},
+	{Name: "cluster_log_bytes_max", Default: ClusterLogBytesMax, Least: 1, Unit: "bytes of applied entries, at most half of storage_reserve_bytes", Scope: "node", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the oldest entries are deleted, and a node that needs them gets a snapshot", Because: "A node that is down must not fill the disks of the others."},
+	{Name: "cluster_log_entries_max", Default: ClusterLogEntriesMax, Least: 1, Unit: "applied entries", Scope: "node", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the oldest entries are deleted, and a node that needs them gets a snapshot", Because: "A node that is down must not fill the memory of the others."},
+	{Name: "cluster_snapshots_max", Default: ClusterSnapshotsMax, Unit: "snapshots being sent", Scope: "node", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "other nodes wait", Because: "A snapshot reads all data while the leader serves clients."},
+	{Name: "cluster_handshakes_max", Default: ClusterHandshakesMax, Unit: "connections before their hello", Scope: "cluster listener", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the oldest of them is reset", Because: "Silent connections must not keep the other nodes out."},
+	{Name: "cluster_peers_max", Default: ClusterPeersMax, Unit: "node names known at once", Scope: "node", ChosenBy: ChooserPeer, Reaction: ReactionClose, Beyond: "the link of a further name is closed", Because: "Other nodes must not choose how much a node remembers."},
+	{Name: "cluster_election_ms", Default: ClusterElectionMs, Unit: "ms without a leader's heartbeat, randomly up to twice that", Scope: "node", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the node starts an election", Because: "It decides how soon writes resume after losing the leader."},
+	{Name: "cluster_confirm_ms", Default: ClusterConfirmMs, Unit: "ms", Scope: "leader", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the leader asks a majority to confirm it again", Because: "Several rounds fit into one leader lease."},
+	{Name: "cluster_leader_lease_ms", Default: ClusterLeaderLeaseMs, Unit: "ms from the start of a confirmed round", Scope: "leader", ChosenBy: ChooserLocal, Reaction: ReactionPause, Beyond: "output to clients waits", Because: "A leader that was replaced must not answer."},
+	{Name: "cluster_takeover_ms", Default: ClusterTakeoverMs, Unit: "ms from the election", Scope: "leader", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the new leader serves clients", Because: "The previous leader's lease must have expired, with clock rates that differ by 2 %."},
+	{Name: "cluster_disk_write_ms", Default: ClusterDiskWriteMs, Least: 1, Unit: "ms", Scope: "write to the leader's disk", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "the leader steps down", Because: "A leader with a hung disk still sends heartbeats."},
+	{Name: "cluster_link_silence_ms", Default: ClusterLinkSilenceMs, Unit: "ms", Scope: "link between nodes", ChosenBy: ChooserPeer, Reaction: ReactionClose, Beyond: "the link is closed and dialled again", Because: "TCP takes minutes to notice a partition."},
+	{Name: "cluster_hold_ms", Default: ClusterHoldMs, Unit: "ms", Scope: "client connection to a node without a leader", ChosenBy: ChooserLocal, Reaction: ReactionClose, Beyond: "the connection is reset", Because: "It outlasts an election, and then lets the client try another node."},
+	{Name: "cluster_token_block", Default: ClusterTokenBlock, Unit: "fencing tokens", Scope: "reservation in the log", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the next block is reserved", Because: "Fencing tokens must grow over failovers without a write for each grant."},
+	{Name: "principals_max", Default: PrincipalsMax, Unit: "rows", Scope: "principals file", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "the file is rejected", Because: "The table is kept in memory."},
+	{Name: "principals_file_bytes_max", Default: PrincipalsFileBytesMax, Unit: "bytes", Scope: "principals file", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "the file is rejected", Because: "A wrong path must not fill the broker's memory."},
+	{Name: "queue_metrics_series_max", Default: QueueMetricsSeriesMax, Unit: "queues with series of their own", Scope: "scrape of the metrics", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "further queues count only in the totals", Because: "Clients choose the routes, and every series costs the monitoring system memory."},
+	{Name: "admin_page_items_max", Default: AdminPageItemsMax, Unit: "items", Scope: "page of an admin listing", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 1,000", Because: "returning less than requested is valid"},
+	{Name: "admin_history_samples_max", Default: AdminHistorySamplesMax, Unit: "samples", Scope: "history of the admin interface", ChosenBy: ChooserLocal, Reaction: ReactionEvict, Beyond: "the oldest is dropped", Because: "Longer histories belong in a monitoring system."},
 }

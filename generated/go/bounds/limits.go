@@ -120,6 +120,16 @@ type Limits struct {
 	QueueIndexBytesMax             int64 // bytes incl. overhead
 	WritersWaitingPerSessionMax    int64 // parked writes of one domain
 	WritersWaitingBytesMax         int64 // bytes of the parked writes of one domain, each counted with 256 more
+	AttachmentBytesMax             int64 // bytes
+	AttachmentFamilyBytesMax       int64 // bytes of files
+	AttachmentsPerFamilyMax        int64 // files and pipes
+	AttachmentPipeBytesMax         int64 // bytes, of which each pipe reserves a window
+	AttachmentOpenMax              int64 // open files
+	AttachmentIdleMs               int64 // ms without a block
+	SDKAttachmentsMax              int64 // transfers
+	SDKBodyMax                     int64 // bytes
+	SDKOutboxMessagesMax           int64 // messages that are not stored
+	SDKOutboxBytesMax              int64 // bytes of those messages
 	KVKeyBytesMax                  int64 // bytes
 	KVTxPerSessionMax              int64 // open transactions
 	KVTxPerFamilyMax               int64 // open transactions
@@ -155,6 +165,10 @@ type Limits struct {
 	SchedulesPerFamilyMax          int64 // definitions
 	ScheduleFamilyBytesMax         int64 // bytes incl. overhead
 	ScheduleCatchUpMax             int64 // jobs
+	ClusterLogBytesMax             int64 // bytes of applied entries, at most half of storage_reserve_bytes
+	ClusterLogEntriesMax           int64 // applied entries
+	ClusterDiskWriteMs             int64 // ms
+	QueueMetricsSeriesMax          int64 // queues with series of their own
 }
 
 // Default returns the limits that hold when an operator changed none.
@@ -271,6 +285,16 @@ func Default() Limits {
 		QueueIndexBytesMax:             QueueIndexBytesMax,
 		WritersWaitingPerSessionMax:    WritersWaitingPerSessionMax,
 		WritersWaitingBytesMax:         WritersWaitingBytesMax,
+		AttachmentBytesMax:             AttachmentBytesMax,
+		AttachmentFamilyBytesMax:       AttachmentFamilyBytesMax,
+		AttachmentsPerFamilyMax:        AttachmentsPerFamilyMax,
+		AttachmentPipeBytesMax:         AttachmentPipeBytesMax,
+		AttachmentOpenMax:              AttachmentOpenMax,
+		AttachmentIdleMs:               AttachmentIdleMs,
+		SDKAttachmentsMax:              SDKAttachmentsMax,
+		SDKBodyMax:                     SDKBodyMax,
+		SDKOutboxMessagesMax:           SDKOutboxMessagesMax,
+		SDKOutboxBytesMax:              SDKOutboxBytesMax,
 		KVKeyBytesMax:                  KVKeyBytesMax,
 		KVTxPerSessionMax:              KVTxPerSessionMax,
 		KVTxPerFamilyMax:               KVTxPerFamilyMax,
@@ -306,6 +330,10 @@ func Default() Limits {
 		SchedulesPerFamilyMax:          SchedulesPerFamilyMax,
 		ScheduleFamilyBytesMax:         ScheduleFamilyBytesMax,
 		ScheduleCatchUpMax:             ScheduleCatchUpMax,
+		ClusterLogBytesMax:             ClusterLogBytesMax,
+		ClusterLogEntriesMax:           ClusterLogEntriesMax,
+		ClusterDiskWriteMs:             ClusterDiskWriteMs,
+		QueueMetricsSeriesMax:          QueueMetricsSeriesMax,
 	}
 }
 
@@ -566,6 +594,26 @@ func (l *Limits) field(name string) *int64 {
 		return &l.WritersWaitingPerSessionMax
 	case "writers_waiting_bytes_max":
 		return &l.WritersWaitingBytesMax
+	case "attachment_bytes_max":
+		return &l.AttachmentBytesMax
+	case "attachment_family_bytes_max":
+		return &l.AttachmentFamilyBytesMax
+	case "attachments_per_family_max":
+		return &l.AttachmentsPerFamilyMax
+	case "attachment_pipe_bytes_max":
+		return &l.AttachmentPipeBytesMax
+	case "attachment_open_max":
+		return &l.AttachmentOpenMax
+	case "attachment_idle_ms":
+		return &l.AttachmentIdleMs
+	case "sdk_attachments_max":
+		return &l.SDKAttachmentsMax
+	case "sdk_body_max":
+		return &l.SDKBodyMax
+	case "sdk_outbox_messages_max":
+		return &l.SDKOutboxMessagesMax
+	case "sdk_outbox_bytes_max":
+		return &l.SDKOutboxBytesMax
 	case "kv_key_bytes_max":
 		return &l.KVKeyBytesMax
 	case "kv_tx_per_session_max":
@@ -636,6 +684,14 @@ func (l *Limits) field(name string) *int64 {
 		return &l.ScheduleFamilyBytesMax
 	case "schedule_catch_up_max":
 		return &l.ScheduleCatchUpMax
+	case "cluster_log_bytes_max":
+		return &l.ClusterLogBytesMax
+	case "cluster_log_entries_max":
+		return &l.ClusterLogEntriesMax
+	case "cluster_disk_write_ms":
+		return &l.ClusterDiskWriteMs
+	case "queue_metrics_series_max":
+		return &l.QueueMetricsSeriesMax
 	}
 	return nil
 }

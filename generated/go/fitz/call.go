@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"io"
 	"iter"
 	"math"
 	"slices"
@@ -34,18 +35,39 @@ type CallOptions struct {
 	// Timeout limits the whole call, as does the deadline of its context. With neither, Call has the request timeout,
 	// and a Stream lasts while frames keep coming. The broker allows at most its rpc_deadline_ms.
 	Timeout time.Duration
+
+	// Upload is sent as the call's attachment, at the pace at which the worker reads it. Only workers that serve with
+	// Attachments get such a call. If the call ends early, a Read that is in progress may finish after it has returned.
+	Upload io.Reader
+	// Download receives the attachments of the answer, in order. Without it, a worker that sends one fails the call.
+	//
+	// A call with Upload or Download has no default timeout. It fails when nothing moves for the broker's rpc_timeout_ms.
+	Download io.Writer
 }
+
+// streams reports whether the call may have an attachment in either direction.
+func (o *CallOptions) streams() bool { return o.Upload != nil || o.Download != nil }
+
+// frame is a part of an answer.
+type frame struct {
+	body  []byte
+	files payloads
+}
+
+func (f frame) piped() bool { return f.files != payloads{} }
 
 type uuid = [16]byte
 
 // outgoing is a call of this client. It belongs to the lock of its session.
 type outgoing struct {
 	id       uuid
-	joined   bool          // frames are not taken before the end
+	joined   bool          // frames are not taken before the end, unless one has a pipe
 	wake     chan struct{} // holds something when there is something to take
 	sequence uint64
-	frames   [][]byte
-	unread   int // bytes, as P-42 counts them
+	frames   []frame
+	piped    int    // of them, that have a pipe
+	fetched  uint64 // bytes of large bodies in a joined call; it belongs to the caller's goroutine
+	unread   int    // bytes, as P-42 counts them
 	over     bool
 	err      error // behind the frames
 }
@@ -96,13 +118,23 @@ func (r *RPCClient) run(
 		err = in(op.Name, route, err)
 		done(err)
 	}()
-	timed, due, cancel, err := c.limit(ctx, cmp.Or(o, &CallOptions{}).Timeout, joined)
+	o = cmp.Or(o, &CallOptions{})
+	timed, due, cancel, err := c.limit(ctx, o.Timeout, joined && !o.streams())
 	if err != nil {
 		return err
 	}
 	defer cancel()
 	call := &outgoing{joined: joined, wake: make(chan struct{}, 1)}
-	s, err := r.send(timed, call, &wire.RPCCallRequest{Route: route, Body: body}, due)
+	m := &wire.RPCCallRequest{Route: route, Body: body}
+	var pipes callPipes
+	defer pipes.close()
+	if o.streams() || len(body) > smallBody {
+		err = pipes.open(timed, c, m, o)
+	}
+	var s *session
+	if err == nil {
+		s, err = r.send(timed, call, m, due)
+	}
 	if isContext(err) && ctx.Err() == nil {
 		return errCallLate.but(sdk.OutcomeRejected)
 	}
@@ -111,12 +143,24 @@ func (r *RPCClient) run(
 	}
 	defer func() { s.abandon(call, ctx.Err()) }()
 	defer context.AfterFunc(timed, func() { s.abandon(call, cmp.Or[error](ctx.Err(), errCallLate)) })()
+	if m.HasFiles {
+		pipes.start(timed, s, call)
+	}
 	for {
-		frame, more, err := s.nextFrame(call)
+		f, more, err := s.nextFrame(call)
 		if !more || ctx.Err() != nil {
 			return cmp.Or(ctx.Err(), err)
 		}
-		if !yield(frame) {
+		if f.piped() {
+			f.body, err = c.readFrame(timed, route, call, f, o.Download)
+		}
+		switch {
+		case err != nil && timed.Err() != nil:
+			return cmp.Or[error](ctx.Err(), errCallLate)
+		case err != nil:
+			return s.failCall(call, err)
+		case f.piped() && len(f.body) == 0: // it only carried an attachment
+		case !yield(f.body):
 			return nil
 		}
 	}
@@ -150,7 +194,7 @@ func (r *RPCClient) send(
 	ctx context.Context, call *outgoing, m *wire.RPCCallRequest, due time.Duration,
 ) (*session, error) {
 	c := r.client
-	m.HasExt = due != never
+	m.HasExt = due != never || m.HasAttachments || m.HasFiles
 	value, err := encode(&sdk.RPCCallOperation, m.Route, m)
 	if err != nil {
 		return nil, err
@@ -179,20 +223,25 @@ func (r *RPCClient) send(
 func (s *session) servesCalls() bool { return s.hello.Capabilities&wire.CapRPCCancellation != 0 }
 
 // nextFrame waits for a frame. Behind the last one more is false, and the error is that of the call.
-func (s *session) nextFrame(call *outgoing) (frame []byte, more bool, err error) {
+func (s *session) nextFrame(call *outgoing) (f frame, more bool, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for !call.over && (call.joined || len(call.frames) == 0) {
+	for !call.over && (call.joined && call.piped == 0 || len(call.frames) == 0) {
 		s.mu.Unlock()
 		<-call.wake
 		s.mu.Lock()
 	}
 	if len(call.frames) == 0 {
-		return nil, false, call.err
+		return f, false, call.err
 	}
-	frame, call.frames[0], call.frames = call.frames[0], nil, call.frames[1:]
-	call.unread -= len(frame) + bounds.SDKFrameOverhead
-	return frame, true, nil
+	f, call.frames[0], call.frames = call.frames[0], frame{}, call.frames[1:]
+	if f.piped() {
+		call.piped--
+	}
+	if !call.joined {
+		call.unread -= len(f.body) + bounds.SDKFrameOverhead
+	}
+	return f, true, nil
 }
 
 // abandon cancels a call, unless it is over.
@@ -252,13 +301,20 @@ func (s *session) responded(value []byte) error {
 		s.endCall(call, refused(wire.TypeRPCCall, refusal))
 	case m.Sequence != call.sequence:
 		return violation("a response frame is out of sequence", nil)
-	case m.Last && len(m.Body) == 0:
+	case m.Last && len(m.Body) == 0 && !m.HasFiles:
 		s.endCall(call, nil)
 	case call.unread+size > bounds.SDKAnswerBytesMax:
 		s.cancelCall(call, local(sdk.CodeRequestOverload, "too much of the response is unread", nil).but(sdk.OutcomeUnknown))
 	default:
 		call.sequence++
-		call.frames, call.unread = append(call.frames, slices.Clone(m.Body)), call.unread+size
+		f := frame{body: slices.Clone(m.Body)}
+		if m.HasFiles {
+			f.files = payloadsOf(m.Files.Owned(), 0)
+		}
+		if f.piped() {
+			call.piped++
+		}
+		call.frames, call.unread = append(call.frames, f), call.unread+size
 		if notify(call.wake); m.Last {
 			s.endCall(call, nil)
 		}

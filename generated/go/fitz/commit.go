@@ -95,9 +95,12 @@ func (c *Client) commit(ctx context.Context, commit *Commit) (_ []uint64, err er
 	if err != nil {
 		return nil, err
 	}
-	plain, err := request.AppendValue(nil)
-	if err != nil { // every part is valid, so that only the size is left
-		return nil, invalid(fmt.Errorf("a commit must fit one record of %d bytes: %w", bounds.RecordValueMax, err))
+	if err := c.carryParts(ctx, request, commit.attachments); err != nil {
+		return nil, err
+	}
+	plain, err := encodeCommit(request)
+	if err != nil {
+		return nil, err
 	}
 	traced := c.traced(ctx, request)
 	reply := commitReply{parts: request.Parts}
@@ -115,6 +118,36 @@ func (c *Client) commit(ctx context.Context, commit *Commit) (_ []uint64, err er
 		return nil, err
 	}
 	return reply.Verdict.Committed.Results, nil
+}
+
+// encodeCommit returns the value of a COMMIT. Every part is valid, so only the size can be wrong.
+func encodeCommit(request *wire.CommitApplyRequest) ([]byte, error) {
+	value, err := request.AppendValue(nil)
+	if err != nil {
+		return nil, invalid(fmt.Errorf("a commit must fit one record of %d bytes: %w", bounds.RecordValueMax, err))
+	}
+	return value, nil
+}
+
+// carryParts names the attachments of a COMMIT, and uploads the bodies that do not fit it.
+func (c *Client) carryParts(ctx context.Context, request *wire.CommitApplyRequest, attachments map[int]*Attachment) error {
+	needed := len(attachments) > 0
+	for i := range request.Parts {
+		needed = needed || partParcel(&request.Parts[i], nil).size() > smallBody
+	}
+	if !needed {
+		return nil
+	}
+	request.Parts = slices.Clone(request.Parts) // the builder keeps its bodies
+	parcels := make([]parcel, len(request.Parts))
+	for i := range parcels {
+		parcels[i] = partParcel(&request.Parts[i], attachments[i])
+	}
+	return c.carry(ctx, parcels, func(files []file) error {
+		request.Files, request.HasFiles = listFiles[wire.CommitFile](files)
+		_, err := encodeCommit(request)
+		return err
+	})
 }
 
 // request returns the COMMIT, or what is wrong with the commit.

@@ -118,7 +118,12 @@ func (k *QueueConsumer) handle(j *job) (next *job) {
 	if extract := k.client.options.hooks.Extract; extract != nil {
 		ctx = extract(ctx, j.message.Headers)
 	}
-	err = k.handler(ctx, &j.message)
+	if j.files.body != nil { // in the job's slot, so that its reservation is renewed and nothing is fetched ahead
+		err = j.loadBody(ctx)
+	}
+	if err == nil {
+		err = k.handler(ctx, &j.message)
+	}
 	returned = true
 	return nil
 }

@@ -8,7 +8,8 @@
 // between looking at its lease and acting on it.
 //
 // [Client.Notice] and [Client.RPC] are for live messages and calls. [Client.KV], [Client.Queue], [Client.Stream] and
-// [Client.Schedule] are for what the broker keeps on its disk.
+// [Client.Schedule] are for what the broker keeps on its disk. Bodies and values may have up to 16 MiB; anything
+// larger is an [Attachment]. An [Outbox] and [Client.Sync] let a producer choose when it waits for the disk.
 //
 // Every error is an [*Error], a [*LeaseLost] or a [*SubscriptionLost], apart from those of a context, which are
 // returned as they are. [CodeOf] and errors.Is with the variables Err... tell them apart.

@@ -30,15 +30,14 @@ type held struct {
 	end     context.CancelCauseFunc
 	// holds something while a RENEW is on its way: the deadline of the broker is that of the last one
 	turn   chan struct{}
-	due    chan struct{} // holds something when the lease is to be renewed
-	unseen atomic.Bool   // the program has lost sight of the handle
+	unseen atomic.Bool // the program has lost sight of the handle
 
 	mu       sync.Mutex
 	token    uint64
 	ttl      time.Duration
 	failures int // of renewals in a row
 	deadline time.Duration
-	expiry   Timer
+	expiry   Timer // not set while the renewal timer comes first
 	renewal  Timer
 }
 
@@ -56,8 +55,7 @@ func margin(ttl time.Duration) time.Duration {
 // hold makes a lease of a grant that was asked for or confirmed at that instant.
 func (a *acquire) hold(s *session, token uint64, sent time.Duration) (*Lease, error) {
 	c := a.client
-	h := &held{client: c, session: s, key: a.key, manual: a.manual, turn: make(chan struct{}, 1),
-		due: make(chan struct{}, 1), token: token}
+	h := &held{client: c, session: s, key: a.key, manual: a.manual, turn: make(chan struct{}, 1), token: token}
 	h.life, h.end = context.WithCancelCause(context.Background())
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -71,9 +69,6 @@ func (a *acquire) hold(s *session, token uint64, sent time.Duration) (*Lease, er
 		return nil, over
 	}
 	h.renewed(sent, a.ttl)
-	if !h.manual {
-		c.background(h.keep)
-	}
 	x := &Lease{h}
 	runtime.AddCleanup(x, func(h *held) { h.unseen.Store(true) }, h)
 	return x, nil
@@ -82,8 +77,14 @@ func (a *acquire) hold(s *session, token uint64, sent time.Duration) (*Lease, er
 // renewed sets the times after a request of that instant has succeeded. The lock is held.
 func (h *held) renewed(sent, ttl time.Duration) {
 	h.ttl, h.failures = ttl, 0
-	h.expireAt(expiry(sent, ttl))
 	spread := 1 + sdk.DefaultRenewJitter*(2*h.client.options.random()-1)
+	if h.manual {
+		h.expireAt(expiry(sent, ttl))
+		return
+	}
+	h.deadline = expiry(sent, ttl)
+	// renewalDue sets the expiry timer, so a lease that is released before then costs one timer.
+	stopTimer(h.expiry)
 	h.renewAt(sent + time.Duration(float64(ttl)/sdk.DefaultRenewFraction*spread)) // L-96
 }
 
@@ -96,43 +97,45 @@ func (h *held) expireAt(deadline time.Duration) {
 // renewAt moves the next renewal. The lock is held.
 func (h *held) renewAt(at time.Duration) {
 	if !h.manual {
-		h.renewal = h.at(h.renewal, at, func() { notify(h.due) })
+		h.renewal = h.at(h.renewal, at, h.renewalDue)
 	}
 }
 
 // at replaces a timer. The lock is held.
 func (h *held) at(old Timer, at time.Duration, f func()) Timer {
-	if old != nil {
-		old.Stop()
-	}
+	stopTimer(old)
 	return h.client.clock.AfterFunc(max(at-h.client.clock.Now(), 0), f)
 }
 
 // look ends a lease that is over although no timer has come yet (L-104): its deadline has passed, or the broker may
 // have ended the session.
 func (h *held) look() {
-	h.session.look()
+	now := h.client.clock.Now()
+	h.session.lookAt(now)
 	h.mu.Lock()
-	expired := h.client.clock.Now() >= h.deadline
+	expired := now >= h.deadline
 	h.mu.Unlock()
 	if expired {
 		h.lose(sdk.LeaseLostExpired, nil)
 	}
 }
 
-// keep renews until the lease has ended.
-func (h *held) keep() {
-	for {
-		select {
-		case <-h.due:
-			if h.unseen.Swap(false) { // it is renewed without end
-				h.client.event(Event{Name: sdk.EventLeaseLeaked, Route: h.key.route})
-			}
-			_ = h.renew(h.life, 0) // is tried again
-		case <-h.life.Done():
-			return
-		}
+// renewalDue sets the timer of the deadline and starts a renewal. A lease has no goroutine between renewals.
+func (h *held) renewalDue() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.life.Err() == nil {
+		h.expireAt(h.deadline)
+		h.client.background(h.keep)
 	}
+}
+
+// keep makes one automatic renewal, which schedules the next one.
+func (h *held) keep() {
+	if h.unseen.Swap(false) { // it is renewed without end
+		h.client.event(Event{Name: sdk.EventLeaseLeaked, Route: h.key.route})
+	}
+	_ = h.renew(h.life, 0) // is tried again
 }
 
 // renew sends one RENEW and acts on its result. A failure does not lose the lease, the deadline does, unless the broker
@@ -188,10 +191,8 @@ func (h *held) over(how error) bool {
 		return false
 	}
 	h.end(how)
-	h.expiry.Stop()
-	if h.renewal != nil {
-		h.renewal.Stop()
-	}
+	stopTimer(h.expiry)
+	stopTimer(h.renewal)
 	h.mu.Unlock()
 	h.session.mu.Lock()
 	delete(h.session.leases, h)
@@ -225,16 +226,15 @@ func (h *held) freeLate() {
 	rest := margin(h.ttl)
 	h.mu.Unlock()
 	_ = sleep(h.client.life, h.client.clock, rest) // a client that is closed needs no margin
-	<-h.free()
+	<-h.newRelease().start()
 }
 
-// free releases a lease that is over here, and leaves its key after that, so that the broker hears of both in that
-// order.
-func (h *held) free() <-chan error {
+// newRelease prepares the release of a lease that is over here. Its key is left after that, so that the broker hears of
+// the release before the next acquire.
+func (h *held) newRelease() *release {
 	h.mu.Lock()
-	token := h.token
-	h.mu.Unlock()
-	return h.client.lease.release(h.session, h.key, token, func() { h.client.lease.leave(h.key) })
+	defer h.mu.Unlock()
+	return &release{session: h.session, key: h.key, token: h.token, leavesKey: true}
 }
 
 // releaseAll releases what the session holds because the client is closed. It waits for the answers at most for that
@@ -247,7 +247,7 @@ func (s *session) releaseAll(most time.Duration) {
 	left := time.Duration(0)
 	for _, h := range leases {
 		if h.over(h.lost(sdk.LeaseLostClientClosed, errClosed)) {
-			released = append(released, h.free())
+			released = append(released, h.newRelease().start())
 			h.mu.Lock()
 			left = max(left, h.deadline-s.client.clock.Now())
 			h.mu.Unlock()
@@ -364,12 +364,7 @@ func (x *Lease) Release(ctx context.Context) (err error) {
 	if !x.over(ErrReleased) {
 		return nil
 	}
-	select {
-	case err := <-x.free():
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return x.newRelease().run(ctx)
 }
 
 // LogValue implements slog.LogValuer. It does not show the fencing token.

@@ -51,6 +51,9 @@ func (k *KVClient) View(ctx context.Context, route string, f func(*KVTransaction
 // After an error with the outcome unknown, and after the error of ctx, the transaction may have been committed. After
 // any other it was not.
 func (k *KVClient) Update(ctx context.Context, route string, o *WriteOptions, f func(*KVTransaction) error) error {
+	if o.attachment() != nil {
+		return in(sdk.OpKVUpdate, route, errStrayAttachment)
+	}
 	return k.transact(ctx, wire.KVTxModeReadWrite, route, func(ctx context.Context, tx *KVTransaction) error {
 		if err := f(tx); err != nil {
 			return err
@@ -95,23 +98,78 @@ func (k *KVClient) transact(
 
 // Get returns the value of a key, and whether the key is present.
 func (tx *KVTransaction) Get(ctx context.Context, key string) (value []byte, found bool, err error) {
-	var reply wire.KVGetReply
+	reply, err := tx.get(ctx, key)
+	if err == nil {
+		value, err = tx.t.session.client.storedBody(ctx, tx.route, reply.Value, payloadsOf(reply.Files, 0))
+	}
+	return value, reply.HasValue && err == nil, err
+}
+
+// Attachment returns the attachment of a key, or nil if the key is absent or has none.
+func (tx *KVTransaction) Attachment(ctx context.Context, key string) (*Attachment, error) {
+	reply, err := tx.get(ctx, key)
+	return payloadsOf(reply.Files, 0).attachment, err
+}
+
+func (tx *KVTransaction) get(ctx context.Context, key string) (reply wire.KVGetReply, err error) {
 	err = tx.t.read(ctx, step{wire.TypeKVGet, &wire.KVGetRequest{Tx: tx.id, Route: tx.route, Key: []byte(key)}, &reply})
-	return reply.Value, reply.HasValue, in(tx.op, tx.route, err)
+	return reply, in(tx.op, tx.route, err)
 }
 
 // Put sets the value of a key. The value is copied.
 func (tx *KVTransaction) Put(ctx context.Context, key string, value []byte) error {
-	put := &wire.KVPutRequest{Tx: tx.id, Route: tx.route, Key: []byte(key), Value: value}
-	return in(tx.op, tx.route, tx.t.write(ctx, step{wire.TypeKVPut, put, &wire.KVPutReply{}}))
+	return tx.put(ctx, key, value, nil)
+}
+
+// PutAttachment is Put with an attachment.
+func (tx *KVTransaction) PutAttachment(ctx context.Context, key string, value []byte, attachment Attachment) error {
+	return tx.put(ctx, key, value, &attachment)
+}
+
+func (tx *KVTransaction) put(ctx context.Context, key string, value []byte, attachment *Attachment) error {
+	put, err := tx.newPut(ctx, key, value, attachment)
+	if err == nil {
+		err = tx.t.write(ctx, step{wire.TypeKVPut, put, &wire.KVPutReply{}})
+	}
+	return in(tx.op, tx.route, err)
+}
+
+// newPut returns a PUT, after uploading a large value. Like any failed write, a failed upload fails the transaction.
+func (tx *KVTransaction) newPut(
+	ctx context.Context, key string, value []byte, attachment *Attachment,
+) (*wire.KVPutRequest, error) {
+	t, put := tx.t, &wire.KVPutRequest{Tx: tx.id, Route: tx.route, Key: []byte(key), Value: value}
+	if !mayNeedFiles(value, attachment) {
+		return put, nil
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.err != nil {
+		return nil, t.err
+	}
+	err := t.session.client.carry(ctx, []parcel{kvParcel(tx.route, put.Key, &put.Value, attachment)}, func(files []file) error {
+		put.Files, put.HasFiles = listFiles[wire.KVFile](files)
+		if _, err := put.AppendValue(nil); err != nil {
+			return invalid(err)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, t.fail(err)
+	}
+	return put, nil
 }
 
 // Insert sets the value of a key that is absent. Otherwise it fails with kv.key_exists, and the transaction goes on.
 func (tx *KVTransaction) Insert(ctx context.Context, key string, value []byte) error {
-	t, insert := tx.t, &wire.KVInsertRequest{Tx: tx.id, Route: tx.route, Key: []byte(key), Value: value}
+	put, err := tx.newPut(ctx, key, value, nil)
+	if err != nil {
+		return in(tx.op, tx.route, err)
+	}
+	t, insert := tx.t, (*wire.KVInsertRequest)(put)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	err := t.ask(ctx, step{wire.TypeKVInsert, insert, &wire.KVInsertReply{}})
+	err = t.ask(ctx, step{wire.TypeKVInsert, insert, &wire.KVInsertReply{}})
 	if err != nil && CodeOf(err) != sdk.CodeKVKeyExists {
 		err = t.fail(err)
 	}
@@ -132,8 +190,9 @@ func (tx *KVTransaction) DeleteRange(ctx context.Context, start, end string) err
 
 // KVPair is a key with its value.
 type KVPair struct {
-	Key   string
-	Value []byte
+	Key        string
+	Value      []byte
+	Attachment *Attachment // nil unless the key has one
 }
 
 // ScanOptions says which keys a scan yields: those with the prefix and start <= key < end. Nil and zero fields mean
@@ -187,9 +246,14 @@ func (tx *KVTransaction) scan(ctx context.Context, o *ScanOptions, yield func(KV
 		if err := tx.t.read(ctx, step{wire.TypeKVScan, page, &reply}); err != nil {
 			return err
 		}
-		for _, pair := range reply.Pairs {
-			if string(pair.Key) < low || !yield(KVPair{string(pair.Key), pair.Value}) {
+		for i, pair := range reply.Pairs {
+			if string(pair.Key) < low {
 				return nil
+			}
+			files := payloadsOf(reply.Files, i)
+			value, err := tx.t.session.client.storedBody(ctx, tx.route, pair.Value, files)
+			if err != nil || !yield(KVPair{string(pair.Key), value, files.attachment}) {
+				return err
 			}
 		}
 		if !reply.HasMore {
@@ -216,11 +280,12 @@ func (k *KVClient) Watch(ctx context.Context, pattern string, o *SubscribeOption
 	return k.client.subscribe(ctx, &sdk.KVFeed, pattern, o, false)
 }
 
-// KVChange is a key that has another value than before, or none any more.
+// KVChange is a key that has another value or attachment than before, or none any more.
 type KVChange struct {
-	Key     string
-	Value   []byte
-	Deleted bool
+	Key        string
+	Value      []byte
+	Deleted    bool
+	Attachment *Attachment // nil unless the key has one
 }
 
 // WatchPrefix yields the keys of a route that have a prefix: first all of them, then after a commit those that differ,
@@ -238,8 +303,8 @@ func (k *KVClient) WatchPrefix(ctx context.Context, route, prefix string) iter.S
 			return err
 		}
 		defer hints.Close()
-		for before := map[string][]byte(nil); err == nil; _, err = hints.Next(ctx) {
-			now, err := persist(ctx, k.client, func() (map[string][]byte, error) { return k.load(ctx, route, prefix) })
+		for before := map[string]KVPair(nil); err == nil; _, err = hints.Next(ctx) {
+			now, err := persist(ctx, k.client, func() (map[string]KVPair, error) { return k.load(ctx, route, prefix) })
 			if err != nil {
 				return err
 			}
@@ -252,8 +317,8 @@ func (k *KVClient) WatchPrefix(ctx context.Context, route, prefix string) iter.S
 	})
 }
 
-func (k *KVClient) load(ctx context.Context, route, prefix string) (map[string][]byte, error) {
-	values := map[string][]byte{}
+func (k *KVClient) load(ctx context.Context, route, prefix string) (map[string]KVPair, error) {
+	values := map[string]KVPair{}
 	for pair, err := range k.Scan(ctx, route, &ScanOptions{Prefix: prefix}) {
 		if err != nil {
 			return nil, err
@@ -261,16 +326,19 @@ func (k *KVClient) load(ctx context.Context, route, prefix string) (map[string][
 		if len(values) == bounds.ObsViewItemsMax {
 			return nil, in(sdk.OpKVView, route, local(sdk.CodeObsViewTooLarge, "the prefix has too many keys", nil))
 		}
-		values[pair.Key] = pair.Value
+		values[pair.Key] = pair
 	}
 	return values, nil
 }
 
-func changedKeys(before, now map[string][]byte) (changes []KVChange) {
-	for key, value := range now {
-		if old, was := before[key]; !was || !bytes.Equal(old, value) {
-			changes = append(changes, KVChange{Key: key, Value: slices.Clone(value)})
+func changedKeys(before, now map[string]KVPair) (changes []KVChange) {
+	none := &Attachment{}
+	for key, pair := range now {
+		old, was := before[key]
+		if was && bytes.Equal(old.Value, pair.Value) && *cmp.Or(old.Attachment, none) == *cmp.Or(pair.Attachment, none) {
+			continue
 		}
+		changes = append(changes, KVChange{Key: key, Value: slices.Clone(pair.Value), Attachment: pair.Attachment})
 	}
 	for key := range before {
 		if _, is := now[key]; !is {

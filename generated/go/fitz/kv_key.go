@@ -26,6 +26,8 @@ type KVEntry struct {
 	Version uint64
 	// ExpiresAt is when the key expires, by the broker's clock. It is zero for a key without a TTL.
 	ExpiresAt time.Time
+	// Attachment is nil unless the key has one.
+	Attachment *Attachment
 }
 
 // Get returns the value of a key, and whether the key is present.
@@ -41,7 +43,12 @@ func (k *KVClient) GetEntry(ctx context.Context, route, key string) (entry KVEnt
 	if err != nil || !reply.HasRow {
 		return entry, false, err
 	}
-	entry = KVEntry{Value: reply.Row.Value, Version: reply.Row.Version}
+	files := payloadsOf(reply.Files, 0)
+	value, err := k.client.storedBody(ctx, route, reply.Row.Value, files)
+	if err != nil {
+		return entry, false, err
+	}
+	entry = KVEntry{Value: value, Version: reply.Row.Version, Attachment: files.attachment}
 	if reply.ExpiresAt != 0 {
 		entry.ExpiresAt = decodeInstant(reply.ExpiresAt)
 	}
@@ -53,7 +60,7 @@ func (k *KVClient) GetEntry(ctx context.Context, route, key string) (entry KVEnt
 // After an error with the outcome unknown, and after the error of ctx, the value may have been stored. After any other
 // it was not. The same holds for Set, Insert, Delete and DeleteIf.
 func (k *KVClient) Put(ctx context.Context, route, key string, value []byte, o *WriteOptions) error {
-	_, err := k.write(ctx, kvPutOperation, &wire.KVWriteRequest{
+	_, err := k.write(ctx, kvPutOperation, o.attachment(), &wire.KVWriteRequest{
 		Route: route, Key: []byte(key), Value: value, Verb: wire.KVVerbPut, Sync: o.sync(),
 	})
 	return err
@@ -68,6 +75,8 @@ type SetOptions struct {
 	IfVersion *uint64
 	// Buffered asks for the success before the fsync, as in WriteOptions.
 	Buffered bool
+	// Attachment is stored with the value.
+	Attachment *Attachment
 }
 
 // Set is Put with a TTL or a condition. It returns the key's new version.
@@ -81,7 +90,7 @@ func (k *KVClient) Set(ctx context.Context, route, key string, value []byte, o *
 		Route: route, Key: []byte(key), Value: value, Verb: wire.KVVerbPut, Sync: !o.Buffered, TTL: ttl, HasTTL: ttl > 0,
 	}
 	request.IfVersion, request.HasIfVersion = optional(o.IfVersion)
-	return k.write(ctx, kvPutOperation, request)
+	return k.write(ctx, kvPutOperation, o.Attachment, request)
 }
 
 func encodeTTL(ttl time.Duration) (ms uint64, err error) {
@@ -100,7 +109,7 @@ func optional(number *uint64) (value uint64, present bool) {
 
 // Insert sets the value of a key that is absent. Otherwise it fails with kv.key_exists.
 func (k *KVClient) Insert(ctx context.Context, route, key string, value []byte, o *WriteOptions) error {
-	_, err := k.write(ctx, kvInsertOperation, &wire.KVWriteRequest{
+	_, err := k.write(ctx, kvInsertOperation, o.attachment(), &wire.KVWriteRequest{
 		Route: route, Key: []byte(key), Value: value, Verb: wire.KVVerbInsert, Sync: o.sync(),
 	})
 	return err
@@ -108,7 +117,7 @@ func (k *KVClient) Insert(ctx context.Context, route, key string, value []byte, 
 
 // Delete removes a key, if it is present.
 func (k *KVClient) Delete(ctx context.Context, route, key string, o *WriteOptions) error {
-	_, err := k.write(ctx, kvDeleteOperation, &wire.KVWriteRequest{
+	_, err := k.write(ctx, kvDeleteOperation, o.attachment(), &wire.KVWriteRequest{
 		Route: route, Key: []byte(key), Verb: wire.KVVerbRemove, Sync: o.sync(),
 	})
 	return err
@@ -116,14 +125,16 @@ func (k *KVClient) Delete(ctx context.Context, route, key string, o *WriteOption
 
 // DeleteIf removes a key that has the given version. Otherwise it fails with kv.version_conflict.
 func (k *KVClient) DeleteIf(ctx context.Context, route, key string, version uint64, o *WriteOptions) error {
-	_, err := k.write(ctx, kvDeleteOperation, &wire.KVWriteRequest{
+	_, err := k.write(ctx, kvDeleteOperation, o.attachment(), &wire.KVWriteRequest{
 		Route: route, Key: []byte(key), Verb: wire.KVVerbRemove, Sync: o.sync(), IfVersion: version, HasIfVersion: true,
 	})
 	return err
 }
 
 // write sends one WRITE, and returns the key's new version.
-func (k *KVClient) write(ctx context.Context, op *sdk.Operation, m *wire.KVWriteRequest) (_ uint64, err error) {
+func (k *KVClient) write(
+	ctx context.Context, op *sdk.Operation, attachment *Attachment, m *wire.KVWriteRequest,
+) (_ uint64, err error) {
 	c := k.client
 	ctx, done := c.begin(ctx, op, m.Route)
 	defer func() {
@@ -131,6 +142,19 @@ func (k *KVClient) write(ctx context.Context, op *sdk.Operation, m *wire.KVWrite
 		done(err)
 	}()
 	m.Wait = c.writerWaitMs()
+	if attachment != nil && m.Verb == wire.KVVerbRemove {
+		return 0, errStrayAttachment
+	}
+	if mayNeedFiles(m.Value, attachment) {
+		err := c.carry(ctx, []parcel{kvParcel(m.Route, m.Key, &m.Value, attachment)}, func(files []file) error {
+			m.Files, m.HasFiles = listFiles[wire.KVFile](files)
+			_, err := encode(op, m.Route, m)
+			return err
+		})
+		if err != nil {
+			return 0, err
+		}
+	}
 	value, err := encode(op, m.Route, m)
 	if err != nil {
 		// The codec of PUT names the limit of a value, which that of WRITE knows only as the limit of a record.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // encoder converts the arguments of a generated method to their wire form, and keeps the first error.
@@ -21,6 +22,8 @@ type encoder struct {
 	op    *sdk.Operation
 	route string // that errors name
 	err   error
+
+	attachment *Attachment // the option of a method that sends one body
 }
 
 func (e *encoder) check(err error) {
@@ -36,12 +39,19 @@ func (e *encoder) within(route string) (leave func()) {
 	return func() { e.route = outer }
 }
 
-// ask sends the request, unless an argument was invalid.
+// ask sends the request, unless an argument was invalid. It moves large bodies in both directions.
 func (e *encoder) ask(ctx context.Context, c *Client, request sdk.Message, reply sdk.Reply) error {
 	if e.err != nil {
 		return e.err
 	}
-	return c.ask(ctx, e.op, e.route, request, reply)
+	if err := c.carryMessages(ctx, e.op, request, e.attachment); err != nil {
+		return err
+	}
+	err := c.ask(ctx, e.op, e.route, request, reply)
+	if read, ok := reply.(*wire.QueueReadBodyReply); ok && err == nil {
+		read.Body, err = c.storedBody(ctx, e.route, read.Body, payloadsOf(read.Files, 0))
+	}
+	return err
 }
 
 // encodeRoute checks a route or selector that the connection core does not check.

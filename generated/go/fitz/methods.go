@@ -54,7 +54,7 @@ func decodeQueueReceipt(r wire.QueueEnqueueBatchReply) (v QueueReceipt) {
 
 // QueueEntry is one message to send, with its options.
 type QueueEntry struct {
-	// The message. The limit is 65535 bytes (record_value_max).
+	// The message. The limit is the client's body_max (sdk_body_max by default).
 	Body []byte
 	// How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and
 	// is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
@@ -309,6 +309,13 @@ type SendOptions struct {
 	// the latest. A skipped number is rejected. The default is 0. Setting it fails with conn.unsupported if the broker
 	// lacks the capability jobs.
 	Sequence uint64
+	// Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a
+	// sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+	// levels.
+	Buffered bool
+	// A payload of any size from Client.Upload, or a received one. Only receivers that ask for attachments get the
+	// message. Setting it fails with conn.unsupported if the broker lacks the capability transfer.
+	Attachment *Attachment
 }
 
 // Headers is the type of SendOptions.Headers. Write &Headers{"name": "value"}.
@@ -318,14 +325,15 @@ type Headers map[string]string
 // a cancellation, the message may have been stored. Sending it again stores a second message, unless it has a key.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
-// queue.sequence_gap.
+// queue.sequence_gap, attachment.bad_request, attachment.not_found.
 //
 // route: The queue.
 //
-// body: The message. The limit is 65495 bytes (queue_body_max), less the length of route.
+// body: The message. The limit is the client's body_max (sdk_body_max by default).
 func (c *QueueClient) Send(ctx context.Context, route string, body []byte, o *SendOptions) (v uint64, err error) {
 	o = cmp.Or(o, &SendOptions{})
 	e := encoder{op: &sdk.QueueEnqueueOperation, route: route}
+	e.attachment = o.Attachment
 	var request wire.QueueEnqueueRequest
 	request.Route = route
 	request.Body = body
@@ -347,6 +355,9 @@ func (c *QueueClient) Send(ctx context.Context, route string, body []byte, o *Se
 	if o.Sequence != 0 {
 		request.Sequence, request.HasSequence = o.Sequence, true
 	}
+	if o.Buffered {
+		request.Buffered, request.HasBuffered = o.Buffered, true
+	}
 	var r wire.QueueEnqueueReply
 	if err := e.ask(ctx, c.client, &request, &r); err != nil {
 		return v, err
@@ -363,14 +374,18 @@ type SendManyOptions struct {
 	// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
 	// the latest. A skipped number is rejected. The default is 0.
 	Sequence uint64
+	// Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them
+	// until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+	// capability levels.
+	Buffered bool
 }
 
 // SendMany stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs.
-// All of them must fit in one request of 64 KiB. It fails with conn.unsupported if the broker lacks the capability
-// jobs.
+// Apart from bodies above 32 KiB, they must fit in one request of 64 KiB. It fails with conn.unsupported if the
+// broker lacks the capability jobs.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
-// queue.sequence_gap.
+// queue.sequence_gap, attachment.bad_request, attachment.not_found.
 //
 // route: The queue.
 //
@@ -386,6 +401,9 @@ func (c *QueueClient) SendMany(ctx context.Context, route string, entries []Queu
 	}
 	if o.Sequence != 0 {
 		request.Sequence, request.HasSequence = o.Sequence, true
+	}
+	if o.Buffered {
+		request.Buffered, request.HasBuffered = o.Buffered, true
 	}
 	var r wire.QueueEnqueueBatchReply
 	if err := e.ask(ctx, c.client, &request, &r); err != nil {
@@ -464,7 +482,7 @@ type QueueReadBodyOptions struct {
 // fails with conn.unsupported if the broker lacks the capability jobs.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-// storage.corrupt.
+// storage.corrupt, attachment.unsupported.
 //
 // route: The queue.
 //

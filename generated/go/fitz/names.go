@@ -93,6 +93,7 @@ const (
 	CodeCommitBusy                         Code = "commit.busy"                           // the broker is overloaded or full and did not execute the request
 	CodeCommitBackendError                 Code = "commit.backend_error"                  // storage failure; the request may have been applied
 	CodeCommitFenced                       Code = "commit.fenced"                         // the lease is not held with that fencing token in that broker lifetime
+	CodeCommitLevelUnreachable             Code = "commit.level_unreachable"              // this broker cannot reach the level: stored needs a disk, and replicated a cluster
 	CodeCommitUnauthorized                 Code = "commit.unauthorized"                   // no write permission on the lease
 	CodeRequestCancelled                   Code = "request.cancelled"                     // cancelled by CANCEL
 	CodeStorageCorrupt                     Code = "storage.corrupt"                       // the stored data that the request needs is damaged
@@ -105,6 +106,16 @@ const (
 	CodeTokenNotYetValid                   Code = "token.not_yet_valid"                   // the JWT has a valid signature but is not valid yet; it will be accepted later
 	CodeTokenKeyUnknown                    Code = "token.key_unknown"                     // the JWT's signing key is unknown and the key set is being refreshed; it may be accepted later
 	CodeTokenFamilyUnknown                 Code = "token.family_unknown"                  // the JWT has a valid signature, but its identity maps to no family
+	CodeAttachmentBadRequest               Code = "attachment.bad_request"                // malformed request, invalid route, a block out of order, or a payload that its message cannot have
+	CodeAttachmentBusy                     Code = "attachment.busy"                       // the broker is overloaded, or too many transfers are open
+	CodeAttachmentNotFound                 Code = "attachment.not_found"                  // the payload is unknown in this family, unfinished, removed, or was cut by a restart
+	CodeAttachmentCorrupt                  Code = "attachment.corrupt"                    // a block does not match its checksum, or the stored file is damaged or missing
+	CodeAttachmentTooLarge                 Code = "attachment.too_large"                  // the payload exceeds its size limit
+	CodeAttachmentFull                     Code = "attachment.full"                       // the disk, the family's quota or its limit on attachments is full
+	CodeAttachmentAborted                  Code = "attachment.aborted"                    // the other end cancelled the pipe, disconnected or stayed idle
+	CodeAttachmentBackendError             Code = "attachment.backend_error"              // the broker could not store, read or replicate the file
+	CodeAttachmentUnauthorized             Code = "attachment.unauthorized"               // no write permission on the route
+	CodeAttachmentUnsupported              Code = "attachment.unsupported"                // the body is larger than one record, and this client cannot fetch it
 )
 
 // Codes of conditions that the SDK finds by itself.
@@ -166,6 +177,8 @@ const (
 	ClassRpcError           Class = "RpcError"           // An error from the RPC domain.
 	ClassScheduleError      Class = "ScheduleError"      // An error from the schedule domain.
 	ClassCommitError        Class = "CommitError"        // An error of a commit as a whole.
+	ClassAttachmentError    Class = "AttachmentError"    // A transfer of an attachment or a large body failed.
+	ClassLevelUnreachable   Class = "LevelUnreachable"   // The broker cannot reach the acknowledgement level.
 	ClassKvVersionConflict  Class = "KvVersionConflict"  // A key does not have the expected version.
 	ClassStorageCorrupt     Class = "StorageCorrupt"     // The broker's stored data is damaged.
 	ClassSelectorInvalid    Class = "SelectorInvalid"    // A selector is invalid.
@@ -273,12 +286,16 @@ const (
 	OpKVInsert           = "kv.insert"            // Set one key that is absent.
 	OpKVDelete           = "kv.delete"            // Remove one key.
 	OpCommit             = "commit"               // Change keys, streams and queues, all or nothing.
+	OpSync               = "sync"                 // Wait until earlier changes have reached a level.
+	OpAttachmentUpload   = "attachment.upload"    // Write an attachment or a large body.
+	OpAttachmentDownload = "attachment.download"  // Read an attachment or a large body.
 	OpKVSubscribe        = "kv.subscribe"         // Subscribe to commit notifications.
 	OpQueueReceive       = "queue.receive"        // Reserve messages.
 	OpQueueExtend        = "queue.extend"         // Replace the expiry of a reservation.
 	OpQueueComplete      = "queue.complete"       // Remove a reserved message.
 	OpQueueKeep          = "queue.keep"           // Store or renew the reservation of a running handler.
 	OpQueueSettle        = "queue.settle"         // Complete, retry, reject, snooze or release messages.
+	OpQueueOutbox        = "queue.outbox"         // Put a message into an outbox, or wait for its level.
 	OpQueueSubscribe     = "queue.subscribe"      // Subscribe to queue notifications.
 	OpStreamAppend       = "stream.append"        // Store records in one commit.
 	OpStreamRead         = "stream.read"          // Ask for one page of records.
@@ -443,6 +460,7 @@ var (
 	ErrCommitBusy                         error = sentinel(CodeCommitBusy)
 	ErrCommitBackendError                 error = sentinel(CodeCommitBackendError)
 	ErrCommitFenced                       error = sentinel(CodeCommitFenced)
+	ErrCommitLevelUnreachable             error = sentinel(CodeCommitLevelUnreachable)
 	ErrCommitUnauthorized                 error = sentinel(CodeCommitUnauthorized)
 	ErrRequestCancelled                   error = sentinel(CodeRequestCancelled)
 	ErrStorageCorrupt                     error = sentinel(CodeStorageCorrupt)
@@ -455,6 +473,16 @@ var (
 	ErrTokenNotYetValid                   error = sentinel(CodeTokenNotYetValid)
 	ErrTokenKeyUnknown                    error = sentinel(CodeTokenKeyUnknown)
 	ErrTokenFamilyUnknown                 error = sentinel(CodeTokenFamilyUnknown)
+	ErrAttachmentBadRequest               error = sentinel(CodeAttachmentBadRequest)
+	ErrAttachmentBusy                     error = sentinel(CodeAttachmentBusy)
+	ErrAttachmentNotFound                 error = sentinel(CodeAttachmentNotFound)
+	ErrAttachmentCorrupt                  error = sentinel(CodeAttachmentCorrupt)
+	ErrAttachmentTooLarge                 error = sentinel(CodeAttachmentTooLarge)
+	ErrAttachmentFull                     error = sentinel(CodeAttachmentFull)
+	ErrAttachmentAborted                  error = sentinel(CodeAttachmentAborted)
+	ErrAttachmentBackendError             error = sentinel(CodeAttachmentBackendError)
+	ErrAttachmentUnauthorized             error = sentinel(CodeAttachmentUnauthorized)
+	ErrAttachmentUnsupported              error = sentinel(CodeAttachmentUnsupported)
 	ErrConfigInvalid                      error = sentinel(CodeConfigInvalid)
 	ErrConnLost                           error = sentinel(CodeConnLost)
 	ErrConnRefused                        error = sentinel(CodeConnRefused)

@@ -35,6 +35,13 @@ type Limits struct {
 	MaxFrame       int64         // bytes of a transport message that is received
 	StatusEvents   int           // changes of a status that are kept for each reader
 
+	// BodyMax is the size in bytes of the largest body or value that the client sends or receives in blocks. The
+	// default is 16 MiB. A body is held in memory, so send anything larger as an attachment.
+	BodyMax int64
+	// Transfers is how many uploads run at a time; further ones wait. The same limit applies separately to downloads, and
+	// to calls that send a large body or an attachment. The default is 16.
+	Transfers int
+
 	// Deprecated: These fields are ignored, because the broker announces its heartbeat.
 	Settle, PingInterval, PingTimeout time.Duration
 }
@@ -49,6 +56,7 @@ type options struct {
 	silent  bool // no logger was given, and log discards
 	hooks   Hooks
 	dial    dialFunc
+	lookup  lookupFunc // nil: dial resolves names
 	clock   Clock
 	wall    func() time.Time
 	random  func() float64
@@ -138,9 +146,10 @@ func WithLogger(log *slog.Logger) Option { return func(o *options) { o.log = log
 func WithHooks(hooks Hooks) Option { return func(o *options) { o.hooks = hooks } }
 
 // WithDialer sets how network connections are opened, for example through a proxy. For an address with TLS the client
-// secures what it returns.
+// secures what it returns. The network is "tcp" or "unix". Host names are passed to it unresolved, and for a list of
+// addresses it may be called concurrently.
 func WithDialer(dial func(ctx context.Context, network, address string) (net.Conn, error)) Option {
-	return func(o *options) { o.dial = dial }
+	return func(o *options) { o.dial, o.lookup = dial, nil }
 }
 
 // WithClock replaces the clock of everything that the client measures. Two times stay those of the machine: deadlines
@@ -164,8 +173,8 @@ func WithLimits(limits Limits) Option {
 		o.limits = limits
 		l := &limits
 		if min(l.ConnectTimeout, l.RequestTimeout, l.CloseTimeout) < 0 ||
-			min(l.InFlight, l.Queue, l.StatusEvents) < 0 ||
-			min(l.QueueBytes, l.MaxFrame) < 0 {
+			min(l.InFlight, l.Queue, l.StatusEvents, l.Transfers) < 0 ||
+			min(l.QueueBytes, l.MaxFrame, l.BodyMax) < 0 {
 			o.check(errors.New("a limit is negative"))
 		}
 	}
@@ -188,7 +197,7 @@ func (o *options) require(what, value string) {
 func newOptions(list []Option) (*options, error) {
 	o := &options{
 		clock: systemClock{}, wall: time.Now, random: rand.Float64,
-		dial: new(net.Dialer).DialContext, owner: defaultOwner(),
+		dial: new(net.Dialer).DialContext, lookup: net.DefaultResolver.LookupNetIP, owner: defaultOwner(),
 	}
 	if name := os.Getenv(sdk.EnvTokenFile); name != "" {
 		WithTokenFile(name)(o)
@@ -208,6 +217,8 @@ func newOptions(list []Option) (*options, error) {
 	l.QueueBytes = cmp.Or(l.QueueBytes, bounds.SDKQueueBytesMax)
 	l.MaxFrame = cmp.Or(l.MaxFrame, sdk.DefaultMaxFrame)
 	l.StatusEvents = cmp.Or(l.StatusEvents, bounds.SDKStatusEvents)
+	l.BodyMax = cmp.Or(l.BodyMax, sdk.DefaultBodyMax)
+	l.Transfers = cmp.Or(l.Transfers, sdk.DefaultTransfers)
 	return o, errors.Join(o.invalid...)
 }
 

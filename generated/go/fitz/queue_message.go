@@ -27,6 +27,10 @@ type QueueMessage struct {
 	Headers   map[string]string // empty if it was sent without any
 	LastError string            // why the previous attempt failed; empty if none has
 
+	// Attachment is nil unless the message has one, which needs the option Attachments. Read it with Client.Download
+	// before the message is completed.
+	Attachment *Attachment
+
 	delivery *delivery
 }
 
@@ -40,6 +44,7 @@ type delivery struct {
 	attempt           uint32
 	reserved          time.Duration // the reservation began no earlier
 	bodyAbsent        bool
+	files             payloads
 
 	job                *job        // nil after Receive
 	settled, completed atomic.Bool // after Receive: by SETTLE or COMMIT, by COMPLETE

@@ -43,6 +43,7 @@ func (t take) request() (*request, error) {
 	value, err := encode(takeOperation, t.selector, &wire.QueueTakeRequest{
 		Selector: t.selector, Reservation: reservation, Batch: uint32(t.Count),
 		Wait: min(wait, bounds.QueueWaitSecsMax), Settles: t.settles,
+		Attachments: t.Attachments, HasAttachments: t.Attachments,
 	})
 	return &request{typ: takeOperation.Type, value: value, wait: min(t.Wait, longestWait)}, err
 }
@@ -58,7 +59,11 @@ func (s *session) take(
 		done(err)
 	}()
 	r, err := t.request()
-	if err = cmp.Or(err, s.require(wire.CapJobs)); err != nil {
+	needs := wire.CapJobs
+	if t.Attachments {
+		needs |= wire.CapTransfer
+	}
+	if err = cmp.Or(err, s.require(needs)); err != nil {
 		return nil, nil, err
 	}
 	reply, answered := &takeReply{take: t, session: s, sentAs: r}, make(chan struct{})
@@ -95,7 +100,7 @@ func (s *session) readBodies(ctx context.Context, deliveries []*delivery) ([]*de
 			if err != nil {
 				return nil, err
 			}
-			d.message.Body = reply.Body
+			d.message.Body, d.files.body = reply.Body, payloadsOf(reply.Files, 0).body
 		}
 		whole = append(whole, d)
 	}
@@ -135,12 +140,13 @@ func (t *takeReply) DecodeValue(value []byte) error {
 	for i, one := range reply.Deliveries {
 		d := &delivery{
 			session: t.session, route: cmp.Or(one.ConcreteRoute, t.selector), id: one.MessageID, token: one.Token,
-			sentAt: one.SentAt, attempt: one.Attempt, reserved: reserved, bodyAbsent: !one.HasBody,
+			sentAt: one.SentAt, attempt: one.Attempt, reserved: reserved, files: payloadsOf(reply.Files, i),
 		}
+		d.bodyAbsent = !one.HasBody && d.files.body == nil
 		d.message = QueueMessage{
 			ID: d.id, Route: d.route, Body: one.Body, Attempt: one.Attempt, SentAt: decodeInstant(one.SentAt),
 			Headers:   decodePairs(one.Headers, func(h wire.QueueHeader) (string, string) { return h.Key, h.Value }),
-			LastError: one.LastError, delivery: d,
+			LastError: one.LastError, Attachment: d.files.attachment, delivery: d,
 		}
 		t.deliveries[i] = d
 	}

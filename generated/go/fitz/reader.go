@@ -24,7 +24,8 @@ type StreamRecord struct {
 	GlobalOffset            *uint64 // among all logs; nil unless the realm of the selector is a wildcard
 	Position                uint64  // from which a read of the same selector goes on behind this record
 	Body, Metadata          []byte
-	CreatedAt               time.Time // wall clock of the broker at the commit
+	CreatedAt               time.Time   // wall clock of the broker at the commit
+	Attachment              *Attachment // nil unless the record has one
 }
 
 // axis is the offsets by which a selector is read. It is the number of segments in front of the first wildcard.
@@ -37,16 +38,22 @@ const (
 	inResource
 )
 
-func streamRecord(e wire.StreamFetchedRecord, on axis) StreamRecord {
+// wholeRecord returns a record as programs see it, after fetching a large body.
+func (c *Client) wholeRecord(ctx context.Context, e wire.StreamFetchedRecord, on axis, files payloads) (StreamRecord, error) {
+	body, err := c.storedBody(ctx, e.ConcreteRoute, e.Body, files)
+	if err != nil {
+		return StreamRecord{}, err
+	}
 	record := StreamRecord{
 		Route: e.ConcreteRoute, Offset: e.ResourceOffset, AreaOffset: e.AreaOffset, RealmOffset: e.RealmOffset,
-		Position: on.after(&e), Body: e.Body, Metadata: e.Metadata, CreatedAt: decodeInstant(e.CreatedAt).UTC(),
+		Position: on.after(&e), Body: body, Metadata: e.Metadata, CreatedAt: decodeInstant(e.CreatedAt).UTC(),
+		Attachment: files.attachment,
 	}
 	if e.HasGlobalOffset {
 		offset := e.GlobalOffset
 		record.GlobalOffset = &offset
 	}
-	return record
+	return record, nil
 }
 
 // after returns the position after a record.
@@ -196,12 +203,11 @@ func (r *StreamReader) run(ctx context.Context, yield func(StreamRecord) bool) e
 			return err
 		}
 		r.removals.add(page.Removed)
-		for _, fetched := range page.Records {
-			record := streamRecord(fetched, r.axis)
-			r.position.Store(record.Position)
-			if !yield(record) {
-				return nil
-			}
+		switch yielded, more, err := r.yieldPage(ctx, &page, yield); {
+		case yielded > 0 && CodeOf(err) == sdk.CodeAttachmentNotFound: // retention has overtaken a slow loop
+			continue
+		case err != nil || !more:
+			return err
 		}
 		r.position.Store(page.Next)
 		if r.follow {
@@ -214,6 +220,27 @@ func (r *StreamReader) run(ctx context.Context, yield func(StreamRecord) bool) e
 			request.Until, request.HasUntil = page.End, true
 		}
 	}
+}
+
+// yieldPage yields the records of a page, and fetches each large body when the loop reaches it.
+func (r *StreamReader) yieldPage(
+	ctx context.Context, page *wire.StreamFetchReply, yield func(StreamRecord) bool,
+) (yielded int, more bool, err error) {
+	for i, fetched := range page.Records {
+		var record StreamRecord
+		err := r.attempt(ctx, func() (err error) {
+			record, err = r.client.wholeRecord(ctx, fetched, r.axis, payloadsOf(page.Files, i))
+			return err
+		})
+		if err != nil {
+			return i, false, err
+		}
+		r.position.Store(record.Position)
+		if !yield(record) {
+			return i + 1, false, nil
+		}
+	}
+	return len(page.Records), true, nil
 }
 
 // attempt calls ask, for a follower again after every transient error. A follower ends with its client as a

@@ -138,6 +138,7 @@ func (s *session) pong(nonce uint64) error {
 // enqueue hands a transport message to the writer. The lock is held.
 func (s *session) enqueue(message []byte) {
 	s.out = append(s.out, message)
+	s.enqueued++
 	notify(s.wake)
 }
 
@@ -179,7 +180,9 @@ func (s *session) flush() error {
 	}
 	messages := s.out
 	s.out = nil
-	return s.transmit(messages)
+	err := s.transmit(messages)
+	s.flushed += uint64(len(messages))
+	return err
 }
 
 // transmit writes to the transport. The lock is held, and released meanwhile.
@@ -200,4 +203,10 @@ func (s *session) transmit(messages [][]byte) error {
 // held.
 func (s *session) canWriteDirectly() bool {
 	return s.buffered && !s.writing && len(s.out) == 0 && len(s.pending) == 0 && s.window.used() == 0
+}
+
+// wasAlone reports whether a request that has its last reply was all the session's traffic: none was in flight with it,
+// and no push is expected. The lock is held.
+func (s *session) wasAlone(r *request) bool {
+	return r.direct && r.label == s.label && len(s.registrations)+len(s.workers)+len(s.calls) == 0
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -53,19 +54,62 @@ func (s *StreamClient) append(
 		err = in(sdk.OpStreamAppend, route, err)
 		done(err)
 	}()
-	if first, err = s.appendBatch(ctx, route, o, expected, entries); err == errNeedsSession {
-		return s.appendInSession(ctx, route, o, expected, entries)
+	if o.attachment() != nil && (len(entries) != 1 || expected != nil) {
+		return 0, errStrayAttachment
+	}
+	entries, files, err := s.carryRecords(ctx, route, entries, o.attachment())
+	if err != nil {
+		return 0, err
+	}
+	if first, err = s.appendBatch(ctx, route, o, expected, entries, files); err == errNeedsSession {
+		return s.appendInSession(ctx, route, o, expected, entries, files)
 	}
 	return first, err
 }
 
+// carryRecords uploads the bodies that fit no record, and returns the entries without them.
+func (s *StreamClient) carryRecords(
+	ctx context.Context, route string, entries []StreamEntry, attachment *Attachment,
+) (_ []StreamEntry, all []file, err error) {
+	if !slices.ContainsFunc(entries, func(e StreamEntry) bool { return mayNeedFiles(e.Body, attachment) }) {
+		return entries, nil, nil
+	}
+	if err := appendOperation.Check(route); err != nil {
+		return nil, nil, invalid(err)
+	}
+	entries = slices.Clone(entries)
+	parcels := make([]parcel, len(entries))
+	for i, e := range entries {
+		parcels[i] = streamParcel(route, &entries[i].Body, e.Metadata, e.Type, attachment)
+	}
+	err = s.client.carry(ctx, parcels, func(files []file) error {
+		all = files
+		return nil // an append session takes any number of records
+	})
+	return entries, all, err
+}
+
+// recordFiles returns the files of one record, as those of a request that has no other.
+func recordFiles(all []file, index int) (files []file) {
+	for _, f := range all {
+		if int64(f.Index) == int64(index) {
+			f.Index = 0
+			files = append(files, f)
+		}
+	}
+	return files
+}
+
 func (s *StreamClient) appendBatch(
-	ctx context.Context, route string, o *WriteOptions, expected *uint64, entries []StreamEntry,
+	ctx context.Context, route string, o *WriteOptions, expected *uint64, entries []StreamEntry, files []file,
 ) (uint64, error) {
 	c, op := s.client, appendOperation
 	size := wire.StreamAppendBatchRequestMinSize + len(route)
 	if expected != nil {
 		size += 8
+	}
+	if len(files) > 0 {
+		size += 1 + 4 + len(files)*wire.StreamFileMinSize // with the flag and the count
 	}
 	for _, e := range entries {
 		size += wire.StreamNewRecordMinSize + len(e.Body) + len(e.Metadata) + len(e.Type)
@@ -75,6 +119,7 @@ func (s *StreamClient) appendBatch(
 	}
 	batch := &wire.StreamAppendBatchRequest{Route: route, Sync: o.sync(), Wait: c.writerWaitMs()}
 	batch.ExpectedOffset, batch.HasExpectedOffset = optional(expected)
+	batch.Files, batch.HasFiles = listFiles[wire.StreamFile](files)
 	batch.Records = encodeItems(entries, func(e StreamEntry) wire.StreamNewRecord {
 		return wire.StreamNewRecord{Body: e.Body, Metadata: e.Metadata, Discriminator: e.Type}
 	})
@@ -93,7 +138,7 @@ func (s *StreamClient) appendBatch(
 }
 
 func (s *StreamClient) appendInSession(
-	ctx context.Context, route string, o *WriteOptions, expected *uint64, entries []StreamEntry,
+	ctx context.Context, route string, o *WriteOptions, expected *uint64, entries []StreamEntry, files []file,
 ) (first uint64, err error) {
 	c := s.client
 	var begun wire.StreamBeginWaitReply
@@ -113,6 +158,7 @@ func (s *StreamClient) appendInSession(
 				Metadata: e.Metadata, HasMetadata: len(e.Metadata) > 0,
 				Discriminator: e.Type, HasDiscriminator: e.Type != "",
 			}
+			record.Files, record.HasFiles = listFiles[wire.StreamFile](recordFiles(files, i))
 			if err := t.write(ctx, step{wire.TypeStreamAppend, record, &wire.StreamAppendReply{}}); err != nil {
 				return err
 			}
@@ -136,7 +182,7 @@ type StreamWriter struct {
 
 // Writer returns a writer that expects offset to be the next one of a log: 0 for a new log. Nothing is sent.
 func (s *StreamClient) Writer(route string, offset uint64, o *WriteOptions) *StreamWriter {
-	w := &StreamWriter{streams: s, route: route, options: WriteOptions{Buffered: !o.sync()}}
+	w := &StreamWriter{streams: s, route: route, options: WriteOptions{Buffered: !o.sync(), Attachment: o.attachment()}}
 	w.offset.Store(offset)
 	return w
 }
@@ -172,10 +218,11 @@ func (s *StreamClient) Last(ctx context.Context, route string) (record StreamRec
 		return record, false, err
 	}
 	e := &reply.Entry
-	return streamRecord(wire.StreamFetchedRecord{
+	record, err = s.client.wholeRecord(ctx, wire.StreamFetchedRecord{
 		ConcreteRoute: route, ResourceOffset: e.ResourceOffset, AreaOffset: e.AreaOffset, RealmOffset: e.RealmOffset,
 		Body: e.Body, Metadata: e.Metadata, CreatedAt: e.CreatedAt,
-	}, inResource), true, nil
+	}, inResource, payloadsOf(reply.Files, 0))
+	return record, err == nil, err
 }
 
 // StreamInfo describes a log. Of one that was never written every field is 0.

@@ -47,7 +47,7 @@ func (c *Client) begin(ctx context.Context, op *sdk.Operation, route string) (co
 	if c.options.hooks.Begin == nil {
 		return ctx, func(error) {}
 	}
-	return c.options.hooks.Begin(ctx, Operation{op.Name, op.Domain, route, c.address.String()})
+	return c.options.hooks.Begin(ctx, Operation{op.Name, op.Domain, route, c.server})
 }
 
 // notable is an event with what only its log record has.

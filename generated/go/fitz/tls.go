@@ -3,6 +3,7 @@
 package fitz
 
 import (
+	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -52,7 +53,9 @@ func (t tlsOptions) config(a address, wall func() time.Time) (*tls.Config, error
 	if a.websocket {
 		config.NextProtos = []string{"http/1.1"} // what a WebSocket begins with
 	}
-	if t.caFile != "" {
+	if a.pin != "" {
+		pinKey(config, a.pin)
+	} else if t.caFile != "" {
 		pem, err := readTextFile(t.caFile)
 		if err != nil {
 			return nil, fmt.Errorf("TLS: %w", err)
@@ -71,6 +74,23 @@ func (t tlsOptions) config(a address, wall func() time.Time) (*tls.Config, error
 	}
 	config.Certificates = []tls.Certificate{pair}
 	return config, nil
+}
+
+// pinKey makes a configuration trust one public key, whatever certificate holds it. The handshake still proves that
+// the broker has the private key, and VerifyConnection also runs when a TLS session is resumed (W-29).
+func pinKey(config *tls.Config, pin string) {
+	further := config.VerifyConnection
+	config.InsecureSkipVerify = true
+	config.VerifyConnection = func(state tls.ConnectionState) error {
+		key := fmt.Sprintf("sha256:%x", sha256.Sum256(state.PeerCertificates[0].RawSubjectPublicKeyInfo))
+		if key != pin {
+			return fmt.Errorf("the broker's key is %s, but the address pins %s", key, pin)
+		}
+		if further != nil {
+			return further(state)
+		}
+		return nil
+	}
 }
 
 // keyPair reads the client's certificate and key.

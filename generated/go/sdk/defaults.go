@@ -25,6 +25,10 @@ const (
 	DefaultInFlight           = bounds.SDKInFlightMax
 	DefaultQueue              = bounds.SDKQueueMax
 	DefaultSubscriptionBuffer = bounds.SDKSubBufferMax
+	DefaultBodyMax            = bounds.SDKBodyMax
+	DefaultTransfers          = bounds.SDKAttachmentsMax
+	DefaultOutboxMessages     = bounds.SDKOutboxMessagesMax
+	DefaultOutboxBytes        = bounds.SDKOutboxBytesMax
 	DefaultAcquireWait        = bounds.LeaseWaitSecsMax * time.Second
 	DefaultAcquireTTL         = 30 * time.Second
 	DefaultKillAfter          = 2 * time.Second

@@ -20,8 +20,26 @@ var CommitApplyOperation = Operation{
 
 // CommitApply: apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
 // The broker may reject it with commit.bad_request, commit.busy, commit.backend_error, commit.fenced,
-// commit.unauthorized, request.cancelled.
+// commit.unauthorized, request.cancelled, attachment.bad_request, attachment.not_found. (X-01, X-02, X-03, X-04, X-05,
+//
 func CommitApply(ctx context.Context, c Caller, request *wire.CommitApplyRequest) (reply wire.CommitApplyReply, err error) {
 	err = c.Exchange(ctx, &CommitApplyOperation, "", request, &reply)
+	return reply, err
+}
+
+// CommitSyncOperation is what is known of CommitSync.
+var CommitSyncOperation = Operation{
+	Check: func(string) error {
+		return nil
+	},
+	Domain: "commit",
+	Name:   "commit.sync",
+	Type:   wire.TypeCommitSync,
+}
+
+// CommitSync: reply when every change that this session was answered for has reached a level. The broker may reject it
+// with commit.bad_request, commit.busy, commit.backend_error, commit.level_unreachable.
+func CommitSync(ctx context.Context, c Caller, request *wire.CommitSyncRequest) (reply wire.CommitSyncReply, err error) {
+	err = c.Exchange(ctx, &CommitSyncOperation, "", request, &reply)
 	return reply, err
 }

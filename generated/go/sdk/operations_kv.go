@@ -70,7 +70,7 @@ var KVGetOperation = Operation{
 }
 
 // KVGet: read the value of a key. The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy,
-// storage.corrupt. (K-03, K-04, K-08)
+// storage.corrupt, attachment.unsupported. (K-03, K-04, K-08)
 func KVGet(ctx context.Context, c Caller, request *wire.KVGetRequest) (reply wire.KVGetReply, err error) {
 	err = c.Exchange(ctx, &KVGetOperation, request.Route, request, &reply)
 	return reply, err
@@ -85,7 +85,7 @@ var KVPutOperation = Operation{
 }
 
 // KVPut: set the value of a key. The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy,
-// kv.write_in_readonly, kv.transaction_aborted. (K-07, K-16, K-24)
+// kv.write_in_readonly, kv.transaction_aborted, attachment.bad_request, attachment.not_found. (K-07, K-16, K-24)
 func KVPut(ctx context.Context, c Caller, request *wire.KVPutRequest) (reply wire.KVPutReply, err error) {
 	err = c.Exchange(ctx, &KVPutOperation, request.Route, request, &reply)
 	return reply, err
@@ -100,7 +100,8 @@ var KVInsertOperation = Operation{
 }
 
 // KVInsert: set the value of a key that is absent. The broker may reject it with kv.transaction_not_found,
-// kv.invalid_route, kv.busy, kv.write_in_readonly, kv.transaction_aborted, kv.key_exists, storage.corrupt. (K-08, K-23)
+// kv.invalid_route, kv.busy, kv.write_in_readonly, kv.transaction_aborted, kv.key_exists, storage.corrupt,
+// attachment.bad_request, attachment.not_found. (K-08, K-23)
 func KVInsert(ctx context.Context, c Caller, request *wire.KVInsertRequest) (reply wire.KVInsertReply, err error) {
 	err = c.Exchange(ctx, &KVInsertOperation, request.Route, request, &reply)
 	return reply, err
@@ -146,7 +147,7 @@ var KVScanOperation = Operation{
 }
 
 // KVScan: read one page of keys. The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy,
-// storage.corrupt. (K-10, K-11, K-12, K-13)
+// storage.corrupt, attachment.unsupported. (K-10, K-11, K-12, K-13)
 func KVScan(ctx context.Context, c Caller, request *wire.KVScanRequest) (reply wire.KVScanReply, err error) {
 	err = c.Exchange(ctx, &KVScanOperation, request.Route, request, &reply)
 	return reply, err
@@ -197,7 +198,7 @@ var KVReadOperation = Operation{
 }
 
 // KVRead: read one key without a transaction. The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy,
-// storage.corrupt. (K-40, K-42, K-44)
+// storage.corrupt, attachment.unsupported. (K-40, K-42, K-44)
 func KVRead(ctx context.Context, c Caller, request *wire.KVReadRequest) (reply wire.KVReadReply, err error) {
 	err = c.Exchange(ctx, &KVReadOperation, request.Route, request, &reply)
 	return reply, err
@@ -213,7 +214,7 @@ var KVWriteOperation = Operation{
 
 // KVWrite: put, insert or delete one key without a transaction. The broker may reject it with kv.invalid_route,
 // kv.unauthorized, kv.busy, kv.isolation_conflict, kv.key_exists, kv.version_conflict, kv.backend_error,
-// request.cancelled, storage.corrupt. (K-41, K-42, K-43, K-44, K-45)
+// request.cancelled, storage.corrupt, attachment.bad_request, attachment.not_found. (K-41, K-42, K-43, K-44, K-45)
 func KVWrite(ctx context.Context, c Caller, request *wire.KVWriteRequest) (reply wire.KVWriteReply, err error) {
 	err = c.Exchange(ctx, &KVWriteOperation, request.Route, request, &reply)
 	return reply, err

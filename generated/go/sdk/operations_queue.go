@@ -35,13 +35,17 @@ var QueueEnqueueOperation = Operation{
 		if m.(*wire.QueueEnqueueRequest).HasSequence {
 			needs |= wire.CapJobs
 		}
+		if m.(*wire.QueueEnqueueRequest).HasBuffered {
+			needs |= wire.CapLevels
+		}
 		return needs
 	},
 	Type: wire.TypeQueueEnqueue,
 }
 
 // QueueEnqueue: store one message. The broker may reject it with queue.bad_request, queue.unauthorized, queue.full,
-// queue.backend_error, queue.sequence_gap.
+// queue.backend_error, queue.sequence_gap, attachment.bad_request, attachment.not_found. (Q-01, Q-02, Q-03, Q-16, Q-17,
+//
 func QueueEnqueue(ctx context.Context, c Caller, request *wire.QueueEnqueueRequest) (reply wire.QueueEnqueueReply, err error) {
 	err = c.Exchange(ctx, &QueueEnqueueOperation, request.Route, request, &reply)
 	return reply, err
@@ -151,13 +155,17 @@ var QueueEnqueueBatchOperation = Operation{
 	Name:   "queue.send_many",
 	Needs: func(m Message) (needs wire.Capabilities) {
 		needs |= wire.CapJobs
+		if m.(*wire.QueueEnqueueBatchRequest).HasBuffered {
+			needs |= wire.CapLevels
+		}
 		return needs
 	},
 	Type: wire.TypeQueueEnqueueBatch,
 }
 
 // QueueEnqueueBatch: store several messages in one queue, all or none. The broker may reject it with queue.bad_request,
-// queue.unauthorized, queue.full, queue.backend_error, queue.sequence_gap.
+// queue.unauthorized, queue.full, queue.backend_error, queue.sequence_gap, attachment.bad_request,
+// attachment.not_found.
 func QueueEnqueueBatch(ctx context.Context, c Caller, request *wire.QueueEnqueueBatchRequest) (reply wire.QueueEnqueueBatchReply, err error) {
 	err = c.Exchange(ctx, &QueueEnqueueBatchOperation, request.Route, request, &reply)
 	return reply, err
@@ -263,7 +271,7 @@ var QueueReadBodyOperation = Operation{
 }
 
 // QueueReadBody: read the body of one message, in any state. The broker may reject it with queue.bad_request,
-// queue.unauthorized, queue.full, queue.message_not_found, storage.corrupt.
+// queue.unauthorized, queue.full, queue.message_not_found, storage.corrupt, attachment.unsupported.
 func QueueReadBody(ctx context.Context, c Caller, request *wire.QueueReadBodyRequest) (reply wire.QueueReadBodyReply, err error) {
 	err = c.Exchange(ctx, &QueueReadBodyOperation, request.Route, request, &reply)
 	return reply, err

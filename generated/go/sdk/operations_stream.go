@@ -41,7 +41,7 @@ var StreamAppendOperation = Operation{
 
 // StreamAppend: add a record to an append session. Its route counts for stream_record_bytes_max. The broker may reject
 // it with stream.invalid_selector, stream.busy, stream.session_not_found, stream.concurrency_conflict,
-// stream.record_too_large. (S-11, S-12, S-13, S-36)
+// stream.record_too_large, attachment.bad_request, attachment.not_found. (S-11, S-12, S-13, S-36)
 func StreamAppend(ctx context.Context, c Caller, request *wire.StreamAppendRequest) (reply wire.StreamAppendReply, err error) {
 	err = c.Exchange(ctx, &StreamAppendOperation, "", request, &reply)
 	return reply, err
@@ -97,7 +97,7 @@ var StreamReadOperation = Operation{
 
 // StreamRead: read one page of the logs that match. The broker may reject it with stream.invalid_selector, stream.busy,
 // stream.unauthorized, stream.invalid_read_bound, stream.filter_unsupported_version, stream.filter_invalid_payload,
-// storage.corrupt. (S-20, S-21, S-32, S-33)
+// storage.corrupt, attachment.unsupported. (S-20, S-21, S-32, S-33)
 func StreamRead(ctx context.Context, c Caller, request *wire.StreamReadRequest) (reply wire.StreamReadReply, err error) {
 	err = c.Exchange(ctx, &StreamReadOperation, request.Selector, request, &reply)
 	return reply, err
@@ -114,7 +114,8 @@ var StreamReadGlobalOperation = Operation{
 
 // StreamReadGlobal: READ with a selector whose realm is a wildcard. The broker may reject it with
 // stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_read_bound,
-// stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt. (S-20, S-21, S-32, S-33)
+// stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt, attachment.unsupported. (S-20,
+// S-21, S-32, S-33)
 func StreamReadGlobal(ctx context.Context, c Caller, request *wire.StreamReadGlobalRequest) (reply wire.StreamReadGlobalReply, err error) {
 	err = c.Exchange(ctx, &StreamReadGlobalOperation, request.Selector, request, &reply)
 	return reply, err
@@ -130,7 +131,7 @@ var StreamLastOperation = Operation{
 }
 
 // StreamLast: read the latest record of a resource. The broker may reject it with stream.invalid_selector, stream.busy,
-// stream.unauthorized, storage.corrupt. (S-40, S-41)
+// stream.unauthorized, storage.corrupt, attachment.unsupported. (S-40, S-41)
 func StreamLast(ctx context.Context, c Caller, request *wire.StreamLastRequest) (reply wire.StreamLastReply, err error) {
 	err = c.Exchange(ctx, &StreamLastOperation, request.Route, request, &reply)
 	return reply, err
@@ -192,8 +193,8 @@ var StreamAppendBatchOperation = Operation{
 
 // StreamAppendBatch: append records to one resource, all or none, without an append session. The broker may reject it
 // with stream.invalid_selector, stream.busy, stream.unauthorized, stream.session_already_active,
-// stream.concurrency_conflict, stream.record_too_large, stream.backend_error, request.cancelled, storage.corrupt.
-// (S-70, S-71, S-72)
+// stream.concurrency_conflict, stream.record_too_large, stream.backend_error, request.cancelled, storage.corrupt,
+// attachment.bad_request, attachment.not_found. (S-70, S-71, S-72)
 func StreamAppendBatch(ctx context.Context, c Caller, request *wire.StreamAppendBatchRequest) (reply wire.StreamAppendBatchReply, err error) {
 	err = c.Exchange(ctx, &StreamAppendBatchOperation, request.Route, request, &reply)
 	return reply, err
@@ -210,8 +211,8 @@ var StreamFetchOperation = Operation{
 
 // StreamFetch: read one page of the logs that match, and wait if there is nothing to read. The broker may reject it
 // with stream.invalid_selector, stream.busy, stream.unauthorized, stream.filter_unsupported_version,
-// stream.filter_invalid_payload, stream.log_replaced, stream.records_removed, request.cancelled, storage.corrupt.
-// (S-73, S-74, S-75, S-79)
+// stream.filter_invalid_payload, stream.log_replaced, stream.records_removed, request.cancelled, storage.corrupt,
+// attachment.unsupported. (S-73, S-74, S-75, S-79)
 func StreamFetch(ctx context.Context, c Caller, request *wire.StreamFetchRequest) (reply wire.StreamFetchReply, err error) {
 	err = c.Exchange(ctx, &StreamFetchOperation, request.Selector, request, &reply)
 	return reply, err

@@ -96,6 +96,7 @@ const (
 	CodeCommitBusy                         = "commit.busy"                           // the broker is overloaded or full and did not execute the request
 	CodeCommitBackendError                 = "commit.backend_error"                  // storage failure; the request may have been applied
 	CodeCommitFenced                       = "commit.fenced"                         // the lease is not held with that fencing token in that broker lifetime
+	CodeCommitLevelUnreachable             = "commit.level_unreachable"              // this broker cannot reach the level: stored needs a disk, and replicated a cluster
 	CodeCommitUnauthorized                 = "commit.unauthorized"                   // no write permission on the lease
 	CodeRequestCancelled                   = "request.cancelled"                     // cancelled by CANCEL
 	CodeStorageCorrupt                     = "storage.corrupt"                       // the stored data that the request needs is damaged
@@ -108,6 +109,16 @@ const (
 	CodeTokenNotYetValid                   = "token.not_yet_valid"                   // the JWT has a valid signature but is not valid yet; it will be accepted later
 	CodeTokenKeyUnknown                    = "token.key_unknown"                     // the JWT's signing key is unknown and the key set is being refreshed; it may be accepted later
 	CodeTokenFamilyUnknown                 = "token.family_unknown"                  // the JWT has a valid signature, but its identity maps to no family
+	CodeAttachmentBadRequest               = "attachment.bad_request"                // malformed request, invalid route, a block out of order, or a payload that its message cannot have
+	CodeAttachmentBusy                     = "attachment.busy"                       // the broker is overloaded, or too many transfers are open
+	CodeAttachmentNotFound                 = "attachment.not_found"                  // the payload is unknown in this family, unfinished, removed, or was cut by a restart
+	CodeAttachmentCorrupt                  = "attachment.corrupt"                    // a block does not match its checksum, or the stored file is damaged or missing
+	CodeAttachmentTooLarge                 = "attachment.too_large"                  // the payload exceeds its size limit
+	CodeAttachmentFull                     = "attachment.full"                       // the disk, the family's quota or its limit on attachments is full
+	CodeAttachmentAborted                  = "attachment.aborted"                    // the other end cancelled the pipe, disconnected or stayed idle
+	CodeAttachmentBackendError             = "attachment.backend_error"              // the broker could not store, read or replicate the file
+	CodeAttachmentUnauthorized             = "attachment.unauthorized"               // no write permission on the route
+	CodeAttachmentUnsupported              = "attachment.unsupported"                // the body is larger than one record, and this client cannot fetch it
 )
 
 // Codes of conditions that the SDK finds by itself.
@@ -169,6 +180,8 @@ const (
 	ClassRpcError           = "RpcError"           // An error from the RPC domain.
 	ClassScheduleError      = "ScheduleError"      // An error from the schedule domain.
 	ClassCommitError        = "CommitError"        // An error of a commit as a whole.
+	ClassAttachmentError    = "AttachmentError"    // A transfer of an attachment or a large body failed.
+	ClassLevelUnreachable   = "LevelUnreachable"   // The broker cannot reach the acknowledgement level.
 	ClassKvVersionConflict  = "KvVersionConflict"  // A key does not have the expected version.
 	ClassStorageCorrupt     = "StorageCorrupt"     // The broker's stored data is damaged.
 	ClassSelectorInvalid    = "SelectorInvalid"    // A selector is invalid.
@@ -276,12 +289,16 @@ const (
 	OpKVInsert           = "kv.insert"            // Set one key that is absent.
 	OpKVDelete           = "kv.delete"            // Remove one key.
 	OpCommit             = "commit"               // Change keys, streams and queues, all or nothing.
+	OpSync               = "sync"                 // Wait until earlier changes have reached a level.
+	OpAttachmentUpload   = "attachment.upload"    // Write an attachment or a large body.
+	OpAttachmentDownload = "attachment.download"  // Read an attachment or a large body.
 	OpKVSubscribe        = "kv.subscribe"         // Subscribe to commit notifications.
 	OpQueueReceive       = "queue.receive"        // Reserve messages.
 	OpQueueExtend        = "queue.extend"         // Replace the expiry of a reservation.
 	OpQueueComplete      = "queue.complete"       // Remove a reserved message.
 	OpQueueKeep          = "queue.keep"           // Store or renew the reservation of a running handler.
 	OpQueueSettle        = "queue.settle"         // Complete, retry, reject, snooze or release messages.
+	OpQueueOutbox        = "queue.outbox"         // Put a message into an outbox, or wait for its level.
 	OpQueueSubscribe     = "queue.subscribe"      // Subscribe to queue notifications.
 	OpStreamAppend       = "stream.append"        // Store records in one commit.
 	OpStreamRead         = "stream.read"          // Ask for one page of records.
@@ -380,6 +397,8 @@ var ClassParents = map[string]string{
 	ClassRpcError:           ClassServerError,
 	ClassScheduleError:      ClassServerError,
 	ClassCommitError:        ClassServerError,
+	ClassAttachmentError:    ClassServerError,
+	ClassLevelUnreachable:   ClassCommitError,
 	ClassKvVersionConflict:  ClassKvError,
 	ClassStorageCorrupt:     ClassServerError,
 	ClassSelectorInvalid:    ClassServerError,
@@ -488,6 +507,7 @@ var CodeClasses = map[string]string{
 	CodeCommitBusy:                         ClassBrokerUnavailable,
 	CodeCommitBackendError:                 ClassCommitError,
 	CodeCommitFenced:                       ClassLeaseFenced,
+	CodeCommitLevelUnreachable:             ClassLevelUnreachable,
 	CodeCommitUnauthorized:                 ClassUnauthorized,
 	CodeRequestCancelled:                   ClassRequestCancelled,
 	CodeStorageCorrupt:                     ClassStorageCorrupt,
@@ -500,6 +520,16 @@ var CodeClasses = map[string]string{
 	CodeTokenNotYetValid:                   ClassAuthError,
 	CodeTokenKeyUnknown:                    ClassAuthError,
 	CodeTokenFamilyUnknown:                 ClassAuthError,
+	CodeAttachmentBadRequest:               ClassAttachmentError,
+	CodeAttachmentBusy:                     ClassBrokerUnavailable,
+	CodeAttachmentNotFound:                 ClassAttachmentError,
+	CodeAttachmentCorrupt:                  ClassAttachmentError,
+	CodeAttachmentTooLarge:                 ClassAttachmentError,
+	CodeAttachmentFull:                     ClassAttachmentError,
+	CodeAttachmentAborted:                  ClassAttachmentError,
+	CodeAttachmentBackendError:             ClassAttachmentError,
+	CodeAttachmentUnauthorized:             ClassUnauthorized,
+	CodeAttachmentUnsupported:              ClassAttachmentError,
 	CodeConfigInvalid:                      ClassConfigError,
 	CodeConnLost:                           ClassConnectionLost,
 	CodeConnRefused:                        ClassConnectionRefused,
@@ -522,6 +552,7 @@ var CodeClasses = map[string]string{
 	"rpc":                                  ClassRpcError,
 	"schedule":                             ClassScheduleError,
 	"commit":                               ClassCommitError,
+	"attachment":                           ClassAttachmentError,
 }
 
 // Condition is what a condition that the SDK finds by itself means.
@@ -549,14 +580,15 @@ var Conditions = map[string]Condition{
 
 // Numbers by which SUB_ENDED names domains.
 const (
-	DomainLease    = 4
-	DomainNotice   = 5
-	DomainRPC      = 3
-	DomainKV       = 1
-	DomainQueue    = 2
-	DomainStream   = 6
-	DomainSchedule = 7
-	DomainCommit   = 8
+	DomainLease      = 4
+	DomainNotice     = 5
+	DomainRPC        = 3
+	DomainKV         = 1
+	DomainQueue      = 2
+	DomainStream     = 6
+	DomainSchedule   = 7
+	DomainCommit     = 8
+	DomainAttachment = 9
 )
 
 // Scheme begins an address for TCP. A port and a path that an address leaves out are those of the default listeners.

@@ -42,6 +42,16 @@ const (
 	AdminPathLeases              = "/v1/leases"               // a snapshot of a family's held leases that match a selector, as JSON. One listing runs at a time; others wait for it
 	AdminPathNoticeSubscriptions = "/v1/notice/subscriptions" // notice subscriptions in a family, as JSON. One listing runs at a time; others wait for it
 	AdminPathRPCWorkers          = "/v1/rpc/workers"          // RPC worker registrations in a family, as JSON. One listing runs at a time; others wait for it
+	AdminPathRPCRoutes           = "/v1/rpc/routes"           // the patterns that workers serve in a family, with their load, and the routes on which calls wait without any worker
+	AdminPathConnectors          = "/v1/connectors"           // the connectors of a family, as fitz-connect reports them in KV. The broker does not verify these reports
+	AdminPathSessions            = "/v1/sessions"             // client sessions, with their SDK, identity and address, and counts of what they hold
+	AdminPathSessionHoldings     = "/v1/sessions/holdings"    // one session, and the first admin_page_items_max of the things that it holds or waits for
+	AdminPathOverview            = "/v1/overview"             // what needs an operator's attention, and the limits that are closest to full
+	AdminPathHistory             = "/v1/history"              // request counts and latencies of the last admin_history_samples_max intervals of 2 seconds. They are kept in memory
+	AdminPathKVKeys              = "/v1/kv/keys"              // the keys of a keyspace with their values, versions and expiry
+	AdminPathQueueMessages       = "/v1/queues/messages"      // the messages of a queue with their bodies, headers and last errors. Nothing is reserved. One listing runs at a time; others wait for it
+	AdminPathQueueCancel         = "/v1/queues/cancel"        // removes messages that are ready or delayed. Reserved messages and dead letters stay, and are not counted
+	AdminPathStreamRecords       = "/v1/streams/records"      // the records of a stream that are synced to disk
 	AdminPathBackup              = "/v1/backup"               // one consistent copy of all durable data, for fitzd restore
 	AdminPathKVRoutes            = "/v1/kv/routes"            // a family's keyspaces with their sizes. This reads every matching keyspace. One listing runs at a time; others wait for it
 	AdminPathQueues              = "/v1/queues"               // queues of a family with their backlog. One listing runs at a time; others wait for it
@@ -52,6 +62,9 @@ const (
 	AdminPathStreams             = "/v1/streams"              // streams of a family with their offsets. One listing runs at a time; others wait for it
 	AdminPathStreamDrop          = "/v1/streams/drop"         // removes records from the front of streams
 	AdminPathSchedules           = "/v1/schedules"            // a family's schedules with their next and last run times. One listing runs at a time; others wait for it
+	AdminPathCluster             = "/v1/cluster"              // the cluster as this node sees it. The node answers itself, also without a leader
+	AdminPathClusterChecksum     = "/v1/cluster/checksum"     // a checksum of this node's data, which it reads in full. Nodes at the same applied index have the same checksum
+	AdminPathClusterHandover     = "/v1/cluster/handover"     // makes the leader drain its clients and hand the lead to another node
 	AdminPathPage                = "/"                        // the live page. Its files hold no data of the broker
 	AdminPathPageScript          = "/page.js"                 // script of the live page, with the TypeScript SDK
 	AdminPathPageStyle           = "/page.css"                // style sheet of the live page
@@ -79,16 +92,29 @@ var AdminPaths = map[string]AdminPath{
 	"/v1/leases":               {Parameters: []string{"family", "selector", "limit"}},
 	"/v1/notice/subscriptions": {Parameters: []string{"family", "pattern", "limit"}},
 	"/v1/rpc/workers":          {Parameters: []string{"family", "pattern", "limit"}},
+	"/v1/rpc/routes":           {Parameters: []string{"family", "pattern", "after", "limit"}},
+	"/v1/connectors":           {Parameters: []string{"family", "after", "limit"}},
+	"/v1/sessions":             {Parameters: []string{"family", "after", "limit"}},
+	"/v1/sessions/holdings":    {Parameters: []string{"id"}},
+	"/v1/overview":             {},
+	"/v1/history":              {Parameters: []string{"after"}},
+	"/v1/kv/keys":              {Guarded: true, Parameters: []string{"family", "route", "prefix", "after", "from", "limit", "max_bytes"}},
+	"/v1/queues/messages":      {Guarded: true, Parameters: []string{"family", "route", "state", "after", "limit", "max_bytes"}},
+	"/v1/queues/cancel":        {Guarded: true, Changes: true, Parameters: []string{"family", "route", "ids"}},
+	"/v1/streams/records":      {Guarded: true, Parameters: []string{"family", "route", "before", "limit", "max_bytes"}},
 	"/v1/backup":               {Guarded: true},
-	"/v1/kv/routes":            {Parameters: []string{"family", "selector", "limit"}},
-	"/v1/queues":               {Parameters: []string{"family", "selector", "limit"}},
+	"/v1/kv/routes":            {Parameters: []string{"family", "selector", "after", "limit"}},
+	"/v1/queues":               {Parameters: []string{"family", "selector", "after", "limit"}},
 	"/v1/queues/dead":          {Guarded: true, Parameters: []string{"family", "selector", "limit"}},
 	"/v1/queues/dead/retry":    {Guarded: true, Changes: true, Parameters: []string{"family", "route", "ids"}},
 	"/v1/queues/dead/drop":     {Guarded: true, Changes: true, Parameters: []string{"family", "route", "ids"}},
 	"/v1/queues/purge":         {Guarded: true, Changes: true, Parameters: []string{"family", "route"}},
-	"/v1/streams":              {Parameters: []string{"family", "selector", "limit"}},
+	"/v1/streams":              {Parameters: []string{"family", "selector", "after", "limit"}},
 	"/v1/streams/drop":         {Guarded: true, Changes: true, Parameters: []string{"family", "selector", "before", "dry_run"}},
-	"/v1/schedules":            {Parameters: []string{"family", "selector", "limit"}},
+	"/v1/schedules":            {Parameters: []string{"family", "selector", "after", "limit"}},
+	"/v1/cluster":              {},
+	"/v1/cluster/checksum":     {},
+	"/v1/cluster/handover":     {Guarded: true, Changes: true, Parameters: []string{"node"}},
 	"/":                        {Open: true},
 	"/page.js":                 {Open: true},
 	"/page.css":                {Open: true},
@@ -168,14 +194,44 @@ var (
 		Env:  "FITZ_ADDRESSES_FILE",
 		Doc:  "File that receives the bound addresses as JSON once all listeners accept.",
 	}
+	SettingUnix = Setting{
+		Name: "unix",
+		Type: "path",
+		Flag: "unix",
+		Env:  "FITZ_UNIX",
+		Doc:  "Unix socket to listen on, with the framing of TCP and without TLS.",
+	}
+	SettingUnixMode = Setting{
+		Name:    "unix_mode",
+		Type:    "text",
+		Default: "0600",
+		Flag:    "unix-mode",
+		Env:     "FITZ_UNIX_MODE",
+		Doc:     "File mode of Unix sockets, in octal. A client needs write permission to connect.",
+	}
+	SettingExitWithStdin = Setting{
+		Name:    "exit_with_stdin",
+		Type:    "bool",
+		Default: "false",
+		Flag:    "exit-with-stdin",
+		Env:     "FITZ_EXIT_WITH_STDIN",
+		Doc:     "Shut down when standard input closes, so that a child broker exits with its parent.",
+	}
 	SettingAuth = Setting{
 		Name:    "auth",
 		Type:    "enum",
 		Default: "anonymous",
 		Flag:    "auth",
 		Env:     "FITZ_AUTH",
-		Doc:     "Default authentication of the listeners: anonymous, or token to require a JWT.",
-		Values:  []string{"anonymous", "token"},
+		Doc:     "Default authentication of the listeners: anonymous, token to require a JWT, or peer to require a row in the principals file.",
+		Values:  []string{"anonymous", "token", "peer"},
+	}
+	SettingPrincipalsFile = Setting{
+		Name: "principals_file",
+		Type: "path",
+		Flag: "principals-file",
+		Env:  "FITZ_PRINCIPALS_FILE",
+		Doc:  "Table that grants a family and permissions by uid, gid, client key, or JWT issuer and subject. Reloaded when it changes.",
 	}
 	SettingHmacSecret = Setting{
 		Name: "hmac_secret",
@@ -332,6 +388,21 @@ var (
 		Env:  "FITZ_ADMIN_TOKEN_FILE",
 		Doc:  "File that holds the bearer token of the admin interface; it is read again when it changes.",
 	}
+	SettingAdminOpenReads = Setting{
+		Name:    "admin_open_reads",
+		Type:    "bool",
+		Default: "false",
+		Flag:    "admin-open-reads",
+		Env:     "FITZ_ADMIN_OPEN_READS",
+		Doc:     "On loopback admin listeners, require the admin token only for stored content, backups and changes.",
+	}
+	SettingQueueMetrics = Setting{
+		Name: "queue_metrics",
+		Type: "list",
+		Flag: "queue-metrics",
+		Env:  "FITZ_QUEUE_METRICS",
+		Doc:  "Selectors of the queues that get metrics of their own, such as queue://acme/**, up to queue_metrics_series_max series.",
+	}
 	SettingHello = Setting{
 		Name:    "hello",
 		Type:    "hello",
@@ -397,6 +468,48 @@ var (
 		Doc:     "Format of stream errors for public clients. auto sends codes only for correlated requests.",
 		Values:  []string{"auto", "plain", "coded"},
 	}
+	SettingClusterNodes = Setting{
+		Name: "cluster_nodes",
+		Type: "text_map",
+		Flag: "cluster-nodes",
+		Env:  "FITZ_CLUSTER_NODES",
+		Doc:  "The three or five nodes of a cluster, each as NAME=HOST:PORT at which the other nodes reach it.",
+	}
+	SettingClusterNode = Setting{
+		Name: "cluster_node",
+		Type: "text",
+		Flag: "node",
+		Env:  "FITZ_NODE",
+		Doc:  "This node's name in cluster_nodes.",
+	}
+	SettingClusterListen = Setting{
+		Name: "cluster_listen",
+		Type: "text",
+		Flag: "cluster-listen",
+		Env:  "FITZ_CLUSTER_LISTEN",
+		Doc:  "HOST:PORT to listen at for other nodes. Without it, this node's address in cluster_nodes.",
+	}
+	SettingClusterTlsCa = Setting{
+		Name: "cluster_tls_ca",
+		Type: "path",
+		Flag: "cluster-tls-ca",
+		Env:  "FITZ_CLUSTER_TLS_CA",
+		Doc:  "CA certificate in PEM that signs the certificates of all nodes. Reloaded when it changes.",
+	}
+	SettingClusterTlsCert = Setting{
+		Name: "cluster_tls_cert",
+		Type: "path",
+		Flag: "cluster-tls-cert",
+		Env:  "FITZ_CLUSTER_TLS_CERT",
+		Doc:  "This node's certificate in PEM, issued for its name. Reloaded when it changes.",
+	}
+	SettingClusterTlsKey = Setting{
+		Name: "cluster_tls_key",
+		Type: "path",
+		Flag: "cluster-tls-key",
+		Env:  "FITZ_CLUSTER_TLS_KEY",
+		Doc:  "Private key of this node's certificate as PEM.",
+	}
 	SettingLogLevel = Setting{
 		Name:    "log_level",
 		Type:    "enum",
@@ -428,7 +541,11 @@ var (
 var All = []Setting{
 	SettingConfig,
 	SettingAddressesFile,
+	SettingUnix,
+	SettingUnixMode,
+	SettingExitWithStdin,
 	SettingAuth,
+	SettingPrincipalsFile,
 	SettingHmacSecret,
 	SettingHmacSecretFile,
 	SettingJwks,
@@ -449,6 +566,8 @@ var All = []Setting{
 	SettingTlsMinVersion,
 	SettingAdminToken,
 	SettingAdminTokenFile,
+	SettingAdminOpenReads,
+	SettingQueueMetrics,
 	SettingHello,
 	SettingInsecureAnonymous,
 	SettingWebsocketOrigins,
@@ -457,6 +576,12 @@ var All = []Setting{
 	SettingStorageQuota,
 	SettingStreamRetention,
 	SettingStreamErrorForm,
+	SettingClusterNodes,
+	SettingClusterNode,
+	SettingClusterListen,
+	SettingClusterTlsCa,
+	SettingClusterTlsCert,
+	SettingClusterTlsKey,
 	SettingLogLevel,
 	SettingLogFormat,
 	SettingLimits,

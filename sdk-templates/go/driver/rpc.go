@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"bytes"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -13,9 +14,23 @@ import (
 
 func bytesOf(body []byte) result { return result{"bytes": hex.EncodeToString(body)} }
 
-func callWorker(ctx context.Context, c *call, x *fitz.Client) (result, error) {
-	answer, err := x.RPC().Call(ctx, c.Args.Route, c.Args.Bytes, &fitz.CallOptions{Timeout: c.Args.TimeoutMs.duration()})
-	return bytesOf(answer), err
+func callWorker(ctx context.Context, c *call, x *fitz.Client) (_ result, err error) {
+	o := &fitz.CallOptions{Timeout: c.Args.TimeoutMs.duration()}
+	if c.Args.Source != "" {
+		if o.Upload, err = c.reader(ctx); err != nil {
+			return nil, err
+		}
+	}
+	var downloaded bytes.Buffer
+	if c.Args.Download {
+		o.Download = &downloaded
+	}
+	answer, err := x.RPC().Call(ctx, c.Args.Route, c.Args.Bytes, o)
+	out := bytesOf(answer)
+	if c.Args.Download {
+		out["downloaded"] = hex.EncodeToString(downloaded.Bytes())
+	}
+	return out, err
 }
 
 func streamAnswer(_ context.Context, c *call, x *fitz.Client) (result, error) {
@@ -47,7 +62,7 @@ func serve(ctx context.Context, c *call, x *fitz.Client) (_ result, err error) {
 		if r.Budget > 0 {
 			event["budget_ms"] = r.Budget.Milliseconds()
 		}
-		c.emit(c.As, "rpc.request", event)
+		c.emit(c.As, "rpc.request", attached(event, r.Attachment))
 		select {
 		case a := <-h.end:
 			return a.ending()
@@ -55,7 +70,7 @@ func serve(ctx context.Context, c *call, x *fitz.Client) (_ result, err error) {
 			c.emit(c.As, "rpc.cancelled", result{"request": id})
 			return nil, ctx.Err()
 		}
-	}, &fitz.ServeOptions{Concurrency: c.Args.Concurrency})
+	}, &fitz.ServeOptions{Concurrency: c.Args.Concurrency, Attachments: c.Args.Attachments})
 	if err == nil {
 		c.keep(w)
 	}
@@ -73,19 +88,27 @@ func (a *args) ending() ([]byte, error) {
 }
 
 // handling is a command for one handler of a worker.
-func handling(do func(*handler, *args) error) func(context.Context, *call, *worker) (result, error) {
-	return func(_ context.Context, c *call, w *worker) (result, error) {
+func handling(do func(*handler, context.Context, *call) error) func(context.Context, *call, *worker) (result, error) {
+	return func(ctx context.Context, c *call, w *worker) (result, error) {
 		h, ok := w.handlers.Load(c.Args.Request)
 		if !ok {
 			return nil, mistake("no such handler runs: %d", c.Args.Request)
 		}
-		return nil, do(h.(*handler), &c.Args)
+		return nil, do(h.(*handler), ctx, c)
 	}
 }
 
-func (h *handler) send(a *args) error { return h.request.Send(a.Bytes) }
+func (h *handler) send(_ context.Context, c *call) error { return h.request.Send(c.Args.Bytes) }
 
-func (h *handler) finish(a *args) error {
-	h.end <- a
+func (h *handler) upload(ctx context.Context, c *call) error {
+	from, err := c.reader(ctx)
+	if err != nil {
+		return err
+	}
+	return h.request.Upload(from)
+}
+
+func (h *handler) finish(_ context.Context, c *call) error {
+	h.end <- &c.Args
 	return nil
 }

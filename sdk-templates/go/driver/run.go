@@ -37,6 +37,7 @@ var hello = result{
 	"features": []string{
 		"virtual", "real", "labels", "tcp", "ws", "lease", "scoped", "list", "sub", "obs", "vectors", "stats", "rng",
 		"wall", "token", "tokens", "tls", "methods", "notice", "rpc", "kv", "queue", "stream", "schedule",
+		"transfer", "levels",
 	},
 }
 
@@ -325,6 +326,16 @@ type args struct {
 	Headers               map[string]string
 	MaxAttempts           uint32
 	ExpiresAfterMs        ms
+
+	// Of attachments and the outbox.
+	Attachment                           *attachment
+	Source                               string
+	Attachments, Hold, Download, Discard bool
+	BodyMax, MaxBytes                    int64
+	Transfers, MaxMessages               int
+	Level                                fitz.Level
+	Full                                 fitz.OutboxFull
+	Number, Zeros                        u64
 }
 
 // keys are those of a line. Without underscores they are the names of fields of Go.

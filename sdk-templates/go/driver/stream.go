@@ -30,11 +30,11 @@ func appendRecords(ctx context.Context, c *call, handle any) (result, error) {
 }
 
 func record(r fitz.StreamRecord) result {
-	return result{
+	return attached(result{
 		"route": r.Route, "offset": r.Offset, "area_offset": r.AreaOffset, "realm_offset": r.RealmOffset,
 		"global_offset": r.GlobalOffset, "position": r.Position, "created_at_ms": r.CreatedAt.UnixMilli(),
 		"bytes": hex.EncodeToString(r.Body), "metadata": hex.EncodeToString(r.Metadata),
-	}
+	}, r.Attachment)
 }
 
 func openReader(_ context.Context, c *call, x *fitz.Client) (result, error) {

@@ -22,7 +22,6 @@ import (
 // a session ends with it: leases are lost, raw subscriptions end.
 type Client struct {
 	options  *options
-	address  address
 	clock    Clock
 	lease    *LeaseClient
 	notice   NoticeClient
@@ -37,6 +36,10 @@ type Client struct {
 	closing sync.Once
 	ended   chan struct{} // closed when nothing of the client is left
 
+	addresses []address
+	server    string  // the addresses in errors and telemetry
+	reached   *target // of the latest session
+
 	asking   chan struct{} // holds something while the source of tokens runs
 	token    string        // the last one
 	again    bool          // it is sent once more
@@ -50,6 +53,12 @@ type Client struct {
 	waiting      int   // requests that wait to be sent
 	waitingBytes int64
 	consumers    []*QueueConsumer // that have not ended; replaced, never changed
+	outboxesShut bool             // the client drains, so that no outbox takes a message
+
+	link         link
+	unsynced     unsynced
+	outboxes     sync.Map // *Outbox of those that hold messages
+	outboxTotals outboxTotals
 
 	observers      sync.Map // *InventoryObserver of those that live
 	unknownRecords atomic.Uint64
@@ -57,8 +66,11 @@ type Client struct {
 }
 
 // Connect opens a client. The url is fitz://host:port or tcp://host:port for TCP, ws://host:port/path for WebSocket,
-// and with TLS fitzs://, tls:// or wss://; a port that is left out is that of the default listener, and an empty url
-// means that of the environment variable FITZ_URL, else DefaultURL.
+// with TLS fitzs://, tls:// or wss://, and unix:///path for a Unix socket. A port that is left out is that of the
+// default listener, and an empty url means that of the environment variable FITZ_URL, else DefaultURL.
+//
+// For a cluster, give a name that resolves to all nodes, or several urls with commas between them: the client tries
+// every address. fitzs://sha256:HEX@host:port trusts the broker whose public key has that hash, in place of a CA.
 //
 // One attempt is made, so that a mistake shows at once; WithWaitForBroker makes more. Afterwards the client connects
 // again without end. Connect fails with config.invalid for a bad url, option or file, auth.rejected when the broker
@@ -72,12 +84,13 @@ func Connect(ctx context.Context, url string, opts ...Option) (*Client, error) {
 	if url == "" {
 		url = sdk.DefaultURL
 	}
-	at, bad := parseAddress(url)
+	at, bad := parseAddresses(url)
 	if err = errors.Join(err, bad); err != nil {
 		return nil, in(sdk.OpConnect, "", invalid(err))
 	}
 	c := &Client{
-		options: o, address: at, clock: o.clock, events: make(chan notable, bounds.SDKEventsMax),
+		options: o, addresses: at, server: describe(at), clock: o.clock,
+		events:   make(chan notable, bounds.SDKEventsMax),
 		status:   newFeed(o.limits.StatusEvents, ConnStatus{State: sdk.ConnConnecting}),
 		listings: make(chan struct{}, bounds.SDKListParallelMax), ended: make(chan struct{}),
 		asking:  make(chan struct{}, 1),
@@ -94,23 +107,30 @@ func Connect(ctx context.Context, url string, opts ...Option) (*Client, error) {
 	if err != nil {
 		c.stop(err)
 		close(c.ended)
-		return nil, in(sdk.OpConnect, at.String(), err)
+		return nil, in(sdk.OpConnect, c.server, err)
 	}
 	c.open(s)
 	c.background(func() { c.run(s) })
 	return c, nil
 }
 
+// failoverSession is how long a session with a new broker lifetime must last to reset the backoff. A broker that
+// crashes sooner is not hammered (W-27).
+const failoverSession = time.Second
+
 // run keeps a session until Close.
 func (c *Client) run(s *session) {
 	failures := 0 // to keep one
+	previous := s.lifetime()
 	for {
 		opened := c.clock.Now()
 		reason := c.stay(s)
 		c.lose(s, reason)
-		if c.clock.Now()-opened >= sdk.DefaultReconnectBackoffReset {
+		lasted := c.clock.Now() - opened
+		if lasted >= sdk.DefaultReconnectBackoffReset || s.lifetime() != previous && lasted >= failoverSession {
 			failures = 0
 		}
+		previous = s.lifetime()
 		var err error
 		if s, err = c.redial(c.life, reason, failures); err != nil {
 			return
@@ -178,6 +198,8 @@ func (c *Client) until(s *session, happened <-chan struct{}, d time.Duration) er
 
 // open makes a session the current one.
 func (c *Client) open(s *session) {
+	c.unsynced.opened(s.lifetime())
+	c.link.follow(s)
 	c.use(s)
 	c.reviewConsumers()
 	c.event(Event{Name: sdk.EventConnected, Count: c.Status().Sessions})
@@ -281,35 +303,45 @@ func (c *Client) dial(ctx context.Context) (*session, error) {
 }
 
 func (c *Client) attempt(ctx context.Context) (*session, error) {
-	secure, err := c.options.tls.config(c.address, c.options.wall)
-	if err != nil {
-		return nil, invalid(err)
-	}
-	if err := c.askToken(ctx); err != nil {
-		return nil, err
-	}
-	t, err := openTransport(ctx, c.address, c.options, secure)
+	r, err := c.newRace()
 	if err != nil {
 		return nil, err
 	}
-	stop := context.AfterFunc(ctx, t.close)
-	s, err := c.openSession(t, c.token)
-	if !stop() && err == nil {
-		err = ctx.Err()
+	if !c.again {
+		token, err := c.askToken(ctx)
+		if err != nil {
+			return nil, err
+		}
+		c.token = token
 	}
+	r.token, r.previous = c.token, c.reached
+	s, err := r.run(ctx)
 	if err != nil {
-		t.close()
 		return nil, err
 	}
+	c.reached = &s.target
 	s.start()
 	return s, nil
 }
 
+// newRace prepares an attempt to connect, without its token.
+func (c *Client) newRace() (*race, error) {
+	r := &race{client: c}
+	for _, a := range c.addresses {
+		secure, err := c.options.tls.config(a, c.options.wall)
+		if err != nil {
+			return nil, invalid(err)
+		}
+		r.secure = append(r.secure, secure)
+	}
+	return r, nil
+}
+
 // askToken asks the source for the token of the next session. A source that does not return in time is left alone, and
 // not asked again before it has returned.
-func (c *Client) askToken(ctx context.Context) error {
-	if c.options.token == nil || c.again {
-		return nil
+func (c *Client) askToken(ctx context.Context) (string, error) {
+	if c.options.token == nil {
+		return "", nil
 	}
 	type answer struct {
 		token string
@@ -328,12 +360,11 @@ func (c *Client) askToken(ctx context.Context) error {
 	select {
 	case a := <-answers:
 		if a.err != nil {
-			return fmt.Errorf("token source: %w", a.err)
+			return "", fmt.Errorf("token source: %w", a.err)
 		}
-		c.token = a.token
-		return nil
+		return a.token, nil
 	case <-ctx.Done():
-		return fmt.Errorf("token source: %w", context.Cause(ctx))
+		return "", fmt.Errorf("token source: %w", context.Cause(ctx))
 	}
 }
 
@@ -539,9 +570,10 @@ func (c *Client) refuse() *session {
 	return s
 }
 
-// Drain closes the client in order: its workers and consumers are drained; then nothing new begins, which fails with
-// conn.closed; what is running is waited for, transactions too, but no acquire in line, no receive that waits and no
-// follower; then comes Close. When ctx ends first, its error is returned, and Close gives up what is still running.
+// Drain closes the client in order: its workers, consumers and outboxes are drained; then nothing new begins, which
+// fails with conn.closed; what is running is waited for, transactions and transfers too, but no acquire in line, no
+// receive that waits and no follower; then comes Close. When ctx ends first, its error is returned, and Close gives up
+// what is still running. Stats counts the messages that outboxes have abandoned.
 func (c *Client) Drain(ctx context.Context) error {
 	consumers := c.allConsumers()
 	for _, k := range consumers {
@@ -551,6 +583,7 @@ func (c *Client) Drain(ctx context.Context) error {
 	for _, k := range consumers {
 		_ = k.Wait(ctx) // the end of ctx is reported below
 	}
+	c.drainOutboxes(ctx)
 	s := c.refuse()
 	c.setStatus(func(now *ConnStatus) { now.State = sdk.ConnDraining })
 	select {
@@ -558,6 +591,7 @@ func (c *Client) Drain(ctx context.Context) error {
 	case <-s.done:
 	case <-ctx.Done():
 	}
+	c.link.awaitIdle(ctx)
 	closed := make(chan error, 1)
 	go func() { closed <- c.Close() }()
 	select {

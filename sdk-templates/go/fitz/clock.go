@@ -23,6 +23,13 @@ type Timer interface {
 	Stop() bool
 }
 
+// stopTimer stops a timer unless it is nil.
+func stopTimer(t Timer) {
+	if t != nil {
+		t.Stop()
+	}
+}
+
 // WallClock is a Clock that also has a time of day, which may jump. It is for people: nothing is decided by it (L-14,
 // OB-46).
 type WallClock interface {
@@ -94,10 +101,21 @@ func timeLeft(ctx context.Context) (time.Duration, bool) {
 	return time.Until(deadline), ok
 }
 
+// timeout is a channel that a timer closes.
+type timeout struct {
+	overdue <-chan struct{}
+	timer   Timer
+}
+
+func newTimeout(c Clock, d time.Duration) timeout {
+	ch := make(chan struct{})
+	return timeout{ch, c.AfterFunc(d, func() { close(ch) })}
+}
+
 // after returns a channel that is closed when d has passed, and a function that prevents it.
 func after(c Clock, d time.Duration) (passed <-chan struct{}, stop func() bool) {
-	ch := make(chan struct{})
-	return ch, c.AfterFunc(d, func() { close(ch) }).Stop
+	t := newTimeout(c, d)
+	return t.overdue, t.timer.Stop
 }
 
 // sleep waits until d has passed and returns nil, or returns the error of ctx.

@@ -16,10 +16,13 @@ import (
 // is empty. Its methods add one part each, copy their arguments, and return the commit. They send nothing and cannot
 // fail: Client.Commit or QueueMessage.Commit reports an invalid part as config.invalid.
 //
-// A commit holds at most 256 parts (commit_parts_max) and 64 KiB, and names each key once. It can be sent many times.
+// A commit holds at most 256 parts (commit_parts_max), and names each key once. Apart from bodies and values above
+// 32 KiB, its parts must fit 64 KiB together. It can be sent many times.
 type Commit struct {
 	parts []wire.CommitPart
 	err   error // of the first invalid part
+
+	attachments map[int]*Attachment // by the index of their part
 
 	fence    *wire.CommitFence
 	fenceErr error
@@ -39,7 +42,7 @@ func (c *Commit) Put(route, key string, value []byte, o *CommitPutOptions) *Comm
 	ttl, err := encodeTTL(o.TTL)
 	put := wire.CommitPartPut{Route: route, Key: []byte(key), Value: slices.Clone(value), TTL: ttl, HasTTL: ttl > 0}
 	put.IfVersion, put.HasIfVersion = optional(o.IfVersion)
-	return c.add(wire.CommitPart{Kind: wire.CommitPartKindPut, Put: put}, cmp.Or(checkKey(route, put.Key, value), err))
+	return c.add(wire.CommitPart{Kind: wire.CommitPartKindPut, Put: put}, cmp.Or(checkKey(route, put.Key), err))
 }
 
 // CommitInsertOptions are the options of Commit.Insert. Nil and the zero value mean the defaults.
@@ -52,7 +55,7 @@ type CommitInsertOptions struct {
 func (c *Commit) Insert(route, key string, value []byte, o *CommitInsertOptions) *Commit {
 	ttl, err := encodeTTL(cmp.Or(o, &CommitInsertOptions{}).TTL)
 	put := wire.CommitPartInsert{Route: route, Key: []byte(key), Value: slices.Clone(value), TTL: ttl, HasTTL: ttl > 0}
-	err = cmp.Or(checkKey(route, put.Key, value), err)
+	err = cmp.Or(checkKey(route, put.Key), err)
 	return c.add(wire.CommitPart{Kind: wire.CommitPartKindInsert, Insert: put}, err)
 }
 
@@ -66,18 +69,18 @@ type CommitDeleteOptions struct {
 func (c *Commit) Delete(route, key string, o *CommitDeleteOptions) *Commit {
 	remove := wire.CommitPartRemove{Route: route, Key: []byte(key)}
 	remove.IfVersion, remove.HasIfVersion = optional(cmp.Or(o, &CommitDeleteOptions{}).IfVersion)
-	return c.add(wire.CommitPart{Kind: wire.CommitPartKindRemove, Remove: remove}, checkKey(route, remove.Key, nil))
+	return c.add(wire.CommitPart{Kind: wire.CommitPartKindRemove, Remove: remove}, checkKey(route, remove.Key))
 }
 
 // Check requires a key to have a version, or to be absent if that is 0. It changes nothing. Its result is the version.
 func (c *Commit) Check(route, key string, version uint64) *Commit {
 	check := wire.CommitPartCheck{Route: route, Key: []byte(key), Version: version}
-	return c.add(wire.CommitPart{Kind: wire.CommitPartKindCheck, Check: check}, checkKey(route, check.Key, nil))
+	return c.add(wire.CommitPart{Kind: wire.CommitPartKindCheck, Check: check}, checkKey(route, check.Key))
 }
 
 // checkKey reports what a put of its own would be rejected for.
-func checkKey(route string, key, value []byte) error {
-	_, err := (&wire.KVPutRequest{Route: route, Key: key, Value: value}).AppendValue(nil)
+func checkKey(route string, key []byte) error {
+	_, err := (&wire.KVPutRequest{Route: route, Key: key}).AppendValue(nil)
 	return cmp.Or(sdk.KVWriteOperation.Check(route), err)
 }
 
@@ -98,13 +101,54 @@ func (c *Commit) Append(route string, entry StreamEntry, o *CommitAppendOptions)
 
 func (c *Commit) add(part wire.CommitPart, err error) *Commit {
 	if err == nil {
-		_, err = part.AppendValue(nil)
+		bare := part // whether a large body can travel is known only when the commit is sent
+		if i := partParcel(&bare, nil); i.size() > smallBody {
+			*i.body = nil
+		}
+		_, err = bare.AppendValue(nil)
 	}
 	if err != nil && c.err == nil {
 		c.err = blame(invalid(err), len(c.parts), &part)
 	}
 	c.parts = append(c.parts, part)
 	return c
+}
+
+// Attach gives an attachment to the part that was added last, which must be a Put, Insert, Append or Send without one.
+// It is not a part.
+func (c *Commit) Attach(attachment Attachment) *Commit {
+	last := len(c.parts) - 1
+	_, err := attachment.id()
+	if last < 0 || partParcel(&c.parts[last], nil).body == nil || c.attachments[last] != nil {
+		err = errors.New("an attachment must follow a put, insert, append or send that has none")
+	}
+	switch {
+	case c.err != nil:
+	case last < 0:
+		c.err = invalid(err)
+	case err != nil:
+		c.err = blame(invalid(cmp.Or(errors.Unwrap(err), err)), last, &c.parts[last])
+	case c.attachments == nil:
+		c.attachments = map[int]*Attachment{last: &attachment}
+	default:
+		c.attachments[last] = &attachment
+	}
+	return c
+}
+
+// partParcel returns the body of a part with its limit.
+func partParcel(p *wire.CommitPart, attachment *Attachment) parcel {
+	switch p.Kind {
+	case wire.CommitPartKindPut:
+		return kvParcel(p.Put.Route, p.Put.Key, &p.Put.Value, attachment)
+	case wire.CommitPartKindInsert:
+		return kvParcel(p.Insert.Route, p.Insert.Key, &p.Insert.Value, attachment)
+	case wire.CommitPartKindAppend:
+		return streamParcel(p.Append.Route, &p.Append.Body, p.Append.Metadata, p.Append.Discriminator, attachment)
+	case wire.CommitPartKindSend:
+		return queueParcel(p.Send.Route, &p.Send.Body, attachment)
+	}
+	return parcel{}
 }
 
 // Fence makes the commit fail with commit.fenced unless the broker still counts the lease as held. It is not a part. A

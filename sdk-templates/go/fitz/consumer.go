@@ -33,6 +33,8 @@ type ConsumeOptions struct {
 	// Timeout is how long a handler may run. It is then cancelled, and its attempt fails unless it still returns nil.
 	// The default is no limit.
 	Timeout time.Duration
+	// Attachments also consumes messages that have an attachment. Without it they wait for another consumer.
+	Attachments bool
 }
 
 // complete returns the options with the defaults filled in.

@@ -18,7 +18,8 @@ type intake struct {
 }
 
 func (k *QueueConsumer) terms(count int, wait time.Duration) take {
-	return take{ReceiveOptions{min(count, bounds.QueueBatchMax), wait, k.options.Reservation}, k.selector, true}
+	o := &k.options
+	return take{ReceiveOptions{min(count, bounds.QueueBatchMax), wait, o.Reservation, o.Attachments}, k.selector, true}
 }
 
 // nextTake returns how many messages to ask for now. If that is any, a TAKE must follow. The lock is held.

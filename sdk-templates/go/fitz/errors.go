@@ -104,6 +104,9 @@ func (e *Error) meaning() *Error { return e }
 
 // meaningOf returns the code of err and what follows from it; an empty Error when err is none of this package.
 func meaningOf(err error) *Error {
+	if err == nil { // the usual case allocates nothing
+		return &noMeaning
+	}
 	var coded interface {
 		error
 		meaning() *Error
@@ -111,8 +114,11 @@ func meaningOf(err error) *Error {
 	if errors.As(err, &coded) {
 		return coded.meaning()
 	}
-	return &Error{}
+	return &noMeaning
 }
+
+// noMeaning is the empty Error. It is shared, and never changed.
+var noMeaning Error
 
 // CodeOf returns the code of an error of this package, the empty code of any other error.
 func CodeOf(err error) Code { return meaningOf(err).Code }

@@ -214,9 +214,9 @@ func (a *acquire) run(ctx context.Context) (*Lease, error) {
 		if err != nil {
 			return nil, err
 		}
-		left = max(min(left, a.wait-(c.clock.Now()-a.began).Truncate(time.Second)), 0)
-		turn := min(left, bounds.LeaseWaitSecsMax*time.Second)
 		sent := c.clock.Now()
+		left = max(min(left, a.wait-(sent-a.began).Truncate(time.Second)), 0)
+		turn := min(left, bounds.LeaseWaitSecsMax*time.Second)
 		grant, queued, err := a.ask(ctx, s, turn)
 		switch {
 		case isUnsent(err): // another session can have it
@@ -246,7 +246,7 @@ func (a *acquire) run(ctx context.Context) (*Lease, error) {
 			return a.hold(s, token, sent)
 		}
 		select {
-		case <-a.release(s, a.key, token, nil):
+		case <-a.discard(s, token):
 		case <-ctx.Done(): // the release goes on
 		}
 		switch {
@@ -284,7 +284,7 @@ func (a *acquire) ask(
 			var m wire.LeaseAcquireReplyView
 			if late && m.DecodeValue(reply) == nil { // a grant that is not wanted any more (L-73)
 				a.client.event(Event{Name: sdk.EventLeaseLateGrant, Route: a.key.route})
-				a.release(s, a.key, m.FencingToken, nil)
+				a.discard(s, m.FencingToken)
 			}
 		},
 	}
@@ -294,31 +294,9 @@ func (a *acquire) ask(
 	return grant, r.waiting, err
 }
 
-// release sends RELEASE in the background, and then calls then unless it is nil. What it does not free ends with the
-// ttl or the session.
-func (l *LeaseClient) release(s *session, key leaseKey, token uint64, then func()) <-chan error {
-	c, result := l.client, make(chan error, 1)
-	task := func() {
-		ctx, cancel := withTimeout(c.life, c.clock, sdk.DefaultReleaseTimeout, errLate)
-		defer cancel()
-		_, err := sdk.LeaseRelease(ctx, s,
-			&wire.LeaseReleaseRequest{Route: key.route, OwnerID: key.owner, FencingToken: token})
-		if err != nil && context.Cause(ctx) == errLate {
-			err = in(sdk.OpLeaseRelease, key.route,
-				local(sdk.CodeRequestTimeout, "the release was not confirmed in time", nil))
-		}
-		if err != nil && lostOf(err) == "" && !isUnsent(err) {
-			c.event(Event{Name: sdk.EventLeaseReleaseFailed, Route: key.route, Err: err})
-		}
-		if then != nil {
-			then()
-		}
-		result <- err
-	}
-	if !c.background(task) { // the client has ended, and its session
-		result <- nil
-	}
-	return result
+// discard releases, in the background, a grant that gets no handle.
+func (a *acquire) discard(s *session, token uint64) <-chan error {
+	return (&release{session: s, key: a.key, token: token}).start()
 }
 
 func renew(

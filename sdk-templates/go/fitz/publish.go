@@ -2,6 +2,8 @@ package fitz
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -38,6 +40,9 @@ func (n *NoticeClient) Publish(ctx context.Context, route string, body []byte) (
 	ctx, done := c.begin(ctx, op, route)
 	defer func() { done(err) }()
 	value, err := encode(op, route, &wire.NoticePublishRequest{Route: route, Body: body})
+	if err != nil && len(body) > bounds.NoticeBodyMax-len(route) && op.Check(route) == nil {
+		return in(op.Name, route, invalid(fmt.Errorf("%w: store the payload in KV and publish its key", errors.Unwrap(err))))
+	}
 	if err != nil {
 		return err
 	}

@@ -24,16 +24,23 @@ type ReceiveOptions struct {
 	Count       int           // at most so many messages, up to queue_batch_max; 0: one
 	Wait        time.Duration // for the first message; 0: none
 	Reservation time.Duration // after which the messages are delivered again
+
+	// Attachments also receives messages that have an attachment. Without it they wait for another consumer.
+	Attachments bool
 }
 
 // complete returns the options with the defaults filled in.
 func (o *ReceiveOptions) complete() ReceiveOptions {
-	o = cmp.Or(o, &ReceiveOptions{})
-	return ReceiveOptions{cmp.Or(o.Count, 1), o.Wait, cmp.Or(o.Reservation, sdk.DefaultQueueReservation)}
+	all := *cmp.Or(o, &ReceiveOptions{})
+	all.Count, all.Reservation = cmp.Or(all.Count, 1), cmp.Or(all.Reservation, sdk.DefaultQueueReservation)
+	return all
 }
 
 // Receive reserves the oldest messages of the queues that match a selector. It returns none when the wait is over.
 // The caller settles each message, and extends it when the work takes longer; Consume does both.
+//
+// Large bodies are fetched before Receive returns, and it returns fewer messages once they add up to 64 MiB. If one
+// cannot be fetched, Receive fails, that message uses an attempt, and the others are released.
 func (q *QueueClient) Receive(ctx context.Context, selector string, o *ReceiveOptions) ([]*QueueMessage, error) {
 	t := take{ReceiveOptions: o.complete(), selector: selector}
 	if _, err := t.request(); err != nil {
@@ -47,6 +54,9 @@ func (q *QueueClient) Receive(ctx context.Context, selector string, o *ReceiveOp
 		deliveries, _, err := s.take(ctx, t, s.releaseMessages)
 		if isUnsent(err) {
 			continue
+		}
+		if err == nil {
+			deliveries, err = s.loadBodies(ctx, deliveries, t.Reservation)
 		}
 		if err != nil || len(deliveries) > 0 || t.Wait <= longestWait {
 			var messages []*QueueMessage

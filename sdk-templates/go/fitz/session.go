@@ -19,6 +19,8 @@ type session struct {
 	client    *Client
 	transport transport
 	buffered  bool // see transport.buffered
+	target    target
+	second    bool // it carries the blocks of transfers, and counts in no statistic
 	token     string
 	hello     wire.ServerHello
 	heartbeat time.Duration // 0: no silence ends the session
@@ -31,27 +33,28 @@ type session struct {
 	taking     context.Context // ends when consumers reserve nothing more in it
 	stopTaking context.CancelFunc
 
-	mu            sync.Mutex
-	err           error // why it has ended
-	goaway        wire.Code
-	out           [][]byte
-	writing       bool // the transport is being written to
-	label         uint64
-	pending       map[uint64]*request // by label, until the last reply
-	givenUp       int                 // of them
-	idle          chan struct{}       // closed when all is quiet; nil: not waited for
-	answered      time.Duration       // when the latest message was sent that the broker has surely received
-	pinged        time.Duration       // when the last PING was sent
-	nonce         uint64              // of it
-	keeper        Timer
-	window        window
-	registrations map[string]*registration // by selector
-	watched       map[registrationID]*registration
-	leases        map[*held]struct{}
-	calls         map[uuid]*outgoing
-	workers       map[uint64]*enlistment // by label
-	invocations   map[uuid]*RPCRequest
-	unfinished    int // open transactions, and requests that wait for the window
+	mu                sync.Mutex
+	err               error // why it has ended
+	goaway            wire.Code
+	out               [][]byte
+	enqueued, flushed uint64 // how many messages were put into out, and were written from it
+	writing           bool   // the transport is being written to
+	label             uint64
+	pending           map[uint64]*request // by label, until the last reply
+	givenUp           int                 // of them
+	idle              chan struct{}       // closed when all is quiet; nil: not waited for
+	answered          time.Duration       // when the latest message was sent that the broker has surely received
+	pinged            time.Duration       // when the last PING was sent
+	nonce             uint64              // of it
+	keeper            Timer
+	window            window
+	registrations     map[string]*registration // by selector
+	watched           map[registrationID]*registration
+	leases            map[*held]struct{}
+	calls             map[uuid]*outgoing
+	workers           map[uint64]*enlistment // by label
+	invocations       map[uuid]*RPCRequest
+	unfinished        int // open transactions, and requests that wait for the window
 }
 
 // request is a request of a session.
@@ -67,11 +70,16 @@ type request struct {
 	// arrived is called with the last reply in the goroutine that reads, before anything that came later is looked at;
 	// late means that the request was given up. It must not wait.
 	arrived func(reply []byte, late bool)
+	// into is where the reply is copied if it fits. Nil allocates.
+	into []byte
+	// repeatable marks a write that its sender repeats until it is synced, so that Client.Sync need not cover it.
+	repeatable bool
 
 	label    uint64
 	sent     time.Duration
 	slots    chan struct{} // where it counts as in flight
 	mark     int64         // window.requested, this request included
+	direct   bool          // its caller wrote it, to an idle connection
 	parked   bool          // it waits in the broker for another writer
 	extended bool          // its timeout was extended by parkable
 	waiting  bool          // a first reply has said that another one follows
@@ -86,6 +94,10 @@ type answer struct {
 
 // wanted are the capabilities that the SDK needs.
 const wanted = wire.CapCorrelation | wire.CapLifecycle | wire.CapLiveInventory
+
+// understood are the capabilities that the SDK asks for, but can connect without.
+const understood = wire.CapScheduleJobs | wire.CapSlowHandlers | wire.CapOneRequest | wire.CapCommits |
+	wire.CapTransfer | wire.CapLevels
 
 // openSession sends the first transport message, which holds CONNECT and directly behind it CLIENT_HELLO, and reads the
 // answer (W-31). On an error nothing of the session is left.
@@ -106,7 +118,7 @@ func (c *Client) openSession(t transport, token string) (*session, error) {
 		return nil, invalid(err)
 	}
 	message := appendControl(appendRecord(nil, wire.TypeConnect, connect), wire.TypeClientHello, &wire.ClientHello{
-		Capabilities: wanted | wire.CapScheduleJobs | wire.CapSlowHandlers | wire.CapOneRequest | wire.CapCommits,
+		Capabilities: wanted | understood,
 		SDKName:      sdk.Scheme + "/go", SDKVersion: wire.SpecVersion,
 		SpecFingerprint: wire.SpecFingerprint,
 	})
@@ -178,9 +190,12 @@ const silence = float64(bounds.SDKPeerTimeoutMs) / float64(bounds.HeartbeatMs)
 
 // look ends a session in which nothing was answered for so long that the broker may have ended it, however much it
 // still sends (W-66).
-func (s *session) look() {
+func (s *session) look() { s.lookAt(s.client.clock.Now()) }
+
+// lookAt is look for a caller that has just read the clock, which may be a system call.
+func (s *session) lookAt(now time.Duration) {
 	s.mu.Lock()
-	silent := s.err == nil && s.heartbeat > 0 && s.client.clock.Now() >= s.silentAt()
+	silent := s.err == nil && s.heartbeat > 0 && now >= s.silentAt()
 	s.mu.Unlock()
 	if silent {
 		s.end(local(sdk.CodeConnLost, "the broker does not answer", nil))
@@ -235,9 +250,7 @@ func (s *session) over(reason error) bool {
 		return false
 	}
 	s.err = reason
-	if s.keeper != nil {
-		s.keeper.Stop()
-	}
+	stopTimer(s.keeper)
 	pending, registrations, leases, goaway := s.pending, s.registrations, s.leases, s.goaway
 	s.pending, s.givenUp, s.registrations, s.watched, s.leases = nil, 0, nil, nil, nil
 	s.endCalls()

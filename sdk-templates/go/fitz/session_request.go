@@ -3,7 +3,7 @@ package fitz
 import (
 	"context"
 	"fmt"
-	"slices"
+	"runtime"
 	"strings"
 	"time"
 
@@ -23,13 +23,39 @@ func isUnsent(err error) bool { return CodeOf(err) == sdk.CodeHandleStale }
 // call sends a request and returns the value of its last reply, a refusal included. When ctx ends, its error is
 // returned at once; the request is then cancelled if it can be, and its last reply comes late.
 func (s *session) call(ctx context.Context, r *request) ([]byte, error) {
-	limits := &s.client.options.limits
-	overdue, stop := after(s.client.clock, r.wait+limits.RequestTimeout)
-	defer stop()
-	if err := s.submit(ctx, r, overdue); err != nil {
+	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	return s.await(ctx, r, overdue)
+	limit, sent, err := s.trySubmit(r, r.wait+s.client.options.limits.RequestTimeout)
+	defer limit.timer.Stop()
+	if !sent {
+		err = s.submit(ctx, r, limit.overdue)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.await(ctx, r, limit.overdue)
+}
+
+// trySubmit starts the timeout of a request, and sends the request if it is small and a slot is free. Otherwise sent is
+// false, and the request is left to submit.
+//
+// The system clock's timer is set after the write, while the broker works. Any other clock may be advanced as soon as
+// the request is seen, so its timer is set first.
+func (s *session) trySubmit(r *request, d time.Duration) (limit timeout, sent bool, err error) {
+	clock := s.client.clock
+	_, system := clock.(systemClock)
+	if !system {
+		limit = newTimeout(clock, d)
+	}
+	sent = !r.large() && s.trySlot(r)
+	if sent {
+		err = s.dispatch(r)
+	}
+	if system {
+		limit = newTimeout(clock, d)
+	}
+	return limit, sent, err
 }
 
 // submit sends a request as soon as it may be in flight and, if it is large, the window has room. A TAKE or FETCH that
@@ -41,20 +67,26 @@ func (s *session) submit(ctx context.Context, r *request, overdue <-chan struct{
 	if err := s.slot(ctx, r, overdue); err != nil {
 		return err
 	}
-	r.answer = make(chan answer, 1)
 	if r.large() && r.slots == s.slots {
+		r.answer = make(chan answer, 1)
 		return s.submitLarge(ctx, r, overdue)
 	}
+	return s.dispatch(r)
+}
+
+// dispatch sends a request that has its slot and does not wait for the window. It never blocks.
+func (s *session) dispatch(r *request) error {
+	r.answer = make(chan answer, 1)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	direct := s.canWriteDirectly() && !r.large()
+	r.direct = s.canWriteDirectly() && !r.large()
 	message, err := s.register(r)
 	if err != nil || r.polls() {
 		s.vacate(r)
 	}
 	switch {
 	case err != nil:
-	case direct:
+	case r.direct:
 		_ = s.transmit([][]byte{message}) // when it fails, the reader finds out why
 	default:
 		s.enqueue(message)
@@ -106,16 +138,8 @@ func (s *session) extraTime(r *request) time.Duration {
 // slot waits until another request may be in flight. The queue is bounded but for the requests that keep and free
 // leases and reservations: they are no more than there are of those, and none may be left out.
 func (s *session) slot(ctx context.Context, r *request, overdue <-chan struct{}) error {
-	r.slots = s.slots
-	switch r.typ {
-	case wire.TypeLeaseRenew, wire.TypeLeaseRelease, wire.TypeQueueExtend, wire.TypeQueueComplete,
-		wire.TypeQueueKeep, wire.TypeQueueSettle:
-		r.slots = s.keeping
-	}
-	select {
-	case r.slots <- struct{}{}:
+	if s.trySlot(r) {
 		return nil
-	default:
 	}
 	if r.slots == s.slots {
 		leave, err := s.client.queue(len(r.value))
@@ -136,6 +160,22 @@ func (s *session) slot(ctx context.Context, r *request, overdue <-chan struct{})
 	}
 }
 
+// trySlot chooses where a request counts as in flight, and takes a slot there if one is free.
+func (s *session) trySlot(r *request) bool {
+	r.slots = s.slots
+	switch r.typ {
+	case wire.TypeLeaseRenew, wire.TypeLeaseRelease, wire.TypeQueueExtend, wire.TypeQueueComplete,
+		wire.TypeQueueKeep, wire.TypeQueueSettle:
+		r.slots = s.keeping
+	}
+	select {
+	case r.slots <- struct{}{}:
+		return true
+	default:
+		return false
+	}
+}
+
 // post sends a request. The lock is held.
 func (s *session) post(r *request) error {
 	message, err := s.register(r)
@@ -148,8 +188,7 @@ func (s *session) post(r *request) error {
 // register makes a request pending, and returns the transport message that must be sent next. The lock is held.
 func (s *session) register(r *request) ([]byte, error) {
 	s.label++
-	message := make([]byte, 0, len(r.value)+requestOverhead)
-	message = codec.AppendU64(codec.AppendRecordHeader(message, uint16(wire.TypeCorrelate), labelBytes), s.label)
+	message := appendLabel(make([]byte, 0, len(r.value)+requestOverhead), s.label)
 	message = appendRecord(message, r.typ, r.value)
 	if err := s.accepts(message); err != nil {
 		return nil, err
@@ -160,6 +199,11 @@ func (s *session) register(r *request) ([]byte, error) {
 	r.label, r.sent, r.mark = s.label, s.client.clock.Now(), s.window.requested
 	s.pending[r.label] = r
 	return message, nil
+}
+
+// appendLabel appends the record that gives a request its correlation ID.
+func appendLabel(dst []byte, label uint64) []byte {
+	return codec.AppendU64(codec.AppendRecordHeader(dst, uint16(wire.TypeCorrelate), labelBytes), label)
 }
 
 // accepts returns why a transport message cannot be sent. The lock is held.
@@ -213,7 +257,11 @@ func (s *session) giveUp(r *request) bool {
 	}
 	r.late = true
 	s.givenUp++
-	s.vacate(r)
+	// Beyond one window of abandoned requests the slot stays taken, or their replies could pile up without limit.
+	if r.slots != s.slots || s.givenUp <= cap(s.slots) {
+		s.vacate(r)
+	}
+	s.settle()
 	if r.queued != nil || r.parkable > 0 || r.wait > 0 || r.typ == wire.TypeQueueTake {
 		s.enqueue(appendControl(nil, wire.TypeCancel, &wire.Cancel{CorrelationID: r.label}))
 	}
@@ -244,7 +292,7 @@ func (s *session) parked(value []byte) error {
 	defer s.mu.Unlock()
 	if r := s.pending[m.CorrelationID]; r != nil && r.parkable > 0 && r.slots != nil {
 		<-r.slots
-		r.slots, r.parked = nil, true
+		r.slots, r.parked = nil, !r.late
 		s.received(r)
 	}
 	return nil
@@ -288,15 +336,23 @@ func (s *session) replied(label uint64, typ wire.MessageType, value []byte) erro
 	delete(s.pending, label)
 	if r.late {
 		s.givenUp--
-		s.client.lateReplies.Add(1)
+		if !s.second {
+			s.client.lateReplies.Add(1)
+		}
 	}
-	late := r.late
+	if !r.repeatable {
+		s.client.unsynced.count(typ, value)
+	}
+	late, alone := r.late, s.wasAlone(r)
 	s.mu.Unlock()
 	if r.arrived != nil {
 		r.arrived(value, late)
 	}
 	if !late && r.answer != nil {
-		r.answer <- answer{reply: slices.Clone(value)}
+		r.answer <- answer{reply: append(r.into[:0], value...)}
+		if alone {
+			runtime.Gosched() // the next read would find nothing, so the caller need not wait for that system call
+		}
 	}
 	return nil
 }
@@ -307,7 +363,7 @@ func (s *session) settle() {
 		return
 	}
 	for _, r := range s.pending {
-		if r.parked || r.slots != nil && r.typ != wire.TypeLeaseRenew {
+		if r.parked || r.slots != nil && !r.late && r.typ != wire.TypeLeaseRenew {
 			return
 		}
 	}

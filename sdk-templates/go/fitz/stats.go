@@ -1,8 +1,8 @@
 package fitz
 
 // ClientStats is what a client is at work on at one moment. Of a client that is closed all numbers are 0 but
-// Sessions, UnknownRecords and LateReplies, which count since Connect. It is for watching and for tests that nothing is
-// left behind; the numbers are read one after the other.
+// those of type uint64, which count since Connect. It is for watching and for tests that nothing is left behind; the
+// numbers are read one after the other.
 type ClientStats struct {
 	Pending       int // requests that are sent and whose last reply has not arrived, the given-up ones included
 	GivenUp       int // those of them that were given up
@@ -16,6 +16,10 @@ type ClientStats struct {
 	UnknownRecords uint64 // records that the client does not know and has ignored (W-05)
 	LateReplies    uint64 // replies of requests that were given up (W-58)
 
+	OutboxUnknown uint64 // messages that outboxes have abandoned, and that may or may not be in their queue
+	OutboxUnsent  uint64 // messages that outboxes have abandoned, and that are not in their queue
+	OutboxDropped uint64 // messages that full outboxes have discarded
+
 	// Deprecated: Use Registrations. These count the subscriptions of the current session and the open observers.
 	Subscriptions, Observers int
 	// Deprecated: These fields are always 0.
@@ -27,6 +31,8 @@ func (c *Client) Stats() ClientStats {
 	out := ClientStats{
 		Acquiring: int(c.lease.acquiring.Load()),
 		Sessions:  c.Status().Sessions, UnknownRecords: c.unknownRecords.Load(), LateReplies: c.lateReplies.Load(),
+		OutboxUnknown: c.outboxTotals.unknown.Load(), OutboxUnsent: c.outboxTotals.unsent.Load(),
+		OutboxDropped: c.outboxTotals.dropped.Load(),
 	}
 	for range c.observers.Range {
 		out.Observers++

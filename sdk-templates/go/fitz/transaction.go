@@ -14,7 +14,20 @@ type WriteOptions struct {
 	// Buffered asks for the success before the flush. A crash may then take back the commits of the last
 	// storage_flush_ms, each as a whole.
 	Buffered bool
+	// Attachment is stored with the value of a Put or Insert, or with the only record of an Append. Any other operation
+	// fails with config.invalid. A later write of the key replaces both value and attachment.
+	Attachment *Attachment
 }
+
+func (o *WriteOptions) attachment() *Attachment {
+	if o == nil {
+		return nil
+	}
+	return o.Attachment
+}
+
+var errStrayAttachment error = local(sdk.CodeConfigInvalid,
+	"an attachment needs a put, an insert, or an append of one record without a writer", nil)
 
 func (o *WriteOptions) sync() bool { return o == nil || !o.Buffered }
 

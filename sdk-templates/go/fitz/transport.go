@@ -8,8 +8,11 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"io/fs"
 	"net"
 	"net/http"
+	"slices"
+	"syscall"
 
 	"github.com/coder/websocket"
 
@@ -28,11 +31,16 @@ type transport interface {
 // dialFunc opens a network connection, as net.Dialer.DialContext does.
 type dialFunc func(ctx context.Context, network, address string) (net.Conn, error)
 
-// openTransport connects to an address. The error is that of the network, of TLS or of the upgrade to a WebSocket.
-func openTransport(ctx context.Context, a address, o *options, secure *tls.Config) (transport, error) {
-	conn, err := o.dial(ctx, "tcp", a.hostPort)
+// openTransport connects to an address at one of its endpoints. The error is that of the network, of TLS or of the
+// upgrade to a WebSocket.
+func openTransport(ctx context.Context, a address, endpoint string, o *options, secure *tls.Config) (transport, error) {
+	network := "tcp"
+	if a.socket != "" {
+		network = "unix"
+	}
+	conn, err := o.dial(ctx, network, endpoint)
 	if err != nil {
-		return nil, err
+		return nil, explainSocket(a.socket, err)
 	}
 	raw := conn
 	if secure != nil {
@@ -49,10 +57,27 @@ func openTransport(ctx context.Context, a address, o *options, secure *tls.Confi
 	return &tcpTransport{conn: conn, raw: raw, in: bufio.NewReader(conn), max: o.limits.MaxFrame}, nil
 }
 
+// explainSocket names the usual causes of a failure to connect to a Unix socket. Other errors are returned unchanged.
+func explainSocket(path string, err error) error {
+	switch {
+	case path == "":
+	case errors.Is(err, fs.ErrNotExist):
+		return &discreet{"no socket at " + path, err}
+	case errors.Is(err, fs.ErrPermission):
+		return &discreet{"no permission to use the socket " + path, err}
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return &discreet{"no broker listens on the socket " + path, err}
+	}
+	return err
+}
+
 // isSocket reports whether the kernel buffers a connection. One from WithDialer may be anything.
 func isSocket(conn net.Conn) bool {
-	_, ok := conn.(*net.TCPConn)
-	return ok
+	switch conn.(type) {
+	case *net.TCPConn, *net.UnixConn:
+		return true
+	}
+	return false
 }
 
 // retainBytes is the largest buffer that is kept for the next message.
@@ -74,18 +99,25 @@ type tcpTransport struct {
 	raw     net.Conn // below TLS, else conn
 	in      *bufio.Reader
 	max     int64
+	prefix  [4]byte // of the message that is being read
 	buf     bytes.Buffer
 	sending []byte
+	pair    [2][]byte   // sending and a block, which are written together
+	vector  net.Buffers // of pair
 }
 
 func (t *tcpTransport) read() ([]byte, error) {
-	var prefix [4]byte
-	if _, err := io.ReadFull(t.in, prefix[:]); err != nil {
+	if _, err := io.ReadFull(t.in, t.prefix[:]); err != nil {
 		return nil, err
 	}
-	length := int64(binary.BigEndian.Uint32(prefix[:]))
+	length := int64(binary.BigEndian.Uint32(t.prefix[:]))
 	if length == 0 || length > t.max {
 		return nil, violation("a transport message that is empty or too large", nil)
+	}
+	if length <= int64(t.in.Buffered()) { // it has arrived whole, so nothing is copied and nothing can fail
+		message, _ := t.in.Peek(int(length))
+		_, _ = t.in.Discard(len(message))
+		return slices.Clip(message), nil
 	}
 	message, err := receive(&t.buf, io.LimitReader(t.in, length))
 	if err == nil && int64(len(message)) < length {
@@ -94,7 +126,8 @@ func (t *tcpTransport) read() ([]byte, error) {
 	return message, err
 }
 
-// write sends all messages in one call (W-11).
+// write sends all messages in one call (W-11), except that each block of a transfer ends a call. A plain socket takes
+// the block without a copy.
 func (t *tcpTransport) write(messages [][]byte) error {
 	if cap(t.sending) > retainBytes {
 		t.sending = nil
@@ -102,9 +135,30 @@ func (t *tcpTransport) write(messages [][]byte) error {
 	t.sending = t.sending[:0]
 	for _, message := range messages {
 		t.sending = binary.BigEndian.AppendUint32(t.sending, uint32(len(message)))
-		t.sending = append(t.sending, message...)
+		if len(message) < blockBytes {
+			t.sending = append(t.sending, message...)
+		} else if err := t.writeLarge(message); err != nil {
+			return err
+		}
+	}
+	if len(t.sending) == 0 {
+		return nil
 	}
 	_, err := t.conn.Write(t.sending)
+	return err
+}
+
+// writeLarge writes what is collected, and a large message after it.
+func (t *tcpTransport) writeLarge(message []byte) (err error) {
+	if isSocket(t.conn) {
+		t.pair = [2][]byte{t.sending, message}
+		t.vector = t.pair[:]
+		_, err = t.vector.WriteTo(t.conn)
+	} else {
+		t.sending = append(t.sending, message...)
+		_, err = t.conn.Write(t.sending)
+	}
+	t.sending = t.sending[:0]
 	return err
 }
 

@@ -29,10 +29,15 @@ type RPCRequest struct {
 	Body   []byte
 	Budget time.Duration // time that was left when the broker passed the call on; 0: the caller has set no limit
 
-	session *session
-	id      uuid
-	ctx     context.Context
-	cancel  context.CancelFunc
+	// Attachment is nil unless the caller sends one, which needs ServeOptions.Attachments. The handler reads it once
+	// with Client.Download, while the caller is still writing.
+	Attachment *Attachment
+
+	largeBody *Attachment // fetched into Body before the handler starts
+	session   *session
+	id        uuid
+	ctx       context.Context
+	cancel    context.CancelFunc
 
 	sending  chan struct{} // holds something while a frame is sent, and for good behind the last one
 	sequence uint64
@@ -41,11 +46,16 @@ type RPCRequest struct {
 // ServeOptions are the options of a worker. Nil and the zero value mean the defaults.
 type ServeOptions struct {
 	Concurrency int // handlers that run at a time; further calls wait in the broker
+
+	// Attachments also serves calls that have an attachment. Without it the broker passes them to other workers.
+	Attachments bool
 }
 
 // complete returns the options with the defaults filled in.
 func (o *ServeOptions) complete() ServeOptions {
-	return ServeOptions{cmp.Or(cmp.Or(o, &ServeOptions{}).Concurrency, sdk.DefaultRPCConcurrency)}
+	all := *cmp.Or(o, &ServeOptions{})
+	all.Concurrency = cmp.Or(all.Concurrency, sdk.DefaultRPCConcurrency)
+	return all
 }
 
 // RPCWorker serves the calls of a pattern, in every session of its client, until it is drained or closed. All methods
@@ -56,7 +66,8 @@ type RPCWorker struct {
 	value   []byte // of its 300
 	handler RPCHandler
 	credit  int
-	life    context.Context // of the handlers
+	needs   wire.Capabilities // beyond those of any call
+	life    context.Context   // of the handlers
 	close   context.CancelFunc
 	serving context.Context // ends when it takes no new calls
 	stop    context.CancelFunc
@@ -90,13 +101,17 @@ func (r *RPCClient) Serve(
 		err = in(op.Name, pattern, err)
 		done(err)
 	}()
-	concurrency := o.complete().Concurrency
+	concurrency, attachments := o.complete().Concurrency, o.complete().Attachments
 	if handler == nil || concurrency < 1 || concurrency > bounds.RPCWorkerCreditMax {
 		return nil, invalid(fmt.Errorf("a worker needs a handler and a concurrency from 1 to %d", bounds.RPCWorkerCreditMax))
 	}
 	w := &RPCWorker{client: c, pattern: pattern, handler: handler, credit: concurrency, done: make(chan struct{})}
+	if attachments {
+		w.needs = wire.CapTransfer
+	}
 	if w.value, err = encode(&op, pattern, &wire.RPCSubscribeWorkerRequest{
 		Pattern: pattern, MaxConcurrent: uint32(concurrency), HasExt: true, Ext: wire.RPCWorkerExt{Cancellation: true},
+		Attachments: attachments, HasAttachments: attachments,
 	}); err != nil {
 		return nil, err
 	}
@@ -132,6 +147,9 @@ func (w *RPCWorker) start(ctx context.Context) (err error) {
 func (w *RPCWorker) register(ctx context.Context, s *session) error {
 	if !s.servesCalls() {
 		return errNoRPC
+	}
+	if err := s.require(w.needs); err != nil {
+		return err
 	}
 	r := &request{typ: wire.TypeRPCSubscribeWorker, value: w.value, answer: make(chan answer, 1)}
 	e, err := w.enlist(s, r)
@@ -337,6 +355,8 @@ func (s *session) invoked(value []byte) error {
 		return violation("a call", err)
 	}
 	r := &RPCRequest{Route: m.Route, Body: m.Body, session: s, id: m.CallID, sending: make(chan struct{}, 1)}
+	files := payloadsOf(m.Files, 0)
+	r.largeBody, r.Attachment = files.body, files.attachment
 	if m.HasExt {
 		r.Budget = time.Duration(max(m.Ext.Budget, 1)) * time.Millisecond
 	}
@@ -398,7 +418,7 @@ func (w *RPCWorker) handle(e *enlistment, r *RPCRequest) {
 		e.running--
 		e.settle()
 	}()
-	result, err = w.handler(r.ctx, r)
+	result, err = r.serve(w.handler)
 }
 
 // ending returns the frames for what a handler has returned.
@@ -443,7 +463,16 @@ func (r *RPCRequest) finish(frames ...[]byte) {
 
 // Send sends a frame of the answer ahead of the result. It waits while the broker is far behind, but never for the
 // caller (P-19). The body is copied. Once the context of the handler has ended, Send returns the error of that.
+//
+// A body above 64 KiB is the exception: Send returns when the caller has read it.
 func (r *RPCRequest) Send(body []byte) error {
+	if r.needsPipe(body) {
+		return r.sendPipe(body, nil)
+	}
+	return r.sendFrame(wire.RPCResponse{Body: body})
+}
+
+func (r *RPCRequest) sendFrame(m wire.RPCResponse) error {
 	select {
 	case r.sending <- struct{}{}:
 		defer func() { <-r.sending }()
@@ -452,7 +481,8 @@ func (r *RPCRequest) Send(body []byte) error {
 	if r.ctx.Err() != nil {
 		return r.ctx.Err()
 	}
-	value, err := (&wire.RPCResponse{CallID: r.id, Sequence: r.sequence, Body: body}).AppendValue(nil)
+	m.CallID, m.Sequence = r.id, r.sequence
+	value, err := m.AppendValue(nil)
 	if err != nil {
 		return in(sdk.OpRPCSend, r.Route, invalid(err))
 	}

@@ -25,7 +25,7 @@ func Probe(constants map[string]any) {
 	probeValue("default", "AcquireOptions.AutoRenew", !acquire.ManualRenew)
 	for _, o := range []any{
 		connect.limits, observe, acquire, new(SubscribeOptions).complete(), new(ServeOptions).complete(),
-		new(ReceiveOptions).complete(), new(ConsumeOptions).complete(),
+		new(ReceiveOptions).complete(), new(ConsumeOptions).complete(), new(OutboxOptions).complete(),
 	} {
 		probeValue("default", reflect.TypeOf(o).Name(), o)
 	}

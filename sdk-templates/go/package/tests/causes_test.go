@@ -18,8 +18,8 @@ import (
 
 func TestOversizedBodyNamesItsSizeAndLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, err := fitztest.Start(t).Connect().Queue().Send(t.Context(), "queue://a/b/c", make([]byte, 70000), nil)
-		const want = "body: 70000 bytes, but at most 65482 bytes fit (queue_body_max is 65495, shared with route)"
+		_, err := fitztest.Start(t).Connect().Queue().Send(t.Context(), "queue://a/b/c", make([]byte, fitz.DefaultBodyMax+1), nil)
+		const want = "the body has 16777217 bytes, but body_max is 16777216: send it as an attachment"
 		if !errors.Is(err, fitz.ErrConfigInvalid) || !strings.Contains(err.Error(), want) {
 			t.Error(err)
 		}

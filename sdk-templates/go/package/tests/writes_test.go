@@ -4,7 +4,6 @@ import (
 	"context"
 	"math"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -84,9 +83,9 @@ func TestLargestValueFitsAPut(t *testing.T) {
 	if got, _, err := kv.Get(ctx, keyspace, "a"); err != nil || len(got) != len(value) {
 		t.Error(len(got), err)
 	}
-	err := kv.Put(ctx, keyspace, "a", append(value, 0), nil)
-	if wantCode(t, err, fitz.ErrConfigInvalid); !strings.Contains(err.Error(), "kv_value_bytes_max") {
-		t.Error(err)
+	must(t, kv.Put(ctx, keyspace, "a", append(value, 0), nil)) // in blocks
+	if got, _, err := kv.Get(ctx, keyspace, "a"); err != nil || len(got) != len(value)+1 {
+		t.Error(len(got), err)
 	}
 }
 

@@ -38,6 +38,7 @@ func init() {
 			return connStatus(x.Status()), nil
 		}),
 		"client.drain": on(act((*fitz.Client).Drain)),
+		"client.sync":  on(syncWrites),
 		"client.close": on(closing[*fitz.Client]),
 
 		"lease.acquire":     on(acquire),
@@ -73,6 +74,7 @@ func init() {
 		"rpc.stream": on(streamAnswer),
 		"rpc.serve":  on(serve),
 		"rpc.send":   on(handling((*handler).send)),
+		"rpc.upload": on(handling((*handler).upload)),
 		"rpc.finish": on(handling((*handler).finish)),
 		"rpc.drain":  on(act((*worker).Drain)),
 		"rpc.close":  on(closing[*worker]),
@@ -84,6 +86,7 @@ func init() {
 		"kv.insert":       onKV(insert),
 		"kv.delete":       onKV(remove),
 		"kv.get_entry":    on(getEntry),
+		"kv.attachment":   on(keyAttachment),
 		"kv.set":          on(set),
 		"kv.delete_if":    on(removeIf),
 		"kv.delete_range": on(removeRange),
@@ -106,6 +109,16 @@ func init() {
 		"queue.wait":      on(act((*consumer).Wait)),
 		"queue.drain":     on(act((*consumer).Drain)),
 		"queue.close":     on(closing[*consumer]),
+
+		"outbox.open":  on(openOutbox),
+		"outbox.put":   on(putMessage),
+		"outbox.wait":  on(awaitLevel),
+		"outbox.drain": on(drainOutbox),
+
+		"source.open":         openSource,
+		"source.end":          on(endSource),
+		"attachment.upload":   on(upload),
+		"attachment.download": on(download),
 
 		"stream.append":   on(appendRecords),
 		"stream.writer":   on(openWriter),
@@ -190,7 +203,7 @@ func connect(ctx context.Context, c *call) (result, error) {
 			ConnectTimeout: a.ConnectTimeoutMs.duration(), RequestTimeout: a.RequestTimeoutMs.duration(),
 			CloseTimeout: a.CloseTimeoutMs.duration(),
 			InFlight:     a.InFlight, Queue: a.Queue, QueueBytes: a.QueueBytes, MaxFrame: a.MaxFrame,
-			StatusEvents: a.StatusEvents,
+			StatusEvents: a.StatusEvents, BodyMax: a.BodyMax, Transfers: a.Transfers,
 		}))
 	given := func(is bool, option func() fitz.Option) {
 		if is {

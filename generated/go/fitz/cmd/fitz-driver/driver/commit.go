@@ -50,6 +50,9 @@ func (c *call) buildCommit() (*fitz.Commit, error) {
 		default:
 			return nil, mistake("there is no such kind of part: %q", p.Kind)
 		}
+		if a := p.Attachment.value(); a != nil {
+			commit.Attach(*a)
+		}
 	}
 	if f := c.Args.Fence; f != nil {
 		commit.FenceToken(f.Route, uint64(f.FencingToken), f.Lifetime)

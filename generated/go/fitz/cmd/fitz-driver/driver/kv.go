@@ -10,7 +10,9 @@ import (
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
 
-func (a *args) writing() *fitz.WriteOptions { return &fitz.WriteOptions{Buffered: a.Buffered} }
+func (a *args) writing() *fitz.WriteOptions {
+	return &fitz.WriteOptions{Buffered: a.Buffered, Attachment: a.Attachment.value()}
+}
 
 // runTransaction runs a transaction with a body that does nothing, until kv.finish.
 func runTransaction(ctx context.Context, c *call, x *fitz.Client) (result, error) {
@@ -54,6 +56,9 @@ func get(ctx context.Context, c *call, kv *fitz.KVClient, tx *fitz.KVTransaction
 }
 
 func put(ctx context.Context, c *call, kv *fitz.KVClient, tx *fitz.KVTransaction) (result, error) {
+	if a := c.Args.Attachment.value(); tx != nil && a != nil {
+		return nil, tx.PutAttachment(ctx, string(c.Args.Key), c.Args.Bytes, *a)
+	}
 	if tx != nil {
 		return nil, tx.Put(ctx, string(c.Args.Key), c.Args.Bytes)
 	}
@@ -79,7 +84,7 @@ func getEntry(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 	if !found {
 		return nil, err
 	}
-	out := bytesOf(entry.Value)
+	out := attached(bytesOf(entry.Value), entry.Attachment)
 	out["version"] = entry.Version
 	if !entry.ExpiresAt.IsZero() {
 		out["expires_at_ms"] = entry.ExpiresAt.UnixMilli()
@@ -87,10 +92,16 @@ func getEntry(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 	return out, nil
 }
 
+func keyAttachment(ctx context.Context, c *call, tx *fitz.KVTransaction) (result, error) {
+	a, err := tx.Attachment(ctx, string(c.Args.Key))
+	return attached(result{}, a), err
+}
+
 func set(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 	a := &c.Args
-	version, err := x.KV().Set(ctx, a.Route, string(a.Key), a.Bytes,
-		&fitz.SetOptions{TTL: a.TTLMs.duration(), IfVersion: (*uint64)(a.IfVersion), Buffered: a.Buffered})
+	version, err := x.KV().Set(ctx, a.Route, string(a.Key), a.Bytes, &fitz.SetOptions{
+		TTL: a.TTLMs.duration(), IfVersion: (*uint64)(a.IfVersion), Buffered: a.Buffered, Attachment: a.Attachment.value(),
+	})
 	return result{"version": version}, err
 }
 
@@ -107,7 +118,7 @@ func scan(ctx context.Context, c *call, kv *fitz.KVClient, tx *fitz.KVTransactio
 	o := &fitz.ScanOptions{
 		Prefix: string(a.Prefix), Start: string(a.Start), End: string(a.End), Reverse: a.Reverse, PageSize: a.PageSize,
 	}
-	write := func(p fitz.KVPair) result { return pair(p.Key, p.Value) }
+	write := func(p fitz.KVPair) result { return attached(pair(p.Key, p.Value), p.Attachment) }
 	if tx != nil {
 		return gather(tx.Scan(ctx, o), a.N, write)
 	}
@@ -138,7 +149,7 @@ func watchPrefix(_ context.Context, c *call, x *fitz.Client) (result, error) {
 	}, func(changes []fitz.KVChange) result {
 		out := []result{}
 		for _, change := range changes {
-			item := pair(change.Key, change.Value)
+			item := attached(pair(change.Key, change.Value), change.Attachment)
 			if change.Deleted {
 				delete(item, "bytes")
 			}

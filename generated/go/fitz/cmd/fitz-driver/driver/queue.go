@@ -11,23 +11,25 @@ import (
 )
 
 func send(ctx context.Context, c *call, x *fitz.Client) (result, error) {
-	id, err := x.Queue().Send(ctx, c.Args.Route, c.Args.Bytes, &fitz.SendOptions{Delay: c.Args.DelayMs.duration()})
+	id, err := x.Queue().Send(ctx, c.Args.Route, c.Args.Bytes,
+		&fitz.SendOptions{Delay: c.Args.DelayMs.duration(), Attachment: c.Args.Attachment.value()})
 	return result{"message": id}, err
 }
 
 // keepMessage keeps the latest delivery of a message under its id.
 func (c *call) keepMessage(m *fitz.QueueMessage) result {
 	c.messages.Store(m.ID, m)
-	return result{
+	return attached(result{
 		"message": m.ID, "route": m.Route, "bytes": hex.EncodeToString(m.Body), "attempt": m.Attempt,
 		"sent_at_ms": m.SentAt.UnixMilli(), "headers": m.Headers, "last_error": m.LastError,
-	}
+	}, m.Attachment)
 }
 
 func receive(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 	a := &c.Args
-	messages, err := x.Queue().Receive(ctx, a.Selector,
-		&fitz.ReceiveOptions{Count: a.Count, Wait: a.WaitMs.duration(), Reservation: a.ReservationMs.duration()})
+	messages, err := x.Queue().Receive(ctx, a.Selector, &fitz.ReceiveOptions{
+		Count: a.Count, Wait: a.WaitMs.duration(), Reservation: a.ReservationMs.duration(), Attachments: a.Attachments,
+	})
 	items := []result{}
 	for _, m := range messages {
 		items = append(items, c.keepMessage(m))
@@ -95,7 +97,7 @@ func consume(ctx context.Context, c *call, x *fitz.Client) (_ result, err error)
 		}
 	}, &fitz.ConsumeOptions{
 		Concurrency: a.Concurrency, Reservation: a.ReservationMs.duration(), Prefetch: a.Prefetch,
-		Timeout: a.TimeoutMs.duration(),
+		Timeout: a.TimeoutMs.duration(), Attachments: a.Attachments,
 	})
 	return nil, err
 }

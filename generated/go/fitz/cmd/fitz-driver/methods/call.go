@@ -44,6 +44,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		if x, ok := v["sequence"]; ok {
 			o.Sequence = scan[uint64](p, x)
 		}
+		if x, ok := v["buffered"]; ok {
+			o.Buffered = scan[bool](p, x)
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -60,6 +63,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		}
 		if x, ok := v["sequence"]; ok {
 			o.Sequence = scan[uint64](p, x)
+		}
+		if x, ok := v["buffered"]; ok {
+			o.Buffered = scan[bool](p, x)
 		}
 		if p.err != nil {
 			return nil, p.err

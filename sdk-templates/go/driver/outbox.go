@@ -1,0 +1,41 @@
+package driver
+
+import (
+	"context"
+
+	"github.com/fitzwire/fitz/generated/go/fitz"
+)
+
+func syncWrites(ctx context.Context, c *call, x *fitz.Client) (result, error) {
+	return nil, x.Sync(ctx, c.Args.Level)
+}
+
+func openOutbox(_ context.Context, c *call, x *fitz.Client) (result, error) {
+	a := &c.Args
+	c.keep(x.Queue().Outbox(a.Route,
+		&fitz.OutboxOptions{Full: a.Full, Level: a.Level, MaxMessages: a.MaxMessages, MaxBytes: a.MaxBytes}))
+	return nil, nil
+}
+
+func putMessage(ctx context.Context, c *call, b *fitz.Outbox) (_ result, err error) {
+	var number uint64
+	if a := &c.Args; a.DelayMs != 0 {
+		number, err = b.PutEntry(ctx, fitz.QueueEntry{Body: a.Bytes, Delay: a.DelayMs.duration()})
+	} else {
+		number, err = b.Put(ctx, a.Bytes)
+	}
+	return result{"number": number}, err
+}
+
+func awaitLevel(ctx context.Context, c *call, b *fitz.Outbox) (result, error) {
+	return nil, b.Wait(ctx, uint64(c.Args.Number), c.Args.Level)
+}
+
+func drainOutbox(ctx context.Context, c *call, b *fitz.Outbox) (result, error) {
+	if timeout := c.Args.TimeoutMs.duration(); timeout > 0 {
+		var cancel func()
+		ctx, cancel = context.WithTimeout(ctx, timeout)
+		defer cancel()
+	}
+	return fields(b.Drain(ctx)), nil
+}

@@ -1,0 +1,292 @@
+package fitz
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// OutboxFull is what Put does when an outbox is full.
+type OutboxFull string
+
+// The values of OutboxFull.
+const (
+	// OutboxFullBlock waits until there is room, or the context ends.
+	OutboxFullBlock OutboxFull = "block"
+	// OutboxFullFail fails with request.overload.
+	OutboxFullFail OutboxFull = "fail"
+	// OutboxFullDrop discards the new message, and counts it.
+	OutboxFullDrop OutboxFull = "drop"
+)
+
+// OutboxOptions are the options of an outbox. Nil and zero fields mean the defaults.
+type OutboxOptions struct {
+	// Full is what Put does when the outbox is full. The default is to block.
+	Full OutboxFull
+	// Level is the level until which the outbox holds a message. The default is stored. A broker with memory storage
+	// needs accepted.
+	Level Level
+	// MaxMessages is how many messages the outbox holds. The default is 1024.
+	MaxMessages int
+	// MaxBytes limits their bodies and headers. An empty outbox takes one message of any size. The default is 8 MiB.
+	MaxBytes int64
+}
+
+// complete returns the options with the defaults filled in.
+func (o *OutboxOptions) complete() OutboxOptions {
+	o = cmp.Or(o, &OutboxOptions{})
+	return OutboxOptions{
+		Full: cmp.Or(o.Full, OutboxFullBlock), Level: cmp.Or(o.Level, LevelStored),
+		MaxMessages: cmp.Or(o.MaxMessages, sdk.DefaultOutboxMessages), MaxBytes: cmp.Or(o.MaxBytes, sdk.DefaultOutboxBytes),
+	}
+}
+
+// OutboxCounts says what became of the messages that were put into an outbox.
+type OutboxCounts struct {
+	Stored   uint64 // reached the level stored or replicated
+	Accepted uint64 // reached the level accepted, in an outbox of that level
+	Unknown  uint64 // were sent, and may or may not be in the queue
+	Unsent   uint64 // are certainly not in the queue
+	Dropped  uint64 // were discarded because the outbox was full
+}
+
+// Outbox sends messages to one queue in the background, in order and without duplicates, also across reconnects and
+// broker restarts. It holds each message in memory until that has reached the outbox's level. All methods may be called
+// from any goroutine.
+//
+// After an outage of about two minutes (queue_key_ms) the broker cannot recognise a repeated message. The outbox then
+// counts the messages that were in flight as unknown, and continues with the rest. A permanent error, such as
+// queue.unauthorized, ends the outbox.
+type Outbox struct {
+	client  *Client
+	route   string
+	options OutboxOptions
+	level   wire.CommitLevel
+
+	mu sync.Mutex
+	outboxSender
+	loose    []wire.QueueEntry // held messages that are in no batch yet
+	bytes    int64             // of all held messages
+	put      uint64            // the number of the latest message
+	gone     uint64            // the number up to which no message is held
+	accepted uint64            // the number up to which the broker has answered
+	unknown  [2]uint64         // the first and last number that the running outbox has counted as unknown
+	doubted  uint64            // the last number that may have been stored when the outbox ended
+	counts   OutboxCounts
+	draining bool
+	err      error         // why the outbox has ended
+	changed  chan struct{} // closed when any of this changes; nil: not waited for
+}
+
+// outboxTotals is what all outboxes of a client have abandoned.
+type outboxTotals struct{ unknown, unsent, dropped atomic.Uint64 }
+
+var (
+	outboxOperation = variant(sdk.QueueEnqueueBatchOperation, sdk.OpQueueOutbox, wire.CapJobs|wire.CapLevels)
+
+	errOutboxDrained error = local(sdk.CodeHandleStale, "the outbox was drained", nil)
+)
+
+// Outbox returns an outbox for a queue. Nothing is sent, and an empty outbox holds no resources. An invalid route or
+// option fails every Put with config.invalid.
+func (q *QueueClient) Outbox(route string, o *OutboxOptions) *Outbox {
+	b := &Outbox{client: q.client, route: route, options: o.complete()}
+	e := encoder{op: outboxOperation, route: route}
+	e.check(outboxOperation.Check(route))
+	b.level = encodeWord(&e, "level", b.options.Level, numbersOfLevel)
+	if !slices.Contains([]OutboxFull{OutboxFullBlock, OutboxFullFail, OutboxFullDrop}, b.options.Full) {
+		e.check(fmt.Errorf("full must be block, fail or drop, not %q", b.options.Full))
+	}
+	if b.options.MaxMessages < 0 || b.options.MaxBytes < 0 {
+		e.check(errors.New("a limit of the outbox is negative"))
+	}
+	b.err = e.err
+	return b
+}
+
+// Put copies a message into the outbox and returns its number, which counts from 1. It does not wait for the broker.
+// If the outbox is full, Put blocks, fails or returns 0, as OutboxOptions.Full says.
+func (b *Outbox) Put(ctx context.Context, body []byte) (uint64, error) {
+	return b.putEntry(ctx, wire.QueueEntry{Body: body})
+}
+
+func (b *Outbox) putEntry(ctx context.Context, entry wire.QueueEntry) (_ uint64, err error) {
+	ctx, done := b.client.begin(ctx, outboxOperation, b.route)
+	defer func() {
+		err = in(outboxOperation.Name, b.route, err)
+		done(err)
+	}()
+	if err := b.checkEntry(entry); err != nil {
+		return 0, err
+	}
+	size := heldBytes(entry)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for {
+		if err := cmp.Or(b.checkOpen(), ctx.Err()); err != nil {
+			return 0, err
+		}
+		if held := b.put - b.gone; held == 0 || held < uint64(b.options.MaxMessages) && b.bytes+size <= b.options.MaxBytes {
+			break
+		}
+		switch b.options.Full {
+		case OutboxFullFail:
+			return 0, local(sdk.CodeRequestOverload, "the outbox is full", nil)
+		case OutboxFullDrop:
+			b.counts.Dropped++
+			b.client.outboxTotals.dropped.Add(1)
+			return 0, nil
+		}
+		b.awaitChange(ctx)
+	}
+	if err := b.start(); err != nil {
+		return 0, err
+	}
+	entry.Body = slices.Clone(entry.Body)
+	b.loose, b.bytes = append(b.loose, entry), b.bytes+size
+	b.put++
+	return b.put, nil
+}
+
+// checkEntry reports why a message could never be sent.
+func (b *Outbox) checkEntry(entry wire.QueueEntry) error {
+	s := b.client.latestSession()
+	if err := s.require(outboxOperation.Needs(nil)); err != nil {
+		return err
+	}
+	if entrySize(entry) > b.room(s.valueMax()) && !b.travelsInBlocks(entry) {
+		return invalid(fmt.Errorf("a message of %d bytes does not fit the broker's frame_recv_max", heldBytes(entry)))
+	}
+	if len(entry.Body) > smallBody {
+		if err := b.client.checkBodySize(entry.Body); err != nil && b.travelsInBlocks(entry) {
+			return err
+		}
+	}
+	entry.Body = nil
+	if _, err := entry.AppendValue(make([]byte, 0, 64)); err != nil {
+		return invalid(err)
+	}
+	return nil
+}
+
+// checkOpen reports why the outbox takes no message. The lock is held.
+func (b *Outbox) checkOpen() error {
+	if b.err == nil && b.draining {
+		return errOutboxDrained
+	}
+	return cmp.Or(b.err, b.client.checkOutboxes())
+}
+
+func heldBytes(entry wire.QueueEntry) int64 {
+	size := len(entry.Body)
+	for _, h := range entry.Headers {
+		size += len(h.Key) + len(h.Value)
+	}
+	return int64(size)
+}
+
+// awaitChange releases the lock until the outbox changes or ctx ends.
+func (b *Outbox) awaitChange(ctx context.Context) {
+	if b.changed == nil {
+		b.changed = make(chan struct{})
+	}
+	changed := b.changed
+	b.mu.Unlock()
+	defer b.mu.Lock()
+	select {
+	case <-changed:
+	case <-ctx.Done():
+	}
+}
+
+// announce wakes the callers of awaitChange. The lock is held.
+func (b *Outbox) announce() {
+	if b.changed != nil {
+		close(b.changed)
+		b.changed = nil
+	}
+}
+
+// Wait returns when the message with a number has reached a level, which must not be above the outbox's. It fails with
+// conn.lost and the outcome unknown if the outbox may have counted the message as unknown, with request.overload for
+// the number 0, and with the outbox's error if that has ended first.
+func (b *Outbox) Wait(ctx context.Context, number uint64, level Level) (err error) {
+	ctx, done := b.client.begin(ctx, outboxOperation, b.route)
+	defer func() {
+		err = in(outboxOperation.Name, b.route, err)
+		done(err)
+	}()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	switch wanted, known := numbersOfLevel[level]; {
+	case !known || wanted > b.level:
+		return invalid(fmt.Errorf("the level must be %s or a weaker one, not %q", b.options.Level, level))
+	case number > b.put:
+		return invalid(fmt.Errorf("the outbox has no message %d", number))
+	case number == 0:
+		return local(sdk.CodeRequestOverload, "the message was dropped", nil)
+	}
+	for {
+		switch {
+		case number >= b.unknown[0] && number <= b.unknown[1]:
+			return local(sdk.CodeConnLost, "the outage was too long to learn whether the message was stored", nil)
+		case number <= b.gone, level == LevelAccepted && number <= b.accepted:
+			return nil
+		case b.err != nil && number <= b.doubted:
+			return afterSending(b.err)
+		case b.err != nil || ctx.Err() != nil:
+			return cmp.Or(b.err, ctx.Err())
+		}
+		b.awaitChange(ctx)
+	}
+}
+
+// Drain lets the outbox take no more messages, waits until it is empty, and returns its counts. When ctx ends first,
+// it abandons the remaining messages and counts them as unknown or unsent.
+func (b *Outbox) Drain(ctx context.Context) OutboxCounts {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.draining = true
+	b.announce()
+	b.awaitEmpty(ctx)
+	b.end(errOutboxDrained)
+	return b.counts
+}
+
+// awaitEmpty waits until the outbox holds nothing, or ctx ends. The lock is held.
+func (b *Outbox) awaitEmpty(ctx context.Context) {
+	for b.err == nil && b.put > b.gone && ctx.Err() == nil {
+		b.awaitChange(ctx)
+	}
+}
+
+// checkOutboxes reports that the client is draining or closed.
+func (c *Client) checkOutboxes() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.outboxesShut {
+		return errClosed
+	}
+	return c.closed
+}
+
+// drainOutboxes lets no outbox take a message, and waits until all are empty or ctx ends.
+func (c *Client) drainOutboxes(ctx context.Context) {
+	c.mu.Lock()
+	c.outboxesShut = true
+	c.mu.Unlock()
+	for key := range c.outboxes.Range {
+		b := key.(*Outbox)
+		b.mu.Lock()
+		b.announce()
+		b.awaitEmpty(ctx)
+		b.mu.Unlock()
+	}
+}

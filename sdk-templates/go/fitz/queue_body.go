@@ -1,0 +1,105 @@
+package fitz
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// carryMessages names the attachment of an ENQUEUE, and uploads the large bodies of an ENQUEUE or ENQUEUE_BATCH. It
+// leaves other requests alone.
+func (c *Client) carryMessages(ctx context.Context, op *sdk.Operation, request sdk.Message, attachment *Attachment) error {
+	var parcels []parcel
+	var route string
+	var list *[]wire.QueueFile
+	var listed *bool
+	switch m := request.(type) {
+	case *wire.QueueEnqueueRequest:
+		if !mayNeedFiles(m.Body, attachment) {
+			return nil
+		}
+		parcels, route, list, listed = []parcel{queueParcel(m.Route, &m.Body, attachment)}, m.Route, &m.Files, &m.HasFiles
+	case *wire.QueueEnqueueBatchRequest:
+		if !slices.ContainsFunc(m.Entries, func(e wire.QueueEntry) bool { return mayNeedFiles(e.Body, nil) }) {
+			return nil
+		}
+		m.Entries = slices.Clone(m.Entries) // an outbox sends them again
+		for i := range m.Entries {
+			parcels = append(parcels, queueParcel(m.Route, &m.Entries[i].Body, nil))
+		}
+		route, list, listed = m.Route, &m.Files, &m.HasFiles
+	default:
+		return nil
+	}
+	return in(op.Name, route, c.carry(ctx, parcels, func(files []file) error {
+		*list, *listed = listFiles[wire.QueueFile](files)
+		_, err := encode(op, route, request)
+		return err
+	}))
+}
+
+// loadBody fetches the large body of a delivery, if it has one.
+func (d *delivery) loadBody(ctx context.Context) (err error) {
+	d.message.Body, err = d.session.client.storedBody(ctx, d.route, d.message.Body, d.files)
+	return err
+}
+
+// loadBodies fetches the large bodies of what Receive has reserved, and returns the deliveries that are complete. It
+// releases those beyond sdk_body_held_bytes_max (T-46).
+func (s *session) loadBodies(ctx context.Context, deliveries []*delivery, reservation time.Duration) ([]*delivery, error) {
+	if !slices.ContainsFunc(deliveries, func(d *delivery) bool { return d.files.body != nil }) {
+		return deliveries, nil
+	}
+	var kept, surplus []*delivery
+	held := uint64(0)
+	for _, d := range deliveries {
+		switch {
+		case d.files.body == nil:
+			kept = append(kept, d)
+		case held < bounds.SDKBodyHeldBytesMax:
+			kept, held = append(kept, d), held+d.files.body.Size
+		default:
+			surplus = append(surplus, d)
+		}
+	}
+	s.releaseMessages(surplus)
+	stop := s.keepReserved(ctx, kept, reservation)
+	for i, d := range kept {
+		if err := d.loadBody(ctx); err != nil {
+			stop()
+			if !isContext(err) { // a release would put it at the head of the queue forever
+				retry := batch{{route: d.route, settlement: d.settlement(wire.QueueOutcomeRetry, err.Error())}}
+				s.insist(step{typ: wire.TypeQueueSettle, message: retry.request()}, 0)
+				kept = slices.Delete(kept, i, i+1)
+			}
+			s.releaseMessages(kept)
+			return nil, err
+		}
+	}
+	stop()
+	return kept, nil
+}
+
+// keepReserved extends reservations at every third of their time, until stop is called.
+func (s *session) keepReserved(ctx context.Context, deliveries []*delivery, reservation time.Duration) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() {
+		for sleep(ctx, s.client.clock, reservation/sdk.DefaultRenewFraction) == nil {
+			for _, d := range deliveries {
+				s.insist(step{typ: wire.TypeQueueExtend, message: &wire.QueueExtendRequest{
+					Route: d.route, MessageID: d.id, Token: d.token, Reservation: uint64(reservation / time.Second),
+				}}, 0)
+			}
+		}
+	})
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}

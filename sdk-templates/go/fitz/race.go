@@ -1,0 +1,213 @@
+package fitz
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/sdk"
+)
+
+const (
+	headStart = 500 * time.Millisecond // how long a target is tried alone before the next one starts
+	racersMax = 16                     // targets that are tried at once
+)
+
+// lookupFunc resolves a host name, as net.Resolver.LookupNetIP does.
+type lookupFunc func(ctx context.Context, network, host string) ([]netip.Addr, error)
+
+// target is one place to connect to.
+type target struct {
+	member int        // index into the client's addresses
+	ip     netip.Addr // valid once a host name is resolved
+}
+
+// racer is a target that was started. Its goroutine sets either session, ips or err.
+type racer struct {
+	target
+	cancel  context.CancelFunc
+	evicted bool // cancelled to make room, so its failure starts no other target
+	session *session
+	ips     []netip.Addr
+	err     error
+}
+
+// race is one attempt to connect (W-26). A frozen broker accepts connections and never answers, and a node without a
+// leader answers late, so no target has a timeout of its own: they start one after another, and the first hello wins.
+type race struct {
+	client    *Client
+	token     string
+	secure    []*tls.Config // by member
+	previous  *target       // of the last session, which is tried last; nil before the first
+	preferred *target       // is tried first; nil if there is none
+
+	waiting  []target
+	started  []*racer
+	running  []*racer
+	finished chan *racer
+	decided  chan struct{}
+}
+
+// run returns the first session that a target opens.
+func (r *race) run(ctx context.Context) (*session, error) {
+	r.finished, r.decided = make(chan *racer), make(chan struct{})
+	defer close(r.decided)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	r.lineUp()
+	for r.startNext(ctx); len(r.running) > 0; {
+		done := r.await(ctx)
+		switch {
+		case done == nil:
+		case done.session != nil:
+			done.session.target = done.target
+			return done.session, nil
+		case done.err == nil:
+			r.expand(done)
+		case CodeOf(done.err) == sdk.CodeAuthRejected, CodeOf(done.err) == sdk.CodeConfigInvalid:
+			return nil, done.err
+		case done.evicted:
+			continue
+		}
+		if len(r.waiting) > 0 && ctx.Err() == nil {
+			r.startNext(ctx)
+		}
+	}
+	return nil, r.failure(ctx)
+}
+
+// lineUp orders the members. That of the last session is last, unless it is a name, which may have further addresses.
+func (r *race) lineUp() {
+	first, count := 0, len(r.client.addresses)
+	if r.previous != nil {
+		first = r.previous.member
+		if !r.previous.ip.IsValid() {
+			first++
+		}
+	}
+	if r.preferred != nil {
+		r.waiting = append(r.waiting, *r.preferred)
+	}
+	for i := range count {
+		if t := (target{member: (first + i) % count}); !slices.Contains(r.waiting, t) {
+			r.waiting = append(r.waiting, t)
+		}
+	}
+}
+
+// expand puts the addresses of a name in its place. Those up to that of the last session go to the end.
+func (r *race) expand(name *racer) {
+	var targets []target
+	for _, ip := range name.ips {
+		if t := (target{name.member, ip.Unmap()}); !slices.Contains(targets, t) {
+			targets = append(targets, t)
+		}
+	}
+	next := 0
+	if r.previous != nil {
+		next = slices.Index(targets, *r.previous) + 1
+	}
+	r.waiting = slices.Concat(targets[next:], r.waiting, targets[:next])
+}
+
+// startNext starts the first waiting target, and cancels the oldest if too many are running.
+func (r *race) startNext(ctx context.Context) {
+	if len(r.running) >= racersMax {
+		oldest := r.running[len(r.running)-racersMax]
+		oldest.evicted = true
+		oldest.cancel()
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	next := &racer{target: r.waiting[0], cancel: cancel}
+	r.waiting = r.waiting[1:]
+	r.started = append(r.started, next)
+	r.running = append(r.running, next)
+	go func() {
+		defer cancel()
+		r.try(ctx, next)
+		select {
+		case r.finished <- next:
+		case <-r.decided:
+			if next.session != nil {
+				next.session.transport.close()
+			}
+		}
+	}()
+}
+
+// await returns the next racer that finishes, or nil when it is time to start another one.
+func (r *race) await(ctx context.Context) *racer {
+	var due <-chan struct{}
+	if len(r.waiting) > 0 && ctx.Err() == nil {
+		passed, stop := after(r.client.clock, headStart)
+		defer stop()
+		due = passed
+	}
+	select {
+	case done := <-r.finished:
+		r.running = slices.DeleteFunc(r.running, func(other *racer) bool { return other == done })
+		return done
+	case <-due:
+		return nil
+	}
+}
+
+// try resolves a name, or opens a session at an address.
+func (r *race) try(ctx context.Context, t *racer) {
+	c := r.client
+	a := c.addresses[t.member]
+	if a.isName() && !t.ip.IsValid() && c.options.lookup != nil {
+		t.ips, t.err = c.options.lookup(ctx, "ip", a.host)
+		return
+	}
+	opened, err := openTransport(ctx, a, r.endpoint(t.target), c.options, r.secure[t.member])
+	if err != nil {
+		t.err = err
+		return
+	}
+	stop := context.AfterFunc(ctx, opened.close)
+	s, err := c.openSession(opened, r.token)
+	if !stop() && err == nil {
+		err = ctx.Err()
+	}
+	if err != nil {
+		opened.close()
+		t.err = err
+		return
+	}
+	t.session = s
+}
+
+// endpoint returns what is dialled for a target: host and port, or the path of a socket.
+func (r *race) endpoint(t target) string {
+	a := r.client.addresses[t.member]
+	if !t.ip.IsValid() {
+		return a.String()
+	}
+	_, port, _ := net.SplitHostPort(a.hostPort) // it was joined
+	return net.JoinHostPort(t.ip.String(), port)
+}
+
+// failure returns why no target has opened a session.
+func (r *race) failure(ctx context.Context) error {
+	failed := slices.DeleteFunc(r.started, func(t *racer) bool { return t.err == nil })
+	switch len(failed) {
+	case 0: // the time ran out after a name was resolved
+		return context.Cause(ctx)
+	case 1:
+		return failed[0].err
+	}
+	var causes []any
+	for _, t := range failed {
+		if CodeOf(t.err) == sdk.CodeConnUnsupported {
+			return t.err
+		}
+		causes = append(causes, r.endpoint(t.target), t.err)
+	}
+	return fmt.Errorf(strings.Repeat("; %s: %w", len(failed))[len("; "):], causes...)
+}
